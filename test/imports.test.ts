@@ -117,7 +117,7 @@ describe('the import rules', () => {
     ['src/modules/osism/a.ts', 'node:fs', 'rules may not import node:fs'],
     ['src/modules/osism/steps/a.ts', '../clients/b.ts', 'steps may not import wiring'],
     ['src/core/http/a.ts', 'ioredis', 'only its client may import ioredis'],
-  ])('reports %s when it imports %s', (file, imported, why) => {
+  ])('the import check reports %s when it imports %s', (file, imported, why) => {
     expect(whyForbidden(file, imported)).toContain(why);
   });
 

@@ -97,7 +97,7 @@ describe.each([
       const nightshift = () =>
         start(String(node), [join(home, place, 'src/nightshift.js'), 'run', '--x', 'a b']);
 
-      it('passes arguments, input, output and exit code through, and prints nothing itself', async () => {
+      it('the launcher passes arguments, input, output and exit code through, and prints nothing itself', async () => {
         const { child, line, end } = nightshift();
 
         expect(JSON.parse(String(await line()))).toEqual({
@@ -110,7 +110,7 @@ describe.each([
         expect(await end()).toEqual({ code: 5, signal: null, errors: '' });
       });
 
-      it.each(['SIGINT', 'SIGTERM'] as const)('forwards %s exactly once', async (signal) => {
+      it.each(['SIGINT', 'SIGTERM'] as const)('the launcher forwards %s exactly once', async (signal) => {
         const { child, line, end } = nightshift();
         await line();
 
@@ -122,21 +122,24 @@ describe.each([
         expect((await end()).code).toBe(5);
       });
 
-      it.skipIf(!existsSync('/usr/bin/script'))('delivers a Ctrl-C on a terminal exactly once', async () => {
-        const command = `exec ${node} ${join(home, place, 'src/nightshift.js')}`;
-        const { child, line, end } = start('/usr/bin/script', ['-qec', command, '/dev/null']);
-        await line();
+      it.skipIf(!existsSync('/usr/bin/script'))(
+        'the launcher delivers a Ctrl-C on a terminal exactly once',
+        async () => {
+          const command = `exec ${node} ${join(home, place, 'src/nightshift.js')}`;
+          const { child, line, end } = start('/usr/bin/script', ['-qec', command, '/dev/null']);
+          await line();
 
-        child.stdin.write('\x03');
-        expect(await line()).toContain('SIGINT');
-        child.stdin.write('\x04');
+          child.stdin.write('\x03');
+          expect(await line()).toContain('SIGINT');
+          child.stdin.write('\x04');
 
-        const rest = [await line(), await line()];
-        expect(rest.filter((text) => text?.includes('SIGINT'))).toEqual([]);
-        expect((await end()).code).toBe(5);
-      });
+          const rest = [await line(), await line()];
+          expect(rest.filter((text) => text?.includes('SIGINT'))).toEqual([]);
+          expect((await end()).code).toBe(5);
+        },
+      );
 
-      it('leaves no process behind when it is killed', async () => {
+      it('the launcher leaves no process behind when it is killed', async () => {
         const { child, line, end } = nightshift();
         await line();
         child.stdin.write('serve\n');
@@ -148,7 +151,7 @@ describe.each([
         expect((await end()).signal).toBe('SIGKILL');
       });
 
-      it('exits with the same signal as the command that it started', async () => {
+      it('the launcher exits with the same signal as the command that it started', async () => {
         const { child, line, end } = nightshift();
         await line();
 

@@ -45,11 +45,11 @@ describe('the summary line of a test run', () => {
       report: undefined,
       line: '0 passed, 1 failed',
     },
-  ])('prints "$line" when $why', ({ exit, report, line }) => {
+  ])('the summary of a test run is "$line" when $why', ({ exit, report, line }) => {
     expect(sentence(tally(exit, report))).toBe(line);
   });
 
-  it('names skipped tests', () => {
+  it('the summary of a test run names skipped tests', () => {
     expect(tally(0, report('passed', 'skipped')).skippedNames).toEqual(['a skipped test']);
   });
 
@@ -89,7 +89,7 @@ describe.runIf(existsSync('/usr/bin/prlimit'))('a process that outlives its test
     other.kill('SIGKILL');
   });
 
-  it('returns the exit status of the program that it ran', async () => {
+  it('the test runner returns the exit status of the program that it ran', async () => {
     expect(await run('sh', ['-c', 'exit 5'], process.env)).toBe(5);
     expect(await run('sh', ['-c', 'kill -KILL $$'], process.env)).toBe(137);
   });

@@ -23,14 +23,17 @@ it.each([
   { why: 'supports neither ForceRestart nor PowerCycle', state: { offers: ['GracefulRestart'] } },
   { why: '401', keys: { password: 'env:WRONG' } },
   { why: 'this is a dry run', acting: false },
-])('does not reset the machine: $why', async ({ why, state, keys, acting }) => {
-  const { machine, url } = await startRedfish();
-  Object.assign(machine, state);
-  const bmc = await openBmc({ redfish: url, ...LOGIN_KEYS, ...keys }, acting);
+])(
+  'does not reset a machine through its BMC, and gives the reason: $why',
+  async ({ why, state, keys, acting }) => {
+    const { machine, url } = await startRedfish();
+    Object.assign(machine, state);
+    const bmc = await openBmc({ redfish: url, ...LOGIN_KEYS, ...keys }, acting);
 
-  await expect(bmc.reset()).rejects.toThrow(why);
-  expect(machine.resets).toEqual([]);
-});
+    await expect(bmc.reset()).rejects.toThrow(why);
+    expect(machine.resets).toEqual([]);
+  },
+);
 
 it.each([
   [{ hypervisors: 'hv*', ipmi: 'bmc.invalid' }, 'would all be reset through bmc.invalid'],
@@ -51,6 +54,6 @@ it.each([
   ['4c4c4544-0035-4210-8052-b4c04f4d4d32', false],
   ['00000000-0000-0000-0000-000000000000', undefined],
   ['', undefined],
-])('decides whether the UUID %j belongs to the same machine: %s', (uuid, isSame) => {
+])('decides whether the UUID %j from a BMC identifies the expected machine: %s', (uuid, isSame) => {
   expect(isSameMachine('4c4c4544-0042-3510-8052-b4c04f4d4d32\n', uuid)).toBe(isSame);
 });

@@ -36,14 +36,14 @@ it.each([
   expect(machine.requests).toBe(0);
 });
 
-it('follows a redirect to a path with a trailing slash', async () => {
+it("follows a BMC's redirect to a path with a trailing slash", async () => {
   const { url, machine } = await startRedfish();
   machine.redirectsTo = '';
 
   expect(await openRedfish({ url, login }).status(signal)).toMatchObject({ power: 'on' });
 });
 
-it('does not follow a redirect to another origin', async () => {
+it("does not follow a BMC's redirect to another origin", async () => {
   const [bmc, other] = [await startRedfish(), await startRedfish()];
   bmc.machine.redirectsTo = other.url;
 

@@ -18,6 +18,6 @@ it.each([
 it.each([
   ['50', '"50" is not a number: remove the quotes'],
   ['fifty', '"fifty" is not a number'],
-])('advises removing the quotes from %j only if that would make it a number', (text, message) => {
+])('advises removing the quotes from the setting %j only if that would make it a number', (text, message) => {
   expect(issuesOf(z.number().safeParse(text, { error: zodMessage }).error)).toEqual([{ path: [], message }]);
 });

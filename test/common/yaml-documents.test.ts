@@ -7,7 +7,7 @@ it.each([
   ['inside a collection', `[${': '.repeat(5000)}]`],
   ['after the end of the document', '"'.repeat(5000)],
   ['in each of many documents', '--- [: : :]\n'.repeat(1000)],
-])('keeps only the first errors of a text with thousands %s', (_, text) => {
+])('keeps only the first errors of a YAML text that has thousands of errors %s', (_, text) => {
   const errors = parseYamlDocuments(text).documents.flatMap((document) => document.errors);
 
   expect(errors.length).toBeGreaterThan(0);
@@ -21,7 +21,7 @@ it.each(
     ['['.repeat(101), 'the file is nested more than 100 levels deep'],
     [`[&a [], ${'*a, '.repeat(10_000)}]`, 'the file has more than 10000 anchors and aliases'],
   ].map(([text, message]) => ({ text: text!, message })),
-)('refuses a file and says that $message', ({ text, message }) => {
+)('rejects a YAML file with the error: $message', ({ text, message }) => {
   expect(parseYaml(text)).toMatchObject({ data: undefined, faults: [{ message }] });
 });
 
@@ -42,6 +42,6 @@ it.each([
   ['[a', undefined],
   ['a\n---\nb', undefined],
   ['*unknown', undefined],
-])('reads %j as one value, or not at all', (text, value) => {
+])('parses the text %j only if it is a single valid YAML value', (text, value) => {
   expect(parseYamlValue(text)).toEqual(value);
 });

@@ -16,14 +16,14 @@ describe.skipIf(engine.missing)('the image', () => {
     await Promise.all([docker('build', '--tag', IMAGE, CHECKOUT), docker('pull', VALKEY)]);
   }, 900_000);
 
-  it('does not start with a state directory that it cannot write', async () => {
+  it('the container does not start if its state directory is not writable', async () => {
     await expect(docker('run', '--rm', '--network=none', IMAGE)).rejects.toMatchObject({
       code: 78,
       stderr: expect.stringContaining('user 1000 cannot write to /app (permission denied)'),
     });
   });
 
-  it('hands a run and its log over from one daemon in compose.yaml to the other', async () => {
+  it('hands a run and its log over between the two daemons in compose.yaml', async () => {
     const deployment = new Deployment();
     const { compose, up, logs, nightshiftOn } = await composeProject(engine, deployment);
     await up(IMAGE, ...DAEMONS);

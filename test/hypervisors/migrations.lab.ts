@@ -50,7 +50,7 @@ it('migrates a guest that never converges with post-copy if forced completion is
   expect(await domainsOf(busy)).toEqual([expect.stringMatching(/^running on kv[12]$/)]);
 });
 
-it('tries another target if libvirt cannot reach the first target, and then avoids the unreachable target', async () => {
+it('tries another migration target if libvirt cannot reach the first target, and then avoids the unreachable target', async () => {
   const site = await openSite();
   const [address] = ADDRESSES.kv2.split(':');
   await during(
@@ -76,7 +76,7 @@ it('tries another target if libvirt cannot reach the first target, and then avoi
   expect(site.mails()).toMatchObject([{ subject: expect.stringContaining('to kv2 keep failing') }]);
 });
 
-it('copies only the memory of a guest on shared storage', async () => {
+it('copies only the memory when migrating a guest on shared storage', async () => {
   const site = await openSite();
   const instances = '/var/lib/nova/instances';
   await during(

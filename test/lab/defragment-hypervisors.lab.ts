@@ -58,7 +58,7 @@ describe('five hypervisors with one server each', () => {
   });
   afterAll(() => site.close());
 
-  it('changes nothing in a dry run, and shows what it would do', async () => {
+  it('a dry run of the defragmentation changes nothing, and shows what it would do', async () => {
     const before = await standing();
 
     const { exit, out } = await site.nightshift('run', 'defragment-hypervisors', '--option', 'keepEmpty=0');
@@ -87,7 +87,7 @@ describe('five hypervisors with one server each', () => {
     expect(forecast.out).toContain('5 hypervisors need a reboot');
   });
 
-  it('empties all hypervisors except those with a server that cannot be migrated or fails to migrate', async () => {
+  it('a defragmentation empties all hypervisors except those with a server that cannot be migrated or fails to migrate', async () => {
     night = await site.nightshift(...GO);
 
     expect(night).toMatchObject({ exit: 0, err: '' });
@@ -100,7 +100,7 @@ describe('five hypervisors with one server each', () => {
     for (const name of empty) expect(domainsOn(name).running).toEqual([]);
   });
 
-  it('empties the same hypervisors as the rehearsal, with the same number of migrations', async () => {
+  it('a real defragmentation empties the same hypervisors as its rehearsal, with the same number of migrations', async () => {
     const ids = Object.values(servers);
     const migrations = await Promise.all(ids.map((id) => cloud.migrations(id)));
     const went = migrations.map((all) => all.filter(({ status }) => status === 'completed').length);
@@ -115,7 +115,7 @@ describe('five hypervisors with one server each', () => {
     expect(night.out).toContain(`${moved.length} servers with ${rehearsed.gib} GiB of memory`);
   });
 
-  it('loses no server, and never puts two members of an anti-affinity group on one hypervisor', async () => {
+  it('a defragmentation loses no server, and never puts two members of an anti-affinity group on one hypervisor', async () => {
     const { asleep, ...others } = await standing();
 
     expect(asleep).toBe(`SHUTOFF on ${HV01}`);
@@ -127,7 +127,7 @@ describe('five hypervisors with one server each', () => {
     expect(night.out).toMatch(/^ +batch did not leave /m);
   });
 
-  it('keeps the empty hypervisors disabled, with a reason that says why and until when', async () => {
+  it('a defragmentation keeps the empty hypervisors disabled, with a reason that says why and until when', async () => {
     const out = await disabled();
 
     expect(Object.keys(out).toSorted()).toEqual((await emptyOnes()).map((name) => name.split('.')[0]));
@@ -135,7 +135,7 @@ describe('five hypervisors with one server each', () => {
     expect(site.handback()).toHaveLength(Object.keys(out).length);
   });
 
-  it('migrates no further servers in a second run', async () => {
+  it('a second defragmentation migrates no further servers', async () => {
     const before = await standing();
 
     const { exit } = await site.nightshift(...GO);
@@ -144,7 +144,7 @@ describe('five hypervisors with one server each', () => {
     expect(await standing()).toEqual(before);
   });
 
-  it('reboots the empty hypervisors first, without any migration', async () => {
+  it('after a defragmentation, reboots the empty hypervisors first, without any migration', async () => {
     const empty = await emptyOnes();
     const before = await standing();
     const boots = empty.map(bootIdOf);

@@ -43,7 +43,7 @@ function openSite(hostRoles: object): Site {
   return site;
 }
 
-it('puts hosts into maintenance in Masakari for their reboot, and blocks them while it handles a failure', async () => {
+it('puts hosts into maintenance in Masakari for their reboot, and blocks reboots while Masakari is handling a failure', async () => {
   const masakari = await startMasakari();
   const post = (path: string, kind: string, fields: object) =>
     create(masakari, { service: 'instance_ha', path }, kind, fields);

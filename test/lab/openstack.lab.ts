@@ -26,7 +26,7 @@ async function openstack(...args: string[]): Promise<Record<string, unknown>[]> 
   return JSON.parse(stdout);
 }
 
-it('passes check-config --connect, unless its Neutron has no agents', async () => {
+it('the lab cloud passes check-config --connect, unless Neutron has no agents', async () => {
   const site = new Site();
   onTestFinished(() => site.close());
 
@@ -47,7 +47,7 @@ it('passes check-config --connect, unless its Neutron has no agents', async () =
 });
 
 describe('the fleet', () => {
-  it('reads the same fleet as the openstack command line client', async () => {
+  it('reads the same hypervisors and servers as the openstack command line client', async () => {
     const [fleet, nodes, servers, services] = await Promise.all([
       cloud.fleet(),
       openstack('--os-compute-api-version', '2.87', 'hypervisor', 'list', '--long'),

@@ -22,7 +22,7 @@ describe('a rebooted hypervisor of a real OpenStack', () => {
     });
     afterAll(() => site.close());
 
-    it('keeps the hypervisor in service, and deletes the test server', async () => {
+    it('keeps a rebooted hypervisor in service if the test server starts on it, and deletes the test server', async () => {
       const { exit, out, err } = await site.nightshift('run', 'reboot-hypervisors', '--go');
 
       expect({ exit, err }, out).toEqual({ exit: 0, err: '' });
@@ -42,7 +42,7 @@ describe('a rebooted hypervisor of a real OpenStack', () => {
     });
     afterAll(() => site.close());
 
-    it("disables the hypervisor again immediately, and reports Nova's error", async () => {
+    it("disables a rebooted hypervisor again immediately if the test server does not start, and reports Nova's error", async () => {
       const { out } = await site.nightshift('run', 'reboot-hypervisors', '--go');
 
       expect(out).toContain('Flavor no-such-flavor could not be found.');

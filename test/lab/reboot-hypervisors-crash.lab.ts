@@ -115,7 +115,7 @@ it('asks an operator if the daemon was killed during the reboot step and the hos
   expect((await site.nightshift('log', '-f', run(HV02))).exit).toBe(3);
 });
 
-it('continues after an operator runs the command from the mail', async () => {
+it('a run with an uncertain reboot continues after an operator runs the command from the mail', async () => {
   const mail = await until(() => {
     const [found] = site.mails().filter(({ subject }) => subject.includes('needs attention: did'));
     expect(found?.text).toContain('old boot');
@@ -140,7 +140,7 @@ it('detects that the reboot happened if the daemon was killed just after request
   expect(requests(HV03)).toBe(1);
 });
 
-it('repeats the checks if the daemon was killed during verification', async () => {
+it('repeats the post-reboot checks if the daemon was killed during verification', async () => {
   const before = bootIdOf(HV04);
   await site.logged(run(HV04), `reboot ${HV04}`, 'done');
   await until(() => expect(bootIdOf(HV04)).not.toBe(before));
@@ -173,7 +173,7 @@ it('migrates each server off each hypervisor only once, and loses no server', as
   expect(Object.values(await standing()).map((said) => said.split(' ')[0])).toEqual(Array(4).fill('ACTIVE'));
 });
 
-it('mails one report at the end', async () => {
+it('mails one report at the end of a reboot campaign, despite daemon crashes', async () => {
   await until(() => {
     const reports = site.mails().filter(({ subject }) => !subject.includes('needs attention: did'));
     expect(reports).toMatchObject([{ subject: expect.stringMatching(/] 4 hypervisors rebooted \(/) }]);

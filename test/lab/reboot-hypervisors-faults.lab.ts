@@ -66,7 +66,7 @@ it('keeps hypervisors disabled if they boot the old kernel or do not come back, 
   expect(site.handback()).toHaveLength(2);
 });
 
-it('resumes both failed reboots after an operator has repaired the machines', async () => {
+it('resumes two failed reboots after an operator has repaired the machines', async () => {
   const text = await mailed('2 hypervisors need attention');
   const commands = commandsAfter('After fixing it, run:', text);
   rmSync(fileOf(HV01, FALLS_BACK));

@@ -60,7 +60,7 @@ it('refuses to reboot a hypervisor that a server left through an unconfirmed res
   expect(await standing()).toMatchObject({ resized: `ACTIVE on ${HV01}` });
 });
 
-it('starts nothing during a freeze, aborts the migration in a halt, and finishes after the thaw', async () => {
+it('a reboot campaign starts nothing during a freeze, aborts its migration on a halt, and finishes when work is allowed again', async () => {
   setMigrations({ [servers.halted]: 'stuck' });
   await site.daemon();
   await site.nightshift('freeze', '--reason', 'storage is slow');
@@ -93,7 +93,7 @@ it('starts nothing during a freeze, aborts the migration in a halt, and finishes
   expect(await disabled()).toEqual({});
 });
 
-it('returns the hypervisor to service and starts no other if the campaign is cancelled during a drain', async () => {
+it('returns the hypervisor to service and starts no further reboots if the campaign is cancelled during a drain', async () => {
   const both = [servers['web-1'], servers['web-2']];
   setMigrations(Object.fromEntries(both.map((id) => [id, 'stuck'])));
   // The other one was given back earlier, so it goes last.

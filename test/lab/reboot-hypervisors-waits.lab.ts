@@ -33,7 +33,7 @@ describe('a hypervisor whose server cannot be moved', () => {
   });
   afterAll(() => site.close());
 
-  it('reboots the other hypervisors and finishes the campaign without waiting for the blocked one', async () => {
+  it('a campaign reboots all other hypervisors and finishes without waiting for a blocked hypervisor', async () => {
     campaign = await site.start('--option', `hosts=${HV04},${HV05}`);
 
     const { report } = await site.reached(campaign, 'succeeded');
@@ -74,7 +74,7 @@ describe('a hypervisor whose server cannot be moved', () => {
     ]);
   });
 
-  it('drains, reboots, verifies and enables the hypervisor once the server is deleted', async () => {
+  it('drains, reboots, verifies and enables a blocked hypervisor once its unmovable server is deleted', async () => {
     const watching = await watch();
     openstack(`openstack server delete ${servers.gpu}`);
 
@@ -104,7 +104,7 @@ describe('a cloud that loses Nightshift and its Redis during a drain', () => {
   });
   afterAll(() => site.close());
 
-  it('leaves hypervisors disabled, with no run working on them', async () => {
+  it('hypervisors stay disabled, with no run working on them, if Nightshift and its Redis are lost during a drain', async () => {
     await site.reached(await site.start('--option', `hosts=${HV05}`), 'succeeded');
     await until(async () => expect(Object.keys(await disabled())).toEqual(['hv05']));
     await site.start('--option', `hosts=${HV03}`);

@@ -64,7 +64,7 @@ describe('five hypervisors that need a new kernel', () => {
   });
   afterAll(() => site.close());
 
-  it('changes nothing in a dry run, and shows what it would do', async () => {
+  it('a dry run of a reboot campaign changes nothing, and shows what it would do', async () => {
     const before = await everything();
 
     const { exit, out } = await site.nightshift('run', 'reboot-hypervisors');
@@ -94,7 +94,7 @@ describe('five hypervisors that need a new kernel', () => {
     expect(night.mostOut).toBe(1);
   });
 
-  it('keeps running servers running and paused servers paused, and does not move stopped servers', async () => {
+  it('a reboot campaign keeps running servers running and paused servers paused, and does not move stopped servers', async () => {
     const { asleep, frozen, ...others } = await standing();
 
     expect(night.cutOff).toEqual([]);
@@ -109,7 +109,7 @@ describe('five hypervisors that need a new kernel', () => {
     expect(new Set(ALL.flatMap((name) => domainsOn(name).running))).toEqual(new Set(Object.values(awake)));
   });
 
-  it('sends one report whose counts add up', () => {
+  it('a reboot campaign sends one report whose counts add up', () => {
     const [mail, ...others] = site.mails();
 
     expect(others).toEqual([]);
@@ -119,7 +119,7 @@ describe('five hypervisors that need a new kernel', () => {
     expect(night.out).toContain(mail?.text.trim());
   });
 
-  it('reboots nothing in a second run', async () => {
+  it('a second campaign reboots nothing if all hypervisors are up to date', async () => {
     const before = await everything();
 
     const again = await watched(site);
@@ -151,7 +151,7 @@ describe('a night with many failures', () => {
   });
   afterAll(() => site.close());
 
-  it('still reboots the hypervisor that has no problem', () => {
+  it('reboots a healthy hypervisor even if the other hypervisors have problems', () => {
     expect(night).toMatchObject({ exit: 0, err: '', mostOut: 1, cutOff: [], rebooted: [HV05] });
     expect(kernelOf(HV05)).toBe(NEW_KERNEL);
   });
@@ -222,7 +222,7 @@ describe('a night with many failures', () => {
     [HV02, 'held'],
     [HV03, 'not checked'],
     [HV05, 'done'],
-  ])('explains why %s is %s', async (name, verdict) => {
+  ])('nightshift why reports the hypervisor %s as %s', async (name, verdict) => {
     const { exit, out } = await site.nightshift('why', 'hypervisor', name, '--json');
 
     expect(exit).toBe(0);

@@ -43,7 +43,7 @@ it('reboots four hypervisors, and asks the owner of a vTPM server for permission
   expect((await cloud.actions(servers.windows)).map(({ action }) => action)).toEqual(['create']);
 });
 
-it('reboots the fifth hypervisor once the owner agrees, and loses no server', async () => {
+it('reboots the hypervisor of a vTPM server once the owner agrees, and loses no server', async () => {
   await setMetadata(servers.windows, { 'nightshift:drain': 'stop' });
 
   await site.reached(runOf(campaign, HV03), 'succeeded');

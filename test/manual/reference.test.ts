@@ -39,7 +39,7 @@ describe('the reference', () => {
     await expect(text).toMatchFileSnapshot(page, 'Run `npm run docs` to update the page');
   });
 
-  test('describes every configuration key and job option', async () => {
+  test('the reference describes every configuration key and job option', async () => {
     const options = (await jobOptions()).flatMap(({ name, keys }) =>
       keys.map((key) => ({ ...key, path: `${name}: ${key.path}` })),
     );

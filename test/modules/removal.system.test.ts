@@ -39,7 +39,7 @@ function productWithout(modules: readonly string[]) {
 }
 
 // The import rules keep these modules from using each other, so removing all of them covers removing any one.
-it('compiles and starts without any of the optional modules', async () => {
+it('Nightshift compiles and starts without any of the optional modules', async () => {
   const product = productWithout(OPTIONAL);
 
   expect(await product.compile()).toBe('');

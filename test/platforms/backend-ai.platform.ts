@@ -55,7 +55,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('Backend.AI on a real host', { timeout: PLAT
     await machines?.close();
   });
 
-  it('replaces wsproxy with the app proxy, and notifies the users', async () => {
+  it('a Backend.AI upgrade replaces wsproxy with the app proxy, and notifies the users', async () => {
     await publish(machines, '25.13.0', withAppProxy('p1', 'p3'));
     const id = await daemon.start('--go', '--option', 'release=25.13.0');
     await approve(id, 'upgrade to 25.13.0');
@@ -81,7 +81,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('Backend.AI on a real host', { timeout: PLAT
     expect(await daemon.mail('available again')).toContain('To: users@example.org');
   });
 
-  it('does not stop the cluster if a dependency of the new release is missing', async () => {
+  it('does not stop the Backend.AI cluster if a dependency of the new release is missing', async () => {
     await publish(machines, '25.13.1', {
       ...withAppProxy('p1', 'p2', 'p3', 'p4'),
       agent: { requires: 'callosum' },

@@ -15,7 +15,7 @@ const LIST_USERS = [
 const version = spawnSync('openstack', ['--version'], { encoding: 'utf8' });
 
 describe.skipIf(version.status !== 0)('the openstack client (needs python3-openstackclient)', () => {
-  it.for(VARIANTS)('sends the expected requests for $title', async (variant) => {
+  it.for(VARIANTS)('the openstack client sends the expected requests for $title', async (variant) => {
     const { seen, cwd, home, env } = await setUpVariant(variant);
     const [program, ...args] = variant.service === 'identity' ? LIST_USERS : LIST_AGGREGATES;
 

@@ -77,7 +77,7 @@ async function boot(deployment: Deployment, folders: Record<string, string>) {
 }
 
 describe.skipIf(engine.missing)('a run is completed across an upgrade', { timeout: 1_800_000 }, () => {
-  it('completes a run while the container image is upgraded on one daemon after the other', async () => {
+  it('completes a run while the container image is upgraded on one daemon at a time', async () => {
     const [earlier, current] = ['localhost/nightshift:earlier', 'localhost/nightshift:test'];
     await docker('pull', 'valkey/valkey:9');
     await docker('build', '--tag', earlier, await sourcesOf(FIRST_RELEASE));
@@ -100,7 +100,7 @@ describe.skipIf(engine.missing)('a run is completed across an upgrade', { timeou
     await deployment.expectRunToFinish(nightshiftOn('daemon-2'), run);
   });
 
-  it('completes a run while a clone is upgraded under systemd, which reloads it, restarts it after a crash and stops after a configuration error', async () => {
+  it('completes a run while a Git checkout is upgraded under systemd, which reloads the daemon, restarts it after a crash and stops after a configuration error', async () => {
     const [earlier, current] = [await sourcesOf(FIRST_RELEASE), await sourcesOf('HEAD')];
     for (const dir of [earlier, current])
       await outputOf('npm', 'ci', '--omit=dev', '--omit=optional', '--prefix', dir);

@@ -32,7 +32,7 @@ it.each(suites)('finds no problem when $job is killed at every step', async ({ j
 });
 
 it.each(FAULTY_JOBS.map(([mistake, kind], i) => [mistake, kind, i] as const))(
-  'reports a job that %s: %s',
+  'the crash test for jobs reports a job that %s: %s',
   async (_, kind, i) => {
     const { findings } = await drill(sandbox, `faulty-${i}`, defaultTest({}));
     expect(findings.map((finding) => finding.kind)).toContain(kind);

@@ -106,7 +106,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     expect(await run.end()).toMatchObject(SUCCEEDED);
   });
 
-  it('keeps the lock after one node set has failed, until Ansible has finished on the other node set', async () => {
+  it('an EDPM update keeps its lock after one node set has failed, until Ansible has finished on the remaining node set', async () => {
     cloud.controllers.failing.set(SERVICES, 'compute');
     cloud.controllers.held.add('storage');
     const run = await cloud.start();
@@ -123,7 +123,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     expect(await created()).toEqual([OVN, SERVICES, SERVICES.replace('-a1', '-a2')]);
   });
 
-  it('keeps the lock after a cancellation, and finishes that update in the next run although a newer version is available', async () => {
+  it('a cancelled EDPM update keeps its lock, and the next run finishes it although a newer version is available', async () => {
     cloud.controllers.held.add('compute');
     const run = await cloud.start();
     await run.waitsFor(OVN);
@@ -142,7 +142,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     expect(await versions()).toBe('18.0.4 → 18.0.4');
   });
 
-  it('completes an update with an unchanged OVN image', async () => {
+  it('completes an EDPM update with an unchanged OVN image', async () => {
     cloud.controllers.isOvnUnchanged = true;
 
     expect(await (await cloud.start()).end()).toMatchObject(SUCCEEDED);
@@ -169,19 +169,22 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
       () => deployByHand('together', 'compute', 'storage'),
       'expects the new OVN image on storage',
     ],
-  ])('stops and suggests commands to investigate: %s', async (_, arrange, reason) => {
-    await arrange();
-    const { error } = await (await cloud.start(IMPATIENT)).end();
-    expect(error).toContain(reason);
+  ])(
+    'an EDPM update stops and suggests commands to investigate the problem: %s',
+    async (_, arrange, reason) => {
+      await arrange();
+      const { error } = await (await cloud.start(IMPATIENT)).end();
+      expect(error).toContain(reason);
 
-    cloud.controllers.reopensOvn = false;
-    await cloud.followAdvice(error);
+      cloud.controllers.reopensOvn = false;
+      await cloud.followAdvice(error);
 
-    expect(await (await cloud.start()).end()).toMatchObject(SUCCEEDED);
-    expect(await versions()).toBe('18.0.4 → 18.0.4');
-  });
+      expect(await (await cloud.start()).end()).toMatchObject(SUCCEEDED);
+      expect(await versions()).toBe('18.0.4 → 18.0.4');
+    },
+  );
 
-  it('continues when it is resumed after a missing service was added', async () => {
+  it('an EDPM update continues when it is resumed after a missing service was added', async () => {
     const run = await cloud.start('extraServices=[gpu-driver]');
     expect((await run.end()).error).toContain('there is no OpenStackDataPlaneService named gpu-driver');
     expect(await versions()).toBe('18.0.3 → 18.0.3');
@@ -196,7 +199,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     ]);
   });
 
-  it('uses the service type update on older operators', async () => {
+  it('an EDPM update uses the service type "update" with older versions of openstack-operator', async () => {
     await cloud.oc('delete osdps update-services update-system');
 
     expect((await cloud.site.nightshift('run', 'update-edpm')).out).toContain('in a single phase');
@@ -207,7 +210,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     expect((await cloud.deployments())[SERVICES]?.servicesOverride).toEqual(['update']);
   });
 
-  it('adds package exclusions to those of each node set', async () => {
+  it('adds the configured package exclusions to the exclusions of each EDPM node set', async () => {
     const run = await cloud.start('phase=system', 'excludePackages=[kernel]');
 
     expect(await run.end()).toMatchObject(SUCCEEDED);

@@ -107,7 +107,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     expect(await guards()).toEqual(['no', 'no', 'no']);
   });
 
-  it('restarts the service instead of rebooting a member whose next kernel cannot boot', async () => {
+  it('restarts the service instead of rebooting a Galera member whose next kernel cannot boot', async () => {
     await machines.sh(
       'ctl1',
       'echo 99.0-new | tee /run/next-kernel /boot/vmlinuz-99.0-new; touch /lib/systemd/system/mariadb.service',
@@ -123,7 +123,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     expect(takeEvents(machines)).toEqual(oneByOne('ctl1'));
   });
 
-  it('reboots that member once its kernel is accepted', async () => {
+  it('reboots a Galera member once its next kernel is accepted', async () => {
     await using daemon = await daemonWith({});
 
     expect((await daemon.run('--go')).report?.headline).toBe(

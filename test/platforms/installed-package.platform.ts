@@ -43,7 +43,7 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
-it('runs the demo, and the commands that it prints', async () => {
+it('the installed package runs the demo, and the commands that the demo prints', async () => {
   const out = await run('nightshift', 'demo', '--hypervisors', '6', '--servers', '18', '--pace', '120');
   const printed = out.match(/(?<= {2})nightshift --config .*/g) ?? [];
 
@@ -52,7 +52,7 @@ it('runs the demo, and the commands that it prints', async () => {
   for (const command of printed) expect(await run('sh', '-c', command)).toMatch(/hv\d\d/);
 }, 900_000);
 
-it("runs a site's TypeScript job, also in a worker thread", async () => {
+it('the installed package runs a custom TypeScript job, including in a worker thread', async () => {
   expect(await run('nightshift', '-c', 'site.yaml', 'run', 'square', '-o', 'number=12')).toContain(
     'It is 144',
   );
@@ -63,23 +63,26 @@ it.for([
   ['zsh', 'zsh -f', 'autoload compinit; compinit -u; source <(nightshift completion zsh)'],
   ['zsh', 'zsh -df', 'nightshift completion zsh >_nightshift; fpath+=(~); autoload compinit; compinit -u -D'],
   ['fish', 'fish', 'set fish_autosuggestion_enabled 0; nightshift completion fish | source'],
-] as const)('completes on Tab in %s (%s; %s)', async ([shell, start, setup], { skip, onTestFinished }) => {
-  skip(!has('tmux') || !has(shell), `needs tmux and ${shell}`);
-  const tmux = (...args: string[]) => run('tmux', '-S', join(home, `tmux ${start}`), ...args);
-  const screen = () => expect.poll(() => tmux('capture-pane', '-p'), { timeout: 120_000, interval: 250 });
-  // Without this folder, fish starts to parse all manual pages in the background.
-  mkdirSync(join(home, '.local/share/fish/generated_completions'), { recursive: true });
-  await tmux('new-session', '-d', '-x', '200', start);
-  onTestFinished(async () => void (await tmux('kill-server')));
-  await tmux('send-keys', `${setup}; echo 'is' ready`, 'Enter');
-  await screen().toContain('is ready');
+] as const)(
+  'tab completion works in %s (%s; %s)',
+  async ([shell, start, setup], { skip, onTestFinished }) => {
+    skip(!has('tmux') || !has(shell), `needs tmux and ${shell}`);
+    const tmux = (...args: string[]) => run('tmux', '-S', join(home, `tmux ${start}`), ...args);
+    const screen = () => expect.poll(() => tmux('capture-pane', '-p'), { timeout: 120_000, interval: 250 });
+    // Without this folder, fish starts to parse all manual pages in the background.
+    mkdirSync(join(home, '.local/share/fish/generated_completions'), { recursive: true });
+    await tmux('new-session', '-d', '-x', '200', start);
+    onTestFinished(async () => void (await tmux('kill-server')));
+    await tmux('send-keys', `${setup}; echo 'is' ready`, 'Enter');
+    await screen().toContain('is ready');
 
-  for (const [typed, completed] of [
-    ['nightshift -c sit\trun squ\t--op\t\t3', 'nightshift -c site.yaml run square --option number=3'],
-    ['nightshift runs --state=fa\t', 'nightshift runs --state=failed'],
-    ['nightshift -c ~/site.yaml sho\tsq\t', /show square\\?~\d{8}T/],
-  ] as const) {
-    await tmux('send-keys', 'C-u', typed);
-    await screen().toMatch(completed);
-  }
-});
+    for (const [typed, completed] of [
+      ['nightshift -c sit\trun squ\t--op\t\t3', 'nightshift -c site.yaml run square --option number=3'],
+      ['nightshift runs --state=fa\t', 'nightshift runs --state=failed'],
+      ['nightshift -c ~/site.yaml sho\tsq\t', /show square\\?~\d{8}T/],
+    ] as const) {
+      await tmux('send-keys', 'C-u', typed);
+      await screen().toMatch(completed);
+    }
+  },
+);

@@ -180,7 +180,7 @@ describe.skipIf(!isAble)(
       }
     }
 
-    it('checks the backups on seven nights, and finds the damaged one', async () => {
+    it('a scheduled job checks the backups on seven nights, and finds the damaged backup', async () => {
       for (let night = 1; night <= 7; night += 1) {
         const dump = gzipSync(`night ${night}`);
         for (const name of DB)
@@ -211,7 +211,7 @@ describe.skipIf(!isAble)(
       }
     });
 
-    it('cleans the logs', async () => {
+    it('a log cleanup job cleans the logs on the hosts', async () => {
       expect(await disturb(await start('clean-logs'), 20)).toMatchObject({ state: 'succeeded' });
       for (const name of hosts.keys()) expect(readdirSync(pathOn(name, '/var/log'))).toEqual(['new.gz']);
     });

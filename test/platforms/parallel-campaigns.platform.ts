@@ -30,7 +30,7 @@ it('violates no safety rule in 50 campaigns on the real engine', { timeout: HOUR
   expect(totals.parallel).toBeGreaterThan(40);
 });
 
-it('reports no violation if no bug was introduced', async () => {
+it('the safety check for parallel campaigns reports no violation if no bug was introduced', async () => {
   const unchecked = await schedulerWith(WITHOUT_CHECKER);
   for (const seed of seeds(500)) {
     const { audit, counts } = new ModelCampaign(seed, unchecked).play();

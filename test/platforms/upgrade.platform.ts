@@ -46,7 +46,7 @@ async function countHandovers({ redis }: MixedSite, generations: ReadonlyMap<num
 }
 
 it.skipIf(!HAS_RELEASE)(
-  `loses and repeats nothing in upgrades and downgrades (needs ${RELEASE} in the git history)`,
+  `loses and repeats no work when Nightshift is upgraded or downgraded (needs ${RELEASE} in the git history)`,
   { timeout: 1_800_000 },
   async () => {
     const site = await openMixedSite();

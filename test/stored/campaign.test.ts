@@ -63,11 +63,11 @@ describe.each(formatsWith('cloud'))('a campaign that was under way when %s was s
       await control.approve(run, { key: `stop ${id}`, answer: 'yes', ...KIM });
   }
 
-  it('completes the stored campaign and every other stored run', async () => {
+  it('completes a campaign and all other runs that an earlier release stored', async () => {
     expect(await unfinished(installation, before)).toEqual([]);
   });
 
-  it('repeats no finished step, and harms no server', () => {
+  it('repeats no finished step and harms no server when continuing a campaign from an earlier release', () => {
     const { log, acts, world } = site;
     const seen = { log, state: world.state, notes: [], report: undefined, handback: [], outAtOnce: 1 };
     expect(whatWentWrong(seen)).toEqual([]);
@@ -76,7 +76,7 @@ describe.each(formatsWith('cloud'))('a campaign that was under way when %s was s
     expect(acts).toEqual(['rotate-keys hv04', 'restart-agents hv04', 'restart-agents hv05']);
   });
 
-  it('continues following the migration that was in progress', () => {
+  it('continues monitoring a migration that was in progress under an earlier release', () => {
     const asked = site.log.flatMap((each) =>
       each.what === 'migration asked' && each.from === 'hv06' ? [each.server] : [],
     );
@@ -84,19 +84,19 @@ describe.each(formatsWith('cloud'))('a campaign that was under way when %s was s
     expect(asked.length).toBeGreaterThan(1);
   });
 
-  it('sends each mail exactly once, including the mails that were queued', () => {
+  it('sends each mail exactly once after an upgrade, including the mails that were queued', () => {
     expect(before.mails.unsent.length).toBeGreaterThan(0);
     expectMailsOnce(installation, before);
   });
 
-  it('mails no owner while the breaker is open, and no owner who is exempt or whose address has bounced', () => {
+  it('after an upgrade, mails no owner while the circuit breaker is open, and no owner who is exempt or whose address has bounced', () => {
     const owners = installation.mails.filter(({ to }) => !OPERATORS.includes(to[0]!));
     expect(owners.map(({ to, headers }) => [...to, headers['X-Nightshift-Run']])).toEqual([
       ['dave@delta.example', 'patch-compliance~20261126T090000Z'],
     ]);
   });
 
-  it('starts exactly one run for each scheduled time', async () => {
+  it('starts exactly one run for each scheduled time after an upgrade', async () => {
     const history = await installation.engine.cron.history();
     expect(history.map(({ at, job, run, leftOut }) => `${at} ${run === undefined ? leftOut : job}`)).toEqual([
       '2026-11-26T10:00:00.000Z read-bounces',
@@ -111,7 +111,7 @@ describe.each(formatsWith('cloud'))('a campaign that was under way when %s was s
     ]);
   });
 
-  it("keeps the operators' stored decisions and the request that started the campaign", async () => {
+  it("an upgrade keeps the operators' stored decisions and the request that started the campaign", async () => {
     const { engine } = installation;
     const now = new Date(site.world.now);
     expect((await listClaims(engine.control, now)).map(({ hypervisor }) => hypervisor)).toEqual(['hv03']);
@@ -120,7 +120,7 @@ describe.each(formatsWith('cloud'))('a campaign that was under way when %s was s
     expect(bounced.toSorted()).toEqual(['bob@beta.example', 'carol@gamma.example', 'heidi@theta.example']);
     expect(await engine.runOf(TONIGHT)).toBe('reboot-hypervisors~20261124T223000Z');
   });
-  it('leaves Redis in a state in which a daemon can execute new runs', async () => {
+  it('a daemon can execute new runs after completing the runs of an earlier release', async () => {
     await installation.engine.close();
     const { engine } = await openMortalEngine(testBed, site, { jobs: await ownJobs() });
     await engine.start();

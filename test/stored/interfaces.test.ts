@@ -99,7 +99,7 @@ it('has a recorded successful output for every released command, apart from list
   expect(new Set(unlisted)).toEqual(new Set(WITHOUT_OUTPUT));
 });
 
-it('reports an interface that has disappeared, and accepts new ones', () => {
+it('the compatibility check reports an interface that has disappeared, and accepts new interfaces', () => {
   const released = formatListing(
     new Map([
       ['run', ['--go', '--follow']],

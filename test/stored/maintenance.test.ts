@@ -47,17 +47,17 @@ describe.each(formatsWith('maintenance'))('maintenance that was under way when %
     await site?.close();
   });
 
-  it('completes all stored runs, except the campaign in which a hypervisor hung', async () => {
+  it('completes all runs that an earlier release stored, except a campaign in which a hypervisor hung', async () => {
     expect(await unfinished(installation, before)).toEqual([expect.stringMatching(`^${HUNG} failed`)]);
   });
 
-  it('returns every hypervisor to service', async () => {
+  it('returns every hypervisor to service after continuing maintenance from an earlier release', async () => {
     const { cloud } = site.clients('audit-cloud', (work) => work);
     for (const name of ['hv02', 'hv03', 'hv06'])
       expect((await cloud.service(name)).disabled, name).toBeUndefined();
   });
 
-  it('repeats no finished step', () => {
+  it('repeats no finished step when continuing maintenance from an earlier release', () => {
     expect(site.resets).toEqual(['hv02']);
     const booted = site.cloud.log.flatMap((each) => (each.what === 'booted' ? [each.hypervisor] : []));
     expect(booted).toEqual(['hv02', 'hv03']);
@@ -71,5 +71,6 @@ describe.each(formatsWith('maintenance'))('maintenance that was under way when %
     ]);
   });
 
-  it('sends each mail once', () => expectMailsOnce(installation, before));
+  it('sends each mail once when continuing maintenance from an earlier release', () =>
+    expectMailsOnce(installation, before));
 });

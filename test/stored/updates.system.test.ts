@@ -38,11 +38,11 @@ describe.each(formatsWith('updates'))('updates that were half-way when %s was st
     site?.close();
   });
 
-  it('completes all stored update runs', async () => {
+  it('completes all update runs that an earlier release stored', async () => {
     expect(await unfinished(installation, before)).toEqual([]);
   });
 
-  it('repeats no finished step', () => {
+  it('repeats no finished step when continuing updates from an earlier release', () => {
     const { machines, manager, operators, bastion, cluster, releases } = site;
     const done = {
       machines: machines.actions,
@@ -90,5 +90,6 @@ describe.each(formatsWith('updates'))('updates that were half-way when %s was st
     });
   });
 
-  it('sends each mail exactly once', () => expectMailsOnce(installation, before));
+  it('sends each mail exactly once when continuing updates from an earlier release', () =>
+    expectMailsOnce(installation, before));
 });

@@ -101,7 +101,7 @@ describe('endOfWork', () => {
       grace: '1d',
       due: '2026-10-25T17:00Z',
     },
-  ])('the due date is $what', ({ start, grace, due }) => {
+  ])('the due date for a patch is $what', ({ start, grace, due }) => {
     expect(end(start, grace)).toBe(due);
   });
 
@@ -123,7 +123,7 @@ describe('endOfWork', () => {
     expect(endOfWork(due, parseOffset('+0d')!, LONDON)).toEqual(due);
   });
 
-  it('counts every day as a working day if holidays cover a whole year', () => {
+  it('counts every day as a working day if the configured holidays cover a whole year', () => {
     const holidays = [{ from: '2020-01-01', to: '2099-12-31' }];
 
     expect(end('2026-11-20T09:00Z', '2wd', { ...LONDON, holidays })).toBe('2026-11-22T17:00Z');

@@ -62,7 +62,7 @@ export function describeSource(
     });
     afterEach(() => side.close());
 
-    it('reads an empty source, and picks up announcements that arrive later', async () => {
+    it('reads an empty announcement source, and picks up announcements that arrive later', async () => {
       const empty = await readOn(side.open());
       await side.add('one');
 
@@ -145,20 +145,20 @@ export function describeSource(
         expect(item.isCut).toBe(item.raw.length === 400);
     });
 
-    it('reads the source from the start if the cursor belongs to a different source', async () => {
+    it('reads an announcement source from the start if the saved cursor belongs to a different source', async () => {
       await side.add('one');
 
       expect((await readOn(side.open(), { odd: 'cursor', offset: 'x', uid: 'x' })).subjects).toEqual(['one']);
     });
 
-    it('does not read the source after the run was aborted', async () => {
+    it('does not read an announcement source after the run was aborted', async () => {
       await side.add('one');
       const stopped = { most: 1, maxBytes: 1000, signal: AbortSignal.abort(new Error('the run is over')) };
 
       await expect(side.open().read(undefined, stopped)).rejects.toThrow('the run is over');
     });
 
-    it('throws an error that says whether a retry can help if the source fails', async () => {
+    it('throws an error that says whether a retry can help if an announcement source fails', async () => {
       await side.add('one');
       await side.breakDown();
 

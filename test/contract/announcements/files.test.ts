@@ -120,7 +120,7 @@ describe('a folder of mails', () => {
     expect((await readOn(open(), cursor)).subjects).toEqual(['two']);
   });
 
-  it('reads the folder from the start after the clock was set back, so that no mail is missed', async () => {
+  it('reads a mail folder from the start after the clock was set back, so that no mail is missed', async () => {
     await putFile(join(dir, 'a.eml'), mailOf('one'));
     const tomorrow = { changedNs: String(BigInt(Date.now() + 86_400_000) * 1_000_000n), name: 'z.eml' };
 
@@ -225,7 +225,7 @@ describe('an mbox', () => {
     ]);
   });
 
-  it('reads an extremely long line without storing more bytes than requested', async () => {
+  it('reads an extremely long line in an mbox file without storing more bytes than requested', async () => {
     write(`Subject: one\n\n${'x'.repeat(3_000_000)}\nFrom me 10:00 2026\n`, mailOf('two'));
 
     const page = await open().read(undefined, { most: 9, maxBytes: 1000, signal: never });

@@ -38,7 +38,7 @@ export function coldMigrationContract(open: () => CloudBench, api?: () => Bench)
     });
   });
 
-  it('frees the source after a cold migration is confirmed', async () => {
+  it('frees the resources on the source hypervisor after a cold migration is confirmed', async () => {
     const server = await resized('confirmed');
 
     await bench.cloud.confirmResize(server);

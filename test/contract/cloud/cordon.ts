@@ -32,7 +32,7 @@ export function cordonContract(open: () => CloudBench, api?: () => Bench): void 
     expect(await bench.cloud.service(name)).toMatchObject({ disabled: REASON });
   });
 
-  it('clears the reason when a hypervisor is enabled, even if it is enabled repeatedly', async () => {
+  it('clears the disable reason when a hypervisor is enabled, even if it is enabled repeatedly', async () => {
     await bench.cloud.cordon(name, REASON);
 
     await bench.cloud.uncordon(name);
@@ -87,7 +87,7 @@ export function cordonContract(open: () => CloudBench, api?: () => Bench): void 
       { status: 'away' },
       "Invalid input for field/attribute status. Value: away. 'away' is not one of ['enabled', 'disabled']",
     ],
-  ])('rejects the service update %j', async (body, message) => {
+  ])('rejects the compute service update %j', async (body, message) => {
     const refused = await put(body);
 
     expect([refused.status, refused.body]).toEqual([400, { badRequest: { code: 400, message } }]);

@@ -150,7 +150,7 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
     });
   });
 
-  it('reads all pages of a list by following the links', async () => {
+  it('reads all pages of an OpenStack list by following the pagination links', async () => {
     const seen: string[] = [];
     let path = '/servers/detail?all_tenants=1&limit=4';
     while (path !== '') {

@@ -96,7 +96,7 @@ export function lostCellContract(open: () => Bench): void {
     );
   }
 
-  it('fails most calls immediately while a cell refuses connections', async () => {
+  it('fails most API calls immediately while a Nova cell refuses connections', async () => {
     const { id: service } = await bench.cloud.service(hv[1]);
     const impatient = openStackCloud(
       { ...bench.side.settings, timing: { retryForMs: 0 } },

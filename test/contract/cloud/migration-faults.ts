@@ -27,16 +27,19 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
     ['prefail', 'failed', 'Migration error: lab:migrate=prefail'],
     // Nova does not record rollbacks by the hypervisor itself.
     ['fail', 'failed', undefined],
-  ])('leaves the server running on its source after %s, with the reason', async (migrates, status, why) => {
-    const server = await bench.create(migrates, { on: hv[0], migrates });
+  ])(
+    'leaves the server running on its source hypervisor after %s, and reports the reason',
+    async (migrates, status, why) => {
+      const server = await bench.create(migrates, { on: hv[0], migrates });
 
-    await bench.cloud.liveMigrate(server, hv[1]);
+      await bench.cloud.liveMigrate(server, hv[1]);
 
-    // Some have the status `error` first, and `failed` after the rollback.
-    await bench.until(async () => expect(await bench.ended(server)).toMatchObject({ status }));
-    await expectWhole(server, hv[0]);
-    await bench.until(async () => expect(await bench.cloud.whyMigrationFailed(server)).toBe(why));
-  });
+      // Some have the status `error` first, and `failed` after the rollback.
+      await bench.until(async () => expect(await bench.ended(server)).toMatchObject({ status }));
+      await expectWhole(server, hv[0]);
+      await bench.until(async () => expect(await bench.cloud.whyMigrationFailed(server)).toBe(why));
+    },
+  );
 
   it('accepts a live migration to the server’s current hypervisor, but does not move the server', async () => {
     const server = await bench.create('self', { on: hv[0] });

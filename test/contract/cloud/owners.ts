@@ -17,7 +17,7 @@ export function ownersContract(open: () => CloudBench, api?: () => Bench): void 
     expect(await bench.cloud.projectContacts([NOBODY.projectId])).toEqual({});
   });
 
-  it('prefers the contact in the server’s metadata', async () => {
+  it('prefers the contact address in a server’s metadata when looking up its owner', async () => {
     const named = { ...NOBODY, metadata: { 'nightshift:owner': 'ops@alpha.example' } };
 
     expect(await bench.cloud.owners([named, { ...NOBODY, id: 'b' }])).toEqual({
@@ -41,7 +41,7 @@ export function ownersContract(open: () => CloudBench, api?: () => Bench): void 
     expect(await bench.cloud.projectNames([projectId, NOBODY.projectId])).toEqual({ [projectId]: project });
   });
 
-  it('falls back to the Keystone address of the user who created the server', async () => {
+  it("falls back to the Keystone mail address of a server's creator when looking up its owner", async () => {
     const { name } = api().side.tenant;
     const { id, email } = await userNamed(api(), name);
 

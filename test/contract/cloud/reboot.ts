@@ -47,7 +47,7 @@ export function rebootContract(open: () => Bench): void {
     });
   });
 
-  it('returns the exit status of a command', async () => {
+  it('returns the exit status of a command that runs on a hypervisor', async () => {
     expect(await run('sh', '-c', 'echo out; echo err >&2; exit 3')).toMatchObject({
       exit: 3,
       stdout: 'out\n',
@@ -65,7 +65,7 @@ export function rebootContract(open: () => Bench): void {
     expect(await boot()).toEqual(before);
   });
 
-  it('drops SSH connections during a reboot, and comes back with a new boot ID and the next kernel', async () => {
+  it('a hypervisor drops SSH connections during a reboot, and comes back with a new boot ID and the next kernel', async () => {
     const before = await boot();
     const service = await bench.cloud.service(name);
 
@@ -102,7 +102,7 @@ export function rebootContract(open: () => Bench): void {
     expect(await bench.cloud.allocatedOn(ids.runs)).toEqual([name]);
   });
 
-  it('starts the stopped guests again on request', async () => {
+  it('starts the guests that a reboot has stopped when asked to', async () => {
     await bench.until(async () => expect((await bench.act(ids.runs, { 'os-start': null })).status).toBe(202));
 
     await bench.until(async () => expect(await bench.serverOf(ids.runs)).toMatchObject({ status: 'ACTIVE' }));

@@ -62,7 +62,7 @@ export function serviceContract(open: () => CloudBench, api?: () => Bench): void
 
   if (api === undefined) return;
 
-  it('fails to list hypervisors from microversion 2.88 on while a dead compute service still counts as up', async () => {
+  it('fails to list hypervisors with microversion 2.88 or later while a dead compute service still counts as up', async () => {
     await bench.side.crash(name);
 
     const [newer, older, fleet] = await Promise.all([

@@ -27,7 +27,7 @@ export function signInContract(open: () => Bench): void {
     }
   });
 
-  it('fails with a permanent error if the password is wrong', async () => {
+  it('fails with a permanent error if the OpenStack password is wrong', async () => {
     const { settings } = bench.side;
     if (settings.credential.kind !== 'password') throw new Error('the contract signs in with a password');
     const cloud = openStackCloud({ ...settings, credential: { ...settings.credential, password: 'wrong' } });
@@ -39,7 +39,7 @@ export function signInContract(open: () => Bench): void {
     });
   });
 
-  it('requires a token for every call', async () => {
+  it('requires a token for every OpenStack API call', async () => {
     const { status, body } = await bench.nova('GET', '/servers/detail', { token: 'nobody' });
 
     expect([status, body.error.message]).toEqual([401, 'The request you have made requires authentication.']);

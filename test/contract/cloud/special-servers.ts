@@ -50,7 +50,7 @@ export function specialServerContract(open: () => CloudBench, api?: () => Bench)
 
   if (api === undefined) return;
 
-  it("lists a server's shares from microversion 2.97 on", async () => {
+  it("lists a server's Manila shares with microversion 2.97 or later", async () => {
     const minor = Math.min(bench.side.newestMinor, 97);
 
     const answer = await api().nova('GET', `/servers/${ids.vtpm}/shares`, { microversion: `2.${minor}` });

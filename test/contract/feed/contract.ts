@@ -59,7 +59,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       expect(ids?.toSorted()).toEqual(['CVE-2024-1086', 'CVE-2024-6387']);
     });
 
-    it('puts the most severe tag of a finding first', () => {
+    it('puts the most severe tag of a vulnerability finding first', () => {
       const tags = listed(VULNERABLE).flatMap(({ findings }) => findings.map((each) => each.tags));
 
       for (const each of tags.filter((given) => given.length > 1))
@@ -74,7 +74,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       expect(NOW.getTime() - silentFrom).toBeLessThan(86_400_000);
     });
 
-    it('reports a machine that has stopped reporting as such, and never as patched', () => {
+    it('lists a machine that has stopped reporting as not reporting, and never as patched', () => {
       const { subjects, heard, silentFrom } = evidence(SILENT);
 
       expect(subjects.length > 0 || heard === 'no').toBe(true);
@@ -94,7 +94,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       expect(listed(HOSTILE).map(({ hostname }) => hostname)).toEqual([HOSTILE.name]);
     });
 
-    it('lists no machines other than those in the feed', () => {
+    it('lists only the machines that are in the vulnerability feed', () => {
       const known = new Set<string | undefined>(MACHINES.flatMap(({ name, id }) => [name, id]));
 
       expect(
@@ -102,7 +102,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       ).toEqual([]);
     });
 
-    it('returns times in UTC', () => {
+    it('returns the times from a vulnerability feed in UTC', () => {
       const times = poll.hosts.flatMap(({ lastReport, findings }) => [
         lastReport,
         ...findings.map(({ advisedAt }) => advisedAt),
@@ -113,7 +113,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       if (side.tellsTimes) expect(listed(VULNERABLE)[0]?.lastReport).toBe(NOW.toISOString());
     });
 
-    it('gives the same result when polled again', async () => {
+    it('a vulnerability feed returns the same result when it is polled again', async () => {
       const again = await side.feed.poll(never);
       const timeless = (hosts: readonly ReportedHost[]) =>
         hosts.map((host) =>
@@ -131,7 +131,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       );
     });
 
-    it('marks a poll as incomplete if data is missing, and gives the reason', async () => {
+    it('marks a poll of a vulnerability feed as incomplete if data is missing, and gives the reason', async () => {
       await side.spoil();
 
       const spoilt = await side.feed.poll(never);

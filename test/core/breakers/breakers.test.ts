@@ -22,7 +22,7 @@ const three = {
 };
 
 describe('the circuit breaker for all reboots', () => {
-  it('the reboot breaker opens when the configured number of hypervisors were left disabled within the configured days', () => {
+  it('the circuit breaker for reboots opens when the configured number of hypervisors were left disabled within the configured number of days', () => {
     const open = openBreakers({}, three, { rule: RULE, now: NOW });
 
     expect(open).toEqual({
@@ -56,11 +56,11 @@ describe('the circuit breaker for all reboots', () => {
       records: three,
       table: { 'reboot-hypervisors': closed('2026-11-20T23:00:00Z') },
     },
-  ])('the reboot breaker stays closed when $what', ({ records, table }) => {
+  ])('the circuit breaker for reboots stays closed when $what', ({ records, table }) => {
     expect(openBreakers(table, records, { rule: RULE, now: NOW })).toEqual({});
   });
 
-  it('the reboot breaker stays open and keeps its original reason until an operator closes it', () => {
+  it('the circuit breaker for reboots stays open and keeps its original reason until an operator closes it', () => {
     const row: Breaker = { state: 'open', since: '2026-10-01T22:00:00Z', why: 'hv1 was left disabled' };
 
     expect(openBreakers({ 'reboot-hypervisors': row }, {}, { rule: RULE, now: NOW })).toEqual({
@@ -73,7 +73,7 @@ describe('the circuit breaker for one kernel version', () => {
   const rule = { ...RULE, perKernel: true };
   const records = { hv1: failed('2026-11-01T23:00:00Z'), hv2: failed('2026-11-23T23:00:00Z', '6.1.0-29') };
 
-  it('a breaker opens for each kernel version with which a hypervisor failed, however long ago', () => {
+  it('a circuit breaker opens for each kernel version with which a hypervisor failed, however long ago', () => {
     expect(Object.keys(openBreakers({}, records, { rule, now: NOW }))).toEqual([
       'kernel 6.1.0-28',
       'kernel 6.1.0-29',
@@ -83,7 +83,7 @@ describe('the circuit breaker for one kernel version', () => {
     );
   });
 
-  it('a kernel breaker that an operator closed opens again only for new failures', () => {
+  it('after an operator closes the circuit breaker for a kernel, only new failures open it again', () => {
     const table = { 'kernel 6.1.0-28': closed('2026-11-02T09:00:00Z') };
     const again = { ...records, hv3: failed('2026-11-03T23:00:00Z') };
 
@@ -92,7 +92,7 @@ describe('the circuit breaker for one kernel version', () => {
   });
 });
 
-it('whyBroken says when and why a breaker opened, and how to reset it', () => {
+it('explains when and why a circuit breaker opened, and how to reset it', () => {
   const breakers = {
     'kernel 6.1': { state: 'open', since: '2026-11-23T23:00:00Z', why: 'hv1 failed' } as const,
   };

@@ -85,7 +85,7 @@ function mails(): string[] {
 }
 
 describe('a failing job', () => {
-  it('reports the failure by mail and webhook, and lists the job as failing until it succeeds again', async () => {
+  it('reports a failed job by mail and webhook, and lists the job as failing until it succeeds again', async () => {
     const failed = await site.ping({ trouble: 'for good' });
     await site.ping({ trouble: 'for good' });
     await eventually('the mail', async () => mails().length > 0);
@@ -126,7 +126,7 @@ describe('a failing job', () => {
   });
 });
 
-it('suggests commands that also work from another directory and without NIGHTSHIFT_CONFIG', async () => {
+it('alerts suggest commands that work from any directory and without NIGHTSHIFT_CONFIG', async () => {
   const commands = posts.flatMap(({ post }) => post.text.match(/\S*nightshift(?:\.js)?(?: \S+)+/g) ?? []);
   const env = { PATH: process.env.PATH, HOME: site.dir, HOOK: hook, SIGN, ...COMPILE_CACHE };
 
@@ -136,7 +136,7 @@ it('suggests commands that also work from another directory and without NIGHTSHI
 });
 
 describe('the daemon', () => {
-  it('sends heartbeats, and shuts down without delay', async () => {
+  it('the daemon sends heartbeats, and shuts down without delay', async () => {
     const [time = ''] = readFileSync(join(site.dir, 'state/heartbeat'), 'utf8').split(' ');
     await eventually(
       'the next',

@@ -14,7 +14,7 @@ beforeEach(async () => {
 });
 afterEach(() => site.close());
 
-it('lists open breakers with their reasons, and lets the job continue after reset-breaker', async () => {
+it('lists open circuit breakers with their reasons, and lets the job continue after reset-breaker', async () => {
   const shown = await site.nightshift('breaker');
   const reset = await site.nightshift('reset-breaker', 'reboot-hypervisors', '--reason', 'a bad DIMM');
   const after = await site.json('breaker');
@@ -31,7 +31,7 @@ it('lists open breakers with their reasons, and lets the job continue after rese
   ]);
 });
 
-it('reset-breaker requires a reason and the name of an open breaker', async () => {
+it('reset-breaker requires a reason and the name of an open circuit breaker', async () => {
   const unsaid = await site.nightshift('reset-breaker', 'reboot-hypervisors');
   const slip = await site.nightshift('reset-breaker', 'reboot-hypervisor', '--reason', 'x');
   await site.nightshift('reset-breaker', 'reboot-hypervisors', '--reason', 'x');

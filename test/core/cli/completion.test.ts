@@ -26,7 +26,7 @@ it.each([
   ['-c ', [':files']],
   ['show ', [expect.stringMatching(/^send-ping~/)]],
   ['-c missing.yaml show ', []],
-])('completes "%s"', async (line, values) => {
+])('offers shell completions for the input "%s"', async (line, values) => {
   const { exit, out, err } = await site.nightshift('__complete', '--', ...line.split(' '));
 
   expect({ exit, err, values: out.match(/^[^\t\n]+/gm) ?? [] }).toEqual({ exit: 0, err: '', values });

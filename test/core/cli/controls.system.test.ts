@@ -107,7 +107,7 @@ describe('a running daemon whose configuration was broken after its start', () =
     expect(killed).toMatchObject({ exit: 0, err: expect.stringMatching(ELSEWHERE) });
   });
 
-  it('does not connect to a different Redis when the configuration no longer names one', async () => {
+  it('does not connect to a different Redis when the Redis setting has been removed from the configuration', async () => {
     const text = readFileSync(config(), 'utf8');
     site.write('nightshift.yaml', text.replace('stateDir: state', 'statedir: state'));
 
@@ -172,7 +172,7 @@ describe('commands in an installation that has no state yet', () => {
   const inFolder = (cwd: string, ...args: string[]) =>
     runCommand({ args, cwd, env: { PATH: process.env.PATH } });
 
-  it('reports that there are no runs, and creates no files', async () => {
+  it('reports that a new installation has no runs, and creates no files', async () => {
     const cwd = folder();
 
     const [listed, json] = [await inFolder(cwd, 'runs'), await inFolder(cwd, 'runs', '--json')];
@@ -187,7 +187,7 @@ describe('commands in an installation that has no state yet', () => {
     expect(readdirSync(cwd)).toEqual([]);
   });
 
-  it('refuses a freeze, because it would have no effect', async () => {
+  it('refuses a freeze in an installation that has no state yet, because the freeze would have no effect', async () => {
     const cwd = folder();
 
     const { exit, err } = await inFolder(cwd, 'freeze');

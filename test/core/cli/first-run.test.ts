@@ -49,14 +49,14 @@ beforeAll(async () => {
 afterAll(() => Promise.all([site.close(), cloud.close(), relay.close()]));
 
 describe('init', () => {
-  it('asks which cloud to use if there are several', async () => {
+  it('nightshift init asks which cloud to use if there are several', async () => {
     const { exit, err } = await site.nightshift('-c', 'new/site.yaml', 'init');
 
     expect({ exit, err }).toEqual({ exit: 2, err: expect.stringContaining('prod and stale') });
     expect(existsSync(join(site.dir, 'new'))).toBe(false);
   });
 
-  it('writes a valid configuration with a token hash, and creates an SSH key if there is none', async () => {
+  it('nightshift init writes a valid configuration with a token hash, and creates an SSH key if there is none', async () => {
     const { out } = await site.nightshift('-c', 'new #1/site.yaml', 'init', '--cloud', 'prod');
 
     const token = /ns_[\w-]{43}/.exec(out)![0];
@@ -76,7 +76,7 @@ describe('init', () => {
     });
   });
 
-  it('never overwrites a configuration', async () => {
+  it('nightshift init never overwrites an existing configuration', async () => {
     const before = read('nightshift.yaml');
 
     expect((await site.nightshift('init', '--cloud', 'prod')).exit).toBe(2);
@@ -150,13 +150,13 @@ describe('the configuration that init writes, with mail and a feed added', () =>
     };
   }
 
-  it('leaves the schedule out, so that arming the job does not start unattended reboots', () => {
+  it('the configuration from nightshift init has no schedule, so that arming a job does not start unattended reboots', () => {
     expect(written.jobs).toEqual({
       'reboot-hypervisors': expect.not.objectContaining({ schedule: expect.anything() }),
     });
   });
 
-  it('reports an aggregate that does not exist, also in a dry run', async () => {
+  it('reports a host aggregate that does not exist, even in a dry run', async () => {
     configure({ jobs: { 'reboot-hypervisors': { armed: { aggregates: ['canray'] } } } });
     const warning =
       'The job is armed for the aggregate "canray", but no hypervisor is in an aggregate of that name.';
@@ -165,7 +165,7 @@ describe('the configuration that init writes, with mail and a feed added', () =>
     expect((await site.nightshift('run', 'reboot-hypervisors')).out).toContain(warning);
   });
 
-  it('connects to everything, and sends no mail', async () => {
+  it('the connection check connects to every configured service, and sends no mail', async () => {
     configure();
 
     expect(await connect()).toEqual({
@@ -210,7 +210,7 @@ describe('the configuration that init writes, with mail and a feed added', () =>
       { feeds: { scan: { drop: { file: 'gone.csv' } } } },
       /^feed scan: .*gone\.csv.*`feeds\.scan`/s,
     ],
-  ])('explains how to fix %s', async (_, change, explanation) => {
+  ])('the connection check explains how to fix %s', async (_, change, explanation) => {
     configure(change);
 
     expect(await connect()).toMatchObject({ exit: 78, failures: [expect.stringMatching(explanation)] });
@@ -220,7 +220,7 @@ describe('the configuration that init writes, with mail and a feed added', () =>
     ['compute', 'Nova'],
     ['placement', 'Placement'],
     ['network', 'Neutron'],
-  ] as const)('explains missing rights for %s', async (service, name) => {
+  ] as const)('explains which permissions are missing for %s', async (service, name) => {
     configure();
     cloud.simulator.faults.api.push({ service, answer: 403 });
 
@@ -233,7 +233,7 @@ describe('the configuration that init writes, with mail and a feed added', () =>
     ['reboot-hypervisors', /^This is a dry run.*needs? a reboot/s],
     ['list-kernels', /^hv03\S* {2}6\.1\./m],
     ['restart-nova-compute', /^(\d) hypervisors: \1 done/m],
-  ])('runs the command %s', async (job, report) => {
+  ])('runs the job %s with the configuration that nightshift init writes', async (job, report) => {
     configure({
       dryRun: false,
       jobsDir: join(EXAMPLES, 'jobs'),

@@ -48,7 +48,7 @@ describe('invalid input', () => {
       'there is no run send-ping~1999; to list all runs: nightshift runs',
     ],
     ['an unknown subject', ['why', 'hv19'], 'no run has recorded anything about "hv19"'],
-  ])('reports %s on standard error, with exit code 2', async (_, args, words) => {
+  ])('the command line reports %s on standard error, with exit code 2', async (_, args, words) => {
     const { exit, out, err } = await site.nightshift(...args);
 
     expect(err).toContain(words);
@@ -117,7 +117,7 @@ describe('help', () => {
     expect(await site.json('plan')).toEqual({ error: 'no command given' });
   });
 
-  it('also shows the help with the command "help"', async () => {
+  it('shows the help for the command "nightshift help"', async () => {
     const [help, flag] = await Promise.all([
       site.nightshift('help', 'claim'),
       site.nightshift('claim', '--help'),
@@ -136,7 +136,7 @@ describe('command aliases', () => {
     ['logs x', 'log x'],
     ['unfreeze', 'thaw'],
     ['version', '--version'],
-  ])('"%s" does the same as "%s"', async (other, usual) => {
+  ])('the command "%s" does the same as "%s"', async (other, usual) => {
     const expected = await site.nightshift(...usual.split(' '));
 
     expect(await site.nightshift(...other.split(' '))).toEqual(expected);
@@ -176,15 +176,18 @@ describe('jobs', () => {
     ]);
   });
 
-  it.skipIf(!existsSync('/usr/bin/script'))('keeps its output within a terminal of 80 columns', async () => {
-    const shown = await site.onTerminal('jobs', 'reboot-hypervisors');
+  it.skipIf(!existsSync('/usr/bin/script'))(
+    'keeps the output of the jobs command within a terminal of 80 columns',
+    async () => {
+      const shown = await site.onTerminal('jobs', 'reboot-hypervisors');
 
-    expect(shown).toContain('nextKernel ');
-    expect(
-      shown
-        .split('\n')
-        .slice(3)
-        .filter((line) => line.length > 80),
-    ).toEqual([]);
-  });
+      expect(shown).toContain('nextKernel ');
+      expect(
+        shown
+          .split('\n')
+          .slice(3)
+          .filter((line) => line.length > 80),
+      ).toEqual([]);
+    },
+  );
 });

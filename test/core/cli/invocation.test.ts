@@ -34,17 +34,17 @@ it.each([
   'sudo -u nightshift kill 1',
   '/etc/nightshift runs out of space',
   'nightshift -c FILE runs',
-])('does not treat "%s" as a command', (text) => {
+])('does not treat the text "%s" as a nightshift command', (text) => {
   expect(withProgram(text, 'other')).toBe(text);
 });
 
-it('recognises only commands that exist', async () => {
+it('recognises only nightshift commands that exist', async () => {
   expect((await commandLine()).commands.map((command) => command.name())).toEqual(
     expect.arrayContaining(SUGGESTED_COMMANDS),
   );
 });
 
-it('recognises every command that a text in the source suggests', async () => {
+it('recognises every nightshift command that a message in the source code suggests', async () => {
   const withoutConfiguration = ['demo', 'completion', 'version'];
   const commands = (await commandLine()).commands.map((command) => command.name());
   const source = globSync(join(import.meta.dirname, '../../../{src,jobs}/**/*.ts')).map((file) =>

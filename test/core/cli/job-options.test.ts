@@ -46,7 +46,7 @@ it.each([
   ['only=a only=9.10', { only: ['a', '9.10'] }],
   ['only=[a]', { only: ['a'] }],
   ['unheard=3', { unheard: 3 }],
-])('parses %s according to the type of the option', (line, values) => {
+])('parses the job option %s according to its type', (line, values) => {
   const words = line.split(/ (?=\w+=)/);
   const typed = words.reduce<RawOptions>((before, word) => parseOptions(word, before), {});
 

@@ -19,11 +19,17 @@ beforeAll(async () => {
 afterAll(() => site.close());
 
 describe('without a daemon', () => {
-  it.each(PROMISES)('%s warns on standard error, and still succeeds', async (command, warning) => {
-    expect(await site.nightshift(command)).toMatchObject({ exit: 0, err: expect.stringContaining(warning) });
-  });
+  it.each(PROMISES)(
+    'the command %s warns on standard error if no daemon is running, and still succeeds',
+    async (command, warning) => {
+      expect(await site.nightshift(command)).toMatchObject({
+        exit: 0,
+        err: expect.stringContaining(warning),
+      });
+    },
+  );
 
-  it('check-config warns that nobody would notice a dead daemon', async () => {
+  it('check-config warns if nothing monitors the daemon', async () => {
     expect((await site.nightshift('check-config')).err).toContain(UNMONITORED);
   });
 });
@@ -35,11 +41,11 @@ describe('with a daemon', () => {
     await daemon.says('nightshift is ready');
   });
 
-  it.each(PROMISES)('%s does not warn', async (command) => {
+  it.each(PROMISES)('the command %s prints no warning if a daemon is running', async (command) => {
     expect((await site.nightshift(command)).err).not.toContain('No daemon');
   });
 
-  it('the daemon logs that nobody would notice its death', async () => {
+  it('the daemon logs a warning if nothing monitors it', async () => {
     daemon.child.kill('SIGTERM');
     const { out, err } = await daemon.ended;
 

@@ -32,7 +32,7 @@ jobs:
   });
   afterEach(() => site.close());
 
-  it('resumes both a waiting run and the child run that it is waiting for', async () => {
+  it('resumes both a waiting run and the child run that it is waiting for, without a daemon', async () => {
     const running = site.start('run', 'await-child', '--go', '--follow');
     await running.says('start writer {2}done');
     running.child.kill('SIGINT');

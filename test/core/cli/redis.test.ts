@@ -11,7 +11,7 @@ async function site(settings = ''): Promise<Site> {
 
 describe('an unreachable Redis', () => {
   it.each(['runs', 'daemon'])(
-    'exits from %s quickly with a one-sentence error and exit code 69',
+    'the command %s exits quickly with a one-sentence error and exit code 69 if Redis is unreachable',
     async (command) => {
       const away = await site(`redis: { url: "redis://127.0.0.1:${await freePort()}" }`);
 
@@ -27,7 +27,7 @@ describe('an unreachable Redis', () => {
 });
 
 describe('a Redis whose settings have become unsafe', () => {
-  it('starts no run, but accepts a freeze with a warning', async () => {
+  it('starts no run if the Redis settings have become unsafe, but accepts a freeze with a warning', async () => {
     const { nightshift, ping, redis } = await site();
     await ping();
     await redis.config('SET', 'maxmemory-policy', 'allkeys-lru');
@@ -44,7 +44,7 @@ describe('a Redis whose settings have become unsafe', () => {
 });
 
 describe('a Redis that lost data', () => {
-  it('warns on read-only commands, and starts nothing until an operator accepts the data loss', async () => {
+  it('after Redis has lost data, read-only commands print a warning and nothing starts until an operator accepts the loss', async () => {
     const { nightshift, json, ping, redis } = await site();
     const id = await ping();
     await redis.flushall();
@@ -77,7 +77,7 @@ describe('a Redis that lost data', () => {
     });
   });
 
-  it('accepts a halt but not a thaw, and stays halted after the data loss is accepted', async () => {
+  it('after Redis has lost data, accepts a halt but not a thaw, and stays halted once the loss is accepted', async () => {
     const { nightshift, ping, redis } = await site();
     await ping();
     await redis.hincrby('{nightshift}:meta', 'seq', -1);
@@ -90,7 +90,7 @@ describe('a Redis that lost data', () => {
     expect(await redis.hget('{nightshift}:meta', 'mode')).toBe('halt');
   });
 
-  it('makes unfinished runs wait for a decision', async () => {
+  it("makes unfinished runs wait for an operator's decision after Redis has lost data", async () => {
     const { nightshift, json, ping, redis } = await site();
     const id = await ping({ trouble: 'unclear' });
     await redis.hincrby('{nightshift}:meta', 'seq', -3);

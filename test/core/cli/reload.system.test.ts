@@ -66,7 +66,7 @@ beforeAll(async () => {
 
 afterAll(() => site.close());
 
-it('warns about outdated settings until SIGHUP applies the new ones', async () => {
+it('warns that the daemon uses outdated settings until SIGHUP reloads the configuration', async () => {
   configure({ sha256: second.sha256 });
   expect((await site.nightshift('jobs')).err).toMatch(
     /old settings: \S+nightshift\.yaml changed.*nightshift reload/,
@@ -79,7 +79,7 @@ it('warns about outdated settings until SIGHUP applies the new ones', async () =
   expect((await site.nightshift('jobs')).err).toBe('');
 });
 
-it('applies no change if a job file is broken', async () => {
+it('a configuration reload applies no changes if a job file is broken', async () => {
   configure();
   site.write('jobs/broken.ts', '\nthrow new Error("typo");');
 
@@ -91,7 +91,7 @@ it('applies no change if a job file is broken', async () => {
   expect(await accepts(second)).toBe(true);
 });
 
-it('applies no change if the new port is in use', async () => {
+it('a configuration reload applies no changes if the new port is in use', async () => {
   const other = await startSmtp({ disabledCommands: ['STARTTLS'] });
   configure({ listen: other.port });
 
@@ -121,7 +121,7 @@ it('refuses to reload a changed environment file, because that needs a restart',
   expect(ended).toMatchObject({ exit: 78, err: expect.stringContaining('`environment` has changed') });
 });
 
-it('loads a new job, and later a change of its helper file', async () => {
+it("a configuration reload loads a new job, and later a change to the job's helper file", async () => {
   site.write('jobs/greet.ts', GREET);
   for (const greeting of ['Good evening', 'Good morning']) {
     site.write('jobs/lib/greeting.ts', `export const greeting: string = '${greeting}';`);
@@ -131,7 +131,7 @@ it('loads a new job, and later a change of its helper file', async () => {
   }
 });
 
-it('lets a step that must not be repeated finish, and continues its run with the new settings', async () => {
+it('a configuration reload waits for a step that must not be repeated, and then continues the run with the new settings', async () => {
   const { id } = await site.json<RunRecord>('run', 'slow', '--go');
   await eventually('the step to begin', async () => existsSync(join(site.dir, 'acted')));
   configure({ timezone: 'Asia/Tokyo' });

@@ -49,7 +49,7 @@ describe('run', () => {
     );
   });
 
-  it('executes the run itself if no daemon is running, and prints its report', async () => {
+  it('nightshift run executes the run itself if no daemon is running, and prints its report', async () => {
     const { exit, out } = await site.nightshift('run', 'send-ping', '--go');
 
     expect(out).toMatch(
@@ -87,7 +87,7 @@ describe('run', () => {
     });
   });
 
-  it('lets a running daemon execute the run, which log -f follows to its end', async () => {
+  it('passes a run to the running daemon, and log -f follows the run until it ends', async () => {
     const service = await daemon();
 
     const { exit, out } = await site.nightshift('run', 'send-ping', '--go', '-o', 'restMs=1500');
@@ -141,7 +141,7 @@ describe('run', () => {
     },
   );
 
-  it('lets the user stop following while a daemon keeps executing the run', async () => {
+  it('lets the user stop following a run while a daemon keeps executing it', async () => {
     await daemon();
     const running = site.start('run', 'send-ping', '--go', '-f', '-o', 'restMs=600000');
     await running.says('rest 1 {2}begins');
@@ -188,7 +188,7 @@ describe('a run that needs a decision', () => {
     id = await site.ping({ trouble: 'unclear' });
   });
 
-  it('shows what is known and the commands to decide; the exit code is 3', async () => {
+  it('shows the known facts and the possible commands if a run needs a decision, and exits with code 3', async () => {
     const [{ out }, log] = await Promise.all([site.nightshift('show', id), site.nightshift('log', '-f', id)]);
 
     expect(out).toContain("Needs attention: did 'ping 2' happen?\n  known         the ping got no reply\n");
@@ -229,7 +229,7 @@ describe('a run that needs a decision', () => {
     expect(exit).toBe(0);
   });
 
-  it('rejects invalid decisions with a message', async () => {
+  it('rejects an invalid decision about a run with an error message', async () => {
     const refused = async (...args: string[]): Promise<string> => {
       const { exit, out, err } = await site.nightshift(...args);
       expect({ exit, out }).toEqual({ exit: 2, out: '' });
@@ -273,7 +273,7 @@ describe('a run that needs a decision', () => {
 });
 
 describe('a run that failed', () => {
-  it('exits with code 1, names the failed step, and allows resuming from that step', async () => {
+  it('exits with code 1 if a run fails, names the failed step, and allows resuming from that step', async () => {
     const failed = await site.nightshift('run', 'send-ping', '--go', '-o', 'trouble=for good');
     const [id = ''] = failed.out.split(':');
 
@@ -291,7 +291,7 @@ describe('a run that failed', () => {
 });
 
 describe('freeze, halt and thaw', () => {
-  it('pauses disruptive steps with a message, and continues them after a thaw', async () => {
+  it('a freeze pauses disruptive steps with a message, and a thaw continues them', async () => {
     const frozen = await site.nightshift('freeze', '--reason', 'network works');
     const held = await site.nightshift('run', 'send-ping', '--go');
     const [id = ''] = held.out.split(':');
@@ -312,7 +312,7 @@ describe('freeze, halt and thaw', () => {
   });
 });
 
-it('warns of the freeze when it passes a run to a daemon', async () => {
+it('warns about an active freeze when a run is passed to a daemon', async () => {
   await daemon();
   await site.nightshift('freeze', '--reason', 'network works');
 

@@ -26,13 +26,13 @@ it.each([
   ['--version', ['commander']],
   ['__complete -- ru', ['commander']],
   ['__complete -- run --', ['commander']],
-])('loads for "%s" no packages other than %j', async (line, packages) => {
+])('the command "%s" loads no packages other than %j', async (line, packages) => {
   const loaded = (await loadedBy(line)).match(/(?<=\/node_modules\/)[^/]+/g);
 
   expect([...new Set(loaded)]).toEqual(packages);
 });
 
-it('loads no job and no module code for "runs"', async () => {
+it('the command "runs" loads no job or module code', async () => {
   const loaded = await loadedBy('runs');
 
   expect(loaded).toContain('/src/core/engine/engine.ts');

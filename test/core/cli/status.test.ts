@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => site.close());
 
-it('says that nothing is running in a new installation', async () => {
+it('nightshift status says that nothing is running in a new installation', async () => {
   const { out, exit } = await site.nightshift('status');
 
   expect(out.split('\n')).toEqual([
@@ -28,7 +28,7 @@ it('says that nothing is running in a new installation', async () => {
   expect(exit).toBe(0);
 });
 
-it('shows a freeze first, and also warns of it in lists and dry runs', async () => {
+it('shows a freeze at the top of the status, and warns about it in lists and dry runs', async () => {
   await site.nightshift('freeze', '--reason', 'Ceph is degraded');
   const id = await site.ping();
   const frozen = /^Frozen since .* \(kim: Ceph is degraded\).* nightshift thaw\n/;
@@ -61,7 +61,7 @@ it('filters runs by time, and by the displayed names of states', async () => {
   expect(await site.json('runs', '--state', 'needs attention')).toEqual([]);
 });
 
-it('colours states without moving the columns', () => {
+it('colours the states of runs without misaligning the columns', () => {
   const table = { columns: ['state', 'why'], rows: [['failed', 'failed']] };
 
   expect(renderRows(table, 80, true)).toEqual([
@@ -70,7 +70,7 @@ it('colours states without moving the columns', () => {
   ]);
 });
 
-it('says first that the window is closed when a job is started outside it', () => {
+it('says first that the maintenance window is closed when a job is started outside the window', () => {
   const window = { open: '22:00', startBy: '04:00', backBy: '05:00', days: [...WEEKDAYS], except: [] };
   const config = { timezone: 'UTC', windows: { nightly: window }, jobs: { a: { window: 'nightly' } } };
   const warningAt = (time: string, options = {}) =>

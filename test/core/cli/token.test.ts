@@ -13,7 +13,7 @@ async function nightshift(...args: readonly string[]): Promise<string> {
 }
 
 describe('nightshift token', () => {
-  it('creates a token and the matching line of configuration', async () => {
+  it('creates an API token and the matching line of configuration', async () => {
     const out = await nightshift('token', 'kim', '--may', 'operate');
 
     const token = /ns_[\w-]{43}/.exec(out)?.[0] ?? '';
@@ -31,7 +31,7 @@ describe('nightshift token', () => {
     expect(findToken(`Bearer ${answer.token}`, [answer as never])?.name).toBe('prometheus');
   });
 
-  it.each([['a b'], ['"'], ['7'], ['ü']])('refuses %j as a name', async (name) => {
+  it.each([['a b'], ['"'], ['7'], ['ü']])('rejects %j as the name of an API token', async (name) => {
     await expect(nightshift('token', name)).rejects.toThrow('Must start with a letter');
   });
 });

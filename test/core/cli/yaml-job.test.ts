@@ -61,7 +61,7 @@ it('lists a YAML job with its options like any other job', async () => {
   );
 });
 
-it('shows what a YAML job would do, and does it with --go', async () => {
+it('shows what a YAML job would do in a dry run, and makes the changes with --go', async () => {
   const args = ['-c', 'yaml-job.yaml', 'run', 'leave-word', '-o', 'word=9.10'];
   const dry = await site.nightshift(...args);
   const real = await site.nightshift(...args, '--go');

@@ -268,7 +268,7 @@ jobs:
     expect(secretsIn(config).map((secret) => secret.reveal())).toEqual(['s3cret']);
   });
 
-  it('stores the credentials of a mailing list archive as secrets, and defaults to the bundled files', async () => {
+  it('stores the credentials of a mailing list archive as secrets, and uses the bundled data files by default', async () => {
     await writeFile(join(dir, 'site.yaml'), '');
     const config = await read(
       'announcements: { sources: { all: { archive: env:ARCHIVE, token: env:PW }, drop: { folder: in } }, inventory: site.yaml }',

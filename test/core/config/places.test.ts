@@ -31,7 +31,7 @@ describe('the base directories of relative paths', () => {
     ],
     ['the command is run in that folder', '/srv/a.yaml', '/srv', { own: '/srv', earlier: [] }],
   ])(
-    'resolves relative paths from the configuration folder, then from the old locations, when %s',
+    'resolves relative paths from the configuration folder, then from the legacy locations, when %s',
     (_, file, cwd, bases) => {
       expect(basesOf(file, cwd)).toEqual(bases);
     },

@@ -39,7 +39,7 @@ async function open(settings: object) {
 }
 
 describe('a private CA', () => {
-  it('trusts a private CA that the system trusts', async () => {
+  it('trusts a private CA that is in the system trust store', async () => {
     const { url, requests } = await startWebServer({ tls });
     const client = new URL('../../../src/core/channels/webhook.ts', import.meta.url).href;
     const script = `await (await import('${client}')).ping('${url}')`;

@@ -62,7 +62,7 @@ describe('signing in', () => {
       expect((await server.ask(path, { token: null })).status, path).toBe(401);
   });
 
-  it('rejects an unknown token without echoing it, and redirects to the requested page after a valid one', async () => {
+  it('the sign-in page rejects an unknown token without echoing it, and redirects to the requested page after a valid token', async () => {
     const refused = await (await new ConsoleClient(server.url).open('/runs?job=mine')).press('Sign in', {
       token: 'mistyped',
     });
@@ -71,7 +71,7 @@ describe('signing in', () => {
     expect((await refused.press('Sign in', { token: READ })).path).toBe('/runs?job=mine');
   });
 
-  it('works behind a proxy with TLS and a base path', async () => {
+  it('the web console works behind a proxy with TLS and a base path', async () => {
     const url = await withSettings(
       { publicUrl: 'https://ops.example/night' },
       { program: "nightshift -c '/srv/a&b.yaml'" },
@@ -184,13 +184,16 @@ describe('a change', () => {
     [{ csrf: 'x'.repeat(43) }, {}],
     [{}, { origin: 'https://other.example' }],
     [{}, { 'sec-fetch-site': 'same-site' }],
-  ])('refuses a change with the fields %j and the headers %j', async (fields, headers) => {
-    const form = await (await signedIn(OPERATE)).open('/do/freeze');
-    expect((await form.press('Pause all work', fields, headers)).status).toBe(403);
-    expect(await mode()).toBe('');
-  });
+  ])(
+    'the web console rejects a forged form submission with the fields %j and the headers %j',
+    async (fields, headers) => {
+      const form = await (await signedIn(OPERATE)).open('/do/freeze');
+      expect((await form.press('Pause all work', fields, headers)).status).toBe(403);
+      expect(await mode()).toBe('');
+    },
+  );
 
-  it('shows pages with Basic authentication, but accepts no change', async () => {
+  it('the web console shows pages with Basic authentication, but accepts no changes', async () => {
     const client = new ConsoleClient(server.url);
     expect((await server.ask('/', { token: null })).headers.get('www-authenticate')).toMatch(/^Basic /);
     expect((await client.open('/read-only')).headers.get('www-authenticate')).toMatch(/^Basic /);
@@ -202,7 +205,7 @@ describe('a change', () => {
     expect((await server.post('/api/v1/freeze', {}, basic(OPERATE))).status).toBe(401);
   });
 
-  it.each([READ, LIMITED])('refuses every form for %s', async (token) => {
+  it.each([READ, LIMITED])('the web console rejects every form submission for %s', async (token) => {
     const client = await signedIn(token);
     const [, csrf = ''] = /name="csrf" value="(.*?)"/.exec((await client.open('/')).html) ?? [];
     for (const [name, { scope }] of Object.entries(await allForms())) {
@@ -214,7 +217,7 @@ describe('a change', () => {
     }
   });
 
-  it('does not let a user with permission for single jobs set the commands of a built-in job', async () => {
+  it('does not let a user who may run only specific jobs set the commands of a built-in job', async () => {
     const start = (job: string, options: object, token = LIMITED) =>
       server.ask(`/api/v1/jobs/${job}/runs`, { method: 'POST', token, body: { options } });
     const command = { nextKernel: 'uname -r' };

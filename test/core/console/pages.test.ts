@@ -206,7 +206,7 @@ describe('starting a job', () => {
     return kim.open(page.path);
   }
 
-  it('shows a wrong option at its field, and keeps what was typed', async () => {
+  it('shows the error for an invalid job option next to its form field, and keeps what was typed', async () => {
     const { status, html } = await (await kim.open('/jobs/plans')).press('Preview', {
       'options.limit': 'many',
       'options.hosts': '[a]',
@@ -227,7 +227,7 @@ describe('starting a job', () => {
     expect(await realRuns()).toBe(before + 1);
   });
 
-  it('starts nothing if the repeated dry run differs from the preview', async () => {
+  it('the web console does not start a job if a new dry run differs from the preview', async () => {
     const before = await realRuns();
     const form = await (await preview()).follow('Start…');
     servers = 11;
@@ -237,7 +237,7 @@ describe('starting a job', () => {
     expect(await realRuns()).toBe(before);
   });
 
-  it("requires typing the job's name if the limit is above the configured one", async () => {
+  it("requires typing the job's name to start it with a higher limit than the configured limit", async () => {
     const refused = await (await (await preview({ 'options.limit': '6' })).follow('Start…')).press(
       'Plan the night',
       { typed: 'yes' },
@@ -254,7 +254,7 @@ describe('starting a job', () => {
     expect((await preview({}, 'fails')).text).toContain('jobs.fails.armed');
   });
 
-  it('requires a second press if the repeated dry run takes longer than the request', async () => {
+  it('requires a second click to start a job if repeating its dry run takes too long for one request', async () => {
     const impatient = await openServer({
       ...server,
       log: { info() {}, warn() {}, error() {} },
@@ -332,7 +332,7 @@ describe('the forms', () => {
     ['asks', 'waiting', 'Kill…', 'Kill this run', { typed: 'asks' }, 'cancelled'],
     ['reboot-hypervisors', 'waiting', 'Stop…', 'Stop this run', { when: 'now' }, 'cancelled'],
   ])(
-    'controls a run of %s that is %s with the button %s',
+    'the web console controls a run of %s that is %s with the button %s',
     async (job, before, link, button, fields, after) => {
       const id = await run(job, before);
       await confirm(`/runs/${id}`, link, button, fields);
@@ -340,7 +340,7 @@ describe('the forms', () => {
     },
   );
 
-  it("stops a campaign after the current hypervisor, and records an owner's answer", async () => {
+  it("the web console can stop a reboot campaign after the current hypervisor, and record a server owner's answer", async () => {
     // A run of its own, because a stop also answers the question that later tests need.
     const stopped = await run('reboot-hypervisors', 'waiting');
     expect((await confirm(`/runs/${stopped}`, 'Stop…', 'Stop this run')).text).toContain(
@@ -364,7 +364,7 @@ describe('the forms', () => {
     expect((await done.press('Undo')).text).not.toMatch(shown);
   });
 
-  it('shows who has claimed a failed hypervisor on its card', async () => {
+  it('shows on the card of a failed hypervisor who has claimed it', async () => {
     await put(LAST_SEEN, 'hv09', { at: AT, up: true, aggregates: [], servers: 0 });
     await put(REBOOTS, 'hv09', { at: AT, verdict: 'failed', why: 'it did not come back', run: 'old~1' });
     const { text } = await confirm('/hypervisors/hv09', 'Claim…', 'Claim hv09', { reason: 'on my way' });
@@ -416,7 +416,7 @@ describe('the forms', () => {
     }
   });
 
-  it('sends a test mail, and remembers the chosen colour theme', async () => {
+  it('the web console sends a test mail, and remembers the chosen colour theme', async () => {
     const page = await confirm('/settings', 'Send a test mail…', 'Send the mail');
     expect(page.text).toContain('was written to the mail folder');
     expect((await page.press('Dark', { theme: 'dark' })).html).toContain('data-theme="dark"');

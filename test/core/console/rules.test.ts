@@ -12,7 +12,7 @@ import { changesBetween } from '../../../src/core/console/preview.ts';
 import { jobOfRoute, permissionOfGroups } from '../../../src/core/http/permissions.ts';
 import { campaignProgress } from '../../../src/modules/hypervisors/pages/campaign-progress.ts';
 
-it('escapes any text, in elements and in attributes', () => {
+it('escapes any text in HTML elements and attributes', () => {
   fc.assert(
     fc.property(fc.string(), (text) => {
       const elements = DomUtils.findAll(
@@ -26,7 +26,7 @@ it('escapes any text, in elements and in attributes', () => {
   );
 });
 
-it('never redirects to another site', () => {
+it('the web console never redirects to another site', () => {
   const unit = fc.constantFrom('/', '\\', '\t', '\n', '.', '@', 'https:', 'other.example');
   fc.assert(
     fc.property(fc.string({ unit, maxLength: 5 }), (rest) => {
@@ -52,7 +52,7 @@ it.each([
   ['2026-11-25T23:10:00Z', 'tomorrow 00:10, in 23 h 40 min'],
   ['2026-09-01T10:00:00Z', 'Tue 1 Sep 12:00'],
   ['2027-01-04T10:00:00Z', 'Mon 4 Jan 2027 11:00'],
-])('shows %s in Berlin as "%s"', (at, shown) => {
+])('shows the time %s in the Berlin time zone as "%s"', (at, shown) => {
   expect(whenWithDistance(at, { now: new Date('2026-11-24T23:30:00Z'), zone: 'Europe/Berlin' })).toBe(shown);
 });
 
@@ -120,7 +120,7 @@ describe('reports', () => {
     [`details: nightshift show ${id}`, `details: <code class="copy">nightshift show ${id}</code>`],
     [`in /var/handback/${id}`, `in /var/handback/${id}`],
     ['disabled by nightshift today', 'disabled by nightshift today'],
-  ])('adds links and code formatting to "%s"', (text, markup) => {
+  ])('adds links and code formatting to the report text "%s"', (text, markup) => {
     expect(html`${richText(text)}`.markup).toBe(markup);
   });
 

@@ -166,7 +166,7 @@ describe('a job that fails', () => {
     ['before', 'settle-alert'],
     ['after', 'settle-alert'],
   ] as const)(
-    'reports a failing job once, even if the process dies just %s it sends "%s"',
+    'reports a failing job once, even if the process dies just %s it sends the mail "%s"',
     async (when, script) => {
       const dying = await alertingEngine({
         deathAt: (point) => point.when === when && point.script === script,
@@ -423,7 +423,7 @@ describe('a run that waits', () => {
     );
   }
 
-  it('reports a run that waits longer than its job allows once per wait', async () => {
+  it('sends one alert per wait if a run waits longer than its job allows', async () => {
     const engine = await daemon();
     await waiting(engine, 'holds', 0);
     const run = await waiting(engine, 'queues', 25);

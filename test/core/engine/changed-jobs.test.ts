@@ -92,7 +92,7 @@ describe('a job that declares its change', () => {
     ['adding a step for new runs only', skipsNewStep, []],
     ['adding a step for all runs', after((ctx) => act(ctx, 'new', { ...ONCE, added: true })), ['new']],
     ['a new read step', after((ctx) => act(ctx, 'new', { effect: 'read' })), ['new']],
-  ])('a job that declares its change continues an old run after %s', async (_, job, more) => {
+  ])('a job that declares a change to its code continues an older run after %s', async (_, job, more) => {
     await begin();
 
     expect(await (await engineWith(job)).work(ID)).toBe('succeeded');
@@ -100,7 +100,7 @@ describe('a job that declares its change', () => {
     expect(done).toEqual(['prepare', ...more, 'finish', 'clean up']);
   });
 
-  it('a new run executes an added step in every replay', async () => {
+  it('a run that starts after a step was added to its job executes that step in every replay', async () => {
     expect(await (await begin(skipsNewStep)).work(ID)).toBe('succeeded');
     expect(done).toEqual(['new', ...ALL]);
   });
@@ -160,7 +160,7 @@ describe('a job with an undeclared change', () => {
     expect(done).toEqual(['prepare', 'clean up']);
   });
 
-  it('still detects changes when a job is reverted to the version that the run started with', async () => {
+  it('still detects changes to a job when the job is reverted to the version that the run started with', async () => {
     const original = await engineWith(ORIGINAL);
     await original.create({ ...CLI, job: 'up', id: ID });
     await (await engineWith(RENAMED)).work(ID);

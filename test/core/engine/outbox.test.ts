@@ -96,7 +96,7 @@ describe('a mail in the outbox', () => {
     expect(await redis.zcard('{nightshift}:outbox:due')).toBe(0);
   });
 
-  it('exactly one other engine sends a mail unchanged if the first engine dies', async () => {
+  it('if an engine dies while sending a mail, exactly one other engine sends the mail unchanged', async () => {
     const seen: OutgoingMail[] = [];
     const trying = gate();
     const waking = gate();

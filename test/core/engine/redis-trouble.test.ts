@@ -79,7 +79,7 @@ describe('a Redis that has lost data', () => {
     redis.disconnect();
   });
 
-  it('notices a restored Redis, and makes runs that were in progress wait for an operator', async () => {
+  it('notices that Redis was restored from a backup, and makes runs that were in progress wait for an operator', async () => {
     const here = await machine('here');
     const there = await machine('there');
     for (const engine of [here, there]) await engine.start();
@@ -121,7 +121,7 @@ describe('a Redis that has lost data', () => {
     expect(did).toEqual(['one', 'two', 'two', 'three']);
   });
 
-  it('accepts a data loss only once if the response is lost, so that the next loss is noticed', async () => {
+  it('accepts a Redis data loss only once if the response is lost, so that the next data loss is noticed', async () => {
     const redis = testBed.redis.connect();
     const { engine } = await testBed.engine(
       { try: jobOf(async () => {}) },

@@ -13,7 +13,7 @@ it.each([
   ['0 3 * * sun#1', ['2028-01-02', '2028-02-06', '2028-03-05', '2028-04-02']],
   ['0 3 * * mon#5', ['2028-01-31', '2028-05-29', '2028-07-31', '2028-10-30']],
   ['0 3 * * friL', ['2028-01-28', '2028-02-25', '2028-03-31', '2028-04-28']],
-])('counts the days of "%s" within each month', (cron, days) => {
+])('finds the days of each month that match the cron expression "%s"', (cron, days) => {
   const instants = nextInstants({ cron, zone: 'UTC' }, new Date('2028-01-01T00:00Z'), 4);
   expect(instants.map((at) => at.toISOString().slice(0, 10))).toEqual(days);
 });
@@ -230,7 +230,7 @@ describe('cron', () => {
     ]);
   });
 
-  it('executes queued runs of a job one after the other', async () => {
+  it('executes the queued runs of a job one at a time', async () => {
     let inside = 0;
     const alone = {
       try: jobOf((ctx) =>

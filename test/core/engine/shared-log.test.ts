@@ -97,7 +97,7 @@ it('copies each complete log line to Redis once, however many processes send it'
   expect(await logOn(b)).toBe('one\nother\ntwo\n');
 });
 
-it('keeps 4 MiB of a longer log in Redis, and says once where the rest is', async () => {
+it('keeps only 4 MiB of a long log in Redis, and says once where the rest is', async () => {
   const line = `${'x'.repeat(999_999)}\n`;
   for (const count of [5, 1]) {
     write('a', line.repeat(count));

@@ -62,7 +62,7 @@ describe('the queue for a concurrency slot', () => {
     };
   }
 
-  it('the slot queue advances when the first run is cancelled before it takes the slot', async () => {
+  it('the queue for a concurrency slot advances when the first run is cancelled before it takes the slot', async () => {
     const first = await holder();
     const [cancelled, next] = [await create('stands'), await create('stands')];
     await engine.work(cancelled);
@@ -76,7 +76,7 @@ describe('the queue for a concurrency slot', () => {
     expect(await engine.work(next)).toBe('succeeded');
   });
 
-  it('no run gets a slot while another run holds exclusive access', async () => {
+  it('no run gets a concurrency slot while another run holds exclusive access', async () => {
     const alone = await holder();
     places = 3;
     const sharing = [await create('stands'), await create('stands')];
@@ -101,7 +101,7 @@ describe('the queue for a concurrency slot', () => {
     expect([await engine.runs.state(alone), await engine.runs.state(later)]).toEqual(['queued', 'waiting']);
   });
 
-  it('the slot queue advances when a queued run is waiting for an operator', async () => {
+  it('the queue for a concurrency slot advances when a queued run is waiting for an operator', async () => {
     const first = await holder();
     const [asking, next] = [await create('asks'), await create('stands')];
     await engine.work(asking);
@@ -113,7 +113,7 @@ describe('the queue for a concurrency slot', () => {
     expect(await engine.work(next)).toBe('succeeded');
   });
 
-  it('the slot queue advances when a later run holds a lease that an earlier run has released', async () => {
+  it('the queue for a concurrency slot advances when a later run holds a lease that an earlier run has released', async () => {
     const first = await holder();
     const [ahead, behind] = [await create('leases'), await create('keeps')];
     await engine.work(ahead);
@@ -124,7 +124,7 @@ describe('the queue for a concurrency slot', () => {
     expect(await engine.work(behind)).toBe('succeeded');
   });
 
-  it('admits one run per slot when several slots become free at once', async () => {
+  it('admits one run per concurrency slot when several slots become free at once', async () => {
     places = 2;
     const holders = [await holder(), await holder()];
     const waiting = [await create('stands'), await create('stands')];

@@ -307,7 +307,7 @@ describe('a run', () => {
       ['its own code', new PermanentError('no valid host', { code: 'no-host' }), 'no-host'],
       ['a general code', new Error('no valid host'), 'failed'],
     ])(
-      'a replay throws the same error with %s, so that the job takes the same path',
+      'a replay throws the same error as the original step with %s, so that the job takes the same path',
       async (_, thrown, code) => {
         const run = async (ctx: Context): Promise<void> => {
           const fails = ctx.step('move', { effect: 'idempotent' }, async () => {

@@ -2,12 +2,12 @@ import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../src/common/time/duration.ts';
 import { within } from '../../../src/core/engine/within.ts';
 
-it('returns a result or an error that arrives before the timeout', async () => {
+it('returns the result or error of an operation that finishes before its timeout', async () => {
   expect(await within(HOUR_MS, Promise.resolve('answer'), 'late')).toBe('answer');
   await expect(within(HOUR_MS, Promise.reject(new Error('refused')))).rejects.toThrow('refused');
 });
 
-it('returns the fallback value after the timeout, and ignores a later error', async () => {
+it('returns the fallback value if an operation times out, and ignores its later error', async () => {
   const { promise, reject } = Promise.withResolvers<string>();
   expect(await within(1, promise, 'late')).toBe('late');
   expect(await within(1, promise)).toBeUndefined();

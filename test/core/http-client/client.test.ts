@@ -22,7 +22,7 @@ it('retries a GET request if the server has closed the idle connection', async (
   expect(requests).toHaveLength(2);
 });
 
-it('does not retry a request that makes changes, because its outcome is unknown', async () => {
+it('does not retry an HTTP request that makes changes if the connection closes, because its outcome is unknown', async () => {
   const { server, send } = await openWithIdleConnection();
 
   server.closeAllConnections();
@@ -30,7 +30,7 @@ it('does not retry a request that makes changes, because its outcome is unknown'
   await expect(send('PUT')).rejects.toMatchObject({ sent: true });
 });
 
-it('stops retrying a request if the server also closes new connections', async () => {
+it('stops retrying an HTTP request if the server keeps closing new connections', async () => {
   const { server, send } = await openWithIdleConnection();
 
   server.on('connection', (socket) => socket.destroy()).closeAllConnections();

@@ -38,7 +38,7 @@ describe('the proxy', () => {
     expect(proxyFor(new URL(`https://${host}`), { https_proxy: 'a', NO_PROXY }) === undefined).toBe(isDirect);
   });
 
-  it('names the environment variable if its value is not an HTTP proxy', () => {
+  it('names the proxy environment variable in the error if its value is not an HTTP proxy', () => {
     expect(() => proxyFor(new URL('https://service.test'), { ALL_PROXY: 'socks5://u:secret@a' })).toThrow(
       /^ALL_PROXY is not the URL of an HTTP proxy; write http:\/\/host:port, or add service.test to no_proxy$/,
     );

@@ -85,7 +85,7 @@ it('hides child runs under their parent, unless they failed or are asking a ques
   ]);
 });
 
-it('finds a run by its job name or the end of its id, but only for commands that read', async () => {
+it('finds a run by its job name or the end of its id, but only for read-only commands', async () => {
   expect(await findRunToRead(server.engine, 'parent')).toBe(id);
   expect(await findRunToRead(server.engine, 'hv01')).toBe(`${id}~hv01`);
   await expect(findRun(server.engine, 'parent')).rejects.toThrow('several run ids start with parent');

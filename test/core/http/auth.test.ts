@@ -173,7 +173,7 @@ describe('listening', () => {
     expect(status).toBe(200);
   });
 
-  it('reports an invalid certificate in one line', async () => {
+  it('reports an invalid TLS certificate for the API in one line', async () => {
     await expect(
       openTestServer({ http: `tls: { cert: gone.pem, key: "file:${tls('server-key')}" }` }),
     ).rejects.toThrow(/^http\.tls\.cert: .*gone\.pem does not exist$/);
@@ -182,7 +182,7 @@ describe('listening', () => {
     ).rejects.toThrow(/^http\.tls: the certificate or its key is not valid: /);
   });
 
-  it('reports in one line that the port is in use', async () => {
+  it('reports in one line that the API port is in use', async () => {
     const taken = createServer().listen(0, '127.0.0.1');
     await new Promise((resolve) => taken.once('listening', resolve));
     const { port } = taken.address() as { port: number };

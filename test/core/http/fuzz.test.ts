@@ -251,7 +251,7 @@ async function fire({
   });
 }
 
-it(`answers ${REQUESTS} random requests without an internal error`, async () => {
+it(`the API answers ${REQUESTS} random requests without an internal error`, async () => {
   const shots = fc.sample(shot, REQUESTS);
   const statuses = new Map<number, number>();
   const faults: unknown[] = [];

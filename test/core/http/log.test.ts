@@ -60,7 +60,7 @@ describe('the log of a run', () => {
     expect(text.trim().split('\n')).toHaveLength(20);
   });
 
-  it('returns an empty log before anything is logged', async () => {
+  it('returns an empty log for a run that has not logged anything yet', async () => {
     writing = gate();
     const id = await run('waits');
 

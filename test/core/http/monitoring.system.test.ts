@@ -109,7 +109,7 @@ describe.skipIf(!HAS_PROMETHEUS)('monitoring', () => {
     });
   });
 
-  it('Prometheus fires the remaining alerts when their cause persists', () => {
+  it('Prometheus alerts on a stopped daemon, Redis problems, pending decisions and stuck mails if they persist', () => {
     const causes = [
       ['NightshiftDown', 'up', 0],
       ['NightshiftRedisDown', 'nightshift_redis_up', 0],

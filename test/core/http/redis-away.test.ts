@@ -81,7 +81,7 @@ describe('while Redis is not responding', () => {
 });
 
 describe('when Redis is back', () => {
-  it('responds again when Redis is back, and does not execute the requests that it refused', async () => {
+  it('the API responds again when Redis is back, and does not execute the requests that it refused', async () => {
     pauseRedis();
     const refused = await testServer.post('/api/v1/jobs/quiet/runs', { options: { name: 'refused' } });
     resumeRedis();

@@ -47,11 +47,14 @@ it.each([
   ['both', START, { options: { ...options, outsideWindow: true } }, 201],
   ['both', '/api/v1/webhooks/hook', {}, 200],
   ['both', '/api/v1/jobs/other/runs', {}, 201],
-])('answers the token "%s" at %s with %j with the status %i', async (token, path, body, status) => {
-  expect((await post(token, path, body)).status).toBe(status);
-});
+])(
+  'with a restricted job, a request with the token "%s" to %s with the body %j gets status %i',
+  async (token, path, body, status) => {
+    expect((await post(token, path, body)).status).toBe(status);
+  },
+);
 
-it('lets any operator cancel its run, but not retry it', async () => {
+it('lets any operator cancel a run of a restricted job, but not retry it', async () => {
   const { json } = await post('named', START, { options, go: true });
   const run = `/api/v1/runs/${String(json.id)}`;
 
@@ -60,7 +63,7 @@ it('lets any operator cancel its run, but not retry it', async () => {
   expect([status, text]).toEqual([403, expect.stringContaining('that job is restricted')]);
 });
 
-it('acts only with go, and records who ran which command', async () => {
+it('a restricted job makes changes only if `go` is set, and the audit log records who ran which command', async () => {
   expect((await post('named', START, { options })).json.acting).toBe(false);
   const { json } = await post('named', START, { options, go: true });
   const { entries } = await server.engine.audit.page({
@@ -73,7 +76,7 @@ it('acts only with go, and records who ran which command', async () => {
   expect(entries).toMatchObject([{ by: 'named', via: 'api', why: `options: ${JSON.stringify(options)}` }]);
 });
 
-it('keeps the scope of a restricted job for a person who may also operate everything else', () => {
+it('applies the scope of a restricted job even to a user who may operate all other jobs', () => {
   const may = permissionOfGroups(['ops', 'desk'], {
     ops: 'operate',
     desk: { operate: [JOB, 'other'], withinScope: true },

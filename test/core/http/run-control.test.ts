@@ -73,7 +73,7 @@ async function auditOf(run: string): Promise<{ act: string; by: string; why: str
 }
 
 describe('controlling a run', () => {
-  it('cancel stops a run gracefully and records the user in the audit log', async () => {
+  it('the cancel endpoint stops a run gracefully and records the user in the audit log', async () => {
     const id = await start('works');
     await reaches(id, 'running');
 
@@ -87,7 +87,7 @@ describe('controlling a run', () => {
     expect(await auditOf(id)).toContainEqual({ act: 'create', by: 'kim', why: '' });
   });
 
-  it('rejects a run id that would address another Redis key of the run', async () => {
+  it('rejects a run id that is crafted to address a different Redis key', async () => {
     const id = await start('works');
     await eventually('its step to begin', async () => (await testServer.engine.stats()).stepsUnderWay === 1);
 
@@ -99,7 +99,7 @@ describe('controlling a run', () => {
     expect(found.map(({ status }) => status)).toEqual([404, 404, 404, 404]);
   });
 
-  it('kill ends a run and lists the steps that were in progress', async () => {
+  it('the kill endpoint ends a run and lists the steps that were in progress', async () => {
     const id = await start('works');
     await eventually('its step to begin', async () => {
       const { json } = await testServer.ask(`/api/v1/runs/${id}`);
@@ -121,7 +121,7 @@ describe('controlling a run', () => {
     });
   });
 
-  it('resume continues a run', async () => {
+  it('the resume endpoint continues a run', async () => {
     const id = await start('breaks');
     await reaches(id, 'failed');
     broken = false;
@@ -134,7 +134,7 @@ describe('controlling a run', () => {
     expect(await auditOf(id)).toContainEqual({ act: 'resume', by: 'kim', why: 'mended' });
   });
 
-  it('decide resolves a step with an unknown outcome', async () => {
+  it('the decide endpoint resolves a step with an unknown outcome', async () => {
     const id = await start('reboots');
     await reaches(id, 'needs-decision');
     const early = await testServer.post(`/api/v1/runs/${id}/resume`);
@@ -151,7 +151,7 @@ describe('controlling a run', () => {
     expect(await auditOf(id)).toContainEqual({ act: 'decide', by: 'kim', why: 'saw it on the console' });
   });
 
-  it('approve answers the question of a run, and only the first answer counts', async () => {
+  it('the approve endpoint answers the question of a run, and only the first answer counts', async () => {
     const id = await start('asks');
     await reaches(id, 'waiting');
 
@@ -169,7 +169,7 @@ describe('controlling a run', () => {
     expect(late.json.detail).toBe(`${id} has already ended (succeeded).`);
   });
 
-  it('approve works before the run exists, and the answer cannot be changed later', async () => {
+  it('the approve endpoint accepts an answer before the run exists, and the answer cannot be changed later', async () => {
     const path = '/api/v1/runs/asks~20991124T030000Z/approve';
 
     const first = await testServer.post(path, { key: 'go', answer: 'no', why: 'not that night' });
@@ -192,7 +192,7 @@ describe('controlling a run', () => {
     ['kill', {}, /has already ended \(succeeded\)/],
     ['resume', {}, /cannot be resumed: it has succeeded; start a new run/],
     ['decide', { step: 'plan', happened: 'yes' }, /none of its steps needs a decision/],
-  ])('%s is refused for a run that has ended', async (act, body, detail) => {
+  ])('the API refuses the action %s for a run that has ended', async (act, body, detail) => {
     const id = (await testServer.engine.runs.list({ state: 'succeeded', limit: 1 }))[0]?.id;
 
     const { status, json } = await testServer.post(`/api/v1/runs/${id}/${act}`, body);
@@ -209,7 +209,7 @@ describe('controlling a run', () => {
     ['decide', undefined, ['body']],
     ['decide', { happened: 'maybe' }, ['step', 'happened']],
     ['approve', { key: '', answer: 'perhaps' }, ['key', 'answer']],
-  ])('%s rejects the invalid body %j', async (act, body, paths) => {
+  ])('the API action %s rejects the invalid body %j', async (act, body, paths) => {
     const { status, json } = await testServer.post(`/api/v1/runs/works~1/${act}`, body);
 
     expect(status).toBe(422);
@@ -222,7 +222,7 @@ describe('controlling the installation', () => {
     ['freeze', 'freeze'],
     ['halt', 'halt'],
     ['thaw', ''],
-  ])('%s responds with the new mode', async (act, mode) => {
+  ])('the API action %s responds with the new mode of the installation', async (act, mode) => {
     const { status, json } = await testServer.post(`/api/v1/${act}`, { why: 'storm' });
 
     expect(status).toBe(200);

@@ -131,7 +131,7 @@ describe('starting a run', () => {
     });
   });
 
-  it('says why the run is a dry run despite `go`', async () => {
+  it('the API says why a run is a dry run although `go` was set', async () => {
     const { json } = await testServer.post('/api/v1/jobs/quiet/runs', { go: true });
 
     expect(json).toMatchObject({ acting: false, dryRunBecause: 'quiet is not armed' });
@@ -303,7 +303,7 @@ describe('reading runs', () => {
     },
   );
 
-  it('explains the state of a subject, such as a hypervisor', async () => {
+  it('the API explains the state of a resource, such as a hypervisor', async () => {
     const { json: run } = await testServer.post('/api/v1/jobs/reboot/runs');
     await ended(run.id);
 
@@ -318,7 +318,7 @@ describe('reading runs', () => {
     expect((await testServer.ask('/api/v1/why/hypervisor/hv11', { token: READ })).json).toEqual(json);
   });
 
-  it('responds with 404 when asked to explain a subject that no run has recorded', async () => {
+  it('responds with 404 when asked to explain a resource that no run has recorded', async () => {
     const { status, json } = await testServer.ask('/api/v1/why/hypervisor%20hv%2F99');
 
     expect(status).toBe(404);

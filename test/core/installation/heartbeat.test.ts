@@ -166,7 +166,7 @@ describe('the heartbeat', () => {
     expect(engine.unhealthyReason).toBe('this daemon is shutting down and handing over its runs');
   });
 
-  it('keeps sending one kind of heartbeat if the other fails, and logs the failure and the recovery once', async () => {
+  it('keeps sending one kind of heartbeat if the second kind fails, and logs the failure and the recovery once', async () => {
     status = 500;
     const engine = await daemon();
     await engine.start();

@@ -60,7 +60,7 @@ describe('a registered secret', () => {
     ['the password of a URL', 'redis://:p%40ssword@redis/1', 'AUTH p@ssword'],
     ['the password of a URL with a stray %', 'redis://:100%p%40ss@redis/1', 'AUTH 100%p@ss'],
     ['the password of a URL in its encoded form', 'redis://:p%40ssword@redis/1', 'to :p%40ssword@elsewhere'],
-  ])('also masks parts of a secret: %s', (_, secret, text) => {
+  ])('masks parts of a secret in the log: %s', (_, secret, text) => {
     expect(redact(text, secret)).toMatch(/\[secret\]/);
   });
 
@@ -115,7 +115,7 @@ describe('a log field', () => {
     expect(redact(line)).toEqual({ a: [{ b: { [name]: '[secret]' } }], [name]: '[secret]' });
   });
 
-  it('leaves log fields with other names unchanged', () => {
+  it('does not mask log fields whose names do not indicate a secret', () => {
     const line = {
       time: '2026',
       level: 'info',

@@ -93,7 +93,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(peers.flags(user)).toEqual(['']);
     });
 
-    it('returns at most the requested length of a mail', async () => {
+    it('returns no more of a mail than the requested length', async () => {
       inbox('a'.repeat(500_000));
 
       const page = await read(open(), undefined, { maxBytes: 1000 });

@@ -92,7 +92,7 @@ it('the mail to an owner says what will happen, why and when, and lists the choi
   expect(text).toContain('openstack server set --property nightshift:drain=stop 3f2a');
 });
 
-it('lists the servers of several hypervisors under the earliest deadline', () => {
+it('the mail to an owner lists servers from several hypervisors under the earliest deadline', () => {
   const gpuB = { ...GPU_A, id: '91cc', name: 'gpu-b' };
   const other = {
     name: 'hv20',

@@ -266,14 +266,14 @@ describe('a relay', () => {
     expect(parsed(smtp.received[1]!.raw).headers.to).toBe('Ann <ann@example.org>, bob@example.org');
   });
 
-  it('retries later if the relay is down', async () => {
+  it('retries a mail later if the relay is down', async () => {
     const sink = transport({ url: `smtp://127.0.0.1:${await freePort()}` });
 
     await expect(sink.send(mail)).rejects.toMatchObject({ retryable: true, outcome: 'not sent' });
     await expect(sink.send(mail)).rejects.toThrow('ECONNREFUSED');
   });
 
-  it('retries later if the name of the relay does not resolve', async () => {
+  it('retries a mail later if the name of the relay does not resolve', async () => {
     await expect(transport({ url: 'smtp://relay.invalid' }).send(mail)).rejects.toMatchObject({
       retryable: true,
       outcome: 'not sent',
@@ -301,7 +301,7 @@ describe('a relay', () => {
       options: { onData: (stream: NodeJS.ReadableStream) => void stream.resume() },
       outcome: 'unknown',
     },
-  ])('times out if the relay $title', async ({ options, outcome }) => {
+  ])('sending a mail times out if the relay $title', async ({ options, outcome }) => {
     const { sink } = await relay({ options, settings: { timeoutMs: 500 } });
 
     const failed = sink.send(mail);
@@ -344,7 +344,7 @@ describe('connections', () => {
     return { sink, smtp, send, count };
   }
 
-  it('sends several mails over one connection', async () => {
+  it('sends several mails over one SMTP connection', async () => {
     const { send, smtp, count } = await counting();
 
     for (let n = 0; n < 5; n += 1) await send(n);
@@ -372,7 +372,7 @@ describe('connections', () => {
     expect(count.connections).toBe(2);
   });
 
-  it('replaces a connection that the relay has closed, without an error', async () => {
+  it('replaces an SMTP connection that the relay has closed, without an error', async () => {
     const { send, smtp, count } = await counting();
     await Promise.all([0, 1].map(send));
 
@@ -463,7 +463,7 @@ describe('a relay that accepts no mail', () => {
       forAll: false,
     },
   ] satisfies { title: string; how: Parameters<typeof relay>[0]; change?: Changes; forAll: boolean }[])(
-    'decides whether a failure ($title) affects all mails: $forAll',
+    'decides whether a relay failure ($title) affects all mails: $forAll',
     async ({ how, change, forAll }) => {
       const { sink } = change === undefined ? await relay(how) : { sink: transport(change) };
 
@@ -577,7 +577,7 @@ describe('TLS', () => {
     expect(smtp.received[0]?.secure).toBe(true);
   });
 
-  it('does not use TLS on the loopback interface or if plain text is configured', async () => {
+  it('does not use TLS for SMTP on the loopback interface or if plain text is configured', async () => {
     for (const insecure of [undefined, true]) {
       const { sink, smtp } = await relay({ settings: { insecure } });
 
@@ -645,7 +645,7 @@ describe('a login', () => {
     expect(smtp.received[0]?.user).toBe('nightshift');
   });
 
-  it('treats a refused login as a permanent error, and does not show the password', async () => {
+  it('treats a refused SMTP login as a permanent error, and does not show the password', async () => {
     const { sink } = await relay({
       scheme: 'smtps',
       settings: { ...login, password: 'hunter2' },

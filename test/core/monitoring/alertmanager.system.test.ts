@@ -47,7 +47,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
   const fire = (instance: string, more: Record<string, string> = {}) =>
     call('/alerts', [{ labels: { alertname: 'HostDown', severity: 'critical', instance, ...more } }]);
 
-  it('creates only one silence for repeated identical requests', async () => {
+  it('creates only one Alertmanager silence for repeated identical requests', async () => {
     const until = inMinutes(30);
 
     const ends = await manager.silence({ mark: newMark(), matchers: MATCHERS, until });
@@ -67,7 +67,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
     ]);
   });
 
-  it('extends a silence that would end too soon, and never shortens one', async () => {
+  it('extends an Alertmanager silence that would end too soon, and never shortens a silence', async () => {
     await manager.silence({ mark: newMark(), matchers: MATCHERS, until: inMinutes(30) });
     const [first] = await silences();
     const late = inMinutes(60);
@@ -81,7 +81,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
     ]);
   });
 
-  it('creates a new silence if the previous one has ended', async () => {
+  it('creates a new Alertmanager silence if the previous silence has ended', async () => {
     await manager.silence({ mark: newMark(), matchers: MATCHERS, until: inMinutes(30) });
     await manager.expire(mark);
     await manager.silence({ mark, matchers: MATCHERS, until: inMinutes(30) });
@@ -89,7 +89,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
     expect((await silences()).map(({ status }) => status.state).toSorted()).toEqual(['active', 'expired']);
   });
 
-  it('ends all silences with the given marker once, and no other silences', async () => {
+  it('ends each Alertmanager silence with the given marker once, and no other silences', async () => {
     const other = newMark();
     await manager.silence({ mark: other, matchers: MATCHERS, until: inMinutes(30) });
     await manager.silence({ mark: newMark(), matchers: MATCHERS, until: inMinutes(30) });
@@ -103,7 +103,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
     expect((await silences()).map(({ status }) => status.state)).toEqual(['active']);
   });
 
-  it('prints shell commands that end the silences', async () => {
+  it('prints shell commands that end Alertmanager silences', async () => {
     await manager.silence({ mark: newMark(), matchers: MATCHERS, until: inMinutes(30) });
     await manager.silence({ mark, matchers: { hostname: 'hv01' }, until: inMinutes(30) });
 

@@ -40,7 +40,7 @@ describe.skipIf(!HAS_PROMETHEUS)('a query to Prometheus (prometheus is installed
     });
   });
 
-  it('rejects a range query, because it has no single value', async () => {
+  it('rejects a Prometheus range query, because it has no single value', async () => {
     await expect(prometheus.query('prometheus_build_info[1m]')).rejects.toMatchObject({
       retryable: false,
       message: expect.stringContaining('an unexpected response'),

@@ -30,7 +30,7 @@ describe('poll', () => {
     expect(looks).toBe(3);
   });
 
-  it('runs the check one last time at the deadline, and then gives up', async () => {
+  it('polling runs its check one last time at the deadline, and then gives up', async () => {
     let looks = 0;
     const look = async (): Promise<undefined> => void (looks += 1);
 

@@ -57,19 +57,22 @@ describe('a command that is running when its daemon dies', () => {
     ['once', ''],
     ['idempotent', ''],
     ['verify', '    verify: { ssh: ["false"] }\n'],
-  ])('waits for the running command instead of starting it again: %s', async (effect, more) => {
-    const expected = '    expect: { stdout: "out\\ndone", stderr: err }\n';
-    const run = await takenOver(effect, jobOf(SLOW, effect, `    effect: ${effect}\n${more}${expected}`));
-    writeFileSync(file(`${effect}.go`), '');
+  ])(
+    'after a daemon dies, the next daemon waits for the running command instead of starting it again: %s',
+    async (effect, more) => {
+      const expected = '    expect: { stdout: "out\\ndone", stderr: err }\n';
+      const run = await takenOver(effect, jobOf(SLOW, effect, `    effect: ${effect}\n${more}${expected}`));
+      writeFileSync(file(`${effect}.go`), '');
 
-    expect(await run.ended).toMatchObject({ state: 'succeeded' });
-    expect(world.lines(`${effect}.begun`)).toEqual(['x']);
-    expect(world.lines(`${effect}.done`)).toEqual(['x']);
-    const log = run.engine.logs.read(run.id, 0, 100_000).text.toString('utf8');
-    for (const word of ['out', 'err', 'done']) expect(log).toContain(`"message":"${word}"`);
-  });
+      expect(await run.ended).toMatchObject({ state: 'succeeded' });
+      expect(world.lines(`${effect}.begun`)).toEqual(['x']);
+      expect(world.lines(`${effect}.done`)).toEqual(['x']);
+      const log = run.engine.logs.read(run.id, 0, 100_000).text.toString('utf8');
+      for (const word of ['out', 'err', 'done']) expect(log).toContain(`"message":"${word}"`);
+    },
+  );
 
-  it('waits for a running read-only command too', async () => {
+  it('after a daemon dies, the next daemon waits for a read-only command that is still running', async () => {
     const { engine, id, ended } = await takenOver('read', jobOf(SLOW, 'read', '    effect: read\n'));
     await eventually('the second owner to follow it', async () =>
       engine.logs
@@ -131,7 +134,7 @@ steps:
   });
 
   it.each(['once', 'idempotent'])(
-    'starts the command if the previous daemon had not started it: %s',
+    "starts a step's command if the previous daemon died before starting it: %s",
     async (effect) => {
       const place = `never-${effect}`;
       const { ended } = await takenOver(place, jobOf('echo x >>$1.begun', place, `    effect: ${effect}\n`), {
@@ -160,7 +163,7 @@ steps:
     },
   );
 
-  it('kills the command and its child processes when the run is cancelled', async () => {
+  it('kills a command that outlived its daemon, and its child processes, when the run is cancelled', async () => {
     const script = 'sleep 600 & echo $! >$1.child; echo $$ >$1.begun; sleep 600';
     const { engine, id, ended } = await takenOver('left', jobOf(script, 'left', '    effect: idempotent\n'));
 
@@ -188,7 +191,7 @@ async function begin(place: string, text: string, clients: Partial<Clients> = {}
 }
 
 describe('the command of a step', () => {
-  it('kills the command and its child processes when its run is cancelled', async () => {
+  it("kills a step's command and its child processes when the run is cancelled", async () => {
     const script = 'sleep 600 & echo $! >$1.child; echo $$ >$1.begun; sleep 600';
     const { engine, id, ended } = await begin(
       'cancelled',
@@ -202,7 +205,7 @@ describe('the command of a step', () => {
     expect([isAlive('cancelled.begun'), isAlive('cancelled.child')]).toEqual([false, false]);
   });
 
-  it('kills the command on a halt, and starts it again when the halt is lifted', async () => {
+  it("kills a step's command when all work is halted, and starts it again when the halt is lifted", async () => {
     const script = 'echo x >>$1.begun; [ -e $1.go ] || sleep 600';
     const { engine, id, ended } = await begin('halted', jobOf(script, 'halted', '    effect: idempotent\n'));
     await eventually('the command to start', async () => existsSync(file('halted.begun')));
@@ -252,7 +255,7 @@ describe('a command on a host without flock', () => {
     return { host: () => host };
   }
 
-  it('runs the command directly over the connection', async () => {
+  it('runs a command directly over the SSH connection if the host has no flock', async () => {
     const text = jobOf('echo x >>$1.begun; echo hello', 'appliance', '    expect: { stdout: hello }\n');
     const run = await world.run(text, { place: 'appliance', clients: appliance() });
 
@@ -260,7 +263,7 @@ describe('a command on a host without flock', () => {
     expect(world.lines('appliance.begun')).toEqual(['x']);
   });
 
-  it('asks for a decision if the daemon dies, and explains how to check whether the command is still running', async () => {
+  it('asks for a decision if the daemon dies during a command on a host without flock, and explains how to check whether the command is still running', async () => {
     const text = jobOf(
       'echo x >>$1.begun; sleep 3',
       'unseen',

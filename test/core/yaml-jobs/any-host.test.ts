@@ -106,15 +106,18 @@ steps:
       'timeout is 1 s) (attempt 2)',
     ],
     ['local: [printenv, TOKEN]', 'stdout', 'exit code 1'],
-  ])('stops the run after the step { %s }', async (first, output, why) => {
-    const { error, steps } = await run(
-      `steps: [{ name: a, ${first} }, { name: b, local: [echo, "{{ steps.a.${output} }}"] }]`,
-    );
-    expect(error).toContain(why);
-    expect(steps.map(({ key }) => key)).not.toContain('b');
-  });
+  ])(
+    'fails the run instead of passing on a missing or unsafe output of the step { %s }',
+    async (first, output, why) => {
+      const { error, steps } = await run(
+        `steps: [{ name: a, ${first} }, { name: b, local: [echo, "{{ steps.a.${output} }}"] }]`,
+      );
+      expect(error).toContain(why);
+      expect(steps.map(({ key }) => key)).not.toContain('b');
+    },
+  );
 
-  it('makes the value from an approval available as an output', async () => {
+  it('makes the value entered in an approval available as a step output', async () => {
     const { id } = await run(`${ON_WEB1}
 steps:
   - { name: size, approval: { question: How much?, within: 1h, value: { type: integer, max: 50 } } }
@@ -215,7 +218,7 @@ describe('host keys', () => {
     expect(read('known_hosts')).toContain('confirmed by kim');
   });
 
-  it('does not report a key as confirmed if no host has the given name', async () => {
+  it('does not report a host key as confirmed if no host has the given name', async () => {
     expect(await site.nightshift('hosts', 'web9', '--fingerprint', fingerprint())).toMatchObject({ exit: 1 });
   });
 

@@ -132,7 +132,7 @@ function withoutSsh(place: string): Partial<Clients> {
   return { host: () => machine };
 }
 
-it('ends a YAML job like an uninterrupted run, at whichever journal boundary the daemon dies', async () => {
+it('a YAML job ends like an uninterrupted run if the daemon dies between any two journal entries', async () => {
   const whole = await night({ place: 'whole', clients: withoutSsh('whole') });
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const { boundaries, asked, counted, end } = await night({
@@ -159,7 +159,7 @@ it('ends a YAML job like an uninterrupted run, at whichever journal boundary the
   });
 });
 
-it('keeps the phases in order and runs each step in a pool once, at whichever journal boundary the daemon dies', async () => {
+it('keeps the phases in order and runs each parallel step once if the daemon dies between any two journal entries', async () => {
   const inPhases = (place: string, boundary?: number) =>
     night({ place, job: IN_PHASES, clients: withoutSsh(place), ...(boundary !== undefined && { boundary }) });
   const whole = await inPhases('phases');

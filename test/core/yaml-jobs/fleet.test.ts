@@ -77,7 +77,7 @@ describe('a host that hangs', () => {
   });
 });
 
-it('starts the next host in a pool while a slow host is still running', async () => {
+it('starts the next host in a worker pool while a slow host is still running', async () => {
   const slow = step(NAME, '[ "$1" != a ] || until grep -q c "$2/trace"; do sleep 0.1; done');
 
   expect((await run({ pool: 2 }, [slow])).state).toBe('succeeded');
@@ -105,7 +105,7 @@ describe('phases', () => {
     expect(ended).toMatchObject({ state: 'failed', report: { headline: '2 hosts: 2 skipped.' } });
   });
 
-  it('makes each step a separate phase with stepByStep', async () => {
+  it('runs each step of a YAML job as a separate phase if stepByStep is set', async () => {
     await run({ ...targets, stepByStep: true }, [step(`1 ${NAME}`), step(`2 ${NAME}`)]);
 
     expect(traced()).toEqual(['1 a', '1 b', '2 a', '2 b']);
@@ -127,7 +127,7 @@ describe('the result of a run', () => {
     [false, 'failed'],
     [true, 'succeeded'],
   ])(
-    'decides by mayDoNothing (%s) whether a run succeeds if no host matches or every step fails',
+    'the setting mayDoNothing (%s) decides whether a run succeeds if no host matches or every step fails',
     async (mayDoNothing, state) => {
       const none = await run({ where: { group: 'webs' } }, [step('x')], { mayDoNothing });
       const broken = await run({ limit: 1 }, [step('x', 'exit 1', { onError: 'continue' })], {

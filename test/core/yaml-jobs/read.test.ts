@@ -225,7 +225,7 @@ describe('invalid YAML jobs', () => {
     expect(faultsFound.map((fault) => fault.replace(/^\d+:\d+ options\.it[. ]/, ''))).toEqual(faults);
   });
 
-  it('rejects an invalid option name', () => {
+  it('rejects an invalid option name in a YAML job', () => {
     expect(faultsIn(jobWith('  - ssh: [a]', 'options: { "max moves": { type: integer } }'))).toEqual([
       '3:12 options.max moves "max moves" is not a valid option name (use letters and digits, as in maxMoves)',
     ]);
@@ -300,13 +300,13 @@ describe('valid YAML jobs', () => {
     '[docker, inspect, -f, \'{{ "{{.State.Running}}" }}\', nova]',
     `[grep, -c, "{{ target.name }}", /etc/hosts]`,
     '[echo, \'{"a":{"b":1}}\']',
-  ])('accepts the command %s', (command) => {
+  ])('accepts the command %s in a YAML job', (command) => {
     const options = 'options: { version: { type: string, required: true } }';
 
     expect(faultsIn(jobWith(`  - ssh: ${command}`, options))).toEqual([]);
   });
 
-  it("stores a definition that depends on the job's name, but not on the formatting of its file", () => {
+  it("stores a job definition that depends on the job's name, but not on the formatting of its file", () => {
     const one = readYamlJob('job', 'summary: x\nsteps:\n  - wait: 1m # a while\n    name: rest\n');
     const two = readYamlJob('job', 'steps: [{ name: rest, wait: 1m }]\nsummary: "x"\n');
     const other = readYamlJob('other', 'summary: x\nsteps: [{ name: rest, wait: 1m }]\n');

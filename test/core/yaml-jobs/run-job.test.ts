@@ -139,7 +139,7 @@ describe('a run of a YAML job', () => {
     expect(notesOf(run)['hypervisor hv1']).toBe('held: job: not armed (outside aggregate canary)');
   });
 
-  it('leaves a target unchanged if its unless check matches', async () => {
+  it("leaves a target host unchanged if the step's `unless` check matches", async () => {
     const run = await world.run(
       job('  - { name: act, ssh: ["false"], unless: { ssh: [echo, yes], stdout: "yes" } }'),
       {
@@ -311,7 +311,7 @@ finally:
     ['yes', 'succeeded', '3 hypervisors: 3 done.', 3],
     ['no', 'succeeded', '3 hypervisors: 3 skipped.', 0],
   ] as const)(
-    'continues or stops according to the answer to an approval: %s',
+    'a YAML job continues or stops according to the answer to an approval: %s',
     async (answer, state, headline, done) => {
       const file = `asked-${answer}`;
       const { engine } = await world.process(

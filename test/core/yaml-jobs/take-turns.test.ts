@@ -22,7 +22,7 @@ function play(rules: Partial<TurnRules<string>>) {
 }
 
 it.each(['end', 'stepAside'] as const)(
-  'starts the next target as soon as a slot in the pool is free: %s',
+  'starts the next target host as soon as a slot in the worker pool is free: %s',
   async (act) => {
     const { startedAfter } = play({});
     expect([await startedAfter('b', act), await startedAfter('c', act)]).toEqual(['abc', 'abcd']);

@@ -24,7 +24,7 @@ function seen(text: string): readonly InstalledPart[] {
   }));
 }
 
-it('lists managers first, and puts an agent and its watcher in the same Python environment', () => {
+it('lists Backend.AI managers first, and puts an agent and its watcher in the same Python environment', () => {
   expect(PARTS.map(({ component, host, environment }) => `${component} ${host} ${environment}`)).toEqual([
     'manager m1 /home/bai/manager/.venv',
     'manager m2 /home/bai/manager/.venv',

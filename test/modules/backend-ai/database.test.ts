@@ -45,18 +45,18 @@ describe('comparing a database with the revisions of a new release', () => {
       'b',
     ],
     ['is missing no revisions after a downgrade', 'a b d', 'a b', 'a b c d e', [], 'b'],
-  ])('the database %s', (_, had, upToNow, all, missing, fork) => {
+  ])('detects that the Backend.AI database %s', (_, had, upToNow, all, missing, fork) => {
     expect(missingOf(history(had), history(upToNow))).toEqual(missing);
     expect(forkOf(history(had), history(all))).toBe(fork);
   });
 
-  it('finds the last revision that two histories have in common', () => {
+  it('finds the last revision that two database migration histories have in common', () => {
     expect(forkOf(history('a b x y'), history('a b c d'))).toBe('b');
     expect(forkOf(history('x y'), history('a b'))).toBeUndefined();
   });
 });
 
-it('tries the revision histories of the old release series, from the installed release backwards', () => {
+it('tries the database revision histories of the old release series, from the installed release backwards', () => {
   const published = ['24.03.9', '24.03.10', '24.03.11', '24.09.0', '23.09.10', '24.03.2'];
   expect(likelyDumps('24.03.10', published)).toEqual(['24.03.10', '24.03.9', '24.03.2']);
 });
@@ -66,13 +66,13 @@ it.each([
   [['e'], false],
   [['b', 'c', 'e'], false],
 ])(
-  'accepts a stored history only if it adds every missing revision and no revision that is already applied: %s',
+  'accepts a stored database migration history only if it adds every missing revision and no revision that is already applied: %s',
   (adds, isRight) => {
     expect(isRightDump(adds, { had: ['d', 'b', 'a'], missing: ['c'] })).toBe(isRight);
   },
 );
 
-it('parses the revisions and stored histories in a release package', () => {
+it('parses the database revisions and stored migration histories in a release package', () => {
   expect(parseShippedMigrations('<base> -> r1\nr1, r2 -> r3\ndump 24.03.11 r1 r2\n')).toEqual({
     revisions: [
       { id: 'r1', follows: [] },
@@ -89,7 +89,7 @@ it.each<[string, string, readonly string[], object | undefined]>([
   ['on parallel branches', 'a -> b\na -> c\nb, c -> d', ['b', 'c'], undefined],
   ['a merge', 'a -> b\na -> c\nb, c -> d', ['d'], undefined],
 ])(
-  'decides whether missing revisions can be applied on their own if they are %s',
+  'decides whether missing database revisions can be applied on their own if they are %s',
   (_, history, missing, gap) => {
     expect(gapOf(missing, historyOf(history))).toEqual(gap);
   },

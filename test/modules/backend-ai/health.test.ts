@@ -11,12 +11,15 @@ it.each([
   [28, '000', 'unhealthy'],
   [7, '000', 'unreachable'],
   [127, '', 'unreachable'],
-])('if curl exits with %i and prints "%s", the component is %s', (exit, stdout, verdict) => {
-  const fault = healthFaultOf(
-    { component: 'manager', host: 'm1', environment: '' },
-    {},
-    { exit, stdout, stderr: '' },
-  );
+])(
+  'if the health check\'s curl exits with %i and prints "%s", the Backend.AI component is %s',
+  (exit, stdout, verdict) => {
+    const fault = healthFaultOf(
+      { component: 'manager', host: 'm1', environment: '' },
+      {},
+      { exit, stdout, stderr: '' },
+    );
 
-  expect(fault?.unreachable).toBe({ healthy: undefined, unhealthy: false, unreachable: true }[verdict]);
-});
+    expect(fault?.unreachable).toBe({ healthy: undefined, unhealthy: false, unreachable: true }[verdict]);
+  },
+);

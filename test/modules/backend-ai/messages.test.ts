@@ -52,7 +52,7 @@ it('asks for approval once for all minor upgrades, and again before a major upgr
   );
 });
 
-it('from 26.4 on, links to the changelog of the release series and warns that new sessions can still start', () => {
+it('for Backend.AI 26.4 and later, links to the changelog of the release series and warns that new sessions can still start', () => {
   expect(
     approvalQuestion([{ from: '26.4.9', to: '26.4.10', major: false }], { byHand: [], minutes: MINUTES }),
   ).toMatch(/v2 API still accepts new sessions.*\/CHANGELOG\/26\.4\.md$/);

@@ -102,7 +102,7 @@ describe('the report of a defragmentation plan', () => {
     ]);
   });
 
-  it('truncates a long list of hypervisors', () => {
+  it('truncates a long list of hypervisors in the defragmentation report', () => {
     const held = Array.from({ length: 300 }, (_, i) => ({ name: `hv${i}`, why: 'no room' }));
 
     const { lines } = planned({ moves: 0 }, { held, emptying: [] });
@@ -113,7 +113,7 @@ describe('the report of a defragmentation plan', () => {
 });
 
 describe('the report of a defragmentation run', () => {
-  it('names every affected hypervisor and server', () => {
+  it('the defragmentation report names every affected hypervisor and server', () => {
     const night = emptied({
       avoided: [{ name: 'aggregate gpu', why: 'Nova refused 2 migrations into or out of it' }],
       failed: [{ name: 'a 3f2a…', why: 'a did not leave hv3' }],
@@ -173,7 +173,7 @@ describe('the report of a defragmentation run', () => {
       more: { moved: 0 },
       headline: '2 hypervisors were emptied without a migration.',
     },
-  ])('contains no zero counts if $what', ({ more, headline }) => {
+  ])('the defragmentation report contains no zero counts if $what', ({ more, headline }) => {
     expect(describeEmptied(emptied(more)).headline).toBe(headline);
   });
 

@@ -92,12 +92,15 @@ describe('planDefragmentation', () => {
       { emptyAfter: 0, moves: 0 },
       'emptying it would move 4 GiB, which is more than maxGibPerHypervisor=3 allows',
     ],
-  ])('does not empty hv0 when %s, and says why', (_, policy, expected, why) => {
-    const plan = planOf(THREE, policy);
+  ])(
+    'the defragmentation planner does not empty the hypervisor hv0 when %s, and says why',
+    (_, policy, expected, why) => {
+      const plan = planOf(THREE, policy);
 
-    expect(plan).toMatchObject(expected);
-    expect(whyOf(plan, 'hv0')).toBe(why);
-  });
+      expect(plan).toMatchObject(expected);
+      expect(whyOf(plan, 'hv0')).toBe(why);
+    },
+  );
 
   it.each<[string, Given, Given, string, string | undefined]>([
     [
@@ -173,7 +176,7 @@ describe('planDefragmentation', () => {
     expect(whyOf(plan, 'hv1')).toBe('3 of its servers cannot move (gpu)');
   });
 
-  it('does not move a server again during the cool-down', () => {
+  it('does not migrate a recently moved server again during its cool-down period', () => {
     const moved = { lastMovedAt: '2026-11-21T00:30:00Z' };
     const fleet = {
       ...fleetOf(
@@ -207,7 +210,7 @@ describe('planDefragmentation', () => {
         [server('a', 'hv1', 5), server('b', 'hv2', 5)],
       );
 
-    it('fills the empty hypervisor if that empties two other hypervisors', () => {
+    it('fills a large empty hypervisor if that empties two other hypervisors', () => {
       const fleet = withLarge(10);
       const plan = planOf(fleet);
 
@@ -231,7 +234,7 @@ describe('planDefragmentation', () => {
       ['only one other hypervisor is a candidate', 10, { worth: ['hv1'] }],
       ['enough hypervisors are already empty', 10, { wanted: 1 }],
       ['too much memory would move for one additional empty hypervisor', 10, { maxGibPerHypervisor: 30 }],
-    ])('does not fill the empty hypervisor if %s', (_, vcpus, policy) => {
+    ])('does not fill a large empty hypervisor if %s', (_, vcpus, policy) => {
       expect(planOf(withLarge(vcpus), policy)).toMatchObject({ emptyAfter: 1, moves: 0 });
     });
   });
@@ -291,7 +294,7 @@ describe('planDefragmentation', () => {
     expect(plan.waves.flat()).toEqual([expect.objectContaining({ server: 'a', to })]);
   });
 
-  it('plans around existing violations, with a warning for each', () => {
+  it('plans around existing violations of placement rules, with a warning for each', () => {
     const fleet = fleetOf(
       [
         hypervisor('hv0', { vcpus: 2 }),
@@ -350,7 +353,7 @@ describe('planDefragmentation', () => {
     expect(plan.emptyAfter).toBe(plan.bound);
   });
 
-  it('returns a valid plan immediately when the time limit is reached', () => {
+  it('returns a valid defragmentation plan immediately when the time limit is reached', () => {
     const plan = planDefragmentation(THREE, POLICY, { isOver: () => true });
 
     expect(checkPlan(THREE, plan).violations).toEqual([]);
@@ -382,7 +385,7 @@ describe('planDefragmentation on any fleet', () => {
   const budgets = fc.constantFrom(3, 8, Infinity);
   const runs = { numRuns: 60 };
 
-  it('returns a valid plan with correct totals that respects the migration limit and the upper bound', () => {
+  it('returns a valid defragmentation plan with correct totals that exceeds neither the migration limit nor the upper bound on empty hypervisors', () => {
     fc.assert(
       fc.property(fleets, budgets, (fleet, maxMoves) => {
         const plan = planOf(fleet, { maxMoves });
@@ -427,7 +430,7 @@ describe('planDefragmentation on any fleet', () => {
     );
   });
 
-  it('never empties fewer hypervisors than a greedy algorithm', () => {
+  it('the defragmentation planner never empties fewer hypervisors than a greedy algorithm', () => {
     fc.assert(
       fc.property(fleets, budgets, (fleet, maxMoves) => {
         const plan = planOf(fleet, { maxMoves });
@@ -472,7 +475,7 @@ describe('planDefragmentation on any fleet', () => {
     },
   );
 
-  it('returns the same plan for the same seed', () => {
+  it('returns the same defragmentation plan for the same seed', () => {
     fc.assert(
       fc.property(fleets, fc.nat(), (fleet, seed) => {
         expect(planOf(fleet, { seed })).toEqual(planOf(fleet, { seed }));

@@ -15,7 +15,7 @@ describe('hypervisorsToDisable', () => {
     expect(hypervisorsToDisable([a, b], { emptied, left: [a, b] })).toEqual(['hv1', 'hv2']);
   });
 
-  it('disables a hypervisor that holds servers temporarily only after the last of them has arrived', () => {
+  it('disables a hypervisor that holds servers temporarily only after the last of those servers has arrived', () => {
     const [a, b] = [move('a', 'hv1', 'hv3'), move('b', 'hv2', 'hv1')];
     const [again, c] = [move('b', 'hv1', 'hv2'), move('c', 'hv1', 'hv3')];
 
@@ -39,7 +39,7 @@ describe('chooseReserved', () => {
     groups: [],
   };
 
-  it('reserves the requested number of hypervisors, in order of their names', () => {
+  it('reserves the requested number of empty hypervisors for a reboot campaign, in order of their names', () => {
     const headroom = { hypervisors: 0, pools: [] };
 
     expect(chooseReserved(fleet, ['hv10', 'hv3', 'hv2'], { most: 2, headroom })).toEqual({

@@ -44,7 +44,7 @@ describe('the planner’s snapshot of a cloud', () => {
     expect(hv1).toMatchObject({ vcpus: 32, ramMb: 131_072, diskGb: 1000, cpuRatio: 1, ramRatio: 1 });
   });
 
-  it('marks allocations without a known server as reserved, up to the total capacity', () => {
+  it('counts allocations without a known server as reserved capacity, up to the total capacity', () => {
     const used = { ramMb: 12 * 1024, vcpus: 3, diskGb: 2000 };
 
     const { fleet } = taken({ hypervisors: [hypervisor('hv1', { used })] });
@@ -56,7 +56,7 @@ describe('the planner’s snapshot of a cloud', () => {
     });
   });
 
-  it('reserves nothing if Placement has allocated less than the servers use', () => {
+  it('marks no capacity as reserved if Placement has allocated less than the servers use', () => {
     const [hv1] = taken().fleet.hypervisors;
 
     expect(hv1).toMatchObject({ reservedRamMb: 0, reservedVcpus: 0, reservedDiskGb: 0 });
@@ -215,7 +215,7 @@ describe('the planner’s snapshot of a cloud', () => {
 describe('a fleet without its stopped servers', () => {
   const resting = { status: 'SHUTOFF', size: size(4) };
 
-  it('still counts the resources of a stopped server as used', () => {
+  it('counts the resources of a stopped server as used, even if the planner ignores that server', () => {
     const servers = [server('a', 'hv1'), server('off', 'hv1', resting)];
 
     const seen = withoutResting(taken({ servers }).fleet);

@@ -84,13 +84,16 @@ describe('learnConstraints', () => {
       closed: ['c4'],
       stay: ['c4 !c3'],
     },
-  ])('draws the right conclusion when $what', ({ moves, isolated = [], closed = [], stay = [] }) => {
-    const lessons = learnConstraints(tried(...moves), site(AGGREGATES));
+  ])(
+    'infers the right placement constraint from refused migrations when $what',
+    ({ moves, isolated = [], closed = [], stay = [] }) => {
+      const lessons = learnConstraints(tried(...moves), site(AGGREGATES));
 
-    expect(Object.keys(lessons.isolated)).toEqual(isolated);
-    expect(Object.keys(lessons.closed)).toEqual(closed);
-    expect(Object.keys(lessons.stay)).toEqual(stay);
-  });
+      expect(Object.keys(lessons.isolated)).toEqual(isolated);
+      expect(Object.keys(lessons.closed)).toEqual(closed);
+      expect(Object.keys(lessons.stay)).toEqual(stay);
+    },
+  );
 
   const hosts = ['h1', 'h2', 'h3', 'h4', 'h5'];
   const anySite = fc.tuple(...hosts.map(() => fc.subarray(['a', 'b', 'c', 'd']))).chain((all) =>
@@ -154,7 +157,7 @@ describe('learnConstraints', () => {
     );
   });
 
-  it('never allows a migration that was forbidden before it learned from refusals', () => {
+  it('learning from refused migrations never allows a migration that was forbidden before', () => {
     fc.assert(
       fc.property(anySite, anyMoves, ({ aggregates, told }, moves) => {
         const ways = tried(...moves);

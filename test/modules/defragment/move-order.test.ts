@@ -118,11 +118,11 @@ describe('MoveOrder', () => {
       { ...FEW, parallel: 1 },
       ['b'],
     ],
-  ])('starts %s', (_, waves, limits, begun) => {
+  ])('the defragmentation starts %s', (_, waves, limits, begun) => {
     expect(orderOf(waves, limits).go()).toEqual(begun);
   });
 
-  it('starts the next migration from a hypervisor as soon as the previous migration has ended, without waiting for the wave', () => {
+  it('starts the next migration from a hypervisor as soon as the previous migration has ended, without waiting for the rest of its batch', () => {
     const order = orderOf([['a hv1>hv3', 'b hv2>hv4'], ['c hv1>hv5'], ['d hv1>hv6']], FEW);
 
     expect(order.go()).toEqual(['a', 'b']);
@@ -132,7 +132,7 @@ describe('MoveOrder', () => {
     expect(order.go()).toEqual(['d']);
   });
 
-  it('makes a migration wait only for earlier migrations that leave its target', () => {
+  it('makes a migration wait only for earlier migrations away from its target hypervisor', () => {
     const order = orderOf([['a hv1>hv3', 'b hv1>hv4'], ['c hv5>hv1'], ['d hv1>hv6']], {
       ...ANY,
       outPerHypervisor: 2,
@@ -164,7 +164,7 @@ describe('MoveOrder', () => {
     expect(order.go()).toEqual(['b']);
   });
 
-  it('does not overlap other waves with a wave that moves an affinity group', () => {
+  it('does not overlap other batches of migrations with a batch that moves an affinity group', () => {
     const order = orderOf([['a hv1>hv2', 'b hv3>hv4'], ['c hv1>hv5'], ['d hv3>hv6']], FEW, {
       isBound: ({ server }) => server === 'c',
     });
@@ -205,7 +205,7 @@ describe('MoveOrder on any plan', () => {
     size: 'max',
   });
 
-  it('never overfills a source or target, respects the concurrency limits, and never deadlocks', () => {
+  it('the order of migrations never overfills a hypervisor, respects the concurrency limits, and never deadlocks', () => {
     let moves = 0;
     fc.assert(
       fc.property(fleets, wishes, limits, ends, fc.boolean(), (fleet, wishes, limits, ends, mayFail) => {

@@ -152,7 +152,7 @@ function whys(data: Small, edited: DefragmentPlan = plan, limits: PlanLimits = {
 }
 
 describe('a valid plan', () => {
-  it('passes the check, and its totals are confirmed', () => {
+  it('a valid defragmentation plan passes the plan check, which confirms its totals', () => {
     expect(checkPlan(fleet(), plan)).toEqual({
       ok: true,
       violations: [],
@@ -167,7 +167,7 @@ describe('a valid plan', () => {
     });
   });
 
-  it('passes the check when it reaches the limits exactly', () => {
+  it('a defragmentation plan that reaches the limits exactly passes the plan check', () => {
     const limits = { maxMoves: 4, parallel: 2, outPerHypervisor: 2, inPerHypervisor: 2, coolDownHours: 24 };
 
     expect(whys(small(), plan, limits)).toEqual([]);
@@ -293,11 +293,11 @@ describe('the check of placement rules', () => {
   it.each<[string, Given, string]>([
     ['disabled', { enabled: false }, 'hv2 is disabled and cannot receive servers'],
     ['down', { up: false }, 'hv2 is down and cannot receive servers'],
-  ])('reports a violation when the target is %s', (_, more, why) => {
+  ])('the plan check reports a violation when the target hypervisor is %s', (_, more, why) => {
     expect(whys(where('hv2', more)).filter((line) => line.includes(why))).toHaveLength(4);
   });
 
-  it('reports a violation when the source is down', () => {
+  it('the plan check reports a violation when the source hypervisor is down', () => {
     expect(whys(where('hv1', { up: false }))).toContain(
       '1 a1: hv1 is down, so its servers cannot be migrated',
     );
@@ -543,7 +543,7 @@ describe('the check of the plan itself', () => {
     expect(whys(small(), plan, limits)).toEqual(found);
   });
 
-  it('counts a migrating server on both hypervisors until its wave is complete', () => {
+  it('counts a migrating server on both hypervisors until its batch of migrations is complete', () => {
     const data = where('hv2', { ramMb: 40_960 });
     const swap = [{ server: 'b', from: 'hv2', to: 'hv3' }];
 

@@ -37,7 +37,7 @@ describe('the estimated duration of a plan', () => {
     expect(makespanOf(waves, { limits })).toBe(seconds);
   });
 
-  it('includes the end time of each migration', () => {
+  it('the estimated duration of a plan includes the end time of each migration', () => {
     const [a, b, c] = [move('a', 'hv1', 'hv3', 40), move('b', 'hv2', 'hv4', 30), move('c', 'hv2', 'hv4', 30)];
 
     expect([...endsOf([[a, b], [c]], { limits })]).toEqual([
@@ -47,7 +47,7 @@ describe('the estimated duration of a plan', () => {
     ]);
   });
 
-  it('includes waiting for whole waves if an affinity group moves', () => {
+  it('the estimated duration of a plan includes waiting for whole batches of migrations if an affinity group moves', () => {
     const waves = [[move('a', 'hv1', 'hv3', 90), move('b', 'hv2', 'hv4', 30)], [move('c', 'hv2', 'hv4', 30)]];
 
     expect(makespanOf(waves, { limits, isBound: ({ server }) => server === 'c' })).toBe(120);

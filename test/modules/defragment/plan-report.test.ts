@@ -48,7 +48,7 @@ const plan: DefragmentPlan = {
 };
 
 describe('the report of a plan', () => {
-  it('shows how many hypervisors are emptied and how much memory is moved', () => {
+  it('the report of a plan shows how many hypervisors are emptied and how much memory is moved', () => {
     const { headline, facts } = describeDefragmentation(fleet, plan, LIMITS);
 
     expect(headline).toBe(
@@ -73,14 +73,14 @@ describe('the report of a plan', () => {
     });
   });
 
-  it('truncates a long list of hypervisors', () => {
+  it('truncates a long list of hypervisors in the report of a plan', () => {
     const { emptied } = describeDefragmentation(fleet, { ...plan, emptied: names }, LIMITS);
 
     expect(emptied.rows).toHaveLength(12);
     expect(emptied.more).toBe(18);
   });
 
-  it('groups similar reasons, and lists the most frequent reason first', () => {
+  it('the report of a plan groups similar reasons, and lists the most frequent reason first', () => {
     expect(describeDefragmentation(fleet, plan, LIMITS).held.rows).toEqual([
       [3, 'hv4, hv5 and hv7', 'hv4: 1 of its servers cannot move (sriov)'],
       [2, 'hv6 and hv8', 'disabled'],
@@ -111,7 +111,7 @@ describe('the report of a plan', () => {
       0,
       'No way was found to empty a hypervisor, although the theoretical limit is 3.',
     ],
-  ])('has the right headline for the totals %j', (given, emptied, headline) => {
+  ])('the report of a plan has the right headline for the totals %j', (given, emptied, headline) => {
     expect(headlineOf({ ...given, emptyAfter: given.emptyBefore + emptied }, emptied)).toBe(headline);
   });
 });

@@ -35,7 +35,7 @@ function fresh(
 }
 
 describe('revalidateWave', () => {
-  it('keeps migrations that are still valid', () => {
+  it('keeps planned migrations that are still valid when they are checked again', () => {
     const servers = [server('a', 'hv1'), server('b', 'hv1')];
 
     expect(fresh({ servers }, [move('a'), move('b')])).toEqual({
@@ -93,7 +93,7 @@ describe('revalidateWave', () => {
     expect(misfits).toEqual([{ server: 'a', why: expect.stringMatching(why) }]);
   });
 
-  it('keeps the other migrations if one migration is invalid', () => {
+  it('keeps the rest of a batch of migrations if one migration has become invalid', () => {
     const servers = [server('a', 'hv1', { locked: true }), server('b', 'hv1')];
 
     const { moves, misfits } = fresh({ servers }, [move('a'), move('b')]);
@@ -102,7 +102,7 @@ describe('revalidateWave', () => {
     expect(misfits.map(({ server }) => server)).toEqual(['a']);
   });
 
-  it('respects the concurrency limits of a wave', () => {
+  it('respects the concurrency limits when it checks a batch of migrations again', () => {
     const servers = [server('a', 'hv1'), server('b', 'hv1')];
 
     const { moves, misfits } = fresh({ servers }, [move('a'), move('b')], {
@@ -119,7 +119,7 @@ describe('revalidateWave', () => {
     const servers = [server('a', 'hv1', { size: big }), server('b', 'hv2', { size: big })];
     const waves = [[move('b', 'hv2', 'hv3')], [move('a')]];
 
-    it('treats servers from earlier waves as having left their source', () => {
+    it('treats servers from earlier batches of migrations as having left their source hypervisor', () => {
       expect(fresh({ servers }, [], { waves })).toMatchObject({ misfits: [], moves: waves.flat() });
       expect(fresh({ servers }, [move('a')]).misfits).toHaveLength(1);
     });

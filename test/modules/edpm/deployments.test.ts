@@ -141,7 +141,7 @@ describe('an EDPM deployment', () => {
     expect(isOver(one!)).toBe(over);
   });
 
-  it('counts as finished if it failed long ago, even if a node set has no final status condition', () => {
+  it('an EDPM deployment counts as finished if it failed long ago, even if a node set has no final status condition', () => {
     const [one] = deploymentsIn([HALF_FAILED], undefined, AFTER);
 
     expect(isOver(one!)).toBe(true);

@@ -337,7 +337,7 @@ it.each([
   expect(nextSystemAction(edpm, 'run-1', { excludePackages: ['kernel'] })).toMatchObject(action);
 });
 
-it('the dry run warns about exclusions that it cannot read, and about a stage that will be blocked', () => {
+it('a dry run warns about package exclusions that it cannot read, and about an update stage that will be blocked', () => {
   const edpm = seen({
     target: '1.0.0',
     sets: { a: ['swift'] },

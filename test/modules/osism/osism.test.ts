@@ -20,7 +20,7 @@ describe('an entry of an OSISM upgrade sequence', () => {
       'osism apply cleanup-docker-images -e ireallymeanit=yes',
     ],
     [{ run: ['osism', 'update', 'docker'], name: 'docker' }, 'osism update docker'],
-  ])('%j is converted to the command %s', (command, typed) => {
+  ])('the OSISM upgrade entry %j is converted to the command %s', (command, typed) => {
     expect(argvOf(command)).toEqual([typed]);
   });
 
@@ -35,7 +35,7 @@ describe('an entry of an OSISM upgrade sequence', () => {
     [{ apply: 'nutshell' }, 'List its roles individually'],
     [{ apply: 'collection-openstack' }, 'List its roles individually'],
     [{ apply: '-a' }, 'does not match'],
-  ])('%j is rejected as invalid', (command, why) => {
+  ])('the OSISM upgrade entry %j is rejected as invalid', (command, why) => {
     const { error } = OsismSequenceSchema.safeParse({ commands: [command] }, { error: zodMessage });
     expect(issuesOf(error).map(({ message }) => message)).toEqual([expect.stringContaining(why)]);
   });

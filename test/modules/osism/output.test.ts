@@ -13,11 +13,11 @@ describe('the parser for the output of `osism apply`', () => {
     expect(taskIn(['PLAY [Apply role nova] ***', line, 'ok: [compute-1]'])).toBe(PLAY);
   });
 
-  it('finds no task ID if no play was started', () => {
+  it('finds no task ID in the output of `osism apply` if no play was started', () => {
     expect(taskIn([at('ERROR', 'Tasks are currently locked by kim at 2026-11-24T20:00:00')])).toBeUndefined();
   });
 
-  it('extracts the Ansible errors and shortens them', () => {
+  it('extracts the Ansible errors from the output of `osism apply`, and shortens them', () => {
     const lines = [
       'TASK [nova : Run it] ***',
       'ok: [compute-1]',

@@ -46,7 +46,7 @@ describe.skipIf(!CAN_VIEW)('a systemd unit with a restart guard', () => {
     expect(stderr).toContain('denied execution of stop');
   });
 
-  it('lets the unit restart again after the guard is removed, and leaves no files behind', () => {
+  it('lets a systemd unit restart again after its restarts are unblocked, and leaves no files behind', () => {
     const { stdout } = inView(
       `"$@" || exit; ${quote(endGuardRequest())}; : >/run/told; find /run/systemd /usr/sbin/policy-rc.d -type f; ${UPDATE}; cat /run/told`,
       guard,
@@ -57,7 +57,7 @@ describe.skipIf(!CAN_VIEW)('a systemd unit with a restart guard', () => {
     expect(stdout).not.toContain('policy-rc.d');
   });
 
-  it('does not keep other units from being stopped', () => {
+  it('blocking the restarts of one systemd unit does not keep other units from being stopped', () => {
     const { stdout } = inView(
       `"$@" || exit; : >/run/told; deb-systemd-invoke stop ssh.service; cat /run/told`,
       guard,
@@ -74,12 +74,15 @@ describe.skipIf(!CAN_VIEW)('a systemd unit with a restart guard', () => {
       'its /usr/sbin/policy-rc.d lets packages stop mariadb.service\n',
     ],
     ['denies restarts relies on that policy', 101, 0, ''],
-  ])('guards a unit on a machine whose existing policy-rc.d %s', (_, policy, status, stderr) => {
-    const file = '/usr/sbin/policy-rc.d';
-    const script = `printf '#!/bin/sh\\nexit ${policy}\\n' >${file}; chmod 755 ${file}; "$@"; exit=$?; cat ${file}; exit $exit`;
+  ])(
+    'blocks the restarts of a systemd unit on a machine whose existing policy-rc.d %s',
+    (_, policy, status, stderr) => {
+      const file = '/usr/sbin/policy-rc.d';
+      const script = `printf '#!/bin/sh\\nexit ${policy}\\n' >${file}; chmod 755 ${file}; "$@"; exit=$?; cat ${file}; exit $exit`;
 
-    expect(inView(script, guard)).toMatchObject({ status, stderr, stdout: `#!/bin/sh\nexit ${policy}\n` });
-  });
+      expect(inView(script, guard)).toMatchObject({ status, stderr, stdout: `#!/bin/sh\nexit ${policy}\n` });
+    },
+  );
 });
 
 /** Locks a file as dpkg does, then runs the command in its arguments. */

@@ -37,11 +37,11 @@ describe('the order of a rolling update', () => {
     ['its cluster currently depends on it', 'db: a. b c', 'db: it sends its state to another'],
     ['its cluster has only two members', 'db: a b', 'db has 2 members, and 2 must stay up (option keep)'],
     ['it is the only member of its cluster', 'db: a', 'db has 1 member, and 1 must stay up (option keep)'],
-  ])('excludes a machine if %s', (_, cluster, why) => {
+  ])('excludes a machine from a rolling update if %s', (_, cluster, why) => {
     expect(rollingOrder([clusterOf(cluster)], ['a'])).toEqual({ order: [], held: [{ name: 'a', why }] });
   });
 
-  it('includes both members of a two-member cluster if only one has to stay up', () => {
+  it('a rolling update includes both members of a two-member cluster if only one has to stay up', () => {
     expect(rollingOrder([{ ...clusterOf('db: a b'), keep: 1 }], ['a', 'b']).order).toEqual(['a', 'b']);
   });
 });

@@ -66,12 +66,12 @@ describe('the next action for a machine', () => {
       snapshotOf({ a: { ...KERNEL, needs: 'unclear' } }, { a: { units: [OLD] } }),
       { act: 'restart' },
     ],
-  ])('chooses as the next action for a machine: %s', (_, observed, turn) => {
+  ])('a rolling update chooses this next action for a machine: %s', (_, observed, turn) => {
     if (turn === undefined) expect(nextActionFor(observed, 'a')).toBeUndefined();
     else expect(nextActionFor(observed, 'a')).toMatchObject(turn);
   });
 
-  it('keeps the same identifier until the machine has restarted or needs a different action', () => {
+  it("the identifier of a machine's pending action stays the same until the machine has restarted or needs a different action", () => {
     const mark = (unit: Partial<Unit>) =>
       markOf(nextActionFor(snapshotOf({}, { a: { units: [{ ...OLD, ...unit }] } }), 'a')!);
     expect(mark({})).toBe(mark({}));
@@ -85,7 +85,7 @@ describe('the next action for a machine', () => {
     ['i1 mariadb was updated', false],
     ['i2 replaced:mariadb:/lib/libssl.so', false],
   ])(
-    'finds the stored identifier "%s" by the reason code, not by the wording of the reason',
+    'finds the stored action identifier "%s" by the reason code, not by the wording of the reason',
     (mark, isSame) => {
       const unit = {
         name: 'mariadb',
@@ -118,7 +118,7 @@ describe('the plan of a rolling update', () => {
     });
   });
 
-  it('mentions unhealthy members even if no machine needs an update', () => {
+  it('the plan of a rolling update mentions unhealthy cluster members even if no machine needs an update', () => {
     const sick = { sick: 'mariadb is failed' };
     expect(describePlan(plan(snapshotOf({}, { a: sick, b: sick, c: sick }))).headline).toBe(
       'No machine needs an update, but 3 cluster members are unhealthy.',
@@ -134,7 +134,7 @@ describe('the plan of a rolling update', () => {
     });
   });
 
-  it('starts by making new packages available to a machine, unless the machine is not responding', () => {
+  it('a rolling update first makes new packages available to a machine, unless the machine is not responding', () => {
     const observed = snapshotOf({ a: KERNEL, b: { needs: 'unclear', why: 'it does not answer' } });
     const offers = { a: 'aq compile a', b: 'aq compile b' };
     expect(planRolling(SERVICES, observed, () => undefined, { offers })).toMatchObject({
@@ -230,7 +230,7 @@ describe('a rolling update with random failures', () => {
     machine,
   });
 
-  it('never takes an action that would cost a cluster its quorum', () => {
+  it('a rolling update never takes an action that would cost a cluster its quorum', () => {
     let actions = 0;
     fc.assert(
       fc.property(clusters, fc.array(event, { maxLength: 60 }), (clusters, events) => {
@@ -260,7 +260,7 @@ describe('a rolling update with random failures', () => {
     expect(actions).toBeGreaterThan(100);
   });
 
-  it('updates every machine once all members are healthy', () => {
+  it('a rolling update updates every machine once all cluster members are healthy', () => {
     fc.assert(
       fc.property(fc.uniqueArray(machine, { minLength: 3 }), machine, (members, ill) => {
         const world = new World([members]);

@@ -82,7 +82,7 @@ it("starts a job for community.general.rundeck_job_run, and returns the job's ou
   expect(stdout).toContain('"status": "succeeded"');
 });
 
-it('accepts options in argString, and allows only operators to abort an execution', async () => {
+it('the Rundeck-compatible API accepts options in argString, and allows only operators to abort an execution', async () => {
   await site.nightshift('freeze');
   const { id } = (await (
     await ask('job/id-of-greet/run', { form: { argString: '-first_name "Kim L"' } })
@@ -102,8 +102,11 @@ it.each([
   ['unarmed', 'operate', {}, 409],
   ['greet', 'operate', { filter: 'tags: db' }, 422],
   ['greet', 'operate', { runAtTime: '2030-01-01T00:00:00Z' }, 422],
-])('refuses to start %s with the token %s and %j', async (job, token, more, status) => {
-  expect(
-    (await ask(`job/id-of-${job}/run`, { token, form: { 'option.first_name': 'Kim', ...more } })).status,
-  ).toBe(status);
-});
+])(
+  'the Rundeck-compatible API refuses to start %s with the token %s and %j',
+  async (job, token, more, status) => {
+    expect(
+      (await ask(`job/id-of-${job}/run`, { token, form: { 'option.first_name': 'Kim', ...more } })).status,
+    ).toBe(status);
+  },
+);

@@ -62,7 +62,7 @@ it.each([
   ['tags: a, b osFamily: unix', { where: { tag: ['a', 'b'], vars: { osFamily: ['unix'] } } }],
   ['tags:a+b !tags: c !name: d', { where: { tag: ['&a', '&b'] }, except: [{ tag: ['c'] }, { name: ['d'] }] }],
   ['name: ${option.x}', { where: { name: ['{{ options.x }}'] } }],
-])('converts the node filter %s', (filter, targets) => {
+])('converts the Rundeck node filter %s', (filter, targets) => {
   expect(convert({ nodefilters: { filter } })[0]!.definition).toHaveProperty('targets', {
     from: 'hosts',
     ...targets,
@@ -148,7 +148,7 @@ it.each([
   [steps({ jobref: { name: 'b' } }), 'b, which is not in the export'],
   [steps({ jobref: { name: 'a', importOptions: true } }), 'calls itself'],
   [steps(), 'steps'],
-])('imports %j as a draft: %s', (given, why) => {
+])('imports the Rundeck job %j as a draft: %s', (given, why) => {
   const [job] = convert(given);
   expect(fileOf(job!)).toBe('a.yaml.draft');
   expect([...job!.notes.missing]).toEqual([expect.stringContaining(why)]);
@@ -172,7 +172,7 @@ it.each([
     'skipped that step on the remaining nodes',
   ],
   [steps({ exec: 'rd keys get -p keys/db' }), 'seems to call Rundeck itself'],
-])('converts %j, and asks the user to review it: %s', (given, why) => {
+])('converts the Rundeck job %j, and asks the user to review it: %s', (given, why) => {
   const [job] = convert(given);
   expect(job!.notes).toMatchObject({ missing: new Set(), noEquivalent: new Set() });
   expect([...job!.notes.decisions]).toContainEqual(expect.stringContaining(why));
@@ -341,7 +341,7 @@ it.each([
   expect(RegExp(first!.capture.dataId, 'mu').exec(output)?.[1]).toBe(value);
 });
 
-it('calls a job for only the current host if the job reference intersects the nodes of both jobs', () => {
+it('calls an imported job for only the current host if the Rundeck job reference intersects the nodes of both jobs', () => {
   const nodefilters = { filter: '.*' };
   const jobref = {
     name: 'b',
@@ -375,7 +375,7 @@ it('runs no later step on any host after a failure, if Rundeck would only have f
   expect([...job!.notes.decisions]).toContainEqual(expect.stringContaining('no more hosts are started'));
 });
 
-it('calls a copy of a job if the job reference overrides its node filter', () => {
+it('calls a copy of an imported job if the Rundeck job reference overrides its node filter', () => {
   const nodefilters = { filter: 'tags: db name: ${option.x}', dispatch: { threadcount: 3 } };
   const reference = { jobref: { name: 'b', args: '-x 1', nodefilters } };
   const [caller, callee, ...copies] = convert(steps(reference, reference), {
@@ -400,7 +400,7 @@ it('calls a copy of a job if the job reference overrides its node filter', () =>
   ]);
 });
 
-it('imports a job as a draft if it calls a disabled job', () => {
+it('imports a Rundeck job as a draft if it calls a disabled job', () => {
   const [caller] = convert(steps({ jobref: { name: 'b', args: '-x 1' } }), {
     name: 'b',
     executionEnabled: false,
@@ -410,7 +410,7 @@ it('imports a job as a draft if it calls a disabled job', () => {
   ]);
 });
 
-it('imports a job as a draft if it calls another draft', () => {
+it('imports a Rundeck job as a draft if it calls another draft', () => {
   const jobs = convert(steps({ jobref: { name: 'b', args: '-x 1' } }), {
     name: 'b',
     ...steps({ type: 'jira' }),
@@ -444,4 +444,6 @@ it.each([
   ['<joblist><job></joblist>', 'line 1: not valid XML'],
   ['[{"name": "a"', 'not valid YAML or JSON'],
   ['summary: one of ours', 'not a Rundeck job'],
-])('rejects the invalid export %j', (text, why) => expect(() => readExport('export', text)).toThrow(why));
+])('rejects the invalid Rundeck export %j', (text, why) =>
+  expect(() => readExport('export', text)).toThrow(why),
+);

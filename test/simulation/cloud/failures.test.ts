@@ -139,7 +139,7 @@ describe('a night in which the cloud reports something misleading or changes', (
     expect(hv(world, 'hv04').disabled).toBe(true);
   });
 
-  it('one server that cannot be migrated prevents the reboot', async () => {
+  it('a single server that cannot be migrated prevents the reboot of its hypervisor', async () => {
     const { says, all, log } = await night({
       prepare: (world) =>
         void world.state.faults.rules.push({
@@ -211,7 +211,7 @@ describe('a night in which the cloud reports something misleading or changes', (
     expect(hv(world, 'hv01').disabledReason).toBe('memory errors, ask Kim');
   });
 
-  it('skips a hypervisor that cannot be drained, and continues with the next one', async () => {
+  it('skips a hypervisor that cannot be drained, and continues with the next hypervisor', async () => {
     const { says } = await night({
       needs: ['hv01', 'hv02'],
       rules: [{ when: { hypervisor: 'hv01' }, what: 'stuck' }],
@@ -272,14 +272,14 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(log.filter((each) => each.what === 'migration ended' && each.status === 'cancelled')).toEqual([]);
   });
 
-  it('completion is not forced unless the site allows it', async () => {
+  it('a live migration is not forced to complete unless the configuration allows it', async () => {
     const { says, all } = await night({ rules: [{ what: 'dies when forced' }] });
 
     expect(all('guest died')).toEqual([]);
     expect(says('hv01')).toMatch(/^given back/);
   });
 
-  it('a guest with an incompatible CPU on one target goes to another', async () => {
+  it('a guest is migrated to another hypervisor if the first target has an incompatible CPU', async () => {
     const { says, log } = await night({
       hypervisors: 6,
       servers: 12,
@@ -396,7 +396,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(hv(world, 'hv01').disabled).toBe(true);
   });
 
-  it('paused guests move, stopped and suspended ones stay', async () => {
+  it('a drain migrates paused guests, but not stopped or suspended guests', async () => {
     let ids: Record<'paused' | 'suspended', string> = { paused: '', suspended: '' };
     const { says, server } = await night({
       prepare: (world) => {
@@ -566,6 +566,6 @@ describe('a night with failing migrations, reboots or APIs', () => {
   });
 });
 
-it('covers all failures that the simulator can inject', () => {
+it('the failure tests cover all failures that the simulator can inject', () => {
   expect(Object.keys(FAILURES).filter((name) => !struck.has(name))).toEqual([]);
 });

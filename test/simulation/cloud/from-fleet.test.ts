@@ -150,7 +150,7 @@ describe('a simulated cloud built from a fleet file', () => {
       wish: { hypervisors: { hv1: { cell: 'c1' }, hv2: { cell: 'c2' } } },
       to: undefined,
     },
-  ])('lets a server migrate $what', ({ wish, to }) => {
+  ])('the simulated cloud lets a server migrate $what', ({ wish, to }) => {
     const world = open(fleetFile({ servers: { a: {} }, ...wish }));
 
     expect(chooseHost(world, world.server('a')!, { wanted: null })).toBe(to);

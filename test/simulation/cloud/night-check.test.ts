@@ -33,13 +33,13 @@ const begin = (server: string): NewLogEvent => ({
   kind: 'live-migration',
 });
 
-it('finds no violation in a night without problems', () => {
+it('the safety check of a simulated night finds no violation if nothing went wrong', () => {
   expect(judge(boot('hv01'))).toEqual([]);
 });
 
 it.each<[string, readonly NewLogEvent[], string]>([
   [
-    'a reboot with a guest aboard',
+    'a reboot while a guest is running',
     boot('hv01').map((each) => (each.what === 'went down' ? { ...each, guests: [a] } : each)),
     'hv01 went down with 1 guests aboard',
   ],
@@ -58,9 +58,13 @@ it.each<[string, readonly NewLogEvent[], string]>([
     [...boot('hv01'), begin(a), begin(a)],
     `server ${a} was migrated twice at once`,
   ],
-  ['one that boots twice', [...boot('hv01'), ...boot('hv01')], 'hv01 booted twice'],
-  ['one that is called done and did not boot', [], 'hypervisor hv01 is called done and did not boot'],
-])('finds %s', (_, news, fault) => {
+  ['a hypervisor that boots twice', [...boot('hv01'), ...boot('hv01')], 'hv01 booted twice'],
+  [
+    'a hypervisor that is reported as done but did not boot',
+    [],
+    'hypervisor hv01 is called done and did not boot',
+  ],
+])('the safety check of a simulated night detects this violation: %s', (_, news, fault) => {
   expect(judge(news)).toContain(fault);
 });
 

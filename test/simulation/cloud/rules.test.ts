@@ -19,12 +19,12 @@ function unmoved(rules: readonly FaultRule[], seed = 7): readonly string[] {
 describe('a fault injection rule', () => {
   const all = unmoved([{ what: 'refuse' }]);
 
-  it('applies a rule without conditions to every server and hypervisor', () => {
+  it('applies a fault injection rule without conditions to every server and hypervisor', () => {
     expect(all.length).toBeGreaterThan(4);
     expect(unmoved([])).toEqual([]);
   });
 
-  it('applies a rule only to matching servers or hypervisors', () => {
+  it('applies a fault injection rule only to matching servers or hypervisors', () => {
     const [one = ''] = all;
 
     expect(unmoved([{ when: { server: one }, what: 'refuse' }])).toEqual([one]);
@@ -33,11 +33,11 @@ describe('a fault injection rule', () => {
     expect(unmoved([{ when: { hypervisor: 'hv?1' }, what: 'refuse' }])).toEqual(all);
   });
 
-  it('applies a rule only to its nth match', () => {
+  it('applies a fault injection rule only to its nth match', () => {
     expect(unmoved([{ when: { nth: 3 }, what: 'refuse' }])).toEqual([all[2]]);
   });
 
-  it('applies a rule at random, but to the same servers for the same seed', () => {
+  it('applies a fault injection rule at random, but to the same servers for the same seed', () => {
     const by = (probability: number) => unmoved([{ when: { probability }, what: 'refuse' }]);
 
     expect(by(0.5)).toEqual(by(0.5));
@@ -46,7 +46,7 @@ describe('a fault injection rule', () => {
     expect([by(0), by(1)]).toEqual([[], all]);
   });
 
-  it('gives an earlier rule priority over later rules', () => {
+  it('gives an earlier fault injection rule priority over later rules', () => {
     const rules: FaultRule[] = [{ when: { nth: 1 }, what: 'slow', seconds: 1 }, { what: 'refuse' }];
 
     expect(unmoved(rules)).toEqual(all.slice(1));
@@ -57,7 +57,7 @@ describe('the log over HTTP', () => {
   let world: TestSimulator | undefined;
   afterEach(() => world?.close());
 
-  it('returns the events since the last request', async () => {
+  it('the simulated cloud returns the events since the last request for its log', async () => {
     world = await openTestSimulator();
     const { cloud, simulator } = world;
     const read = async (after: number) => {

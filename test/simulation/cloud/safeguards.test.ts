@@ -56,7 +56,7 @@ describe('a campaign with safeguards', () => {
     expect(all('booted')).toEqual(['hv01']);
   });
 
-  it('a failed step before the reboot prevents it', async () => {
+  it('a hypervisor is not rebooted if a step before the reboot fails', async () => {
     const balancer = { name: 'balancer', on: 'hv03', before: ['sudo', 'systemctl', 'stop', 'haproxy'] };
     const { says, all, world } = await night({
       options: { holdOff: [{ ...balancer, after: ['true'] }] },
@@ -91,7 +91,7 @@ describe('a campaign with safeguards', () => {
     expect(log).toEqual([]);
   });
 
-  it('a server that is stopped for the reboot is down only during its own hypervisor’s turn', async () => {
+  it('a server that is stopped for a reboot is down only while its own hypervisor is being rebooted', async () => {
     const { says, log, world } = await night({
       ...GPU_NIGHT,
       options: { allow: { stop: true } },
@@ -183,7 +183,7 @@ describe('a campaign with safeguards', () => {
     expect(says('hv07')).toMatch(/^held: 1 server cannot be live-migrated: .*PCI device/);
   });
 
-  it('applies a budget to the whole maintenance window, however many campaigns run in it', async () => {
+  it('applies a reboot budget to the whole maintenance window, however many campaigns run in it', async () => {
     const { all, says, again } = await night({
       needs: ['hv01', 'hv02'],
       options: { budgets: [{ per: 'window', atMost: 1 }] },
@@ -197,7 +197,7 @@ describe('a campaign with safeguards', () => {
     expect(second.says(other)).toMatch(/^held: the budget of 1 per window is used up: 1 already attempted/);
   });
 
-  it('a failed reboot stops every campaign until a person resets the breaker', async () => {
+  it('a failed reboot stops every campaign until an operator resets the circuit breaker', async () => {
     const { again } = await night({
       hypervisors: 6,
       servers: 12,
@@ -247,7 +247,7 @@ describe('a campaign with safeguards', () => {
     expect(log).toEqual([]);
   });
 
-  it('gives a night the status of its worst outcome', async () => {
+  it('the status of a night of reboots is the status of its worst outcome', async () => {
     const { run, says } = await night({
       needs: ['hv01', 'hv02'],
       rules: [{ when: { nth: 2 }, what: 'failed unit' }],
@@ -307,7 +307,7 @@ describe('a campaign in a cloud with other services', () => {
     },
   );
 
-  it('nothing is started while storage is unhealthy', async () => {
+  it('no reboot is started while storage is unhealthy', async () => {
     const storage = { name: 'storage', run: ['systemctl', 'is-active', 'nova-compute'], on: 'hv03' };
     const { says, all, run } = await night({
       needs: ['hv01', 'hv02'],

@@ -51,7 +51,7 @@ describe('a simulated cloud from a seed', () => {
     expect(Object.keys(other?.servers ?? {})[0]).not.toBe(Object.keys(one?.servers ?? {})[0]);
   });
 
-  it('produces the same events for the same requests at the same times', () => {
+  it('the simulated cloud produces the same events for the same requests at the same times', () => {
     const night = (steps: number[]) => {
       const world = seedWorld(DEMO, HANDLERS);
       const { state } = world;
@@ -67,7 +67,7 @@ describe('a simulated cloud from a seed', () => {
     expect(night([600_000]).migrations).toMatchObject([{ status: 'completed' }]);
   });
 
-  it('builds a cloud with as much variety as a real one', () => {
+  it('builds a simulated cloud with as much variety as a real cloud', () => {
     const { state } = seedWorld(DEMO, HANDLERS);
     const hypervisors = Object.values(state.hypervisors);
     const servers = Object.values(state.servers);
@@ -88,7 +88,7 @@ describe('a simulated cloud from a seed', () => {
     }
   });
 
-  it('builds a cloud without duplicate allocations or overcommitted hosts', () => {
+  it('builds a simulated cloud without duplicate allocations or overcommitted hosts', () => {
     const world = seedWorld(DEMO, HANDLERS);
 
     for (const { host, stock } of Object.values(world.state.hypervisors)) {
@@ -102,7 +102,7 @@ describe('a simulated cloud from a seed', () => {
     );
   });
 
-  it('throws if there is no room for all servers', () => {
+  it('building a simulated cloud fails if there is no room for all servers', () => {
     expect(() => seedWorld({ ...DEMO, hypervisors: 2 }, HANDLERS)).toThrow(
       /2 hypervisors have no room for .*ask for fewer/,
     );
@@ -110,7 +110,7 @@ describe('a simulated cloud from a seed', () => {
 });
 
 describe('a simulated cloud over HTTP', () => {
-  it('returns 310 servers on 24 hypervisors', async () => {
+  it('the API of the simulated cloud returns 310 servers on 24 hypervisors', async () => {
     const { cloud } = await open({ hypervisors: 24, servers: 310 });
 
     const fleet = await cloud.fleet();
@@ -126,7 +126,7 @@ describe('a simulated cloud over HTTP', () => {
     expect([hypervisors.length, servers.length]).toEqual([9, 60]);
   });
 
-  it('expires tokens, so that clients log in again', async () => {
+  it('the simulated cloud expires tokens, so that clients log in again', async () => {
     const { cloud, simulator } = await open({ pace: { tokenMs: 100_000 } });
     await cloud.fleet();
     await simulator.world.sleep(101_000);
@@ -140,7 +140,7 @@ describe('a simulated cloud over HTTP', () => {
     [429, 1],
     ['reset', 2],
   ] as const)(
-    'responds with %s the configured number of times, and the client retries until it succeeds',
+    'the simulated cloud responds with %s the configured number of times, and the client retries until it succeeds',
     async (answer, times) => {
       const { cloud, simulator } = await open();
       const fault = {
@@ -157,7 +157,7 @@ describe('a simulated cloud over HTTP', () => {
     },
   );
 
-  it('stops responding if that fault is injected', async () => {
+  it('the simulated cloud stops responding if a hang is injected', async () => {
     const { settings, simulator } = await open();
     simulator.faults.api.push({ service: 'placement', answer: 'silence' });
     const cloud = openStackCloud({ ...settings, timing: { answerMs: 200, retryForMs: 0 } });
@@ -168,7 +168,7 @@ describe('a simulated cloud over HTTP', () => {
     });
   });
 
-  it('shows the servers of the remaining cell if one is down', async () => {
+  it('the simulated cloud shows the servers of the remaining Nova cell if one cell is down', async () => {
     const { cloud, simulator } = await open({ cells: 2 });
     const { state } = simulator.world;
     simulator.faults.cells['cell2'] = 'silent';
@@ -189,7 +189,7 @@ describe('a simulated cloud over HTTP', () => {
 });
 
 describe('fault injection in a simulated cloud', () => {
-  it('accepts a live migration that never starts', async () => {
+  it('simulates a live migration that is accepted but never starts', async () => {
     const { cloud, simulator } = await open();
     const id = someServer(simulator.world.state);
     simulator.faults.migrations[id] = 'vanish';
@@ -280,7 +280,7 @@ describe('fault injection in a simulated cloud', () => {
     expect(await world.cloud.service(NAME)).toMatchObject({ up: false });
   });
 
-  it('fails live migrations to a hypervisor that goes down', async () => {
+  it('the simulated cloud fails live migrations to a hypervisor that goes down', async () => {
     const { cloud, simulator } = await open();
     const id = someServer(simulator.world.state);
     simulator.faults.migrations[id] = 'stuck';
@@ -300,7 +300,7 @@ describe('fault injection in a simulated cloud', () => {
     expect(keys.filter((key) => ssh2.utils.parseKey(key) instanceof Error)).toEqual([]);
   });
 
-  it('rejects unknown SSH keys', async () => {
+  it('a simulated host rejects unknown SSH keys', async () => {
     const { ssh } = await open();
     const hosts = sshHosts({ ...ssh, user: 'mallory' });
 
@@ -311,7 +311,7 @@ describe('fault injection in a simulated cloud', () => {
     hosts.close();
   });
 
-  it('ends a command whose client has disconnected', async () => {
+  it('a simulated host ends a command whose SSH client has disconnected', async () => {
     const { hosts } = await open();
 
     const sleeping = hosts.host(NAME).run(['sleep', '1000000'], { timeoutMs: 300 });

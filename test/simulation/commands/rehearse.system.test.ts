@@ -74,7 +74,7 @@ describe('nightshift rehearse', () => {
     expect(await site.json<Forecast>(...wish)).toEqual(found);
   });
 
-  it('shows its progress on a terminal', async () => {
+  it('nightshift rehearse shows its progress on a terminal', async () => {
     const wish = ['rehearse', '--fleet', 'fleet.json', '--nights', '1', ...WISH];
 
     expect(await site.onTerminal(...wish)).toContain('night 1: 2 of 3 rebooted');
@@ -102,7 +102,7 @@ describe('nightshift rehearse', () => {
       args: ['--fleet', 'fleet.json', '--seed', '1', '--seeds', '2'],
       says: /cannot be used with/,
     },
-  ])('rejects $what', async ({ args, says }) => {
+  ])('nightshift rehearse rejects $what', async ({ args, says }) => {
     const { exit, out, err } = await site.nightshift('rehearse', ...args);
 
     expect(err).toMatch(says);
@@ -110,7 +110,7 @@ describe('nightshift rehearse', () => {
     expect(exit).toBe(2);
   });
 
-  it('stops its private Redis when the command is killed', async () => {
+  it('nightshift rehearse stops its private Redis when the command is killed', async () => {
     const wish = ['rehearse', '--fleet', 'fleet.json', '--seeds', '200', ...WISH];
     const { child, ended } = site.start(...wish);
     const server = await eventually('its Redis', async () => {

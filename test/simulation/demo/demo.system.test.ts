@@ -21,7 +21,7 @@ function hypervisors(folder: string) {
 }
 
 describe('the demo', () => {
-  it('continues after a kill, and reboots each hypervisor once', async () => {
+  it('the demo continues after it is killed, and reboots each hypervisor once', async () => {
     const first = demo(...SMALL);
     await first.says(/hv\d+ +done/);
     await first.kill();
@@ -48,7 +48,7 @@ describe('the demo', () => {
     expect(out).not.toContain('\u001b');
   });
 
-  it("leaves a configuration with which commands can query the demo's runs", async () => {
+  it('the demo leaves a configuration with which commands can query its runs', async () => {
     const runs = JSON.parse(await nightshift('demo', 'runs')) as { id: string; state: string }[];
     const why = JSON.parse(await nightshift('demo', 'why', 'hypervisor hv08')) as { note: object };
 
@@ -65,7 +65,7 @@ describe('the demo', () => {
   it.each([
     { args: ['--hypervisors', '3'], words: 'Must be an integer from 6 to 99.' },
     { args: ['--sead', '8'], words: "unknown option '--sead'" },
-  ])('refuses $args', async ({ args, words }) => {
+  ])('the demo rejects the arguments $args', async ({ args, words }) => {
     const { exit, err } = await demo(...args).ended;
 
     expect({ exit, err }).toEqual({ exit: 2, err: expect.stringContaining(words) });

@@ -30,7 +30,7 @@ describe('the cloud of the demo', () => {
   );
 });
 
-it('includes empty hypervisors that need a reboot', () => {
+it('the demo cloud includes empty hypervisors that need a reboot', () => {
   const { hypervisors, servers } = defaultFleet();
   const toReboot = Object.values(hypervisors).filter(({ boot, kernels }) => boot.kernel !== kernels.at(-1));
   const used = new Set(Object.values(servers).map(({ host }) => host));

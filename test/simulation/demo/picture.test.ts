@@ -122,11 +122,11 @@ describe("the demo's log lines", () => {
         '22:36  reboot-hypervisors  succeeded',
       ],
     },
-  ])('shows $what', ({ runs, lines }) => {
+  ])("the demo's log shows $what", ({ runs, lines }) => {
     expect(printed(...runs)).toEqual(lines);
   });
 
-  it('prints each line once, in the order of events', () => {
+  it('the demo prints each log line once, in the order of events', () => {
     const first = newLines(NOTHING_PRINTED, [run({ report, notes: [held] })]);
     const again = newLines(first.told, [run({ report, notes: [held] })]);
     const later = newLines(again.told, [run({ report: { headline: 'other' }, notes: [held, done] })]);
@@ -135,7 +135,7 @@ describe("the demo's log lines", () => {
     expect(later.lines.map(({ text }) => text.trim())).toEqual(['hv3   done      rebooted in 2 min']);
   });
 
-  it('repeats the name of a run after lines from another run', () => {
+  it("the demo's log repeats the name of a run after lines from another run", () => {
     const other = run({ id: 'defragment~20261124T220000Z', job: 'defragment', report });
     const first = newLines(NOTHING_PRINTED, [other, run({ report })]);
     const more = newLines(first.told, [{ ...other, notes: [done] }, run({ report, notes: [held] })]);
@@ -148,7 +148,7 @@ describe("the demo's log lines", () => {
     ]);
   });
 
-  it('removes control characters from its output', () => {
+  it('the demo removes control characters from its output', () => {
     const evil = { subject: 'server \u001b[2J', verdict: 'held', why: 'a\u001b[31m\nb' };
 
     const said = printed(run({ report, notes: [evil] })).join('');
@@ -181,7 +181,7 @@ describe('the status lines', () => {
       lines: ['       reboot-hypervisors  1 step', '       waiting for the lease fleet'],
     },
     { what: 'nothing for a finished run', about: { state: 'failed' }, lines: [] },
-  ])('shows $what', ({ about, lines }) => {
+  ])("the demo's log shows $what", ({ about, lines }) => {
     expect(statusLines([run(about)], 30)).toEqual(lines);
   });
 

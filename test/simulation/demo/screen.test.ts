@@ -9,7 +9,7 @@ function stream(isTTY: boolean, columns = 20) {
 }
 
 describe('the screen', () => {
-  it('shows status lines only on a terminal', () => {
+  it('the demo shows status lines only on a terminal', () => {
     const { written, screen } = stream(false);
 
     screen.print(['one']);

@@ -29,7 +29,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     return () => demo.interrupt();
   });
 
-  it('includes a failure, a question, a reply from an owner, a Ceph host and a release announcement', async () => {
+  it('the demo includes a failure, a question, a reply from an owner, a Ceph host and a release announcement', async () => {
     const { out } = await nightshift('status');
 
     expect(out).toMatch(/^Window +Open\./m);
@@ -41,7 +41,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     expect((await nightshift('releases')).out).toContain('Node OS');
   });
 
-  it('starts with two weeks of history, on the same clock that commands use', async () => {
+  it('the demo starts with two weeks of history, on the same clock that commands use', async () => {
     const { out } = await nightshift('--json', 'hypervisors');
 
     const ages = (JSON.parse(out) as { bootedAt?: string }[]).map(
@@ -50,7 +50,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     expect(new Set(ages.filter((days) => days < 14).map(Math.round))).toEqual(new Set([0, 1, 8]));
   });
 
-  it('can preview every job that it lists', async () => {
+  it('the demo can preview every job that it lists', async () => {
     const jobs = (await nightshift('jobs')).out.match(/^[a-z]+(-[a-z]+)+(?= {2})/gm) ?? [];
     const failures = [];
     for (const job of jobs) {
@@ -62,7 +62,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     expect(failures).toEqual([]);
   });
 
-  it('prints only commands that work', async () => {
+  it('the demo prints only commands that work', async () => {
     const commands = shown.match(/(?<= {2})(nightshift --config|curl) .*/g) ?? [];
     for (const command of commands) {
       const { exit, out, err } = command.startsWith('curl')

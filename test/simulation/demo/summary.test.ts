@@ -81,7 +81,7 @@ describe('the outcome of a night', () => {
       lines: [TOOK, 'A run needs your decision.'],
       errors: 0,
     },
-  ])('describes a night with $what', ({ about, lines, errors }) => {
+  ])("the demo's summary describes a night with $what", ({ about, lines, errors }) => {
     expect(formatOutcome({ ...NIGHT, ...about })).toEqual(lines);
     expect(unexpectedErrors({ ...NIGHT, ...about })).toBe(errors);
   });

@@ -29,7 +29,7 @@ describe('a drill', () => {
   // The platform test `drill` has all of them.
   const onePerKind = [...new Map(FAULTY_JOBS.map((job) => [job[1], job])).values()];
 
-  it.each(onePerKind)('reports a job that %s: %s', async (_, kind, run) => {
+  it.each(onePerKind)('the crash test for jobs reports a job that %s: %s', async (_, kind, run) => {
     body = run;
     const result = await drill(sandbox, 'own', defaultTest({}));
     expect(verdictOfDrill(result, { strict: true, verbose: false }).failures.join('\n')).toContain(
@@ -37,7 +37,7 @@ describe('a drill', () => {
     );
   });
 
-  it('finds no problem in a correct job, and reports how many kills it tried', async () => {
+  it('the crash test finds no problem in a correct job, and reports how many kills it tried', async () => {
     const [test] = suites.find(({ job }) => job === 'grow-volume')!.tests;
     const { steps, ...result } = await drill(sandbox, 'grow-volume', test!);
     // Three for each step, and one each for the effect, the wait and the end.
@@ -59,7 +59,7 @@ describe('a drill', () => {
     expect(findings).toMatchObject([{ kind: 'repeated, but idempotent', what: 'hv01: touch x' }]);
   });
 
-  it('fails the drill of a job that fails before it has done anything', async () => {
+  it('the crash test fails if the job fails before it has done anything', async () => {
     body = () => Promise.reject(new Error('no licence'));
     expect(await drill(sandbox, 'own', defaultTest({}))).toMatchObject({
       killed: 0,
@@ -69,7 +69,7 @@ describe('a drill', () => {
 });
 
 describe('a test', () => {
-  it.each(suites)('passes the tests that come with $job', async ({ job, tests }) => {
+  it.each(suites)('the job $job passes the tests that come with it', async ({ job, tests }) => {
     expect(tests).not.toEqual([]);
     for (const test of tests)
       expect(unmetExpectations(test.expect, await sandbox.run(job, test))).toEqual([]);
@@ -85,7 +85,7 @@ describe('a test', () => {
       ['missing mail to kim@*: *', 'unexpected mail to operators@example.org: Done'],
     ],
     [{ error: '*' }, ['error: expected "*", got none']],
-  ])('reports for a test that expects %j the difference %j', async (expected, unmet) => {
+  ])('a job test that expects %j reports the difference %j', async (expected, unmet) => {
     body = async (ctx) => {
       await post(ctx, 'a');
       await post(ctx, 'b');
@@ -95,7 +95,7 @@ describe('a test', () => {
     expect(unmetExpectations(test.expect, await sandbox.run('own', test))).toEqual(unmet);
   });
 
-  it('lists the stubs and answers that were never used', async () => {
+  it('a job test lists the stubs and answers that were never used', async () => {
     const test = JobTestSchema.parse({
       name: 'has typing errors',
       commands: [{ command: '* lvs *' }, { command: '* lvxetend *', exit: 1 }],

@@ -41,11 +41,11 @@ describe('median and 90th percentile', () => {
     { numbers: [2, 1], p50: 1, p90: 2 },
     { numbers: [5, 4, 3, 2, 1, 6, 7, 8, 9, 10], p50: 5, p90: 9 },
     { numbers: [1, Number.POSITIVE_INFINITY], p50: 1, p90: Number.POSITIVE_INFINITY },
-  ])('calculates $p50 and $p90 for $numbers', ({ numbers, ...spread }) => {
+  ])('calculates the median $p50 and the 90th percentile $p90 for $numbers', ({ numbers, ...spread }) => {
     expect(spreadOf(numbers)).toEqual(spread);
   });
 
-  it('uses the lower values as the pessimistic case for free memory', () => {
+  it('the forecast uses the lower values as the pessimistic case for free memory', () => {
     const shares = [0.5, 0.4, 0.3];
     const courses = shares.map((share) => course({ headroom: { freeGib: 1, share, at: FROM } }));
 

@@ -18,7 +18,7 @@ it.each([
   expect(candidatesFor(smallFleet({ hypervisors: 30 }), own)).toEqual(candidates);
 });
 
-it('recommends a higher limit where that saves nights, and does not wait for GPU servers', async () => {
+it('recommends a higher reboot limit if that shortens the campaign, and does not wait for GPU servers', async () => {
   const fleet = smallFleet({ hypervisors: 3, each: 1, gpus: [1, 1] });
   const own = { limit: 1 };
   const site = withCampaignOptions(await readSite(undefined, ['reboot-hypervisors']), own);

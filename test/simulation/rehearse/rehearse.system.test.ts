@@ -30,7 +30,7 @@ function fleetOf(guests: readonly number[], more: Partial<Parameters<typeof flee
 }
 
 describe('a rehearsal', () => {
-  it('reboots hypervisors on the configured schedule, and predicts when the campaign ends', async () => {
+  it('a rehearsal reboots simulated hypervisors on the configured schedule, and predicts when the campaign ends', async () => {
     const { courses, finished } = await play(fleetOf([2, 0, 3]));
 
     const [course] = courses;
@@ -42,7 +42,7 @@ describe('a rehearsal', () => {
     expect(course?.headroom?.share).toBeLessThan(1);
   });
 
-  it('gives the same result twice for any fleet', async () => {
+  it('two rehearsals on the same fleet give the same result, for any fleet', async () => {
     const fleets = fc.array(fc.integer({ min: 0, max: 4 }), { minLength: 2, maxLength: 4 });
     await fc.assert(
       fc.asyncProperty(fleets, fc.integer({ min: 1, max: 1000 }), async (guests, seed) => {
@@ -73,7 +73,7 @@ describe('a rehearsal', () => {
     expect(courses[0]?.lastBackAt).toMatch(/^2026-11-26T/);
   });
 
-  it('stops when no further progress is possible, and gives the reason for each unfinished hypervisor', async () => {
+  it('a rehearsal stops when no further progress is possible, and gives the reason for each unfinished hypervisor', async () => {
     const fleet = fleetFile({
       hypervisors: { hv1: {}, hv2: {}, hv3: { enabled: false, disabledReason: 'disk swap, ask Kim' } },
       servers: { a: { hypervisor: 'hv1', movable: false } },
@@ -88,7 +88,7 @@ describe('a rehearsal', () => {
     ]);
   });
 
-  it('simulates an operator for a hypervisor that does not come back, and continues with the others', async () => {
+  it('a rehearsal simulates an operator for a hypervisor that does not come back, and continues with the remaining hypervisors', async () => {
     const faults = [{ what: 'never back', when: { hypervisor: 'hv2' } }] as const;
 
     const { courses, unfinished } = await play(fleetOf([0, 0, 0, 0]), { faults });
@@ -100,7 +100,7 @@ describe('a rehearsal', () => {
     ]);
   });
 
-  it('distinguishes failed migrations from successful ones', async () => {
+  it('a rehearsal distinguishes failed migrations from successful migrations', async () => {
     const faults = [{ what: 'fail', when: { server: 'hv1-0' } }] as const;
 
     const { unfinished } = await play(fleetOf([1, 0]), { faults });

@@ -17,7 +17,7 @@ function write(text: string): string {
   return file;
 }
 
-it('uses the jobs of the example configuration if nothing is configured', async () => {
+it('a rehearsal uses the jobs of the example configuration if nothing is configured', async () => {
   const { schedules, clientsOf } = await readSite(write(''), ['reboot-hypervisors']);
 
   expect(schedules).toMatchObject([
@@ -29,7 +29,7 @@ it('uses the jobs of the example configuration if nothing is configured', async 
   });
 });
 
-it('uses the configured jobs without reading any secrets', async () => {
+it('a rehearsal uses the configured jobs without reading any secrets', async () => {
   const file = write(`
 timezone: Europe/Paris
 redis: { url: env:NOT_THERE }
@@ -48,7 +48,7 @@ jobs:
   });
 });
 
-it('combines configured options with the schedule of the example if none is configured', async () => {
+it('a rehearsal combines the configured options with the example schedule if no schedule is configured', async () => {
   const file = write('jobs: { reboot-hypervisors: { options: { limit: 3 } } }');
 
   const { schedules } = await readSite(file, ['reboot-hypervisors']);
@@ -57,13 +57,13 @@ it('combines configured options with the schedule of the example if none is conf
 });
 
 it.each([
-  { what: 'a job that there is not', jobs: ['reboot-hypervisr'], says: /reboot-hypervisr: .*did you mean/ },
+  { what: 'an unknown job', jobs: ['reboot-hypervisr'], says: /reboot-hypervisr: .*did you mean/ },
   {
-    what: 'jobs of which nobody knows when they run',
+    what: 'jobs that have no schedule',
     jobs: ['shadow-report', 'reboot-hypervisor'],
     says: /shadow-report and reboot-hypervisor cannot be rehearsed without a schedule/,
   },
-])('rejects $what', async ({ jobs, says }) => {
+])('refuses to rehearse $what', async ({ jobs, says }) => {
   await expect(readSite(write(''), jobs)).rejects.toThrow(says);
 });
 

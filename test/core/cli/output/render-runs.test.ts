@@ -47,7 +47,7 @@ const unknown = {
 } as const;
 
 describe('a report', () => {
-  it('prints the headline, the table fitted to the terminal, and the remaining lines unchanged', () => {
+  it('prints a report with its table fitted to the terminal, and its headline and other lines unchanged', () => {
     const report = {
       headline: '2 hypervisors need a reboot.',
       sheet: {
@@ -195,7 +195,7 @@ describe('the details of a run', () => {
     ]);
   });
 
-  it('shortens an option whose value is a script', () => {
+  it('shortens an option whose value is a script in the details of a run', () => {
     const script = `\nif command -v grubby; then\n  ${'grubby --default-kernel; '.repeat(9)}\nfi`;
 
     const lines = renderRun({ ...run, options: { nextKernel: script, short: 'a\nb' } }, view);
@@ -205,7 +205,7 @@ describe('the details of a run', () => {
     );
   });
 
-  it('omits notes that only repeat the report', () => {
+  it('omits the notes of a run that only repeat its report', () => {
     const notes = [
       { subject: 'hypervisor hv03', verdict: 'done', why: 'rebooted in 41 s' },
       { subject: 'hypervisor hv11', verdict: 'held', why: 'disabled by somebody else: "ask Kim"' },
@@ -332,12 +332,15 @@ describe('the details of a run', () => {
       record: { state: 'waiting', waiting: { for: 'x', since: '2026-11-24T22:50:00Z' } },
       needs: [],
     },
-  ] as const)("ends with the operator's choices for a run that $what", ({ record, needs }) => {
-    const lines = renderRun({ ...run, ...record }, view);
+  ] as const)(
+    "ends the details of a run with the operator's choices if the run $what",
+    ({ record, needs }) => {
+      const lines = renderRun({ ...run, ...record }, view);
 
-    const from = lines.findIndex((line) => line.startsWith('Needs attention'));
-    expect(from < 0 ? [] : lines.slice(from)).toEqual(needs);
-  });
+      const from = lines.findIndex((line) => line.startsWith('Needs attention'));
+      expect(from < 0 ? [] : lines.slice(from)).toEqual(needs);
+    },
+  );
 
   it('shows where a run failed, what it is waiting for and which daemon is executing it', () => {
     const lines = renderRun(
@@ -395,7 +398,7 @@ describe('why', () => {
   } as const;
   const held = { run: 'r1', why: 'drains and reboots it', since: '2026-11-24T22:57:00Z' };
 
-  it('shows times in the local time zone, and says that no other run is waiting', () => {
+  it('nightshift why shows times in the local time zone, and says that no other run is waiting', () => {
     const known = { run: 'r1', at: '2026-11-24T23:05:00Z', note: waiting, held, queue: [] };
 
     expect(renderWhy(known, { ...view, zone: 'Europe/Berlin' })).toEqual([
@@ -408,7 +411,7 @@ describe('why', () => {
     ]);
   });
 
-  it('names the run that has reserved the hypervisor', () => {
+  it('nightshift why names the run that has reserved a hypervisor', () => {
     const done = { subject: 'hypervisor hv19', verdict: 'done', why: 'rebooted in 41 s' };
     const known = { run: 'r0', at: '2026-11-17T23:05:00Z', note: done, held, queue: [] };
 
@@ -418,7 +421,7 @@ describe('why', () => {
     ]);
   });
 
-  it('lists the runs that are waiting for the hypervisor', () => {
+  it('nightshift why lists the runs that are waiting for a hypervisor', () => {
     const queue = [{ run: 'r2', why: 'drains and reboots it', since: '2026-11-24T23:01:00Z' }];
     const lines = renderWhy({ run: 'r1', at: '2026-11-24T23:05:00Z', note: waiting, held, queue }, view);
 

@@ -12,7 +12,7 @@ const sheet = {
 };
 
 describe('a table', () => {
-  it('aligns columns, with numbers to the right', () => {
+  it('aligns the columns of a table, and right-aligns numbers', () => {
     expect(renderTable(sheet)).toEqual([
       '#  hypervisor  guests  why                                 drain   GiB',
       '1  hv03             0  6.1.0-18 runs, 6.1.0-28 boots next  –         0',
@@ -20,7 +20,7 @@ describe('a table', () => {
     ]);
   });
 
-  it('shortens the widest text if the terminal is too narrow', () => {
+  it('shortens the widest text column of a table if the terminal is too narrow', () => {
     expect(renderTable(sheet, 50)).toEqual([
       '#  hypervisor  guests  why             drain   GiB',
       '1  hv03             0  6.1.0-18 runs…  –         0',
@@ -28,7 +28,7 @@ describe('a table', () => {
     ]);
   });
 
-  it('shortens the next widest column if necessary, but never shortens numbers', () => {
+  it('shortens further text columns of a table if necessary, but never shortens numbers', () => {
     expect(renderTable(sheet, 20)).toEqual([
       '#  hypervi…  guests  why       drain   GiB',
       '1  hv03           0  6.1.0-1…  –         0',
@@ -36,15 +36,15 @@ describe('a table', () => {
     ]);
   });
 
-  it('prints only the header if there are no rows', () => {
+  it('prints only the header of a table that has no rows', () => {
     expect(renderTable({ columns: ['run', 'state'], rows: [] })).toEqual(['run  state']);
   });
 
-  it('treats a column with one text among numbers as text', () => {
+  it('treats a table column as text if it contains both numbers and text', () => {
     expect(renderTable({ columns: ['n'], rows: [[1], ['many'], [10]] })).toEqual(['n', '1', 'many', '10']);
   });
 
-  it('aligns columns with accents, East Asian characters and emoji', () => {
+  it('aligns table columns that contain accents, East Asian characters and emoji', () => {
     const rows = [
       ['é́', 'x'],
       ['日本', 'x'],
@@ -57,7 +57,7 @@ describe('a table', () => {
     expect(lines.map((line) => widthOf(line))).toEqual([7, 7, 7, 7, 7]);
   });
 
-  it('removes control characters and line breaks from names', () => {
+  it('removes control characters and line breaks from the names in a table', () => {
     const [, row] = renderTable({ columns: ['name'], rows: [['\u001b[2Jgpu\r\n-a\u202e\u0007']] });
 
     expect(row).toBe('�[2Jgpu -a��');
@@ -98,11 +98,11 @@ describe('a table with a column that is never shortened', () => {
     ],
   };
 
-  it('prints the long column next to the others if there is room', () => {
+  it('prints a long table column on the same line as the other columns if there is room', () => {
     expect(renderRows(steps, 100)).toEqual(renderTable(steps));
   });
 
-  it('prints the long column on the next line instead of shortening a name', () => {
+  it('prints a long table column on the next line instead of shortening a name', () => {
     expect(renderRows(steps, 50)).toEqual([
       'step                               state',
       'plan                               done',
@@ -112,7 +112,7 @@ describe('a table with a column that is never shortened', () => {
     ]);
   });
 
-  it('prints columns with their labels on the next line if they do not fit', () => {
+  it('prints table columns with their labels on the next line if they do not fit', () => {
     expect(renderRows(steps, 36)).toEqual([
       'step',
       'plan',
@@ -124,7 +124,7 @@ describe('a table with a column that is never shortened', () => {
     ]);
   });
 
-  it('keeps every word at any width, and exceeds the terminal only for a word that is too long', () => {
+  it('a table keeps every word at any width, and is wider than the terminal only if a single word is too long', () => {
     const word = fc.stringMatching(/^[a-z0-9~-]{1,12}$/);
     const text = fc.array(word, { minLength: 1, maxLength: 12 }).map((words) => words.join(' '));
 

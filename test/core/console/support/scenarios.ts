@@ -37,7 +37,7 @@ export function defineShortScenarios(setting: Setting): void {
     expect(tapsOnLink + kim.taps).toBe(4);
   });
 
-  it('freezes in two taps', async () => {
+  it('lets an operator freeze all work in two taps', async () => {
     const { site } = setting();
     const kim = await signedInAt(setting, '/jobs');
     kim.taps = 0;
@@ -119,7 +119,7 @@ export function defineLongScenarios(setting: Setting): void {
     expect([first!.boots - 1, second!.boots]).toEqual(before.boots);
   });
 
-  it('counts one answer when two people answer at the same time, and tells the other whose it was', async () => {
+  it('counts one answer when two people answer at the same time, and tells the second person whose answer counted', async () => {
     const { site } = setting();
     const id = await site.run('restart-switch', 'waiting');
     const [kim, lee] = [

@@ -223,7 +223,7 @@ describe('an event that happens just before a run starts waiting', () => {
     return engine.create({ job, ...CLI }).then((id) => ({ engine, id }));
   }
 
-  it('a run notices a child run that ends just before it starts waiting', async () => {
+  it('a run notices a child run that ends just before the run starts waiting for it', async () => {
     const jobs = {
       parent: async (ctx: Context) => (await ctx.call('hv07', 'child', {})).state,
       child: () => Promise.resolve(),
@@ -253,7 +253,7 @@ describe('an event that happens just before a run starts waiting', () => {
 });
 
 describe('a subject that a run is working on', () => {
-  it('shows which run has locked a subject and which runs are waiting for it, until the run ends', async () => {
+  it('shows which run has locked a resource and which runs are waiting for it, until the run ends', async () => {
     let over = false;
     const hold = async (ctx: Context) => {
       await ctx.lease('thing x', 'mends it');
@@ -441,7 +441,7 @@ describe('a child run', () => {
     },
   );
 
-  it('cancelling a parent cancels the child runs that it waits for, but not those that it only started', async () => {
+  it('cancelling a parent run cancels the child runs that it waits for, but not its independent child runs', async () => {
     const engine = await daemonFor({
       starts: async (ctx) => void (await ctx.start('hv01', 'child', {})),
       calls: async (ctx) => void (await ctx.call('hv02', 'child', {})),

@@ -17,7 +17,7 @@ describe('computing in a worker thread', () => {
     );
   });
 
-  it('runs the function in another thread', async () => {
+  it('runs a computation in a worker thread instead of the main thread', async () => {
     expect(await openComputeThread(never)(MODULE, describeThread)).toEqual({ main: false });
     expect(describeThread()).toEqual({ main: true });
   });
@@ -41,7 +41,7 @@ describe('computing in a worker thread', () => {
     );
   });
 
-  it('reports an error if the module does not export the function', async () => {
+  it('reports an error if the module for a worker thread does not export the requested function', async () => {
     const missing = (): void => {};
     await expect(openComputeThread(never)(MODULE, missing)).rejects.toThrow(
       /computed\.ts does not export a function named missing/,

@@ -10,7 +10,7 @@ function read(chunks: readonly string[]): { text: string; lines: string[] } {
   return { text: output.end(), lines };
 }
 
-it('returns the same text and lines regardless of how the output is split into chunks', () => {
+it('returns the same text and lines regardless of how command output is split into chunks', () => {
   const chunk = fc.string({ unit: fc.constantFrom('a', 'ü', '🌙', '\n') });
 
   fc.assert(

@@ -28,7 +28,7 @@ describe('running a command over SSH', () => {
     ['printf', '%s\\n', "it's", '"quoted"', "''", '\\', '\\n'],
     ['printf', '%s|', '', ' ', '\t', 'two\nlines', '*', '~', '#', '!', '{a,b}', '$HOME', 'A=b'],
     ['printf', '%s\n', 'ü', '漢字', '🌙'],
-  ])('delivers the arguments to the host unchanged: %j', async (...argv) => {
+  ])('delivers the arguments of an SSH command to the host unchanged: %j', async (...argv) => {
     const here = execFileSync(argv[0] ?? '', argv.slice(1), { encoding: 'utf8' });
 
     const there = await connected().host('hv01').run(argv, { timeoutMs: 10_000 });
@@ -43,7 +43,7 @@ describe('running a command over SSH', () => {
     expect(stderr).toContain('not found');
   });
 
-  it.each([0, 1, 3, 255])('returns the exit code of the command: %i', async (exit) => {
+  it.each([0, 1, 3, 255])('returns the exit code of an SSH command: %i', async (exit) => {
     const result = await shell(`echo out; echo err >&2; exit ${exit}`);
 
     expect(result).toEqual({ exit, stdout: 'out\n', stderr: 'err\n' });
@@ -55,7 +55,7 @@ describe('running a command over SSH', () => {
     expect(result).toEqual({ exit: 137, signal: 'SIGKILL', stdout: '', stderr: '' });
   });
 
-  it('gives the command an empty standard input', async () => {
+  it('gives an SSH command an empty standard input', async () => {
     await expect(shell('cat; echo over')).resolves.toMatchObject({ stdout: 'over\n' });
   });
 
@@ -87,7 +87,7 @@ describe('running a command over SSH', () => {
     expect(lines).toEqual(['🌙ü']);
   });
 
-  it('emits every line of very long output, but keeps only the beginning and end', async () => {
+  it('emits every line of very long SSH output, but keeps only the beginning and end', async () => {
     let count = 0;
 
     const { stdout } = await shell('seq 1 600000; echo the end', { onLine: () => count++ });
@@ -97,7 +97,7 @@ describe('running a command over SSH', () => {
     expect(stdout).toMatch(/^1\n2\n[^]*\n… \d+ characters cut …\n[^]*600000\nthe end\n$/);
   });
 
-  it('runs several commands concurrently', async () => {
+  it('runs several SSH commands concurrently', async () => {
     const hosts = connected();
 
     const all = await Promise.all(
@@ -123,7 +123,7 @@ describe('running a command over SSH', () => {
 describe('an SSH command with an unknown outcome', () => {
   const outcomeUnknown = { name: 'SshError', retryable: true, sent: true };
 
-  it('reports an unknown outcome when the command times out', async () => {
+  it('reports an unknown outcome when an SSH command times out', async () => {
     const failed = shell('sleep 60', { timeoutMs: 1500 });
 
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
@@ -132,7 +132,7 @@ describe('an SSH command with an unknown outcome', () => {
     );
   });
 
-  it('reports an unknown outcome when the command is aborted', async () => {
+  it('reports an unknown outcome when an SSH command is aborted', async () => {
     const off = new AbortController();
 
     const failed = shell('echo begun; sleep 60', { signal: off.signal, onLine: () => off.abort() });
@@ -193,7 +193,7 @@ describe('an SSH command with an unknown outcome', () => {
   });
 
   // OpenSSH before 9.8 does not pass on signals to commands of root.
-  it.skipIf(process.getuid?.() === 0)('terminates the command on the host', async () => {
+  it.skipIf(process.getuid?.() === 0)('terminates an SSH command on the host when it times out', async () => {
     const flag = join(sshd.dir, 'told');
 
     const failed = shell(`trap 'touch ${flag}; exit' TERM; echo begun; while :; do sleep 0.1; done`, {
@@ -206,13 +206,13 @@ describe('an SSH command with an unknown outcome', () => {
 });
 
 describe('an SSH command that is never sent', () => {
-  it('does not send a command that is already aborted', async () => {
+  it('does not send an SSH command that has already been aborted', async () => {
     const failed = shell('echo never', { signal: AbortSignal.abort() });
 
     await expect(failed).rejects.toMatchObject({ name: 'SshError', retryable: true, sent: false });
   });
 
-  it('reports a retryable error if nothing is listening on the port', async () => {
+  it('reports a retryable error if nothing is listening on the SSH port', async () => {
     const failed = connected({ port: await freePort() })
       .host('hv01')
       .run(['true'], { timeoutMs: 10_000 });
@@ -261,7 +261,7 @@ describe('an SSH command that is never sent', () => {
 });
 
 describe('the SSH client', () => {
-  it('does not keep the process alive after its commands have finished or the client is closed', async () => {
+  it('the SSH client does not keep the process alive after its commands have finished or it is closed', async () => {
     const settings = { user: sshd.user, key: sshd.userKey, knownHosts: [sshd.knownHosts()], port: sshd.port };
     const script = `
       import { sshHosts } from ${JSON.stringify(new URL('../../../../src/core/hosts/ssh/ssh.ts', import.meta.url))};
@@ -464,7 +464,7 @@ describe('connecting through a jump host', () => {
     });
   }
 
-  it('connects through two jump hosts, and verifies the key of the second one too', async ({
+  it('connects through two jump hosts, and verifies the host key of the second jump host', async ({
     onTestFinished,
   }) => {
     // The first can reach only the second.

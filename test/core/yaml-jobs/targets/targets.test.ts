@@ -63,7 +63,7 @@ it.each([
   ['servers', { where: { project: 'alpha' } }, 'app b'],
   ['servers', { where: { project: 'p2' } }, 'c d'],
   ['servers', { where: { metadata: { role: 'web' } } }, 'app'],
-])('selects from %s with the filter %j: "%s"', async (from, filters, names) => {
+])('selects target hosts from %s with the filter %j: "%s"', async (from, filters, names) => {
   expect((await choose(from, filters)).order.map(({ name }) => name).join(' ')).toBe(names);
 });
 

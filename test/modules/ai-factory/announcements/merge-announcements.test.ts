@@ -73,14 +73,14 @@ describe('merging an announcement into a release record', () => {
   it.each<[string, ReleaseAnnouncement, string, RegExp]>([
     ['a withdrawal', withdrawal, 'withdrawn', /withdrawal was announced in message <w@ai-factory.example>/],
     ['a second, different checksum', otherSum, 'disputed', /aaaaaaaaaaaa… and bbbbbbbbbbbb…/],
-  ])('blocks the release after %s', (_what, next, state, why) => {
+  ])('blocks an AI Factory release after %s', (_what, next, state, why) => {
     const folded = mergeAnnouncement(caseOf(announced()), next, LIST, LATER);
     expect(folded).toMatchObject({ change: state, case: { state, since: LATER } });
     expect(folded.why).toMatch(why);
     expect(bundleRequestOf(folded.case, NOW)).toBeUndefined();
   });
 
-  it('a correction causes the bundle to be verified again', () => {
+  it('a corrected announcement causes the release bundle to be verified again', () => {
     const verified = mergeBundle(caseOf(announced()), obtained(), AT);
     const folded = mergeAnnouncement(verified, correction, LIST, LATER);
     expect(folded).toMatchObject({ change: 'corrected', case: { state: 'announced' } });
@@ -112,7 +112,7 @@ describe('merging an announcement into a release record', () => {
     });
   });
 
-  it('an announcement mail overrides a feed entry', () => {
+  it('an announcement mail overrides a feed entry about the same release', () => {
     const hint = mergeAnnouncement(undefined, announced({ sha256: SHA_B, security: true }), FEED, AT).case;
     const folded = mergeAnnouncement(hint, announced({ messageId: '<m>' }), LIST, LATER);
     expect(folded.case).toMatchObject({ state: 'announced', security: false });
@@ -251,7 +251,7 @@ describe('a checksum that an operator confirmed', () => {
     return folded.case;
   };
 
-  it('a confirmed checksum resolves a dispute until yet another checksum is announced', () => {
+  it('a checksum that an operator confirms resolves a conflict between announced checksums, until yet another checksum is announced', () => {
     const disputed = caseOf(announced(), otherSum);
     const settled = confirmed(disputed);
     expect(settled).toMatchObject({ state: 'announced', confirmed: { over: [SHA_A, SHA_B] } });

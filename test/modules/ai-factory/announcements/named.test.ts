@@ -34,7 +34,7 @@ describe('finding version numbers in a text', () => {
 });
 
 describe('finding what a release changes', () => {
-  it('lists the mentioned components in the order of the downtime matrix', () => {
+  it('lists the components that an announcement mentions in the configured update order', () => {
     expect(componentsIn('Node OS, guest images, observability, K3s and OpenStack 2026.1')).toEqual([
       'openstack',
       'management-cluster',

@@ -139,7 +139,7 @@ describe('finding the releases in a mail', () => {
     ]);
   });
 
-  it('assigns feed entries to the same version lines as mails', () => {
+  it('assigns feed entries to the same release series as mails', () => {
     const entry = { id: '1', title: 'K3s 1.31.4 for AI Factory 4.1.x', text: '' };
     expect(readNews(entry, channel)).toMatchObject({ product: 'Management cluster', version: '1.31.4' });
   });

@@ -31,7 +31,7 @@ describe('finding the checksum of a file in a text', () => {
     expect(checksumIn(text, file)).toEqual({ state: 'none' });
   });
 
-  it('reports a dispute if a text gives two different checksums for the file', () => {
+  it('reports a conflict if a text gives two different checksums for one file', () => {
     expect(checksumIn(`${ours}\n${other}`, file)).toEqual({ state: 'disputed', all: [ours, other] });
     expect(checksumIn(`${ours}  ${file}\n${other}  ${file}`, file)).toMatchObject({ state: 'disputed' });
   });

@@ -86,7 +86,7 @@ describe('interpreting the response to a range request', () => {
     expect(parseRangeResponse({ status }, part, now).kind).toBe(kind);
   });
 
-  it('treats an HTML response as a missing bundle', () => {
+  it('treats an HTML response to a bundle download as a missing bundle', () => {
     const page = { status: 200, contentType: 'text/html; charset=utf-8' };
 
     expect(parseRangeResponse(page, part, now).kind).toBe('absent');

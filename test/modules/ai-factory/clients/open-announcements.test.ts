@@ -53,7 +53,7 @@ it('creates no announcement clients if `announcements` is not configured', async
   expect(await open('dryRun: true')).toEqual({});
 });
 
-it('opens each type of source, and evaluates announcements with the default channel file', async () => {
+it('opens each type of announcement source, and evaluates announcements with the default trust settings', async () => {
   mkdirSync(join(cwd, 'Maildir/new'), { recursive: true });
   mkdirSync(join(cwd, 'Maildir/cur'));
   mkdirSync(join(cwd, 'drop'));
@@ -120,7 +120,7 @@ it('rereads the inventory on each request, and schedules reminders for the morni
   expect(releaseSite!.delivers).toBe(false);
 });
 
-it('schedules no reminders and returns no inventory if the site configures neither', async () => {
+it('schedules no release reminders and returns no inventory if neither is configured', async () => {
   const { releaseSite } = await open('announcements: { remind: never }');
 
   expect(releaseSite!.remindAt(new Date())).toBeUndefined();

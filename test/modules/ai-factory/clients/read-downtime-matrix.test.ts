@@ -22,7 +22,7 @@ async function fileOf(text: string): Promise<string> {
   return path;
 }
 
-it('reads the downtime and order of each component from the default downtime matrix', async () => {
+it('reads the downtime and update order of each AI Factory component from the default downtime matrix', async () => {
   const { components } = await readDowntimeMatrix(shipped('downtime-matrix.yaml'));
   const rows = components.map(({ id, order, downtime, minutes }) => [id, order, downtime, minutes]);
   expect(rows).toEqual([
@@ -47,7 +47,7 @@ it('the default downtime matrix reprovisions one node at a time and reads the BM
   }
 });
 
-it('reads the example inventory', async () => {
+it('reads the example AI Factory inventory', async () => {
   expect(await readSiteInventory(shipped('inventory.example.yaml'))).toMatchObject({
     installed: { 'AI Factory': '2.3.9' },
     nodes: { compute: ['cmp1', 'cmp2', 'cmp3'] },
@@ -108,7 +108,7 @@ it.each([
   ['nothing', '', /the file is empty/],
   ['invalid YAML', 'installed: {', /line 1: the indentation is wrong, or a bracket/],
   ['a duplicate key', 'installed: {}\ninstalled: {}', /line 2: the key `installed` is repeated here/],
-])('refuses an inventory with %s', async (_what, text, fault) => {
+])('rejects an AI Factory inventory with %s', async (_what, text, fault) => {
   await expect(readSiteInventory(await fileOf(text))).rejects.toThrow(fault);
 });
 

@@ -55,7 +55,7 @@ describe('the output of nightshift announcement read', () => {
     expect(exit).toBe(0);
   });
 
-  it('lists each mail of a digest', async () => {
+  it('lists each mail of a mailing list digest', async () => {
     const { out } = await site.nightshift('announcement', 'read', sample('05-digest-mime.eml'));
 
     expect(out).toContain('05-digest-mime.eml: a digest of 2 mails\n');
@@ -66,7 +66,7 @@ describe('the output of nightshift announcement read', () => {
     );
   });
 
-  it('exits with code 0 for a rejected mail', async () => {
+  it('nightshift announcement read exits with code 0 for a rejected mail', async () => {
     const { exit, out } = await site.nightshift(
       'announcement',
       'read',
@@ -187,7 +187,7 @@ describe('unreadable input', () => {
       [sample('20-notes-link-only-2.6.0.eml'), '--notes', 'nowhere.html'],
       'nowhere.html\n  the file does not exist\n',
     ],
-  ])('exits with code 2 for %s', async (_, args, words) => {
+  ])('nightshift announcement read exits with code 2 for %s', async (_, args, words) => {
     site.write('picture.eml', '\u0000\u0001\u0002PNG\r\n\u001a');
     site.write('empty.eml', '');
     const { exit, out, err } = await site.nightshift('announcement', 'read', ...args);

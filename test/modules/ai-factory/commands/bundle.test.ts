@@ -130,7 +130,7 @@ describe('nightshift bundle verify', () => {
     expect(exit).toBe(0);
   });
 
-  it('verifies the checksum file of a real release with the default channel file, and refuses a different bundle', async () => {
+  it('verifies the checksum file of a real release with the default trust settings, and refuses a different bundle', async () => {
     for (const end of ['', '.asc', '.minisig'])
       copyFileSync(join(SAMPLES, `SHA256SUMS-2.4.0${end}`), join(dir, `SHA256SUMS${end}`));
 
@@ -159,7 +159,7 @@ describe('nightshift bundle verify', () => {
     [['unpack', 'gone.tar.gz', '--into', 'x'], 'the file'],
     [['fetch', 'nonsense'], 'the URL does not point to a bundle'],
     [['fetch', 'https://downloads.test/evil.tar.gz'], 'the URL does not point to a bundle'],
-  ])('rejects the arguments %j as invalid input', async (args, words) => {
+  ])('nightshift bundle verify rejects the arguments %j as invalid input', async (args, words) => {
     const { exit, out, err } = await nightshift(...args);
 
     expect({ exit, out }).toEqual({ exit: 2, out: '' });
@@ -323,7 +323,7 @@ describe('nightshift bundle fetch', () => {
     });
   });
 
-  it('keeps partial downloads when interrupted', async () => {
+  it('nightshift bundle fetch keeps a partial download when it is interrupted', async () => {
     mirror.odd(path, (_request, response) => {
       response.writeHead(200, { 'content-length': 20_000_000, etag: '"x"' });
       response.write(Buffer.alloc(10_000_000));

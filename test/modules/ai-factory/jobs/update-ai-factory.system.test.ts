@@ -80,7 +80,7 @@ describe('updating AI Factory', () => {
     ]);
   });
 
-  it('a dry run shows all steps and the downtime of each component', async () => {
+  it('a dry run of an AI Factory update shows all steps and the downtime of each component', async () => {
     const components = ['openstack', 'management-cluster', 'node-os'];
     const site = await siteWith('way', { version: '3.0.0', components });
     const nodes = readFileSync(site.machine.file('kubectl-nodes'), 'utf8');
@@ -130,7 +130,7 @@ describe('updating AI Factory', () => {
     );
   });
 
-  it('a dry run shows missing prerequisites and changes nothing', async () => {
+  it('a dry run of an AI Factory update shows missing prerequisites and changes nothing', async () => {
     const site = await siteWith('dry');
     site.machine.write('env', 'VAULT_PASSWORD=', 0o644);
 
@@ -273,7 +273,7 @@ describe('an update that stops early', () => {
     expect(site.machine.commands()).toEqual([]);
   });
 
-  it('stops if a release file was modified on the bastion', async () => {
+  it('stops an AI Factory update if a release file was modified on the bastion host', async () => {
     const site = await siteWith('changed');
     site.machine.break('--tags', 'management-provision');
     await site.update();
@@ -285,7 +285,7 @@ describe('an update that stops early', () => {
     );
   });
 
-  it('stops if another version was installed manually while the run was waiting', async () => {
+  it('stops an AI Factory update if another version was installed manually while the run was waiting', async () => {
     const site = await siteWith('moved', { components: MANAGEMENT });
     const id = await site.begin();
     await (await site.engine()).work(id);
@@ -297,7 +297,7 @@ describe('an update that stops early', () => {
     expect(site.machine.commands()).toEqual([]);
   });
 
-  it('stops if the bastion reboots during a command, and repeats the command when resumed', async () => {
+  it('stops an AI Factory update if the bastion host reboots during a command, and repeats the command when resumed', async () => {
     const site = await siteWith('restarted', { components: MANAGEMENT });
     site.machine.write('restarts', '');
 
@@ -344,7 +344,7 @@ describe('when no daemon is running until after the maintenance window', () => {
     },
   );
 
-  it('still checks an updated component after the window has closed', async () => {
+  it('checks an updated component even if the maintenance window has closed', async () => {
     const { site, run } = await deadAfter('openstack 2: platform-setup.sh --upgrade');
 
     expect(run.state).toBe('succeeded');

@@ -116,7 +116,7 @@ describe('watch-announcements', () => {
     expect(mails).not.toContain('s3cret');
   });
 
-  it('ignores unrelated mails, and reports how many there were', async () => {
+  it('ignores mails that are not release announcements, and reports how many there were', async () => {
     const { site, watch, cases } = await open();
     site.mails.push(
       '',
@@ -380,7 +380,7 @@ describe('watch-announcements', () => {
     expect((await cases())['AI Factory 2.4.0']).toMatchObject({ acted: { installed: '2.4.0' } });
   });
 
-  it('fails the run if a source cannot be read, but processes the other sources first', async () => {
+  it('fails the run if an announcement source cannot be read, but processes the remaining sources first', async () => {
     const { site, watch, cases, subjects } = await open();
     site.perPage = 1;
     site.mails.push(releaseMail('2.4.0'), new PermanentError('the login was refused'));

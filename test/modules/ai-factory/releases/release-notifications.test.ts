@@ -233,7 +233,7 @@ describe('the text of a release notification', () => {
     expect(due(caseOf(withdrawal))?.text).toMatch(/^AI Factory 2\.4\.0 has been withdrawn:\n/);
   });
 
-  it('the notification for a dispute lists both checksums and where they came from', () => {
+  it('the notification about conflicting checksums lists both checksums and where they came from', () => {
     const other = announced({
       kind: 'correction',
       messageId: '<242c@ai-factory.example>',

@@ -56,7 +56,7 @@ describe('comparing versions', () => {
     expect(inOrder.toReversed().toSorted(compareVersions)).toEqual(inOrder);
   });
 
-  it('orders any strings consistently, even invalid versions', () => {
+  it('the version comparison orders any strings consistently, even invalid versions', () => {
     const number = fc.integer({ min: 0, max: 3 });
     const version = fc
       .tuple(number, number, number, fc.constantFrom('', '-rc1', '-rc2', '-rc.2', '-1', '-x'))

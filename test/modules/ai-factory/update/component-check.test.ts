@@ -33,7 +33,7 @@ describe('checking the output of a list command', () => {
   const why = (stdout: string, exit = 0, stderr = '') =>
     whyFailed(check as Extract<ComponentCheck, { by: 'look' }>, { exit, stdout, stderr });
 
-  it('a check passes if every row has an allowed status', () => {
+  it('a component check passes if every row of the command output has an allowed status', () => {
     expect(
       why(
         pods('api-x2     2/2     Running            1 (3d ago)', 'migrate    0/1     Completed          0'),
@@ -58,7 +58,7 @@ describe('checking the output of a list command', () => {
       'NAME\napi\n',
       'the output of `kubectl get pods -A` has no STATUS column',
     ],
-  ])('a check of a list %s', (_, stdout, wanted) => {
+  ])('a component check that reads a list of resources %s', (_, stdout, wanted) => {
     expect(why(stdout)).toBe(wanted);
   });
 

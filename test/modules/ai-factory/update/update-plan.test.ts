@@ -219,7 +219,7 @@ describe('whether an update needs approval', () => {
       /could not be read: answers 503/,
     ],
     ['needs approval if no guide is known', { state: 'none' }, /no upgrade guide is known for 2\.4\.0/],
-  ])('an update %s', (_when, guide, why) => {
+  ])('an AI Factory update %s', (_when, guide, why) => {
     const { approval } = plan(verified(), { guide });
     if (why === undefined) expect(approval).toEqual([]);
     else expect(approval).toEqual([expect.stringMatching(why)]);
@@ -283,7 +283,7 @@ describe('plans with nothing to do', () => {
       '2.3.9',
       /refused: it is hostile$/,
     ],
-  ])('the plan has nothing to do when %s', (_when, release, from, why) => {
+  ])('the update plan has nothing to do when %s', (_when, release, from, why) => {
     const made = plan(release, { inventory: installed(from) });
     expect(made).toMatchObject({ verdict: 'nothing', steps: [], tell: [], approval: [] });
     expect(made.why).toMatch(why);
@@ -293,7 +293,7 @@ describe('plans with nothing to do', () => {
 describe('properties of every update plan', () => {
   const ids = ['inventory-config', 'openstack', 'management-cluster', 'paas', 'guest-images', 'node-os'];
 
-  it('every plan lists each component once in matrix order, reports the worst downtime, and can be stored as JSON', () => {
+  it('every update plan lists each component once in the configured order, reports the worst downtime, and can be stored as JSON', () => {
     fc.assert(
       fc.property(
         fc.subarray(ids),

@@ -62,7 +62,7 @@ describe('the steps of an update', () => {
     ]);
   });
 
-  it('requires approval if there is no backup command or no address for a notice', () => {
+  it('an update requires approval if there is no backup command or no address for the maintenance notice', () => {
     const told = { components: ['openstack'], inventory: { ...INVENTORY, tell: {} } };
 
     expect(stepsOf(told).agree).toEqual([
@@ -72,7 +72,7 @@ describe('the steps of an update', () => {
     expect(stepsOf({ components: ['openstack'], backsUp: true }).agree).toEqual([]);
   });
 
-  it('sends each group one notice that covers all components', () => {
+  it('sends each group of recipients one maintenance notice that covers all components', () => {
     expect(
       stepsOf().notices.map(({ who, to, parts }) => [who, to, parts.map(({ component }) => component)]),
     ).toEqual([

@@ -42,7 +42,7 @@ const MAJOR_INSTALLS = [
 ];
 
 describe('upgrading Backend.AI', () => {
-  it('installs minor releases one at a time after a single approval', async () => {
+  it('installs minor Backend.AI releases one at a time after a single approval', async () => {
     const cluster = clusterOf(...MINORS);
 
     const { error, report } = await (await playUpgrade(testBed, cluster)).end();
@@ -59,7 +59,7 @@ describe('upgrading Backend.AI', () => {
     expect(again.report?.headline).toBe('Backend.AI 24.03.11 is already installed.');
   });
 
-  it('a dry run reports the plan with its manual steps, and changes nothing', async () => {
+  it('a dry run reports the Backend.AI upgrade plan with its manual steps, and changes nothing', async () => {
     const cluster = clusterOf(...MINORS, MAJOR);
 
     const { error, report } = await (
@@ -105,7 +105,7 @@ describe('upgrading Backend.AI', () => {
     expect(cluster.read('acts')).toEqual([]);
   });
 
-  it('does not start the upgrade without approval', async () => {
+  it('does not start a Backend.AI upgrade without approval', async () => {
     const cluster = clusterOf(...MINORS);
 
     const run = await (
@@ -188,7 +188,7 @@ describe('the upgrade plan', () => {
 });
 
 describe('restarting the old release', () => {
-  it('restarts the old release if the backup fails', async () => {
+  it('restarts the old Backend.AI release if the backup fails', async () => {
     const cluster = clusterOf(...MINORS);
 
     const run = await (
@@ -276,7 +276,7 @@ describe('failures after the installation has started', () => {
     expect(cluster.read('db')).toEqual([...OLD, 'r6']);
   });
 
-  it('keeps the other components running if one component does not start', async () => {
+  it('keeps the remaining Backend.AI components running if one component does not start', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     cluster.write('a1/refuses.backendai-agent', '');
 
@@ -297,7 +297,7 @@ describe('failures after the installation has started', () => {
     expect((await run.resume()).error).toBeUndefined();
   });
 
-  it('keeps the other components running if one component starts but fails its health check', async () => {
+  it('keeps the remaining Backend.AI components running if one component starts but fails its health check', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     cluster.write('a1/http.6003', 'closed');
     const options = { backup: ['sh', '-c', 'echo 503 >"$HOME/http.8081"'], answerWithinSeconds: 0 };
@@ -339,7 +339,7 @@ describe('migrating the database', () => {
   const YES = { 'upgrade to 24.12.0': 'yes', '24.12.0: by hand': 'yes' } as const;
   const DRY = { acting: false } as const;
 
-  it('applies the missing revisions first if they are consecutive', async () => {
+  it('applies missing database revisions first if they are consecutive', async () => {
     const cluster = clusterOf(LAST, { version: '24.9.0', revisions: NEW });
 
     const { error } = await (await playUpgrade(testBed, cluster, { release: '24.09.0' })).end();
@@ -351,7 +351,7 @@ describe('migrating the database', () => {
   });
 
   it.each([[true], [false]])(
-    'refuses an impossible migration before stopping the cluster (real run: %s)',
+    'refuses an impossible database migration before stopping the cluster (real run: %s)',
     async (acting) => {
       const later = { ...MAJOR, version: '24.9.4', revisions: SCATTERED, dumps: { '24.03.11': OLD } };
       const cluster = clusterOf(LAST, { version: '24.9.0', revisions: SCATTERED }, later);
@@ -520,7 +520,7 @@ describe('compute sessions during an upgrade', () => {
     expect(cluster.read('status')).toEqual(['running']);
   });
 
-  it('also waits for a compute session that starts just before the cluster is stopped', async () => {
+  it('waits for a compute session that starts just before the Backend.AI cluster is stopped', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     const deathAt = ({ key }: DeathPoint) => {
       if (key === '24.03.11: look again') cluster.compute('c1 s1');
@@ -535,7 +535,7 @@ describe('compute sessions during an upgrade', () => {
     expect((await run.end()).error).toBeUndefined();
   });
 
-  it('keeps the manager frozen if it was already frozen before the upgrade', async () => {
+  it('keeps the Backend.AI manager frozen if it was already frozen before the upgrade', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     cluster.write('status', 'frozen');
 

@@ -74,7 +74,7 @@ describe('nightshift plan defragment', () => {
     });
   });
 
-  it('prints the plan as JSON, and prints the same plan for the same seed', async () => {
+  it('prints a defragmentation plan as JSON, and prints the same plan for the same seed', async () => {
     const args = [
       'defragment',
       '--fleet',
@@ -114,7 +114,7 @@ describe('nightshift plan defragment', () => {
     expect(checked).toMatchObject({ exit: 0, err: '' });
   });
 
-  it('stops at the time limit and returns the best plan so far', async () => {
+  it('the defragmentation planner stops at the time limit and returns the best plan so far', async () => {
     const { exit, out } = await nightshift(
       'defragment',
       '--fleet',
@@ -152,7 +152,7 @@ describe('nightshift plan defragment', () => {
     ['--parallel', '0', 'Must be an integer >= 1.'],
     ['--max-moves', '-1', 'Must be an integer >= 0.'],
     ['--wanted', 'many', 'Must be an integer >= 0, or max.'],
-  ])('rejects the invalid flag value %s %s', async (option, value, why) => {
+  ])('nightshift plan defragment rejects the invalid flag value %s %s', async (option, value, why) => {
     const { exit, err } = await nightshift('defragment', '--fleet', 'fleet.json.gz', option, value);
 
     expect(exit).toBe(2);
@@ -205,7 +205,7 @@ describe('nightshift plan check', () => {
     );
   });
 
-  it('rejects an invalid plan', async () => {
+  it('nightshift plan check rejects an invalid defragmentation plan', async () => {
     write('none.json', '{"format":"plan/1"}');
 
     const { exit, err } = await nightshift('check', '--fleet', 'fleet.json.gz', '--plan', 'none.json');

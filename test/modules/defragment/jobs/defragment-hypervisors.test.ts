@@ -99,7 +99,7 @@ describe('defragment-hypervisors', () => {
     expect(cloud.calls.indexOf('cordon hv1')).toBeLessThan(cloud.calls.indexOf('migrate a1 to hv4'));
   });
 
-  it('explains its plan in a dry run, and changes nothing', async () => {
+  it('a dry run explains the defragmentation plan, and changes nothing', async () => {
     const process = await open();
 
     const { outcome, run } = await work(process, await start(process, {}, { acting: false }));
@@ -140,7 +140,7 @@ describe('defragment-hypervisors', () => {
     expect(cloud.violations).toEqual([]);
   });
 
-  it('moves no servers in a second run', async () => {
+  it('a second defragmentation moves no servers', async () => {
     const process = await open();
     await work(process, await start(process, { keepEmpty: 0 }));
     const calls = cloud.calls.length;
@@ -151,7 +151,7 @@ describe('defragment-hypervisors', () => {
     expect(cloud.calls.slice(calls)).toEqual([]);
   });
 
-  it('leaves empty hypervisors that the campaign then reboots without a migration', async () => {
+  it('a defragmentation leaves empty hypervisors that the reboot campaign can reboot without a migration', async () => {
     const process = await open();
     await work(process, await start(process));
     const calls = cloud.calls.length;
@@ -173,7 +173,7 @@ describe('defragment-hypervisors', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('empties only hypervisors that need a reboot when it prepares a campaign', async () => {
+  it('empties only hypervisors that need a reboot when preparing a reboot campaign', async () => {
     for (const name of ['hv1', 'hv2', 'hv4']) cloud.hosts.get(name)!.kernel = '6.1.0-28';
 
     const { run } = await night();
@@ -209,7 +209,7 @@ describe('defragment-hypervisors', () => {
     expect(run.steps.map(({ key }) => key)).not.toContain('needs');
   });
 
-  it('does not exceed the migration limit', async () => {
+  it('a defragmentation does not exceed the configured number of migrations', async () => {
     const { run } = await night({ maxMoves: 3, keepEmpty: 0 });
 
     expect(cloud.calls.filter((call) => call.startsWith('migrate'))).toHaveLength(3);
@@ -263,7 +263,7 @@ describe('defragment-hypervisors', () => {
     expect(cloud.calls.filter((call) => call.startsWith('migrate a1'))).toHaveLength(2);
   });
 
-  it('keeps making new plans as long as servers are being moved', async () => {
+  it('a defragmentation keeps making new plans as long as servers are being moved', async () => {
     const alone = Array.from({ length: 14 }, (_, i) => `s${i + 1}`);
     const guests = [...alone, 'l1', 'l2'].map((id) => server(id, id.startsWith('l') ? 'large' : `of-${id}`));
     const names = new Set(guests.map((one) => one.hypervisor));
@@ -328,7 +328,7 @@ describe('defragment-hypervisors', () => {
       return asked;
     }
 
-    it('continues with the other migrations while one migration is slow', async () => {
+    it('continues with the remaining migrations while one migration is slow', async () => {
       cloud.faults.set('a1', 'stuck');
       const asked = onMove((_, nth) => {
         if (nth === 6) cloud.faults.delete('a1');
@@ -373,7 +373,7 @@ describe('defragment-hypervisors', () => {
       };
     }
 
-    it('skips a deleted server, and continues with the other servers', async () => {
+    it('skips a server that is deleted during a defragmentation, and continues with the remaining servers', async () => {
       meanwhile(() => {
         cloud.servers.delete('b2');
         cloud.allocations.delete('b2');
@@ -386,7 +386,7 @@ describe('defragment-hypervisors', () => {
       expect(worked.run.progress).toEqual({ done: 6, total: 6, unit: 'moves' });
     });
 
-    it('makes a new plan when an owner locks a server', async () => {
+    it('makes a new defragmentation plan when an owner locks a server', async () => {
       meanwhile(() => (cloud.servers.get('c2')!.locked = true));
 
       await night({ keepEmpty: 0 });
@@ -420,7 +420,7 @@ describe('defragment-hypervisors', () => {
       expect(cloud.calls).toContain('migrate late to hv4');
     });
 
-    it('pauses during a freeze, and continues when the freeze is lifted', async () => {
+    it('a defragmentation pauses during a freeze, and continues when the freeze is lifted', async () => {
       const process = await open();
       cloud.onCall = (call) => {
         if (!call.startsWith('migrate')) return;
@@ -441,7 +441,7 @@ describe('defragment-hypervisors', () => {
     });
 
     it.each(['frozen', 'killed'])(
-      'returns its hypervisors to service if the run is %s until their reservation has ended',
+      'returns reserved hypervisors to service if the defragmentation run stays %s until their reservation has ended',
       async (how) => {
         const process = await open();
         cloud.onCall = (call) => {
@@ -572,7 +572,7 @@ describe('defragment-hypervisors', () => {
     expect(cloud.servers.get('off')).toMatchObject({ status: 'SHUTOFF', hypervisor: 'hv1' });
   });
 
-  it('sends operators exactly one mail with the result', async () => {
+  it('sends operators exactly one mail with the result of a defragmentation', async () => {
     const process = await open();
     const before = testBed.sent.length;
 

@@ -107,7 +107,7 @@ describe('a hypervisor reserved for a campaign', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('returns to service when the reservation ends, unless an operator has changed its state', async () => {
+  it('a reserved hypervisor returns to service when its reservation ends, unless an operator has changed its state', async () => {
     const process = await open();
     cloud.onCall = (call) => {
       if (call === 'cordon hv2') cloud.hosts.get('hv2')!.disabled = 'disk swap, ask Kim';
@@ -136,7 +136,7 @@ describe('a hypervisor reserved for a campaign', () => {
     ]);
   });
 
-  it('returns to service immediately if an operator cancels the run that waits for the reservation to end', async () => {
+  it('a reserved hypervisor returns to service immediately if an operator cancels the run that waits for the reservation to end', async () => {
     const process = await open();
     await kept(process, ['hv1']);
 
@@ -148,7 +148,7 @@ describe('a hypervisor reserved for a campaign', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('no longer keeps the cleanup run waiting after the campaign has taken it over', async () => {
+  it('the cleanup run stops waiting for a reserved hypervisor after the reboot campaign has taken the hypervisor over', async () => {
     const process = await open();
     await kept(process, ['hv1']);
     const options = { ...QUICK, hypervisor: 'hv1' };

@@ -74,7 +74,7 @@ function moves(world: World, what = 'moved'): number {
 }
 
 describe('a defragmentation on the simulated cloud', () => {
-  it('empties as many hypervisors as it reports, and harms no server', async () => {
+  it('a defragmentation empties as many hypervisors as it reports, and harms no server', async () => {
     const rehearsal = await rehearse({ more: campaign({ limit: 4 }) });
     const { world, play } = rehearsal;
     const before = emptyOnes(world);
@@ -214,7 +214,7 @@ describe('a defragmentation on the simulated cloud', () => {
     expect(faultsOf(rehearsal, second)).toEqual([]);
   });
 
-  it('moves no servers on the following night', async () => {
+  it('moves no servers on the night after a completed defragmentation', async () => {
     const { world, play } = await rehearse({ more: campaign({ limit: 4 }) });
     await play('defragment-hypervisors', { ...OPTIONS, coolDownHours: 0 });
     const after = moves(world);

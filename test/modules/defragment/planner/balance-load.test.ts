@@ -33,7 +33,7 @@ describe('balanceLoad', () => {
     expect(loadsOf(draft)).toEqual([6 / 8, 5 / 8]);
   });
 
-  it('does not move servers that the plan leaves in place', () => {
+  it('load balancing does not move servers that the plan leaves in place', () => {
     const draft = drafted(
       fleetOf([hypervisor('hv0'), hypervisor('hv1')], [server('a', 'hv0', 6), server('b', 'hv1', 3)]),
     );
@@ -42,7 +42,7 @@ describe('balanceLoad', () => {
     expect([...draft.placement.at]).toEqual([0, 1]);
   });
 
-  it('never raises the peak load, and does not change the number of empty hypervisors, the number of migrations or the cost', () => {
+  it('load balancing never raises the peak load, and does not change the number of empty hypervisors or the number or cost of migrations', () => {
     const fleets = smallFleets({ hypervisors: [3, 8], servers: [3, 20] });
     fc.assert(
       fc.property(fleets, (fleet) => {

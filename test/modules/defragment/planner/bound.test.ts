@@ -72,7 +72,7 @@ describe('boundOf', () => {
     expect(bound).toBe(expected),
   );
 
-  it('returns an upper bound that is never below the result of an exhaustive search', () => {
+  it('the upper bound on empty hypervisors is never below the result of an exhaustive search', () => {
     fc.assert(
       fc.property(smallFleets({ hypervisors: [2, 4], servers: [3, 6] }), fc.nat(6), (fleet, maxMoves) => {
         const model = modelOf(fleet, { coolDownHours: 0, maxGibPerHypervisor: Infinity });

@@ -53,7 +53,7 @@ describe('emptyCheapest', () => {
 });
 
 describe('planDefragmentation', () => {
-  it('moves no servers if every hypervisor is too expensive to empty, but does move servers if there is no cost limit', () => {
+  it('moves no servers if emptying any hypervisor would exceed the migration cost limit, but moves servers if there is no limit', () => {
     const plan = (makeWay: number) =>
       planDefragmentation(TWO_MAKE_WAY, { ...POLICY, makeWay }, { solve, isOver: () => false });
 

@@ -43,7 +43,7 @@ describe('Placement', () => {
       'next to a member of its soft anti-affinity group',
       fits({}, {}, { groups: [{ id: 'g', policy: 'soft-anti-affinity', members: ['a', 'b'] }] }),
     ],
-  ])('accepts a server %s', (_, does) => expect(does).toBe(true));
+  ])('the planner allows placing a server %s', (_, does) => expect(does).toBe(true));
 
   it.each<[string, boolean]>([
     ['that needs one vCPU more than is free', fits({ vcpus: 5 })],
@@ -74,9 +74,9 @@ describe('Placement', () => {
       'next to a member of its anti-affinity group',
       fits({}, {}, { groups: [{ id: 'g', policy: 'anti-affinity', members: ['a', 'b'] }] }),
     ],
-  ])('rejects a server %s', (_, does) => expect(does).toBe(false));
+  ])('the planner refuses to place a server %s', (_, does) => expect(does).toBe(false));
 
-  it('takes additional resource classes into account', () => {
+  it('takes additional resource classes into account when placing a server', () => {
     const fleet = {
       ...fleetOf([hypervisor('hv0'), hypervisor('hv1')], [server('a', 'hv0', 1), server('b', 'hv0', 1)]),
       extraResources: ['PGPU'],
@@ -111,7 +111,7 @@ describe('Placement', () => {
     expect(placement.cellsFor(placement.model.kindOf[1]!, 0)).toBe(0b0110);
   });
 
-  it('returns to its original state when any sequence of changes is undone', () => {
+  it('a placement of servers returns to its original state when any sequence of changes is undone', () => {
     fc.assert(
       fc.property(
         smallFleets({ hypervisors: [3, 5], servers: [5, 9] }),

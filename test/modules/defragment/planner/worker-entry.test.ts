@@ -14,7 +14,7 @@ const POLICY = { ...UNBOUND, iterations: 20 };
 const shared = () => new Int32Array(new SharedArrayBuffer(8));
 
 describe('planUntil', () => {
-  it('plans in a worker thread and reports its progress', async () => {
+  it('the defragmentation planner runs in a worker thread and reports its progress', async () => {
     const stop = shared();
     const plan = await openComputeThread(new AbortController().signal)(
       MODULE,
@@ -28,7 +28,7 @@ describe('planUntil', () => {
     expect(stop[1]).toBe(20);
   });
 
-  it('returns the best plan so far when stopped', async () => {
+  it('the defragmentation planner returns the best plan so far when it is stopped', async () => {
     const stop = shared();
     stop[0] = 1;
 

@@ -115,7 +115,7 @@ describe('a minor EDPM update', () => {
     expect(operators.actions).toEqual(UPDATED);
   });
 
-  it('reports the next step in a dry run, and changes nothing', async () => {
+  it('a dry run reports the next step of an EDPM update, and changes nothing', async () => {
     const operators = new OpenStackOperators();
 
     const run = await play(operators, { acting: false });
@@ -167,7 +167,7 @@ describe('a minor EDPM update', () => {
     expect(operators.actions).toEqual([]);
   });
 
-  it('does not start if a required data plane service is missing', async () => {
+  it('an EDPM update does not start if a required data plane service is missing', async () => {
     const operators = new OpenStackOperators({ services: ['bootstrap', 'ovn', 'nova'] });
 
     const { state, error } = await play(operators);

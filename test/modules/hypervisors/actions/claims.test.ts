@@ -42,14 +42,14 @@ it('claims hypervisors, lists them, removes a claim, and writes each change to t
 it.each([
   { what: 'an invalid time', body: { ...BODY, until: 'someday' }, status: 422, path: 'until' },
   { what: 'no reason', body: { until: '3d' }, status: 422, path: 'reason' },
-])('rejects a claim with $what', async ({ body, status, path }) => {
+])("rejects an operator's claim on a hypervisor with $what", async ({ body, status, path }) => {
   const answer = await testServer.ask('/api/v1/claims/hv13', { method: 'PUT', body });
 
   expect(answer.status).toBe(status);
   expect(answer.json).toMatchObject({ faults: [{ path }] });
 });
 
-it('rejects read-only tokens, and refuses to remove a claim that does not exist', async () => {
+it('the API for hypervisor claims rejects read-only tokens, and refuses to remove a claim that does not exist', async () => {
   const read = await testServer.ask('/api/v1/claims/hv13', { method: 'PUT', body: BODY, token: READ });
   const none = await testServer.ask('/api/v1/claims/hv13', { method: 'DELETE' });
 

@@ -81,14 +81,14 @@ describe('the reboot budget of a maintenance window', () => {
       now: '2026-11-24T23:00:00Z',
       held: [],
     },
-  ])('counts $what against the budget', ({ at, now, held }) => {
+  ])('counts $what against the reboot limit of the maintenance window', ({ at, now, held }) => {
     expect(tonight(now, { window, budgets }, { hv9: tried(at) })).toEqual(held);
   });
 
   it.each([
     { what: 'the reboots attempted in the last 24 hours', at: '2026-11-24T03:00:00Z', held: [spent] },
     { what: 'no reboots older than 24 hours', at: '2026-11-23T22:59:59Z', held: [] },
-  ])('counts $what against the budget if there is no window', ({ at, held }) => {
+  ])('counts $what against the reboot limit if there is no maintenance window', ({ at, held }) => {
     expect(tonight('2026-11-24T23:00:00Z', { budgets }, { hv9: tried(at) })).toEqual(held);
   });
 });

@@ -58,7 +58,7 @@ it.each([
   expect(admitted.held.map(({ why }) => why)).toEqual(held);
 });
 
-it('does not count hypervisors that are over the limit against the budget', () => {
+it("does not count hypervisors that exceed a campaign's limit against the reboot budget", () => {
   const { order, held, later } = admit(queue, [budgetGate([{ per: 'zone', atMost: 1 }], [])], 1);
 
   expect(order.map(({ name }) => name)).toEqual(['hv1']);

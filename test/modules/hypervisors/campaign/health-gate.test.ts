@@ -19,7 +19,7 @@ const red = (readings: Readings, more = {}, baseline = NOTHING_WRONG) =>
   formatFailedSignal(evaluateGate(readings, { ...limits, ...more }, baseline));
 
 describe('the health check before each hypervisor', () => {
-  it('passes if no health checks are configured', () => {
+  it('the health check before a reboot passes if no checks are configured', () => {
     expect(evaluateGate({}, limits, NOTHING_WRONG)).toEqual([]);
     expect(red({})).toBeUndefined();
   });

@@ -41,7 +41,7 @@ it.each([
   ['is claimed', { seen, claim: { by: 'kim', reason: 'disk' } }, ['claimed', 'old', 4]],
   ['is in use by a run', { seen, holder: 'r' }, ['in-progress', 'old', 4]],
   ['was never checked', { seen: { ...seen, answer: undefined } }, ['unknown', undefined, 4]],
-] as const)('gives state, kernel and servers of a hypervisor that %s', (_, facts, expected) => {
+] as const)('shows the state, kernel and servers of a hypervisor that %s', (_, facts, expected) => {
   const { state, kernel, servers } = hypervisorStatus('hv01', facts);
 
   expect([state, kernel, servers]).toEqual(expected);

@@ -46,11 +46,11 @@ it.each([
     },
     seconds: 100 + 1200,
   },
-])('predicts the 90th percentile of the duration when $what', ({ records, seconds }) => {
+])("predicts the 90th percentile of a hypervisor's maintenance time when $what", ({ records, seconds }) => {
   expect(predictSeconds(records, hv1)).toBe(seconds);
 });
 
-it('keeps the last ten durations of a hypervisor, even after a failed reboot', () => {
+it('keeps the last ten maintenance durations of a hypervisor, even after a failed reboot', () => {
   let record = recordOf(undefined, { ...ENDED, took: took(1) });
   for (let i = 2; i <= 12; i += 1) record = recordOf(record, { ...ENDED, took: took(i) });
   const failed = recordOf(record, { ...ENDED, verdict: 'failed', why: 'it does not come back' });

@@ -135,7 +135,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     });
   });
 
-  it('waits for other blocked hypervisors before one whose earlier wait failed, and says why', () => {
+  it('gives other blocked hypervisors priority over a hypervisor whose earlier wait for its servers failed, and says why', () => {
     const pinned = ['hv1', 'hv2'].map((name) => server(`gpu-${name}`, name, { pinned: 'PCI device' }));
     const asked = { hypervisors: three, servers: pinned };
 
@@ -180,7 +180,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     ]);
   });
 
-  it('does not let a failed drain delay later rings once another hypervisor in the same ring is rebooted', () => {
+  it('does not let a failed drain delay later rollout rings once another hypervisor in the same ring is rebooted', () => {
     const canary = { aggregates: ['canary'] };
     const hypervisors = [hypervisor('hv1', canary), hypervisor('hv2', canary), hypervisor('hv3')];
     const ofCanary = { ...ADMIT_ALL, rings: [{ aggregate: 'canary' }, 'all' as const], ringDays: 1 };
@@ -237,7 +237,7 @@ describe('a campaign over many nights', () => {
   const tries = fc.constantFrom(0, 0, 0, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY, 1, 2);
   const one = fc.record({ fails: tries, gib: fc.integer({ min: 0, max: 30 }) });
 
-  it('makes progress every night until all hypervisors that can be drained are rebooted', () => {
+  it('a campaign makes progress every night until all hypervisors that can be drained are rebooted', () => {
     fc.assert(
       fc.property(
         fc.array(one, { minLength: 1, maxLength: 14 }),

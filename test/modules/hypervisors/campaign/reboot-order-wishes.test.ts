@@ -98,7 +98,7 @@ describe('a server with a passthrough device that prefers cold migration', () =>
     });
   });
 
-  it('plans the cold migration if a device is free elsewhere, or if devices are not tracked', () => {
+  it('plans the cold migration of a server with a passthrough device if a device is free elsewhere, or if devices are not tracked', () => {
     expect(plan([gpu], { devices: [own, other] }).order).toMatchObject([{ name: 'hv1', guests: 1 }]);
     expect(plan([gpu]).order).toMatchObject([{ name: 'hv1', guests: 1 }]);
   });
@@ -110,7 +110,7 @@ describe('an owner who refuses to have a server stopped', () => {
   const holds = { ...NO_HOLDS, now: new Date('2026-11-26T22:00:00Z') };
   const refused = (at: string) => ({ noticeHours: 0, notices: {}, refusals: { a: { why, at } } });
 
-  it('blocks the hypervisor for a month after an owner refuses, or until the owner replies again', () => {
+  it("blocks a hypervisor's reboot for a month after an owner refuses to have a server stopped, or until the owner replies again", () => {
     const notice = refused('2026-11-24T22:00:00Z');
     const policy = { projects: {}, classes: [], allow: { cold: true, stop: false }, owners: { ask: true } };
 
@@ -129,7 +129,7 @@ describe('an owner who refuses to have a server stopped', () => {
   });
 });
 
-it('estimates the drain time from the migration speed measured on that hypervisor', () => {
+it('estimates the drain time of a hypervisor from the migration speed that was measured on it', () => {
   const guests = [server('a', 'hv1', { size: { ramMb: 10_000, diskGb: 0, vcpus: 1 } })];
   const drainSeconds = (measured: RebootQuestion['measured']) =>
     plan(guests, measured && { measured }).order[0]?.drainSeconds;

@@ -26,7 +26,7 @@ const roomy = hypervisor('roomy');
 const onlyHv1: Partial<RebootQuestion> = { needs: { hv1: needsReboot() } };
 
 describe('planReboots', () => {
-  it('plans empty hypervisors first, then sorts by drain cost, then by name in natural order', () => {
+  it('reboots empty hypervisors first, then hypervisors with the shortest estimated drain time, and breaks ties by name', () => {
     const hypervisors = ['hv1', 'hv2', 'hv3', 'hv10'].map((name) => hypervisor(name));
     const servers = [server('big', 'hv1', { size: size(64) }), server('small', 'hv2', { size: size(8) })];
 
@@ -79,7 +79,7 @@ describe('planReboots', () => {
     expect(order[0]).toMatchObject({ guests: 0, drainSeconds: 0 });
   });
 
-  it('postpones the hypervisors that exceed the limit, and keeps their order', () => {
+  it('postpones the hypervisors that exceed the reboot limit, and keeps their order', () => {
     const plan = planReboots(
       question(
         ['hv1', 'hv2', 'hv3'].map((name) => hypervisor(name)),
@@ -92,7 +92,7 @@ describe('planReboots', () => {
     expect(plan.later).toEqual(['hv2', 'hv3']);
   });
 
-  it('plans only hypervisors that need a reboot', () => {
+  it('includes only hypervisors that need a reboot in the reboot plan', () => {
     expect(planReboots(question([hypervisor('hv1')], [], { needs: { hv1: needsNone() } }))).toEqual({
       order: [],
       waits: [],
@@ -240,7 +240,7 @@ describe('planReboots', () => {
       expect(held.map(({ name }) => name)).toEqual(['hv1']);
     });
 
-    it('leaves a wait to the run that started it, and counts it against the limit for other runs', () => {
+    it('leaves a hypervisor to the run that is already waiting for its servers, and counts it against the limit on waiting hypervisors', () => {
       const waiting = { hv1: { run: RUN, since: '2026-11-23T23:00:00Z' } };
       const out = hypervisor('hv1', { disabled: rebootReason(RUN) });
 
@@ -270,7 +270,7 @@ describe('planReboots', () => {
     expect(order.map(({ name }) => name)).toEqual(['roomy', 'hv2', 'hv1']);
   });
 
-  it('starts waiting for the servers of a hypervisor only when its ring is due', () => {
+  it('starts waiting for the unmovable servers of a hypervisor only when its rollout ring is due', () => {
     const rings = { ...ADMIT_ALL, rings: [{ hypervisors: 1 }, 'all' as const] };
     const gpu = server('gpu', 'hv2', { pinned: 'PCI device' });
 
@@ -287,7 +287,7 @@ describe('planReboots', () => {
     ]);
   });
 
-  it('plans a hypervisor that the current run has disabled itself', () => {
+  it('includes a hypervisor in the reboot plan if the current run disabled it', () => {
     const mine = 'nightshift reboot-hypervisors~1~hv1: reboot for a new kernel';
 
     const { order } = planReboots(question([hypervisor('hv1', { disabled: mine })], [], { mine }));
@@ -295,7 +295,7 @@ describe('planReboots', () => {
     expect(order.map(({ name }) => name)).toEqual(['hv1']);
   });
 
-  it('plans a hypervisor in an aggregate for which the job is armed', () => {
+  it('includes a hypervisor in the reboot plan if the job is armed for its aggregate', () => {
     const canary = hypervisor('hv1', { aggregates: ['rack-a', 'canary'] });
 
     const plan = planReboots(question([canary, roomy], [], { armed: { aggregates: ['canary'] } }));
@@ -303,7 +303,7 @@ describe('planReboots', () => {
     expect(plan.order.map(({ name }) => name)).toEqual(['hv1']);
   });
 
-  it('accounts for every hypervisor exactly once', () => {
+  it('the reboot plan accounts for every hypervisor exactly once', () => {
     fc.assert(
       fc.property(fleets, fc.integer({ min: 1, max: 4 }), (spec, limit) => {
         const hypervisors = spec.map(({ is }, n) => hypervisor(`hv${n}`, is));

@@ -114,7 +114,7 @@ describe('hypervisors that could not be checked', () => {
 });
 
 describe('nightMail', () => {
-  it('describes a successful night', () => {
+  it('the morning report describes a successful night of reboots', () => {
     expect(mailOf(night)).toEqual({
       subject: '[nightshift] 2 hypervisors rebooted (night of 24 November)',
       text: [
@@ -184,7 +184,7 @@ describe('describeNight', () => {
   it.each([
     { names: ['hv03'], says: '1 hypervisor needed a reboot. 1 needs attention.' },
     { names: ['hv03', 'hv07'], says: '2 hypervisors needed a reboot. 2 need attention.' },
-  ])('writes the headline "$says"', ({ names, says }) => {
+  ])('the report of a night of reboots has the headline "$says"', ({ names, says }) => {
     const order = plan.order.filter(({ name }) => names.includes(name));
     const outcomes = names.map((name) => ({ name, verdict: 'failed', why: 'x', run: RUN }) as const);
 
@@ -197,7 +197,7 @@ describe('describeNight', () => {
     expect(headline).toBe(says);
   });
 
-  it('counts every hypervisor of the plan once', () => {
+  it('the report of a night of reboots counts every planned hypervisor once', () => {
     const verdicts = fc.constantFrom('done', 'skipped', 'held', 'given back', 'failed');
     fc.assert(
       fc.property(

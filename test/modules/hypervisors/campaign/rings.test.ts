@@ -146,14 +146,17 @@ describe('rollout rings', () => {
       given: { servers: [server('a', 'hv1', { status: 'ERROR' })] },
       sick: 'hv1 has 1 server in ERROR, up from 0 (ring 1)',
     },
-  ])('blocks all later rings if a hypervisor in the first ring has a problem: $what', ({ given, sick }) => {
-    const { go, why } = tonight({ ...given, verified: { hv1: 9 } });
+  ])(
+    'blocks all later rollout rings if a hypervisor in the first ring has a problem: $what',
+    ({ given, sick }) => {
+      const { go, why } = tonight({ ...given, verified: { hv1: 9 } });
 
-    expect(go).toEqual([]);
-    expect(why.hv2).toBe(`ring 2 of kernel ${K} is paused, because ${sick}`);
-  });
+      expect(go).toEqual([]);
+      expect(why.hv2).toBe(`ring 2 of kernel ${K} is paused, because ${sick}`);
+    },
+  );
 
-  it('continues with the next ring despite servers that were already in ERROR', () => {
+  it('continues with the next rollout ring despite servers that were already in ERROR', () => {
     const servers = [server('a', 'hv1', { status: 'ERROR' })];
 
     expect(tonight({ servers, verified: { hv1: 9 }, records: { hv1: { errors: 1 } } }).go).toEqual([
@@ -162,7 +165,7 @@ describe('rollout rings', () => {
     ]);
   });
 
-  it('never rolls a kernel out beyond the finished rings and the next ring', () => {
+  it('never rolls a kernel out beyond the finished rollout rings and the next ring', () => {
     const days = fc.constantFrom(0.2, 0.9, 1, 2, 30);
     fc.assert(
       fc.property(fc.dictionary(fc.constantFrom(...NAMES), days), (verified) => {

@@ -52,7 +52,7 @@ it.each([
   },
 );
 
-it('runs the same checks before retrying a hypervisor, without asking for approval again', async () => {
+it('repeats the start checks before retrying a hypervisor, without asking for approval again', async () => {
   const site = await openSite();
   site.world.state.faults.rules.push({ what: 'no valid host', when: { nth: 1 } });
 

@@ -37,7 +37,7 @@ it.each([
   ['snap', 'in the snap openstack-hypervisor'],
   ['pod', 'in a Kubernetes pod'],
 ] as const)(
-  'names the missing sudo rules for libvirt in %s, and passes with exactly those',
+  'the connection check names the missing sudo rules for libvirt in %s, and passes once exactly those rules exist',
   async (libvirt, where) => {
     const missing = await check({ libvirt, sudoRules: [] });
     const sudoRules = missing.flatMap(({ fix }) => fix?.split('NOPASSWD: ')[1]?.split(', ') ?? []);
@@ -74,7 +74,7 @@ it('fails the connection check without a sudo rule for virsh on the host, but no
   ]);
 });
 
-it('skips the check of a custom reboot command', async () => {
+it('the connection check skips a custom reboot command', async () => {
   const checks = await check({ sudoRules: [] }, { reboot: 'sudo /usr/local/sbin/kexec-reboot' });
 
   expect(checks.at(-1)).toMatchObject({ name: 'right to reboot', result: 'skipped' });

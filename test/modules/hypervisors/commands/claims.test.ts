@@ -8,7 +8,7 @@ beforeEach(async () => {
 });
 afterEach(() => site.close());
 
-it('claim reserves a hypervisor, claims lists it, and unclaim ends it', async () => {
+it('nightshift claim reserves a hypervisor, claims lists the reservation, and unclaim ends it', async () => {
   const made = await site.nightshift('claim', 'hv11', '--until', '2099-11-27T17:00', '--reason', 'disk swap');
   const listed = await site.nightshift('claims');
   const json = await site.json('claims');
@@ -29,7 +29,7 @@ it('claim reserves a hypervisor, claims lists it, and unclaim ends it', async ()
   expect(after.out).toBe('No hypervisors are claimed.\n');
 });
 
-it('claim rejects an invalid or past time, and writes nothing', async () => {
+it('nightshift claim rejects an invalid or past time, and writes nothing', async () => {
   const none = await site.nightshift('claim', 'hv11', '--until', 'someday', '--reason', 'x');
   const past = await site.nightshift('claim', 'hv11', '--until', '2020-01-01', '--reason', 'x');
   const unsaid = await site.nightshift('claim', 'hv11', '--until', '3d');
@@ -41,7 +41,7 @@ it('claim rejects an invalid or past time, and writes nothing', async () => {
   expect(await site.json('claims')).toEqual([]);
 });
 
-it('unclaim lists the existing claims if the given hypervisor is not claimed', async () => {
+it('nightshift unclaim lists the existing claims if the given hypervisor is not claimed', async () => {
   await site.nightshift('claim', 'hv11', '--until', '3d', '--reason', 'disk swap');
 
   const { err, exit } = await site.nightshift('unclaim', 'hv12');

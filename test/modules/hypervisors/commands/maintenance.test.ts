@@ -94,7 +94,7 @@ it('shows a requested reboot in the plan, until it is withdrawn', async () => {
   expect(await site.json('reboot', 'list')).toEqual([]);
 });
 
-it('adds newly accepted differences to those that were accepted before', async () => {
+it('adds newly accepted post-reboot differences to the differences that were accepted before', async () => {
   await site.nightshift('reboot', 'accept', 'hv03', '--difference', 'memory');
 
   const accepted = await site.json(

@@ -15,7 +15,7 @@ afterAll(async () => {
   await simulator.close();
 });
 
-it('audit prints findings, without a note about dry runs', async () => {
+it('nightshift audit prints findings, without a note about dry runs', async () => {
   const { exit, out, err } = await site.nightshift('audit', '-o', 'askHosts=false');
 
   expect(err).toBe('');
@@ -24,7 +24,7 @@ it('audit prints findings, without a note about dry runs', async () => {
   expect(exit).toBe(0);
 });
 
-it('audit checks only the OpenStack data if SSH is not configured', async () => {
+it('nightshift audit checks only the OpenStack data if SSH is not configured', async () => {
   const { exit, out } = await site.nightshift('audit');
 
   expect(out).toContain('3 findings on 8 hypervisors with 40 servers');
@@ -56,7 +56,7 @@ it('audit --json prints the run with its findings', async () => {
   });
 });
 
-it('shadow report accepts a date, and says when no nights have been recorded', async () => {
+it('nightshift shadow report accepts a date, and says when no nights have been recorded', async () => {
   const { exit, out } = await site.nightshift('shadow', 'report', '--since', '2026-11-24');
 
   expect(out).toBe(
@@ -70,7 +70,7 @@ it('shadow report accepts a date, and says when no nights have been recorded', a
 it.each([
   [['shadow', 'report', '--since', 'yesterday'], /options\.since: /],
   [['audit', '-o', 'askHost=false'], /did you mean `askHosts`/],
-])('rejects the arguments %j with an error message', async (words, why) => {
+])('the report commands reject the arguments %j with an error message', async (words, why) => {
   const { exit, err } = await site.nightshift(...words);
 
   expect(err).toMatch(why);

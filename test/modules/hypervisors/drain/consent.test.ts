@@ -151,7 +151,7 @@ describe('a reminder', () => {
     expect(asking([told(), fresh], DUE)).toEqual(['alice@alpha.example: asked b, reminded a']);
   });
 
-  it('sends a reminder when a third of the time is left, or at the configured time', () => {
+  it('reminds an owner of a consent request when a third of the time is left, or at the configured time', () => {
     const deadline = new Date('2026-12-08T23:00:00Z');
 
     expect(remindAt(deadline, { deadlineDays: 6 })).toEqual(new Date('2026-12-06T23:00:00Z'));
@@ -162,7 +162,7 @@ describe('a reminder', () => {
   });
 });
 
-it('states in the email that nothing happens until the notice period of its newest request has passed', () => {
+it('the consent email states that nothing happens until the notice period of its newest request has passed', () => {
   const reminded = [open('a', { notice: TOLD })];
   const asked = [open('b', { question: { noticeHours: 24 } })];
 

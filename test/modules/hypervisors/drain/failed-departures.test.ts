@@ -80,7 +80,7 @@ it.each<[string, Partial<DrainPolicy>, string]>([
 });
 
 it.each([1, 2])(
-  'migrates a server that has failed before ahead of all others, with %i migrations at once',
+  'migrates a server whose migration has failed before ahead of all other servers, with %i migrations at once',
   async (servers) => {
     const ctx = {
       now: () => new Date(0),

@@ -47,7 +47,7 @@ it.each<[string, [migration: string, hour: number][], number, boolean]>([
     48,
     true,
   ],
-])('a migration target %s', (_, failures, hour, isAvoided) => {
+])('a hypervisor that was the target of failed migrations %s', (_, failures, hour, isAvoided) => {
   const recorded = failures.reduce<FailedArrivals>(
     (before, [migration, at]) =>
       withFailure(before, {

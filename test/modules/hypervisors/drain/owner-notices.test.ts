@@ -39,7 +39,7 @@ it('does not block a drain because the owner of a server is unknown', () => {
   expect(early('2026-11-24T23:00:01Z', { db: { ...NOTICE, email: null, by: null } })).toBeUndefined();
 });
 
-it('lets a notice expire after a month, and does not apply an answer for one run to another run', () => {
+it('lets a notice to an owner expire after a month, and does not apply an answer for one run to another run', () => {
   const now = new Date('2026-11-25T00:00:00Z');
   expect(standingNotice(TOLD, 'db', { now, run: 'r1' })).toBe(NOTICE);
   expect(standingNotice(TOLD, 'db', { now, run: 'r2' })).toBeUndefined();

@@ -50,7 +50,7 @@ it("lists each server that blocks a hypervisor with its owner, its kind and the 
   });
 });
 
-it('omits the answers if owners are not asked, and lists the devices if they differ', () => {
+it("the report on a waiting hypervisor omits the owners' answers if owners are not asked, and lists the servers' devices if they differ", () => {
   const vgpu = { ...GPU_B, why: 'virtual GPU' };
   const servers = [GPU_A, vgpu].map((one) => ({ ...one, asked: undefined, isOpen: false }));
   const { why, sheet, lines } = describeWait({ ...QUESTION, servers });

@@ -186,7 +186,7 @@ describe('the forecast', () => {
     );
   });
 
-  it('does not call failed or disabled hypervisors blocked, but counts them in the JSON field', () => {
+  it('the forecast does not describe failed or disabled hypervisors as blocked, but counts them in its JSON field', () => {
     const run = 'reboot-hypervisors~1~hv1';
     const { headline, lines, blocked } = forecast({
       servers: [server('gpu', 'hv0', { pinned: 'virtual GPU' })],
@@ -203,7 +203,7 @@ describe('the forecast', () => {
     expect(blocked).toBe(3);
   });
 
-  it('estimates waits from the lifetimes of servers, and names the options that are too low', () => {
+  it('estimates waiting times from the lifetimes of servers, and names the options that are set too low', () => {
     const createdAt = iso('24T08:00');
     const lived = (days: number) => ({
       kind: 'other virtual GPU',
@@ -249,7 +249,7 @@ describe('the forecast', () => {
     },
   );
 
-  it('forecasts parallel drains only as rebooted hypervisors provide capacity, if servers should move only once', () => {
+  it('if servers should move only once, the forecast adds parallel drains only as rebooted hypervisors provide capacity', () => {
     const size = { vcpus: 1, ramMb: 1024, diskGb: 0 };
     const servers = Array.from({ length: 8 }, (_, i) => server(`s${i}`, `hv${i}`, { size }));
     const finishWith = (moveOnce: boolean) =>

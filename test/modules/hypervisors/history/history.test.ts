@@ -216,7 +216,7 @@ describe('a night', () => {
     ['22:03', '22:41', ['22:05', '22:40']],
     ['22:05', '22:06', ['22:05', '22:06']],
     ['20:20', '23:10', ['20:00', '23:30']],
-  ])('gives a timeline with work from %s to %s its first and last tick at %j', (from, to, ends) => {
+  ])('a timeline of work from %s to %s has its first and last axis ticks at %j', (from, to, ends) => {
     const window = { opensAt: at('20:00'), startBy: at('23:00'), backBy: at('23:30') };
     const { ticks } = timeAxis({ from: Date.parse(at(from)), to: Date.parse(at(to)) }, window, 'UTC');
     expect([ticks[0], ticks.at(-1)]).toEqual(ends.map((time) => Date.parse(at(time))));

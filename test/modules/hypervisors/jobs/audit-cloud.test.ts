@@ -142,7 +142,7 @@ describe('an audit', () => {
     expect(cloud.calls).toEqual([]);
   });
 
-  it('ignores pending operations, and resizes that have waited for less than a day', async () => {
+  it('the audit ignores pending operations, and resizes that have awaited confirmation for less than a day', async () => {
     await cloud.liveMigrate('a');
     cloud.leaveResize(server('r', 'hv1'), 'hv2');
 
@@ -151,7 +151,7 @@ describe('an audit', () => {
     expect(headline).toBe('No problems were found on 2 hypervisors with 2 servers.');
   });
 
-  it('reports a resize that has waited for a day', async () => {
+  it('the audit reports a resize that has awaited confirmation for a day', async () => {
     cloud.leaveResize(server('r', 'hv1'), 'hv2');
     for (let second = 0; second < DAY_SECONDS; second += 1) cloud.tick();
 
@@ -194,7 +194,7 @@ describe('an audit', () => {
     );
   });
 
-  it('keeps earlier findings if a cell does not answer', async () => {
+  it('the audit keeps earlier findings if a Nova cell does not respond', async () => {
     cloud.servers.get('a')!.status = 'ERROR';
     await audit();
     const fleet = cloud.fleet.bind(cloud);
@@ -213,7 +213,7 @@ describe('an audit', () => {
     expect(after.lines[1]).toMatch(/\[seen since /);
   });
 
-  it('reports that the hosts were not checked if askHosts is false', async () => {
+  it('the audit reports that the hosts were not checked if askHosts is false', async () => {
     cloud.hosts.get('hv2')!.fault = 'unreachable';
 
     const { lines } = await audit({ askHosts: false });

@@ -176,7 +176,7 @@ describe('a guest with a device and a preference for cold migration', () => {
     expect(cloud.violations).toEqual([]);
   });
 
-  it('does not drain the hypervisor if no device is free and the run is not set to wait', async () => {
+  it('does not drain a hypervisor if no passthrough device is free for one of its servers and the run is not set to wait', async () => {
     for (const id of ['b', 'c']) cloud.add(server(id, 'hv3', { pinned: gpu.pinned }));
 
     const worked = await reboot({ ...options, wait: false });
@@ -185,7 +185,7 @@ describe('a guest with a device and a preference for cold migration', () => {
     expect(cloud.calls).toEqual([]);
   });
 
-  it('waits with the cold migration until a device is free', async () => {
+  it('delays the cold migration of a server with a passthrough device until a device is free', async () => {
     for (const id of ['b', 'c']) cloud.add(server(id, 'hv3', { pinned: gpu.pinned }));
     cloud.onCall = (call) => {
       if (call !== 'cordon hv1') return;
@@ -215,7 +215,7 @@ describe('a guest with a device and a preference for cold migration', () => {
 describe('a guest with a preference for cold migration', () => {
   beforeEach(() => cloud.add(server('a', 'hv1', wish('cold'))));
 
-  it('cold-migrates a server that prefers it, and confirms the migration', async () => {
+  it('cold-migrates a server whose drain preference is cold migration, and confirms the migration', async () => {
     const worked = await reboot({ allow: { cold: true } });
 
     expect(said(worked)).toMatch(/^done: /);
@@ -286,7 +286,7 @@ describe('a guest that prefers to be stopped', () => {
   const ALLOWED = { allow: { stop: true } };
   beforeEach(() => cloud.add(server('a', 'hv1', wish('stop'))));
 
-  it('stops a server that prefers it, and starts it again before the hypervisor is enabled', async () => {
+  it('stops a server whose drain preference is to be stopped, and starts it again before the hypervisor is enabled', async () => {
     const waysBack: string[][] = [];
     cloud.onCall = (call) => {
       if (call === 'stop a') waysBack.push([...(world.handback.get('server a a') ?? [])]);
@@ -485,7 +485,7 @@ describe('stale records in Nova and Placement', () => {
   const lose = (consumer: string) =>
     cloud.allocations.set(consumer, { on: 'hv1', size: server('x', 'hv1').size });
 
-  it('reboots despite stale records that existed before the first check, and reports them', async () => {
+  it('reboots a hypervisor despite stale Nova and Placement records that existed before the first check, and reports them', async () => {
     lose('gone');
 
     const worked = await reboot();
@@ -496,7 +496,7 @@ describe('stale records in Nova and Placement', () => {
     );
   });
 
-  it('does not drain a hypervisor with new stale records, and shows the command that removes them', async () => {
+  it('does not drain a hypervisor with new stale records in Nova or Placement, and shows the command that removes them', async () => {
     cloud.faults.set('a', 'refused');
     cloud.add(server('a', 'hv1'));
     await reboot();
@@ -513,7 +513,7 @@ describe('stale records in Nova and Placement', () => {
     expect(said(done)).toMatch(/^done: /);
   });
 
-  it('does not reboot a hypervisor if stale records appear during the drain', async () => {
+  it('does not reboot a hypervisor if stale records appear in Nova or Placement during the drain', async () => {
     cloud.onCall = (call) => {
       if (call === 'cordon hv1') lose('gone');
     };

@@ -74,7 +74,7 @@ const END = {
   left: [],
 };
 
-it('gives the same result for host roles if the daemon crashes at any step', async () => {
+it('rebooting hypervisors that run other services has the same result if the daemon crashes at any step', async () => {
   const whole = await reboot('whole');
 
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
@@ -87,7 +87,7 @@ it('gives the same result for host roles if the daemon crashes at any step', asy
 });
 
 it.each(END.calls.filter((call) => /router|maintenance/.test(call)))(
-  'gives the same result for host roles if the daemon crashes during "%s"',
+  'rebooting hypervisors that run other services has the same result if the daemon crashes during "%s"',
   async (call) => {
     expect((await reboot(call, { call })).end).toEqual(END);
   },

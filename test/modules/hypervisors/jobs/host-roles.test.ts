@@ -138,7 +138,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect(site.cloud.calls).toEqual([]);
   });
 
-  it('does not touch a Ceph host if ok-to-stop refuses', async () => {
+  it("does not touch a Ceph host if Ceph's ok-to-stop check fails", async () => {
     site.addCeph().spare = 0;
 
     expect(said(await campaign())).toBe(
@@ -163,7 +163,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect([...ceph.noout, ...site.handback.keys()]).toEqual([]);
   });
 
-  it('keeps a noout flag that somebody else has set', async () => {
+  it('keeps a Ceph noout flag that somebody else has set', async () => {
     const ceph = site.addCeph();
     ceph.noout.add('hv1');
 
@@ -213,7 +213,7 @@ describe('hypervisors with Ceph OSDs', () => {
     );
   });
 
-  it('clears the noout flag and does not reboot if the run is cancelled', async () => {
+  it('clears the Ceph noout flag and does not reboot if the run is cancelled', async () => {
     const ceph = site.addCeph();
     const { id, control, finish } = await createReboot();
     const cancelling = async (argv: readonly string[]) => {

@@ -49,7 +49,7 @@ describe('a parallel campaign', () => {
     expect(await seededCampaign(2)).toMatchObject({ atOnce: 3, violations: [] });
   });
 
-  it('finishes the hypervisors in progress after a failure, and starts no new ones', async () => {
+  it('a parallel campaign finishes the hypervisors in progress after a failure, and starts no further hypervisors', async () => {
     const site = await open({ parallel });
     site.world.state.faults.reboots.hv01 = 'old kernel';
 
@@ -100,7 +100,7 @@ describe('a parallel campaign', () => {
 describe('a deadline', () => {
   const advisory = (body: string) => ({ http: async () => ({ status: 200, body }) });
 
-  it('reports on a deadline daily using the current settings, and compares the forecasts with the outcome', async () => {
+  it("reports daily on a campaign's deadline using the current settings, and compares the forecasts with the outcome", async () => {
     const site = await open(
       { limit: 2, by: 'EGI-SVG-2026-40' },
       0,

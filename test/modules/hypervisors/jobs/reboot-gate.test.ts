@@ -220,7 +220,7 @@ describe('the health check before each hypervisor', () => {
     expect(cloud.calls).toEqual([]);
   });
 
-  it('also runs the health check when rebooting a single hypervisor, and starts nothing if it fails', async () => {
+  it('runs the health check when rebooting a single hypervisor, and starts nothing if the check fails', async () => {
     const commands = [{ name: 'ok-to-stop', run: ['flag', 'is', 'well'], on: 'ceph1' }];
 
     const worked = await night({ ...AT_ONCE, commands }, { job: 'reboot-hypervisor', hypervisor: 'hv1' });
@@ -278,15 +278,18 @@ describe('the health check before each hypervisor', () => {
       silences: [{ matchers: { instance: '{{ hypervisor }}' } }],
       why: '`silences` needs `alertmanager`, which is not configured; nothing was started',
     },
-  ])('fails immediately with the error: $why', async ({ gate, why, ...more }) => {
-    for (const acting of [true, false]) {
-      place += 1;
-      const { outcome, run } = await night(gate, { ...more, acting });
+  ])(
+    'a campaign whose monitoring settings are missing fails immediately with the error: $why',
+    async ({ gate, why, ...more }) => {
+      for (const acting of [true, false]) {
+        place += 1;
+        const { outcome, run } = await night(gate, { ...more, acting });
 
-      expect([outcome, run.error]).toEqual(['failed', why]);
-      expect(run.steps.map(({ key }) => key)).toEqual(['settings']);
-    }
-  });
+        expect([outcome, run.error]).toEqual(['failed', why]);
+        expect(run.steps.map(({ key }) => key)).toEqual(['settings']);
+      }
+    },
+  );
 
   it.each([
     { gate: { prometheus: [{ name: 'q', query: 'up' }] }, fault: /needs `below` or `above`/ },

@@ -52,7 +52,7 @@ async function planned(): Promise<readonly unknown[]> {
 const KERNELS = 'kernel 6.1.0-18 is running, but 6.1.0-28 boots next';
 
 describe('a hypervisor that was returned to service without a reboot', () => {
-  it('plans a hypervisor whose drain failed last on the next night, and says why', async () => {
+  it("moves a hypervisor whose drain failed to the end of the next night's plan, and says why", async () => {
     cloud.faults.set('a', 'refused');
 
     await night(4);
@@ -74,7 +74,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     ]);
   });
 
-  it('plans a hypervisor last on the next night if Nova could not disable it', async () => {
+  it("moves a hypervisor to the end of the next night's plan if Nova could not disable it", async () => {
     const disable = cloud.cordon.bind(cloud);
     cloud.cordon = async (name, reason) => {
       if (name === 'hv1') throw new PermanentError('Policy does not allow it');
@@ -90,7 +90,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     });
   });
 
-  it('plans a hypervisor last on the next night if stale records blocked its drain', async () => {
+  it("moves a hypervisor to the end of the next night's plan if stale records blocked its drain", async () => {
     const first = await create('reboot-hypervisors~20261123T224100Z');
     cloud.faults.set('a', 'stuck');
     cloud.onCall = (call) => {

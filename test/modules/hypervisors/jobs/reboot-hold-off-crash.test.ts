@@ -156,7 +156,7 @@ it.each<{ fault?: HostFault; verdict: string; left: string[] }>([
 );
 
 it.each(['is shared', 'set shared', 'set of-hv1', 'unset of-hv1', 'unset shared'])(
-  'gives the same result if the daemon crashes during the holdOff command "flag %s"',
+  'a reboot has the same result if the daemon crashes during the holdOff command "flag %s"',
   async (command) => {
     const whole = await night({ place: `beside ${command}` });
 

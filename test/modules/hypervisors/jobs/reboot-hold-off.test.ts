@@ -127,7 +127,7 @@ describe('alert silences and holdOff commands', () => {
     expect(minutes).toBeLessThanOrEqual(50);
   });
 
-  it('writes the undo commands to the hand-back file before applying silences and holdOff commands', async () => {
+  it('writes the undo commands to the recovery file before applying alert silences and holdOff commands', async () => {
     const listed: unknown[] = [];
     const watched = {
       run: (argv: readonly string[]) => {
@@ -365,7 +365,10 @@ describe('alert silences and holdOff commands', () => {
       options: { holdOff: [{ ...MASAKARI, before: 'flag set calm' }] },
       fault: /must be a list of the command and its arguments/,
     },
-  ])('rejects the invalid options $options', async ({ options, fault }) => {
-    await expect(open().then((process) => create(process, options))).rejects.toThrow(fault);
-  });
+  ])(
+    'rejects the invalid options $options for alert silences and holdOff commands',
+    async ({ options, fault }) => {
+      await expect(open().then((process) => create(process, options))).rejects.toThrow(fault);
+    },
+  );
 });

@@ -185,7 +185,7 @@ describe('rollout rings', () => {
   const options = { rings: [{ hypervisors: 1 }, 'all'] };
   beforeEach(() => begin(fleetOf('hv1', 'hv2', 'hv3')));
 
-  it('runs a new kernel on one hypervisor for a day before rebooting the others', async () => {
+  it('runs a new kernel on one hypervisor for a day before rebooting the remaining hypervisors', async () => {
     const first = await night(options);
     const second = await night(options);
     const third = await night({ ...options, ringDays: 0 });
@@ -201,7 +201,7 @@ describe('rollout rings', () => {
     expect(rebooted()).toEqual(['hv1', 'hv2', 'hv3']);
   });
 
-  it('keeps a bad kernel from reaching the second ring until an operator resets its circuit breaker', async () => {
+  it('keeps a bad kernel from reaching the second rollout ring until an operator resets its circuit breaker', async () => {
     cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
     const lax = { ...options, ringDays: 0, maxFailed: 9 };
 
@@ -220,7 +220,7 @@ describe('rollout rings', () => {
 });
 
 describe('budgets', () => {
-  it('counts the reboot attempts of earlier campaigns in the same window against the budget, including failed attempts', async () => {
+  it('counts the reboot attempts of earlier campaigns in the same maintenance window against the reboot budget, including failed attempts', async () => {
     await begin(
       new FakeCloud([
         ...['a1', 'a2', 'a3'].map((name) => hypervisor(name, { zone: 'a' })),

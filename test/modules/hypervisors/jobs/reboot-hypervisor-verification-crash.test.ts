@@ -114,7 +114,7 @@ it('gives the same result for the update and the canary server if the daemon cra
 });
 
 it.each(['update hv1', `create ${CANARY} on hv1`, `delete ${CANARY}`])(
-  'gives the same result if the daemon crashes during "%s"',
+  'a verified reboot has the same result if the daemon crashes during "%s"',
   async (call) => {
     const whole = await way(`beside ${call}`);
 

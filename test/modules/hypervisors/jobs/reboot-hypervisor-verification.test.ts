@@ -234,7 +234,7 @@ describe('the checks after a reboot', () => {
 describe('an update', () => {
   const options = { update: UPDATE, updateProbe: UPDATE_PROBE };
 
-  it('runs the update once the hypervisor is empty, and expects the kernel that the update installed', async () => {
+  it('runs the package update once the hypervisor is empty, and expects the kernel that the update installed', async () => {
     hv1().onUpdate = () => {
       hv1().next = '6.1.0-30';
       return { exit: 0, stdout: 'unpacking\ndone\n', stderr: '' };
@@ -247,7 +247,7 @@ describe('an update', () => {
     expect(hv1().kernel).toBe('6.1.0-30');
   });
 
-  it('reboots a hypervisor only because an update is pending', async () => {
+  it('reboots a hypervisor if a pending update is the only reason to do so', async () => {
     hv1().kernel = hv1().next;
 
     const worked = await reboot(options);
@@ -404,7 +404,7 @@ describe('a canary server', () => {
 describe('the observation period after a reboot (soakMinutes)', () => {
   const soakMinutes = 0.01;
 
-  it('suspends the run during the observation period, and succeeds if the hypervisor stays healthy', async () => {
+  it('suspends the run during the observation period after a reboot, and succeeds if the hypervisor stays healthy', async () => {
     const worked = await reboot({ soakMinutes });
 
     expect(outcomeOf(worked)).toMatch(/^done: /);
@@ -442,7 +442,7 @@ describe('the observation period after a reboot (soakMinutes)', () => {
     expect(hv1().disabled).toBeUndefined();
   });
 
-  it('ends the observation period if somebody else disables the hypervisor', async () => {
+  it('ends the observation period after a reboot if somebody else disables the hypervisor', async () => {
     const process = await open();
     await create(process, { soakMinutes: 0.05 });
     await work(process, ID);

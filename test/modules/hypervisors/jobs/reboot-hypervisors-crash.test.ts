@@ -135,7 +135,7 @@ function timeless(value: unknown): string {
   return JSON.stringify(value).replaceAll(/\d+ m?s\b/g, 'a while');
 }
 
-it('gives the same campaign result if the daemon crashes at any step', async () => {
+it('a reboot campaign has the same result if the daemon crashes at any step', async () => {
   const whole = await night({ place: 'whole', wishes: true });
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const place = `boundary-${boundary}`;
@@ -173,14 +173,17 @@ it.each([
   'reboot hv1',
   'start stop',
   'uncordon hv1',
-])('ends like an uninterrupted run if the daemon crashes in the middle of the step "%s"', async (call) => {
-  const whole = await night({ place: `beside ${call}`, wishes: true });
+])(
+  'a reboot campaign ends like an uninterrupted run if the daemon crashes in the middle of the step "%s"',
+  async (call) => {
+    const whole = await night({ place: `beside ${call}`, wishes: true });
 
-  const { violations, end } = await night({ place: `amid ${call}`, call, wishes: true });
+    const { violations, end } = await night({ place: `amid ${call}`, call, wishes: true });
 
-  expect(end).toEqual(whole.end);
-  expect(violations).toEqual([]);
-});
+    expect(end).toEqual(whole.end);
+    expect(violations).toEqual([]);
+  },
+);
 
 it('tries only one other target after a migration that failed while no daemon was running', async () => {
   const { end } = await night({ place: 'unwatched', call: 'migrate a', meanwhile: rollBackMigration });

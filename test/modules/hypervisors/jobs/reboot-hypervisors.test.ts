@@ -72,7 +72,7 @@ describe('reboot-hypervisors', () => {
     return work(process, await create(process, options));
   }
 
-  it('drains, reboots, checks and enables one hypervisor after another, starting with the empty one', async () => {
+  it('drains, reboots, checks and enables one hypervisor after another, starting with an empty hypervisor', async () => {
     const { outcome, run } = await night();
 
     expect(outcome).toBe('succeeded');
@@ -102,7 +102,7 @@ describe('reboot-hypervisors', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('sends operators one email with the results', async () => {
+  it('sends operators one email with the results of a reboot campaign', async () => {
     const process = await open();
     const before = testBed.sent.length;
 
@@ -116,7 +116,7 @@ describe('reboot-hypervisors', () => {
     expect(mails[0]?.text).toContain('Rebooted\n  hv2 and hv1 are back in service.');
   });
 
-  it('writes the hand-back file before it disables a hypervisor', async () => {
+  it('writes a recovery file with undo commands before disabling a hypervisor', async () => {
     const held: [string, readonly string[]][] = [];
     cloud.onCall = (call) => {
       if (call.startsWith('cordon')) held.push([call, [...world.handback.values()].flat()]);
@@ -136,7 +136,7 @@ describe('reboot-hypervisors', () => {
     ]);
   });
 
-  it('explains its plan in a dry run, and changes nothing', async () => {
+  it('a dry run explains the reboot plan, and changes nothing', async () => {
     hostOf('hv2').disabled = 'disk swap, ask Kim';
     world = { ...world, armed: false };
     const process = await open();
@@ -425,7 +425,7 @@ describe('reboot-hypervisors', () => {
         why: /^needs you: the reboot command failed on hv2 \(exit 1\): Access denied$/,
       },
     ])(
-      'keeps the hypervisor disabled and stops the campaign (injected fault: $fault)',
+      'keeps the hypervisor disabled and stops the campaign if a reboot fails (injected fault: $fault)',
       async ({ fault, why, settings }) => {
         hostOf('hv2').fault = fault;
 
@@ -537,7 +537,7 @@ describe('reboot-hypervisors', () => {
     expect(whyOf(worked, 'hv1')).toMatch(/^done: /);
   });
 
-  it('follows a migration that somebody else has started', async () => {
+  it('a drain monitors a migration that somebody else has started', async () => {
     cloud.onCall = (call) => {
       if (call === 'migrate a') void cloud.liveMigrate('b');
     };
@@ -591,7 +591,7 @@ describe('reboot-hypervisors', () => {
     );
   });
 
-  it('cleans up and ends if the run is cancelled during a drain', async () => {
+  it('a reboot campaign cleans up and ends if it is cancelled during a drain', async () => {
     const process = await open();
     const id = await create(process);
     cloud.faults.set('b', 'stuck');
@@ -685,7 +685,7 @@ describe('reboot-hypervisors', () => {
     expect(run.steps.map(({ key }) => key)).toEqual(['remember lives', 'needs', 'plan']);
   });
 
-  it('rejects an unknown option', async () => {
+  it('reboot-hypervisors rejects an unknown option', async () => {
     const process = await open();
 
     await expect(create(process, { limt: 1 })).rejects.toThrow(/limt/);

@@ -109,7 +109,7 @@ async function killEverywhere(answer: 'yes' | 'no') {
   return { whole, others };
 }
 
-it('gives the same result for owner consent if the daemon crashes at any step', async () => {
+it('a reboot that needs the consent of server owners has the same result if the daemon crashes at any step', async () => {
   const { whole, others } = await killEverywhere('yes');
 
   expect(others).toEqual([]);
@@ -130,7 +130,7 @@ it('gives the same result for owner consent if the daemon crashes at any step', 
   expect(whole.boundaries.length).toBeGreaterThan(60);
 });
 
-it('gives the same result after a daemon crash if an owner refuses', async () => {
+it('a reboot that a server owner refuses has the same result if the daemon crashes', async () => {
   const { whole, others } = await killEverywhere('no');
 
   expect(others).toEqual([]);

@@ -182,7 +182,7 @@ describe('servers that cannot be moved', () => {
   });
 });
 
-it('reports no wait for owners if the campaign stops before it starts one', async () => {
+it('does not report that it is waiting for owners if the campaign stops before any wait has begun', async () => {
   cloud.hosts.get('hv2')!.kernel = cloud.hosts.get('hv1')!.kernel;
   const value = { by: 'kim', why: 'not tonight', at: new Date().toISOString() };
   await process.engine.control.setRow({ table: STOP_REQUESTS, key: CAMPAIGN, value }, KIM);
@@ -202,7 +202,7 @@ describe('an operator who records a reply', () => {
   const WHY = 'kim recorded that its owner does not agree to a restart: bob runs a long job';
   const NEXT = 'reboot-hypervisors~20261125T224100Z';
 
-  it('ends the wait when an operator records a refusal, returns the hypervisor to service, and does not wait for it again', async () => {
+  it("stops waiting for a hypervisor when an operator records an owner's refusal, returns it to service, and does not wait for it again", async () => {
     await campaign({ owners });
     await until('the wait', CHILD, ({ state }) => state === 'waiting');
     await process.engine.control.approve(CHILD, NO);
@@ -311,7 +311,7 @@ describe('two hypervisors that wait for servers of one owner', () => {
     return (await mails()).map(({ to, text }) => `${to.join()} ${about(text)}`).toSorted();
   }
 
-  it('sends an owner one email about both hypervisors, without the servers of other owners', async () => {
+  it('sends an owner one email about two waiting hypervisors, without the servers of other owners', async () => {
     const owners = { ask: true, noticeHours: 0, gatherMinutes: 0.003 };
     await campaign({ owners, maxWaiting: 2 });
     const waiting = await eventually('all to be told', async () => {

@@ -86,7 +86,7 @@ async function night(place: string, boundary = Number.POSITIVE_INFINITY) {
   };
 }
 
-it('gives the same result if the daemon crashes at any step of a batch of empty hypervisors', async () => {
+it('rebooting a batch of empty hypervisors has the same result if the daemon crashes at any step', async () => {
   const whole = await night('waves-whole');
   const others = await everywhere(
     Array.from({ length: Math.floor(whole.seen / EVERY) }, (_, i) => (i + 1) * EVERY),

@@ -67,7 +67,7 @@ async function operatorsReboot(name: string): Promise<void> {
   while (host.kernel !== host.next) cloud.tick();
 }
 
-it('compares the plans of an unarmed campaign with later manual reboots', async () => {
+it('the shadow report compares the plans of a campaign in dry-run mode with later manual reboots', async () => {
   await night(4);
   await operatorsReboot('hv2');
   await operatorsReboot('hv3');
@@ -93,7 +93,7 @@ it('compares the plans of an unarmed campaign with later manual reboots', async 
   expect(cloud.calls).toEqual(['reboot hv2', 'reboot hv3']);
 });
 
-it('compares only nights on or after a given date', async () => {
+it('the shadow report compares only nights on or after a given date', async () => {
   await night(4);
 
   expect((await report(1, { since: '2000-01-01' })).headline).toMatch(/^1 night since /);
@@ -113,7 +113,7 @@ it('leaves campaigns that were armed or started by hand out of the shadow report
   expect((await report(1)).headline).toMatch(/^No nights have been recorded/);
 });
 
-it('records a night only once, even if the process crashes afterwards', async () => {
+it('records a night for the shadow report only once, even if the process crashes afterwards', async () => {
   const options = { place: `shadow-${place}`, takeoverMs: 300 };
   let begun = false;
   const first = await openProcess(testBed, JOBS, world, {
@@ -137,7 +137,7 @@ it('records a night only once, even if the process crashes afterwards', async ()
   expect((await report(1)).result).toMatchObject({ nights: 1 });
 });
 
-it('compares up to the last recorded night if the hosts are not responding now', async () => {
+it('the shadow report compares up to the last recorded night if the hosts are not responding now', async () => {
   await night(4);
   await night(5);
   cloud.fleet = () => Promise.reject(Object.assign(new Error('Nova is away'), { retryable: false }));

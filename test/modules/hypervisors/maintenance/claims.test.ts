@@ -34,7 +34,7 @@ describe('whyClaimed', () => {
   });
 });
 
-it('idleClaims names claims that match no hypervisor, except expired ones', () => {
+it('lists claims that match no hypervisor, except expired claims', () => {
   const until = '2026-11-27T17:00:00Z';
   const claims = {
     hv1: claim(until),

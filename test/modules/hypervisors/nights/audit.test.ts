@@ -53,7 +53,7 @@ function found(run: RunRecord): string[] {
   return findings.map(({ kind, subject }) => `${kind}: ${subject}`);
 }
 
-it('finds all injected problems, and reports them as resolved after the repair', async () => {
+it('the audit finds all injected problems, and reports them as resolved after the repair', async () => {
   const { simulator, cloud } = world;
   const { state } = simulator.world;
   const before = found(await audit());

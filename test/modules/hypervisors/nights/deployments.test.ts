@@ -36,7 +36,7 @@ async function night(
 }
 
 describe.each(PLACES)('a hypervisor with libvirt in $libvirt', ({ libvirt, rules }) => {
-  it('reboots the hypervisor, and queries libvirt if sudo allows it', async () => {
+  it('reboots a hypervisor, and queries libvirt if sudo allows it', async () => {
     const { says, evidence } = await night({ libvirt, sudoRules: [...BASIC_RULES, ...rules] });
 
     expect(says('hv01')).toMatch(/^done/);

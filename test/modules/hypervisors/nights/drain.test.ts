@@ -75,12 +75,12 @@ afterAll(async () => {
   await world.close();
 });
 
-it('reboots the hypervisor and enables it again', () => {
+it('reboots a drained hypervisor and enables it again', () => {
   expect(run.notes.find(({ subject }) => subject === `hypervisor ${HV}`)?.verdict).toBe('done');
   expect(handback).toEqual(new Map());
 });
 
-it('cold-migrates the server whose owner prefers that, and confirms the migration', async () => {
+it('cold-migrates a server whose owner prefers cold migration, and confirms the migration', async () => {
   const server = await world.cloud.server(cold.id);
 
   expect(server).toMatchObject({ status: 'ACTIVE' });
@@ -89,7 +89,7 @@ it('cold-migrates the server whose owner prefers that, and confirms the migratio
   expect(await world.cloud.allocatedOn(cold.id)).toEqual([server?.hypervisor]);
 });
 
-it('stops the server whose owner prefers that, and starts it again on the same hypervisor', async () => {
+it('stops a server whose owner prefers a stop to a migration, and starts it again on the same hypervisor', async () => {
   expect(await world.cloud.server(stopped.id)).toMatchObject({ status: 'ACTIVE', hypervisor: HV });
   expect((await world.cloud.actions(stopped.id)).slice(0, 2)).toMatchObject([
     { action: 'start', ours: true },
@@ -98,7 +98,7 @@ it('stops the server whose owner prefers that, and starts it again on the same h
   expect(written).toContain(`openstack server start ${stopped.id}`);
 });
 
-it('tries two targets for the busy server, and then forces the migration to complete', async () => {
+it('tries two migration targets for a busy server, and then forces the migration to complete', async () => {
   const migrations = await world.cloud.migrations(busy.id);
 
   expect(migrations.map(({ status }) => status)).toEqual(['completed', 'cancelled']);

@@ -129,7 +129,7 @@ describe('a drain for maintenance', () => {
     expect((await control.rows(OWNER_NOTICES)).size).toBe(1);
   });
 
-  it("respects other people's claims, but not the requester's own", async () => {
+  it("a maintenance drain respects other people's claims on the hypervisor, but is not blocked by the requester's own claim", async () => {
     const { drain, show, control, world } = await open();
     const claimBy = (by: string) =>
       claim(
@@ -144,7 +144,7 @@ describe('a drain for maintenance', () => {
     expect((await show(await drain())).state).toBe('waiting');
   });
 
-  it('keeps silences and flags in place when a maintenance is extended, and campaigns skip the hypervisor', async () => {
+  it('keeps alert silences and flags in place when a maintenance is extended, and campaigns skip the hypervisor', async () => {
     const [ceph, alertmanager] = [new FakeSite(), new FakeAlertmanager()];
     const flag = (verb: string) => ['flag', verb, 'noout'];
     const holdOff = [{ name: 'noout', on: 'ceph', before: flag('set'), after: flag('unset') }];

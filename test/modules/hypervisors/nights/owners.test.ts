@@ -105,7 +105,7 @@ describe('a server with a device and the preference "cold"', () => {
     expect([state, said]).toEqual(['succeeded', expect.stringMatching(/^done: rebooted/)]);
   });
 
-  it('waits without moving the server while all devices are in use', async () => {
+  it('waits without moving a server with a passthrough device while all devices are in use', async () => {
     const { said, moves } = await play([]);
 
     expect(moves).toEqual([]);

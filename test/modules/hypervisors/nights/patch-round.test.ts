@@ -218,7 +218,7 @@ describe('migration targets', () => {
   });
 });
 
-it('learns during the night that drains are quicker than assumed', async () => {
+it('learns during a campaign that drains are quicker than estimated', async () => {
   const times = { ...EVERY_NIGHT, startBy: '01:30', backBy: '02:00' };
   const site = await open(smallFleet({ hypervisors: 12, each: 1 }), { limit: 12, mbPerSecond: 2 }, { times });
 

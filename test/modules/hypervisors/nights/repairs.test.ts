@@ -40,7 +40,7 @@ describe('a hypervisor that an operator has disabled', () => {
     expect(hv01.disabled).toBe(false);
   });
 
-  it('no longer lists the hypervisor as skipped, or with its former servers, after the maintenance', async () => {
+  it('no longer lists a hypervisor as skipped, or with its former servers, after its maintenance', async () => {
     const { world, hv01, start, drain, wait, engine } = await open();
     cordon(world, hv01, 'ECC errors');
     await start('reboot-hypervisors', { hosts: ['hv01'] });

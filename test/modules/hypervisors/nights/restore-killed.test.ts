@@ -19,7 +19,7 @@ async function backUp(redis: Redis): Promise<() => Promise<void>> {
   };
 }
 
-it('accounts for every hypervisor after a restore, and returns all of them to service', async () => {
+it('accounts for every hypervisor after Redis is restored from a backup, and returns all of them to service', async () => {
   const world = await openTestSimulator();
   const { env, ssh } = world.simulator;
   const rules = `{ pollMs: 20, hosts: [${HV1}], checks: { ready: "test -e /ready" } }`;

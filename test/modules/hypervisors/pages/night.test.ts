@@ -18,7 +18,7 @@ beforeAll(async () => {
 afterAll(() => site.close());
 
 describe('the night, after a later dry run', () => {
-  it('shows the last night on the start page, with a link to its own page', async () => {
+  it('shows the last night of maintenance on the start page, with a link to its details', async () => {
     const start = await kim.open('/');
     const night = await start.follow('View the night');
 
@@ -41,7 +41,7 @@ describe('the night, after a later dry run', () => {
     expect(text).toContain('Check Placement records of hv1');
   });
 
-  it('says which check failed', async () => {
+  it('the page of a failed reboot says which check failed', async () => {
     const { text } = await kim.open(`/runs/${campaign}~hv2`);
 
     expect(text).toMatch(/Reboot: done.*Checks: failed.*Enable: skipped/);
@@ -61,14 +61,14 @@ describe('the night, after a later dry run', () => {
     expect((await kim.open('/hypervisors/hv4')).text).toMatch(/What happens next.*Nightshift will wait/);
   });
 
-  it('exports the migrations of a reboot, without letting a name run as a formula', async () => {
+  it('exports the migrations of a reboot, without letting a spreadsheet run a name as a formula', async () => {
     const { html: csv } = await (await kim.open(`/runs/${campaign}~hv1`)).follow('Export CSV');
 
     expect(csv).toMatch(/^web-298,a,hv1,hv3,\d+,.*,migrated,$/m);
     expect(csv).toMatch(/^"'=<img src=""x"">",b,hv1,/m);
   });
 
-  it('still shows the hypervisor as rebooted on the map', async () => {
+  it('the map of hypervisors still shows a hypervisor as rebooted after a later dry run', async () => {
     expect((await kim.open('/hypervisors?state=rebooted')).text).toMatch(/hv1 ?Rebooted ?No servers/);
   });
 
@@ -99,7 +99,7 @@ describe('the night, after a later dry run', () => {
     ['/nights/2026-02-30', 404, 'named by the date of its evening'],
     ['/nights/yesterday', 404, 'named by the date of its evening'],
     ['/servers/z', 404, 'was not on any hypervisor'],
-  ])('answers %s with %i', async (path, status, text) => {
+  ])('the web console answers a request for %s with status %i', async (path, status, text) => {
     expect(await kim.open(path)).toMatchObject({ status, text: expect.stringContaining(text) });
   });
 });
@@ -153,7 +153,7 @@ describe('a run on many hosts', () => {
     expect((await kim.open(`/runs/${site.hostsRun}?filter=${filter}`)).text).toMatch(shown);
   });
 
-  it('names the failed host on its card, which can be dismissed', async () => {
+  it('names the failed host on a dismissible card for its run', async () => {
     const start = await kim.open('/');
     expect(start.text).toContain('Check certificates failed on web2');
 

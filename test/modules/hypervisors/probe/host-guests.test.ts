@@ -135,7 +135,7 @@ describe('the search for libvirt', () => {
       await installs[place]();
     });
 
-    it('lists the domains with sudo, and as root without it', async () => {
+    it('lists the libvirt domains with sudo, or without sudo as root', async () => {
       const found = { known: true, place, domains: ['instance-0001'] };
       expect(await probe()).toMatchObject(found);
 
@@ -147,7 +147,7 @@ describe('the search for libvirt', () => {
     it.each([
       ['has no rule', SUDO_REFUSES],
       ['asks for a password', SUDO_WANTS_PASSWORD],
-    ])('counts QEMU processes instead of domains if sudo %s', async (_, sudo) => {
+    ])('counts QEMU processes instead of libvirt domains if sudo %s', async (_, sudo) => {
       await put('bin/sudo', sudo);
 
       expect(await probe()).toMatchObject({ known: true, place, needsSudoRule: true, domains: [] });

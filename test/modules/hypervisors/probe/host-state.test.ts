@@ -145,7 +145,7 @@ describe('checkState', () => {
   const failing = (stdout: string) =>
     checkState(before, parse(stdout)).flatMap(({ ok, name, saw }) => (ok ? [] : [`${name}: ${saw}`]));
 
-  it('passes every check for a host that has not changed', () => {
+  it('a host that has not changed passes every post-reboot check', () => {
     expect(checkState(before, before).map(({ name, saw }) => `${name}: ${saw}`)).toEqual([
       'KVM: available',
       'CPUs: 128 online',
@@ -261,7 +261,7 @@ describe('checkState', () => {
     },
   );
 
-  it('lets exactly the accepted differences pass, and still reports them', () => {
+  it('lets only the accepted differences pass the post-reboot checks, and still reports them', () => {
     const after = parse(DEBIAN.replace('DRIVER=ahci', 'DRIVER=ahci2').replace('cpus=128', 'cpus=64'));
 
     const checks = checkState(before, after, ['driver:*']);
@@ -278,7 +278,7 @@ describe('checkState', () => {
     ]);
   });
 
-  it('never accepts the loss of KVM', () => {
+  it('the post-reboot checks never accept the loss of KVM', () => {
     const checks = checkState(before, parse(DEBIAN.replace('kvm=yes\n', '')), ['*']);
 
     expect(checks.filter(({ ok }) => !ok)).toMatchObject([{ name: 'KVM' }]);
@@ -296,7 +296,7 @@ describe('checkState', () => {
     ]);
   });
 
-  it('reports any missing device, but no new device', () => {
+  it('the post-reboot checks report any missing device, but ignore new devices', () => {
     const address = fc
       .integer({ min: 0, max: 40 })
       .map((slot) => `0000:${slot.toString(16).padStart(2, '0')}:00.0`);

@@ -128,7 +128,7 @@ describe('with GRUB', () => {
       '#GRUB_DEFAULT="1>2"',
       'GRUB_DEFAULT=0 # GRUB_DEFAULT=2',
     ])(
-      'assumes the newest kernel with the setting %s, and reports that it is an assumption',
+      'assumes that the newest kernel boots next with the GRUB setting %s, and reports that it is an assumption',
       async (setting) => {
         host.put('/etc/default/grub', `${setting}\n`);
         host.put('/boot/vmlinuz-99-rescue-77');

@@ -144,7 +144,7 @@ describe('evaluateChecks, where network agents were alive before', () => {
       agentsHeard: heardAgain,
       saw: 'its network agents cannot be read: 503',
     },
-  ])('evaluates network agents that $what', ({ agents, agentsHeard, saw }) => {
+  ])('the post-reboot checks evaluate network agents that $what', ({ agents, agentsHeard, saw }) => {
     const demanded = { ...expected, agents: [dhcp.binary, ovs.binary] };
     const checks = evaluateChecks(demanded, { ...well, agents, agentsHeard });
 

@@ -65,7 +65,7 @@ describe('parseNeed', () => {
     expect(parseNeed({ ...answers, stdout })).toMatchObject({ need, why });
   });
 
-  it('quotes the error output of the host', () => {
+  it('quotes the error output of a host if the check for a pending reboot fails', () => {
     const broken = {
       exit: 0,
       stdout: 'running=1\nboot=b\nnext=\n',

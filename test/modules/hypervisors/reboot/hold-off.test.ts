@@ -19,11 +19,11 @@ describe('placeholders for the hypervisor name', () => {
     { text: 'host={{shortname}}!', filled: 'host=hv01!' },
     { text: '{{ hypervisor }} {{ shortname }}', filled: 'hv01.example.org hv01' },
     { text: 'osd', filled: 'osd' },
-  ])('fills in the template $text', ({ text, filled }) => {
+  ])('fills in the hypervisor name in the template $text', ({ text, filled }) => {
     expect(fillFor(text, HV)).toBe(filled);
   });
 
-  it('recognises valid placeholders', () => {
+  it('recognises valid placeholders for the hypervisor name', () => {
     expect(unknownNames('{{ hypervisor }} {{ host }} {{shortname}} {{}}')).toEqual(['host', '']);
     expect(namesHypervisor('instance {{ host }}')).toBe(false);
     expect(namesHypervisor('{{ shortname }}:.*')).toBe(true);
@@ -60,7 +60,7 @@ describe('the contents of the hand-back file', () => {
     );
   });
 
-  it('uses the configured undo instructions if there are any', () => {
+  it('the recovery file contains the configured undo instructions if there are any', () => {
     const undo = 'ssh root@ceph1 ceph osd rm-noout {{ shortname }}';
 
     expect(undoLines(commandFor({ ...command, undo }, HV), HV)[1]).toBe(
@@ -68,7 +68,7 @@ describe('the contents of the hand-back file', () => {
     );
   });
 
-  it('says when the alert silences expire', () => {
+  it('the recovery file says when the alert silences expire', () => {
     expect(silenceLines(HV, new Date('2026-11-24T23:41:00Z'), ['amtool …'])).toEqual([
       '# Alerts for hv01.example.org are silenced until Tue 24 Nov 2026 23:41 UTC. To end the silence now:',
       'amtool …',

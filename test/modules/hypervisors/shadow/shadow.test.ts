@@ -111,7 +111,7 @@ describe('the comparison of planned and manual reboots', () => {
     expect(compare([night], [now])).toEqual([`hv1 ${verdict}`]);
   });
 
-  it('reports nothing if no reboot was needed or performed', () => {
+  it('the shadow report is empty if no reboot was needed or performed', () => {
     expect(compare([{ boots: ['hv1:1'] }], ['hv1:1'])).toEqual([]);
   });
 
@@ -123,7 +123,7 @@ describe('the comparison of planned and manual reboots', () => {
   });
 });
 
-it('moves the next hypervisor up on the following night, as if the planned reboot had happened', () => {
+it('the shadow report moves the next hypervisor up on the following night, as if the planned reboot had happened', () => {
   const nights = [
     { do: ['hv1'], later: ['hv2', 'hv3'], boots: ['hv1:1', 'hv2:1', 'hv3:1'] },
     { do: ['hv1'], later: ['hv2', 'hv3'], boots: ['hv1:1', 'hv2:1', 'hv3:1'] },
@@ -137,7 +137,7 @@ it('moves the next hypervisor up on the following night, as if the planned reboo
   ]);
 });
 
-it('counts each reboot of a hypervisor separately', () => {
+it('the shadow report counts each reboot of a hypervisor separately', () => {
   const nights = [
     { do: ['hv1'], boots: ['hv1:1'] },
     { hold: ['hv1'], boots: ['hv1:2'] },
@@ -146,7 +146,7 @@ it('counts each reboot of a hypervisor separately', () => {
   expect(compare(nights, ['hv1:3'])).toEqual(['hv1 only they', 'hv1 both']);
 });
 
-it('continues the comparison across a night on which a host was unreachable', () => {
+it('the shadow report continues its comparison across a night on which a host was unreachable', () => {
   const nights = [
     { do: ['hv1'], boots: ['hv1:1'] },
     { hold: ['hv1'], boots: [] },
@@ -173,7 +173,7 @@ describe('the time of a manual reboot', () => {
   );
 });
 
-it('records the parts of a plan that the comparison needs', () => {
+it('records the parts of a reboot plan that are needed to compare it with manual reboots', () => {
   const plan = {
     order: [{ name: 'hv1', why: 'old kernel', drainSeconds: 61.2, guests: 3 }],
     waits: [{ name: 'hv2', why: 'gpu-a' }],

@@ -64,7 +64,7 @@ describe('the Neutron agents of a hypervisor', () => {
     },
   );
 
-  it('lists a duplicate agent once, preferring the live record and then the newest', async () => {
+  it('lists a duplicate Neutron agent once, preferring the live record and then the newest', async () => {
     withNeutron();
     has(
       [OVS, 'hv01'],

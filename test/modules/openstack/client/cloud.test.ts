@@ -382,7 +382,7 @@ describe('the allocations of a consumer', () => {
     expect(await cloud.allocatedOn(VM06)).toEqual([HV01, 'hv04.lab.example']);
   });
 
-  it('returns no allocations for an unknown consumer', async () => {
+  it('returns no Placement allocations for an unknown consumer', async () => {
     expect(await cloud.allocatedOn('c0ffee')).toEqual([]);
   });
 });
@@ -438,7 +438,7 @@ describe('checking what is still on a hypervisor', () => {
     expect(migrations).toEqual([]);
   });
 
-  it('lists nothing for an empty hypervisor', async () => {
+  it('lists no servers or allocations for an empty hypervisor', async () => {
     expect(await cloud.occupancy('hv04.lab.example')).toMatchObject({
       servers: [],
       allocations: [],

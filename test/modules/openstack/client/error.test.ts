@@ -67,7 +67,7 @@ describe('error responses', () => {
     ],
     ['a proxy', 503, '<html><body><h1>503 Service Unavailable</h1></body></html>', '503 Service Unavailable'],
     ['nobody', 502, '', 'no details given'],
-  ])('includes the error message from %s', (_, status, body, words) => {
+  ])('includes the message from %s in an OpenStack error', (_, status, body, words) => {
     expect(messageFor(status, body)).toBe(`${call} returned ${status}: ${words}`);
   });
 

@@ -12,7 +12,7 @@ describe('negotiating the microversion', () => {
     ['the maximum of the service if it is older than ours', '2.1', '2.79', '2.79'],
     ['our minimum if the service supports nothing newer', '2.1', '2.69', '2.69'],
     ['our maximum if it is at the edge of what the service supports', '2.87', '2.96', '2.87'],
-  ])('selects %s', (_, min, max, chosen) => {
+  ])('the microversion negotiation selects %s', (_, min, max, chosen) => {
     expect(chooseMicroversion('Nova', WANTED.compute, { id: 'v2.1', min, max })).toBe(chosen);
   });
 

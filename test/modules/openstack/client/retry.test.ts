@@ -29,7 +29,7 @@ describe('the delay before a retry', () => {
     ['no retry after the time limit', failed(500, { elapsedMs: 29_600 }), undefined],
     ['no retry after a conflict, which the caller must handle', failed(409), undefined],
     ['no retry after a permanent error', failed(403), undefined],
-  ])('chooses the retry delay: %s', (_, attempt, ms) => {
+  ])('chooses the delay before an OpenStack request is retried: %s', (_, attempt, ms) => {
     expect(pauseBeforeRetry(attempt)).toBe(ms);
   });
 

@@ -32,7 +32,7 @@ async function errorOf(call: Promise<unknown>): Promise<OpenStackError> {
 }
 
 describe('a token', () => {
-  it('requests only one token for concurrent calls', async () => {
+  it('requests only one Keystone token for concurrent calls', async () => {
     const session = openSession(cloud.settings);
 
     await Promise.all([session(list, Anything), session(list, Anything), session(list, Anything)]);
@@ -288,7 +288,7 @@ describe('service endpoints', () => {
   it.each([
     ['2.93', '2.87'],
     ['2.80', '2.80'],
-  ])('if Nova supports microversions up to %s, uses %s', async (theirs, spoken) => {
+  ])('if Nova supports microversions up to %s, the client uses %s', async (theirs, spoken) => {
     cloud.nova.maxMicroversion = theirs;
 
     await openSession(cloud.settings)(list, Anything);

@@ -23,7 +23,7 @@ function roomFor(name: string, ramGib: number, more: Partial<Hypervisor> = {}): 
 describe('findRoom', () => {
   const full = roomFor('hv1', 0);
 
-  it('places a large server in the large gap and a small server in the small gap', () => {
+  it('places a large server on the hypervisor with more free room, and a small server on the hypervisor with less', () => {
     const guests = [server('small', 'hv1', { size: size(8) }), server('large', 'hv1', { size: size(32) })];
 
     const room = findRoom(fleet([full, roomFor('hv2', 32), roomFor('hv3', 8)], guests), full, guests);
@@ -46,7 +46,7 @@ describe('findRoom', () => {
     expect(room.found).toBe(true);
   });
 
-  it('always succeeds if there are no servers to place', () => {
+  it('the capacity check always succeeds if there are no servers to place', () => {
     expect(findRoom(fleet([full], []), full, [])).toEqual({ found: true, places: new Map() });
   });
 
@@ -86,7 +86,7 @@ describe('findRoom', () => {
     expect(room).toEqual({ found: false, why });
   });
 
-  it('does not blame the availability zone if the other zones are full too', () => {
+  it("does not give a server's availability zone as the reason for lack of room if all zones are full", () => {
     const guests = [server('g', 'hv1')];
     const others = [roomFor('hv2', 1), roomFor('hv3', 1, { zone: 'az2' })];
 
@@ -161,7 +161,7 @@ describe('findRoom', () => {
     expect(findRoom(fleet(apart, quorum, groups), full, [quorum[0]!]).found).toBe(true);
   });
 
-  it('moves a member of a split affinity group to the hypervisor of the other member', () => {
+  it('moves a member of a split affinity group to the hypervisor that hosts the rest of the group', () => {
     const together = group('pair', ['db-1', 'db-3'], { policy: 'affinity' });
 
     const room = findRoom(fleet(apart, quorum, [together]), full, [quorum[0]!]);

@@ -47,7 +47,7 @@ describe('noteLives', () => {
     expect(noteLives(gone, [gpu('a', 3)], NOW).a?.ended).toBe(false);
   });
 
-  it('changes nothing if the same servers are recorded twice', () => {
+  it('the record of server lifetimes does not change if the same servers are recorded twice', () => {
     const once = noteLives(lives(3, -4), [gpu('a')], NOW);
 
     expect(noteLives(once, [gpu('a')], NOW)).toEqual(once);
@@ -55,7 +55,7 @@ describe('noteLives', () => {
 });
 
 describe('lifetimesOf', () => {
-  it('estimates the total lifetime of similar servers, regardless of the age of this server', () => {
+  it('estimates the total lifetime of a server from similar servers, regardless of its age', () => {
     const of = lives(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
 
     expect(lifetimesOf(of, gpu('old', 6))).toEqual({ medianDays: 5, ninetyDays: 9, endings: 10 });
@@ -90,7 +90,7 @@ describe('expectedEndOf', () => {
     expect(expectedEndOf(of, gpu('old', 6), NOW)).toEqual({ medianDays: 4, ninetyDays: 4, endings: 5 });
   });
 
-  it('gives no lifetime estimate if too few similar servers have been deleted', () => {
+  it("gives no estimate of a server's lifetime if too few similar servers have been deleted", () => {
     const nothing = { medianDays: undefined, ninetyDays: undefined };
 
     expect(expectedEndOf(lives(1, 2, 3, 4), gpu('new'), NOW)).toEqual({ ...nothing, endings: 4 });
@@ -100,7 +100,7 @@ describe('expectedEndOf', () => {
     });
   });
 
-  it('never estimates an end in the past, or a median after the 90th percentile', () => {
+  it("a server's estimated deletion time is never in the past, and its median is never after its 90th percentile", () => {
     const days = fc.double({ min: 0.01, max: 400, noNaN: true });
     const life = fc.tuple(days, fc.boolean()).map(([length, ended]) => (ended ? length : -length));
     fc.assert(
@@ -122,7 +122,8 @@ describe('idleDays', () => {
     { of: [left(3)], days: 3 },
     { of: [left(3), left(10)], days: 17 },
     { of: [left(3), left(undefined)], days: Number.POSITIVE_INFINITY },
-  ])('calculates the idle days for the estimates $of as $days', ({ of, days }) =>
-    expect(idleDays(of)).toBe(days),
+  ])(
+    'with the server lifetime estimates $of, calculates $days as the number of days that devices stay idle',
+    ({ of, days }) => expect(idleDays(of)).toBe(days),
   );
 });

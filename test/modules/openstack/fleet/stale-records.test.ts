@@ -102,7 +102,7 @@ describe('staleRecordsOf', () => {
       [],
       [],
     ],
-  ])('decides whether this is a stale record: %s', (_, occupancy, servers, keys) => {
+  ])('decides whether a Nova or Placement record is stale: %s', (_, occupancy, servers, keys) => {
     expect(keysOf(occupancy, ...servers)).toEqual(keys);
   });
 });
@@ -120,7 +120,7 @@ describe('compareRecords', () => {
     { key: 'allocation b', why: 'Placement has allocated b' },
   ];
 
-  it('treats all stale records as old in the first check', () => {
+  it('treats all stale Nova and Placement records as pre-existing in the first check', () => {
     expect(compareRecords([a, b], undefined)).toEqual({
       known: ['allocation a', 'allocation b'],
       old: [a, b],

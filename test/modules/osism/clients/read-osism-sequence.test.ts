@@ -25,7 +25,7 @@ describe.each(['scs.yaml', 'testbed.yaml'])('the upgrade sequence %s', (file) =>
     ['upgrade keystone', 'upgrade placement'],
     ['upgrade placement', 'upgrade nova'],
     ['upgrade prometheus', 'upgrade grafana'],
-  ])('runs "%s" before "%s"', async (earlier, later) => {
+  ])('the OSISM upgrade sequence runs "%s" before "%s"', async (earlier, later) => {
     const names = await namesOf(shipped(file));
     expect(names).toContain(earlier);
     expect(names.indexOf(earlier)).toBeLessThan(names.indexOf(later));

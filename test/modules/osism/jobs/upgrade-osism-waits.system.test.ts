@@ -92,7 +92,7 @@ describe('when another play is already running', () => {
     expect(await workUntil(engine, await begin(engine), hasEnded)).toMatchObject({ state: 'succeeded' });
   });
 
-  it('the upgrade keeps waiting for that play after another daemon has taken over the run', async () => {
+  it('an OSISM upgrade keeps waiting for a manually started play after another daemon has taken over the run', async () => {
     manager.set('keystone', 'fails');
     // A dead process cannot run commands.
     let isGone = false;
@@ -180,7 +180,7 @@ describe('when an OSISM upgrade is started twice', () => {
     return { first, second, states: [await ended, await workUntil(engine, second, hasEnded)] };
   };
 
-  it('the second run starts no command if the first run succeeds', async () => {
+  it('if an OSISM upgrade is started twice, the second run starts no command after the first run succeeds', async () => {
     const { states } = await startTwice();
 
     expect(states.map(({ state }) => state)).toEqual(['succeeded', 'succeeded']);
@@ -190,7 +190,7 @@ describe('when an OSISM upgrade is started twice', () => {
     expect(manager.told).toEqual(ALL);
   });
 
-  it('the second run fails if the first run fails, and an operator can resume it', async () => {
+  it('if an OSISM upgrade is started twice, the second run fails after the first run fails, and an operator can resume it', async () => {
     manager.set('keystone', 'fails');
 
     const { first, second, states } = await startTwice();

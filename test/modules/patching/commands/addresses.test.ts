@@ -43,7 +43,7 @@ it('lists undeliverable addresses with `nightshift addresses`, and resumes mail 
   expect(audit).toContain('"set addresses alice@site.example","by","kim","why","she moved back"');
 });
 
-it('requires a reason and a marked address for `address clear`', async () => {
+it('nightshift address clear requires a reason and an address that is marked as undeliverable', async () => {
   const unsaid = await site.nightshift('address', 'clear', 'alice@site.example');
   const slip = await site.nightshift('address', 'clear', 'alise@site.example', '--reason', 'x');
   await site.nightshift('address', 'clear', 'alice@site.example', '--reason', 'x');

@@ -59,7 +59,7 @@ describe('a list of 20 servers', () => {
     { still: 9, doubted: true },
     { still: 0, doubted: true },
   ])(
-    'decides whether a list that shrinks from 20 servers to $still is suspicious: $doubted',
+    'decides whether a list of vulnerable servers that shrinks from 20 to $still is suspicious: $doubted',
     ({ still, doubted }) => {
       const { evaluation } = after(first, listing(1, NAMES.slice(0, still)));
 
@@ -68,7 +68,7 @@ describe('a list of 20 servers', () => {
     },
   );
 
-  it('adds findings from a suspicious list, and leaves missing findings open', () => {
+  it('adds findings from a suspiciously short vulnerability list, and leaves missing findings open', () => {
     const more = poll(dayAfter(1), [host('web0', ['CVE-1', 'CVE-2'])]);
 
     const { evaluation } = after(first, more);
@@ -78,7 +78,7 @@ describe('a list of 20 servers', () => {
     expect(evaluation.servers.get('web1')?.findings[0]?.shown).toBeUndefined();
   });
 
-  it('does not distrust a shorter list if the servers were deleted or the poll was incomplete', () => {
+  it('trusts a shorter vulnerability list if the servers were deleted or the poll was incomplete', () => {
     const few = NAMES.slice(0, 3);
 
     expect(after(first, listing(1, few), { there: servers(...few) }).evaluation.doubted).toBeUndefined();
@@ -86,7 +86,7 @@ describe('a list of 20 servers', () => {
     expect(after(first, listing(1, few, { feed: 'another' })).evaluation.doubted).toBeUndefined();
   });
 
-  it('distrusts a shorter list until an operator confirms it, and then uses it as the new baseline', () => {
+  it('distrusts a much shorter vulnerability list until an operator confirms it, and then uses it as the new baseline', () => {
     const few = NAMES.slice(0, 5);
     const once = after(first, listing(1, few));
     const twice = after(once.rows, listing(2, few));

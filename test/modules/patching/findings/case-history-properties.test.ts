@@ -154,7 +154,7 @@ describe('for any sequence of polls', () => {
     );
   });
 
-  it('evaluating the same poll again changes nothing', () => {
+  it('evaluating the same poll of a vulnerability feed again changes nothing', () => {
     fc.assert(
       fc.property(history, (polls) => {
         const site = memory();

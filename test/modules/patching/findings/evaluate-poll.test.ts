@@ -102,7 +102,7 @@ describe('a finding', () => {
     expect(site.rows.get('web')?.cases[0]?.start).toBe(start);
   });
 
-  it('closes a finding after two complete polls without it, and deletes it later', () => {
+  it('closes a finding after it is missing from two complete polls, and deletes it later', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
 
@@ -130,7 +130,7 @@ describe('a finding', () => {
     expect(found(site.see(poll(dayAfter(8.1), [])))).toBeUndefined();
   });
 
-  it('does not close a finding if the polls without it are not consecutive', () => {
+  it('does not close a finding if the polls from which it is missing are not consecutive', () => {
     const site = memory();
     for (const day of [0, 2, 4, 6]) {
       site.see(poll(dayAfter(day), [host('web', [CVE])]));
@@ -182,7 +182,7 @@ describe('a finding', () => {
     },
   );
 
-  it('shortens the deadline of a finding that becomes more severe, counting from that poll', () => {
+  it('shortens the deadline of a finding that becomes more severe, counting from the poll that reported the change', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
 
@@ -349,7 +349,7 @@ describe('the state of a server', () => {
     expect(stateOf(evaluation)).toBe(state);
   });
 
-  it('gives a reason if the state of a server is unknown', () => {
+  it('gives a reason if the patch state of a server is unknown', () => {
     const only = poll(FIRST_POLL, [host('db', [CVE])]);
     const why = (one: Poll) => memory().see(one).servers.get('web');
 
@@ -368,7 +368,7 @@ describe('the state of a server', () => {
     );
   });
 
-  it('counts the servers in each state', () => {
+  it('counts the servers in each patch state', () => {
     const { counts } = memory().see(poll(FIRST_POLL, [host('web', [CVE]), host('stranger', [CVE])]));
 
     expect(counts).toEqual({
@@ -481,7 +481,7 @@ describe('a server that does not report', () => {
     expect(stateOf(site.see(everybody(8, [])))).toBe('unknown');
   });
 
-  it('stores nothing about missing reports if no rule matches them', () => {
+  it('stores no finding for a server that has stopped reporting if no policy rule applies to it', () => {
     const rules = [{ match: {}, grace: '7d' }];
 
     expect(memory({ policy: policy({ rules }) }).see(everybody(0, [])).next.size).toBe(0);
@@ -512,7 +512,7 @@ describe('several hosts of one server', () => {
     expect(evaluation.servers.get('web')?.report).toEqual({ hostname: names[1], lastReport: young });
   });
 
-  it('merges the hosts of one server if they reported at the same time', () => {
+  it('merges several feed entries for one server if they were reported at the same time', () => {
     const evaluation = memory().see(
       poll(FIRST_POLL, [host(names[0], [CVE]), host(names[1], [CVE, 'CVE-2026-2'])]),
     );

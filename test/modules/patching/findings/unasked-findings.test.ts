@@ -50,7 +50,7 @@ describe('a finding', () => {
     ]);
   });
 
-  it('treats a finding as the same if only the case of its ID changes', () => {
+  it('recognises a known finding if only the letter case of its ID changes', () => {
     const row = evaluate(finding('RHSA-2026:1'), SERIOUS).next.get('web')!;
 
     expect(evaluate(finding('rhsa-2026:1'), SERIOUS, new Map([['web', row]])).next.size).toBe(0);

@@ -98,7 +98,7 @@ describe('a run of patch-compliance', () => {
     expect(reports()).toHaveLength(1);
   });
 
-  it('does not send the report again after a person named in it has been erased', async () => {
+  it('does not send the patch report again after the data of a person named in it has been erased', async () => {
     const escalation = [{ at: 'first', to: ['owner', 'operators'] }];
     const options = { policy: { timezone: 'Europe/London', escalation } };
     site.feed = [host('web', ['CVE-1'])];
@@ -128,7 +128,7 @@ describe('a run of patch-compliance', () => {
     ]);
   });
 
-  it('reports a much shorter list once, and closes no findings until an operator confirms the list', async () => {
+  it('reports a much shorter vulnerability list once, and closes no findings until an operator confirms the list', async () => {
     const options = { doubtAt: { servers: 3 } };
     site.feed = ['web', 'db', 'mail'].map((name) => host(name, ['CVE-1']));
     await look(process, { options });
@@ -159,7 +159,7 @@ describe('a run of patch-compliance', () => {
     expect(await rowsOf(process, 'breakers')).toEqual({});
   });
 
-  it('trusts the feed again when its list is complete again', async () => {
+  it('trusts a vulnerability feed again once its list is complete', async () => {
     const options = { doubtAt: { servers: 3 } };
     const whole = ['web', 'db', 'mail'].map((name) => host(name, ['CVE-1']));
     const asked: unknown[] = [];

@@ -130,7 +130,7 @@ describe('deadlines', () => {
     expect(await dueDays()).toEqual(['web 11-23', 'db 12-04', 'mail 12-04']);
   });
 
-  it('uses the stored assessments for deadlines if their source fails', async () => {
+  it('uses the stored risk assessments for patch deadlines if their source fails', async () => {
     await runOn(0);
     const broken = await startWebServer({ body: '{}' });
     site.vulnerabilities = { ...site.vulnerabilities, ...openVulnerabilities({ assessments: broken.url }) };
@@ -230,7 +230,7 @@ describe('lists and reports', () => {
   });
 
   it.each(['before', 'after'])(
-    'counts a fix once if the daemon crashes %s the fix is stored',
+    'counts a fixed finding once if the daemon crashes %s the fix is stored',
     async (moment) => {
       await runOn(0);
       patchWeb();

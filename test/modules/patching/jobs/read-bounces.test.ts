@@ -130,7 +130,7 @@ describe('read-bounces', () => {
     expect(texts.join().match(/alice@site\.example {2}/g)).toHaveLength(1);
   });
 
-  it('stores nothing if no bounce has arrived', async () => {
+  it('stores nothing if no bounce mail has arrived', async () => {
     const { engine } = await open(new MemoryMailbox(bounce('alice')));
     await workOne(engine, 'read-bounces');
     const redis = testBed.redis.connect();
@@ -145,7 +145,7 @@ describe('read-bounces', () => {
     expect(run.steps.map(({ key }) => key)).toEqual(['take refusals', 'read bounces 1']);
   });
 
-  it('keeps a cleared address unmarked until it bounces again, even if the mailbox is renumbered', async () => {
+  it('does not mark a cleared address as undeliverable until it bounces again, even if the mailbox is renumbered', async () => {
     const mailbox = new MemoryMailbox(bounce('alice'));
     const { engine } = await open(mailbox);
     await workOne(engine, 'read-bounces');
@@ -170,7 +170,7 @@ describe('read-bounces', () => {
     expect(replan.result).toEqual({ mails: 1, marked: 1 });
   });
 
-  it('reports the addresses that were marked before the mailbox failed, and then fails the run', async () => {
+  it('reports the addresses that were marked as undeliverable before the mailbox failed, and then fails the run', async () => {
     const mailbox = new MemoryMailbox(bounce('alice'), bounce('bob'), bounce('eve'));
     mailbox.broken = new PermanentError('the mailbox is locked');
     const { engine } = await open(mailbox, { clients: OPERATORS });
@@ -266,7 +266,7 @@ describe('a rejection by the mail relay', () => {
     closings.push(() => relay.close());
   });
 
-  it('marks an address that the relay rejected in the next run, and does not retry the mail', async () => {
+  it('the next run marks an address that the relay rejected as undeliverable, and does not retry the mail', async () => {
     const { engine } = await open(new MemoryMailbox(), { url: `smtp://127.0.0.1:${relay.port}` });
     await workOne(engine, 'notify', { to: ['Gone@Site.example', 'ann@site.example', 'spam@site.example'] });
 

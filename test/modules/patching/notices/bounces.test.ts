@@ -78,7 +78,7 @@ function read(raw: string, receivedAt = CAME): BounceReading {
 const VERP = 'patchd+b=alice=site.example@example.org';
 
 describe('delivery failure reports', () => {
-  it('marks the original recipient of a bounce, with the diagnostic and the Message-ID', () => {
+  it('marks the original recipient of a bounce as undeliverable, with the diagnostic and the Message-ID', () => {
     expect(read(report())).toEqual({
       seen: [
         {
@@ -136,7 +136,7 @@ describe('delivery failure reports', () => {
     });
   });
 
-  it('marks every failed recipient in a bounce with several recipients', () => {
+  it('marks every failed recipient as undeliverable if a bounce has several recipients', () => {
     const status = `Reporting-MTA: dns; mx.site.example
 
 Final-Recipient: rfc822; ann@site.example
@@ -211,7 +211,7 @@ describe('mails that mark no address', () => {
       why: 'the report has an unsupported type (disposition-notification)',
     },
     { title: 'an empty mail', raw: '', why: 'the mail is not a delivery report' },
-  ])('marks no address if the bounce mailbox receives $title', ({ raw, why }) => {
+  ])('marks no address as undeliverable if the bounce mailbox receives $title', ({ raw, why }) => {
     expect(read(raw)).toEqual({ ignored: why });
   });
 });
@@ -262,13 +262,13 @@ describe('malicious bounces', () => {
     ['a list of recipients', 'rfc822; a@b.example, c@d.example'],
     ['an invalid recipient', 'rfc822; nobody'],
     ['a very long recipient', `rfc822; ${'a'.repeat(100_000)}@b.example`],
-  ])('marks no address for a bounce with %s', (_, recipient) => {
+  ])('marks no address as undeliverable for a bounce with %s', (_, recipient) => {
     const status = `Reporting-MTA: dns; x\n\nFinal-Recipient: ${recipient}\nAction: failed\nStatus: 5.1.1\n`;
 
     expect(read(report({ status }))).toHaveProperty('ignored');
   });
 
-  it('limits how many addresses one bounce can mark, and how much of its text is quoted', () => {
+  it('limits how many addresses one bounce can mark as undeliverable, and how much of its text is quoted', () => {
     const block = (i: number) =>
       `\nFinal-Recipient: rfc822; r${i}@b.example\nAction: failed\nStatus: 5.1.1\nDiagnostic-Code: x; ${'y\u001B '.repeat(5000)}\n`;
     const status = `Reporting-MTA: dns; x\n${Array.from({ length: 5000 }, (_, i) => block(i)).join('')}`;

@@ -52,7 +52,7 @@ describe('notices to one owner', () => {
     ['2wd', 3, 'grace'],
     ['2wd', 4, 'reminder'],
     ['never', 7, 'grace'],
-  ])('with %s reminders, decides after %d days on: %s', (remind, days, kind) => {
+  ])('with the reminder interval %s, the notice decision after %d days is: %s', (remind, days, kind) => {
     const site = siteOf({ rules: [{ match: {}, grace: '60d', remind }] }, ['web']);
     site.see(poll(FIRST_POLL, [web(CVE)]));
 
@@ -61,7 +61,7 @@ describe('notices to one owner', () => {
     expect(said(owners)[0]).toMatch(new RegExp(`^${kind} `));
   });
 
-  it('sends notices two days before the due date, when it has passed, and three days later, all in one mail thread', () => {
+  it('sends patch notices two days before the due date, just after it, and three days later, all in one mail thread', () => {
     const site = siteOf({ rules: [{ match: {}, grace: '14d', remind: 'never' }] }, ['web']);
     const kinds = Array.from({ length: 24 }, (_, day) => {
       const decision = only(site.see(poll(dayAfter(day), [web(CVE)])).owners);
@@ -92,7 +92,7 @@ describe('notices to one owner', () => {
     expect(said(site.see(poll(dayAfter(4), [web(old)])).owners)[0]).toMatch(/^escalated /);
   });
 
-  it('notifies the owner when a deadline moves closer', () => {
+  it('notifies the owner when a patch deadline is brought forward', () => {
     const site = siteOf({}, ['web']);
     site.see(poll(FIRST_POLL, [web(CVE)]));
 
@@ -197,7 +197,7 @@ describe('the time at which notices are sent', () => {
     ['2026-11-20T08:59:59', 'the next digest is on Fri 20 Nov 2026 09:00 GMT'],
     ['2026-11-21T10:00:00', 'the next digest is on Mon 23 Nov 2026 09:00 GMT'],
     ['2026-12-25T10:00:00', 'the next digest is on Tue 29 Dec 2026 09:00 GMT'],
-  ])('postpones a digest at %s, because %s', (time, why) => {
+  ])('postpones a digest of patch notices at %s, because %s', (time, why) => {
     const site = siteOf({ holidays: ['2026-12-25', '2026-12-28'] }, ['web']);
 
     expect(only(site.see(at(time)).owners)).toMatchObject({ hold: 'digest', why });

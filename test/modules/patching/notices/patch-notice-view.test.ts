@@ -114,7 +114,7 @@ describe('the text of a patch notice', () => {
     expect(contact!.text).toContain('you are the contact person of the project');
   });
 
-  it('explains why a deadline moved closer, and does not call all servers overdue if only one is', () => {
+  it('explains why a patch deadline was brought forward, and does not call all servers overdue if only one is', () => {
     const rules = [
       { match: { tags: ['EGI-Critical'] }, grace: '3d' },
       { match: {}, grace: '30d' },

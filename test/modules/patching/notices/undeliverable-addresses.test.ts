@@ -26,7 +26,7 @@ describe('undeliverable addresses', () => {
     expect(addressKey(' Alice@Site.example ')).toBe('alice@site.example');
   });
 
-  it('marks an address that bounces, and stores the reason', () => {
+  it('marks an address that bounces as undeliverable, and stores the reason', () => {
     expect(markAfter(seen, undefined)).toEqual({
       state: 'bounced',
       since: seen.at,
@@ -52,7 +52,7 @@ describe('undeliverable addresses', () => {
     },
   );
 
-  it('marks a cleared address again only for problems that happen after it was cleared', () => {
+  it('marks a cleared address as undeliverable again only for problems that happen after it was cleared', () => {
     const cleared = mark({ state: 'clear', source: 'person', by: 'kim' });
     expect(markAfter({ ...seen, at: '2026-11-20T09:59:59.999Z' }, cleared)).toBeUndefined();
     expect(markAfter({ ...seen, at: cleared.since }, cleared)).toBeUndefined();

@@ -100,7 +100,7 @@ describe('severityOf', () => {
 });
 
 describe('the rules', () => {
-  it('applies the first policy rule that matches', () => {
+  it('applies the first patch policy rule that matches a finding', () => {
     const match = fc.record(
       {
         tags: fc.subarray(['High', 'Critical', 'Low'], { minLength: 1 }),

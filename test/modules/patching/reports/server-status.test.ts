@@ -9,7 +9,7 @@ const memory = () => new Memory({ servers: servers('web'), policy: policy() });
 const shown = (day: number, tags = ['High']) => poll(dayAfter(day), [host('web', [finding(CVE, { tags })])]);
 
 describe('rowEvaluator', () => {
-  it('evaluates stored findings as the last poll did, but without the details from the feed', () => {
+  it('evaluates stored findings in the same way as the last poll did, but without the details from the feed', () => {
     const site = memory();
     const evaluated = site.see(shown(0), { exemptions: [exemption] }).servers.get('web')!;
     const { shown: _, ...unshown } = evaluated.findings[0]!;

@@ -139,7 +139,7 @@ describe('a rolling update', () => {
     expect(machines.actions).toEqual(ROLLED);
   });
 
-  it('inspects the machines in a dry run, and changes nothing', async () => {
+  it('a dry run of a rolling update inspects the machines, and changes nothing', async () => {
     const { report } = await play(machines, {
       acting: false,
       options: { before: [{ on: 'aquilon', run: ['aq', 'compile'] }] },
@@ -190,7 +190,7 @@ describe('a rolling update', () => {
     expect(machines.actions).toEqual([]);
   });
 
-  it('skips a machine that an operator has claimed', async () => {
+  it('a rolling update skips a machine that an operator has claimed', async () => {
     const run = await play(machines, { claimed: 'ctl3' });
 
     expect(machines.actions).toEqual(['reboot ctl2', 'restart ctl1']);
@@ -210,7 +210,7 @@ describe('a rolling update', () => {
     expect(machines.actions).toEqual([]);
   });
 
-  it('changes nothing outside the maintenance window', async () => {
+  it('a rolling update changes nothing outside the maintenance window', async () => {
     const window = { name: 'nightly', zone: 'UTC', times: openAround(new Date()) };
     machines.onAction = () => {
       window.times = { ...window.times, days: [] };
@@ -292,7 +292,7 @@ describe('an unhealthy cluster', () => {
       (machines) => void (machines.host('ctl2').hasFailed = true),
       /: ctl2 \(etcd: etcd is failed\)\. /,
     ],
-  ])('%s fails the run, even if no machine needs an update', async (_, harm, error) => {
+  ])('%s fails a rolling update, even if no machine needs an update', async (_, harm, error) => {
     const machines = new ServiceMachines();
     harm(machines);
 
@@ -316,7 +316,7 @@ describe('an unhealthy cluster', () => {
     });
   });
 
-  it('fails the run even outside the maintenance window', async () => {
+  it('an unhealthy cluster fails a rolling update even outside the maintenance window', async () => {
     const window = { name: 'nightly', zone: 'UTC', times: { ...openAround(new Date()), days: [] } };
     const machines = new ServiceMachines();
     machines.host('ctl2').hasFailed = true;
@@ -337,7 +337,7 @@ describe('a rolling update with packages that restart their own service', () => 
   const guarded = ({ machines }: ServiceMachines): string[] =>
     machines.filter(({ isGuarded }) => isGuarded).map(({ name }) => name);
 
-  it('makes the packages available to one machine at a time if the command contains {{ machine }}, with the leader last', async () => {
+  it('makes new packages available to one machine at a time if the command contains {{ machine }}, with the cluster leader last', async () => {
     const machines = restarting();
 
     const run = await play(machines, { options: { ...OFFERED, before: [toOne] } });
@@ -353,7 +353,7 @@ describe('a rolling update with packages that restart their own service', () => 
     ]);
   });
 
-  it('does not make the packages available to claimed machines', async () => {
+  it('does not make new packages available to machines that an operator has claimed', async () => {
     const machines = restarting();
 
     await play(machines, { options: { ...OFFERED, before: [toOne] }, claimed: 'ctl3' });
@@ -361,7 +361,7 @@ describe('a rolling update with packages that restart their own service', () => 
     expect(machines.actions).toEqual(['packages restart ctl2', 'packages restart ctl1']);
   });
 
-  it('blocks those restarts when all machines get the packages at once, and then restarts one machine at a time', async () => {
+  it('keeps packages from restarting their services when all machines get them at once, and then restarts one machine at a time', async () => {
     const machines = restarting();
 
     const run = await play(machines, { options: { ...OFFERED, before: [toAll] } });
@@ -372,7 +372,7 @@ describe('a rolling update with packages that restart their own service', () => 
   });
 
   it.each(['packages of ctl1', 'allow restarts'])(
-    'still blocks those restarts if its daemon crashes in the step "%s"',
+    'keeps packages from restarting their services even if the daemon crashes in the step "%s"',
     async (step) => {
       const machines = restarting();
       let deaths = 0;
@@ -390,7 +390,7 @@ describe('a rolling update with packages that restart their own service', () => 
     },
   );
 
-  it('completes a run from an earlier release that distributed the packages without restart guards', async () => {
+  it('completes a run from an earlier release that distributed packages without blocking service restarts', async () => {
     const run = await play(machines, {
       options: { ...OFFERED, before: [toAll] },
       earlier: {
@@ -414,7 +414,7 @@ describe('a rolling update with packages that restart their own service', () => 
     expect(machines.actions).toEqual(ROLLED);
   });
 
-  it('also blocks those restarts if no probe can tell when the packages are installed', async () => {
+  it('keeps packages from restarting their services even if no probe can tell when they are installed', async () => {
     const machines = restarting();
     for (const one of machines.machines) one.runsOld = true;
     machines.onAction = (machine) => {
@@ -429,7 +429,7 @@ describe('a rolling update with packages that restart their own service', () => 
     expect(guarded(machines)).toEqual(['ctl1', 'ctl2', 'ctl3']);
   });
 
-  it('does not make the packages available to all machines at once if a restart guard cannot be set on one machine', async () => {
+  it('does not make new packages available to all machines at once if service restarts cannot be blocked on one machine', async () => {
     const machines = restarting();
     machines.host('ctl2').unguardable = 'its /usr/sbin/policy-rc.d lets packages stop etcd.service';
 
@@ -442,7 +442,7 @@ describe('a rolling update with packages that restart their own service', () => 
     expect(guarded(machines)).toEqual([]);
   });
 
-  it('fails if services restart despite their restart guards', async () => {
+  it('fails a rolling update if services restart although their restarts were blocked', async () => {
     const machines = restarting();
     for (const one of machines.machines) one.packagesRestart = 'by force';
     machines.host('ctl2').awaitsKernel = true;
@@ -454,7 +454,7 @@ describe('a rolling update with packages that restart their own service', () => 
     expect(machines.actions.filter((action) => !action.startsWith('packages restart'))).toEqual([]);
   });
 
-  it('does not make the packages available while a cluster is unhealthy', async () => {
+  it('does not make new packages available while a cluster is unhealthy', async () => {
     const machines = restarting();
     machines.host('ctl2').hasFailed = true;
 
@@ -485,7 +485,7 @@ describe('a rolling update with packages that restart their own service', () => 
       ['all at once', toAll, ['restart ctl3', 'restart ctl1']],
       ['one at a time', toOne, ['packages restart ctl3', 'packages restart ctl1']],
     ])(
-      'delays only that machine, and blocks restarts when its packages arrive later (machines get the packages %s)',
+      'delays only the machine that has not installed its packages, and blocks service restarts when they arrive later (machines get the packages %s)',
       async (place, offer, actions) => {
         const machines = breaking('ctl2');
 
@@ -506,7 +506,7 @@ describe('a rolling update with packages that restart their own service', () => 
       ['all at once', toAll],
       ['one at a time', toOne],
     ])(
-      'waits for that machine only after the other machines are updated (machines get the packages %s)',
+      'waits for a machine that has not installed its packages only after all other machines are updated (machines get the packages %s)',
       async (_, offer) => {
         const machines = breaking('ctl2');
         // The mirror is repaired only then, so a run that waited for ctl2 first would take an hour.
@@ -528,7 +528,7 @@ describe('a rolling update with packages that restart their own service', () => 
       },
     );
 
-    it('makes the packages available again in the next run, and waits for that machine last', async () => {
+    it('makes the packages available again in the next run if a machine has not installed them, and waits for that machine last', async () => {
       const place = 'offered again';
       const machines = breaking('ctl2');
       await play(machines, { place, options: { ...SOON, before: [toOne] } });
@@ -547,7 +547,7 @@ describe('a rolling update with packages that restart their own service', () => 
       expect(machines.actions.slice(4)).toEqual(['restart ctl2']);
     });
 
-    it('stops distributing the packages when a second machine is late', async () => {
+    it('stops distributing packages when a second machine does not install them in time', async () => {
       const machines = breaking('ctl2', 'ctl3');
 
       const { report } = await play(machines, { options: { ...SOON, before: [toOne] } });
@@ -558,7 +558,7 @@ describe('a rolling update with packages that restart their own service', () => 
       expect([machines.actions, guarded(machines)]).toEqual([[], ['ctl2', 'ctl3']]);
     });
 
-    it('stops if a restart guard cannot be set on that machine', async () => {
+    it('stops a rolling update if service restarts cannot be blocked on a machine that has not installed its packages', async () => {
       const machines = breaking('ctl2');
       machines.host('ctl2').unguardable = 'it does not run systemd';
 
@@ -575,7 +575,7 @@ describe('a rolling update with packages that restart their own service', () => 
     [{ snapshot: '1 December', snapshotProbe: 'probe' }, 'snapshot'],
     [{ snapshot: '--all', snapshotProbe: 'probe' }, 'snapshot'],
     [{ before: [{ on: 'aquilon', run: ['aq', '{{ snapshot }}'] }], snapshotProbe: 'probe' }, 'before'],
-  ])('rejects the invalid snapshot options %j', (options, fault) => {
+  ])('rejects the invalid package snapshot options %j', (options, fault) => {
     const { error } = rollServices.options.safeParse({ clusters: machines.clusters, ...options });
     expect(error?.issues[0]?.path[0]).toBe(fault);
   });

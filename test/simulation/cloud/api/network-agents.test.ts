@@ -64,7 +64,7 @@ describe('network agents', () => {
     ]);
   });
 
-  it('leaves a network agent stopped after a reboot if that fault is injected, until the agent is started', async () => {
+  it('can simulate a network agent that stays stopped after a reboot until somebody starts it', async () => {
     simulator.faults.rules.push({ what: 'no network agent', when: { hypervisor: 'hv04' } });
     machine('hv04').reboot();
     pass(200);

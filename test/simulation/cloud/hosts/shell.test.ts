@@ -128,7 +128,7 @@ describe('the simulated shell', () => {
     'cat </dev/null; echo $?',
     'echo a\\\nb',
     'echo semi\\;colon "a;b" \'c|d\'',
-  ])('runs %j like /bin/sh', async (script) => {
+  ])('the simulated shell runs %j like /bin/sh', async (script) => {
     const args = ['first arg', 'second'];
 
     const done = await work(script, { args });
@@ -150,7 +150,7 @@ describe('the simulated shell', () => {
     'echo "a',
     'if true; then echo',
     'echo )',
-  ])('rejects %j as unsupported without running any of it', async (script) => {
+  ])('the simulated shell rejects %j as unsupported without running any of it', async (script) => {
     const { exit, stdout, stderr } = await work(`echo begun; ${script}`);
 
     expect([exit, stdout]).toEqual([2, '']);
@@ -167,7 +167,7 @@ describe('the simulated shell', () => {
     });
   });
 
-  it('expands file name patterns', async () => {
+  it('the simulated shell expands file name patterns', async () => {
     expect(await work('echo /proc/[0-9]*/comm /boot/vmlinuz-6.1.0-?-*')).toMatchObject({
       stdout: '/proc/1/comm /proc/412/comm /boot/vmlinuz-6.1.0-9-amd64\n',
     });
@@ -175,17 +175,17 @@ describe('the simulated shell', () => {
 });
 
 describe('the product’s commands on a simulated hypervisor', () => {
-  it('returns the boot ID', async () => {
+  it('a simulated hypervisor returns its boot ID', async () => {
     expect(parseBoot(await work(BOOT_PROBE))).toEqual({ bootId: 'boot-1', running: '6.1.0-9-amd64' });
   });
 
-  it('returns the newest installed kernel as the next kernel', async () => {
+  it('a simulated hypervisor returns the newest installed kernel as the next kernel', async () => {
     const answer = await work(NEED_PROBE, { args: ['auto', ''] });
 
     expect(parseNeed(answer)).toMatchObject({ need: 'yes', next: '6.1.0-28-amd64' });
   });
 
-  it.each([0, 1000])('lists the running guests, also for user %i', async (uid) => {
+  it.each([0, 1000])('a simulated hypervisor lists its running guests for the user ID %i', async (uid) => {
     const answer = await work(GUESTS_PROBE, { args: [''], uid });
 
     expect(parseHostGuests(answer)).toMatchObject({
@@ -195,7 +195,7 @@ describe('the product’s commands on a simulated hypervisor', () => {
     });
   });
 
-  it('shows libvirt’s guests only to root', async () => {
+  it('a simulated hypervisor shows its libvirt guests only to root', async () => {
     expect(await work('virsh list --name', { uid: 1000 })).toMatchObject({ exit: 0, stdout: '\n' });
   });
 
@@ -204,7 +204,7 @@ describe('the product’s commands on a simulated hypervisor', () => {
     ['another', 'nothing', 75, 0],
     ['boot-1', 'qemu-system-x86', 76, 0],
   ])(
-    'handles a reboot request for boot %s while boot %s is running with exit code %i',
+    'a simulated hypervisor answers a reboot request for boot %s, while boot %s is running, with exit code %i',
     async (bootId, runs, exit, reboots) => {
       const on = machine({
         files: () => new Map(Object.entries({ ...FILES, '/proc/412/comm': `${runs}\n` })),
@@ -217,7 +217,7 @@ describe('the product’s commands on a simulated hypervisor', () => {
     },
   );
 
-  it('refuses a reboot by a user other than root', async () => {
+  it('a simulated hypervisor refuses a reboot by a user other than root', async () => {
     const on = machine();
 
     expect(await work('/sbin/reboot', { on, uid: 1000 })).toMatchObject({

@@ -256,7 +256,7 @@ describe('a release announced by the vendor’s bot', () => {
     });
   });
 
-  it('also recognizes an announcement that uses the current product name', async () => {
+  it('recognizes an announcement that uses the current product name', async () => {
     expect(await read(sample('announce-26.1.0-multipart.eml'), vendor)).toMatchObject({
       kind: 'release',
       version: '26.1.0',
@@ -403,7 +403,7 @@ describe('mails that are not announcements', () => {
       { subject: 'AI Factory survey', body: 'Please take part.' },
       'the mail does not name a release',
     ],
-  ])('ignores %s', async (_, wanted, why) => {
+  ])('does not treat %s as a release announcement', async (_, wanted, why) => {
     expect(await read(mail(wanted))).toMatchObject({ kind: 'ignore', download: false, why });
   });
 });
@@ -476,7 +476,7 @@ describe('untrusted mails and links', () => {
       },
       'the mail failed the DMARC check',
     ],
-  ])('rejects %s', async (_, wanted, why) => {
+  ])('rejects %s as an untrusted announcement', async (_, wanted, why) => {
     const told = await read(mail({ body: releaseText('2.4.9'), ...wanted }));
 
     expect(told).toMatchObject({ kind: 'reject', download: false, why });

@@ -467,7 +467,7 @@ describe('downloading from an unreliable mirror', () => {
     expect(archiveRequests('2.4.0').at(-1)?.range).toMatch(/^bytes=\d+-$/);
   });
 
-  it('repeats the request after a timeout if the mirror stalls', async () => {
+  it('repeats a download request after a timeout if the mirror stalls', async () => {
     const stall: Oddity = (_request, response) => {
       response.writeHead(200, { 'content-length': big.length });
       response.write(big.subarray(0, 100));
@@ -599,7 +599,7 @@ describe('downloading from an unreliable mirror', () => {
     expect(await obtain(good())).toMatchObject({ state: 'verified' });
   });
 
-  it('fails with a permanent error if the mirror denies access', async () => {
+  it('fails a bundle download with a permanent error if the mirror denies access', async () => {
     mirror.odd(pathOf('2.4.0'), answer(403));
 
     await expect(obtain({ ...good(), url: `${good().url}?sig=hush` })).rejects.toMatchObject({
@@ -616,7 +616,7 @@ describe('downloading from an unreliable mirror', () => {
     ['does not use https', () => 'file:///etc/passwd'],
     ['user name or password', () => `https://a@downloads.test:${mirror.port}/x`],
     ['without a valid Location header', () => 'https://['],
-  ])('refuses a redirect with the reason "%s"', async (words, location) => {
+  ])('refuses a redirect during a bundle download with the reason "%s"', async (words, location) => {
     mirror.odd(pathOf('2.4.0'), answer(302, { location: location() }));
 
     const got = await obtain(good());
@@ -638,7 +638,7 @@ describe('downloading from an unreliable mirror', () => {
     expect(hosts).toEqual(['other.test']);
   });
 
-  it('follows up to five redirects between allowed hosts', async () => {
+  it('follows up to five redirects between allowed hosts when downloading a bundle', async () => {
     const hop = (location: string) => answer(302, { location });
     mirror.odd(
       pathOf('2.4.0'),
@@ -689,7 +689,7 @@ describe('downloading from an unreliable mirror', () => {
     });
   });
 
-  it('fails with a retryable error if the mirror is down', async () => {
+  it('fails a bundle download with a retryable error if the mirror is down', async () => {
     const bundles = open({
       addresses: {},
       resolve: async () => {

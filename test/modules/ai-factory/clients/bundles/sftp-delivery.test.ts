@@ -111,7 +111,7 @@ describe('copying a bundle over SFTP', () => {
     expect(sent.at(-1)).toBe(bytes.length);
   });
 
-  it('removes a corrupted upload and reports a retryable error', async () => {
+  it('removes a corrupted bundle upload and reports a retryable error', async () => {
     const damaged = { ...archive(), sha256: 'f'.repeat(64) };
 
     await expect(deliveryTo(bastion).put(damaged, noProgress, silent)).rejects.toMatchObject({
@@ -121,7 +121,7 @@ describe('copying a bundle over SFTP', () => {
     expect(there()).toEqual([]);
   });
 
-  it('uploads through the jump host, or directly if the jump host is the target', async () => {
+  it('uploads a bundle through the jump host, or directly if the jump host is the target', async () => {
     const jump = `127.0.0.1:${bastion.port}`;
 
     await deliveryTo(bastion, { jump }).put(archive(), noProgress, silent);
@@ -136,7 +136,7 @@ describe('copying a bundle over SFTP', () => {
     expect(there()).toEqual([NAME]);
   });
 
-  it('fails if the bastion does not offer SFTP', async () => {
+  it('fails to upload a bundle if the bastion host does not offer SFTP', async () => {
     await expect(deliveryTo(noSftp).put(archive(), noProgress, silent)).rejects.toMatchObject({
       retryable: false,
       message: expect.stringContaining('cannot open an SFTP session on bastion'),
@@ -151,7 +151,7 @@ describe('copying a bundle over SFTP', () => {
     expect(await deliveryTo(bastion).put(archive(), noProgress, silent)).toBe(join(dir, NAME));
   });
 
-  it('stops the upload when it is aborted', async () => {
+  it('stops a bundle upload when it is aborted', async () => {
     const stop = new AbortController();
     const delivering = deliveryTo(bastion).put(archive(), () => stop.abort(new Error('enough')), stop.signal);
 

@@ -144,7 +144,7 @@ describe('unpacking a bundle', () => {
     }
   });
 
-  it('unpacks into an existing folder only if the folder is empty', async () => {
+  it('unpacks a bundle into an existing folder only if the folder is empty', async () => {
     const { file, into } = place(tgz(good));
     mkdirSync(into, { recursive: true });
     await unpackBundle(file, into, { signal });
@@ -153,7 +153,7 @@ describe('unpacking a bundle', () => {
     expect(below(into)).toEqual({ good: 'good' });
   });
 
-  it('reports progress while unpacking', async () => {
+  it('reports progress while unpacking a bundle', async () => {
     const seen: number[] = [];
     const archive = tgz(good, { name: 'zeros', body: Buffer.alloc(5_000_000) });
 

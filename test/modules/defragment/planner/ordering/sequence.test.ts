@@ -89,7 +89,7 @@ describe('the ordering of migrations', () => {
     expect(tried(fleet, { a: 'hv2', b: 'hv1' }, FEW).waves[0]).toEqual(['b hv2>hv4']);
   });
 
-  it('leaves servers in place and gives the reason if there is no valid order', () => {
+  it('leaves servers in place and gives the reason if their migrations have no valid order', () => {
     const fleet = fleetOf(three().slice(0, 2), [server('a', 'hv1', 8), server('b', 'hv2', 6)]);
 
     expect(tried(fleet, { a: 'hv2', b: 'hv1' }, FEW)).toEqual({
@@ -120,7 +120,7 @@ describe('the ordering of migrations', () => {
     ];
     const together = [{ id: 'g', policy: 'affinity', members: ['a1', 'a2', 'a3'] }];
 
-    it('moves the members of an affinity group in consecutive waves, starting with the longest migration', () => {
+    it('moves the members of an affinity group in consecutive batches, starting with the longest migration', () => {
       const found = tried(
         fleetOf(three(), trio, together),
         { a1: 'hv3', a2: 'hv3', a3: 'hv3', b: 'hv1' },
@@ -190,7 +190,7 @@ describe('the ordering of migrations', () => {
   const fleets = smallFleets({ hypervisors: [2, 6], servers: [4, 16] });
   const wish = fc.array(fc.option(fc.nat(5), { freq: 2 }), { minLength: 16, maxLength: 16 });
 
-  it('never passes through an invalid placement, and either moves each server to its target or explains why not', () => {
+  it('the order of migrations never passes through an invalid placement, and either moves each server to its target or explains why not', () => {
     fc.assert(
       fc.property(fleets, wish, limits, fc.boolean(), (fleet, wishes, limits, isFeasible) => {
         const model = modelOf(fleet, POLICY);
@@ -224,7 +224,7 @@ describe('the ordering of migrations', () => {
     );
   });
 
-  it('returns the same order for the same input', () => {
+  it('returns the same order of migrations for the same input', () => {
     fc.assert(
       fc.property(fleets, wish, limits, (fleet, wishes, limits) => {
         const model = modelOf(fleet, POLICY);

@@ -88,7 +88,7 @@ describe('the lower bounds on the duration of a plan', () => {
 });
 
 describe('wavesOf', () => {
-  it('puts migrations of similar duration into the same wave, regardless of their input order', () => {
+  it('puts migrations of similar duration into the same batch, regardless of their input order', () => {
     const timed = [...alone(0, 9, 20, 90), ...alone(1, 8, 90, 20), ...alone(2, 7, 20, 90)];
 
     expect(lengths(wavesFor(timed, FEW))).toEqual([
@@ -113,11 +113,11 @@ describe('wavesOf', () => {
     expect(oneByOne(waves)).toBe(100);
   });
 
-  it('returns a single wave if there is no concurrency limit', () => {
+  it('puts all migrations into a single batch if there is no concurrency limit', () => {
     expect(lengths(wavesFor(alone(0, 1, 30, 20, 10), ANY))).toEqual([[30, 20, 10]]);
   });
 
-  it('comes close to the shortest possible duration if only the total concurrency is limited', () => {
+  it('the migration schedule comes close to the shortest possible duration if only the total concurrency is limited', () => {
     const random = randomFrom(3);
     const timed = Array.from({ length: 300 }, (_, i) => alone(2 * i, 2 * i + 1, 10 + 200 * random())).flat();
 
@@ -142,7 +142,7 @@ describe('wavesOf', () => {
     inPerHypervisor: fc.integer({ min: 1, max: 3 }),
   });
 
-  it('schedules each migration once, after its dependencies and within the limits, and never beats the lower bounds', () => {
+  it('schedules each migration once, after its dependencies and within the limits, and never takes less time than the theoretical minimum', () => {
     fc.assert(
       fc.property(legs, limits, (given, limits) => {
         const timed = given.map((leg, i) => ({ ...leg, waits: leg.waits.filter((before) => before < i) }));

@@ -55,7 +55,7 @@ function hard(): LinearProgram {
 }
 
 describe('the solver', () => {
-  it('finds the same integer optimum as a brute-force search', () => {
+  it('the solver finds the same integer optimum as a brute-force search', () => {
     const random = randomFrom(7);
     for (let round = 0; round < 20; round++) {
       const things = Array.from(
@@ -69,7 +69,7 @@ describe('the solver', () => {
     }
   });
 
-  it('returns a bound and reduced costs for a linear relaxation', () => {
+  it('the solver returns a bound and reduced costs for a linear relaxation', () => {
     const { objective, bound, x, reducedCost } = solve(
       bag(
         [
@@ -90,13 +90,16 @@ describe('the solver', () => {
   it.each([
     { rows: 'are satisfied by zero', lower: -1, status: 'optimal' },
     { rows: 'require a positive value', lower: 1, status: 'infeasible' },
-  ])('reports a program without variables as $status if its constraints $rows', ({ lower, status }) => {
-    const draft = new ProgramDraft();
-    draft.row(lower, 5, new Entries());
-    expect(solve(draft.done(), {}).status).toBe(status);
-  });
+  ])(
+    'the solver reports a linear program without variables as $status if its constraints $rows',
+    ({ lower, status }) => {
+      const draft = new ProgramDraft();
+      draft.row(lower, 5, new Entries());
+      expect(solve(draft.done(), {}).status).toBe(status);
+    },
+  );
 
-  it('reports an impossible program as infeasible', () => {
+  it('the solver reports a linear program that has no solution as infeasible', () => {
     const draft = new ProgramDraft();
     const both = new Entries();
     both.add(draft.column(1, 1), 2);
@@ -105,7 +108,7 @@ describe('the solver', () => {
     expect(solve(draft.done(), {}).status).toBe('infeasible');
   });
 
-  it('returns the best known solution when it reaches the node limit, and returns the same solution every time', () => {
+  it('the solver returns the best known solution when it reaches the node limit, and returns the same solution every time', () => {
     const first = solve(hard(), { nodes: 30, seed: 5 });
     expect(first.status).toBe('feasible');
     expect(first.bound).toBeLessThan(first.objective);
@@ -114,7 +117,7 @@ describe('the solver', () => {
     expect(solve(hard(), { nodes: 1, start }).objective).toBeLessThanOrEqual(first.objective);
   });
 
-  it('stops on request, and returns its initial solution', () => {
+  it('the solver stops on request, and returns its initial solution', () => {
     const start = solve(hard(), { nodes: 1 }).x;
     let asked = 0;
     const { status, objective } = solve(hard(), {
@@ -129,7 +132,7 @@ describe('the solver', () => {
     expect(objective).toBeLessThan(Infinity);
   });
 
-  it('solves a program that is reduced to some of its variables, and drops constraints that become empty', () => {
+  it('solves a linear program that is reduced to some of its variables, and drops constraints that become empty', () => {
     const draft = new ProgramDraft();
     const [a, b] = [draft.column(-1, 5), draft.column(-1, 5)];
     const onlyA = new Entries();

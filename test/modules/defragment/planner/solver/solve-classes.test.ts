@@ -96,7 +96,7 @@ describe('solveClasses', () => {
     { how: 'considers only a few targets', more: { isSketch: true } },
     { how: 'has a very low search limit', more: { nodes: 0 } },
   ])(
-    'returns a valid placement within the migration limit when it $how, and does not claim that the placement is optimal',
+    'the solver returns a valid placement within the migration limit when it $how, and does not claim that the placement is optimal',
     ({ more }) => {
       for (const { fleet } of FLEETS) {
         const start = startOf(fleet);
@@ -110,7 +110,7 @@ describe('solveClasses', () => {
     },
   );
 
-  it('finds the optimum of a large program by considering only the relevant variables', () => {
+  it('finds the optimum of a large linear program by considering only the relevant variables', () => {
     const names = Array.from({ length: 75 }, (_, h) => `hv${h}`);
     // 70 sizes; three servers fit on a hypervisor, never four.
     const fleet = fleetOf(
@@ -199,7 +199,7 @@ describe('solveClasses', () => {
 describe('improveWithSolver', () => {
   const limits = { maxMoves: ALL, most: ALL, bound: ALL, seed: 1, isOver: () => false };
 
-  it('improves a placement to the optimum', () => {
+  it('the solver improves a placement of servers until it is optimal', () => {
     for (const { fleet } of FLEETS) {
       const { placement } = improveWithSolver(startOf(fleet), limits, solve);
       expect(endOf(placement)).toEqual(bestEnd(fleet));
@@ -207,11 +207,14 @@ describe('improveWithSolver', () => {
     }
   });
 
-  it.each([2, 3, 4])('improves a placement to the optimum, given an upper bound of %i', (bound) => {
-    const { placement, isProven } = improveWithSolver(startOf(HALF), { ...limits, bound }, solve);
-    expect(endOf(placement)).toEqual({ emptied: 2, moves: 4 });
-    expect(isProven).toBe(true);
-  });
+  it.each([2, 3, 4])(
+    'the solver improves a placement of servers until it is optimal, given an upper bound of %i',
+    (bound) => {
+      const { placement, isProven } = improveWithSolver(startOf(HALF), { ...limits, bound }, solve);
+      expect(endOf(placement)).toEqual({ emptied: 2, moves: 4 });
+      expect(isProven).toBe(true);
+    },
+  );
 
   it('reduces the number of migrations if no more hypervisors can be emptied', () => {
     const start = startOf(HALF);
@@ -222,7 +225,7 @@ describe('improveWithSolver', () => {
     expect(isProven).toBe(true);
   });
 
-  it('stops the search on request', () => {
+  it('the solver stops searching for a better placement on request', () => {
     const start = startOf(HALF);
     expect(improveWithSolver(start, { ...limits, isOver: () => true }, solve)).toEqual({
       placement: start,
@@ -240,7 +243,7 @@ describe('classBound', () => {
         );
   });
 
-  it('returns no bound if the linear constraints cannot express all placement rules', () => {
+  it('returns no upper bound on empty hypervisors if linear constraints cannot express all placement rules', () => {
     const overFull = fleetOf(
       [hypervisor('a', { vcpus: 2 }), hypervisor('b')],
       [server('a1', 'a', 3), server('b1', 'b', 2)],
@@ -279,7 +282,7 @@ describe('classOrder', () => {
     expect(classOrder(model, { maxMoves: 300 }, solve)).toEqual(order);
   });
 
-  it('returns no order when the solver is stopped', () => {
+  it('returns no order for emptying hypervisors when the solver is stopped', () => {
     const stopped = () => solve(IMPOSSIBLE, {});
     expect(classOrder(startOf(HALF).model, { maxMoves: ALL }, stopped)).toBeUndefined();
   });

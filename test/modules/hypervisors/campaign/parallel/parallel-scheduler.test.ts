@@ -105,7 +105,7 @@ describe('a second drain in parallel', () => {
       { hosts: { room: RACK }, parallel: { links: [{ prefix: 'rack-', migrations: 1 }] } },
     ],
   ])(
-    'the checker and the scheduler each reject a second drain, with a reason that contains "%s"',
+    'the rule checker and the scheduler both reject a second parallel drain, with a reason that contains "%s"',
     (objection, reason, change) => {
       const next = nextDrain(['hv2'], ...situation(change));
 
@@ -123,7 +123,7 @@ describe('a second drain in parallel', () => {
     });
   });
 
-  it('prefers an up-to-date target of the same kind to a target that is fuller', () => {
+  it('prefers an up-to-date migration target in the same aggregates as the source to a fuller target', () => {
     const hosts = { gpu: { aggregates: ['gpu'], used: size(64) }, rebooted: {} };
     const next = nextDrain(['hv2'], ...situation({ hosts, state: { pending: new Set(['room']) } }));
 

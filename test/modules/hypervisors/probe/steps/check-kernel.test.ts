@@ -79,7 +79,7 @@ describe('the files of the next kernel', () => {
     },
   );
 
-  it('names boot files that are empty', async () => {
+  it('names the boot files of the next kernel that are empty', async () => {
     host.install(K);
     host.put(INITRAMFS, '');
 

@@ -114,7 +114,7 @@ async function serversOnPage(link: string): Promise<string[]> {
 describe('links in mails to owners', () => {
   const answer = { answer: 'not-mine' };
 
-  it('shows what was sent when a link is opened, and changes nothing', async () => {
+  it('shows an owner what was sent when a link in a mail is opened, and changes nothing', async () => {
     const mails = await patchRunOn(0);
     const { text } = await open(linkTo(ALICE, mails, 'verify'));
     const link = linkTo(ALICE, mails);
@@ -129,7 +129,7 @@ describe('links in mails to owners', () => {
     expect(api.testBed.logged.join()).not.toContain(link);
   });
 
-  it('rejects a link that is forged, signed with another key, meant for another purpose or expired', async () => {
+  it('rejects a reply link that is forged, signed with another key, meant for another purpose or expired', async () => {
     const mails = await patchRunOn(0);
     const link = linkTo(ALICE, mails);
     const token = link.split('/').at(-1)!;
@@ -211,7 +211,7 @@ describe('links in mails to owners', () => {
     expect(textTo(ALICE, await patchRunOn(2)).match(/We agree/g)).toHaveLength(1);
   });
 
-  it('ignores replies from a test copy, a former owner or an erased person', async () => {
+  it('ignores replies to a test copy of a mail, and replies from a former owner or a person whose data was erased', async () => {
     expect(await submit(linkTo(LEAD, await patchRunOn(0, { to: LEAD })), answer)).toMatchObject({
       status: 409,
     });

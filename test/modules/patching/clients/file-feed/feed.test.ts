@@ -149,7 +149,7 @@ describe('a CSV file', () => {
     expect((await hostOf('host,id,url', `a,CVE-1,${url}`))?.findings).toEqual([{ id: 'CVE-1', tags: [] }]);
   });
 
-  it('truncates overlong names in a CSV file', async () => {
+  it('truncates names that are too long in a CSV file', async () => {
     const long = 'x'.repeat(9000);
     const host = await hostOf('host,id,tags,package,score', `${long},${long},${long},${long},7`);
     const [finding] = host?.findings ?? [];
@@ -159,7 +159,7 @@ describe('a CSV file', () => {
     ).toEqual([255, 128, 64, 255]);
   });
 
-  it('skips only invalid cells and rows without a host, and reports them', async () => {
+  it('skips only invalid cells and rows without a host in a CSV file, and reports them', async () => {
     const { complete, hosts, warnings } = await poll(
       'host,id,score,last_report\na,CVE-1,11,\nb,CVE-2,7,\n,CVE-3,,\nd,CVE-4,,yesterday\ne,CVE-5,x,\n',
     );
@@ -439,7 +439,7 @@ describe('an NDJSON file', () => {
 describe('a feed that reads a file', () => {
   const LINE = '{"host":"a"}\n';
 
-  it('returns the same poll for an unchanged file', async () => {
+  it('a file feed returns the same result if the file has not changed', async () => {
     const file = join(dir, 'list');
     writeFileSync(file, LINE);
     const yesterday = new Date(Date.now() - DAY_MS);
@@ -452,7 +452,7 @@ describe('a feed that reads a file', () => {
     expect(polls[0]?.complete).toBe(true);
   });
 
-  it('fails if the file is older than `staleAfter`', async () => {
+  it('a file feed fails if the file is older than `staleAfter`', async () => {
     const file = join(dir, 'list');
     writeFileSync(file, LINE);
     const then = new Date('2024-11-27T06:00:00Z');
@@ -463,7 +463,7 @@ describe('a feed that reads a file', () => {
     );
   });
 
-  it('closes no findings if the file lists only new findings', async () => {
+  it('closes no vulnerability findings if the feed file lists only new findings', async () => {
     expect(await poll(LINE, { complete: false })).toMatchObject({ complete: false, warnings: [] });
   });
 
@@ -471,7 +471,7 @@ describe('a feed that reads a file', () => {
     await expect(poll('host,id\n', { listsClean: true })).rejects.toThrow('the file lists no hosts');
   });
 
-  it('throws a retryable error if the file is missing', async () => {
+  it('a file feed throws a retryable error if the file is missing', async () => {
     const feed = openFileFeed('scans', { ...SETTINGS, place: { file: join(dir, 'none') } });
 
     await expect(feed.poll(never)).rejects.toMatchObject({
@@ -521,7 +521,7 @@ describe('a feed that reads a URL', () => {
     await expect(polling).rejects.toMatchObject({ message: expect.not.stringContaining('t0ken') });
   });
 
-  it('throws a retryable error if the download is interrupted', async () => {
+  it('a URL feed throws a retryable error if the download is interrupted', async () => {
     const url = await listen((_, response) => {
       response.write('{"host":"a"}\n', () => response.destroy());
     });

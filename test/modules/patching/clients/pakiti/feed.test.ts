@@ -244,7 +244,7 @@ describe('quirks of Pakiti', () => {
     expect(await poll(server, { hostGroup: 'web' })).toMatchObject({ complete: true, hosts: [] });
   });
 
-  it('no longer lists a host after it has been patched', async () => {
+  it('a Pakiti feed no longer lists a host after it has been patched', async () => {
     const server = await pakiti();
     server.report({ host: VM, at: NEWER, cves: ['CVE-2024-6387'] });
     expect((await poll(server)).hosts).toHaveLength(1);
@@ -307,14 +307,14 @@ describe('quirks of Pakiti', () => {
     ]);
   });
 
-  it('reads a quoted architecture that contains a comma as one cell', async () => {
+  it("reads a quoted CPU architecture that contains a comma as one cell of Pakiti's CSV", async () => {
     const server = await pakiti();
     server.report({ host: VM, arch: 'x86_64, Intel Xeon', at: NEWER, cves: ['CVE-2024-6387'] });
 
     expect((await poll(server)).hosts).toMatchObject([{ lastReport: '2025-11-21T09:39:37.000Z' }]);
   });
 
-  it('reads the package from the end of a line that contains an unquoted comma', async () => {
+  it('reads the package from the end of a Pakiti CSV line that contains an unquoted comma', async () => {
     const server = await pakiti();
     server.report({ host: VM, os: 'Rocky, "Blue Onyx"', at: NEWER, cves: ['CVE-2024-6387'] });
     server.vulnerable({
@@ -570,7 +570,7 @@ describe('incomplete responses from Pakiti', () => {
   });
 });
 
-it('decodes all XML entities in an export that contains many of them', async () => {
+it('decodes all XML entities in a Pakiti export that contains many of them', async () => {
   const server = await pakiti();
   for (let n = 0; n < 3000; n += 1)
     server.tag({ cve: `CVE-2025-${n}`, tag: 'High', reason: 'a & b & c & d' });
@@ -625,7 +625,7 @@ describe('a finding that disappears from the Pakiti list', () => {
 it.each([
   [['bpftool', 'kernel-cross-headers', 'kernel-rt', 'kernel'], 'kernel'],
   [['curl', 'libcurl'], undefined],
-])('for the affected packages %j, reports the package %s', async (packages, named) => {
+])('if Pakiti lists the affected packages %j, reports the package %s', async (packages, named) => {
   const server = await pakiti();
   const cve = 'CVE-2024-6387';
   server.vulnerable(...packages.map((name) => ({ cve, os: 'Rocky Linux 9.3', package: name, fixed: '1-1' })));

@@ -286,7 +286,7 @@ describe('the check of placement rules', () => {
       where('apart', { members: ['a1', 'n1'] }),
       ['1 n1: the anti-affinity group apart allows 1 member on hv2, and a1 is already there'],
     ],
-  ])('%s', (_, data, found) => {
+  ])('the plan check %s', (_, data, found) => {
     expect(whys(data).toSorted()).toEqual(found.toSorted());
   });
 
@@ -511,7 +511,7 @@ describe('the check of the plan itself', () => {
       { ...plan, held: plan.held.map((each, i) => (i === 0 ? { ...each, why: ' ' } : each)) },
       '– –: held: an entry has an empty reason',
     ],
-  ])('%s', (_, edited, found) => {
+  ])('the plan check %s', (_, edited, found) => {
     expect(whys(small(), edited)).toContain(found);
   });
 

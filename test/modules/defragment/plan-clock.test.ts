@@ -33,7 +33,7 @@ describe('the estimated duration of a plan', () => {
       [[move('a', 'hv1', 'hv3', 90)], [move('b', 'hv2', 'hv1', 30)]],
       120,
     ],
-  ])('%s', (_, waves, seconds) => {
+  ])('the estimated duration of a plan %s', (_, waves, seconds) => {
     expect(makespanOf(waves, { limits })).toBe(seconds);
   });
 

@@ -134,7 +134,7 @@ describe('an EDPM deployment', () => {
       { state: 'runs', why: '' },
       false,
     ],
-  ])('%s', (_, found, jobs, deployed, over) => {
+  ])('an EDPM deployment %s', (_, found, jobs, deployed, over) => {
     const [one] = deploymentsIn([found], jobs && activeNodeSets(jobs), BEFORE);
 
     expect(one).toMatchObject(deployed);

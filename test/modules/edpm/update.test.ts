@@ -234,7 +234,7 @@ describe('a minor EDPM update', () => {
         ),
       },
     ],
-  ])('%s', (_, world, act) => {
+  ])('a minor EDPM update %s', (_, world, act) => {
     expect(nextAction(seen(world), '1.0.1', world)).toMatchObject(act);
   });
 });
@@ -304,7 +304,7 @@ describe('the update of the system packages', () => {
       [],
       { act: 'nothing' },
     ],
-  ])('%s', (_, world, sets, act) => {
+  ])('an EDPM package update %s', (_, world, sets, act) => {
     expect(nextSystemAction(seen(world), 'run-1', { nodeSets: sets })).toMatchObject(act);
   });
 });

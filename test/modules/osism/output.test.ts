@@ -72,7 +72,7 @@ describe('a play for which `osism apply` has stopped waiting', () => {
     ['counts as running while OSISM restarts', answer(1), answer(126), 'runs'],
     ['is recognised as lost if its worker has disappeared', idle, answer(0, begun), 'gone'],
     ['has an unknown state if OSISM keeps no history', idle, answer(2), undefined],
-  ])('%s', (_, running, history, state) => {
+  ])('an Ansible play that outlasts `osism apply` %s', (_, running, history, state) => {
     expect(stateOf(PLAY, { running, history })).toBe(state);
   });
 });

@@ -74,7 +74,7 @@ describe('the detection of unexpected restarts', () => {
       [mariadb, { name: 'exporter', invocation: '2' }],
       [],
     ],
-  ])('%s', (_, units, whys) => {
+  ])('the check for unexpected restarts %s', (_, units, whys) => {
     expect(restartedSince(starts, snapshotOf(...units)).map(({ why }) => why)).toEqual(whys);
   });
 });

@@ -24,7 +24,7 @@ describe('the order of a rolling update', () => {
     ['puts the machine that leads the most clusters last', ['db: a* b* c', 'bus: a* b c'], 'a b c', 'c b a'],
     ['puts an unhealthy machine first', ['db: a b? c*'], 'a b c', 'b a c'],
     ['includes a machine if its own cluster is healthy', ['db: a b c?', 'bus: d e f'], 'a d', 'd'],
-  ])('%s', (_, clusters, wanted, order) => {
+  ])('the order of a rolling update %s', (_, clusters, wanted, order) => {
     expect(rollingOrder(clusters.map(clusterOf), wanted.split(' ')).order).toEqual(order.split(' '));
   });
 

@@ -178,7 +178,7 @@ describe('an updated machine', () => {
       snapshotOf({}, { a: { units: [{ ...OLD, invocation: '2' }] } }),
       undefined,
     ],
-  ])('%s', (_, turn, observed, why) => {
+  ])('an updated machine %s', (_, turn, observed, why) => {
     expect(whyNotBack(SERVICES, observed, turn)).toBe(why);
   });
 });

@@ -49,12 +49,12 @@ it.each<[string, readonly NewLogEvent[], string]>([
     `guest ${a} died on hv02`,
   ],
   [
-    'two that are out at once',
+    'two hypervisors that are out of service at once',
     [{ what: 'reboot asked', hypervisor: 'hv02' }, ...boot('hv01')],
     'out at once, 1 allowed: hv02, hv01',
   ],
   [
-    'a migration while another one is under way',
+    'a second migration of a server that is already migrating',
     [...boot('hv01'), begin(a), begin(a)],
     `server ${a} was migrated twice at once`,
   ],

@@ -61,14 +61,18 @@ function idle(own: Partial<RehearsalOutcome>): RehearsalOutcome {
 
 describe('the predicted end', () => {
   it.each<{ what: string; given: RehearsalOutcome; at: string | undefined }>([
-    { what: 'when the last one was back', given: course(), at: '2026-12-02T01:00:00.000Z' },
     {
-      what: 'when the last one was back, though some never will be',
+      what: 'the time at which the last hypervisor was back in service',
+      given: course(),
+      at: '2026-12-02T01:00:00.000Z',
+    },
+    {
+      what: 'the end of the last reboot, even if some hypervisors can never be rebooted',
       given: course({ end: 'nothing changes', unfinished: left('hv1') }),
       at: '2026-12-02T01:00:00.000Z',
     },
     {
-      what: 'as much later as what is left takes, where the nights did not suffice',
+      what: 'extrapolated from the remaining work if too few nights were simulated',
       given: course({
         end: 'no more nights',
         lastBackAt: '2026-11-26T12:00:00.000Z',
@@ -77,13 +81,13 @@ describe('the predicted end', () => {
       }),
       at: '2026-11-27T12:00:00.000Z',
     },
-    { what: 'at once where nothing is to do', given: idle({ needed: 0 }), at: FROM },
+    { what: 'its start if there is nothing to do', given: idle({ needed: 0 }), at: FROM },
     {
-      what: 'never where the nights did not suffice for one',
+      what: 'unknown if no hypervisor was rebooted in the simulated nights',
       given: idle({ end: 'no more nights', unfinished: left('a') }),
       at: undefined,
     },
-  ])('$what', ({ given, at }) => {
+  ])('the predicted end of a campaign is $what', ({ given, at }) => {
     const found = finishedAt(given);
 
     expect(Number.isFinite(found) ? new Date(found).toISOString() : undefined).toBe(at);
@@ -93,19 +97,19 @@ describe('the predicted end', () => {
 describe('the report', () => {
   it.each<{ what: string; courses: Partial<RehearsalOutcome>[]; headline: string }>([
     {
-      what: 'of one that is done',
+      what: 'a finished campaign',
       courses: [{}],
       headline:
         '10 hypervisors need a reboot. The rehearsal rebooted 10 in 6 nights. The campaign finishes on Wed 2 Dec 2026.',
     },
     {
-      what: 'of one that leaves some',
+      what: 'a campaign that cannot reboot some hypervisors',
       courses: [{ end: 'nothing changes', done: 8, unfinished: left('a', 'b') }],
       headline:
         '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026. 2 hypervisors cannot be rebooted.',
     },
     {
-      what: 'of one that had too few nights',
+      what: 'a rehearsal with too few nights',
       courses: [
         {
           end: 'no more nights',
@@ -119,7 +123,7 @@ describe('the report', () => {
         '10 hypervisors need a reboot. The rehearsal rebooted 5 in 2 nights, which leaves 5 to do. At this pace, the campaign finishes on Fri 27 Nov 2026.',
     },
     {
-      what: 'of one whose nights ran out when only blocked hypervisors were left',
+      what: 'a rehearsal whose nights ran out when only blocked hypervisors were left',
       courses: [{ end: 'no more nights', done: 8, unfinished: left('a', 'b'), blocked: 2 }],
       headline:
         '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026. 2 hypervisors cannot be rebooted.',
@@ -134,7 +138,7 @@ describe('the report', () => {
         '10 hypervisors need a reboot. The campaign runs for 5 to 6 nights and finishes between 1 and 3 Dec 2026. The figures are the median and the 90th percentile of 2 rehearsals.',
     },
     {
-      what: 'of several that had too few nights',
+      what: 'several rehearsals with too few nights',
       courses: [4, 5].map((done) => ({
         end: 'no more nights' as const,
         nights: 2,
@@ -146,11 +150,11 @@ describe('the report', () => {
         '10 hypervisors need a reboot. After 2 nights, the campaign still has 5 to 6 to do. At this pace, it finishes between 27 and 28 Nov 2026. The figures are the median and the 90th percentile of 2 rehearsals.',
     },
     {
-      what: 'of none that needs it',
+      what: 'a fleet in which no hypervisor needs a reboot',
       courses: [{ needed: 0, done: 0 }],
       headline: 'No hypervisor needs a reboot.',
     },
-  ])('$what', ({ courses, headline }) => {
+  ])('the rehearsal report has the right headline for $what', ({ courses, headline }) => {
     const forecast = forecastOf(courses.map((own) => course(own)));
 
     expect(describeForecast(forecast, 'UTC').headline).toBe(headline);

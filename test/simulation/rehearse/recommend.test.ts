@@ -13,8 +13,8 @@ const parallel = (hypervisors: number) => ({
 it.each([
   ['takes at most a tenth of the fleet out of service', {}, [{}, { limit: 30 }, parallel(2), parallel(3)]],
   ["keeps the site's limits for parallel drains", { parallel: { hypervisors: 1 } }, [{}, { limit: 30 }]],
-  ['has nothing else to try where the limit covers the fleet', { limit: 50, parallel: {} }, [{}]],
-])('%s', (_, own, candidates) => {
+  ['has nothing else to try if the reboot limit covers the fleet', { limit: 50, parallel: {} }, [{}]],
+])('the search for better campaign settings %s', (_, own, candidates) => {
   expect(candidatesFor(smallFleet({ hypervisors: 30 }), own)).toEqual(candidates);
 });
 

@@ -174,7 +174,7 @@ describe('decideDrain, with drain preferences', () => {
       'held',
       'is locked',
     ],
-  ])('%s', (_, is, policy, does, why) => {
+  ])('a drain %s', (_, is, policy, does, why) => {
     const decision = decideDrain(server('web-1', 'hv1', is), { ...EVERYTHING, ...policy });
 
     expect(decision).toEqual(why === undefined ? { does } : { does, why, ...becauseOf(decision) });
@@ -340,7 +340,7 @@ describe('all combinations of server state and drain policy', () => {
         task !== undefined ||
         /^(BUILD|REBUILD|REBOOT|HARD_REBOOT|PASSWORD|RESIZE|REVERT_RESIZE|MIGRATING)$/.test(status),
     ],
-  ])('%s', (_, does, holds) => {
+  ])('a drain %s', (_, does, holds) => {
     const wrong = rows.filter((row) => does.includes(decide(row).does) && !holds(row));
 
     expect(wrong).toEqual([]);
@@ -377,7 +377,7 @@ describe('decideDrain, with devices that Placement counts', () => {
         because: 'virtual GPU; no device of class VGPU is free elsewhere (0 of 6)',
       },
     ],
-  ])('%s', (_, places, decision) => {
+  ])('a drain %s', (_, places, decision) => {
     expect(decideDrain(gpu, policy(places))).toEqual(decision);
   });
 

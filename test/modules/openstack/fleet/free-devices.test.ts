@@ -85,7 +85,7 @@ describe('cold migration of a server with a device', () => {
       [stock('hv2', { capacity: 0, bookedBy: { x: 2 } }), stock('hv3', FULL)],
       { why: 'no device of class VGPU is free elsewhere (0 of 1)' },
     ],
-  ])('%s', (_, others, devices, place) => {
+  ])('the cold migration of a server with a passthrough device %s', (_, others, devices, place) => {
     expect(ask(others, devices)).toEqual({ a: place });
   });
 

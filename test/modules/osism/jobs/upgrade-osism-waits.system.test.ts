@@ -55,7 +55,7 @@ describe('a play that is still running after `osism apply` has exited', () => {
       'is lost',
       'disappeared without an exit code',
     ],
-  ] as const)('%s', async (_, how, why) => {
+  ] as const)('an Ansible play that outlasts `osism apply` %s', async (_, how, why) => {
     manager.set('keystone', how);
 
     const { state, error } = await workUntil(engine, await begin(engine), hasEnded);

@@ -246,7 +246,7 @@ describe('rows in Nightshift’s own format', () => {
       'CVE-1,High,,org.apache.logging.log4j:log4j-core,,,',
       'CVE-1 high other',
     ],
-  ])('%s', async (_, rows, expected) => {
+  ])('the reader for vulnerability lists %s', async (_, rows, expected) => {
     const read = await poll(`host,cve,severity,score,package,installed,fixed,status\nweb,${rows}\n`);
 
     expect(summary(read)).toEqual([`web: ${expected}`]);

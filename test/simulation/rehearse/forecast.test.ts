@@ -129,7 +129,7 @@ describe('the report', () => {
         '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026. 2 hypervisors cannot be rebooted.',
     },
     {
-      what: 'of several',
+      what: 'several rehearsals',
       courses: [
         { lastBackAt: '2026-12-01T01:00:00.000Z', nights: 5 },
         { lastBackAt: '2026-12-03T01:00:00.000Z' },

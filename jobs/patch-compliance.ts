@@ -7,7 +7,7 @@ import { reportCompliance } from '../src/modules/patching/steps/report-complianc
 
 export default defineJob({
   title: 'Check patch compliance',
-  summary: 'Notify the owners of unpatched servers of what to fix and by when',
+  summary: 'Tell the owners of unpatched servers what to fix and by when',
   options: PatchOptions,
 
   async run(ctx) {

@@ -57,8 +57,12 @@ export function isSystemError(error: unknown): boolean {
 /** An error as one line for people: its message, and that of its cause if it adds something. */
 export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const cause = error.cause === undefined ? '' : messageOf(error.cause);
-  return cause === '' || error.message.includes(cause) ? error.message : `${error.message}: ${cause}`;
+  let { message } = error;
+  for (let { cause } = error; cause !== undefined; cause = cause instanceof Error ? cause.cause : undefined) {
+    const part = cause instanceof Error ? cause.message : messageOf(cause);
+    if (!message.includes(part)) message += `: ${part}`;
+  }
+  return message;
 }
 
 /** The code of an error, such as `ENOENT`, however deeply wrapped; empty if there is none. */

@@ -49,7 +49,7 @@ export const JobFile = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'If true, only users whose permission names this job may start it, and the activity log records its options',
+      'If true, only users whose permission names this job may start it, and the audit log records its options',
     ),
   keepGoing: z
     .boolean()

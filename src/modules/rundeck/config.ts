@@ -33,7 +33,7 @@ export default function configKeys({ jobs }: SchemaContext) {
       })
       .optional()
       .describe(
-        "Lets programs that call Rundeck's API start Nightshift jobs. `nightshift import rundeck` generates this section",
+        "Lets programs that call Rundeck's API start Nightshift jobs. The command `import rundeck` generates this section",
       ),
   };
 }

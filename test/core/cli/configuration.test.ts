@@ -51,7 +51,9 @@ it('reports clouds that are missing from clouds.yaml or have incomplete credenti
   const { exit, err } = await site.nightshift('check-config', '-c', 'cloudy.yaml');
 
   const file = join(site.dir, 'clouds.yaml');
-  expect(err).toContain(`  line 2  clouds.main.cloud: ${file}: cloud prod does not exist; it has lab\n`);
+  expect(err).toContain(
+    `  line 2  clouds.main.cloud: ${file}: cloud prod does not exist; available clouds: lab\n`,
+  );
   expect(err).toContain(`  line 3  clouds.spare.cloud: ${file} clouds.lab.auth.password: is missing\n`);
   expect(exit).toBe(78);
 });

@@ -149,13 +149,13 @@ describe('jobs', () => {
     const { exit, out } = await site.nightshift('jobs');
 
     const ours = [...(await ownJobs())].map(
-      ([name, { job }]) => `${name.padEnd(22)}  nowhere     –         –       ${job.summary}`,
+      ([name, { job }]) => `${name.padEnd(22)}  nowhere     ${job.summary}`,
     );
     expect(out.split('\n').slice(0, ours.length + 3)).toEqual([
-      'job                     armed       schedule  window  description',
+      'job                     armed       description',
       ...ours,
-      `count-hypervisors       nowhere     –         –       ${countHypervisors.summary}`,
-      `send-ping               everywhere  –         –       ${sendPing.summary}`,
+      `count-hypervisors       nowhere     ${countHypervisors.summary}`,
+      `send-ping               everywhere  ${sendPing.summary}`,
     ]);
     expect(exit).toBe(0);
   });

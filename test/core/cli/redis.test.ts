@@ -65,7 +65,7 @@ describe('a Redis that lost data', () => {
 
     const accepted = await nightshift('accept-redis');
 
-    expect(accepted.out).toContain('Accepted: Redis has lost all Nightshift data');
+    expect(accepted.out).toContain('The problem was: Redis has lost all Nightshift data');
     expect(accepted.exit).toBe(0);
     expect(accepted.out).toContain('A running daemon keeps looking for orphans');
     await nightshift('thaw');
@@ -86,7 +86,7 @@ describe('a Redis that lost data', () => {
     const accepted = await nightshift('accept-redis');
 
     expect(exits).toEqual([0, 69]);
-    expect(accepted.out).toContain('Accepted: Redis was rolled back');
+    expect(accepted.out).toContain('The problem was: Redis was rolled back');
     expect(await redis.hget('{nightshift}:meta', 'mode')).toBe('halt');
   });
 

@@ -115,7 +115,7 @@ describe('the pages', () => {
       const { status, html, headers } = await kim.open(path);
       expect(status, path).toBe(200);
       if (headers.has('content-disposition')) continue;
-      expect(html, path).not.toMatch(/<img src="x|\u202e|undefined|NaN|\[object/);
+      expect(html, path).not.toMatch(/<img src="x|\u202e|undefined|(?<![\w-])NaN(?![\w-])|\[object/);
       expect(headers.get('content-security-policy')).toMatch(
         /^default-src 'none'; script-src 'self'; style-src 'self';/,
       );

@@ -281,7 +281,8 @@ finally:
     const run = await world.run(job('  - ssh: ["true"]\n    on: elsewhere.invalid', ''), { place: place() });
 
     expect(run.state).toBe('failed');
-    expect(run.error).toMatch(/it was not \w+: elsewhere\.invalid/);
+    expect(run.error).toMatch(/^the command was not started: elsewhere\.invalid/);
+    expect(run.error?.match(/does not resolve/g)).toHaveLength(1);
   });
 
   it('asks an operator about a command whose outcome is unknown', async () => {

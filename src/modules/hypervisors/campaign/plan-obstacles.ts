@@ -23,10 +23,14 @@ export function obstaclesIn(
   );
   const found = new Map<string, Omit<PlanObstacle, 'bootId'>>([
     ...held.map(
-      ({ name, why }) =>
+      ({ name, why, isBlocked }) =>
         [
           name,
-          { label: 'skipped', why, ...(disabled.has(name) && { whileDisabled: true as const }) },
+          {
+            label: isBlocked ? 'blocked' : 'skipped',
+            why,
+            ...(disabled.has(name) && { whileDisabled: true as const }),
+          },
         ] as const,
     ),
     ...waits.map(({ name, why }) => [name, { label: 'blocked', why }] as const),

@@ -38,6 +38,8 @@ export type HeldHypervisor = {
   readonly tell?: readonly string[];
   /** Set when it is unknown whether it needs a reboot: the cause, worded so that several hosts can share it. */
   readonly unchecked?: string;
+  /** Set if its servers cannot be migrated, and `maxWaiting` does not let it wait for them now. */
+  readonly isBlocked?: true;
 };
 
 /** A hypervisor that can go once the servers that cannot be moved have ended. */

@@ -63,12 +63,12 @@ export function describePlan(
   { limit, acting }: { readonly limit: number; readonly acting: boolean },
 ) {
   const { order, waits, later } = plan;
-  const { skipped, failedEarlier, unchecked } = heldIn(plan);
-  const all = order.length + failedEarlier + waits.length + skipped.length + later.length;
+  const { skipped, unwaited, failedEarlier, unchecked } = heldIn(plan);
+  const all = order.length + failedEarlier + waits.length + unwaited.length + skipped.length + later.length;
   const states = countStates([
     [order.length, `${acting ? 'will' : 'would'} be rebooted in this run`],
     [failedEarlier, 'needs attention', 'need attention'],
-    [waits.length, 'is blocked', 'are blocked'],
+    [waits.length + unwaited.length, 'is blocked', 'are blocked'],
     [skipped.length, 'is skipped', 'are skipped'],
     [later.length, `is over the limit of ${limit}`, `are over the limit of ${limit}`],
   ]);
@@ -88,7 +88,7 @@ export function describePlan(
   const sheet = { columns: ['#', 'hypervisor', 'servers', 'reason', 'drain time', 'GiB to move'], rows };
   const lines = [
     ...reportSection('Needs attention', (plan.left ?? []).flatMap(formatFailure)),
-    ...reportSection('Blocked', waits.map(formatWait)),
+    ...reportSection('Blocked', [...waits.map(formatWait), ...unwaited.map(formatReason)]),
     ...reportSection('Skipped', skipped.map(formatReason)),
     ...reportSection('Not checked', formatUnchecked(unchecked)),
     ...reportSection('Postponed', formatOverLimit(later, limit)),
@@ -99,7 +99,7 @@ export function describePlan(
 /** The result of the night. Every hypervisor of the plan is counted once. */
 export function describeNight(night: CampaignResult) {
   const { plan, limit, stopped } = night;
-  const { skipped, unchecked } = heldIn(plan);
+  const { skipped, unwaited, unchecked } = heldIn(plan);
   const unreached = unreachedIn(night);
   const { returned, blocked } = failedDrainsIn(night);
   const lines = [
@@ -115,6 +115,7 @@ export function describeNight(night: CampaignResult) {
         (one) => `${formatReason(one)} The hypervisor is now disabled and is waiting for that server.`,
       ),
       ...plan.waits.map(formatWait),
+      ...unwaited.map(formatReason),
     ]),
     ...reportSection(
       'Skipped',
@@ -150,7 +151,7 @@ export function nightMail(
     [rebooted, 'rebooted'],
     [failed, failed === 1 ? 'needs attention' : 'need attention'],
     [returned.length, 'could not be drained'],
-    [blocked.length + night.plan.waits.length, 'blocked'],
+    [blocked.length + night.plan.waits.length + heldIn(night.plan).unwaited.length, 'blocked'],
   ];
   const parts = [
     ...(night.cancelled ? ['Campaign cancelled'] : []),
@@ -169,7 +170,7 @@ export function nightMail(
 
 function formatOutcomes(night: CampaignResult): string {
   const { plan, stopped } = night;
-  const { skipped, failedEarlier, unchecked } = heldIn(plan);
+  const { skipped, unwaited, failedEarlier, unchecked } = heldIn(plan);
   const { returned, blocked } = failedDrainsIn(night);
   const unreached = unreachedIn(night).length;
   const toDo = stopped === undefined ? unreached : 0;
@@ -182,7 +183,7 @@ function formatOutcomes(night: CampaignResult): string {
       'were returned to service without a reboot',
     ],
     [outcomesOf(night, 'skipped').length, 'was already up to date', 'were already up to date'],
-    [plan.waits.length + blocked.length, 'is blocked', 'are blocked'],
+    [plan.waits.length + unwaited.length + blocked.length, 'is blocked', 'are blocked'],
     [skipped.length + outcomesOf(night, 'held').length, 'was skipped', 'were skipped'],
     [toDo, 'is still to do', 'are still to do'],
     [plan.later.length + unreached - toDo, 'was postponed', 'were postponed'],
@@ -208,8 +209,11 @@ function failedDrainsIn(night: CampaignResult) {
 function heldIn(plan: RebootPlan) {
   const { held, unchecked } = partsOf(plan);
   const failed = new Set(namesOf(plan.left ?? []));
-  const skipped = held.filter(({ name }) => !failed.has(name));
-  return { skipped, failedEarlier: held.length - skipped.length, unchecked };
+  const others = held.filter(({ name }) => !failed.has(name));
+  const { skipped = [], unwaited = [] } = Object.groupBy(others, ({ isBlocked }) =>
+    isBlocked ? 'unwaited' : 'skipped',
+  );
+  return { skipped, unwaited, failedEarlier: held.length - others.length, unchecked };
 }
 
 /** Splits held hypervisors into those that need a reboot and those that could not be checked. */

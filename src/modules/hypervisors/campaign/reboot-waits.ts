@@ -69,6 +69,7 @@ export function chooseWaits(waits: readonly PlannedWait[], most: number) {
   const tooMany = inOrder.slice(now.length).map(({ name, why }) => ({
     name,
     why: `${why}; ${whyNotWaited(now.length)} (maxWaiting=${most})`,
+    isBlocked: true as const,
   }));
   return { now, tooMany };
 }

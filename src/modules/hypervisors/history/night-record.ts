@@ -100,8 +100,8 @@ export function notRebootedIn({ plan, outcomes, limit, stopped }: CampaignResult
   const byState: [NotRebooted['state'], readonly { name: string; why: string }[]][] = [
     ['failed', [...ended('failed'), ...(plan.left ?? [])]],
     ['returned', ended('given back').filter(({ isWaiting }) => !isWaiting)],
-    ['blocked', [...ended('given back'), ...plan.waits]],
-    ['skipped', [...ended('held'), ...held]],
+    ['blocked', [...ended('given back'), ...plan.waits, ...held.filter(({ isBlocked }) => isBlocked)]],
+    ['skipped', [...ended('held'), ...held.filter(({ isBlocked }) => !isBlocked)]],
     ['unknown', unchecked.map(({ name, cause }) => ({ name, why: cause }))],
     ['postponed', plan.order.map(({ name }) => ({ name, why: unreached }))],
     [

@@ -48,7 +48,7 @@ const PLAIN_REASONS = [
   'has an owner who does not want it touched',
   'runs its rescue image',
   'is in ERROR',
-  'its hypervisor is left alone',
+  'its hypervisor is excluded',
 ];
 
 /**

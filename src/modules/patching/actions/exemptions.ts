@@ -73,7 +73,7 @@ export const EXEMPT = defineAction({
   route: [
     'POST',
     '/exemptions',
-    'Suspend patch notices until a given time. The name of the token is recorded as the approver',
+    'Suspend patch notices until a given time, with the token’s name as the approver',
   ],
   body: ExemptionBody,
   result: ExemptionSchema,

@@ -17,15 +17,13 @@ it('nightshift releases lists every release with its state, bundle and downtime,
   const lines = out.split('\n');
 
   expect(exit).toBe(0);
-  expect(lines[0]).toMatch(/^release +level +announced +state +bundle +downtime +installed +next step$/);
+  expect(lines[0]).toMatch(/^release +level +announced +state +bundle +downtime +next step$/);
   expect(lines[1]).toMatch(
-    /^2\.6\.0 +minor, security +Fri 13 Nov 2026 +waiting +– +– +– +nothing, because the download will be retried automatically/,
+    /^2\.6\.0 +minor, security +Fri 13 Nov 2026 +waiting +– +– +nothing, because the download will be retried automatically/,
   );
-  expect(lines[2]).toMatch(
-    /^2\.4\.1 +patch +Thu 5 Nov 2026 +withdrawn +– +– +– +do not install this release$/,
-  );
+  expect(lines[2]).toMatch(/^2\.4\.1 +patch +Thu 5 Nov 2026 +withdrawn +– +– +do not install this release$/);
   expect(lines[3]).toMatch(
-    /^2\.4\.0 +minor +Tue 3 Nov 2026 +verified +verified +no downtime +– +read the announcement, then start the update: nightshift run update-ai-factory --option release=2\.4\.0$/,
+    /^2\.4\.0 +minor +Tue 3 Nov 2026 +verified +verified +no downtime +read the announcement, then start the update: nightshift run update-ai-factory --option release=2\.4\.0$/,
   );
   expect(out).not.toContain('REDACTED');
 });

@@ -189,6 +189,7 @@ describe('planReboots', () => {
         {
           name: 'hv2',
           why: '1 server cannot be live-migrated: gpu2 (PCI device); 1 other hypervisor is already disabled and waiting for such servers (maxWaiting=1)',
+          isBlocked: true,
         },
       ]);
     });
@@ -201,6 +202,7 @@ describe('planReboots', () => {
         {
           name: 'hv1',
           why: '1 server cannot be live-migrated: gpu (PCI device); waiting for such servers is turned off (maxWaiting=0)',
+          isBlocked: true,
         },
       ]);
     });

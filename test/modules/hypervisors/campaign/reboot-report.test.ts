@@ -49,6 +49,20 @@ const night: CampaignResult = {
   at: new Date('2026-11-24T23:30:00Z'),
 };
 
+it('reports a hypervisor with GPU servers as blocked even if maxWaiting does not let it wait', () => {
+  const held = [{ name: 'hv19', why: '1 server cannot be live-migrated', isBlocked: true as const }];
+  const reports = [
+    describePlan({ ...plan, held }, DRY_RUN),
+    describeNight({ ...night, plan: { ...plan, held } }),
+  ];
+
+  for (const { headline, lines } of reports) {
+    expect(headline).toMatch(/^5 hypervisors .* 1 is blocked/);
+    expect(lines[lines.indexOf('Blocked') + 1]).toContain('hv19');
+    expect(lines).not.toContain('Skipped');
+  }
+});
+
 describe('describePlan', () => {
   it('shows which hypervisors are rebooted tonight, which are blocked and why, and which are postponed', () => {
     expect(describePlan(plan, DRY_RUN)).toEqual({

@@ -87,7 +87,7 @@ describe('the night, after a later dry run', () => {
     for (const path of paths) {
       const { status, html } = await kim.open(path);
       expect(status, path).toBe(200);
-      expect(html, path).not.toMatch(/<img src="x|undefined|NaN|Infinity|\[object/);
+      expect(html, path).not.toMatch(/<img src="x|undefined|(?<![\w-])NaN(?![\w-])|Infinity|\[object/);
       for (const [, href = ''] of html.matchAll(/href="(\/(?:nights|servers|hypervisors|runs)\/[^"/?#]+)"/g))
         paths.add(href);
     }

@@ -118,7 +118,7 @@ it('keeps sizes, states, standard traits and the type of migration obstacle in a
   expect(servers.map(({ movable, pinned }) => [movable, pinned])).toEqual([
     [true, undefined],
     [false, 'PCI device'],
-    [false, 'its hypervisor is left alone'],
+    [false, 'its hypervisor is excluded'],
   ]);
 });
 

@@ -83,7 +83,7 @@ it('an OSISM upgrade stops at the first failure, reports the Ansible error, and 
 
   expect(state).toBe('failed');
   expect(error).toContain('`osism apply -a upgrade keystone` on manager1 failed (exit 2): ');
-  expect(error).toContain('fatal: [compute-0]: FAILED! => {"msg": "no space left"}; full output');
+  expect(error).toContain('fatal: [compute-0]: FAILED! => {"msg": "no space left"}; the full output');
   expect(manager.told).toEqual(ALL.slice(0, 2));
   manager.set('keystone');
   await engine.engine.control.resume(id, KIM);

@@ -15,7 +15,7 @@ export const roomSettings = {
     })
     .prefault({})
     .describe(
-      'The spare capacity to keep. A hypervisor is drained only if there would still be room for all servers should this many of the largest other hypervisors fail',
+      'The spare capacity to keep. A hypervisor is drained only if there would still be room for all servers after this many of the largest other hypervisors had failed',
     ),
   cpuDirection: z
     .boolean()

@@ -81,12 +81,12 @@ export const drainSettings = {
     .number()
     .positive()
     .default(300)
-    .describe('The minimum time that a migration gets if Nova reports no progress for it, in seconds'),
+    .describe('The minimum timeout for a migration for which Nova reports no progress, in seconds'),
   migrateAtMostSeconds: z
     .number()
     .positive()
     .default(4 * 3600)
-    .describe('The maximum time that a migration gets while it is making progress, in seconds'),
+    .describe('The timeout for a migration that is making progress, in seconds'),
   stalledAfterSeconds: z
     .number()
     .positive()

@@ -43,7 +43,7 @@ export const ownerSettings = {
       announceMoves: z
         .boolean()
         .default(false)
-        .describe('Notify the contacts of projects about live migrations, in the night in which they happen'),
+        .describe('Notify the contacts of projects on the night of their live migrations'),
     })
     .refine(({ reminderDays = 0, deadlineDays }) => reminderDays < deadlineDays, {
       path: ['reminderDays'],

@@ -63,7 +63,7 @@ export const LIST_REPLIES = defineAction({
   route: [
     'GET',
     '/replies',
-    'List replies from owners. Replies that need a decision come first, then the newest',
+    'List replies from owners, those that need a decision first and then the newest',
   ],
   result: z.array(ReplySchema),
   run: (_, context) => listReplies(context),

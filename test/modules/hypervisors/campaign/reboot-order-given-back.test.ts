@@ -149,6 +149,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
         why: expect.stringMatching(
           /its drain failed on Tue 24 Nov 2026, so it goes last: .*; 1 other hypervisor /,
         ),
+        isBlocked: true,
       },
     ]);
   });

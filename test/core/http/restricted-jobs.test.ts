@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
 import { permissionOfGroups, permissionToStart } from '../../../src/core/http/permissions.ts';
 import { readYamlJob, type YamlJob } from '../../../src/core/yaml-jobs/yaml-job.ts';
-import { openTestServer, type TestServer, type TestServerOptions } from './support/server.ts';
+import { openTestServer, type TestServer } from './support/server.ts';
 
 const JOB = 'ad-hoc-command';
 const START = `/api/v1/jobs/${JOB}/runs`;
@@ -25,7 +25,7 @@ beforeAll(async () => {
       `{ name: ${name}, may: ${may}, sha256: "${createHash('sha256').update(name).digest('hex')}" }`,
   );
   server = await openTestServer({
-    jobs: { [JOB]: (readYamlJob(JOB, text) as YamlJob).job, other } as NonNullable<TestServerOptions['jobs']>,
+    jobs: { [JOB]: (readYamlJob(JOB, text) as YamlJob).job, other },
     http: `tokens: [${tokens.join(', ')}]`,
     settings: `dryRun: false
 jobs: { ${JOB}: { armed: true } }

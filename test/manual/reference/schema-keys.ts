@@ -20,7 +20,7 @@ const isSchema = (value: unknown): value is Schema =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 function alternatives(schema: Schema): Schema[] {
-  return ((schema.anyOf ?? schema.oneOf) as Schema[] | undefined)?.flatMap(alternatives) ?? [schema];
+  return (schema.anyOf ?? schema.oneOf)?.flatMap(alternatives) ?? [schema];
 }
 
 /** All keys below `schema`, each parent before its children. */
@@ -72,7 +72,7 @@ function defaultOf({ schema: { default: value }, isRequired }: Key): string {
       : code(
           stringify(value, { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 }).trim(),
         );
-  return value === '' ? '' : code(String(value));
+  return value === '' ? '' : code(typeof value === 'string' ? value : JSON.stringify(value));
 }
 
 export function keyTable(heading: string, keys: readonly Key[]): string[] {

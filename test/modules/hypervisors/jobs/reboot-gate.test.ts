@@ -111,7 +111,7 @@ describe('the health check before each hypervisor', () => {
     expect(mails.map(({ subject }) => subject)).toEqual([
       expect.stringMatching(/] Campaign stopped by a health check, 1 hypervisor rebooted \(/),
     ]);
-    expect(mails[0]?.text).toContain(`${why}`);
+    expect(mails[0]?.text).toContain(why);
   });
 
   it('emails operators even if the first health check fails and nothing was started', async () => {

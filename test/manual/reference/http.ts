@@ -29,7 +29,7 @@ function inputsOf({ parameters = [], requestBody }: Operation): string[] {
     ...(parameters as OpenAPIV3_1.ParameterObject[])
       .filter((one) => one.in !== 'path')
       .map(({ name }) => name),
-    ...Object.keys(body?.properties ?? {}),
+    ...Object.keys(body && 'properties' in body ? (body.properties ?? {}) : {}),
   ];
 }
 

@@ -60,9 +60,12 @@ it.each([
         'the components have different releases installed: manager on m1, manager on m2, agent-watcher on a1 and agent on a1 (not installed)',
     },
   ],
-])('reports the installed release only if all components have it and are running: %s', (parts, release) => {
-  expect(releaseOf(seen(parts))).toEqual(release);
-});
+])(
+  'reports a Backend.AI release as installed only if all components are running it (component versions: %s)',
+  (parts, release) => {
+    expect(releaseOf(seen(parts))).toEqual(release);
+  },
+);
 
 it('counts a compute session once, even if it has several containers on several hosts', () => {
   const sessions = [...readSessions('a1', '4f1c s1\n77aa s1\n9b0d s2'), ...readSessions('a2', '01ee s1')];

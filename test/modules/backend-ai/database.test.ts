@@ -56,7 +56,7 @@ describe('comparing a database with the revisions of a new release', () => {
   });
 });
 
-it('tries the database revision histories of the old release series, from the installed release backwards', () => {
+it('looks for a stored migration history in the installed release first, then in older releases of the same series', () => {
   const published = ['24.03.9', '24.03.10', '24.03.11', '24.09.0', '23.09.10', '24.03.2'];
   expect(likelyDumps('24.03.10', published)).toEqual(['24.03.10', '24.03.9', '24.03.2']);
 });
@@ -66,7 +66,7 @@ it.each([
   [['e'], false],
   [['b', 'c', 'e'], false],
 ])(
-  'accepts a stored database migration history only if it adds every missing revision and no revision that is already applied: %s',
+  'accepts a stored migration history only if it adds all missing database revisions and repeats none (added revisions: %s)',
   (adds, isRight) => {
     expect(isRightDump(adds, { had: ['d', 'b', 'a'], missing: ['c'] })).toBe(isRight);
   },
@@ -89,7 +89,7 @@ it.each<[string, string, readonly string[], object | undefined]>([
   ['on parallel branches', 'a -> b\na -> c\nb, c -> d', ['b', 'c'], undefined],
   ['a merge', 'a -> b\na -> c\nb, c -> d', ['d'], undefined],
 ])(
-  'decides whether missing database revisions can be applied on their own if they are %s',
+  'decides whether missing database revisions can be applied separately (the missing revisions are %s)',
   (_, history, missing, gap) => {
     expect(gapOf(missing, historyOf(history))).toEqual(gap);
   },

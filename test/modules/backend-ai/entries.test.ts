@@ -77,7 +77,7 @@ describe('planning Backend.AI database migrations', () => {
     ['release by release', false, 131, ['24.12.0', '26.7.0']],
     ['through the last release of each series', true, 29, ['24.12.1', '26.7.0']],
   ])(
-    'migrates the database from 23.03.12 to 26.8.1 %s, without missing a revision',
+    'applies every database revision when it upgrades from 23.03.12 to 26.8.1 %s',
     async (_, shortest, count, back) => {
       const entries = await plan(pathOf('23.03.12', '26.8.1', shortest));
 

@@ -14,7 +14,7 @@ it.each([
   },
 );
 
-it('identifies the releases that may need a token for the agent watcher', () => {
+it('identifies the Backend.AI releases whose agent watcher service may need an access token', () => {
   const releases = ['24.09.14', '26.4.9', '26.4.10', '26.4.11', '26.8.1', '26.9.0', '26.10.0'];
 
   expect(releases.filter(mayNeedWatcherToken)).toEqual(['26.4.11', '26.9.0', '26.10.0']);

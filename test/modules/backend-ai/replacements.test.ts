@@ -13,13 +13,13 @@ it.each([
   ['26.1.0', BOTH, NEW],
   ['25.12.1', NEW, NEW],
 ])(
-  'selects either wsproxy or the app proxy, as appropriate for release %s',
+  'selects the proxy component (wsproxy or the app proxy) that Backend.AI release %s uses',
   (release, configured, running) => {
     expect(componentsAt(configured, release)).toEqual(running);
   },
 );
 
-it('names the app proxy components if a later upgrade needs hosts for them', () => {
+it('lists the app proxy components that need a host before a later upgrade', () => {
   const hops = [
     { from: '25.12.0', to: '25.12.1', major: false },
     { from: '25.12.1', to: '25.13.4', major: true },

@@ -335,7 +335,7 @@ describe('planDefragmentation', () => {
     expect(planOf(packed([hypervisor('hv3')]), { keepEmpty: 1 })).toMatchObject({ emptyAfter: 3 });
   });
 
-  it('balances free resources when choosing the tightest fit would leave some of them unusable', () => {
+  it("avoids the tightest fit for a server if that would leave a hypervisor's remaining resources unusable", () => {
     const random = randomFrom(1);
     const hypervisors = [...Array(40).keys()].map((h) =>
       hypervisor(`hv${h}`, { vcpus: 400, ramMb: 400, diskGb: 400 }),
@@ -366,7 +366,7 @@ const TINY = fc.sample(smallFleets({ hypervisors: [3, 5], servers: [5, 7] }), { 
 
 describe('planDefragmentation on small pools', () => {
   it.each(TINY.map((fleet, i) => ({ pool: i + 1, fleet })))(
-    'matches an exhaustive search in the number of empty hypervisors and migrations, for pool $pool',
+    'empties as many hypervisors with as few migrations as an exhaustive search does (pool $pool)',
     ({ fleet }) => {
       const best = bestOf(fleet).at(-1)!;
       const plan = planOf(fleet);
@@ -385,7 +385,7 @@ describe('planDefragmentation on any fleet', () => {
   const budgets = fc.constantFrom(3, 8, Infinity);
   const runs = { numRuns: 60 };
 
-  it('returns a valid defragmentation plan with correct totals that exceeds neither the migration limit nor the upper bound on empty hypervisors', () => {
+  it('every defragmentation plan is valid, has correct totals, and stays within the migration limit and the upper bound on empty hypervisors', () => {
     fc.assert(
       fc.property(fleets, budgets, (fleet, maxMoves) => {
         const plan = planOf(fleet, { maxMoves });

@@ -15,7 +15,7 @@ describe('hypervisorsToDisable', () => {
     expect(hypervisorsToDisable([a, b], { emptied, left: [a, b] })).toEqual(['hv1', 'hv2']);
   });
 
-  it('disables a hypervisor that holds servers temporarily only after the last of those servers has arrived', () => {
+  it('if a hypervisor is a temporary stop for servers, disables it only after the last of them has arrived', () => {
     const [a, b] = [move('a', 'hv1', 'hv3'), move('b', 'hv2', 'hv1')];
     const [again, c] = [move('b', 'hv1', 'hv2'), move('c', 'hv1', 'hv3')];
 

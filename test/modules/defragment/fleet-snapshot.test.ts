@@ -136,7 +136,7 @@ describe('the planner’s snapshot of a cloud', () => {
       rules: { whyLeft: () => 'not armed' },
       why: 'its hypervisor is excluded: not armed',
     },
-  ])('records whether a server can be moved if it $what', ({ more, rules, why }) => {
+  ])('records whether a server can be moved (the server $what)', ({ more, rules, why }) => {
     const seen = takenServer(more, rules);
 
     expect({ movable: seen?.movable, pinned: seen?.pinned }).toEqual({
@@ -169,7 +169,7 @@ describe('the planner’s snapshot of a cloud', () => {
       crossAzAttach: false,
       az: 'nova',
     },
-  ])('$what', ({ zone, crossAzAttach, az }) => {
+  ])('records the availability zone that a server must stay in ($what)', ({ zone, crossAzAttach, az }) => {
     const more = zone === undefined ? {} : { zone };
 
     expect(takenServer(more, { reach: { ...ANYWHERE, crossAzAttach } })?.az).toBe(az);

@@ -118,7 +118,7 @@ describe('MoveOrder', () => {
       { ...FEW, parallel: 1 },
       ['b'],
     ],
-  ])('the defragmentation starts %s', (_, waves, limits, begun) => {
+  ])('chooses which migrations of a defragmentation plan start first (%s)', (_, waves, limits, begun) => {
     expect(orderOf(waves, limits).go()).toEqual(begun);
   });
 
@@ -132,7 +132,7 @@ describe('MoveOrder', () => {
     expect(order.go()).toEqual(['d']);
   });
 
-  it('makes a migration wait only for earlier migrations away from its target hypervisor', () => {
+  it('makes a migration wait only for the earlier migrations that free up room on its target hypervisor', () => {
     const order = orderOf([['a hv1>hv3', 'b hv1>hv4'], ['c hv5>hv1'], ['d hv1>hv6']], {
       ...ANY,
       outPerHypervisor: 2,
@@ -164,7 +164,7 @@ describe('MoveOrder', () => {
     expect(order.go()).toEqual(['b']);
   });
 
-  it('does not overlap other batches of migrations with a batch that moves an affinity group', () => {
+  it('runs no other batch of migrations while a batch is moving an affinity group', () => {
     const order = orderOf([['a hv1>hv2', 'b hv3>hv4'], ['c hv1>hv5'], ['d hv3>hv6']], FEW, {
       isBound: ({ server }) => server === 'c',
     });

@@ -152,7 +152,7 @@ function whys(data: Small, edited: DefragmentPlan = plan, limits: PlanLimits = {
 }
 
 describe('a valid plan', () => {
-  it('a valid defragmentation plan passes the plan check, which confirms its totals', () => {
+  it('a correct defragmentation plan passes validation, including its totals', () => {
     expect(checkPlan(fleet(), plan)).toEqual({
       ok: true,
       violations: [],
@@ -167,7 +167,7 @@ describe('a valid plan', () => {
     });
   });
 
-  it('a defragmentation plan that reaches the limits exactly passes the plan check', () => {
+  it('a defragmentation plan that reaches the limits exactly still passes validation', () => {
     const limits = { maxMoves: 4, parallel: 2, outPerHypervisor: 2, inPerHypervisor: 2, coolDownHours: 24 };
 
     expect(whys(small(), plan, limits)).toEqual([]);
@@ -286,18 +286,18 @@ describe('the check of placement rules', () => {
       where('apart', { members: ['a1', 'n1'] }),
       ['1 n1: the anti-affinity group apart allows 1 member on hv2, and a1 is already there'],
     ],
-  ])('the plan check %s', (_, data, found) => {
+  ])('checks a defragmentation plan against the placement rules (%s)', (_, data, found) => {
     expect(whys(data).toSorted()).toEqual(found.toSorted());
   });
 
   it.each<[string, Given, string]>([
     ['disabled', { enabled: false }, 'hv2 is disabled and cannot receive servers'],
     ['down', { up: false }, 'hv2 is down and cannot receive servers'],
-  ])('the plan check reports a violation when the target hypervisor is %s', (_, more, why) => {
+  ])('a defragmentation plan fails validation if a target hypervisor is %s', (_, more, why) => {
     expect(whys(where('hv2', more)).filter((line) => line.includes(why))).toHaveLength(4);
   });
 
-  it('the plan check reports a violation when the source hypervisor is down', () => {
+  it('a defragmentation plan fails validation if a source hypervisor is down', () => {
     expect(whys(where('hv1', { up: false }))).toContain(
       '1 a1: hv1 is down, so its servers cannot be migrated',
     );
@@ -511,7 +511,7 @@ describe('the check of the plan itself', () => {
       { ...plan, held: plan.held.map((each, i) => (i === 0 ? { ...each, why: ' ' } : each)) },
       '– –: held: an entry has an empty reason',
     ],
-  ])('the plan check %s', (_, edited, found) => {
+  ])('checks that a defragmentation plan is internally consistent (%s)', (_, edited, found) => {
     expect(whys(small(), edited)).toContain(found);
   });
 

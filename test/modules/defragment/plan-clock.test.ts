@@ -7,7 +7,7 @@ const move = (server: string, from: string, to: string, seconds: number) => ({ s
 
 describe('the estimated duration of a plan', () => {
   it.each<[string, ReturnType<typeof move>[][], number]>([
-    ['nothing', [], 0],
+    ['is zero without migrations', [], 0],
     ['equals the duration of its only migration', [[move('a', 'hv1', 'hv2', 30)]], 30],
     [
       'equals the longest of several concurrent migrations',
@@ -33,7 +33,7 @@ describe('the estimated duration of a plan', () => {
       [[move('a', 'hv1', 'hv3', 90)], [move('b', 'hv2', 'hv1', 30)]],
       120,
     ],
-  ])('the estimated duration of a plan %s', (_, waves, seconds) => {
+  ])('estimates the duration of a defragmentation plan (%s)', (_, waves, seconds) => {
     expect(makespanOf(waves, { limits })).toBe(seconds);
   });
 
@@ -47,7 +47,7 @@ describe('the estimated duration of a plan', () => {
     ]);
   });
 
-  it('the estimated duration of a plan includes waiting for whole batches of migrations if an affinity group moves', () => {
+  it('if an affinity group moves, the estimated duration of a plan includes the waits between batches of migrations', () => {
     const waves = [[move('a', 'hv1', 'hv3', 90), move('b', 'hv2', 'hv4', 30)], [move('c', 'hv2', 'hv4', 30)]];
 
     expect(makespanOf(waves, { limits, isBound: ({ server }) => server === 'c' })).toBe(120);

@@ -62,6 +62,9 @@ it.each<{ what: string; hypervisors?: Hypervisor[]; more?: Partial<RebootCandida
       names: [],
     },
   ],
-)('the list of reboot candidates $what', ({ hypervisors = TWO, more = {}, names }) => {
-  expect(worth(hypervisors, more)).toEqual(names);
-});
+)(
+  'selects the hypervisors that are worth emptying for a reboot ($what)',
+  ({ hypervisors = TWO, more = {}, names }) => {
+    expect(worth(hypervisors, more)).toEqual(names);
+  },
+);

@@ -153,7 +153,7 @@ describe('revalidateWave', () => {
       ]);
     });
 
-    it('uses the temporary hypervisor as the source when it checks the second migration of a server', () => {
+    it("treats the temporary hypervisor as the source when it validates a server's second migration", () => {
       const twice = [[move('a')], [move('a', 'hv2', 'hv3')]];
       const small = [server('a', 'hv1')];
 

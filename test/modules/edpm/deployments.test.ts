@@ -134,12 +134,15 @@ describe('an EDPM deployment', () => {
       { state: 'runs', why: '' },
       false,
     ],
-  ])('an EDPM deployment %s', (_, found, jobs, deployed, over) => {
-    const [one] = deploymentsIn([found], jobs && activeNodeSets(jobs), BEFORE);
+  ])(
+    'determines the state of an OpenStack data plane (EDPM) deployment (it %s)',
+    (_, found, jobs, deployed, over) => {
+      const [one] = deploymentsIn([found], jobs && activeNodeSets(jobs), BEFORE);
 
-    expect(one).toMatchObject(deployed);
-    expect(isOver(one!)).toBe(over);
-  });
+      expect(one).toMatchObject(deployed);
+      expect(isOver(one!)).toBe(over);
+    },
+  );
 
   it('an EDPM deployment counts as finished if it failed long ago, even if a node set has no final status condition', () => {
     const [one] = deploymentsIn([HALF_FAILED], undefined, AFTER);

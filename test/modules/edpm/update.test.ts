@@ -234,12 +234,12 @@ describe('a minor EDPM update', () => {
         ),
       },
     ],
-  ])('a minor EDPM update %s', (_, world, act) => {
+  ])('chooses the next action of a minor OpenStack data plane (EDPM) update (%s)', (_, world, act) => {
     expect(nextAction(seen(world), '1.0.1', world)).toMatchObject(act);
   });
 });
 
-describe('a stage that stays open after its deployment has finished', () => {
+describe('an update stage that is still incomplete after its deployment has finished', () => {
   const NEW = { containerImages: { OvnControllerImage: 'ovn:2' }, deployedVersion: '1.0.1' };
   const ready = (status: string, message: string) => ({ conditions: [{ type: 'Ready', status, message }] });
   const waits = (done: number, phase: Phase, states: Readonly<Record<string, object>>, more: World = {}) => {
@@ -272,9 +272,12 @@ describe('a stage that stays open after its deployment has finished', () => {
       }),
       'a is not ready (Deployment in progress) and b reports version 1.0.0',
     ],
-  ])('explains why an update stage is still open after its deployment has finished: %s', (_, why, words) => {
-    expect(why).toContain(words);
-  });
+  ])(
+    'explains why a stage of an EDPM update is still incomplete although its deployment has finished (%s)',
+    (_, why, words) => {
+      expect(why).toContain(words);
+    },
+  );
 });
 
 describe('the update of the system packages', () => {
@@ -304,7 +307,7 @@ describe('the update of the system packages', () => {
       [],
       { act: 'nothing' },
     ],
-  ])('an EDPM package update %s', (_, world, sets, act) => {
+  ])('chooses the next action of a package update on EDPM nodes (the update %s)', (_, world, sets, act) => {
     expect(nextSystemAction(seen(world), 'run-1', { nodeSets: sets })).toMatchObject(act);
   });
 });
@@ -331,13 +334,16 @@ it.each([
     '{{ pinned }}',
     { act: 'none', why: expect.stringContaining('of node set a, because that variable is not a plain list') },
   ],
-])('the option excludePackages never replaces the exclusions %j of a node set', (own, action) => {
-  const edpm = seen({ ansible: { a: { ansibleVars: { edpm_update_system_exclude_packages: own } } } });
+])(
+  "the option excludePackages never overwrites a node set's own list of excluded packages (%j)",
+  (own, action) => {
+    const edpm = seen({ ansible: { a: { ansibleVars: { edpm_update_system_exclude_packages: own } } } });
 
-  expect(nextSystemAction(edpm, 'run-1', { excludePackages: ['kernel'] })).toMatchObject(action);
-});
+    expect(nextSystemAction(edpm, 'run-1', { excludePackages: ['kernel'] })).toMatchObject(action);
+  },
+);
 
-it('a dry run warns about package exclusions that it cannot read, and about an update stage that will be blocked', () => {
+it('a dry run of an EDPM update warns if package exclusions may be overwritten, or if an outdated OVN image will block the update', () => {
   const edpm = seen({
     target: '1.0.0',
     sets: { a: ['swift'] },
@@ -356,15 +362,21 @@ it('a dry run warns about package exclusions that it cannot read, and about an u
 it.each([
   ['1.0.0', '1.0.2'],
   ['1.0.1', '1.0.1'],
-])('with the target version %s and version 1.0.2 available, the job updates to %s', (target, version) => {
-  expect(defaultVersion(seen({ target, available: '1.0.2' }))).toBe(version);
-});
+])(
+  'if the current target version is %s and version 1.0.2 is available, the job updates to %s',
+  (target, version) => {
+    expect(defaultVersion(seen({ target, available: '1.0.2' }))).toBe(version);
+  },
+);
 
 it.each([
   ['2026-11-24T22:00:00Z', Date.UTC(2026, 10, 24, 22)],
   [null, 5],
-])('the end of a deployment at %s counts as progress of the update', (lastTransitionTime, ms) => {
-  expect(lastProgress(seen({ deployments: [foreign({ ...DONE, lastTransitionTime })] }), new Date(5))).toBe(
-    ms,
-  );
-});
+])(
+  'uses the end time of a deployment (%s) to determine when an EDPM update last made progress',
+  (lastTransitionTime, ms) => {
+    expect(lastProgress(seen({ deployments: [foreign({ ...DONE, lastTransitionTime })] }), new Date(5))).toBe(
+      ms,
+    );
+  },
+);

@@ -72,9 +72,12 @@ describe('a play for which `osism apply` has stopped waiting', () => {
     ['counts as running while OSISM restarts', answer(1), answer(126), 'runs'],
     ['is recognised as lost if its worker has disappeared', idle, answer(0, begun), 'gone'],
     ['has an unknown state if OSISM keeps no history', idle, answer(2), undefined],
-  ])('an Ansible play that outlasts `osism apply` %s', (_, running, history, state) => {
-    expect(stateOf(PLAY, { running, history })).toBe(state);
-  });
+  ])(
+    'determines the state of an Ansible play after `osism apply` has exited (the play %s)',
+    (_, running, history, state) => {
+      expect(stateOf(PLAY, { running, history })).toBe(state);
+    },
+  );
 });
 
 describe('the parser for running plays', () => {
@@ -96,7 +99,7 @@ describe('the parser for running plays', () => {
     ['mariadb-backup', ['2']],
     ['ceph-osds', ['3']],
     ['nova', []],
-  ])('finds the running plays of the role %s: %j', (role, plays) => {
+  ])('given the Ansible role %s, finds the running plays %j', (role, plays) => {
     expect(playsOf(role, tasks)).toEqual(plays);
   });
 });

@@ -12,7 +12,7 @@ import type { ClusterState } from '../../../src/modules/rolling-updates/rolling.
 
 const offer = (on: string, ...run: readonly string[]) => ({ on, run, withinMinutes: 60 });
 
-it('a `before` command runs for one machine at a time if any of its arguments contains {{ machine }}', () => {
+it('a command that runs before the update is run separately for each machine if an argument contains {{ machine }}', () => {
   const before = [
     offer('aquilon', 'aq', 'snapshot', '{{ name }}'),
     offer('aquilon', 'aq', 'compile', '--hostname={{machine}}.example.org'),
@@ -74,7 +74,7 @@ describe('the detection of unexpected restarts', () => {
       [mariadb, { name: 'exporter', invocation: '2' }],
       [],
     ],
-  ])('the check for unexpected restarts %s', (_, units, whys) => {
+  ])('detects services that restarted unexpectedly during a rolling update (%s)', (_, units, whys) => {
     expect(restartedSince(starts, snapshotOf(...units)).map(({ why }) => why)).toEqual(whys);
   });
 });

@@ -25,9 +25,12 @@ it.each([
   ['prod-10', 'prod-9', true],
   ['prod-9', 'prod-10', false],
   ['testing', 'production', false],
-])('a change from snapshot %s to %s counts as a downgrade: %s', (name, wanted, is) => {
-  expect(whyDowngrade({ name }, wanted) !== undefined).toBe(is);
-});
+])(
+  'decides whether changing the package snapshot from %s to %s is a downgrade (expected: %s)',
+  (name, wanted, is) => {
+    expect(whyDowngrade({ name }, wanted) !== undefined).toBe(is);
+  },
+);
 
 it('snapshots with dates in their names are ordered by date', () => {
   const day = fc.nat(30_000);

@@ -100,7 +100,7 @@ describe.skipIf(!CAN_VIEW)('the probe for a running package manager', () => {
       '/var/lib/dpkg/lock\n',
     ],
     ['detects no installation while the lock is free', '"$@"', ''],
-  ])('the check for a running package manager %s', (_, script, stdout) => {
+  ])('checks whether a package manager is running (%s)', (_, script, stdout) => {
     const prepare = 'mount -t tmpfs none /var/lib/dpkg; : >/var/lib/dpkg/lock; ';
 
     expect(inView(`${prepare}${script}`, lockProbe())).toMatchObject({ stdout, stderr: '' });

@@ -24,9 +24,12 @@ describe('the order of a rolling update', () => {
     ['puts the machine that leads the most clusters last', ['db: a* b* c', 'bus: a* b c'], 'a b c', 'c b a'],
     ['puts an unhealthy machine first', ['db: a b? c*'], 'a b c', 'b a c'],
     ['includes a machine if its own cluster is healthy', ['db: a b c?', 'bus: d e f'], 'a d', 'd'],
-  ])('the order of a rolling update %s', (_, clusters, wanted, order) => {
-    expect(rollingOrder(clusters.map(clusterOf), wanted.split(' ')).order).toEqual(order.split(' '));
-  });
+  ])(
+    'chooses the order in which a rolling update handles the machines (%s)',
+    (_, clusters, wanted, order) => {
+      expect(rollingOrder(clusters.map(clusterOf), wanted.split(' ')).order).toEqual(order.split(' '));
+    },
+  );
 
   it.each<[string, string, string]>([
     [

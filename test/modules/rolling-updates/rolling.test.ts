@@ -66,7 +66,7 @@ describe('the next action for a machine', () => {
       snapshotOf({ a: { ...KERNEL, needs: 'unclear' } }, { a: { units: [OLD] } }),
       { act: 'restart' },
     ],
-  ])('a rolling update chooses this next action for a machine: %s', (_, observed, turn) => {
+  ])('chooses the next action for a machine in a rolling update (expected: %s)', (_, observed, turn) => {
     if (turn === undefined) expect(nextActionFor(observed, 'a')).toBeUndefined();
     else expect(nextActionFor(observed, 'a')).toMatchObject(turn);
   });
@@ -85,7 +85,7 @@ describe('the next action for a machine', () => {
     ['i1 mariadb was updated', false],
     ['i2 replaced:mariadb:/lib/libssl.so', false],
   ])(
-    'finds the stored action identifier "%s" by the reason code, not by the wording of the reason',
+    'matches a stored record of a pending restart ("%s") by its reason code, not by the wording of the reason',
     (mark, isSame) => {
       const unit = {
         name: 'mariadb',
@@ -178,7 +178,7 @@ describe('an updated machine', () => {
       snapshotOf({}, { a: { units: [{ ...OLD, invocation: '2' }] } }),
       undefined,
     ],
-  ])('an updated machine %s', (_, turn, observed, why) => {
+  ])('decides whether a machine has recovered from its update (it %s)', (_, turn, observed, why) => {
     expect(whyNotBack(SERVICES, observed, turn)).toBe(why);
   });
 });

@@ -103,7 +103,7 @@ it.each([
   ['greet', 'operate', { filter: 'tags: db' }, 422],
   ['greet', 'operate', { runAtTime: '2030-01-01T00:00:00Z' }, 422],
 ])(
-  'the Rundeck-compatible API refuses to start %s with the token %s and %j',
+  'the Rundeck-compatible API refuses an invalid request to run a job (job: %s, token: %s, parameters: %j)',
   async (job, token, more, status) => {
     expect(
       (await ask(`job/id-of-${job}/run`, { token, form: { 'option.first_name': 'Kim', ...more } })).status,

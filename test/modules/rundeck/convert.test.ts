@@ -90,11 +90,16 @@ it.each([
   "# don't\necho \"it's @option.x@\" \\' @option.x@",
   "echo \"$(echo '@option.x@') `echo '@option.x@'`\" $# '@option.x@'",
   "cat <<-END | sed 's/^/@option.x@/'\nit's @option.x@\n\tEND\necho '@option.x@'",
-])('produces the same output with an environment variable as with the value inserted into %j', (code) => {
-  const run = (text: string) =>
-    execFileSync('sh', ['-c', text], { env: { ...process.env, X: 'a  b' }, encoding: 'utf8' });
-  expect(run(replaceInShell(code, IN_SCRIPT, () => '${X}'))).toBe(run(code.replaceAll('@option.x@', 'a  b')));
-});
+])(
+  'an imported Rundeck command gives the same output whether a value comes from an environment variable or is inserted into %j',
+  (code) => {
+    const run = (text: string) =>
+      execFileSync('sh', ['-c', text], { env: { ...process.env, X: 'a  b' }, encoding: 'utf8' });
+    expect(run(replaceInShell(code, IN_SCRIPT, () => '${X}'))).toBe(
+      run(code.replaceAll('@option.x@', 'a  b')),
+    );
+  },
+);
 
 it.each([
   [{ nodefilters: { filter: 'web[1-3]' } }, '"name: web[1-3]" has no equivalent'],
@@ -148,7 +153,7 @@ it.each([
   [steps({ jobref: { name: 'b' } }), 'b, which is not in the export'],
   [steps({ jobref: { name: 'a', importOptions: true } }), 'calls itself'],
   [steps(), 'steps'],
-])('imports the Rundeck job %j as a draft: %s', (given, why) => {
+])('imports the Rundeck job %j only as a draft, and gives the reason: %s', (given, why) => {
   const [job] = convert(given);
   expect(fileOf(job!)).toBe('a.yaml.draft');
   expect([...job!.notes.missing]).toEqual([expect.stringContaining(why)]);
@@ -341,7 +346,7 @@ it.each([
   expect(RegExp(first!.capture.dataId, 'mu').exec(output)?.[1]).toBe(value);
 });
 
-it('calls an imported job for only the current host if the Rundeck job reference intersects the nodes of both jobs', () => {
+it("runs a referenced Rundeck job only on the current host if the reference uses the intersection of both jobs' nodes", () => {
   const nodefilters = { filter: '.*' };
   const jobref = {
     name: 'b',
@@ -366,7 +371,7 @@ it('ignores the weekday of a schedule that has a day of the month, as Rundeck do
   expect(convert({ schedule })[0]!.schedule).toBe('0 3 * * *');
 });
 
-it('runs no later step on any host after a failure, if Rundeck would only have finished the failed step', () => {
+it('an imported job runs no later step on any host after a failure, if the Rundeck job would have stopped after the failed step', () => {
   const [job] = convert({
     nodefilters: { filter: '.*', dispatch: { keepgoing: true } },
     sequence: { strategy: 'sequential', commands: [{ exec: 'a' }, { exec: 'b' }] },

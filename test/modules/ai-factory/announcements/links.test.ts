@@ -20,7 +20,7 @@ describe('finding links in a text', () => {
     [`${good}?a=b&c=d%3D!`, `${good}?a=b&c=d%3D`],
     ['https://docs.ai-factory.example/a_(b)', 'https://docs.ai-factory.example/a_(b)'],
     [`HTTPS://DOCS.ai-factory.example/x;`, 'HTTPS://DOCS.ai-factory.example/x'],
-  ])('extracts from %s the link %s', (text, link) => {
+  ])('reads the text %s and extracts the link %s', (text, link) => {
     expect(linksIn(`before ${text}\nbehind`)).toEqual([link]);
   });
 
@@ -82,7 +82,7 @@ describe('restoring links that a mail filter has rewritten', () => {
     [`https://safelinks.protection.outlook.com.evil.example/?url=${encodeURIComponent(good)}`, undefined],
     ['https://urldefense.com/v3/__', undefined],
     ['no link', undefined],
-  ])('restores the original URL of %s only if a known service rewrote it', (link, inner) => {
+  ])('given the link %s, restores the original URL only if a known mail filter rewrote it', (link, inner) => {
     expect(unwrapLink(link)).toBe(inner);
   });
 });
@@ -93,7 +93,7 @@ describe('displaying a link', () => {
     [`${good}#secret`, `${good}?…`],
     ['https://user:secret@evil.example/x', 'https://[secret]@evil.example/x'],
     ['https://evil.example/\u202egpj', 'https://evil.example/\\u{202e}gpj'],
-  ])('displays %j without secrets or invisible characters', (link, shown) => {
+  ])('removes secrets and invisible characters when it displays the link %j', (link, shown) => {
     expect(redactLink(link)).toBe(shown);
   });
 

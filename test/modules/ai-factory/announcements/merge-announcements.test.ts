@@ -63,7 +63,7 @@ describe('merging an announcement into a release record', () => {
     expect({ ...folded.case, announcements: [] }).toEqual({ ...known, announcements: [] });
   });
 
-  it('an announcement that was already read or is cross-posted does not change the release', () => {
+  it('a duplicate or cross-posted announcement does not change the release record', () => {
     const known = caseOf(announced());
     expect(mergeAnnouncement(known, announced(), LIST, LATER).case).toBe(known);
     const crossPost = announced({ messageId: '<x@lists>', date: LATER });
@@ -251,7 +251,7 @@ describe('a checksum that an operator confirmed', () => {
     return folded.case;
   };
 
-  it('a checksum that an operator confirms resolves a conflict between announced checksums, until yet another checksum is announced', () => {
+  it('an operator can resolve conflicting checksums by confirming one, but a newly announced checksum reopens the conflict', () => {
     const disputed = caseOf(announced(), otherSum);
     const settled = confirmed(disputed);
     expect(settled).toMatchObject({ state: 'announced', confirmed: { over: [SHA_A, SHA_B] } });

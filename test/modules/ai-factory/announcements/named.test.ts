@@ -52,9 +52,12 @@ describe('finding what a release changes', () => {
     ['without a maintenance window', false],
     ['maintenance window not required', false],
     ['no downtime', false],
-  ])('decides whether "%s" asks for a maintenance window (%s)', (text, needed) => {
-    expect(asksForWindow(text)).toBe(needed);
-  });
+  ])(
+    'detects whether the announcement text "%s" asks for a maintenance window (expected: %s)',
+    (text, needed) => {
+      expect(asksForWindow(text)).toBe(needed);
+    },
+  );
 
   it.each([
     ['[SECURITY] AI Factory 2.4.9', '', true],

@@ -38,7 +38,7 @@ describe('negated statements in announcements', () => {
     'OpenStack   unchanged\nK3s         1.31.4',
     'OpenStack stays at 2026.1. K3s is new.',
     'New K3s. Check with `openstack service list`.',
-  ])('finds only the management cluster as a changed component in %j', (text) => {
+  ])('reads the announcement text %j and finds that only the management cluster changes', (text) => {
     expect(componentsIn(text)).toEqual(['management-cluster']);
   });
 
@@ -51,7 +51,7 @@ describe('negated statements in announcements', () => {
     'Do not upgrade OpenStack without a backup.',
     'Reboot: no\nOpenStack: yes',
     'OpenStack 2026.1 is included. The OpenStack API is unchanged.',
-  ])('still finds OpenStack as a changed component in %j', (text) => {
+  ])('reads the announcement text %j and finds that OpenStack changes', (text) => {
     expect(componentsIn(text)).toEqual(['openstack']);
   });
 
@@ -61,9 +61,12 @@ describe('negated statements in announcements', () => {
     ['Maintenance window: none', false],
     ['Maintenance window: no more than 2 h', true],
     ['Plan a maintenance\nwindow.', true],
-  ])('decides whether %j asks for a maintenance window (%s)', (text, expected) => {
-    expect(asksForWindow(text)).toBe(expected);
-  });
+  ])(
+    'detects whether the announcement text %j asks for a maintenance window (expected: %s)',
+    (text, expected) => {
+      expect(asksForWindow(text)).toBe(expected);
+    },
+  );
 });
 
 describe('upgrade conditions in announcements', () => {
@@ -80,9 +83,12 @@ describe('upgrade conditions in announcements', () => {
     ['It requires Python 3.11 or later, and requires 2.5 GB.', '2.4.0', []],
     ['OpenStack moves from 2025.2 to 2026.1.', '2.4.0', []],
     ['This release only updates K3s from 1.30.2 to 1.31.4.', '2.4.0', []],
-  ])('checks the upgrade condition %j against the installed version %s (%j)', (text, installed, expected) => {
-    expect(conditionsIn(text, channel).map((one) => meetsCondition(installed, one))).toEqual(expected);
-  });
+  ])(
+    'checks whether the upgrade condition %j holds for the installed version %s (expected: %j)',
+    (text, installed, expected) => {
+      expect(conditionsIn(text, channel).map((one) => meetsCondition(installed, one))).toEqual(expected);
+    },
+  );
 });
 
 describe('finding the releases in a mail', () => {
@@ -127,17 +133,20 @@ describe('finding the releases in a mail', () => {
     ['below its link', (version, sum) => `${bundleUrl(version)}\nSHA256: ${sum}`],
     ['in the next paragraph', (version, sum) => `${bundleUrl(version)}\n\nSHA256: ${sum}\n`],
     ['above its link', (version, sum) => `SHA256: ${sum}\n${bundleUrl(version)}\n`],
-  ])('gives each release in a mail its own components and the checksum that appears %s', async (_, offer) => {
-    const text = [
-      'Both close CVE-2026-1234.\n\n2.4.1 also updates K3s.\n',
-      offer('2.3.9', shaOf('a')),
-      offer('2.4.1', shaOf('b')),
-    ];
-    expect(await read('AI Factory 2.3.9 and 2.4.1', text.join('\n'))).toMatchObject([
-      { sha256: shaOf('a'), security: true, components: [], download: true },
-      { sha256: shaOf('b'), security: true, components: ['management-cluster'], download: true },
-    ]);
-  });
+  ])(
+    'assigns the right components and checksum to each release in a mail when the checksum appears %s',
+    async (_, offer) => {
+      const text = [
+        'Both close CVE-2026-1234.\n\n2.4.1 also updates K3s.\n',
+        offer('2.3.9', shaOf('a')),
+        offer('2.4.1', shaOf('b')),
+      ];
+      expect(await read('AI Factory 2.3.9 and 2.4.1', text.join('\n'))).toMatchObject([
+        { sha256: shaOf('a'), security: true, components: [], download: true },
+        { sha256: shaOf('b'), security: true, components: ['management-cluster'], download: true },
+      ]);
+    },
+  );
 
   it('assigns feed entries to the same release series as mails', () => {
     const entry = { id: '1', title: 'K3s 1.31.4 for AI Factory 4.1.x', text: '' };

@@ -25,7 +25,7 @@ describe('bundle file names', () => {
     expect(versionInName(PATTERN, name)).toBe(version);
   });
 
-  it('recovers the version from any bundle file name that was built from it', () => {
+  it('builds a bundle file name from any version, and reads the same version back from it', () => {
     const n = fc.nat({ max: 9999 });
     fc.assert(
       fc.property(n, n, n, fc.constantFrom('', '-rc1', '-beta.2'), (a, b, c, end) => {

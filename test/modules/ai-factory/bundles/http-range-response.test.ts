@@ -96,7 +96,7 @@ describe('interpreting the response to a range request', () => {
     ['bytes */99', 'smaller'],
     ['bytes */101', 'refused'],
     ['', 'refused'],
-  ])('explains HTTP 416 with the Content-Range %j as "%s"', (contentRange, word) => {
+  ])('given an HTTP 416 response with the Content-Range %j, reports "%s"', (contentRange, word) => {
     expect(parseRangeResponse({ status: 416, contentRange }, part, now)).toMatchObject({
       why: expect.stringContaining(word),
     });

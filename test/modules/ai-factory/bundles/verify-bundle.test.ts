@@ -132,7 +132,7 @@ describe('verifying a bundle', () => {
   });
 });
 
-it('mentions that the checksum file omits a bundle that is verified by its own signature', () => {
+it('notes that a bundle is missing from the checksum file, even if its own signature verifies it', () => {
   const sums = { file: 'SHA256SUMS', sha256: undefined, signatures: [] };
   expect(verifyBundle({ sha256, sums, signatures: [good] }).why).toBe(
     'the bundle is signed by PGP C43D; SHA256SUMS does not list the bundle',

@@ -53,7 +53,7 @@ it('creates no announcement clients if `announcements` is not configured', async
   expect(await open('dryRun: true')).toEqual({});
 });
 
-it('opens each type of announcement source, and evaluates announcements with the default trust settings', async () => {
+it('opens every type of announcement source with the default trust settings', async () => {
   mkdirSync(join(cwd, 'Maildir/new'), { recursive: true });
   mkdirSync(join(cwd, 'Maildir/cur'));
   mkdirSync(join(cwd, 'drop'));

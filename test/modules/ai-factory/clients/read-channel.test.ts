@@ -22,7 +22,7 @@ function write(text: string): string {
 }
 
 describe('reading the channel file', () => {
-  it('the default trust settings for announcements (the channel file) trust only example senders', async () => {
+  it('the default trust settings for announcements trust only the example senders', async () => {
     const { lists, senders, hosts, dkim, ownMx } = await readChannel();
 
     for (const name of [...lists, ...senders, ...hosts, ...dkim, ownMx]) expect(name).toMatch(/\.example$/);
@@ -63,7 +63,7 @@ describe('reading the channel file', () => {
     expect({ pgp, minisign }).toEqual({ pgp: { fingerprints: [], keys: '' }, minisign: [] });
   });
 
-  it('reports every error in the trust settings for announcements (the channel file) with its location', async () => {
+  it('reports the location of every error in the trust settings for announcements', async () => {
     const path = write(
       shipped
         .replace('senders: [release@ai-factory.example]', 'senders: [release]')
@@ -111,7 +111,10 @@ describe('reading the channel file', () => {
       /pgp: must set both `fingerprints` and `keys`, or neither/,
     ],
     ['invalid YAML', () => 'a: [\n', /line [12]: /],
-  ])('rejects the trust settings for announcements (the channel file) with %s', async (_, change, words) => {
-    await expect(readChannel(write(change(shipped)))).rejects.toThrow(words);
-  });
+  ])(
+    'rejects the trust settings for announcements if they contain an error (%s)',
+    async (_, change, words) => {
+      await expect(readChannel(write(change(shipped)))).rejects.toThrow(words);
+    },
+  );
 });

@@ -22,7 +22,7 @@ async function fileOf(text: string): Promise<string> {
   return path;
 }
 
-it('reads the downtime and update order of each AI Factory component from the default downtime matrix', async () => {
+it('reads the expected downtime and the update order of each AI Factory component from the default settings', async () => {
   const { components } = await readDowntimeMatrix(shipped('downtime-matrix.yaml'));
   const rows = components.map(({ id, order, downtime, minutes }) => [id, order, downtime, minutes]);
   expect(rows).toEqual([
@@ -35,7 +35,7 @@ it('reads the downtime and update order of each AI Factory component from the de
   ]);
 });
 
-it('the default downtime matrix reprovisions one node at a time and reads the BMC password from a file', async () => {
+it('the default AI Factory update settings reprovision one node at a time and read the BMC password from a file', async () => {
   const { components } = await readDowntimeMatrix(shipped('downtime-matrix.yaml'));
   const nodeOs = components.find(({ id }) => id === 'node-os');
   const calls = nodeOs?.steps.filter(([program]) => program === 'ipmitool') ?? [];
@@ -55,7 +55,7 @@ it('reads the example AI Factory inventory', async () => {
   });
 });
 
-it('reports every error in a downtime matrix with its location', async () => {
+it('reports the location of every error in the table of component downtimes', async () => {
   const path = await fileOf(`product: AI Factory
 source: x
 components:
@@ -77,7 +77,7 @@ components:
   );
 });
 
-it('requires each component in the downtime matrix to have a unique ID and order', async () => {
+it('requires a unique ID and update position for each component in the table of downtimes', async () => {
   const path = await fileOf(`product: x
 source: x
 components:

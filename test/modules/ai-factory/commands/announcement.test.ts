@@ -124,7 +124,7 @@ describe('the --notes, --channel and --dns options', () => {
     expect(needless).toMatchObject({ kind: 'release', download: true });
   });
 
-  it('uses the given channel file to decide which senders are trusted', async () => {
+  it('reads the trusted senders from the file given with --channel', async () => {
     const shipped = readFileSync(
       join(import.meta.dirname, '../../../../config/ai-factory/channel.yaml'),
       'utf8',

@@ -130,7 +130,7 @@ describe('nightshift bundle verify', () => {
     expect(exit).toBe(0);
   });
 
-  it('verifies the checksum file of a real release with the default trust settings, and refuses a different bundle', async () => {
+  it('refuses a bundle that does not match the verified checksum file of a real release', async () => {
     for (const end of ['', '.asc', '.minisig'])
       copyFileSync(join(SAMPLES, `SHA256SUMS-2.4.0${end}`), join(dir, `SHA256SUMS${end}`));
 

@@ -68,7 +68,7 @@ describe('updating AI Factory', () => {
     });
   });
 
-  it('a dry run lists the files that are missing from a bundle without unpacking it', async () => {
+  it('a dry run lists the files that a bundle lacks, and does not unpack the bundle', async () => {
     const site = await siteWith('incomplete');
     const { path } = site.machine.deliver('2.4.0').delivered!;
     writeFileSync(path, tgz({ name: 'release/SHA256SUMS', body: '' }));
@@ -333,7 +333,7 @@ describe('when no daemon is running until after the maintenance window', () => {
     ['make ready for openstack', '--bootstrap --tags docker-registry', 0],
     ['openstack 1: platform-setup.sh --bootstrap --tags docker-registry', '--upgrade', 1],
   ])(
-    'starts no further command after the window closes at the step "%s", until an operator resumes the run',
+    'if the maintenance window closes during the step "%s", starts no further command until an operator resumes the run',
     async (step, next, done) => {
       const { site, run } = await deadAfter(step);
 

@@ -141,7 +141,7 @@ it.each([
   ['before finish-step', 1],
   ['after finish-step', 1],
 ] as const)(
-  'downloads a bundle only once, even if the daemon crashes %s of the download step',
+  'downloads a bundle only once, even if the daemon crashes around the download step (%s)',
   async (point, times) => {
     const [when, script] = point.split(' ');
     const { site, first, second } = await open(

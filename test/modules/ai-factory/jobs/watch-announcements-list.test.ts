@@ -100,7 +100,7 @@ describe('notifications for mails from a real mailing list', () => {
     ],
     ['m1', '4.1.0', [available('4.1.2')], [USUAL]],
   ])(
-    'after the mails %s, with %s installed, operators get the notifications %j',
+    'when the mails %s arrive and version %s is installed, operators get the notifications %j',
     async (mails, installed, subjects, components) => {
       const { watch, control } = await open(installed);
       const heard: string[] = [];
@@ -129,7 +129,7 @@ describe('notifications for mails from a real mailing list', () => {
     },
   );
 
-  it('reminds operators of a node OS release until the inventory lists it, and still reports platform releases', async () => {
+  it('keeps reporting AI Factory releases while it reminds operators of a node OS release that is not installed yet', async () => {
     const { watch, install } = await open('4.1.0');
     install({ 'Node OS': '2026.11.1' });
     await watch(samples('mailman/b4'));
@@ -142,7 +142,7 @@ describe('notifications for mails from a real mailing list', () => {
     ]);
   });
 
-  it('reports a platform release even if a node OS release was stored as a newer platform version', async () => {
+  it('reports a new AI Factory release even if a node OS release was wrongly stored as a newer AI Factory version', async () => {
     const { watch, control } = await open('4.1.0');
     const author = { state: 'signed', why: '' } as const;
     const stored = caseOf(
@@ -172,7 +172,7 @@ describe('mails that passed through Mailman 3', () => {
   }
 
   it.each(['[a-m][0-9]', 'digest-mime', 'digest-plain'])(
-    'finds the same releases in the Mailman files %s as in the original mails',
+    'finds the same releases after Mailman has processed the mails as in the originals (files: %s)',
     async (prefix) => {
       const posted = await read('posted/[a-m]');
 
@@ -182,7 +182,7 @@ describe('mails that passed through Mailman 3', () => {
   );
 
   it.each(['digest-mime', 'digest-plain'])(
-    'finds every release in a %s except those in mails with an unknown signature',
+    'finds every release in a mailing list digest (%s), except those signed with an unknown key',
     async (prefix) => {
       expect(await read(`mailman/${prefix}`, { pgp: (await readChannel()).pgp })).toHaveLength(18);
     },

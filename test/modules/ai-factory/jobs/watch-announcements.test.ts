@@ -217,7 +217,7 @@ describe('watch-announcements', () => {
     expect(site.fetched).toHaveLength(1);
   });
 
-  it('looks for the bundle link in the release notes once they are published, if the mail has no such link', async () => {
+  it('if a mail has no bundle link, looks for the link in the release notes once they are published', async () => {
     const { site, watch, cases } = await open();
     site.mails.push(
       listMail('AI Factory 2.6.0 released', ['AI Factory 2.6.0 is there, see', notesUrl('2.6.0')]),
@@ -396,7 +396,7 @@ describe('watch-announcements', () => {
     expect(await subjects()).toHaveLength(1);
   });
 
-  it('a dry run does everything except copy bundles to the bastion, and sends no mail if it was started manually', async () => {
+  it('a manual dry run processes announcements, but copies no bundles to the bastion and sends no mail', async () => {
     const site = new WatchedSite('one');
     site.delivers = true;
     const { watch, cases, subjects } = await open(site);
@@ -441,7 +441,7 @@ describe('watch-announcements', () => {
     expect(await subjects()).toEqual(told);
   });
 
-  it('reads an upgrade guide when it is due, and still plans the update if the guide cannot be read', async () => {
+  it('still plans an AI Factory update if the upgrade guide cannot be read', async () => {
     const { site, watch, plans } = await open();
     site.mails.push(releaseMail('2.4.0'));
     site.publish('2.4.0');

@@ -323,7 +323,7 @@ describe('when release notifications are sent', () => {
     expect(due(here)).toMatchObject({ what: 'verified aaaaaaaaaaaa' });
   });
 
-  it('notifies operators of a node OS release immediately, but of a feed entry only if no announcement mail follows', () => {
+  it('notifies operators of a node OS release immediately, but of a release from the news feed only if no announcement mail follows', () => {
     const nodeOs = caseOf(unlinked({ version: '2.4.1', nodeOs: true, components: ['node-os'] }));
     expect(due(nodeOs)).toMatchObject({
       what: 'announced',

@@ -15,7 +15,7 @@ describe('parsing versions', () => {
     ['3.0.0', 'major'],
     ['2.5.0-rc1', 'pre-release'],
     ['3.0.0-beta.2', 'pre-release'],
-  ])('%s is a %s release', (version, level) => {
+  ])('classifies the version %s as a %s release', (version, level) => {
     expect(levelOf(version)).toBe(level);
   });
 

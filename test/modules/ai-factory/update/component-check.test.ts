@@ -58,7 +58,7 @@ describe('checking the output of a list command', () => {
       'NAME\napi\n',
       'the output of `kubectl get pods -A` has no STATUS column',
     ],
-  ])('a component check that reads a list of resources %s', (_, stdout, wanted) => {
+  ])("evaluates the resource list that a component's health check prints (%s)", (_, stdout, wanted) => {
     expect(why(stdout)).toBe(wanted);
   });
 

@@ -80,10 +80,13 @@ describe('the components in an update plan', () => {
       names: ['node-os', 'management-cluster', 'inventory-config'],
       change: ['inventory-config', 'management-cluster', 'paas', 'guest-images', 'node-os'],
     },
-  ])('$what updates $change, in the order of the downtime matrix', ({ from, to, names, change }) => {
-    const release = verified({ version: to, level: 'minor', components: names });
-    expect(componentsOf(release, { inventory: installed(from) })).toEqual(change);
-  });
+  ])(
+    'given $what, the plan updates the components $change in the configured order',
+    ({ from, to, names, change }) => {
+      const release = verified({ version: to, level: 'minor', components: names });
+      expect(componentsOf(release, { inventory: installed(from) })).toEqual(change);
+    },
+  );
 
   it('the plan still needs a maintenance window if a skipped release asks for one', () => {
     const release = verified({ version: '2.4.1' });
@@ -219,11 +222,14 @@ describe('whether an update needs approval', () => {
       /could not be read: answers 503/,
     ],
     ['needs approval if no guide is known', { state: 'none' }, /no upgrade guide is known for 2\.4\.0/],
-  ])('an AI Factory update %s', (_when, guide, why) => {
-    const { approval } = plan(verified(), { guide });
-    if (why === undefined) expect(approval).toEqual([]);
-    else expect(approval).toEqual([expect.stringMatching(why)]);
-  });
+  ])(
+    'uses the upgrade guide to decide whether an AI Factory update needs approval (%s)',
+    (_when, guide, why) => {
+      const { approval } = plan(verified(), { guide });
+      if (why === undefined) expect(approval).toEqual([]);
+      else expect(approval).toEqual([expect.stringMatching(why)]);
+    },
+  );
 
   it.each<[string, ReleaseRecord, Partial<PlanRequest>, RegExp]>([
     [

@@ -33,7 +33,7 @@ describe('determining the installed version', () => {
     ['the version of the inventory while an update is incomplete', '2.3.9', [half]],
     ['the version of the inventory if it was changed since', '2.3.9', [update('2.4.0', { over: '2.3.8' })]],
     ['a version under another name of the product', '2.4.0', [update('2.4.0', { product: 'AIsware' })]],
-  ])('the installed AI Factory version is %s', (_, version, updates) => {
+  ])('determines which AI Factory version is installed (%s)', (_, version, updates) => {
     expect(installedOf(withUpdates(INVENTORY, updates, NAMES), NAMES)).toBe(version);
   });
 
@@ -51,7 +51,7 @@ describe('reusing the progress of an earlier run', () => {
     ['everything is valid soon after', '2.3.9', '2026-12-03', { told, done }],
     ['components are updated again if the inventory was changed', '2.3.8', '2026-12-03', { told, done: [] }],
     ['notices expire after months', '2.3.9', '2027-03-01', { told: [], done }],
-  ])('the installed AI Factory version is %s', (_, over, day, wanted) => {
+  ])('decides which progress of an earlier update can be reused (%s)', (_, over, day, wanted) => {
     expect(reusableProgress(known, { over, now: new Date(day) })).toEqual(wanted);
   });
 });

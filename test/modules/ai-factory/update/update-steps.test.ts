@@ -101,7 +101,7 @@ it.each([
   ['the update was planned from 2.3.8, but 2.3.9 is now installed', { installed: '2.3.8' }],
   ['the update was planned from an unknown version, but 2.3.9 is now installed', { installed: undefined }],
   ['the bundle has changed', { sha256: SHA_B }],
-])('detects an outdated plan: %s', (why, planned) => {
+])('checks whether an update plan is out of date (expected reason: %s)', (why, planned) => {
   const release = mergeBundle(caseOf(announced()), obtained(), AT);
   const said = why && `the plan for AI Factory 2.4.0 is out of date: ${why}. Start a new run`;
 
@@ -155,7 +155,7 @@ describe('scheduling the update of a component', () => {
     ],
     [undefined, NIGHTLY],
   ])(
-    'checks that a component that needs a maintenance window has a suitable one (error: %s)',
+    'requires a long enough maintenance window for a component update that needs one (expected error: %s)',
     (why, window) => {
       const [openstack, management] = stepsOf({ components: ['openstack', 'management-cluster'] }).parts;
       const said =

@@ -164,7 +164,7 @@ describe('the upgrade plan', () => {
     );
   });
 
-  it('asks for the watcher token before a patch release that needs it, unless the token is already set', async () => {
+  it("asks for the agent watcher's access token before a patch release that needs it, unless the token is already set", async () => {
     const cluster = clusterOf({ ...LAST, version: '26.4.10' }, { ...LAST, version: '26.4.11' });
     cluster.write('a1/runs.backendai-watcher', '');
     const options = { components: { ...cluster.components, 'agent-watcher': ['a1'] } };
@@ -365,7 +365,7 @@ describe('migrating the database', () => {
     },
   );
 
-  it('starts an intermediate release series at the first release that can migrate the database', async () => {
+  it('when upgrading through a release series, picks the first release in it that can migrate the database', async () => {
     const later = { ...MAJOR, version: '24.9.4', revisions: SCATTERED, dumps: { '24.03.11': OLD } };
     const last = { version: '24.12.0', revisions: SCATTERED };
     const cluster = clusterOf(LAST, { version: '24.9.0', revisions: SCATTERED }, later, last);
@@ -500,7 +500,7 @@ describe('compute sessions during an upgrade', () => {
     expect(cluster.read('acts').slice(2)).toEqual(['sessions frozen', 'sessions running']);
   });
 
-  it('leaves the cluster running if a Nightshift freeze delays the upgrade until too little of the window remains', async () => {
+  it('leaves the cluster running if a change freeze delays the upgrade until too little of the maintenance window remains', async () => {
     const cluster = clusterOf(...MINORS);
     cluster.compute(...COMPUTES);
     const { window, open } = aWindow();

@@ -97,7 +97,7 @@ describe('nightshift plan defragment', () => {
     expect(JSON.parse(out)).toMatchObject({ emptyAfter: 2 });
   });
 
-  it('does not move stopped servers, and counts their hypervisors as empty', async () => {
+  it('the defragmentation planner treats a hypervisor with only stopped servers as empty, and does not move them', async () => {
     const [home = ''] = fleet.servers.map(({ hypervisor }) => hypervisor);
     const resting = fleet.servers.map((server) =>
       server.hypervisor === home

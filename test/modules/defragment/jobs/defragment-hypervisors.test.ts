@@ -71,7 +71,7 @@ function names({ run }: Worked, verdict: string): string[] {
 }
 
 describe('defragment-hypervisors', () => {
-  it('empties hypervisors, and reserves as many of them for the campaign as the spare capacity allows', async () => {
+  it('empties hypervisors, and reserves as many of them for the reboot campaign as the spare capacity allows', async () => {
     const worked = await night();
 
     expect(worked.outcome).toBe('succeeded');
@@ -219,7 +219,7 @@ describe('defragment-hypervisors', () => {
     );
   });
 
-  it('makes a new plan when a server fails to migrate, and returns its hypervisor to service', async () => {
+  it('if a server fails to migrate, returns its hypervisor to service and makes a new plan', async () => {
     cloud.faults.set('c1', 'rolled back');
 
     const worked = await night({ keepEmpty: 0 });
@@ -406,7 +406,7 @@ describe('defragment-hypervisors', () => {
       expect(cloud.violations).toEqual([]);
     });
 
-    it('moves a server that arrived before its hypervisor was disabled', async () => {
+    it('also migrates a server that was placed on a hypervisor just before the hypervisor was disabled', async () => {
       cloud.onCall = (call) => {
         if (!call.startsWith('migrate')) return;
         cloud.onCall = () => {};
@@ -441,7 +441,7 @@ describe('defragment-hypervisors', () => {
     });
 
     it.each(['frozen', 'killed'])(
-      'returns reserved hypervisors to service if the defragmentation run stays %s until their reservation has ended',
+      'returns reserved hypervisors to service when their reservation ends, even if the defragmentation run is still %s',
       async (how) => {
         const process = await open();
         cloud.onCall = (call) => {
@@ -544,7 +544,7 @@ describe('defragment-hypervisors', () => {
     expect(together).toEqual([0, 0, 0, 0, 0, 0]);
   });
 
-  it('skips hypervisors that are claimed or outside the armed scope, and servers that must not be moved', async () => {
+  it('skips hypervisors that an operator has claimed or that the job may not change, and servers that must not be moved', async () => {
     world = { ...world, armed: { aggregates: ['canary'] } };
 
     const { run } = await night({ keepEmpty: 0 });

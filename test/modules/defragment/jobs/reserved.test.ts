@@ -63,7 +63,7 @@ async function kept(process: Awaited<ReturnType<typeof open>>, names: string[]) 
 }
 
 describe('a hypervisor reserved for a campaign', () => {
-  it('disables a reserved hypervisor with a reason that names the campaign and the end of the reservation, and writes a recovery file', async () => {
+  it('records the campaign and the expiry time in the disable reason of a reserved hypervisor, and writes a recovery file', async () => {
     await kept(await open(), ['hv1']);
 
     const { disabled } = await cloud.service('hv1');

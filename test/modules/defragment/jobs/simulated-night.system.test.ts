@@ -136,7 +136,7 @@ describe('a defragmentation on the simulated cloud', () => {
   });
 
   describe('with scheduler restrictions that Nightshift cannot see', () => {
-    it('avoids and reports an isolated aggregate, and requests no migrations in the next run', async () => {
+    it('reports an isolated host aggregate that refuses migrations, and requests no migrations in the next run', async () => {
       const names = Array.from({ length: 8 }, (_, i) => `hv${i + 1}`);
       const isGpu = (i: number): boolean => i % 3 === 0;
       const fleet = fleetFile({

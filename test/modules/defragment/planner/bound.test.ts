@@ -68,8 +68,9 @@ describe('boundOf', () => {
       ),
       1,
     ],
-  ])('limits the number of hypervisors that can be emptied %s', (_, bound, expected) =>
-    expect(bound).toBe(expected),
+  ])(
+    'calculates an upper bound on the number of hypervisors that can be emptied (%s)',
+    (_, bound, expected) => expect(bound).toBe(expected),
   );
 
   it('the upper bound on empty hypervisors is never below the result of an exhaustive search', () => {

@@ -33,7 +33,7 @@ describe('emptyCheapest', () => {
     { fleet: TWO_MAKE_WAY, others: 2, makeWay: 1, emptied: 0 },
     { fleet: TWO_MAKE_WAY, others: 2, makeWay: 2, emptied: 1 },
   ])(
-    'empties $emptied hypervisor(s) if $others other server(s) must move to make room and makeWay is $makeWay',
+    'empties $emptied hypervisor(s) if $others other server(s) must first move to make room (option makeWay: $makeWay)',
     ({ fleet, others, makeWay, emptied }) => {
       const model = modelOf(fleet, POLICY);
       const done = emptyCheapest(model, { ...LIMITS, makeWay }, { solve });

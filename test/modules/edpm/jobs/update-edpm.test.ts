@@ -252,29 +252,32 @@ describe('while Ansible is running on the nodes', () => {
   it.each([
     ['based on its Jobs', true],
     ['based on its status conditions if the token cannot list Jobs', false],
-  ])('the update waits for a deployment that has failed on another node set, %s', async (_, mayListJobs) => {
-    const operators = new OpenStackOperators();
-    operators.mayListJobs = mayListJobs;
-    operators.failing.set('nightshift-update-services-18-0-4-a1', 'compute-1');
-    operators.held.add('edge');
-    const first = await begin(operators);
-    const { waiting } = await first.waitsFor('Ansible to finish on edge (deployment nightshift-');
-    const second = await begin(operators, { options: { pollSeconds: 0.005, phase: 'system' } });
-    await second.waitsFor('Ansible to finish on edge');
-    const third = await begin(operators, { job: 'other', options: {} });
-    await third.waitsFor('"fleet"');
+  ])(
+    'an EDPM update waits for a deployment that has failed on another node set (%s)',
+    async (_, mayListJobs) => {
+      const operators = new OpenStackOperators();
+      operators.mayListJobs = mayListJobs;
+      operators.failing.set('nightshift-update-services-18-0-4-a1', 'compute-1');
+      operators.held.add('edge');
+      const first = await begin(operators);
+      const { waiting } = await first.waitsFor('Ansible to finish on edge (deployment nightshift-');
+      const second = await begin(operators, { options: { pollSeconds: 0.005, phase: 'system' } });
+      await second.waitsFor('Ansible to finish on edge');
+      const third = await begin(operators, { job: 'other', options: {} });
+      await third.waitsFor('"fleet"');
 
-    expect(waiting?.for.includes('`list` `jobs`')).toBe(!mayListJobs);
-    operators.mayListJobs = true;
-    operators.held.clear();
-    const { state, error } = await first.end();
-    expect([state, error]).toEqual(['failed', expect.stringContaining('-a1 failed on compute-1: backoff')]);
-    expect(await third.end()).toMatchObject({ state: 'succeeded' });
-    expect(await second.end()).toMatchObject({ state: 'succeeded' });
-    expect(await play(operators)).toMatchObject({ state: 'succeeded' });
-    expect(operators.actions).toContain('create nightshift-update-services-18-0-4-a2');
-    expect(operators.overlaps).toEqual(new Set());
-  });
+      expect(waiting?.for.includes('`list` `jobs`')).toBe(!mayListJobs);
+      operators.mayListJobs = true;
+      operators.held.clear();
+      const { state, error } = await first.end();
+      expect([state, error]).toEqual(['failed', expect.stringContaining('-a1 failed on compute-1: backoff')]);
+      expect(await third.end()).toMatchObject({ state: 'succeeded' });
+      expect(await second.end()).toMatchObject({ state: 'succeeded' });
+      expect(await play(operators)).toMatchObject({ state: 'succeeded' });
+      expect(operators.actions).toContain('create nightshift-update-services-18-0-4-a2');
+      expect(operators.overlaps).toEqual(new Set());
+    },
+  );
 
   it('a cancelled run keeps other jobs off the nodes, and reports that the deployment is still running', async () => {
     const operators = new OpenStackOperators();

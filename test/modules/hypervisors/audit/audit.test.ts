@@ -221,7 +221,7 @@ it.each([
   { run: 'is still running', ended: [], repair: undefined },
   { run: 'has ended', ended: ['r~hv1'], repair: expect.stringContaining('--enable') as string },
 ])(
-  'suggests enabling a hypervisor that a run disabled only after that run has ended (the run $run)',
+  'suggests enabling a hypervisor only after the run that disabled it has ended (the run $run)',
   ({ ended, repair }) => {
     const asked = hypervisors(hypervisor('hv1', { disabled: 'nightshift r~hv1: reboot for a new kernel' }));
 

@@ -55,14 +55,14 @@ describe("the audit's advice on disabled hypervisors", () => {
   it.each([
     ['a reboot', OURS],
     ['a reservation', reservedReason(KEPT)],
-  ])('suggests enabling a hypervisor that a finished run left disabled after %s', (_, reason) => {
+  ])('suggests enabling a hypervisor if a finished run left it disabled after %s', (_, reason) => {
     expect(advise(reason)).toEqual({
       look: expect.stringMatching(/^nightshift show /),
       repair: enableCommand('hv1'),
     });
   });
 
-  it('advises repairing a hypervisor that failed its reboot before enabling it', () => {
+  it('advises operators to repair a hypervisor before they enable it if its reboot failed', () => {
     expect(advise(OURS, { reboots: { hv1: failed } }, false)).toMatchObject({
       first:
         'fix this problem: the run that disabled this hypervisor failed: it did not come back; its compute service is down',

@@ -59,9 +59,12 @@ describe('the maintenance window', () => {
       now: '2026-11-25T04:30:00Z',
       held: [],
     },
-  ])('plans only hypervisors that would be back in time when the window $when', ({ now, held }) => {
-    expect(tonight(now, { window })).toEqual(held);
-  });
+  ])(
+    'plans only the reboots that would finish within the maintenance window (the window $when)',
+    ({ now, held }) => {
+      expect(tonight(now, { window })).toEqual(held);
+    },
+  );
 });
 
 describe('the reboot budget of a maintenance window', () => {

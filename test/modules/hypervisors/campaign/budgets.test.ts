@@ -51,14 +51,14 @@ it.each([
     order: [],
     held: Array(4).fill('the budget of 0 per window is used up'),
   },
-])('applies a reboot budget that limits $what', ({ budgets, spent = [], order, held }) => {
+])('enforces a limit on reboots ($what)', ({ budgets, spent = [], order, held }) => {
   const admitted = admit(queue, [budgetGate(budgets, spent)], 9);
 
   expect(admitted.order.map(({ name }) => name)).toEqual(order);
   expect(admitted.held.map(({ why }) => why)).toEqual(held);
 });
 
-it("does not count hypervisors that exceed a campaign's limit against the reboot budget", () => {
+it("does not count a hypervisor against the reboot budget if the campaign's own limit already excludes it", () => {
   const { order, held, later } = admit(queue, [budgetGate([{ per: 'zone', atMost: 1 }], [])], 1);
 
   expect(order.map(({ name }) => name)).toEqual(['hv1']);

@@ -102,9 +102,12 @@ describe('the health check before each hypervisor', () => {
       at: { down: ['neutron-dhcp-agent on cmp3'] },
       says: 'the health check "down services and agents" failed: 1 more than at the start: neutron-dhcp-agent on cmp4 (allowed: 0)',
     },
-  ])('evaluates the health of the cloud with $what', ({ health, at = {}, allowed = {}, says }) => {
-    expect(red(openStack(health), allowed, baselineOf({ errors: [], down: [], ...at }))).toBe(says);
-  });
+  ])(
+    'runs the cloud health check before a reboot, given $what',
+    ({ health, at = {}, allowed = {}, says }) => {
+      expect(red(openStack(health), allowed, baselineOf({ errors: [], down: [], ...at }))).toBe(says);
+    },
+  );
 
   it.each([
     { tookMs: 10_000, says: undefined },
@@ -116,9 +119,12 @@ describe('the health check before each hypervisor', () => {
       tookMs: 12_345,
       says: 'the health check "API latency" failed: OpenStack answered in 12.3 s (allowed: 10 s)',
     },
-  ])('evaluates the API response time when OpenStack takes $tookMs ms', ({ tookMs, says }) => {
-    expect(red(openStack({}, tookMs))).toBe(says);
-  });
+  ])(
+    'checks the API response time against its limit when OpenStack takes $tookMs ms to respond',
+    ({ tookMs, says }) => {
+      expect(red(openStack({}, tookMs))).toBe(says);
+    },
+  );
 
   it.each<{ bounds: Bounds; values: number[]; says: string | undefined }>([
     { bounds: { below: 5 }, values: [4.9], says: undefined },

@@ -80,6 +80,6 @@ it.each([
     { seen, maintenance: { ...maintenance, problem: 'down' }, holder: 'm' },
     'failed',
   ],
-] as const)('names the state of a hypervisor that %s', (_, facts, label) => {
+] as const)('gives the correct state label to a hypervisor that %s', (_, facts, label) => {
   expect(hypervisorStatus('hv01', facts).label).toBe(label);
 });

@@ -31,7 +31,7 @@ function why(facts: Parameters<typeof hypervisorStatus>[1], noted?: ReturnType<t
   return { known, lines: renderWhy(known, { zone: 'UTC', width: 100 }) };
 }
 
-it('explains the current state of a hypervisor first, and shows the date of a note from an unrelated job', () => {
+it('starts the explanation of a hypervisor with its current state, and dates any note from an unrelated job', () => {
   const reboot = {
     verdict: 'done',
     at: at('22:30'),
@@ -61,7 +61,7 @@ const unchecked = noteBy('r1', '21:00', {
   lines: ['Add it.'],
 });
 
-it('stops showing a connection error once the host has responded, in the text and in JSON', () => {
+it('removes a connection error from the text and JSON output once the host has responded', () => {
   const { known, lines } = why({ seen }, unchecked);
 
   expect(lines[0]).toBe('hv02 needs a reboot: a new kernel waits.');
@@ -137,7 +137,7 @@ it.each([
   },
 );
 
-it('names the host roles of a rebooted hypervisor only once', () => {
+it('lists the additional roles of a rebooted hypervisor only once', () => {
   const roles = [{ name: 'ceph', label: 'Ceph OSDs' }] as const;
   const result = withRoles({ why: '12 of 12 checks', roles });
   const reboot = {

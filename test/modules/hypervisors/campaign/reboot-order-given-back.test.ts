@@ -102,11 +102,14 @@ describe('a hypervisor that was returned to service without a reboot', () => {
       past: { hv1: ['cancelled'] },
       order: ['hv1', 'hv2', 'hv3'],
     },
-  ])('a hypervisor whose drain failed $what', ({ past, order }) => {
-    const records = Object.fromEntries(Object.entries(past).map(([name, ends]) => [name, historyOf(ends)]));
+  ])(
+    'decides where a hypervisor goes in the reboot order after a failed drain (it $what)',
+    ({ past, order }) => {
+      const records = Object.fromEntries(Object.entries(past).map(([name, ends]) => [name, historyOf(ends)]));
 
-    expect(names(plan({ hypervisors: three, servers: guests, past: records }).order)).toEqual(order);
-  });
+      expect(names(plan({ hypervisors: three, servers: guests, past: records }).order)).toEqual(order);
+    },
+  );
 
   it('orders hypervisors with failed drains by the time of the failure, oldest first', () => {
     const past = { hv1: historyOf(['back'], 0), hv2: historyOf(['back'], -3), hv3: historyOf(['back'], -1) };
@@ -114,7 +117,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     expect(names(plan({ hypervisors: three, servers: guests, past }).order)).toEqual(['hv2', 'hv3', 'hv1']);
   });
 
-  it('restores the normal position of a hypervisor with a failed drain once somebody else has rebooted it', () => {
+  it('stops putting a hypervisor last because of a failed drain once somebody else has rebooted it', () => {
     const past = { hv1: historyOf(['back']) };
     const needs = Object.fromEntries(names(three).map((name) => [name, needIn('boot-2')]));
 
@@ -135,7 +138,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     });
   });
 
-  it('gives other blocked hypervisors priority over a hypervisor whose earlier wait for its servers failed, and says why', () => {
+  it("if waiting for a hypervisor's servers has failed before, waits for other blocked hypervisors first, and says why", () => {
     const pinned = ['hv1', 'hv2'].map((name) => server(`gpu-${name}`, name, { pinned: 'PCI device' }));
     const asked = { hypervisors: three, servers: pinned };
 
@@ -154,7 +157,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     ]);
   });
 
-  it('plans a hypervisor with a failed drain after the hypervisor that Nightshift runs on', () => {
+  it('schedules a hypervisor whose drain failed even later than the hypervisor that Nightshift runs on', () => {
     const past = { hv2: historyOf(['back']) };
 
     const { order } = plan({ hypervisors: three, servers: guests, past, self: 's0' });
@@ -181,7 +184,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     ]);
   });
 
-  it('does not let a failed drain delay later rollout rings once another hypervisor in the same ring is rebooted', () => {
+  it('a failed drain does not delay later rollout stages once another hypervisor in the same stage has been rebooted', () => {
     const canary = { aggregates: ['canary'] };
     const hypervisors = [hypervisor('hv1', canary), hypervisor('hv2', canary), hypervisor('hv3')];
     const ofCanary = { ...ADMIT_ALL, rings: [{ aggregate: 'canary' }, 'all' as const], ringDays: 1 };
@@ -195,7 +198,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     expect(names(plan({ hypervisors, needs, holds, admission: last }).order)).toEqual(['hv2']);
   });
 
-  it('never plans a hypervisor with a failed drain before an eligible hypervisor without one, for any history', () => {
+  it('never schedules a hypervisor whose drain failed ahead of an eligible hypervisor that has had no failed drain', () => {
     const end = fc.constantFrom<End>('done', 'back', 'cancelled', 'failed');
     const one = fc.record({
       ends: fc.array(end, { maxLength: 5 }),

@@ -45,9 +45,14 @@ describe('a hypervisor whose guests have drain preferences', () => {
       server('a', 'hv1', { projectId: 'beta' }),
       'a has an owner who does not want it touched (project beta: never)',
     ],
-  ])('does not plan a hypervisor with a server whose drain preference is %s', (_, guest, why) => {
-    expect(plan([guest]).held).toEqual([{ name: 'hv1', why: `1 server cannot be moved right now: ${why}` }]);
-  });
+  ])(
+    'does not schedule a reboot for a hypervisor that hosts a server with the drain preference %s',
+    (_, guest, why) => {
+      expect(plan([guest]).held).toEqual([
+        { name: 'hv1', why: `1 server cannot be moved right now: ${why}` },
+      ]);
+    },
+  );
 
   it('requires spare capacity for servers that are migrated, but not for servers that are stopped', () => {
     const large = { size: size(64) };

@@ -55,7 +55,7 @@ describe('planReboots', () => {
     expect(held).toEqual([]);
   });
 
-  it('does not plan a reserved hypervisor whose disable reason has changed', () => {
+  it('does not schedule a reboot for a reserved hypervisor if somebody has changed its disable reason', () => {
     const kept = { run: 'defragment-hypervisors~1', until: '2026-11-25T05:00:00Z' };
     const hypervisors = [hypervisor('hv1', { disabled: 'disk swap, ask Kim' })];
 
@@ -165,7 +165,7 @@ describe('planReboots', () => {
       },
     },
   ])(
-    'lists a hypervisor that could not be checked separately from those that need a reboot, $what',
+    'lists hypervisors that could not be checked separately from those that need a reboot ($what)',
     ({ is, more, held }) => {
       const needs = { hv1: { need: 'unclear', why: 'hv1 cannot be reached' } } as const;
       const plan = planReboots(question([hypervisor('hv1', is), roomy], [], { needs, ...more }));
@@ -181,7 +181,7 @@ describe('planReboots', () => {
       server(hv === 'hv1' ? 'gpu' : 'gpu2', hv, { pinned: 'PCI device' }),
     );
 
-    it('waits for unmovable servers on at most the allowed number of hypervisors', () => {
+    it('limits how many hypervisors may wait for unmovable servers at the same time', () => {
       const { waits, held } = planReboots(question([hypervisor('hv1'), hypervisor('hv2')], gpus));
 
       expect(waits).toEqual([{ name: 'hv1', why }]);
@@ -207,7 +207,7 @@ describe('planReboots', () => {
       ]);
     });
 
-    it('waits first on the hypervisor whose devices are likely to be idle for the shortest time', () => {
+    it('among hypervisors with unmovable servers, first waits for the one whose devices are expected to sit idle for the shortest time', () => {
       const now = new Date('2026-11-24T22:00:00Z');
       const born = (days: number) => new Date(now.getTime() - days * 86_400_000).toISOString();
       const short = server('short', 'hv2', { pinned: 'PCI device', projectId: 'beta', createdAt: born(0) });
@@ -242,7 +242,7 @@ describe('planReboots', () => {
       expect(held.map(({ name }) => name)).toEqual(['hv1']);
     });
 
-    it('leaves a hypervisor to the run that is already waiting for its servers, and counts it against the limit on waiting hypervisors', () => {
+    it('does not start a second wait for a hypervisor that another run is waiting for, but counts it towards the limit on waiting hypervisors', () => {
       const waiting = { hv1: { run: RUN, since: '2026-11-23T23:00:00Z' } };
       const out = hypervisor('hv1', { disabled: rebootReason(RUN) });
 
@@ -263,7 +263,7 @@ describe('planReboots', () => {
     });
   });
 
-  it('plans the hypervisor that Nightshift runs on last, even after hypervisors with longer drains', () => {
+  it("schedules Nightshift's own hypervisor last, even after hypervisors that take longer to drain", () => {
     const servers = [server('own', 'hv1', { size: size(1) }), server('big', 'hv2', { size: size(64) })];
     const hypervisors = [hypervisor('hv1'), hypervisor('hv2'), roomy];
 
@@ -272,7 +272,7 @@ describe('planReboots', () => {
     expect(order.map(({ name }) => name)).toEqual(['roomy', 'hv2', 'hv1']);
   });
 
-  it('starts waiting for the unmovable servers of a hypervisor only when its rollout ring is due', () => {
+  it("starts waiting for a hypervisor's unmovable servers only when the rollout reaches its stage", () => {
     const rings = { ...ADMIT_ALL, rings: [{ hypervisors: 1 }, 'all' as const] };
     const gpu = server('gpu', 'hv2', { pinned: 'PCI device' });
 
@@ -297,7 +297,7 @@ describe('planReboots', () => {
     expect(order.map(({ name }) => name)).toEqual(['hv1']);
   });
 
-  it('includes a hypervisor in the reboot plan if the job is armed for its aggregate', () => {
+  it('includes a hypervisor in the reboot plan if the job is allowed to change its host aggregate', () => {
     const canary = hypervisor('hv1', { aggregates: ['rack-a', 'canary'] });
 
     const plan = planReboots(question([canary, roomy], [], { armed: { aggregates: ['canary'] } }));

@@ -49,7 +49,7 @@ const night: CampaignResult = {
   at: new Date('2026-11-24T23:30:00Z'),
 };
 
-it('reports a hypervisor with GPU servers as blocked even if maxWaiting does not let it wait', () => {
+it('reports a hypervisor with GPU servers as blocked, even if the limit maxWaiting keeps the campaign from waiting for it', () => {
   const held = [{ name: 'hv19', why: '1 server cannot be live-migrated', isBlocked: true as const }];
   const reports = [
     describePlan({ ...plan, held }, DRY_RUN),

@@ -118,12 +118,15 @@ describe('rollout rings', () => {
       given: { verified: { hv1: 9 }, records: { hv1: { verdict: 'given back' } } },
       go: ['hv2'],
     },
-  ])('rollout rings $what', ({ given, go, why = {} }) => {
-    const answer = tonight(given);
+  ])(
+    'decides which hypervisors a staged rollout may reboot next (the rollout rings $what)',
+    ({ given, go, why = {} }) => {
+      const answer = tonight(given);
 
-    expect(answer.go).toEqual(go);
-    expect(answer.why).toMatchObject(why);
-  });
+      expect(answer.go).toEqual(go);
+      expect(answer.why).toMatchObject(why);
+    },
+  );
 
   it.each<{ what: string; given: Case; sick: string }>([
     {
@@ -147,7 +150,7 @@ describe('rollout rings', () => {
       sick: 'hv1 has 1 server in ERROR, up from 0 (ring 1)',
     },
   ])(
-    'blocks all later rollout rings if a hypervisor in the first ring has a problem: $what',
+    'blocks all later stages of a rollout if a hypervisor in the first stage has a problem ($what)',
     ({ given, sick }) => {
       const { go, why } = tonight({ ...given, verified: { hv1: 9 } });
 
@@ -156,7 +159,7 @@ describe('rollout rings', () => {
     },
   );
 
-  it('continues with the next rollout ring despite servers that were already in ERROR', () => {
+  it('continues with the next stage of a rollout despite servers that were already in ERROR', () => {
     const servers = [server('a', 'hv1', { status: 'ERROR' })];
 
     expect(tonight({ servers, verified: { hv1: 9 }, records: { hv1: { errors: 1 } } }).go).toEqual([
@@ -165,7 +168,7 @@ describe('rollout rings', () => {
     ]);
   });
 
-  it('never rolls a kernel out beyond the finished rollout rings and the next ring', () => {
+  it('never installs a kernel more than one stage ahead of the finished stages of a rollout', () => {
     const days = fc.constantFrom(0.2, 0.9, 1, 2, 30);
     fc.assert(
       fc.property(fc.dictionary(fc.constantFrom(...NAMES), days), (verified) => {

@@ -10,10 +10,13 @@ it.each([
   ],
   [{ ready: 54, unwaited: 20, limit: 60, maxWaiting: 1 }, [/^With maxWaiting=1, the 20 hypervisors whose/]],
   [{ ready: 0, unwaited: 20, limit: 5, maxWaiting: 0 }, []],
-])('names the settings that slow a campaign down: %j', ({ ready, unwaited, ...options }, hints) => {
-  const later = Array.from({ length: ready }, (_, i) => `hv${i}`);
+])(
+  'points out the settings that slow down a reboot campaign, given %j',
+  ({ ready, unwaited, ...options }, hints) => {
+    const later = Array.from({ length: ready }, (_, i) => `hv${i}`);
 
-  expect(settingsHints({ order: [], waits: [], held: [], later, unwaited }, options)).toEqual(
-    hints.map((hint) => expect.stringMatching(hint)),
-  );
-});
+    expect(settingsHints({ order: [], waits: [], held: [], later, unwaited }, options)).toEqual(
+      hints.map((hint) => expect.stringMatching(hint)),
+    );
+  },
+);

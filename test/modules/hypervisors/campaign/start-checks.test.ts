@@ -36,7 +36,7 @@ it.each([
   ['alone', 1, 'hv01'],
   ['in parallel', 2, 'hv01, round 1'],
 ])(
-  'rechecks stop requests and the maintenance window after an approval when the campaign drains %s',
+  'after an approval, checks again for stop requests and for the end of the maintenance window (hypervisors are drained %s)',
   async (_, hypervisors, label) => {
     const site = await openSite();
 

@@ -37,7 +37,7 @@ it.each([
   ['snap', 'in the snap openstack-hypervisor'],
   ['pod', 'in a Kubernetes pod'],
 ] as const)(
-  'the connection check names the missing sudo rules for libvirt in %s, and passes once exactly those rules exist',
+  'the connection check lists the missing sudo rules for libvirt in %s, and passes once those rules are added',
   async (libvirt, where) => {
     const missing = await check({ libvirt, sudoRules: [] });
     const sudoRules = missing.flatMap(({ fix }) => fix?.split('NOPASSWD: ')[1]?.split(', ') ?? []);
@@ -60,7 +60,7 @@ it.each([
   },
 );
 
-it('fails the connection check without a sudo rule for virsh on the host, but not for virsh in a container', async () => {
+it('the connection check requires a sudo rule for virsh on the host, but not for virsh in a container', async () => {
   expect(await check({ sudoRules: [REBOOT] })).toMatchObject([
     { result: 'failed' },
     { result: 'ok' },
@@ -88,11 +88,14 @@ it.each([
     'ok',
     'loader=grub\ngrub_config=/boot/grub/grub.cfg\ninstalled:/boot/vmlinuz-6.1.0-28\n',
   ],
-])('names the missing sudo rule for %s, and reports the check as %s', async (command, result, answer) => {
-  const checks = await check({ sudoRules: [REBOOT] }, {}, answer);
+])(
+  'the connection check names the missing sudo rule for "%s", and has the result "%s"',
+  async (command, result, answer) => {
+    const checks = await check({ sudoRules: [REBOOT] }, {}, answer);
 
-  expect(checks.find(({ name }) => name === 'next kernel')).toMatchObject({
-    result,
-    fix: expect.stringMatching(new RegExp(`NOPASSWD: /\\S+/${command}$`)),
-  });
-});
+    expect(checks.find(({ name }) => name === 'next kernel')).toMatchObject({
+      result,
+      fix: expect.stringMatching(new RegExp(`NOPASSWD: /\\S+/${command}$`)),
+    });
+  },
+);

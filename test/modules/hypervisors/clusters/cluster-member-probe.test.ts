@@ -36,7 +36,7 @@ describe('a Galera member', () => {
       { sick: 'the member sees only 1 of 3 members' },
     ],
     ['is unhealthy if it is not a member', '', { sick: 'not running Galera, outside the quorum' }],
-  ])('reports that the cluster member %s', (_, said, health) => {
+  ])('reads the health of a Galera cluster member (it %s)', (_, said, health) => {
     expect(look('galera', said)).toEqual({ ...WELL, ...health });
   });
 
@@ -91,7 +91,7 @@ describe('a RabbitMQ member', () => {
         stays: 'somebody has put the member into maintenance mode',
       },
     ],
-  ])('reports that the cluster member %s', (_, said, health) => {
+  ])('reads the health of a RabbitMQ cluster member (it %s)', (_, said, health) => {
     expect(look('rabbitmq', said)).toEqual({ ...WELL, ...health });
   });
 
@@ -123,11 +123,11 @@ describe('an etcd member', () => {
   it.each<[string, string, object]>([
     ['is healthy', say('7424801986748714316'), {}],
     ['is the leader', say('3586139404936525485'), { leads: true }],
-  ])('reports that the cluster member %s', (_, said, health) => {
+  ])('reads the health of an etcd cluster member (it %s)', (_, said, health) => {
     expect(look('etcd', said)).toEqual({ ...WELL, ...health });
   });
 
-  it('reports an etcd member that cannot commit as unhealthy, without quoting its log', () => {
+  it('reports an etcd member as unhealthy if it cannot commit, and does not quote its log', () => {
     const said = `{"level":"warn","msg":"retrying of unary invoker failed"}
 http://127.0.0.1:2379 is unhealthy: failed to commit proposal: context deadline exceeded
 Error: unhealthy cluster`;
@@ -149,7 +149,7 @@ describe('a member of any other service', () => {
       { sick: 'the health check failed: no backend' },
     ],
     ['is the leader if the custom command says so', 'check=0\nleads=0\nleads:10.0.0.1\n', { leads: true }],
-  ])('reports that the cluster member %s', (_, said, health) => {
+  ])('reads the health of a cluster member from custom commands (it %s)', (_, said, health) => {
     expect(read(`${said}unit=web active 1\nunit=proxy active 2\ntold=\n`)).toMatchObject(health);
   });
 

@@ -43,7 +43,7 @@ afterAll(async () => {
   await cloud.close();
 });
 
-it('previews a drain, returns when the hypervisor is empty, and enables it on request', async () => {
+it('an operator can preview a drain, wait until the hypervisor is empty, and enable it again afterwards', async () => {
   const { world } = cloud.simulator;
   const preview = await site.nightshift(...DRAIN, '--exec', 'uname -r');
   expect(preview.out).toMatch(
@@ -123,7 +123,7 @@ it('runs the commands of a YAML step while the hypervisor is empty', async () =>
   expect(steps.map(({ key }) => key).join()).toMatch(/migrate.*check that it is empty.*command 1.*uncordon/);
 });
 
-it('starts a drain with an API token that is limited to that job, as a preview unless `go` is set', async () => {
+it('an API token that is limited to the drain job starts a preview, or a real drain if `go` is set', async () => {
   const jobs = ON_DEMAND_JOBS as never;
   const api = await openTestServer({
     jobs,

@@ -34,7 +34,7 @@ it('nightshift audit checks only the OpenStack data if SSH is not configured', a
   expect(exit).toBe(0);
 });
 
-it('a dry run that cannot reach any hypervisor says so in one line and has a non-zero exit code', async () => {
+it('a dry run prints a one-line error and exits with a non-zero code if it cannot reach any hypervisor', async () => {
   const { exit, out } = await site.nightshift('run', 'reboot-hypervisors');
 
   expect(out.match(/could not be checked/g)).toHaveLength(1);

@@ -15,7 +15,7 @@ it.each([
   ],
   [['completed'], [ABORT, ASK], ['completed']],
 ])(
-  'classifies migrations that ended as %j after the server actions %j as %j',
+  'tells aborted migrations from failed ones (statuses: %j, server actions: %j, expected: %j)',
   (statuses, names, expected) => {
     const common = { serverId: 'a', kind: 'live-migration', from: 'hv1', createdAt: '', updatedAt: '' };
     const migrations = statuses.map((status, i) => ({ ...common, id: `${i}`, uuid: `${i}`, status }));

@@ -100,7 +100,7 @@ describe("a request for the owner's consent", () => {
     ],
     ['does not ask an owner who has already refused', { answer: NO }, []],
     ['does not ask an owner twice', { notice: TOLD }, []],
-  ])('a drain that needs the consent of a server owner %s', (_, more, asked) => {
+  ])('decides whether to ask an owner for consent to stop a server (%s)', (_, more, asked) => {
     const said = asking([open('a', more)], '2026-11-25T00:00:00Z');
     expect(said).toEqual(asked.map((id) => `alice@alpha.example: asked ${id}, reminded `));
   });
@@ -141,7 +141,7 @@ describe('a reminder', () => {
       DUE,
       false,
     ],
-  ])('a drain that needs the consent of a server owner %s', (_, question, at, isSent) => {
+  ])('decides whether to remind an owner of a request to stop a server (%s)', (_, question, at, isSent) => {
     expect(asking([question], at)).toEqual(isSent ? ['alice@alpha.example: asked , reminded a'] : []);
   });
 
@@ -198,7 +198,7 @@ describe("an owner's answer", () => {
       'yes',
       undefined,
     ],
-  ])('a drain that needs the consent of a server owner %s', (_, wish, said, expected) => {
+  ])("determines an owner's answer to a request to stop a server (%s)", (_, wish, said, expected) => {
     const metadata: Record<string, string> = wish === undefined ? {} : { 'nightshift:drain': wish };
     const answer = answerOf({ metadata }, said && noted(said));
     expect(answer && `${answer.is} by ${answer.by}`).toBe(expected);
@@ -242,7 +242,7 @@ describe("an owner's answer", () => {
       DEC_4,
       'agreed',
     ],
-  ])('a drain that needs the consent of a server owner %s', (_, known, at, is) => {
+  ])('determines the status of a request to stop a server (%s)', (_, known, at, is) => {
     expect(standingOf(known, { now: new Date(at), noticeHours: 48 }).is).toBe(is);
   });
 });

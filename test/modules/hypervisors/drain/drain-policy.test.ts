@@ -39,7 +39,7 @@ describe('decideDrain', () => {
     ['ERROR', 'held'],
     ['UNKNOWN', 'held'],
     ['A_STATUS_OF_2031', 'held'],
-  ])('maps a server in the status %s to the drain decision "%s"', (status, does) => {
+  ])('given a server in the status %s, the drain decision is "%s"', (status, does) => {
     expect(decideDrain(server('web-1', 'hv1', { status })).does).toBe(does);
   });
 
@@ -75,7 +75,7 @@ describe('decideDrain', () => {
       does: 'held',
       why: 'has a resize that nobody has confirmed',
     },
-  ])('maps $what to the drain decision $does', ({ is, does, why }) => {
+  ])('given $what, the drain decision is $does', ({ is, does, why }) => {
     const decision = decideDrain(server('web-1', 'hv1', is));
 
     expect(decision).toEqual(why === undefined ? { does } : { does, why, ...becauseOf(decision) });
@@ -174,11 +174,14 @@ describe('decideDrain, with drain preferences', () => {
       'held',
       'is locked',
     ],
-  ])('a drain %s', (_, is, policy, does, why) => {
-    const decision = decideDrain(server('web-1', 'hv1', is), { ...EVERYTHING, ...policy });
+  ])(
+    "applies a server's drain preference when its hypervisor is drained (%s)",
+    (_, is, policy, does, why) => {
+      const decision = decideDrain(server('web-1', 'hv1', is), { ...EVERYTHING, ...policy });
 
-    expect(decision).toEqual(why === undefined ? { does } : { does, why, ...becauseOf(decision) });
-  });
+      expect(decision).toEqual(why === undefined ? { does } : { does, why, ...becauseOf(decision) });
+    },
+  );
 });
 
 /** An independent second implementation, compared for every status, task, lock, device, preference, class and permission. */
@@ -201,7 +204,7 @@ describe('decideDrain, where owners are asked', () => {
     ['ask', 'pinned'],
     ['never', 'held'],
     ['cold', 'held'],
-  ])('maps an unmovable server with the preference %s to the drain decision "%s"', (wish, does) => {
+  ])('given an unmovable server with the drain preference %s, the drain decision is "%s"', (wish, does) => {
     expect(decideDrain(gpu(wish), asking).does).toBe(does);
   });
 
@@ -214,7 +217,7 @@ describe('decideDrain, where owners are asked', () => {
     ['operator', 'ask', 'stop'],
     ['operator', 'never', 'held'],
   ] as const)(
-    'combines consent from the %s with the preference %s into the drain decision "%s"',
+    'if the %s has agreed to stop a server whose drain preference is %s, the drain decision is "%s"',
     (by, wish, does) => {
       expect(decideDrain(gpu(wish), { ...asking, agreed: { gpu: by } }).does).toBe(does);
     },
@@ -232,7 +235,7 @@ it.each([
   { movable: ['virtual GPU', 'PCI device of class gpu-*'], does: 'live' },
   { movable: ['PCI device of class gpu'], does: 'pinned' },
 ])(
-  'maps a server whose devices are configured as movable ($movable) to the drain decision $does',
+  'if the devices $movable are configured as movable, the drain decision for a server with a GPU is $does',
   ({ movable, does }) => {
     const policy = { projects: {}, classes: [], allow: { cold: false, stop: false }, movable };
 
@@ -340,11 +343,14 @@ describe('all combinations of server state and drain policy', () => {
         task !== undefined ||
         /^(BUILD|REBUILD|REBOOT|HARD_REBOOT|PASSWORD|RESIZE|REVERT_RESIZE|MIGRATING)$/.test(status),
     ],
-  ])('a drain %s', (_, does, holds) => {
-    const wrong = rows.filter((row) => does.includes(decide(row).does) && !holds(row));
+  ])(
+    'the drain rules hold for every combination of server state and policy (a drain %s)',
+    (_, does, holds) => {
+      const wrong = rows.filter((row) => does.includes(decide(row).does) && !holds(row));
 
-    expect(wrong).toEqual([]);
-  });
+      expect(wrong).toEqual([]);
+    },
+  );
 
   it.each(['A_STATUS_OF_2031', 'constructor', '', 'UNKNOWN'])(
     'blocks the drain of a server with the unknown status "%s", regardless of other settings',
@@ -377,7 +383,7 @@ describe('decideDrain, with devices that Placement counts', () => {
         because: 'virtual GPU; no device of class VGPU is free elsewhere (0 of 6)',
       },
     ],
-  ])('a drain %s', (_, places, decision) => {
+  ])('decides how a drain handles a server with a passthrough device (%s)', (_, places, decision) => {
     expect(decideDrain(gpu, policy(places))).toEqual(decision);
   });
 

@@ -32,7 +32,7 @@ it('treats the tag poweroff as consent to stop the server', () => {
   });
 });
 
-it('keeps a server unmovable if `movable` does not cover all of its devices', () => {
+it('treats a server as unmovable unless the setting `movable` covers all of its devices', () => {
   const both = server('a', 'hv1', { pinned: 'virtual GPU and vTPM' });
 
   expect(decideDrain(both, { ...POLICY, movable: ['virtual*'] })).toMatchObject({
@@ -46,7 +46,7 @@ it.each([
   [{ pinned: 'vTPM', coldMigration: 'possible' }, 'cold', false],
   [{ pinned: 'Manila share', coldMigration: 'refused' }, 'pinned', false],
 ] as const)(
-  'maps the server %j with the preference cold to the drain decision "%s" (needs a device: %s)',
+  'given the server %j, which prefers cold migration, the drain decision is "%s" (needs a device: %s)',
   (obstacles, does, needsDevice) => {
     const guest = server('a', 'hv1', { ...obstacles, metadata: { 'nightshift:drain': 'cold' } });
 

@@ -37,7 +37,7 @@ it.each<[string, string[], string | undefined]>([
     ['web hv1 a one-target', 'web hv1 b one-target', 'web hv1 c one-target'],
     'drain-keeps-failing',
   ],
-])('decides whether a server repeatedly fails to migrate after %s', (_, failures, code) => {
+])('decides whether a server counts as repeatedly failing to migrate (history: %s)', (_, failures, code) => {
   const known: Record<string, FailedDeparture> = {};
   for (const failure of failures) {
     const [id = '', from = '', run = '', how] = failure.split(' ');
@@ -65,22 +65,25 @@ it.each<[string, Partial<DrainPolicy>, string]>([
   ],
   ['is stopped once its owner has agreed', { agreed: { web: 'link' } }, 'stop'],
   ['is tried again where the site says so', { movable: ['live migration keeps failing'] }, 'live'],
-])('a server that repeatedly fails to migrate %s', (_, site, does) => {
-  const policy = {
-    projects: {},
-    classes: [],
-    allow: { cold: false, stop: false },
-    stubborn: ['web'],
-    ...site,
-  };
+])(
+  'decides what a drain does with a server whose live migration keeps failing (the server %s)',
+  (_, site, does) => {
+    const policy = {
+      projects: {},
+      classes: [],
+      allow: { cold: false, stop: false },
+      stubborn: ['web'],
+      ...site,
+    };
 
-  expect(decideDrain({ id: 'web', projectId: 'alpha', status: 'ACTIVE', locked: false }, policy).does).toBe(
-    does,
-  );
-});
+    expect(decideDrain({ id: 'web', projectId: 'alpha', status: 'ACTIVE', locked: false }, policy).does).toBe(
+      does,
+    );
+  },
+);
 
 it.each([1, 2])(
-  'migrates a server whose migration has failed before ahead of all other servers, with %i migrations at once',
+  'migrates a server first if its migration has failed before (%i migrations at once)',
   async (servers) => {
     const ctx = {
       now: () => new Date(0),

@@ -47,17 +47,20 @@ it.each<[string, [migration: string, hour: number][], number, boolean]>([
     48,
     true,
   ],
-])('a hypervisor that was the target of failed migrations %s', (_, failures, hour, isAvoided) => {
-  const recorded = failures.reduce<FailedArrivals>(
-    (before, [migration, at]) =>
-      withFailure(before, {
-        migration,
-        server: { id: '1', name: 'web' },
-        from: 'hv1',
-        at: atHour(at).toISOString(),
-      }),
-    [],
-  );
+])(
+  'decides whether to avoid a hypervisor after migrations to it have failed (it %s)',
+  (_, failures, hour, isAvoided) => {
+    const recorded = failures.reduce<FailedArrivals>(
+      (before, [migration, at]) =>
+        withFailure(before, {
+          migration,
+          server: { id: '1', name: 'web' },
+          from: 'hv1',
+          at: atHour(at).toISOString(),
+        }),
+      [],
+    );
 
-  expect(keepsFailing(recorded, atHour(hour))).toBe(isAvoided);
-});
+    expect(keepsFailing(recorded, atHour(hour))).toBe(isAvoided);
+  },
+);

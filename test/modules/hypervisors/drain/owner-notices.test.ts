@@ -39,7 +39,7 @@ it('does not block a drain because the owner of a server is unknown', () => {
   expect(early('2026-11-24T23:00:01Z', { db: { ...NOTICE, email: null, by: null } })).toBeUndefined();
 });
 
-it('lets a notice to an owner expire after a month, and does not apply an answer for one run to another run', () => {
+it("an owner's notice expires after a month, and an answer applies only to the run that asked for it", () => {
   const now = new Date('2026-11-25T00:00:00Z');
   expect(standingNotice(TOLD, 'db', { now, run: 'r1' })).toBe(NOTICE);
   expect(standingNotice(TOLD, 'db', { now, run: 'r2' })).toBeUndefined();
@@ -47,7 +47,7 @@ it('lets a notice to an owner expire after a month, and does not apply an answer
   expect(standingNotice(TOLD, 'db', { now: new Date('2026-12-24T23:00:00Z') })).toBeUndefined();
 });
 
-it('allows one email per owner and day, even if the address is written differently', () => {
+it('sends an owner at most one email per day, even if the address is written in different ways', () => {
   const last = { at: '2026-11-24T23:00:00Z', run: 'r1' };
   expect(nextMailAt(last, new Date('2026-11-25T22:59:59Z'))).toEqual(new Date('2026-11-25T23:00:00Z'));
   expect(nextMailAt(last, new Date('2026-11-25T23:00:00Z'))).toBeUndefined();

@@ -28,7 +28,7 @@ async function follow(name: string, slowdown = 1) {
 }
 
 it.each([1, 10])(
-  'a block migration that takes %i times as long as recorded is not aborted',
+  'does not abort a block migration that takes %i times as long as a recorded real migration',
   async (slowdown) => {
     expect((await follow('local-disk', slowdown)).trouble).toBeUndefined();
   },

@@ -21,7 +21,7 @@ it.each<[MigrationState['phase'], number, number | undefined, string | undefined
   ['runs', 3600, 3590, 'not moved within 1 h'],
   ['queued', 3600, undefined, 'not moved within 1 h'],
 ])(
-  'checks a migration in the phase "%s" after %i s, with its last progress at %s s, and reports: %s',
+  'detects whether a migration is stuck (phase: %s, elapsed: %i s, last progress at: %s s, expected reason: %s)',
   (phase, seconds, at, why) => {
     const watch = historyOf(at === undefined ? [] : [{ at, memory: 100 }]);
     const state = { phase, watch, sinceMs: 0, nowMs: seconds * 1000, withinMs: 300_000, atMostMs: 3_600_000 };
@@ -39,7 +39,7 @@ it.each([
   ['queued', true, true, 'give up'],
   ['forced', true, true, 'give up'],
 ] as const)(
-  'handles a stuck migration in the phase "%s" (another target exists: %s, forcing is allowed: %s) with the action: %s',
+  'chooses what to do about a stuck migration (phase: %s, another target exists: %s, forcing is allowed: %s, expected: %s)',
   (phase, elsewhere, mayForce, action) => {
     expect(nextAction({ phase, elsewhere, mayForce })).toBe(action);
   },

@@ -30,7 +30,7 @@ const QUESTION = {
   disabled: 'nightshift r1~hv19: reboot for a new kernel',
 };
 
-it("lists each server that blocks a hypervisor with its owner, its kind and the owner's answer", () => {
+it("lists the owner, the kind and the owner's answer for each server that blocks a hypervisor", () => {
   expect(describeWait(QUESTION)).toEqual({
     why: 'for 2 servers to be deleted or shut down, or for their owners to agree to a restart, because they cannot be live-migrated (PCI device of class gpu)',
     since: '2026-11-24T22:58:00.000Z',
@@ -50,7 +50,7 @@ it("lists each server that blocks a hypervisor with its owner, its kind and the 
   });
 });
 
-it("the report on a waiting hypervisor omits the owners' answers if owners are not asked, and lists the servers' devices if they differ", () => {
+it('the report on a waiting hypervisor has no column for answers if owners are not asked, and shows devices if they differ between servers', () => {
   const vgpu = { ...GPU_B, why: 'virtual GPU' };
   const servers = [GPU_A, vgpu].map((one) => ({ ...one, asked: undefined, isOpen: false }));
   const { why, sheet, lines } = describeWait({ ...QUESTION, servers });

@@ -117,7 +117,7 @@ describe('the forecast', () => {
       },
       '27T22:10',
     ],
-  ])('takes %s into account in the forecast', (_, given, finish) => {
+  ])('takes %s into account when it forecasts the end of a reboot campaign', (_, given, finish) => {
     expect(forecast({ ...given, by: '30T12:00' })).toMatchObject({ finishAt: iso(finish), onTime: true });
   });
 
@@ -186,7 +186,7 @@ describe('the forecast', () => {
     );
   });
 
-  it('the forecast does not describe failed or disabled hypervisors as blocked, but counts them in its JSON field', () => {
+  it('the forecast text separates failed and disabled hypervisors from blocked ones, but the JSON field `blocked` counts all of them', () => {
     const run = 'reboot-hypervisors~1~hv1';
     const { headline, lines, blocked } = forecast({
       servers: [server('gpu', 'hv0', { pinned: 'virtual GPU' })],
@@ -229,7 +229,7 @@ describe('the forecast', () => {
     ['done', '25T22:48', /late\.$/],
     ['failed', '26T22:48', /late\. If drains are slow or fail, it may take until Thu 26 Nov 2026\.$/],
   ] as const)(
-    'forecasts a range of dates from past reboots, one of which ended as "%s"',
+    'forecasts a range of end dates for a campaign from past reboots (one of them ended as "%s")',
     (verdict, latest, headline) => {
       const took = [{ drainSeconds: 0, plannedSeconds: 0, bootSeconds: 600 }];
       const record = {
@@ -249,7 +249,7 @@ describe('the forecast', () => {
     },
   );
 
-  it('if servers should move only once, the forecast adds parallel drains only as rebooted hypervisors provide capacity', () => {
+  it('if each server may move only once, the forecast allows more parallel drains only as rebooted hypervisors add capacity', () => {
     const size = { vcpus: 1, ramMb: 1024, diskGb: 0 };
     const servers = Array.from({ length: 8 }, (_, i) => server(`s${i}`, `hv${i}`, { size }));
     const finishWith = (moveOnce: boolean) =>

@@ -113,12 +113,15 @@ describe('the summary of a reboot', () => {
     [{ key: MOVED.key, value: { how: 'late' } }, 'stayed'],
     [{ key: MOVED.key, state: 'failed' }, 'failed'],
     [{ key: MOVED.key, state: 'begun' }, 'running'],
-  ])('shows the server of the step %j as %s, and the next server as pending', (step, outcome) => {
-    expect(rebootStory(journalOf(CORDON, look(1, 'a', 'b'), step), false).moves).toMatchObject([
-      { name: 'web-a', outcome },
-      { name: 'web-b', outcome: 'pending' },
-    ]);
-  });
+  ])(
+    'given the migration step %j, the reboot summary shows its server as %s and the next server as pending',
+    (step, outcome) => {
+      expect(rebootStory(journalOf(CORDON, look(1, 'a', 'b'), step), false).moves).toMatchObject([
+        { name: 'web-a', outcome },
+        { name: 'web-b', outcome: 'pending' },
+      ]);
+    },
+  );
 
   it.each([
     ['books of hv1', 'Check Placement records of hv1'],
@@ -167,7 +170,7 @@ describe('the precautions of a reboot', () => {
       ],
       ['Routers moved to other hosts: kept'],
     ],
-  ])('lists the precautions of a reboot: %s', (_, steps, shown) => {
+  ])('lists the precautions that were taken for a reboot (%s)', (_, steps, shown) => {
     expect(precautionsIn(journalOf(...steps)).map(({ title, state }) => `${title}: ${state}`)).toEqual(shown);
   });
 });
@@ -182,7 +185,7 @@ describe('a night', () => {
     expect(nightOf(instant, zone)).toBe(date);
   });
 
-  it('counts each hypervisor once per night, even if two campaigns include it', () => {
+  it('counts each hypervisor once in the summary of a night, even if two campaigns include it', () => {
     const campaign = (endedAt: string, names: string[]): NightEntry => ({
       kind: 'campaign',
       run: endedAt,
@@ -236,7 +239,7 @@ it.each([
   ['22:00', 'hv2'],
   ['23:00', 'hv1'],
 ])(
-  'shows a server that was listed on hv1 at %s and migrated at 22:30 as being on %s',
+  'if a server was seen on hv1 at %s and migrated at 22:30, shows its current hypervisor as %s',
   (listedAt, hypervisor) => {
     const times = { startedAt: at('22:29'), endedAt: at('22:30') };
     const move = { name: 'a', how: 'live', from: 'hv1', to: 'hv2', run: 'r', ...times } as const;
@@ -248,17 +251,20 @@ it.each([
   ['2026-11-24', '3 more should be done by Fri 27 Nov 2026.'],
   ['2026-11-24', 'it may take until Sun 29 Nov 2026.'],
   ['2026-11-25', 'There is no current forecast.'],
-])('shows a forecast from the night of 24 November after the night of %s as "%s"', (date, text) => {
-  const counts = { remaining: 4, blocked: 1, daysLeft: 3, deadline: null, onTime: null };
-  const forecast = {
-    ...counts,
-    at: at('23:00'),
-    finishAt: '2026-11-27T23:00:00Z',
-    latestFinishAt: '2026-11-29T23:00:00Z',
-    run: 'r',
-    headline: '',
-    lines: [],
-  };
-  const card = burnDownCard([{ date, left: 4, rebooted: 2, hypervisors: 10 }], forecast, 'UTC');
-  expect(html`${card}`.markup).toContain(text);
-});
+])(
+  'shows a forecast only until a later night outdates it (latest night: %s, expected text: "%s")',
+  (date, text) => {
+    const counts = { remaining: 4, blocked: 1, daysLeft: 3, deadline: null, onTime: null };
+    const forecast = {
+      ...counts,
+      at: at('23:00'),
+      finishAt: '2026-11-27T23:00:00Z',
+      latestFinishAt: '2026-11-29T23:00:00Z',
+      run: 'r',
+      headline: '',
+      lines: [],
+    };
+    const card = burnDownCard([{ date, left: 4, rebooted: 2, hypervisors: 10 }], forecast, 'UTC');
+    expect(html`${card}`.markup).toContain(text);
+  },
+);

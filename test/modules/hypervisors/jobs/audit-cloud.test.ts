@@ -223,7 +223,7 @@ describe('an audit', () => {
     ]);
   });
 
-  it('reports a connection error that all hosts share only once', async () => {
+  it('reports a connection error only once if all hosts have the same error', async () => {
     for (const host of cloud.hosts.values()) host.fault = 'unreachable';
 
     const { headline, lines } = await audit();

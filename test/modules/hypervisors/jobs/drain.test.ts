@@ -176,7 +176,7 @@ describe('a guest with a device and a preference for cold migration', () => {
     expect(cloud.violations).toEqual([]);
   });
 
-  it('does not drain a hypervisor if no passthrough device is free for one of its servers and the run is not set to wait', async () => {
+  it('does not drain a hypervisor if one of its servers needs a passthrough device, none is free, and waiting is turned off', async () => {
     for (const id of ['b', 'c']) cloud.add(server(id, 'hv3', { pinned: gpu.pinned }));
 
     const worked = await reboot({ ...options, wait: false });
@@ -526,7 +526,7 @@ describe('stale records in Nova and Placement', () => {
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
   });
 
-  it('does not treat an old unconfirmed resize as a stale record, and migrates no other server', async () => {
+  it('does not dismiss an old unconfirmed resize as a stale record, and starts no migration', async () => {
     cloud.add(server('a', 'hv1'));
     cloud.leaveResize(server('resized', 'hv3'), 'hv1');
 

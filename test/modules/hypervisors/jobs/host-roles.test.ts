@@ -75,7 +75,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect([...ceph.noout, ...site.cloud.calls]).toEqual([]);
   });
 
-  it('clears the noout flag when a hypervisor left by a killed maintenance run is returned to service', async () => {
+  it('clears the Ceph noout flag when a hypervisor returns to service after its maintenance run was killed', async () => {
     const ceph = site.addCeph();
     recoveries.clear();
     const { id, control, finish } = await create('drain-hypervisor', {
@@ -172,7 +172,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect([site.reboots, [...ceph.noout]]).toEqual([['hv1', 'hv2'], ['hv1']]);
   });
 
-  it('clears noout and keeps the host disabled if its OSD stays down, and enables it when the run is resumed after the repair', async () => {
+  it('if a Ceph OSD stays down after the reboot, clears noout and keeps the host disabled until the run is resumed after a repair', async () => {
     const ceph = site.addCeph();
     site.settings = { recoverWithinMinutes: 0.02 };
     site.onCall = (call) => call === 'reboot hv1' && ceph.broken.add('hv1');
@@ -395,11 +395,14 @@ describe('hypervisors with control services', () => {
     ['mariadbd', 'database'],
     ['beam.smp', 'message-queue'],
     ['kube-apiserver', 'kubernetes'],
-  ])('blocks a host that runs %s, and names the setting for the role %s', async (process, role) => {
-    site.cloud.hosts.get('hv1')!.services.push(process);
+  ])(
+    'blocks the reboot of a host that runs %s, and names the setting that allows the role %s',
+    async (process, role) => {
+      site.cloud.hosts.get('hv1')!.services.push(process);
 
-    expect(said(await campaign({}, false))).toContain(`add ${role} to hostRoles.handledBySite`);
-  });
+      expect(said(await campaign({}, false))).toContain(`add ${role} to hostRoles.handledBySite`);
+    },
+  );
 
   it('reboots a host with a control service if its role is listed in handledBySite', async () => {
     site.cloud.hosts.get('hv1')!.services.push('cinder-volume');
@@ -414,7 +417,7 @@ describe('hypervisors with control services', () => {
     ['Synced', /^done: .*host roles: a database$/],
     ['Donor/Desynced', /^held: the cluster db is unhealthy on hv3 \(Donor\/Desynced\)$/],
   ])(
-    'applies the quorum check of roll-services when another database member is %s',
+    "checks the database cluster's quorum before rebooting a member, when another member is in the state %s",
     async (state, outcome) => {
       site.clusters = { db: { kind: 'galera', units: ['mariadb'], members: HOSTS } };
       for (const name of HOSTS) {

@@ -129,7 +129,7 @@ it.each([
   ['its owner', {}, 'waiting'],
   ['Nova after the server crashed', { byNova: true }, 'failed'],
 ] as const)(
-  'distinguishes a lost server from a stopped server after a daemon crash, when it was stopped by %s',
+  'after a daemon crash, distinguishes a crashed server from one that was stopped on purpose (stopped by %s)',
   async (place, by, state) => {
     const world = openWorld();
     const a = Object.assign(world.cloud.servers.get('a')!, { addresses: ['192.0.2.1'] });

@@ -28,7 +28,7 @@ async function open(options: NightlySettings['options'], servers = 0, clients: P
 }
 
 it.each([1, 2])(
-  'stops a campaign on request after finishing the hypervisors in progress (%i at a time)',
+  'finishes the hypervisors in progress, and then ends the campaign, when a stop is requested (%i at a time)',
   async (hypervisors) => {
     const site = await open({ parallel: { hypervisors } });
     once(site.world, { what: 'booted', to: 'hv01' }, () => {
@@ -49,7 +49,7 @@ describe('a parallel campaign', () => {
     expect(await seededCampaign(2)).toMatchObject({ atOnce: 3, violations: [] });
   });
 
-  it('a parallel campaign finishes the hypervisors in progress after a failure, and starts no further hypervisors', async () => {
+  it('after a failure, a parallel campaign finishes the reboots in progress and starts no new ones', async () => {
     const site = await open({ parallel });
     site.world.state.faults.reboots.hv01 = 'old kernel';
 
@@ -133,7 +133,7 @@ describe('a deadline', () => {
   });
 
   it.each([{ by: '2d' }, {}])(
-    'retries a hypervisor after a failed migration, with or without a deadline: %j',
+    'retries a hypervisor after a failed migration, whether or not the campaign has a deadline (options: %j)',
     async (deadline) => {
       const site = await open({ hosts: ['hv01'] }, 18);
       site.world.state.faults.rules.push({ what: 'no valid host', when: { nth: 1 } });
@@ -144,7 +144,7 @@ describe('a deadline', () => {
     },
   );
 
-  it('does not disable a hypervisor again that somebody has enabled during its drain', async () => {
+  it('does not disable a hypervisor again if somebody has enabled it during its drain', async () => {
     const site = await open({ hosts: ['hv01'] }, 18);
     once(site.world, { what: 'cordoned', to: 'hv01' }, () => {
       Object.assign(hv(site.world, 'hv01'), { disabled: false, disabledReason: null });
@@ -155,7 +155,7 @@ describe('a deadline', () => {
     );
   });
 
-  it('fails a manual run that is given an invalid deadline, but not a run whose configured deadline is invalid', async () => {
+  it('an invalid deadline fails a run if it is given by hand, but not if it comes from the configuration', async () => {
     const site = await open({ limit: 1, by: '2026-01-01' }, 0, advisory('Patch soon.'));
 
     expect((await site.run({ by: 'EGI-SVG-2026-40' })).error).toContain(

@@ -89,7 +89,7 @@ describe('the health check before each hypervisor', () => {
     expect(rebooted()).toEqual(['reboot hv1', 'reboot hv2']);
   });
 
-  it('starts no further hypervisor if a server has gone into ERROR, and names the server in all reports', async () => {
+  it('starts no further reboot if a server has gone into ERROR, and names the server in all reports', async () => {
     afterFirst(() => {
       cloud.servers.get('a')!.status = 'ERROR';
     });
@@ -232,7 +232,7 @@ describe('the health check before each hypervisor', () => {
     expect(cloud.calls).toEqual([]);
   });
 
-  it('runs the health check after waiting for servers, and returns the hypervisor to service if it fails', async () => {
+  it("after waiting for a hypervisor's servers, runs the health check and returns the hypervisor to service if the check fails", async () => {
     cloud.add(server('gpu', 'hv1', { pinned: 'PCI device' }));
     const commands = [{ name: 'ok-to-stop', run: ['flag', 'is', 'well'], on: 'ceph1' }];
     const gate = { ...AT_ONCE, commands };

@@ -124,7 +124,7 @@ it.each<{ fault?: HostFault; verdict: string; left: string[] }>([
   { verdict: 'done', left: [] },
   { fault: 'comes back with its old kernel', verdict: 'needs you', left: ['hypervisor hv1'] },
 ])(
-  'ends with the same result ($verdict) for silences and holdOff commands if the daemon crashes at any step',
+  'a reboot with alert silences and pre-reboot (holdOff) commands has the same result ($verdict) if the daemon crashes at any step',
   async ({ fault, verdict, left }) => {
     const how = fault === undefined ? {} : { fault };
     const whole = await night({ place: `whole ${verdict}`, ...how });
@@ -156,7 +156,7 @@ it.each<{ fault?: HostFault; verdict: string; left: string[] }>([
 );
 
 it.each(['is shared', 'set shared', 'set of-hv1', 'unset of-hv1', 'unset shared'])(
-  'a reboot has the same result if the daemon crashes during the holdOff command "flag %s"',
+  'a reboot has the same result if the daemon crashes during the pre-reboot (holdOff) command "flag %s"',
   async (command) => {
     const whole = await night({ place: `beside ${command}` });
 

@@ -30,7 +30,7 @@ async function reboot(world: World, options: Record<string, Json>): Promise<Work
 describe.skipIf(!HAS_ALERTMANAGER)(
   'silences in a real Alertmanager, and holdOff commands over real SSH',
   () => {
-    it('keeps the alert silence and the effect of the holdOff command only while the hypervisor reboots', async () => {
+    it('keeps the alert silence and the changes of a pre-reboot (holdOff) command in place only while the hypervisor reboots', async () => {
       const [monitor, sshd] = await Promise.all([startAlertmanager(), startSshd()]);
       try {
         const { user, userKey, port, dir } = sshd;

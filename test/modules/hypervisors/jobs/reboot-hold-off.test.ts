@@ -85,7 +85,7 @@ describe('alert silences and holdOff commands', () => {
     expect(manager.silences.map(({ matchers }) => matchers)).toEqual([{ instance: '192\\.0\\.2\\.1:.*' }]);
   });
 
-  it('applies silences and holdOff commands after the drain, and undoes them before the hypervisor is enabled', async () => {
+  it('silences alerts and runs the pre-reboot (holdOff) commands after the drain, and undoes both before the hypervisor is enabled', async () => {
     const worked = await go({ silences: SILENCES, holdOff: [NOOUT, MASAKARI] });
 
     expect(said(worked)).toMatch(/^done: /);
@@ -127,7 +127,7 @@ describe('alert silences and holdOff commands', () => {
     expect(minutes).toBeLessThanOrEqual(50);
   });
 
-  it('writes the undo commands to the recovery file before applying alert silences and holdOff commands', async () => {
+  it('writes the undo commands to the recovery file before it silences alerts or runs pre-reboot (holdOff) commands', async () => {
     const listed: unknown[] = [];
     const watched = {
       run: (argv: readonly string[]) => {
@@ -172,7 +172,7 @@ describe('alert silences and holdOff commands', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('applies no silences or holdOff commands if nothing is rebooted', async () => {
+  it('silences no alerts and runs no pre-reboot (holdOff) commands if nothing is rebooted', async () => {
     cloud.faults.set('a', 'refused');
 
     const worked = await go({ silences: SILENCES, holdOff: [NOOUT] });
@@ -183,7 +183,7 @@ describe('alert silences and holdOff commands', () => {
     );
   });
 
-  it('returns the hypervisor to service without a reboot if a holdOff command fails', async () => {
+  it('returns the hypervisor to service without a reboot if a pre-reboot (holdOff) command fails', async () => {
     site.faults.set('set calm', { exit: 3, says: 'no quorum' });
 
     const worked = await go({ silences: SILENCES, holdOff: [NOOUT, MASAKARI] });
@@ -197,7 +197,7 @@ describe('alert silences and holdOff commands', () => {
     expect(worked.run.steps.map(({ key }) => key)).not.toContain('let go masakari for hv1');
   });
 
-  it('does not reboot if the host of a holdOff command is unreachable', async () => {
+  it('does not reboot if a pre-reboot (holdOff) command cannot reach its host', async () => {
     site.faults.set('set noout-hv1', 'unreachable');
 
     const worked = await go({ holdOff: [NOOUT] });
@@ -208,7 +208,7 @@ describe('alert silences and holdOff commands', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('skips a holdOff command if somebody else has already made its change', async () => {
+  it('skips a pre-reboot (holdOff) command if somebody else has already made the same change', async () => {
     site.flags.add('calm');
 
     const worked = await go({ holdOff: [{ ...MASAKARI, unless: ['flag', 'is', 'calm'] }] });
@@ -222,7 +222,7 @@ describe('alert silences and holdOff commands', () => {
     });
   });
 
-  it('keeps the hypervisor disabled if a holdOff command cannot be undone, and retries when the run is resumed', async () => {
+  it('keeps the hypervisor disabled if a pre-reboot (holdOff) command cannot be undone, and retries when the run is resumed', async () => {
     site.faults.set('unset noout-hv1', { exit: 1, says: 'mon is down' });
     const process = await open();
     const id = await create(process, { silences: SILENCES, holdOff: [NOOUT, MASAKARI] });
@@ -243,7 +243,7 @@ describe('alert silences and holdOff commands', () => {
     expect([...site.flags, ...world.handback.keys()]).toEqual([]);
   });
 
-  it('starts stopped servers even if a holdOff command cannot be undone', async () => {
+  it('starts stopped servers even if a pre-reboot (holdOff) command cannot be undone', async () => {
     site.faults.set('unset noout-hv1', { exit: 1, says: 'mon is down' });
     cloud.add(server('b', 'hv1', { metadata: { 'nightshift:drain': 'stop' } }));
     const process = await open();
@@ -263,7 +263,7 @@ describe('alert silences and holdOff commands', () => {
     expect(said(resumed)).toMatch(/^done: /);
   });
 
-  it('undoes silences and holdOff commands if the post-reboot checks fail', async () => {
+  it('ends alert silences and undoes pre-reboot (holdOff) commands if the post-reboot checks fail', async () => {
     cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
 
     const worked = await go({ silences: SILENCES, holdOff: [NOOUT] });
@@ -273,7 +273,7 @@ describe('alert silences and holdOff commands', () => {
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
   });
 
-  it('applies silences and holdOff commands again if a failed reboot is resumed', async () => {
+  it('silences alerts and runs the pre-reboot (holdOff) commands again if a failed reboot is resumed', async () => {
     cloud.hosts.get('hv1')!.fault = 'refuses to reboot';
     const process = await open();
     const id = await create(process, { silences: SILENCES, holdOff: [NOOUT] });
@@ -291,7 +291,7 @@ describe('alert silences and holdOff commands', () => {
     expect([...site.flags, ...manager.living, ...world.handback.keys()]).toEqual([]);
   });
 
-  it('undoes silences and holdOff commands if the run is cancelled', async () => {
+  it('ends alert silences and undoes pre-reboot (holdOff) commands if the run is cancelled', async () => {
     const process = await open();
     const id = await create(process, { silences: SILENCES, holdOff: [NOOUT, MASAKARI] });
     const cancelling = Promise.withResolvers<string>();
@@ -314,7 +314,7 @@ describe('alert silences and holdOff commands', () => {
     expect([...site.flags, ...manager.living, ...world.handback.keys()]).toEqual([]);
   });
 
-  it('undoes a holdOff command shared by several hypervisors only when the last of them is back', async () => {
+  it('if several hypervisors share a pre-reboot (holdOff) command, undoes it only when the last of them is back', async () => {
     cloud.servers.clear();
     cloud.allocations.clear();
     cloud.mayBeOut = 2;
@@ -366,7 +366,7 @@ describe('alert silences and holdOff commands', () => {
       fault: /must be a list of the command and its arguments/,
     },
   ])(
-    'rejects the invalid options $options for alert silences and holdOff commands',
+    'rejects invalid options for alert silences and pre-reboot (holdOff) commands: $options',
     async ({ options, fault }) => {
       await expect(open().then((process) => create(process, options))).rejects.toThrow(fault);
     },

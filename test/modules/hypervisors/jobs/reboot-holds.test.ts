@@ -105,7 +105,7 @@ describe('the circuit breaker', () => {
   const open = async () =>
     (await listBreakers(process.engine.control)).filter(({ state }) => state === 'open');
 
-  it('opens the circuit breaker if too many hypervisors fail, so that campaigns only plan until an operator resets it', async () => {
+  it('opens the circuit breaker if too many hypervisors fail, so that campaigns reboot nothing until an operator resets it', async () => {
     cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
 
     const first = await night();
@@ -201,7 +201,7 @@ describe('rollout rings', () => {
     expect(rebooted()).toEqual(['hv1', 'hv2', 'hv3']);
   });
 
-  it('keeps a bad kernel from reaching the second rollout ring until an operator resets its circuit breaker', async () => {
+  it('keeps a bad kernel from reaching the second stage of a rollout until an operator resets the circuit breaker', async () => {
     cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
     const lax = { ...options, ringDays: 0, maxFailed: 9 };
 
@@ -220,7 +220,7 @@ describe('rollout rings', () => {
 });
 
 describe('budgets', () => {
-  it('counts the reboot attempts of earlier campaigns in the same maintenance window against the reboot budget, including failed attempts', async () => {
+  it('counts all earlier reboot attempts in the same maintenance window against the reboot budget, even failed ones', async () => {
     await begin(
       new FakeCloud([
         ...['a1', 'a2', 'a3'].map((name) => hypervisor(name, { zone: 'a' })),
@@ -313,7 +313,7 @@ describe('empty hypervisors', () => {
 });
 
 describe('the hypervisor that Nightshift itself runs on', () => {
-  it('reboots the hypervisor that Nightshift runs on last, regardless of its drain time', async () => {
+  it("reboots Nightshift's own hypervisor last, regardless of its drain time", async () => {
     const servers = [
       server('nightshift', 'hv1', { size: size(1) }),
       server('big', 'hv2', { size: size(64) }),

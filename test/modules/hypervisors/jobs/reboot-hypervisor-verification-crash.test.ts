@@ -90,7 +90,7 @@ async function way(place: string, { boundary, call }: { boundary?: number; call?
   };
 }
 
-it('gives the same result for the update and the canary server if the daemon crashes at any step', async () => {
+it('a reboot with a package update and a canary server has the same result if the daemon crashes at any step', async () => {
   const whole = await way('whole');
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const { boundaries, asked, end } = await way(`boundary-${boundary}`, { boundary });

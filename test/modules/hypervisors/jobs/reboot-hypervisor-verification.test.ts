@@ -303,7 +303,7 @@ describe('an update', () => {
     expect(hv1().disabled).toContain('nightshift');
   });
 
-  it('continues from a failed update after an operator has fixed the problem', async () => {
+  it('resumes a run after a failed package update once an operator has fixed the problem', async () => {
     hv1().onUpdate = () => ({ exit: 100, stdout: '', stderr: '' });
     await reboot(options);
     const process = await open();
@@ -412,7 +412,7 @@ describe('the observation period after a reboot (soakMinutes)', () => {
     expect(worked.run.steps.map(({ key }) => key)).toContain('soak of hv1');
   });
 
-  it('continues from a failed observation period after an operator has repaired the hypervisor', async () => {
+  it('resumes a run that failed during the post-reboot observation period once an operator has repaired the hypervisor', async () => {
     const process = await open();
     await create(process, { soakMinutes: 0.05 });
     await work(process, ID);
@@ -468,17 +468,20 @@ describe('the observation period after a reboot (soakMinutes)', () => {
       },
       why: 'its compute service is down',
     },
-  ])('disables the hypervisor again if, during the observation period, $what', async ({ happens, why }) => {
-    const process = await open();
-    await create(process, { soakMinutes: 0.05 });
-    expect(await work(process, ID)).toMatchObject({ outcome: 'waiting' });
-    happens();
+  ])(
+    'disables a rebooted hypervisor again if $what during the observation period',
+    async ({ happens, why }) => {
+      const process = await open();
+      await create(process, { soakMinutes: 0.05 });
+      expect(await work(process, ID)).toMatchObject({ outcome: 'waiting' });
+      happens();
 
-    const worked = await workToEnd(process);
+      const worked = await workToEnd(process);
 
-    expect(outcomeOf(worked)).toMatch(/^needs you: rebooted into kernel /);
-    expect(outcomeOf(worked)).toContain(`; the hypervisor became unhealthy after its reboot: ${why}`);
-    expect(hv1().disabled).toBe(`nightshift ${ID}: reboot for a new kernel`);
-    expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
-  });
+      expect(outcomeOf(worked)).toMatch(/^needs you: rebooted into kernel /);
+      expect(outcomeOf(worked)).toContain(`; the hypervisor became unhealthy after its reboot: ${why}`);
+      expect(hv1().disabled).toBe(`nightshift ${ID}: reboot for a new kernel`);
+      expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
+    },
+  );
 });

@@ -185,7 +185,7 @@ it.each([
   },
 );
 
-it('tries only one other target after a migration that failed while no daemon was running', async () => {
+it('tries only one other target if a migration failed while no daemon was running', async () => {
   const { end } = await night({ place: 'unwatched', call: 'migrate a', meanwhile: rollBackMigration });
 
   // The campaign's second try follows.
@@ -212,7 +212,7 @@ it('does not reboot a hypervisor on which a guest was started after the drain', 
   expect(end.notes).toContain('not rebooted: 1 domain active on the host: stopped');
 });
 
-it('does not enable a hypervisor that may be about to reboot when its run is cancelled', async () => {
+it('when a run is cancelled, does not enable a hypervisor that may be about to reboot', async () => {
   const { end } = await night({
     place: 'in doubt',
     boundary: 'after begin-step reboot hv1',

@@ -246,7 +246,7 @@ describe('reboot-hypervisors', () => {
     expect(cloud.calls).not.toContain('cordon hv1');
   });
 
-  it('reboots only hypervisors in the aggregate for which the job is armed', async () => {
+  it('reboots only the hypervisors in the host aggregate that the job is allowed to change', async () => {
     cloud = new FakeCloud([hypervisor('hv1', { aggregates: ['canary'] }), hypervisor('hv2')]);
     world = { ...world, cloud, armed: { aggregates: ['canary'] } };
 
@@ -326,7 +326,7 @@ describe('reboot-hypervisors', () => {
       expect(hostOf('hv1').disabled).toBeUndefined();
     });
 
-    it('returns the hypervisor to service if a resize away from it is not confirmed', async () => {
+    it('returns the hypervisor to service if a server was resized to another host and the resize is not confirmed', async () => {
       cloud = new FakeCloud(['hv1', 'hv2', 'hv3'].map((name) => hypervisor(name)));
       hostOf('hv3').kernel = '6.1.0-28';
       cloud.leaveResize(server('resized', 'hv3'), 'hv1');
@@ -453,7 +453,7 @@ describe('reboot-hypervisors', () => {
       expect(hostOf('hv1')).toMatchObject({ kernel: '6.1.0-28', disabled: undefined });
     });
 
-    it('resumes a failed reboot after a repair, and the next campaign reboots the remaining hypervisors', async () => {
+    it('an operator can resume a failed reboot after a repair, and the next campaign reboots the remaining hypervisors', async () => {
       hostOf('hv2').fault = 'comes back with its old kernel';
       const process = await open();
       const id = await create(process);

@@ -162,7 +162,7 @@ describe('servers that cannot be moved', () => {
     expect(noteOf(waiting, 'server gpu-a')).toMatch(/^needs you: no owner is known who could be notified/);
   });
 
-  it('sends at most one email per owner and day, across campaigns', async () => {
+  it('sends each owner at most one email per day, across all campaigns', async () => {
     const value = { at: new Date().toISOString(), run: 'another' };
     await process.engine.control.setRow({ table: 'owner-mails', key: 'alice@alpha.example', value }, KIM);
     await campaign({ owners });
@@ -202,7 +202,7 @@ describe('an operator who records a reply', () => {
   const WHY = 'kim recorded that its owner does not agree to a restart: bob runs a long job';
   const NEXT = 'reboot-hypervisors~20261125T224100Z';
 
-  it("stops waiting for a hypervisor when an operator records an owner's refusal, returns it to service, and does not wait for it again", async () => {
+  it("when an operator records an owner's refusal, returns the waiting hypervisor to service and does not wait for it again", async () => {
     await campaign({ owners });
     await until('the wait', CHILD, ({ state }) => state === 'waiting');
     await process.engine.control.approve(CHILD, NO);

@@ -67,7 +67,7 @@ async function operatorsReboot(name: string): Promise<void> {
   while (host.kernel !== host.next) cloud.tick();
 }
 
-it('the shadow report compares the plans of a campaign in dry-run mode with later manual reboots', async () => {
+it('the shadow report compares the reboots that dry runs planned with the reboots that operators later did by hand', async () => {
   await night(4);
   await operatorsReboot('hv2');
   await operatorsReboot('hv3');
@@ -93,14 +93,14 @@ it('the shadow report compares the plans of a campaign in dry-run mode with late
   expect(cloud.calls).toEqual(['reboot hv2', 'reboot hv3']);
 });
 
-it('the shadow report compares only nights on or after a given date', async () => {
+it('the comparison of planned and manual reboots (shadow report) can be limited to nights on or after a given date', async () => {
   await night(4);
 
   expect((await report(1, { since: '2000-01-01' })).headline).toMatch(/^1 night since /);
   expect((await report(2, { since: '2100-01-01' })).headline).toMatch(/^No nights have been recorded/);
 });
 
-it('leaves campaigns that were armed or started by hand out of the shadow report', async () => {
+it('the comparison of planned and manual reboots (shadow report) leaves out real campaigns and manually started ones', async () => {
   await run('reboot-hypervisors', 'reboot-hypervisors~asked');
   world = { ...world, armed: true };
   process = await openProcess(testBed, JOBS, world, { place: `shadow-${place}` });
@@ -113,7 +113,7 @@ it('leaves campaigns that were armed or started by hand out of the shadow report
   expect((await report(1)).headline).toMatch(/^No nights have been recorded/);
 });
 
-it('records a night for the shadow report only once, even if the process crashes afterwards', async () => {
+it("records a night's dry-run plan only once for the shadow report, even if the process crashes afterwards", async () => {
   const options = { place: `shadow-${place}`, takeoverMs: 300 };
   let begun = false;
   const first = await openProcess(testBed, JOBS, world, {
@@ -137,7 +137,7 @@ it('records a night for the shadow report only once, even if the process crashes
   expect((await report(1)).result).toMatchObject({ nights: 1 });
 });
 
-it('the shadow report compares up to the last recorded night if the hosts are not responding now', async () => {
+it('if the hosts are not responding, the comparison of planned and manual reboots (shadow report) ends at the last recorded night', async () => {
   await night(4);
   await night(5);
   cloud.fleet = () => Promise.reject(Object.assign(new Error('Nova is away'), { retryable: false }));

@@ -16,13 +16,16 @@ describe('whyClaimed', () => {
   it.each([
     { what: 'its hostname', key: 'hv11.example.org' },
     { what: 'its short hostname', key: 'hv11' },
-  ])('finds the claim on a hypervisor by $what, with its operator, expiry time and reason', ({ key }) => {
-    const claims = { [key]: claim('2026-11-27T17:00:00Z') };
+  ])(
+    "looks up an operator's claim on a hypervisor by $what, and returns who claimed it, until when and why",
+    ({ key }) => {
+      const claims = { [key]: claim('2026-11-27T17:00:00Z') };
 
-    expect(whyClaimed(claims, 'hv11.example.org', WHEN)).toBe(
-      'claimed by kim until Fri 27 Nov 2026 17:00 GMT: disk swap',
-    );
-  });
+      expect(whyClaimed(claims, 'hv11.example.org', WHEN)).toBe(
+        'claimed by kim until Fri 27 Nov 2026 17:00 GMT: disk swap',
+      );
+    },
+  );
 
   it.each([
     { what: 'is for another hypervisor', claims: { hv12: claim('2026-11-27T17:00:00Z') } },

@@ -71,7 +71,7 @@ it('a server that its owner starts just before the reboot keeps running', async 
   expect(world.server(started)?.domain?.running).toBe(true);
 });
 
-it('a hypervisor in a boot loop does not count as back, even if it responds in between', async () => {
+it('a hypervisor in a boot loop does not count as recovered, even if it responds between boots', async () => {
   let pending = 0;
   rehearsal = await openNight({
     prepare: (w) =>
@@ -99,7 +99,7 @@ it.each<{ how: string; rules: FaultRule[]; why: string }>([
     why: 'the host is no longer responding (connect ECONNREFUSED)',
   },
 ])(
-  'does not report a hypervisor as unchanged if it goes down during the drain $how',
+  'does not report a hypervisor as unchanged if it goes down during the drain ($how)',
   async ({ rules, why }) => {
     rehearsal = await openNight({
       rules,
@@ -133,7 +133,7 @@ it('a ten-minute Nova outage fails one drain and leaves no hypervisor disabled',
   expect([run.state, hv(world, 'hv01').disabled]).toEqual(['succeeded', false]);
 });
 
-it('a campaign reports that a killed run has not cleaned up, and starts no further hypervisor', async () => {
+it('a campaign starts no further reboot if a killed run has not cleaned up, and reports that run', async () => {
   const { says, all, run } = await night({
     needs: ['hv01', 'hv02'],
     prepare: (w) =>
@@ -167,23 +167,26 @@ it('a hypervisor that was left disabled is reported every night, even if it no l
 it.each<{ what: string; rules: FaultRule[]; options: object }>([
   { what: 'a reboot', rules: [{ when: { nth: 1 }, what: 'denied' }], options: {} },
   { what: 'an update', rules: [], options: { update: 'systemctl is-active ovn-controller' } },
-])('an operator can resume $what outside the maintenance window', async ({ rules, options }) => {
-  const agent = (w: World) => networkAgents(hv(w, 'hv01'))[0]!;
-  const prepare = (w: World) => stopNetworkAgent(w, agent(w));
-  rehearsal = await openNight({ rules, prepare, site: () => ({ window: NIGHTLY }) });
-  const { control, play, goOn, pass, simulator } = rehearsal;
-  await play('reboot-hypervisors', { ...options });
-  const id = `${RUN}~hv01`;
-  await pass(12 * 3_600_000);
-  startNetworkAgent(simulator.world, agent(simulator.world));
-  await control.resume(id, { by: 'kim', why: 'may go on now' });
-  const { report } = await goOn(id);
+])(
+  'an operator can resume $what that has failed, even outside the maintenance window',
+  async ({ rules, options }) => {
+    const agent = (w: World) => networkAgents(hv(w, 'hv01'))[0]!;
+    const prepare = (w: World) => stopNetworkAgent(w, agent(w));
+    rehearsal = await openNight({ rules, prepare, site: () => ({ window: NIGHTLY }) });
+    const { control, play, goOn, pass, simulator } = rehearsal;
+    await play('reboot-hypervisors', { ...options });
+    const id = `${RUN}~hv01`;
+    await pass(12 * 3_600_000);
+    startNetworkAgent(simulator.world, agent(simulator.world));
+    await control.resume(id, { by: 'kim', why: 'may go on now' });
+    const { report } = await goOn(id);
 
-  expect(report?.headline).toMatch(/^hv01 is back in service: rebooted into kernel /);
-  expect(simulator.world.now).toBeGreaterThan(Date.parse('2026-11-25T10:00Z'));
-});
+    expect(report?.headline).toMatch(/^hv01 is back in service: rebooted into kernel /);
+    expect(simulator.world.now).toBeGreaterThan(Date.parse('2026-11-25T10:00Z'));
+  },
+);
 
-it('a hypervisor that still reports a need to reboot afterwards is not rebooted again', async () => {
+it('a hypervisor is not rebooted a second time if it still reports that it needs a reboot', async () => {
   const { says, again } = await night({
     site: (host) => ({
       host: (name) => ({

@@ -137,7 +137,7 @@ describe('a target whose libvirt cannot be reached', () => {
     expect((await rehearsal.control.rows('failed-arrivals')).size).toBe(0);
   });
 
-  it('tries only one other target after an unreachable target, in each of two drains', async () => {
+  it('each drain tries only one other migration target if the first target is unreachable', async () => {
     const { says, world } = await night({ hypervisors: 6, servers: 12, rules: [{ what: 'unreachable' }] });
     const [first, second] = world.state.migrations.slice(-2).map(({ to }) => to);
 

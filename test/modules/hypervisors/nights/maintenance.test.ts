@@ -77,7 +77,7 @@ describe('a drain for maintenance', () => {
     ['--stop-servers', (world) => void (guestsOn(world, 'hv01')[0].metadata['nightshift:drain'] = 'stop')],
     ['not armed', () => {}, { armed: { aggregates: ['elsewhere'] } }],
   ])(
-    'refuses to drain and changes nothing, with a reason that contains "%s"',
+    'refuses a drain without changing anything, and gives a reason that contains "%s"',
     async ([why, prepare, site = {}]) => {
       const { drain, show, world } = await open({
         prepare,
@@ -144,7 +144,7 @@ describe('a drain for maintenance', () => {
     expect((await show(await drain())).state).toBe('waiting');
   });
 
-  it('keeps alert silences and flags in place when a maintenance is extended, and campaigns skip the hypervisor', async () => {
+  it('when a maintenance is extended, its alert silences and flags stay in place and campaigns still skip the hypervisor', async () => {
     const [ceph, alertmanager] = [new FakeSite(), new FakeAlertmanager()];
     const flag = (verb: string) => ['flag', verb, 'noout'];
     const holdOff = [{ name: 'noout', on: 'ceph', before: flag('set'), after: flag('unset') }];
@@ -230,7 +230,7 @@ describe('a drain for maintenance', () => {
     },
   );
 
-  it('ends the maintenance without enabling a hypervisor that somebody else has taken over', async () => {
+  it('ends the maintenance but leaves the hypervisor disabled if somebody else has taken it over', async () => {
     const { drain, goOn, world, hv01 } = await open();
     const run = await drain();
 
@@ -256,7 +256,7 @@ describe('a drain for maintenance', () => {
     expect(server.vmState).toBe('active');
   });
 
-  it('does not run a canary server on a hypervisor that somebody has enabled, so it is never disabled again', async () => {
+  it('skips the canary server if somebody has already enabled the hypervisor, so that a failed canary cannot disable it again', async () => {
     const canary = { flavor: 'unknown', image: 'unknown' };
     const { drain, goOn, hv01 } = await open({ rules: { canary } });
     const run = await drain();
@@ -300,7 +300,7 @@ describe('a drain for maintenance', () => {
     expect([hv01.disabled, all('reboot asked')]).toEqual([false, []]);
   });
 
-  it('delays the forecast of a campaign for a hypervisor in maintenance, but does not count it as blocked', async () => {
+  it('the forecast of a campaign treats a hypervisor in maintenance as delayed rather than blocked', async () => {
     const { drain, start, show } = await open();
     await drain({ until: 'Thu 12:00' });
 
@@ -309,7 +309,7 @@ describe('a drain for maintenance', () => {
     expect(report?.lines?.join()).toContain('should be met. 1 hypervisor should be done by Thu 26 Nov');
   });
 
-  it('cancels a drain with undrain before all servers have moved', async () => {
+  it('the undrain command cancels a drain that has not yet moved all servers', async () => {
     const { drain, undrain, hv01, show, world, control, wait } = await open({
       servers: 8,
       rules: { migrateAtLeastSeconds: 7200 },
@@ -338,7 +338,7 @@ describe('a drain for maintenance', () => {
 });
 
 describe('a campaign', () => {
-  it('reboots hypervisors on request, for their uptime and for new firmware, each only once', async () => {
+  it('reboots a hypervisor only once, whether the reason is a request, its uptime or new firmware', async () => {
     const { world, control, play, all } = await open({ needs: [], hypervisors: 4, servers: 0 });
     for (const one of Object.values(world.state.hypervisors))
       one.boot = { ...one.boot, at: world.now - (one.name === 'hv02' ? 181 : 179) * 86_400_000 };
@@ -403,7 +403,7 @@ describe('a campaign', () => {
     expect(report?.lines?.join()).toContain('the campaign was stopped (Ceph is degraded)');
   });
 
-  it('assigns no migration targets while a maintenance drain is waiting to start', async () => {
+  it('a parallel campaign does not choose migration targets in advance while a maintenance drain is waiting to start', async () => {
     const { drain, start, show, engine } = await open({
       hypervisors: 5,
       needs: ['hv02', 'hv03'],
@@ -418,7 +418,7 @@ describe('a campaign', () => {
     expect(children.map(({ options }) => 'assigned' in (options as object))).toEqual([false, false]);
   });
 
-  it('does not disable a hypervisor to wait for its servers without approval', async () => {
+  it('requires approval before it disables a hypervisor to wait for its servers', async () => {
     const { play, world } = await open();
     Object.assign(guestsOn(world, 'hv01')[0], { flavor: 't1.vtpm' });
 

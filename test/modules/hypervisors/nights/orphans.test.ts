@@ -86,7 +86,7 @@ describe('changes that a run has not undone yet', () => {
     expect(await recordedOrphans(engine)).toEqual([]);
   });
 
-  it('lists a hypervisor left by a killed run with one recovery command, and other abandoned changes with instructions', async () => {
+  it("shows one recovery command for a hypervisor that a killed run left behind, and instructions for the run's other leftover changes", async () => {
     const { list, kill, handback, start, show } = await openMaintenance();
     await handback.write('package locks', [
       '# packages are locked on db1',
@@ -107,7 +107,7 @@ describe('changes that a run has not undone yet', () => {
 });
 
 describe('an orphaned hypervisor', () => {
-  it('returns a hypervisor left by a killed run to service, starts its server and clears its alert silence and flag, even during a freeze', async () => {
+  it('fully restores a hypervisor that a killed run left behind, including its server, alert silence and flag, even during a freeze', async () => {
     const { kill, giveBack, held, control, sync, files, list } = await openMaintenance();
     await kill();
     await control.setMode('freeze', LEE);
@@ -121,7 +121,7 @@ describe('an orphaned hypervisor', () => {
     expect([files(), await list()]).toEqual([[], []]);
   });
 
-  it('does not list a recovered hypervisor as abandoned again because of an outdated response from Nova', async () => {
+  it('does not list a recovered hypervisor as abandoned again when Nova returns outdated data', async () => {
     const { engine, stateDir, kill, giveBack, files } = await openMaintenance();
     await kill();
     async function disableReasons() {
@@ -139,7 +139,7 @@ describe('an orphaned hypervisor', () => {
     expect(files()).not.toContain('hypervisor-hv01.txt');
   });
 
-  it('keeps a hypervisor left by a killed run disabled if it fails a check', async () => {
+  it('does not enable a hypervisor that a killed run left behind if it fails a check', async () => {
     const { kill, giveBack, held, world, list } = await openMaintenance();
     await kill();
     hv(world, 'hv01').forcedDown = true;
@@ -149,7 +149,7 @@ describe('an orphaned hypervisor', () => {
     expect(await list()).toHaveLength(4);
   });
 
-  it('does not touch a hypervisor left by a killed run if somebody else has taken it over', async () => {
+  it('does not touch a hypervisor that a killed run left behind if somebody else has taken it over', async () => {
     const { kill, giveBack, held, world } = await openMaintenance();
     await kill();
     takeOut(world, 'hv01');

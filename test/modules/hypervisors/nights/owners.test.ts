@@ -34,7 +34,7 @@ async function wait(wish: Record<string, string>) {
   }
 }
 
-it('asks the owner once, performs the agreed action two days later, and reverts it after the reboot', async () => {
+it('asks the owner once, stops the server two days later as agreed, and starts it again after the reboot', async () => {
   const { state, whys, booted, uncordoned } = await wait({ 'nightshift:drain': 'stop' });
 
   expect(state).toBe('succeeded');
@@ -135,7 +135,7 @@ it('waits for other hypervisors after the wait for one hypervisor has timed out'
   }
 });
 
-it('asks an owner once about all hypervisors that are waiting for their servers, and reminds them once', async () => {
+it("sends an owner one request and one reminder, even if several hypervisors are waiting for that owner's servers", async () => {
   const rehearsal = await openRehearsal(REBOOT_JOBS, SEED);
   try {
     const { world } = rehearsal.simulator;

@@ -47,7 +47,7 @@ describe('a server whose live migration always fails', () => {
     expect(new Set(tried.map(({ to }) => to)).size).toBe(4);
   });
 
-  it('starts waiting for a server that fails to migrate on the same night, and restarts it after the notice period if its owner agrees', async () => {
+  it('if a server fails to migrate, starts waiting for it on the same night, and restarts it after the notice period if its owner agrees', async () => {
     const site = await openWith({ owners: { ask: true, noticeHours: 24 } });
     await site.passDays(1);
     expect(await site.why('hv1')).toMatch(/^waits: /);
@@ -72,7 +72,7 @@ describe('a server whose live migration always fails', () => {
     expect(['gpu1', 'hv1'].map((name) => site.world.named(name).disabled)).toEqual([true, false]);
   });
 
-  it('cold-migrates a server whose live migration keeps failing, after a notice, if that is allowed', async () => {
+  it("if a server's live migration keeps failing, notifies the owner and cold-migrates the server where that is allowed", async () => {
     const site = await openWith({ allow: { cold: true }, owners: { noticeHours: 12 } });
 
     await site.passDays(2);
@@ -188,7 +188,7 @@ describe('migration targets', () => {
     },
   );
 
-  it('reports that Nova refuses a target with an older CPU if the campaign ignores CPU generations', async () => {
+  it('if the campaign ignores CPU generations, reports that Nova has refused a target with an older CPU', async () => {
     const { hypervisors, ...rest } = smallFleet({ each: 1 });
     const cpuOf = (name: string) => ['HW_CPU_X86_AVX2', ...(name === 'hv1' ? ['HW_CPU_X86_AVX512F'] : [])];
     const fleet = { ...rest, hypervisors: hypervisors.map((one) => ({ ...one, cpu: cpuOf(one.name) })) };
@@ -239,7 +239,7 @@ describe('the wait for a GPU node', () => {
   });
 
   it.each([{}, { owners: { ask: true } }])(
-    'stops waiting for a GPU node when an operator enables it: %j',
+    'stops waiting for the servers on a GPU node when an operator enables the node (options: %j)',
     async (options) => {
       const site = await open(smallFleet({ hypervisors: 0, gpus: [1, 2] }), options);
       await site.passDays(1);

@@ -99,16 +99,19 @@ describe('a hypervisor that hangs during its reboot', () => {
       },
     ],
     ['the host is not responding', ({ control, run }) => control.cancel(run, LEE)],
-  ])('refuses to reset a hung hypervisor, with a reason that contains "%s"', async ([why, interfere]) => {
-    const scene = await hang();
+  ])(
+    'refuses to reset a hung hypervisor, and gives a reason that contains "%s"',
+    async ([why, interfere]) => {
+      const scene = await hang();
 
-    await interfere(scene);
+      await interfere(scene);
 
-    expect((await scene.goOn(scene.run)).error).toContain(why);
-    expect([scene.machine.resets, scene.hv01.disabled]).toEqual([0, true]);
-  });
+      expect((await scene.goOn(scene.run)).error).toContain(why);
+      expect([scene.machine.resets, scene.hv01.disabled]).toEqual([0, true]);
+    },
+  );
 
-  it('does not reset a hypervisor if the BMC reports a UUID but the host did not', async () => {
+  it('does not reset a hypervisor if its BMC reports a system UUID but the host itself reported none to compare it with', async () => {
     const { goOn, run, machine } = await hang({}, ['false']);
 
     expect((await goOn(run)).error).toContain('the UUID of hv01 could not be read');
@@ -236,7 +239,7 @@ describe('the monitoring of a server during its migration', () => {
   });
 
   it.each(['source', 'target'])(
-    'stops the campaign without probing the server if it is in ERROR on the migration %s',
+    'stops the campaign without probing a server that is in ERROR on the %s hypervisor of its migration',
     async (where) => {
       const { world, play } = await openScene({ needs: ['hv01', 'hv02'] });
       for (const from of ['hv01', 'hv02'])

@@ -26,7 +26,7 @@ async function open() {
 }
 
 describe('a hypervisor that an operator has disabled', () => {
-  it('drains a hypervisor that an operator has disabled only with takeOver, and enables it after the maintenance', async () => {
+  it('requires the option takeOver to drain a hypervisor that an operator has disabled, and enables it after the maintenance', async () => {
     const { world, hv01, drain, show, wait, engine } = await open();
     cordon(world, hv01, 'ECC errors');
 
@@ -40,7 +40,7 @@ describe('a hypervisor that an operator has disabled', () => {
     expect(hv01.disabled).toBe(false);
   });
 
-  it('no longer lists a hypervisor as skipped, or with its former servers, after its maintenance', async () => {
+  it('after its maintenance, a hypervisor is no longer listed as skipped or as hosting its former servers', async () => {
     const { world, hv01, start, drain, wait, engine } = await open();
     cordon(world, hv01, 'ECC errors');
     await start('reboot-hypervisors', { hosts: ['hv01'] });
@@ -67,7 +67,7 @@ describe('a hypervisor that an operator has disabled', () => {
 });
 
 describe('a stopped server', () => {
-  it('names a stopped server that stays on the hypervisor in the email, the report and the list of drains', async () => {
+  it('the email, the report and the list of drains all name a stopped server that stays on the hypervisor', async () => {
     const scene = await open();
     const { server, drain, show, engine } = scene;
     setRunning(server, false);
@@ -81,7 +81,7 @@ describe('a stopped server', () => {
     expect((await listMaintenances(engine))[0]?.staying).toEqual([expect.stringContaining(server.name)]);
   });
 
-  it('migrates a stopped server with moveStopped, and leaves it stopped', async () => {
+  it('the option moveStopped migrates a stopped server and leaves it stopped', async () => {
     const { server, drain, hv01, engine } = await open();
     setRunning(server, false);
 
@@ -95,7 +95,7 @@ describe('a stopped server', () => {
     expect((await listMaintenances(engine))[0]?.state).toBe('empty');
   });
 
-  it('does not report a migrated stopped server as restarted, and finds it by its short ID', async () => {
+  it('the history of a server that was migrated while stopped says that it was not started', async () => {
     const { server, start, drain, engine } = await open();
     setRunning(server, false);
     await start('reboot-hypervisors', { hosts: ['hv02'] });
@@ -142,7 +142,7 @@ it('refuses a maintenance drain immediately while a campaign is waiting for the 
   });
 });
 
-it('does not say that a server has stayed when somebody else has migrated it', async () => {
+it('does not report a server as still on the hypervisor if somebody else has migrated it', async () => {
   const { world, engine, wait, show } = await open();
   const options = { hypervisor: 'hv01', reason: 'disk swap', until: '4h' };
   const id = await engine.create({

@@ -35,7 +35,7 @@ it('counts no failure against the server or the target if Nova accepts a migrati
   expect(says('hv01')).toContain('Nova shows it as migrating, but has no record of the migration');
 });
 
-it('detects during planning a vTPM that only the boot volume requests', async () => {
+it('detects at planning time that a server has a vTPM, even if only its boot volume requests one', async () => {
   const { says } = await night({
     options: { maxWaiting: 0 },
     prepare(world) {

@@ -37,7 +37,7 @@ it('starts the campaign with its configured options once its window opens', asyn
   expect(all('uncordoned')).toEqual(['hv02']);
 });
 
-it('starts no reboots and explains why if the campaign is not armed to make changes', async () => {
+it('starts no reboots, and explains why, if the campaign is not allowed to make changes', async () => {
   const { start, show, all } = await open({ armed: false });
 
   const { report } = await show(await start('update', {}));

@@ -71,7 +71,7 @@ describe('a night of failed reboots on the simulated cloud', () => {
   };
   const disabled = async (name: string) => (await world.cloud.service(name)).disabled;
 
-  it('enables an unchanged hypervisor after its canary server has been deleted', async () => {
+  it('enables a hypervisor that came back unchanged from its reboot, once its canary server has been deleted', async () => {
     expect(outcome(WELL)).toMatch(
       /^done: rebooted into kernel 6\.1\.0-28-amd64 in .*, all 18 checks passed$/,
     );

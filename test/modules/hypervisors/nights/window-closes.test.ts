@@ -71,7 +71,7 @@ describe('a freeze that is lifted on the next day', () => {
     },
   );
 
-  it('does not start a defragmentation migration that was approved by a check before the freeze', async () => {
+  it('does not start a defragmentation migration if the maintenance window closed during a freeze', async () => {
     const jobs = { 'defragment-hypervisors': defragment, 'return-reserved': returnReserved };
     const { id, world, passUntil, afterWindow } = await start('defragment-hypervisors', {}, { jobs });
     for (const name of ['hv01', 'hv02'])

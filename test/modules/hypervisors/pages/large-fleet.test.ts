@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => site.close());
 
-it('groups the timeline by rack below the failures, and unfolds a rack in one click', async () => {
+it('the timeline shows failures first, then groups hypervisors by rack, and expands a rack in one click', async () => {
   const night = await kim.open(`/nights/${DATE}`);
   const rack = await night.follow('rack-2');
 

@@ -61,7 +61,7 @@ describe('the night, after a later dry run', () => {
     expect((await kim.open('/hypervisors/hv4')).text).toMatch(/What happens next.*Nightshift will wait/);
   });
 
-  it('exports the migrations of a reboot, without letting a spreadsheet run a name as a formula', async () => {
+  it('exports the migrations of a reboot so that a spreadsheet cannot run a server name as a formula', async () => {
     const { html: csv } = await (await kim.open(`/runs/${campaign}~hv1`)).follow('Export CSV');
 
     expect(csv).toMatch(/^web-298,a,hv1,hv3,\d+,.*,migrated,$/m);
@@ -153,7 +153,7 @@ describe('a run on many hosts', () => {
     expect((await kim.open(`/runs/${site.hostsRun}?filter=${filter}`)).text).toMatch(shown);
   });
 
-  it('names the failed host on a dismissible card for its run', async () => {
+  it('shows a dismissible card that names the host on which a run failed', async () => {
     const start = await kim.open('/');
     expect(start.text).toContain('Check certificates failed on web2');
 

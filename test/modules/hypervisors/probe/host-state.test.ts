@@ -80,7 +80,7 @@ function parse(stdout: string, exit = 0): HostState {
 }
 
 describe('parseState', () => {
-  it('reads devices, recording only the number of virtual functions and only persistent mediated devices', () => {
+  it("records a host's devices, including the number of virtual functions and only those mediated devices that are persistent", () => {
     expect(parse(DEBIAN)).toEqual({
       model: 'PowerEdge R7525',
       capacity: {

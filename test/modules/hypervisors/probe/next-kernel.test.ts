@@ -209,7 +209,7 @@ describe('on an image-based host', () => {
     { state: ' (pending)', next: NEWEST },
     { state: ' (finalization locked)', next: RUNNING },
   ])(
-    'reports $next as the next kernel if the new image is$state, without using sudo',
+    'reads the next kernel from ostree without sudo (expected: $next, state of the new image: $state)',
     async ({ state, next }) => {
       deploy(NEW, NEWEST);
       list(state);

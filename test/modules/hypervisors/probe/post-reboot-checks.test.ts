@@ -144,16 +144,19 @@ describe('evaluateChecks, where network agents were alive before', () => {
       agentsHeard: heardAgain,
       saw: 'its network agents cannot be read: 503',
     },
-  ])('the post-reboot checks evaluate network agents that $what', ({ agents, agentsHeard, saw }) => {
-    const demanded = { ...expected, agents: [dhcp.binary, ovs.binary] };
-    const checks = evaluateChecks(demanded, { ...well, agents, agentsHeard });
+  ])(
+    'checks the network agents of a hypervisor after its reboot (the agents $what)',
+    ({ agents, agentsHeard, saw }) => {
+      const demanded = { ...expected, agents: [dhcp.binary, ovs.binary] };
+      const checks = evaluateChecks(demanded, { ...well, agents, agentsHeard });
 
-    expect(checks).toHaveLength(8);
-    expect(checks.slice(0, 7).every(({ ok }) => ok)).toBe(true);
-    const [last] = checks.slice(7);
-    expect(last?.name).toBe('network agents');
-    expect(`${last?.ok ? 'ok: ' : ''}${last?.saw}`).toBe(saw);
-  });
+      expect(checks).toHaveLength(8);
+      expect(checks.slice(0, 7).every(({ ok }) => ok)).toBe(true);
+      const [last] = checks.slice(7);
+      expect(last?.name).toBe('network agents');
+      expect(`${last?.ok ? 'ok: ' : ''}${last?.saw}`).toBe(saw);
+    },
+  );
 
   it.each([{ agents: [] }, {}])(
     'skips the network agent check if no agents were alive before: %j',
@@ -167,7 +170,7 @@ describe('evaluateChecks, where network agents were alive before', () => {
     },
   );
 
-  it('keeps the heartbeats of every agent, including those that have disappeared', () => {
+  it('keeps the recorded heartbeats of every network agent, including agents that have disappeared', () => {
     const later = { ...ovs, heardAt: '2026-11-24T22:59:45Z' };
     const first = addAgentHeartbeats({}, [dhcp, ovs]);
 
@@ -192,7 +195,7 @@ describe('addHeartbeat', () => {
     },
     { what: 'a repeated time only once', heard: before, at: '2026-11-24T22:59:02Z', kept: before },
     { what: 'no older time', heard: before, at: '2026-11-24T22:58:52Z', kept: before },
-  ])('records $what in the list of heartbeats', ({ heard, at, kept }) => {
+  ])("keeps a list of the times of a service's heartbeats (records $what)", ({ heard, at, kept }) => {
     expect(addHeartbeat(heard, at)).toEqual(kept);
   });
 });
@@ -211,7 +214,10 @@ describe('whyWontRecover', () => {
     },
     { what: 'silence', boot: { away: 'connection refused' }, why: undefined },
     { what: 'the right kernel', boot: well.boot, why: undefined },
-  ])('returns $why as the reason to stop waiting for $what', ({ boot, why }) => {
-    expect(whyWontRecover(expected, { ...well, boot })).toBe(why);
-  });
+  ])(
+    'decides whether to stop waiting for a rebooted host (expected reason: $why, observed: $what)',
+    ({ boot, why }) => {
+      expect(whyWontRecover(expected, { ...well, boot })).toBe(why);
+    },
+  );
 });

@@ -61,7 +61,7 @@ describe('parseNeed', () => {
       need: 'unclear',
       why: 'the host returned unexpected output (exit 0)',
     },
-  ])('reports the need to reboot as $need when $what', ({ stdout, need, why }) => {
+  ])('decides whether a host needs a reboot (expected: $need) when $what', ({ stdout, need, why }) => {
     expect(parseNeed({ ...answers, stdout })).toMatchObject({ need, why });
   });
 
@@ -83,7 +83,7 @@ it.each([
   { updateProbe: 'no-such-program', need: 'unclear', why: 'updateProbe failed (exit 127)' },
   { updateProbe: 'exit 137', need: 'unclear', why: 'updateProbe failed (exit 137)' },
 ])(
-  'with the update probe "$updateProbe", reports the need to reboot as $need',
+  'given the update probe "$updateProbe", decides whether a host needs a reboot (expected: $need)',
   async ({ updateProbe, need, why }) => {
     using host = new LaidOutHost('6.1.0-28');
 

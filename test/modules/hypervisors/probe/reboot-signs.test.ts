@@ -49,7 +49,7 @@ it.each(
     },
   ]),
 )(
-  'the reboot job and the EDPM job both read the output of $command as the need $need',
+  'the reboot job and the EDPM job both interpret the output of $command correctly (reboot needed: $need)',
   async ({ command, answer, need, edpm, why }) => {
     host.replay(command, answer);
 

@@ -30,11 +30,14 @@ it.each<{ what: string; disabled?: string; known?: boolean; is: boolean }>([
   { what: 'disabled by an earlier release', disabled: EARLIER, is: true },
   { what: 'enabled', is: false },
   { what: 'disabled with such a reason but has no reservation', disabled: REASON, known: false, is: false },
-])('decides whether a hypervisor that is $what is reserved: $is', ({ disabled, known = true, is }) => {
-  const one = hypervisor('hv1', disabled === undefined ? {} : { disabled });
+])(
+  'decides whether a hypervisor counts as reserved if it is $what (expected: $is)',
+  ({ disabled, known = true, is }) => {
+    const one = hypervisor('hv1', disabled === undefined ? {} : { disabled });
 
-  expect(isReserved(known ? { hv1: KEPT } : {}, one)).toBe(is);
-});
+    expect(isReserved(known ? { hv1: KEPT } : {}, one)).toBe(is);
+  },
+);
 
 it('shows reserved hypervisors as enabled, and leaves other disabled hypervisors unchanged', () => {
   const hypervisors = [hypervisor('hv1', { disabled: REASON }), hypervisor('hv2', { disabled: 'disk swap' })];

@@ -22,7 +22,7 @@ it.each([
   [false, ['(ALL : ALL) ALL', '(root) NOPASSWD: /usr/bin/virsh list --name']],
   [false, ['(root) NOPASSWD: /usr/bin/virsh list --name, PASSWD: /usr/bin/systemctl *']],
 ])(
-  'returns %s for whether sudo allows a reboot without a password under the rules %j',
+  'decides whether sudo allows a reboot without a password (expected: %s) under the rules %j',
   (isAllowed, rules) => {
     expect(judge(rules)).toEqual({ isAllowed, rule: '/usr/bin/systemctl reboot' });
   },

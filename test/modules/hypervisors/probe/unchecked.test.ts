@@ -32,7 +32,7 @@ describe('the check of all hypervisors', () => {
       { hv1: away('hv1 is off') },
       '1 hypervisor could not be checked: hv1 is off',
     ],
-  ])('if no hypervisor could be checked, the error %s', (_, needs, why) => {
+  ])('explains in the error why no hypervisor could be checked (%s)', (_, needs, why) => {
     expect(formatNoneChecked(noneChecked(needs) ?? [])).toBe(why);
   });
 

@@ -14,7 +14,7 @@ it.each([
   ['hv07.example.org', 'ctl1 ctl1.example.org', 'ctl1'],
   ['hv07', '', 'nothing'],
 ])(
-  'checks the host %s, which reports the hostnames "%s", and finds a mismatch with: %s',
+  'checks that a connection to %s reached the right machine (reported hostnames: "%s", reached instead: %s)',
   (hypervisor, names, other) => {
     const why = whyWrongHost(said(names), hypervisor);
 

@@ -37,7 +37,7 @@ describe('placeholders for the hypervisor name', () => {
   });
 });
 
-describe('the contents of the hand-back file', () => {
+describe('the contents of the recovery file', () => {
   const command = {
     name: 'noout',
     on: 'ceph1',
@@ -45,7 +45,7 @@ describe('the contents of the hand-back file', () => {
     after: ['ceph', 'osd', 'rm-noout', '{{ shortname }}'],
   };
 
-  it('writes the ssh command that undoes a holdOff command', () => {
+  it('the recovery file contains the ssh command that undoes a pre-reboot (holdOff) command', () => {
     expect(undoLines(commandFor(command, HV), HV)).toEqual([
       '# noout: this command was run on ceph1 for the reboot of hv01.example.org. To undo it:',
       "ssh ceph1 -- 'ceph osd rm-noout hv01'",

@@ -19,7 +19,7 @@ it.each([
   { what: 'the same reason after another boot', now: { ...need, bootId: 'b3' }, held: false },
   { what: 'nothing', now: { ...need, need: 'no' as const }, held: false },
 ])(
-  'decides whether to skip a hypervisor whose reboot did not help and that now reports $what: $held',
+  'decides whether to skip a hypervisor whose last reboot did not help (it now reports $what; skipped: $held)',
   ({ now, held }) => {
     expect(whyFutile(known, now, 'UTC') !== undefined).toBe(held);
   },

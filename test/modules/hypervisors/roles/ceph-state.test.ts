@@ -52,7 +52,7 @@ describe('Ceph redundancy', () => {
     ['undersized+peered', [1], [1], '9 placement groups are not active'],
     ['stale+active+clean', [], [], '9 placement groups are not active'],
   ])(
-    'evaluates redundancy for %s placement groups, with the OSDs %j down and %j down on purpose',
+    'decides whether Ceph data is fully redundant (placement groups: %s, OSDs down: %j, down on purpose: %j)',
     (state, down, away, why) => {
       expect(whyNotRedundant(layout(...down), status(state), away)).toBe(why);
     },

@@ -107,11 +107,14 @@ describe('the comparison of planned and manual reboots', () => {
     ['it needed no reboot and operators rebooted it', { boots: ['hv1:1'] }, 'hv1:2', 'only they'],
     ['it has been unreachable since the plan', { do: ['hv1'], boots: ['hv1:1'] }, 'hv2:1', 'unseen'],
     ['it was unreachable on the night of the plan', { hold: ['hv1'], boots: [] }, 'hv1:1', 'unseen'],
-  ])('classifies a hypervisor in the shadow report when %s', (_, night, now, verdict) => {
-    expect(compare([night], [now])).toEqual([`hv1 ${verdict}`]);
-  });
+  ])(
+    'classifies a hypervisor in the comparison of planned and manual reboots when %s',
+    (_, night, now, verdict) => {
+      expect(compare([night], [now])).toEqual([`hv1 ${verdict}`]);
+    },
+  );
 
-  it('the shadow report is empty if no reboot was needed or performed', () => {
+  it('the comparison of planned and manual reboots is empty if no reboot was needed or performed', () => {
     expect(compare([{ boots: ['hv1:1'] }], ['hv1:1'])).toEqual([]);
   });
 
@@ -123,7 +126,7 @@ describe('the comparison of planned and manual reboots', () => {
   });
 });
 
-it('the shadow report moves the next hypervisor up on the following night, as if the planned reboot had happened', () => {
+it('the comparison of planned and manual reboots assumes that each planned reboot happened, and moves on to the next hypervisor the following night', () => {
   const nights = [
     { do: ['hv1'], later: ['hv2', 'hv3'], boots: ['hv1:1', 'hv2:1', 'hv3:1'] },
     { do: ['hv1'], later: ['hv2', 'hv3'], boots: ['hv1:1', 'hv2:1', 'hv3:1'] },
@@ -137,7 +140,7 @@ it('the shadow report moves the next hypervisor up on the following night, as if
   ]);
 });
 
-it('the shadow report counts each reboot of a hypervisor separately', () => {
+it('the comparison of planned and manual reboots counts each reboot of a hypervisor separately', () => {
   const nights = [
     { do: ['hv1'], boots: ['hv1:1'] },
     { hold: ['hv1'], boots: ['hv1:2'] },
@@ -146,7 +149,7 @@ it('the shadow report counts each reboot of a hypervisor separately', () => {
   expect(compare(nights, ['hv1:3'])).toEqual(['hv1 only they', 'hv1 both']);
 });
 
-it('the shadow report continues its comparison across a night on which a host was unreachable', () => {
+it('the comparison of planned and manual reboots continues after a night on which a host was unreachable', () => {
   const nights = [
     { do: ['hv1'], boots: ['hv1:1'] },
     { hold: ['hv1'], boots: [] },
@@ -263,7 +266,7 @@ it('lists every planned or performed reboot exactly once, and the counts add up'
 });
 
 describe('the shadow report', () => {
-  it('reports the rate of agreement, each disagreement with its reason, and the delay of manual reboots', () => {
+  it('reports how often planned and manual reboots agree, why they differ, and how much later the manual reboots happened', () => {
     const nights = nightsOf({
       do: ['hv1', 'hv2'],
       later: ['hv3'],
@@ -319,7 +322,7 @@ describe('the shadow report', () => {
       [{ do: ['hv1'], boots: ['hv1:1'] }],
       '1 night since Tue 24 Nov 2026: 1 case found, but none can be compared yet.',
     ],
-  ])('prints a one-line shadow report when %s', (_, given, headline) => {
+  ])('prints the comparison of planned and manual reboots in one line when %s', (_, given, headline) => {
     const nights = nightsOf(...given);
 
     expect(describeShadow({ nights, cases: compareShadow(nights) }, 20).headline).toBe(headline);

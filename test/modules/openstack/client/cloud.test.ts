@@ -52,7 +52,7 @@ function manyServers(count: number): SampleServer[] {
 }
 
 describe('reading the hypervisors and servers of a cloud', () => {
-  it('joins Nova and Placement data by the host, name and UUID of each hypervisor', async () => {
+  it("matches Nova's data to Placement's by the host, name and UUID of each hypervisor", async () => {
     Object.assign(serviceOf('hv01'), {
       status: 'disabled',
       disabled_reason: 'disk swap, ask Kim',
@@ -115,19 +115,22 @@ describe('reading the hypervisors and servers of a cloud', () => {
     { what: 'the zone that a server is pinned to', speaks: '2.96', bound: 'az1', zone: { zone: 'az1' } },
     { what: 'that a server is not pinned to a zone', speaks: '2.96', bound: null, zone: { zone: null } },
     { what: 'no pinned zone if Nova does not provide it', speaks: '2.95', bound: 'az1', zone: {} },
-  ])('reports $what, both in the server list and for a single server', async ({ speaks, bound, zone }) => {
-    openstack.nova.maxMicroversion = speaks;
-    serverOf(VM06).pinned_availability_zone = bound;
+  ])(
+    "reads a server's pinned availability zone, both from the server list and individually (reports $what)",
+    async ({ speaks, bound, zone }) => {
+      openstack.nova.maxMicroversion = speaks;
+      serverOf(VM06).pinned_availability_zone = bound;
 
-    const { servers } = await cloud.fleet();
-    const one = await cloud.server(VM06);
+      const { servers } = await cloud.fleet();
+      const one = await cloud.server(VM06);
 
-    const ofAll = servers.find(({ id }) => id === VM06);
-    expect([ofAll, one].map((server) => ('zone' in server! ? { zone: server.zone } : {}))).toEqual([
-      zone,
-      zone,
-    ]);
-  });
+      const ofAll = servers.find(({ id }) => id === VM06);
+      expect([ofAll, one].map((server) => ('zone' in server! ? { zone: server.zone } : {}))).toEqual([
+        zone,
+        zone,
+      ]);
+    },
+  );
 
   it('counts no root disk for a server that boots from a volume', async () => {
     serverOf(VM06).image = '';

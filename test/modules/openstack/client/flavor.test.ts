@@ -36,9 +36,12 @@ describe('obstacles to live migration', () => {
     [{ 'hw:mem_encryption': 'True' }, 'SEV memory encryption'],
     [{ 'hw:mem_encryption': 'false' }, undefined],
     [{ 'resources:VGPU': '1', 'hw:tpm_version': '1.2' }, 'virtual GPU and vTPM'],
-  ])('reports what prevents live migration for the extra specs %j: %s', (extra_specs, reason) => {
-    expect(obstaclesOf(Flavor.parse({ ...small, extra_specs }))?.pinned).toBe(reason);
-  });
+  ])(
+    'given the flavor extra specs %j, reports this obstacle to live migration: %s',
+    (extra_specs, reason) => {
+      expect(obstaclesOf(Flavor.parse({ ...small, extra_specs }))?.pinned).toBe(reason);
+    },
+  );
 
   it.each([
     [{ hw_tpm_version: '2.0' }, {}, { pinned: 'vTPM', coldMigration: 'possible' }],

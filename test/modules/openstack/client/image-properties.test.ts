@@ -50,15 +50,18 @@ it.for([
 it.each([
   ['image', 1],
   ['volume', 2],
-] as const)('reads the %s of 60 servers with %i requests, and caches the result', async (kind, count) => {
-  const { cloud, calls, id } = bootAll(kind, TPM);
+] as const)(
+  'reads the properties of the boot %s for 60 servers in %i request(s), and caches them',
+  async (kind, count) => {
+    const { cloud, calls, id } = bootAll(kind, TPM);
 
-  const fleet = await cloud.fleet();
-  await cloud.server(id);
+    const fleet = await cloud.fleet();
+    await cloud.server(id);
 
-  expect(fleet.servers.filter(({ pinned }) => pinned === 'vTPM')).toHaveLength(60);
-  expect(calls).toHaveLength(count);
-});
+    expect(fleet.servers.filter(({ pinned }) => pinned === 'vTPM')).toHaveLength(60);
+    expect(calls).toHaveLength(count);
+  },
+);
 
 it('reads the image properties again after a server is rebuilt', async () => {
   const { cloud, id } = bootAll('volume', {});

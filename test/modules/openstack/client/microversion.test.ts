@@ -12,7 +12,7 @@ describe('negotiating the microversion', () => {
     ['the maximum of the service if it is older than ours', '2.1', '2.79', '2.79'],
     ['our minimum if the service supports nothing newer', '2.1', '2.69', '2.69'],
     ['our maximum if it is at the edge of what the service supports', '2.87', '2.96', '2.87'],
-  ])('the microversion negotiation selects %s', (_, min, max, chosen) => {
+  ])('negotiates the API microversion with an OpenStack service (selects %s)', (_, min, max, chosen) => {
     expect(chooseMicroversion('Nova', WANTED.compute, { id: 'v2.1', min, max })).toBe(chosen);
   });
 
@@ -46,7 +46,7 @@ describe('the version that a service offers', () => {
     expect(offerOf({ versions })).toEqual({ id: 'v2.1', min: '2.1', max: '2.100' });
   });
 
-  it('reads the maximum microversion from the differently named field in Placement', () => {
+  it('reads the maximum microversion of Placement, which uses a different field name than Nova', () => {
     const versions = [{ id: 'v1.0', max_version: '1.39', min_version: '1.0' }];
 
     expect(offerOf({ versions })).toEqual({ id: 'v1.0', min: '1.0', max: '1.39' });

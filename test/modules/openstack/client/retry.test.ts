@@ -47,7 +47,7 @@ describe('the delay before a retry', () => {
     expect(pauseBeforeRetry(failed(status, { idempotent: false })) !== undefined).toBe(comes);
   });
 
-  it('never delays a retry beyond the time limit, or for less than Retry-After', () => {
+  it('never waits beyond the time limit before a retry, and never waits less than Retry-After asks', () => {
     const times = fc.record({
       tries: fc.integer({ min: 1, max: 40 }),
       elapsedMs: fc.integer({ min: 0, max: 45_000 }),

@@ -40,7 +40,7 @@ describe('a token', () => {
     expect(tries('POST /auth/tokens')).toBe(1);
   });
 
-  it('renews a rejected token once, regardless of the number of calls', async () => {
+  it('renews a rejected token only once, even if many calls were using it', async () => {
     const session = openSession(cloud.settings);
     await session(list, Anything);
     cloud.keystone.tokens.clear();

@@ -99,7 +99,7 @@ describe('clouds.yaml', () => {
     expect(read('prod', { OS_REGION_NAME: 'south' }).region).toBe('north');
   });
 
-  it('prefers the project inside `auth` over a project next to `auth`', () => {
+  it('prefers the project inside the `auth` section of clouds.yaml to a project outside it', () => {
     file('clouds.yaml', `${prod}    project_name: other\n`);
 
     expect(read('prod').credential).toMatchObject({ project: { name: 'admin' } });

@@ -30,7 +30,7 @@ it.each([
   ['hv01.lab.example', ''],
   ['hv01', ''],
   ['hv001', 'This claim has no effect: there is no hypervisor named hv001; did you mean hv01?\n'],
-])('looks up the hypervisor %s in the cloud when it is claimed', async (hypervisor, warning) => {
+])('looks up the hypervisor %s in the cloud when an operator claims it', async (hypervisor, warning) => {
   const { exit, out, err } = await site.nightshift('claim', hypervisor, '--until', '1h', '--reason', 'x');
 
   expect(out).toContain(`${hypervisor} is claimed by kim`);

@@ -60,27 +60,30 @@ it.each<[string, Partial<Server>, RegExp]>([
   ['is being built', { status: 'BUILD' }, /buil/],
   ['may only be migrated cold', { metadata: { 'nightshift:drain': 'cold' } }, /prefer/],
   ['may only be stopped', { metadata: { 'nightshift:drain': 'stop' } }, /prefer/],
-])('keeps the reason in an anonymized file when a server %s', (_, traits, reason) => {
-  const { fleet: snapshot } = snapshotOf(
-    {
-      takenAt: '2026-11-24T22:00:00.000Z',
-      hypervisors: [hypervisor('hv1')],
-      servers: [server('a', 'hv1', traits)],
-      groups: [],
-    },
-    'acme',
-    {
-      reach: { cpuDirection: true, cellPrefixes: [], crossAzAttach: true },
-      policy: { projects: {}, classes: [], allow: { cold: true, stop: true } },
-      isolatedAggregates: [],
-      rackPrefixes: [],
-      mbPerSecond: 125,
-      whyLeft: () => undefined,
-    },
-  );
+])(
+  'an anonymized fleet file keeps the reason why a server cannot be moved (the server %s)',
+  (_, traits, reason) => {
+    const { fleet: snapshot } = snapshotOf(
+      {
+        takenAt: '2026-11-24T22:00:00.000Z',
+        hypervisors: [hypervisor('hv1')],
+        servers: [server('a', 'hv1', traits)],
+        groups: [],
+      },
+      'acme',
+      {
+        reach: { cpuDirection: true, cellPrefixes: [], crossAzAttach: true },
+        policy: { projects: {}, classes: [], allow: { cold: true, stop: true } },
+        isolatedAggregates: [],
+        rackPrefixes: [],
+        mbPerSecond: 125,
+        whyLeft: () => undefined,
+      },
+    );
 
-  expect(anonymise(snapshot).servers[0]?.pinned).toMatch(reason);
-});
+    expect(anonymise(snapshot).servers[0]?.pinned).toMatch(reason);
+  },
+);
 
 it('removes all site-specific names from an anonymized file', () => {
   expect(JSON.stringify(fleet())).toMatch(SECRET);

@@ -36,6 +36,6 @@ it.each([
   ['twice its expected duration', 30_000, 600_000],
   ['at least the minimum', 100, 300_000],
   ['at most the maximum', 10_000_000, 14_400_000],
-])('sets the timeout of a migration to %s', (_, mb, ms) => {
+])('calculates the timeout of a migration from its size (%s)', (_, mb, ms) => {
   expect(allowedMs(mb, 100, { atLeastSeconds: 300, atMostSeconds: 14_400 })).toBe(ms);
 });

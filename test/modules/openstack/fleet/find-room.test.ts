@@ -78,13 +78,16 @@ describe('findRoom', () => {
       zone: { zone: 'nova' },
       why: `${lacks}; other zones have room, but Nova keeps g in zone nova`,
     },
-  ])('keeps $what in its availability zone, and gives the zone as the reason', ({ zone, why }) => {
-    const guests = [server('g', 'hv1', zone)];
+  ])(
+    'does not move $what out of its availability zone, and gives the zone as the reason',
+    ({ zone, why }) => {
+      const guests = [server('g', 'hv1', zone)];
 
-    const room = findRoom(fleet([full, roomFor('hv2', 100, { zone: 'az2' })], guests), full, guests);
+      const room = findRoom(fleet([full, roomFor('hv2', 100, { zone: 'az2' })], guests), full, guests);
 
-    expect(room).toEqual({ found: false, why });
-  });
+      expect(room).toEqual({ found: false, why });
+    },
+  );
 
   it("does not give a server's availability zone as the reason for lack of room if all zones are full", () => {
     const guests = [server('g', 'hv1')];

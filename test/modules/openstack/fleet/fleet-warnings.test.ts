@@ -90,7 +90,7 @@ it.each<[string, Parameters<typeof warnings>[0], string]>([
     { groups: [{ id: 'g', policy: 'anti-affinity', members: ['s1', 's2', 's3'] }] },
     'server group g (anti-affinity) has 2 members on hv1, but allows only 1',
   ],
-])('warns about %s', (_, given, warning) => {
+])('warns about a problem in a fleet file: %s', (_, given, warning) => {
   expect(warnings(given)).toEqual([warning]);
 });
 
@@ -100,7 +100,7 @@ it.each([
     { hypervisors: names.map((name) => hypervisor(name, { enabled: false })) },
   ],
   ['a broken soft group', { groups: [{ id: 'g', policy: 'soft-anti-affinity', members: ['s1', 's2'] }] }],
-])('does not warn about %s', (_, given) => {
+])('gives no warning about a fleet file in this case: %s', (_, given) => {
   expect(warnings(given)).toEqual([]);
 });
 

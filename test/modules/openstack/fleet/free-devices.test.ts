@@ -85,9 +85,12 @@ describe('cold migration of a server with a device', () => {
       [stock('hv2', { capacity: 0, bookedBy: { x: 2 } }), stock('hv3', FULL)],
       { why: 'no device of class VGPU is free elsewhere (0 of 1)' },
     ],
-  ])('the cold migration of a server with a passthrough device %s', (_, others, devices, place) => {
-    expect(ask(others, devices)).toEqual({ a: place });
-  });
+  ])(
+    'looks for a cold migration target for a server with a passthrough device (the migration %s)',
+    (_, others, devices, place) => {
+      expect(ask(others, devices)).toEqual({ a: place });
+    },
+  );
 
   it('moves a server only to a hypervisor with a matching device', () => {
     const others = [hypervisor('hv2'), hypervisor('hv3')];
@@ -108,7 +111,7 @@ describe('cold migration of a server with a device', () => {
     expect(ask(others, devices, { avoid: ['hv2', 'hv3'] })).toEqual({ a: { to: 'hv2' } });
   });
 
-  it('applies the normal placement rules to a server with a device', () => {
+  it('applies the normal placement rules to a server with a passthrough device', () => {
     const reach = { ...ANYWHERE, cellPrefixes: ['cell-'] };
     const others = [hypervisor('hv2', { aggregates: ['cell-2'] })];
     const from = hypervisor('hv1', { aggregates: ['cell-1'] });

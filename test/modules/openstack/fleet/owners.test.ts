@@ -42,6 +42,6 @@ it.each([
   [{ description: 'see mailto:ann@alpha.example.' }, 'ann@alpha.example'],
   [{ email: 7, description: 'nobody' }, undefined],
   [{ email: 'pi@alpha.example', enabled: false }, undefined],
-])('finds the contact of the project %j', (project, email) => {
+])('looks for a contact address in the OpenStack project %j', (project, email) => {
   expect(ownerByProject({ name: 'alpha', ...project })?.email).toBe(email);
 });

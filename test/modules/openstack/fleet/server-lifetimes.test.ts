@@ -123,7 +123,7 @@ describe('idleDays', () => {
     { of: [left(3), left(10)], days: 17 },
     { of: [left(3), left(undefined)], days: Number.POSITIVE_INFINITY },
   ])(
-    'with the server lifetime estimates $of, calculates $days as the number of days that devices stay idle',
+    "estimates how long a hypervisor's devices sit idle while its servers finish (remaining lifetimes: $of, idle days: $days)",
     ({ of, days }) => expect(idleDays(of)).toBe(days),
   );
 });

@@ -55,14 +55,17 @@ describe('a play that is still running after `osism apply` has exited', () => {
       'is lost',
       'disappeared without an exit code',
     ],
-  ] as const)('an Ansible play that outlasts `osism apply` %s', async (_, how, why) => {
-    manager.set('keystone', how);
+  ] as const)(
+    'handles an Ansible play that is still running after `osism apply` has exited (the play %s)',
+    async (_, how, why) => {
+      manager.set('keystone', how);
 
-    const { state, error } = await workUntil(engine, await begin(engine), hasEnded);
+      const { state, error } = await workUntil(engine, await begin(engine), hasEnded);
 
-    expect([state, error]).toEqual(['failed', expect.stringContaining(why)]);
-    expect(manager.told).toEqual(ALL.slice(0, 2));
-  });
+      expect([state, error]).toEqual(['failed', expect.stringContaining(why)]);
+      expect(manager.told).toEqual(ALL.slice(0, 2));
+    },
+  );
 });
 
 describe('when another play is already running', () => {
@@ -151,7 +154,7 @@ describe('an OSISM upgrade that has to wait', () => {
   });
 });
 
-it('an OSISM upgrade releases the lease `fleet` while it waits for the next maintenance window', async () => {
+it('an OSISM upgrade releases its lock on the cloud (the `fleet` lease) while it waits for the next maintenance window', async () => {
   const window = { name: 'nightly', times: openAround(new Date()), zone: 'UTC' };
   const bound = await engineOn(testBed, manager, { window });
   manager.hold('keystone');

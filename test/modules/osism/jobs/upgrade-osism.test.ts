@@ -103,7 +103,7 @@ it('an OSISM upgrade continues after SSH connections drop, and starts no play tw
   expect(manager.told).toEqual(ALL);
 });
 
-it('an OSISM upgrade starts at the role in the option `from`', async () => {
+it('an OSISM upgrade starts at the role that the option `from` names', async () => {
   expect(await play({ from: 'nova' })).toMatchObject({ state: 'succeeded' });
   expect(manager.told).toEqual(ALL.slice(2));
 });

@@ -21,7 +21,7 @@ it.each([
   [{ count: '1' }, {}],
   [{}, { cveID: ' cve-2026-1234' }],
   [{}, { dueDate: '13.01.2027' }],
-])('reads the same KEV catalog with the header %j and the entry %j', async (head, entry) => {
+])('reads a KEV catalog correctly despite format variations (header: %j, entry: %j)', async (head, entry) => {
   expect(await read(head, { cveID: CVE, dueDate: '2027-01-13', ...entry })).toEqual({
     releasedAt: '2026-12-22T17:04:19.000Z',
     cves: { [CVE]: '2027-01-13' },
@@ -40,7 +40,7 @@ it.each([
   [{ dateReleased: 'today' }, CVE, /, but dateReleased is missing or invalid$/],
   [{}, 'unknown', /: the catalog has no valid entries: cveID "UNKNOWN"$/],
 ])(
-  'rejects a KEV catalog with the header %j and the entry %s, with a one-sentence error',
+  'gives a one-sentence error for an invalid KEV catalog (header: %j, entry: %s)',
   async (head, cveID, message) => {
     await expect(read(head, { cveID })).rejects.toThrow(message);
   },

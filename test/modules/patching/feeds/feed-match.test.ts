@@ -167,7 +167,10 @@ describe('hostName', () => {
     { host: { serverId: WEB_ID }, said: WEB_ID },
     { host: { addresses: ['192.0.2.7'] }, said: '192.0.2.7' },
     { host: {}, said: 'a host without a name' },
-  ])('refers to a host in messages as $said', ({ host, said }) => {
-    expect(hostName({ findings: [], ...host })).toBe(said);
-  });
+  ])(
+    'identifies a host in messages by its name, server ID or address (expected: $said)',
+    ({ host, said }) => {
+      expect(hostName({ findings: [], ...host })).toBe(said);
+    },
+  );
 });

@@ -59,7 +59,7 @@ describe('a list of 20 servers', () => {
     { still: 9, doubted: true },
     { still: 0, doubted: true },
   ])(
-    'decides whether a list of vulnerable servers that shrinks from 20 to $still is suspicious: $doubted',
+    'decides whether it is suspicious that a list of vulnerable servers shrinks from 20 to $still (expected: $doubted)',
     ({ still, doubted }) => {
       const { evaluation } = after(first, listing(1, NAMES.slice(0, still)));
 
@@ -100,7 +100,7 @@ describe('a list of 20 servers', () => {
   });
 });
 
-it('never closes more findings at once than `doubtAt` allows', () => {
+it('never closes more findings in one poll than the safety threshold `doubtAt` allows', () => {
   const lists = fc.array(fc.uniqueArray(fc.constantFrom(...NAMES)), { maxLength: 6 });
   fc.assert(
     fc.property(lists, (given) => {

@@ -92,15 +92,18 @@ describe('a finding', () => {
       start: undefined,
       due: '2026-11-27T17:00:00Z',
     },
-  ])('counts the grace period from the date of the advisory, $what', ({ advisedAt, start, due }) => {
-    const [web] = servers('web').map((each) => ({ ...each, createdAt: '2026-11-03T00:00:00Z' }));
-    const rules = [{ match: {}, grace: '7d', clockStart: 'advisory' }];
-    const site = memory({ servers: [web!], policy: policy({ rules }) });
-    const told = finding(CVE, advisedAt === undefined ? {} : { advisedAt });
+  ])(
+    'counts the grace period for patching from the date of the advisory ($what)',
+    ({ advisedAt, start, due }) => {
+      const [web] = servers('web').map((each) => ({ ...each, createdAt: '2026-11-03T00:00:00Z' }));
+      const rules = [{ match: {}, grace: '7d', clockStart: 'advisory' }];
+      const site = memory({ servers: [web!], policy: policy({ rules }) });
+      const told = finding(CVE, advisedAt === undefined ? {} : { advisedAt });
 
-    expect(found(site.see(poll(FIRST_POLL, [host('web', [told])])))?.due).toBe(due);
-    expect(site.rows.get('web')?.cases[0]?.start).toBe(start);
-  });
+      expect(found(site.see(poll(FIRST_POLL, [host('web', [told])])))?.due).toBe(due);
+      expect(site.rows.get('web')?.cases[0]?.start).toBe(start);
+    },
+  );
 
   it('closes a finding after it is missing from two complete polls, and deletes it later', () => {
     const site = memory();
@@ -165,7 +168,7 @@ describe('a finding', () => {
       again: undefined,
     },
   ])(
-    'counts the grace period of a finding that reappears after $what from $since',
+    'sets the grace period of a finding that reappears (absent for: $what, counted from: $since)',
     ({ day, since, due, again }) => {
       const site = memory();
       site.see(poll(FIRST_POLL, [host('web', [CVE])]));
@@ -201,7 +204,7 @@ describe('a finding', () => {
     expect(found(late)).not.toHaveProperty('worseAt');
   });
 
-  it('gives a finding that becomes less severe the longer grace period, counting from its start', () => {
+  it('extends the grace period of a finding that becomes less severe, counting from the original start date', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
 
@@ -341,13 +344,16 @@ describe('the state of a server', () => {
     { state: 'vulnerable', facts: { securityUpdates: 2, rebootRequired: true }, findings: [CVE] },
     { state: 'not-reporting', facts: { lastReport: '2026-11-13T09:00:00Z' }, findings: [CVE] },
     { state: 'vulnerable', facts: { lastReport: '2026-11-13T09:00:01Z' }, findings: [CVE] },
-  ])('gives a server the state $state if it reports $facts and $findings', ({ state, facts, findings }) => {
-    const evaluation = memory().see(
-      everybody(0, [host('web', findings, { lastReport: reported, ...facts })]),
-    );
+  ])(
+    "sets a server's patch state to $state, given the facts $facts and the findings $findings",
+    ({ state, facts, findings }) => {
+      const evaluation = memory().see(
+        everybody(0, [host('web', findings, { lastReport: reported, ...facts })]),
+      );
 
-    expect(stateOf(evaluation)).toBe(state);
-  });
+      expect(stateOf(evaluation)).toBe(state);
+    },
+  );
 
   it('gives a reason if the patch state of a server is unknown', () => {
     const only = poll(FIRST_POLL, [host('db', [CVE])]);
@@ -423,7 +429,7 @@ describe('a server that does not report', () => {
     expect(stateOf(heard)).toBe('vulnerable');
   });
 
-  it('marks a server as not reporting after it has been missing for days from a feed that lists patched servers', () => {
+  it('marks a server as not reporting if a feed that also lists patched servers has omitted it for days', () => {
     const site = memory();
     const others = [host('db', [], { lastReport: dayAfter(0).toISOString() })];
 
@@ -472,7 +478,7 @@ describe('a server that does not report', () => {
     expect(later.counts.states).toMatchObject({ 'not-reporting': 0 });
   });
 
-  it('measures how long a server has not reported from its latest report', () => {
+  it('uses the date of its latest report to measure how long a server has not been reporting', () => {
     const site = memory();
     const heard = host('web', [], { lastReport: dayAfter(5).toISOString() });
     site.see(everybody(0, []));

@@ -127,7 +127,7 @@ it.each<[string, string, Story]>([
     'no rule matches it any more',
     { later: (day) => around(day, host('web', [finding(CVE, { tags: ['Info'] })])) },
   ],
-])('closes a finding as %s if %s', (expected, _, story) => {
+])('closes a vulnerability finding with the outcome "%s" if %s', (expected, _, story) => {
   expect(outcome(play(story))).toBe(expected);
 });
 
@@ -162,7 +162,7 @@ it('closes no findings if two or more hosts are missing from the end of the list
   );
 });
 
-it('counts a more lenient grace period from when the finding was first seen, not from the advisory', () => {
+it('counts a longer grace period from the day on which the finding was first seen, not from the date of the advisory', () => {
   const rules = [
     { match: { tags: ['EGI'] }, grace: '7d', clockStart: 'advisory' },
     { match: {}, grace: '14d' },

@@ -38,7 +38,7 @@ describe('a finding', () => {
     ],
     ['that is likely to be exploited', {}, { epssMin: 0.3 }, 'vulnerable', 1],
     ['that is less likely to be exploited', {}, { epssMin: 0.31 }, 'compliant', 0],
-  ])('applies the policy to a finding %s', (_, more, match, state, deadlines) => {
+  ])('applies the patch policy to a finding %s', (_, more, match, state, deadlines) => {
     const { web } = evaluate(finding('CVE-1', more), match);
 
     expect([web.state, web.findings.length]).toEqual([state, deadlines]);
@@ -97,11 +97,14 @@ describe('a host with the short name of a server', () => {
       [at('www.it.org'), at('www.cloud.org')],
       { matched: 0, nobody: 0, ambiguous: 2 },
     ],
-  ])('applies the policy to a finding %s', (_, hosts, expected) => {
-    const known = servers('www').map((server) => ({ ...server, addresses: ['10.0.0.1'] }));
+  ])(
+    'decides whether a scanned host is the server with the same short name (the host is listed %s)',
+    (_, hosts, expected) => {
+      const known = servers('www').map((server) => ({ ...server, addresses: ['10.0.0.1'] }));
 
-    const { matched, nobody, ambiguous } = matchHosts({ feed: 'scans', hosts }, known, {});
+      const { matched, nobody, ambiguous } = matchHosts({ feed: 'scans', hosts }, known, {});
 
-    expect({ matched, nobody: nobody.length, ambiguous: ambiguous.length }).toEqual(expected);
-  });
+      expect({ matched, nobody: nobody.length, ambiguous: ambiguous.length }).toEqual(expected);
+    },
+  );
 });

@@ -123,7 +123,7 @@ it.each<{ why: string; lists?: NeutronLists; status?: string }>([
 it.each([
   { port: 'an SR-IOV port', fields: { 'binding:vnic_type': 'direct' } },
   { port: 'a port of a Neutron without security groups', fields: { security_groups: undefined } },
-])('treats $port as unfiltered', async ({ fields }) => {
+])('treats $port as not protected by security groups', async ({ fields }) => {
   const exposureOf = await exposureIn({
     networks: LISTS.networks!,
     ports: [

@@ -111,7 +111,7 @@ describe('a run of patch-compliance', () => {
     expect(run.report?.lines).toContain('since Fri 20 Nov 2026  nothing changed');
   });
 
-  it('withdraws findings that only the old feed reported when a feed is replaced', async () => {
+  it('when a feed is replaced, withdraws the findings that only the old feed reported', async () => {
     site.feed = [host('web', ['CVE-1'])];
     await look(process);
     site.feedName = 'wazuh';
@@ -128,7 +128,7 @@ describe('a run of patch-compliance', () => {
     ]);
   });
 
-  it('reports a much shorter vulnerability list once, and closes no findings until an operator confirms the list', async () => {
+  it('if a vulnerability list is suddenly much shorter, reports that once and closes no findings until an operator confirms the list', async () => {
     const options = { doubtAt: { servers: 3 } };
     site.feed = ['web', 'db', 'mail'].map((name) => host(name, ['CVE-1']));
     await look(process, { options });
@@ -257,7 +257,7 @@ describe('recipients of notices', () => {
     site.feed = [host('web', ['CVE-1']), host('mail', [finding('CVE-1')])];
   });
 
-  it('notifies only owners in the projects that the job is armed for', async () => {
+  it('notifies only the owners in projects for which the job is enabled', async () => {
     site.armed = { projects: ['beta'] };
 
     await look(process);
@@ -272,7 +272,7 @@ describe('recipients of notices', () => {
     });
   });
 
-  it('fails the run if patch-compliance is armed for aggregates instead of projects', async () => {
+  it('fails the run if patch-compliance is enabled for host aggregates instead of projects', async () => {
     site.armed = { aggregates: ['canary'] };
 
     const run = await look(process);
@@ -353,7 +353,7 @@ describe('recipients of notices', () => {
     expect(owners().map((line) => line.split(':')[0])).toEqual(['alice@alpha.example', 'bob@beta.example']);
   });
 
-  it('reports to operators a server that a service created in a project without a contact', async () => {
+  it('tells operators about a server if a service account created it and its project has no contact', async () => {
     site.cloud.users.set('octavia', 'octavia@example.org');
     site.give('mail', 'octavia', 'service');
 

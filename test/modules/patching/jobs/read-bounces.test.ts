@@ -170,7 +170,7 @@ describe('read-bounces', () => {
     expect(replan.result).toEqual({ mails: 1, marked: 1 });
   });
 
-  it('reports the addresses that were marked as undeliverable before the mailbox failed, and then fails the run', async () => {
+  it('if the bounce mailbox fails partway, reports the addresses marked as undeliverable so far, and then fails the run', async () => {
     const mailbox = new MemoryMailbox(bounce('alice'), bounce('bob'), bounce('eve'));
     mailbox.broken = new PermanentError('the mailbox is locked');
     const { engine } = await open(mailbox, { clients: OPERATORS });
@@ -266,7 +266,7 @@ describe('a rejection by the mail relay', () => {
     closings.push(() => relay.close());
   });
 
-  it('the next run marks an address that the relay rejected as undeliverable, and does not retry the mail', async () => {
+  it('if the mail relay rejects an address, the next run marks it as undeliverable and does not retry the mail', async () => {
     const { engine } = await open(new MemoryMailbox(), { url: `smtp://127.0.0.1:${relay.port}` });
     await workOne(engine, 'notify', { to: ['Gone@Site.example', 'ann@site.example', 'spam@site.example'] });
 

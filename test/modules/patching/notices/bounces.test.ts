@@ -78,7 +78,7 @@ function read(raw: string, receivedAt = CAME): BounceReading {
 const VERP = 'patchd+b=alice=site.example@example.org';
 
 describe('delivery failure reports', () => {
-  it('marks the original recipient of a bounce as undeliverable, with the diagnostic and the Message-ID', () => {
+  it('marks the original recipient of a bounced mail as undeliverable, and records the diagnostic and the Message-ID', () => {
     expect(read(report())).toEqual({
       seen: [
         {

@@ -63,9 +63,12 @@ describe('the circuit breaker for patch notices', () => {
       seen: { marks: marks(19), mailed: new Map([['20261126', 19]]) },
       open: false,
     },
-  ])('decides whether the circuit breaker opens ($open) when $what', ({ seen, open }) => {
-    expect(openMailBreaker({ ...NONE, ...seen }, RULE) !== undefined).toBe(open);
-  });
+  ])(
+    'decides whether bounces open the circuit breaker for notices (expected: $open) when $what',
+    ({ seen, open }) => {
+      expect(openMailBreaker({ ...NONE, ...seen }, RULE) !== undefined).toBe(open);
+    },
+  );
 
   it('gives the bounce rate as the reason when the circuit breaker opens', () => {
     expect(openMailBreaker({ ...NONE, marks: marks(11) }, RULE)).toEqual({

@@ -52,14 +52,17 @@ describe('notices to one owner', () => {
     ['2wd', 3, 'grace'],
     ['2wd', 4, 'reminder'],
     ['never', 7, 'grace'],
-  ])('with the reminder interval %s, the notice decision after %d days is: %s', (remind, days, kind) => {
-    const site = siteOf({ rules: [{ match: {}, grace: '60d', remind }] }, ['web']);
-    site.see(poll(FIRST_POLL, [web(CVE)]));
+  ])(
+    'decides whether a reminder is due (interval: %s, days since the first notice: %d, expected: %s)',
+    (remind, days, kind) => {
+      const site = siteOf({ rules: [{ match: {}, grace: '60d', remind }] }, ['web']);
+      site.see(poll(FIRST_POLL, [web(CVE)]));
 
-    const { owners } = site.see(poll(dayAfter(days), [web(CVE)]));
+      const { owners } = site.see(poll(dayAfter(days), [web(CVE)]));
 
-    expect(said(owners)[0]).toMatch(new RegExp(`^${kind} `));
-  });
+      expect(said(owners)[0]).toMatch(new RegExp(`^${kind} `));
+    },
+  );
 
   it('sends patch notices two days before the due date, just after it, and three days later, all in one mail thread', () => {
     const site = siteOf({ rules: [{ match: {}, grace: '14d', remind: 'never' }] }, ['web']);
@@ -101,7 +104,7 @@ describe('notices to one owner', () => {
     expect(said(owners)).toEqual([`worse alice@alpha.example: web ${CVE}=worse`]);
   });
 
-  it('gives the owner the full shorter grace period if a finding in an old list turns out to be exploited', () => {
+  it('if a vulnerability in an old list turns out to be exploited, gives the owner the whole of the shorter grace period', () => {
     const rules = [{ match: { kev: true }, grace: '3d' }, ...RULES];
     const site = siteOf({ rules }, ['web']);
     const weekly = poll(FIRST_POLL, [web(CVE)]);
@@ -213,7 +216,7 @@ describe('the time at which notices are sent', () => {
     ['2027-03-26T08:59:00', 'digest'],
     ['2027-03-29T08:00:00', 'first'],
   ])(
-    'schedules digests in the time zone of the policy, including daylight saving time: %s %s',
+    'schedules digests in the time zone of the policy, including daylight saving time (time: %s, expected: %s)',
     (time, kind) => {
       expect(said(siteOf({}, ['web']).see(at(time)).owners)[0]).toMatch(new RegExp(`^${kind} `));
     },
@@ -224,7 +227,7 @@ describe('the time at which notices are sent', () => {
     ['2026-11-20T07:59:00', {}, 'quiet hours last until Fri 20 Nov 2026 08:00 GMT'],
     ['2026-11-20T17:59:00', {}, undefined],
     ['2026-11-20T18:00:00', { exceptCritical: true }, undefined],
-  ])('respects quiet hours at %s with the settings %j', (time, more, why) => {
+  ])('decides whether quiet hours postpone a notice at %s, given the settings %j', (time, more, why) => {
     const site = siteOf({ quietHours: { from: '18:00', to: '08:00', ...more } }, ['web']);
 
     const decision = only(site.see(urgent(time)).owners);
@@ -233,7 +236,7 @@ describe('the time at which notices are sent', () => {
     else expect(decision).toMatchObject({ hold: 'quiet hours', why });
   });
 
-  it('sends one digest per day, and one extra notice of another kind for critical findings', () => {
+  it('sends an owner one digest per day, and at most one extra notice for critical findings', () => {
     const site = siteOf({}, ['web']);
     const later = (hours: number) => new Date(FIRST_POLL.getTime() + hours * HOUR_MS);
     site.see(poll(FIRST_POLL, [web(CVE)]));
@@ -271,7 +274,7 @@ describe('limits on who is notified', () => {
     );
   });
 
-  it('sends no notices outside the projects that the job is armed for', () => {
+  it('sends no notices to owners in projects for which the job is not enabled', () => {
     const site = siteOf();
     const { owners } = site.see(both, { pilot: new Set(['beta']) });
 

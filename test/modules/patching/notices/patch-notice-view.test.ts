@@ -235,7 +235,7 @@ describe('untrusted names in a notice', () => {
     ['https://user@evil.example/', false],
     ['https://evil.example/"onclick="x', false],
     ['JavaScript:alert(1)', false],
-  ])('decides whether a notice may link to %s: %j', (url, linked) => {
+  ])('decides whether a notice may link to %s (expected: %j)', (url, linked) => {
     const [facts] = factsAt({ site: siteOf(), one: poll(FIRST_POLL, [host('web', [{ ...OPENSSL, url }])]) });
 
     expect(facts!.servers[0]!.findings[0]!.url).toBe(linked ? url : '');

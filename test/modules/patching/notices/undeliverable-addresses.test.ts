@@ -46,7 +46,7 @@ describe('undeliverable addresses', () => {
     { known: 'doubtful', sees: 'doubtful', news: false },
     { known: 'doubtful', sees: 'bounced', news: true },
   ] as const)(
-    'decides whether an address that is marked $known is updated by a $sees report: $news',
+    'decides whether a delivery report updates an address (current mark: $known, report: $sees, updated: $news)',
     ({ known, sees, news }) => {
       expect(markAfter({ ...seen, state: sees }, mark({ state: known })) !== undefined).toBe(news);
     },

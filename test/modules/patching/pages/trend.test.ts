@@ -16,11 +16,14 @@ it.each([
   ['daily checks with a missed day', [1, 2, 3, 5, 6], 2],
   ['weekly checks', [1, 8, 15, 22], 1],
   ['checks on three days of the week', [2, 4, 6, 9, 11, 13], 1],
-])('draws the trend of %s on the days %j as %i lines', (_, days, lines) => {
-  const chart = chartOf(Object.fromEntries(days.map((day) => [day, 5])));
+])(
+  'breaks the line in the trend chart where a check was missed (%s on the days %j, expected lines: %i)',
+  (_, days, lines) => {
+    const chart = chartOf(Object.fromEntries(days.map((day) => [day, 5])));
 
-  expect(chart.match(/<polyline class="actual"/g)).toHaveLength(lines);
-});
+    expect(chart.match(/<polyline class="actual"/g)).toHaveLength(lines);
+  },
+);
 
 it.each([
   ['a jump, but not a small increase', { 1: 20, 10: 21, 20: 40, 30: 30 }, ['CVE-20']],

@@ -85,7 +85,7 @@ describe('fedramp-vdr', () => {
     ['on CISA’s date if that is earlier', { score: 5, kevDue: '2026-11-25' }, '2026-11-25T17:00'],
     ['on its own date if that is earlier', { score: 5, kevDue: '2027-01-01' }, '2026-12-06T17:00'],
     ['the next day if CISA’s date has passed', { score: 5, kevDue: '2024-06-20' }, '2026-11-21T17:00'],
-  ])('makes a finding under a FedRAMP preset due %s', (_, situation, due) => {
+  ])('sets the due date of a finding under a FedRAMP preset (due %s)', (_, situation, due) => {
     expect(deadline({ preset: 'fedramp-vdr-d' }, situation).due).toBe(due);
   });
 });

@@ -94,7 +94,7 @@ describe('severityOf', () => {
     { finding: { tags: ['Moderate'] }, severity: 'medium' },
     { finding: { tags: ['DSA-5724'] }, severity: 'unknown' },
     { finding: { tags: [] }, severity: 'unknown' },
-  ])('gives the finding $finding the severity $severity', ({ finding, severity }) => {
+  ])('rates the severity of the finding $finding as $severity', ({ finding, severity }) => {
     expect(severityOf({ id: 'CVE-2026-1', tags: [], ...finding })).toBe(severity);
   });
 });

@@ -13,9 +13,12 @@ it.each([
   { key: `b.${ALICE}`, row: {}, is: false },
   { key: `${ALICE}.org`, row: {}, is: false },
   { key: 'alice@alphaXexample', row: {}, is: false },
-])('decides whether the record $key $row is about Alice: $is', ({ key, row, is }) => {
-  expect(rowsAbout(new Map([[key, row]]), ALICE).size).toBe(is ? 1 : 0);
-});
+])(
+  "decides whether a stored record holds a person's data (key: $key, row: $row, expected: $is)",
+  ({ key, row, is }) => {
+    expect(rowsAbout(new Map([[key, row]]), ALICE).size).toBe(is ? 1 : 0);
+  },
+);
 
 it('removes only the mail address when redacting a record', () => {
   expect(withoutAddress({ why: `asked by ${ALICE}`, by: 'kim' }, ALICE)).toEqual({

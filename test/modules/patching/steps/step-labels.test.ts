@@ -8,6 +8,6 @@ it.each([
   ['read-bounces', 'tell operators', 'Notify operators'],
   ['reboot-hypervisor', 'remember hv01', 'Save the result for hv01'],
   ['my-own-job', 'look', 'look'],
-])('labels the step of %s with the key "%s" as "%s"', async (job, key, label) => {
+])('the job %s shows the step "%s" as "%s"', async (job, key, label) => {
   expect((await stepLabeller(job))(key)).toBe(label);
 });

@@ -292,7 +292,7 @@ describe('an unhealthy cluster', () => {
       (machines) => void (machines.host('ctl2').hasFailed = true),
       /: ctl2 \(etcd: etcd is failed\)\. /,
     ],
-  ])('%s fails a rolling update, even if no machine needs an update', async (_, harm, error) => {
+  ])('a rolling update fails on a cluster %s, even if no machine needs an update', async (_, harm, error) => {
     const machines = new ServiceMachines();
     harm(machines);
 
@@ -316,7 +316,7 @@ describe('an unhealthy cluster', () => {
     });
   });
 
-  it('an unhealthy cluster fails a rolling update even outside the maintenance window', async () => {
+  it('a rolling update fails on an unhealthy cluster, even outside the maintenance window', async () => {
     const window = { name: 'nightly', zone: 'UTC', times: { ...openAround(new Date()), days: [] } };
     const machines = new ServiceMachines();
     machines.host('ctl2').hasFailed = true;
@@ -390,7 +390,7 @@ describe('a rolling update with packages that restart their own service', () => 
     },
   );
 
-  it('completes a run from an earlier release that distributed packages without blocking service restarts', async () => {
+  it('completes a run that an earlier release started, although that release distributed packages without blocking service restarts', async () => {
     const run = await play(machines, {
       options: { ...OFFERED, before: [toAll] },
       earlier: {
@@ -485,7 +485,7 @@ describe('a rolling update with packages that restart their own service', () => 
       ['all at once', toAll, ['restart ctl3', 'restart ctl1']],
       ['one at a time', toOne, ['packages restart ctl3', 'packages restart ctl1']],
     ])(
-      'delays only the machine that has not installed its packages, and blocks service restarts when they arrive later (machines get the packages %s)',
+      'if one machine has not installed its packages, delays only that machine and keeps its services from restarting when they arrive (machines get the packages %s)',
       async (place, offer, actions) => {
         const machines = breaking('ctl2');
 
@@ -506,7 +506,7 @@ describe('a rolling update with packages that restart their own service', () => 
       ['all at once', toAll],
       ['one at a time', toOne],
     ])(
-      'waits for a machine that has not installed its packages only after all other machines are updated (machines get the packages %s)',
+      'updates all other machines before it waits for a machine that has not installed its packages (machines get the packages %s)',
       async (_, offer) => {
         const machines = breaking('ctl2');
         // The mirror is repaired only then, so a run that waited for ctl2 first would take an hour.

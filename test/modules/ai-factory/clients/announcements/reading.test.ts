@@ -106,7 +106,7 @@ describe('reading a release announcement', () => {
     ['in UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
     ['with a UTF-8 byte order mark', (text) => Buffer.from(`\ufeff${text}`)],
     ['with classic Mac line endings', (text) => Buffer.from(text.replaceAll('\n', '\r'))],
-  ])('reads an announcement that was saved %s in the same way as the original', async (_, saved) => {
+  ])('gives the same result as for the original mail when an announcement was saved %s', async (_, saved) => {
     const raw = mail({ body: releaseText('2.4.9', 'Größere Änderungen.') });
 
     expect(await read(saved(raw.toString()))).toEqual(await read(raw));
@@ -210,7 +210,7 @@ describe('reading a release announcement', () => {
     expect(told.sha256).toBeUndefined();
   });
 
-  it('does not download the bundle of a truncated mail', async () => {
+  it('does not download the bundle if the announcement mail is truncated', async () => {
     const raw = mail({ body: releaseText('2.4.9') });
     const told = readAnnouncement(await mailReader(channel)({ raw, isCut: true }), channel);
 

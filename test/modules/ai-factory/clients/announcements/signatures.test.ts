@@ -119,13 +119,13 @@ describe('mails with an inline PGP signature', () => {
       () => pinned(team),
       /^the PGP signature of the mail cannot be read$/,
     ],
-  ])('rejects a signed mail %s', async (_, body, by, why) => {
+  ])('rejects an inline-signed PGP mail %s', async (_, body, by, why) => {
     const told = await read(mail({ body: await body() }), by());
 
     expect(told).toMatchObject({ kind: 'reject', download: false, why: expect.stringMatching(why) });
   });
 
-  it('withdraws a release if only the unsigned subject says so, but does not attribute the withdrawal to the signer', async () => {
+  it('accepts a withdrawal that appears only in the unsigned subject of a signed mail, but does not attribute it to the signer', async () => {
     const subject = '[WITHDRAWN] AI Factory 2.4.9';
     const release = await team.clear(releaseText('2.4.9'));
     const withdrawal = await team.clear('AI Factory 2.4.9 is withdrawn.');
@@ -181,7 +181,7 @@ describe('mails with a PGP/MIME signature', () => {
     author: signed().author,
   });
 
-  it('verifies a PGP/MIME mail with format=flowed text, whose checksum may be in a separate file', async () => {
+  it('verifies a PGP/MIME mail whose text uses format=flowed', async () => {
     expect(await read(mail(await team.parts(flowed)), pinned(team))).toMatchObject(expected());
   });
 
@@ -214,7 +214,7 @@ describe('mails with a PGP/MIME signature', () => {
       (body: string) => body.replace(/-----END PGP SIGNATURE-----/, ''),
       /cannot be read$/,
     ],
-  ])('rejects a signed mail %s', async (_, by, change, why) => {
+  ])('rejects a PGP/MIME mail %s', async (_, by, change, why) => {
     const { type, body } = await by().parts(flowed);
 
     expect(await read(mail({ type, body: change(body) }), pinned(team))).toMatchObject({

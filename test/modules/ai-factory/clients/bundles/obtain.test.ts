@@ -136,7 +136,7 @@ describe('downloading a bundle that can be verified', () => {
   );
 
   it.each(['signed mail', 'person'] as const)(
-    'verifies a bundle with a checksum from a %s',
+    'verifies a bundle against a checksum from this source: %s',
     async (saidBy) => {
       const archive = publish('2.4.0');
 
@@ -216,7 +216,7 @@ describe('downloading a bundle that cannot be verified', () => {
 describe('refusing a bundle and keeping only the reason', () => {
   const inside = (version: string) => readdirSync(join(dir, version));
 
-  it('refuses a bundle that does not match the checksum in the mail after one retry, and downloads it again only on request', async () => {
+  it('downloads a bundle twice if it does not match the announced checksum, then refuses it until a new download is requested', async () => {
     publish('2.4.0');
     const wish = requestFor('2.4.0', { sha256: 'f'.repeat(64) });
 
@@ -288,7 +288,7 @@ describe('refusing a bundle and keeping only the reason', () => {
 });
 
 describe('the bundle store', () => {
-  it('returns a stored verified bundle without network access, regardless of the request', async () => {
+  it('returns an already verified bundle from disk without network access, even if the request gives a different checksum', async () => {
     const archive = publish('2.4.0');
     const got = await obtain(requestFor('2.4.0', { saidBy: 'person', sha256: sha256(archive) }));
     mirror.requests.length = 0;
@@ -325,7 +325,7 @@ describe('the bundle store', () => {
     expect(lstatSync(join(dir, 'latest')).isSymbolicLink()).toBe(true);
   });
 
-  it('keeps the newest bundles and the bundle that was just downloaded', async () => {
+  it('keeps the newest bundles and the latest download when it deletes old bundles', async () => {
     for (const version of ['2.4.0', '2.4.2', '2.4.3', '2.4.1']) {
       const archive = publish(version);
       await obtain(requestFor(version, { saidBy: 'person', sha256: sha256(archive) }), { keep: 2 });
@@ -404,7 +404,7 @@ describe('invalid download requests', () => {
     ['user name or password', () => `https://u:p@${mirror.host}`],
     ['is an IP address', () => `https://127.0.0.1:${mirror.port}`],
     ['is an IP address', () => `https://[::1]:${mirror.port}`],
-  ])('refuses a bundle link with the reason "%s"', async (words, origin) => {
+  ])('refuses an invalid bundle link, and gives the reason "%s"', async (words, origin) => {
     const got = await obtain(requestFor('2.4.0', { url: `${origin()}${pathOf('2.4.0')}` }));
 
     expect(got).toMatchObject({ state: 'refused', reason: 'place', why: expect.stringContaining(words) });
@@ -530,7 +530,7 @@ describe('downloading from an unreliable mirror', () => {
     expect(archiveRequests('2.4.0').map(({ range }) => range !== undefined)).toEqual([false, true, false]);
   });
 
-  it('treats a Content-Length that is too large as an interrupted download, and one that is too small as a different file', async () => {
+  it('treats a download that is shorter than its Content-Length as interrupted, and one that is longer as a different file', async () => {
     mirror.odd(
       pathOf('2.4.0'),
       (_request, response) => {
@@ -616,14 +616,17 @@ describe('downloading from an unreliable mirror', () => {
     ['does not use https', () => 'file:///etc/passwd'],
     ['user name or password', () => `https://a@downloads.test:${mirror.port}/x`],
     ['without a valid Location header', () => 'https://['],
-  ])('refuses a redirect during a bundle download with the reason "%s"', async (words, location) => {
-    mirror.odd(pathOf('2.4.0'), answer(302, { location: location() }));
+  ])(
+    'refuses to follow a redirect during a bundle download, and gives the reason "%s"',
+    async (words, location) => {
+      mirror.odd(pathOf('2.4.0'), answer(302, { location: location() }));
 
-    const got = await obtain(good());
+      const got = await obtain(good());
 
-    expect(got).toMatchObject({ state: 'refused', reason: 'place', why: expect.stringContaining(words) });
-    expect(await obtain(good())).toMatchObject({ state: 'verified' });
-  });
+      expect(got).toMatchObject({ state: 'refused', reason: 'place', why: expect.stringContaining(words) });
+      expect(await obtain(good())).toMatchObject({ state: 'verified' });
+    },
+  );
 
   it('uses the host name in requests and redirects for an internal mirror on another port', async () => {
     const url = `https://other.test${pathOf('2.4.0')}`;

@@ -42,7 +42,7 @@ describe('telling public IP addresses from private ones', () => {
     '1.2.3',
     '0x7f000001',
     '2130706433',
-  ])('%s is not a public address', (address) => {
+  ])('treats the IP address %s as not public', (address) => {
     expect(isPublicAddress(address)).toBe(false);
   });
 
@@ -55,7 +55,7 @@ describe('telling public IP addresses from private ones', () => {
     '100.128.0.1',
     '2606:4700::1111',
     '2a00:1450::1',
-  ])('%s is a public address', (address) => {
+  ])('treats the IP address %s as public', (address) => {
     expect(isPublicAddress(address)).toBe(true);
   });
 

@@ -59,7 +59,7 @@ function archive() {
 const there = () => readdirSync(dir);
 
 describe('copying a bundle over SFTP', () => {
-  it('uploads the complete bundle under its own name, readable by owner and group', async () => {
+  it('uploads the complete bundle over SFTP, keeps its file name, and makes it readable by owner and group', async () => {
     const seen: number[] = [];
 
     const path = await deliveryTo(bastion).put(archive(), (done) => seen.push(done), silent);

@@ -336,7 +336,7 @@ describe('refusing a malicious archive without leaving files behind', () => {
     ['inner-checksum', 'another file', sums(`${sha256('bad')}  good\n`)],
     ['inner-checksum', 'a file that is not there', sums(`${sha256('good')}  good\n${sha256('x')}  gone\n`)],
     ['inner-checksum', 'an invalid checksum file', sums('see our site\n')],
-  ])('refuses an archive with the code %s: %s', async (reason, _, archive) => {
+  ])('refuses a malicious archive with the error code %s (case: %s)', async (reason, _, archive) => {
     const { home, file, into } = place(archive);
 
     await expect(unpackBundle(file, into, { signal })).rejects.toMatchObject({
@@ -354,15 +354,18 @@ describe('refusing a malicious archive without leaving files behind', () => {
     ['too-large', tgz(good, { name: 'big', body }), { bytes: 600 }],
     ['too-large', gzipSync(member({ ...good, size: '77777777777' })), { bytes: 2 ** 30 }],
     ['ratio', tgz(good, { name: 'zeros', body: Buffer.alloc(4 * 2 ** 20) }), { ratioFrom: 2 ** 20 }],
-  ])('refuses an archive that exceeds a limit, with the code %s', async (reason, archive, budget) => {
-    const { home, file, into } = place(archive);
+  ])(
+    'reports the error code %s for an archive that exceeds an unpacking limit',
+    async (reason, archive, budget) => {
+      const { home, file, into } = place(archive);
 
-    await expect(
-      unpackBundle(file, into, { signal, budget: { ...DEFAULT_UNPACK_LIMITS, ...budget } }),
-    ).rejects.toMatchObject({ reason });
+      await expect(
+        unpackBundle(file, into, { signal, budget: { ...DEFAULT_UNPACK_LIMITS, ...budget } }),
+      ).rejects.toMatchObject({ reason });
 
-    expect(readdirSync(home)).toEqual(['bundle.tar.gz']);
-  });
+      expect(readdirSync(home)).toEqual(['bundle.tar.gz']);
+    },
+  );
 
   it('keeps an existing empty target folder when an archive is refused', async () => {
     const { file, into } = place(tgz({ name: '../out', body: 'x' }));

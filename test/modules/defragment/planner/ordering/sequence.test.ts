@@ -57,7 +57,7 @@ describe('the ordering of migrations', () => {
     expect(tried(fleet, { a: 'hv3', b: 'hv3' }, ALONE).waves).toEqual([['a hv1>hv3'], ['b hv2>hv3']]);
   });
 
-  it('does not fill room that another server needs in order to unblock a third server', () => {
+  it('does not use up capacity that a second server needs in order to make room for a third', () => {
     const fleet = fleetOf(
       [hypervisor('hv1'), hypervisor('hv2', { vcpus: 16, ramMb: 65_536 }), hypervisor('hv3')],
       [server('small', 'hv1', 4), server('out', 'hv2', 8), server('big', 'hv3', 8)],

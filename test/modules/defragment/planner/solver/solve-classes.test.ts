@@ -96,7 +96,7 @@ describe('solveClasses', () => {
     { how: 'considers only a few targets', more: { isSketch: true } },
     { how: 'has a very low search limit', more: { nodes: 0 } },
   ])(
-    'the solver returns a valid placement within the migration limit when it $how, and does not claim that the placement is optimal',
+    'when the solver $how, it returns a valid placement within the migration limit and does not call it optimal',
     ({ more }) => {
       for (const { fleet } of FLEETS) {
         const start = startOf(fleet);

@@ -31,7 +31,7 @@ describe('batchesOf', () => {
     expect(names(batchesOf(order, limits))).toEqual(waves);
   });
 
-  it('schedules hypervisors whose drain failed earlier last, and keeps their order', () => {
+  it('schedules hypervisors last, in their existing order, if an earlier drain of them failed', () => {
     const givenBackAt = '2026-11-24T23:00:00.000Z';
     const [a1, a2, ...others] = order;
 
@@ -44,7 +44,7 @@ describe('batchesOf', () => {
     expect(names(waves)).toEqual([['b1', 'b2'], ['full'], ['a1'], ['a2']]);
   });
 
-  it('reboots each hypervisor once within the limits, and reboots hypervisors that need a drain last and one at a time', () => {
+  it('reboots each hypervisor once within the concurrency limits, leaving those that need a drain until last, one at a time', () => {
     const domain = fc.constantFrom<FailureDomain>('zone a', 'zone b', 'rack r1', 'rack r2', 'aggregate x');
     const fleet = fc.array(fc.tuple(fc.nat(1), fc.uniqueArray(domain, { maxLength: 3 })), { maxLength: 12 });
     const most = fc.integer({ min: 1, max: 4 });

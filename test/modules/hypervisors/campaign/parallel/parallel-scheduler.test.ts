@@ -105,7 +105,7 @@ describe('a second drain in parallel', () => {
       { hosts: { room: RACK }, parallel: { links: [{ prefix: 'rack-', migrations: 1 }] } },
     ],
   ])(
-    'the rule checker and the scheduler both reject a second parallel drain, with a reason that contains "%s"',
+    'the scheduler and its independent validator both reject a second parallel drain, with a reason that contains "%s"',
     (objection, reason, change) => {
       const next = nextDrain(['hv2'], ...situation(change));
 
@@ -123,14 +123,14 @@ describe('a second drain in parallel', () => {
     });
   });
 
-  it('prefers an up-to-date migration target in the same aggregates as the source to a fuller target', () => {
+  it("prefers an already rebooted migration target that shares the source's host aggregates, even if another target is fuller", () => {
     const hosts = { gpu: { aggregates: ['gpu'], used: size(64) }, rebooted: {} };
     const next = nextDrain(['hv2'], ...situation({ hosts, state: { pending: new Set(['room']) } }));
 
     expect(next).toMatchObject({ drain: { moves: { b: 'rebooted' } } });
   });
 
-  it('with moveOnce, prefers an up-to-date target of another kind to a target that still needs a reboot, even for a single drain', () => {
+  it('with moveOnce, migrates servers to a rebooted hypervisor in another aggregate rather than to one that still needs a reboot', () => {
     const hosts = { hv1: { up: false }, other: { aggregates: ['other'] } };
     const state = { underWay: [], pending: new Set(['room']) };
     const next = nextDrain(['hv2'], ...situation({ hosts, state, parallel: { moveOnce: true } }));
@@ -155,7 +155,7 @@ describe('spare capacity on hypervisors with a newer CPU', () => {
     [116, true, 'wait'],
     [116, false, 'parallel'],
   ])(
-    'reserves capacity on newer CPUs for servers that need it: with %i GiB in use and moveOnce=%s, a drain from an older CPU gets "%s"',
+    'reserves hypervisors with newer CPUs for the servers that need them (%i GiB in use, moveOnce: %s, expected: "%s")',
     (gib, moveOnce, is) => {
       const change = {
         hosts: { hv1: { ...NEW, zone: 'busy' }, hv2: OLD, hv3: { ...NEW, zone: 'busy' }, room: NEW },
@@ -173,7 +173,7 @@ describe('spare capacity on hypervisors with a newer CPU', () => {
   );
 });
 
-it('keeps the rule checker independent of the scheduler by importing only types', () => {
+it('the validator of parallel drains imports only types from the scheduler, so that it stays independent', () => {
   const source = readFileSync(
     new URL('../../../../../src/modules/hypervisors/campaign/parallel/parallel-check.ts', import.meta.url),
     'utf8',

@@ -12,7 +12,7 @@ it.each([
   [4096, undefined],
   [131_072, { how: 'late', why: 'too late' }],
 ])(
-  'ten minutes before the window closes, the time check for copying %i MiB at 100 MB/s returns %j',
+  'checks whether %i MiB can be copied at 100 MB/s in the last ten minutes of the maintenance window (expected: %j)',
   (ramMb, verdict) => {
     const move = {
       guest: { ramMb, mbPerSecond: 100 },

@@ -26,9 +26,12 @@ describe('the list of allowed kernels', () => {
     { kernels: ['5x14x0-503*'], need: 'unclear' },
     { kernels: ['5.14.0-503'], need: 'unclear' },
     { kernels: [RUNNING], need: 'unclear' },
-  ])('with the allowed kernels $kernels, reports the need to reboot as $need', async ({ kernels, need }) => {
-    expect(await check({ kernels })).toMatchObject({ need });
-  });
+  ])(
+    'given the allowed kernels $kernels, decides whether a host needs a reboot (expected: $need)',
+    async ({ kernels, need }) => {
+      expect(await check({ kernels })).toMatchObject({ need });
+    },
+  );
 
   it('does not apply the list of allowed kernels to a host that needs no reboot', async () => {
     expect(await check({ nextKernel: 'uname -r', kernels: ['6.6.*'] })).toMatchObject({ need: 'no' });

@@ -72,7 +72,7 @@ describe('a reboot request with an unknown outcome', () => {
     [undefined, 'will not start another hypervisor until you decide'],
     [{}, 'will continue with other hypervisors unless you stop it'],
   ])(
-    'reports an uncertain reboot with the state of the hypervisor, so that an operator can decide (assigned: %j)',
+    "reports the hypervisor's state to an operator if it is unknown whether the reboot has started (assigned targets: %j)",
     async (assigned, others) => {
       const cloud = new FakeCloud([hypervisor('hv1')]);
       cloud.hosts.get('hv1')!.fault = 'unreachable';
@@ -121,25 +121,28 @@ describe('the check that a hypervisor is empty', () => {
       seconds: [31, 40],
       obstacle: { why: 'the check took 40 s, too long for a consistent result (30 s)' },
     },
-  ])('the check that a hypervisor is empty $what', async ({ seconds, obstacle }) => {
-    const cloud = new FakeCloud([hypervisor('hv1', { disabled: 'ours' })]);
-    const delays = [...seconds];
-    let nowMs = 0;
-    vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
-    const run: Host['run'] = (argv, options) => {
-      nowMs += (delays.shift() ?? 0) * 1000;
-      return cloud.host('hv1').run(argv, options);
-    };
-    const ctx = { cloud, options: {}, disableReason: 'ours', host: () => ({ run }) };
-    const scope = { signal: new AbortController().signal, table: () => ({ get: async () => undefined }) };
+  ])(
+    'limits how long it may take to check that a hypervisor is empty (the check $what)',
+    async ({ seconds, obstacle }) => {
+      const cloud = new FakeCloud([hypervisor('hv1', { disabled: 'ours' })]);
+      const delays = [...seconds];
+      let nowMs = 0;
+      vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+      const run: Host['run'] = (argv, options) => {
+        nowMs += (delays.shift() ?? 0) * 1000;
+        return cloud.host('hv1').run(argv, options);
+      };
+      const ctx = { cloud, options: {}, disableReason: 'ours', host: () => ({ run }) };
+      const scope = { signal: new AbortController().signal, table: () => ({ get: async () => undefined }) };
 
-    const found = await whyNotEmpty(
-      ctx as unknown as Context<RebootSettings>,
-      'hv1',
-      scope as unknown as StepScope,
-    );
+      const found = await whyNotEmpty(
+        ctx as unknown as Context<RebootSettings>,
+        'hv1',
+        scope as unknown as StepScope,
+      );
 
-    expect(found).toEqual(obstacle);
-    expect(delays).toEqual([]);
-  });
+      expect(found).toEqual(obstacle);
+      expect(delays).toEqual([]);
+    },
+  );
 });

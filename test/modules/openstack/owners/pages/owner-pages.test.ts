@@ -192,7 +192,7 @@ describe('links in mails to owners', () => {
     for (const end of ['.', ').']) expect(await open(`${link}${end}`)).toMatchObject({ status: 200 });
   });
 
-  it('groups one reply about many servers, so that operators need only one decision', async () => {
+  it("combines an owner's reply about many servers into a single decision for operators", async () => {
     const names = Array.from({ length: 12 }, (_, n) => `node-${12 - n}`);
     for (const server of servers(...names)) cloud.servers.set(server.id, server);
     feed = names.map((name) => report(name, 0));
@@ -287,7 +287,7 @@ describe('the reply to a patch notice', () => {
     expect(textTo(ALICE, await patchRunOn(21))).toContain('CVE-1');
   });
 
-  it('ends reminders after a "you may stop it" reply, but still escalates to operators and reports new findings', async () => {
+  it('ends reminders when an owner replies "you may stop it", but still escalates to operators and reports new findings', async () => {
     await submit(linkTo(ALICE, first), { answer: 'may-stop', from: `${dateOn(3)}T18:00` });
     const overdue = await patchRunOn(12);
     feed[0] = report('web', 13, ['CVE-1', 'CVE-2']);
@@ -337,7 +337,7 @@ describe('the reply to a request to stop a server', () => {
     first = [...(await work(parent)), ...(await work(run))];
   });
 
-  it('starts the reboot at the time that the owner chose, and asks the project contact after "not my server"', async () => {
+  it('follows an owner\'s reply by rebooting at the chosen time, or by asking the project contact after "not my server"', async () => {
     const agree = (link: string, n: number) =>
       submit(link, { answer: 'may-stop', from: `${dateOn(n)}T12:00` });
     expect((await agree(linkTo(BOB, first), 15)).text).toContain('We can wait for db only until');

@@ -145,7 +145,7 @@ describe('a CSV file', () => {
     { what: 'javascript', url: 'javascript:alert(1)' },
     { what: 'not a URL', url: 'see the wiki' },
     { what: 'too large', url: `https://x.example/${'a'.repeat(3000)}` },
-  ])('drops the link of a finding if it is $what', async ({ url }) => {
+  ])('ignores the link in a vulnerability finding if the link is $what', async ({ url }) => {
     expect((await hostOf('host,id,url', `a,CVE-1,${url}`))?.findings).toEqual([{ id: 'CVE-1', tags: [] }]);
   });
 
@@ -467,7 +467,7 @@ describe('a feed that reads a file', () => {
     expect(await poll(LINE, { complete: false })).toMatchObject({ complete: false, warnings: [] });
   });
 
-  it('fails on an empty list if the feed should also list hosts without findings', async () => {
+  it('rejects an empty vulnerability list if the feed is expected to list patched hosts too', async () => {
     await expect(poll('host,id\n', { listsClean: true })).rejects.toThrow('the file lists no hosts');
   });
 
@@ -510,16 +510,19 @@ describe('a feed that reads a URL', () => {
   it.each([
     { status: 404, retryable: false, words: 'the server returned 404: no such list' },
     { status: 503, retryable: true, words: 'the server returned 503' },
-  ])('reports HTTP status $status without the URL path, which may contain a token', async (row) => {
-    const url = await listen((_, response) => response.writeHead(row.status).end('no such list'));
-    const polling = openFileFeed('scans', { ...SETTINGS, place: { url } }).poll(never);
+  ])(
+    'reports HTTP status $status from a feed without showing the URL path, which may contain a token',
+    async (row) => {
+      const url = await listen((_, response) => response.writeHead(row.status).end('no such list'));
+      const polling = openFileFeed('scans', { ...SETTINGS, place: { url } }).poll(never);
 
-    await expect(polling).rejects.toMatchObject({
-      retryable: row.retryable,
-      message: expect.stringMatching(`^the list at 127\\.0\\.0\\.1:\\d+: ${row.words}`),
-    });
-    await expect(polling).rejects.toMatchObject({ message: expect.not.stringContaining('t0ken') });
-  });
+      await expect(polling).rejects.toMatchObject({
+        retryable: row.retryable,
+        message: expect.stringMatching(`^the list at 127\\.0\\.0\\.1:\\d+: ${row.words}`),
+      });
+      await expect(polling).rejects.toMatchObject({ message: expect.not.stringContaining('t0ken') });
+    },
+  );
 
   it('a URL feed throws a retryable error if the download is interrupted', async () => {
     const url = await listen((_, response) => {

@@ -111,7 +111,7 @@ describe('scanner exports', () => {
   );
 
   it.each(EXPECTED)(
-    'reads the ratings in %s, even after the file has been saved again by another program',
+    'reads the severity ratings in the scanner export %s, even after another program has saved the file again',
     async (name, expected) => {
       const text = sample(name);
       const rows = name.endsWith('.csv') ? parse(text, { relax_column_count: true }) : undefined;
@@ -131,7 +131,7 @@ describe('scanner exports', () => {
   );
 
   it.each(['"105,053"', '105053.00', '1.05053E+05'])(
-    'detects a failed scanner login if the check ID is formatted as %s',
+    'detects that a scanner could not log in to a host, even if a spreadsheet has reformatted the check ID as %s',
     async (id) => {
       expect(summary(await poll(sample('qualys.csv').replace('105053', id)))).toContain('db-1: no login');
     },
@@ -246,9 +246,12 @@ describe('rows in Nightshift’s own format', () => {
       'CVE-1,High,,org.apache.logging.log4j:log4j-core,,,',
       'CVE-1 high other',
     ],
-  ])('the reader for vulnerability lists %s', async (_, rows, expected) => {
-    const read = await poll(`host,cve,severity,score,package,installed,fixed,status\nweb,${rows}\n`);
+  ])(
+    "reads findings from a vulnerability list in Nightshift's own CSV format (%s)",
+    async (_, rows, expected) => {
+      const read = await poll(`host,cve,severity,score,package,installed,fixed,status\nweb,${rows}\n`);
 
-    expect(summary(read)).toEqual([`web: ${expected}`]);
-  });
+      expect(summary(read)).toEqual([`web: ${expected}`]);
+    },
+  );
 });

@@ -209,7 +209,7 @@ describe('quirks of Pakiti', () => {
     expect(await poll(await pakiti())).toMatchObject({ complete: true, hosts: [], warnings: [] });
   });
 
-  it('fails if the host group is unknown, in which case Pakiti returns all hosts', async () => {
+  it('fails if Pakiti does not know the host group, because Pakiti would return all hosts', async () => {
     const server = await pakiti();
     server.report({ host: VM, site: 'Cloud', at: NEWER, cves: ['CVE-2024-6387'] });
 
@@ -253,7 +253,7 @@ describe('quirks of Pakiti', () => {
     expect(await poll(server)).toMatchObject({ complete: true, listsClean: false, hosts: [] });
   });
 
-  it('keeps a host that stopped reporting, with its old report, by not sending the `activity` filter', async () => {
+  it('does not send Pakiti the `activity` filter, so that hosts that stopped reporting stay in the list', async () => {
     const server = await pakiti();
     server.report({ host: 'stale-vm', at: OLDER, cves: ['CVE-2024-6387'] });
 
@@ -284,7 +284,7 @@ describe('quirks of Pakiti', () => {
     expect(host?.findings.map(({ id, tags }) => [id, tags])).toEqual([['CVE-2024-6387', ['EGI-Critical']]]);
   });
 
-  it('reports a CVE with two tags as one finding, with the most severe tag first and the date of that tag', async () => {
+  it('reports a CVE with two Pakiti tags as one finding, and uses the date of the more severe tag, which is listed first', async () => {
     const server = await pakiti();
     server.report({ host: VM, at: NEWER, cves: ['CVE-2024-1086'] });
     const findingsBy = async (tags?: string[]) => (await poll(server, tags && { tags })).hosts[0]?.findings;
@@ -404,7 +404,7 @@ describe('quirks of Pakiti', () => {
     expect((await poll(server)).hosts[0]?.hostname).toHaveLength(255);
   });
 
-  it('keeps a finding without its package, and warns, if cve.php returns an empty response', async () => {
+  it("warns and keeps a finding without its package name if Pakiti's cve.php returns an empty response", async () => {
     const server = await pakiti();
     server.report({ host: VM, at: NEWER, cves: ['CVE-2024-6387'] });
     server.answer('cve.php', 'database away');

@@ -117,11 +117,11 @@ describe('the import rules', () => {
     ['src/modules/osism/a.ts', 'node:fs', 'rules may not import node:fs'],
     ['src/modules/osism/steps/a.ts', '../clients/b.ts', 'steps may not import wiring'],
     ['src/core/http/a.ts', 'ioredis', 'only its client may import ioredis'],
-  ])('the import check reports %s when it imports %s', (file, imported, why) => {
+  ])('the import check reports an error if the file %s imports %s', (file, imported, why) => {
     expect(whyForbidden(file, imported)).toContain(why);
   });
 
-  it('lists every module after the modules that it requires', () => {
+  it('the list of modules names every module after its dependencies', () => {
     const early = MODULES.flatMap(({ name, requires }, index) =>
       requires
         .filter((required) => !MODULES.slice(0, index).some((one) => one.name === required))
@@ -131,7 +131,7 @@ describe('the import rules', () => {
     expect(early).toEqual([]);
   });
 
-  it('lets each job import only one module and its requirements, so that other modules can be removed', () => {
+  it("lets each job import only one module and that module's dependencies, so that other modules can be removed", () => {
     const mixed = FILES.filter((file) => partOf(file) === 'jobs').filter((file) => {
       const parts = importsOf(file).map((one) => partOf(normalize(join(dirname(file), one))));
       const used = [...new Set(parts.filter((part) => REQUIRES.has(part)))];
@@ -141,7 +141,7 @@ describe('the import rules', () => {
     expect(mixed).toEqual([]);
   });
 
-  it('finds no job name in the code of the core', () => {
+  it('the source code of the core mentions no job by name', () => {
     const jobs = globSync('jobs/*.ts', { cwd: ROOT }).map((file) =>
       file.slice('jobs/'.length, -'.ts'.length),
     );
@@ -153,7 +153,7 @@ describe('the import rules', () => {
     expect(found).toEqual([]);
   });
 
-  it('has lint rules only for folders that exist', () => {
+  it('the lint configuration has rules only for folders that exist', () => {
     const { overrides } = JSON.parse(readFileSync(join(ROOT, '.oxlintrc.json'), 'utf8')) as {
       overrides: { files: string[] }[];
     };

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { installPrograms } from '../src/setup/install-prerequisites.js';
 
-it('says how to install missing programs if the user is not root', async () => {
+it('if the user is not root, explains how to install the missing programs', async () => {
   vi.stubGlobal('process', Object.create(process, { getuid: { value: () => 1000 } }));
   onTestFinished(() => void vi.unstubAllGlobals());
   const run = vi.fn();

@@ -97,7 +97,7 @@ describe.each([
       const nightshift = () =>
         start(String(node), [join(home, place, 'src/nightshift.js'), 'run', '--x', 'a b']);
 
-      it('the launcher passes arguments, input, output and exit code through, and prints nothing itself', async () => {
+      it('the launcher passes through arguments, input, output and the exit code, and prints nothing itself', async () => {
         const { child, line, end } = nightshift();
 
         expect(JSON.parse(String(await line()))).toEqual({
@@ -123,7 +123,7 @@ describe.each([
       });
 
       it.skipIf(!existsSync('/usr/bin/script'))(
-        'the launcher delivers a Ctrl-C on a terminal exactly once',
+        'the launcher forwards a Ctrl-C from the terminal exactly once',
         async () => {
           const command = `exec ${node} ${join(home, place, 'src/nightshift.js')}`;
           const { child, line, end } = start('/usr/bin/script', ['-qec', command, '/dev/null']);

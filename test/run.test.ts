@@ -95,7 +95,7 @@ describe.runIf(existsSync('/usr/bin/prlimit'))('a process that outlives its test
   });
 });
 
-it('checks that every test file listed for CI exists', () => {
+it('every test file that is listed for CI exists', () => {
   const files = Object.values(IN_CI).flat();
 
   expect(files.filter((file) => !existsSync(join(import.meta.dirname, '..', file)))).toEqual([]);

@@ -8,7 +8,7 @@ it.each([
   [{}, 'ForceRestart'],
   [{ offers: ['On', 'PowerCycle'] }, 'PowerCycle'],
   [{ power: 'Off' }, 'On'],
-])('resets a machine with the settings %j through %s', async (state, type) => {
+])('resets a machine whose BMC has the state %j by sending the reset type %s', async (state, type) => {
   const { machine, url } = await startRedfish();
   Object.assign(machine, state);
 
@@ -54,6 +54,6 @@ it.each([
   ['4c4c4544-0035-4210-8052-b4c04f4d4d32', false],
   ['00000000-0000-0000-0000-000000000000', undefined],
   ['', undefined],
-])('decides whether the UUID %j from a BMC identifies the expected machine: %s', (uuid, isSame) => {
+])('decides whether the UUID %j that a BMC reports belongs to the expected machine: %s', (uuid, isSame) => {
   expect(isSameMachine('4c4c4544-0042-3510-8052-b4c04f4d4d32\n', uuid)).toBe(isSame);
 });

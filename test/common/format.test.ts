@@ -69,7 +69,7 @@ describe('formatting a duration', () => {
     expect(formatEstimate(6 * MINUTE)).toBe('~6 min');
   });
 
-  it('always uses the largest unit that fits a duration, and rounds by no more than the smaller unit', () => {
+  it('formats any duration with the largest unit that fits, and with a rounding error of at most the next smaller unit', () => {
     const size: Record<string, number> = { ms: 1, s: SECOND, min: MINUTE, h: HOUR, days: DAY };
 
     fc.assert(
@@ -109,7 +109,7 @@ describe('formatting a list', () => {
     [4, 2, 'hv01, hv02 and 2 more'],
     [9, 2, 'hv01, hv02 and 7 more'],
     [4, undefined, 'hv01, hv02, hv03 and hv04'],
-  ])('formats a list of %d items, with %s of them shown, as "%s"', (count, shown, said) => {
+  ])('formats a list of %d items with a display limit of %s as "%s"', (count, shown, said) => {
     const names = Array.from({ length: count }, (_, i) => `hv0${i + 1}`);
 
     expect(formatList(names, shown)).toBe(said);

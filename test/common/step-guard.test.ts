@@ -110,7 +110,7 @@ describe('a step that is no longer allowed to make changes', () => {
   });
 });
 
-it('work outside any step is not blocked by a step that was stopped', () => {
+it('stopping a step does not block code that runs outside any step', () => {
   expect(() => guarded(refuse, assertMayAct)).toThrow('the lease is over');
   expect(() => guarded(refuse, () => unguarded(assertMayAct))).not.toThrow();
 });

@@ -6,7 +6,7 @@ import { issuesOf, zodMessage } from '../../src/common/validation-messages.ts';
 it.each([
   ['an object', z.strictObject({ manager: z.string(), agent: z.string().optional() })],
   ['a record with known keys', z.partialRecord(z.enum(['manager', 'agent']), z.string())],
-])('an unknown key of %s is reported with a suggestion, or with the known keys', (_, schema) => {
+])('the error for an unknown key in %s suggests a similar key or lists the known keys', (_, schema) => {
   const { error } = schema.safeParse({ manager: 'm1', agents: 'a1', web: 'm1' }, { error: zodMessage });
 
   expect(issuesOf(error)).toEqual([

@@ -7,7 +7,7 @@ it.each([
   ['inside a collection', `[${': '.repeat(5000)}]`],
   ['after the end of the document', '"'.repeat(5000)],
   ['in each of many documents', '--- [: : :]\n'.repeat(1000)],
-])('keeps only the first errors of a YAML text that has thousands of errors %s', (_, text) => {
+])('keeps only the first few errors if a YAML text has thousands of errors %s', (_, text) => {
   const errors = parseYamlDocuments(text).documents.flatMap((document) => document.errors);
 
   expect(errors.length).toBeGreaterThan(0);
@@ -42,6 +42,6 @@ it.each([
   ['[a', undefined],
   ['a\n---\nb', undefined],
   ['*unknown', undefined],
-])('parses the text %j only if it is a single valid YAML value', (text, value) => {
+])('accepts the text %j only if it is a single valid YAML value', (text, value) => {
   expect(parseYamlValue(text)).toEqual(value);
 });

@@ -23,7 +23,7 @@ describe.skipIf(engine.missing)('the image', () => {
     });
   });
 
-  it('hands a run and its log over between the two daemons in compose.yaml', async () => {
+  it('one daemon from compose.yaml hands a run and its log over to the other daemon', async () => {
     const deployment = new Deployment();
     const { compose, up, logs, nightshiftOn } = await composeProject(engine, deployment);
     await up(IMAGE, ...DAEMONS);
@@ -48,7 +48,7 @@ describe.skipIf(engine.missing)('the image', () => {
     expect(deployment.effects()).toEqual([`first on ${owner}`, `slow on ${owner}`, `last on ${other}`]);
   });
 
-  it('continues a run after Sentinel has replaced a hanging Redis primary, under any user ID', async () => {
+  it('a container with an arbitrary user ID continues a run after Sentinel has replaced an unresponsive Redis primary', async () => {
     const deployment = new Deployment();
     const network = await new Network().start();
     onTestFinished(async () => void (await network.stop()));

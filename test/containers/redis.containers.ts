@@ -84,9 +84,12 @@ describe.skipIf(missing).each([
       args: ['--sentinel'],
       says: 'it is a Sentinel; add the name of the primary to redis.url: ?sentinel=main',
     },
-  ])('refuses a Redis with $settings, and names the setting', async ({ settings, args, says }) => {
-    const { url, stateDir } = await startServer(settings, ...args);
+  ])(
+    'refuses to use a Redis server that has $settings, and names the setting in the error',
+    async ({ settings, args, says }) => {
+      const { url, stateDir } = await startServer(settings, ...args);
 
-    await expect(openRedis({ url, stateDir, onError: () => {} })).rejects.toThrow(says);
-  });
+      await expect(openRedis({ url, stateDir, onError: () => {} })).rejects.toThrow(says);
+    },
+  );
 });

@@ -23,7 +23,7 @@ it('reports that no reboot is needed if the running kernel is pinned in GRUB', a
   expect((await campaign(site, [MACHINE])).out).toContain(NO_NEED);
 });
 
-it('reports the kernel that is pinned in GRUB as the next kernel', async () => {
+it('reports the kernel that is pinned in GRUB as the kernel that boots next', async () => {
   const site = await openSite();
   const next = await pinAnotherKernel();
 
@@ -92,7 +92,7 @@ it('reboots a host for which edpm-ansible has requested a reboot', async () => {
   expect((await campaign(site, ['kv1'])).out).toContain('requested by edpm_kernel');
 });
 
-it('does not reboot a host that has no virsh and runs a renamed QEMU process unknown to Nova', async () => {
+it('does not reboot a host without virsh if it runs a renamed QEMU process that Nova does not know about', async () => {
   const site = await openSite();
   await requireReboot('kv2');
   const domain = '<name>handmade</name><memory>65536</memory><os><type>hvm</type></os>';

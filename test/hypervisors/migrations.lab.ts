@@ -10,7 +10,7 @@ const BUSY = { fills: 24, rewrites: 24, writes: 8, speed: 4 };
 /** Nova records an aborted migration as cancelled, or as failed if libvirt's error reaches it first. */
 const ABORTED = expect.stringMatching(/^(cancelled|failed) /);
 
-it('lets a slow block migration finish, even after guests with thin disks have moved quickly', async () => {
+it('lets a slow block migration finish, even if earlier guests with thin-provisioned disks migrated quickly', async () => {
   const site = await openSite({ migrateAtLeastSeconds: 60 });
   for (const name of ['thin-1', 'thin-2']) await createGuest(name, { on: 'kv1', diskGb: 10 });
   expect(await drain(site, 'kv1')).toMatchObject({ exit: 0 });
@@ -22,7 +22,7 @@ it('lets a slow block migration finish, even after guests with thin disks have m
   expect(await migrationsOf(slow)).toEqual([expect.stringMatching(/^completed /)]);
 });
 
-it('aborts the migration of a guest with a local disk if it never converges, even with auto-converge', async () => {
+it('aborts the migration of a guest with a local disk if the migration never converges, even with auto-converge', async () => {
   const site = await openSite();
   const busy = await createGuest('busy', { on: 'kv2', ...BUSY });
 
@@ -38,7 +38,7 @@ it('aborts the migration of a guest with a local disk if it never converges, eve
   expect(await domainsOf(busy)).toEqual(['running on kv2']);
 });
 
-it('migrates a guest that never converges with post-copy if forced completion is allowed', async () => {
+it('uses post-copy to finish a migration that never converges, if forced completion is allowed', async () => {
   const site = await openSite({ allow: { forceComplete: true } });
   const busy = await createGuest('busy', { on: 'kv3', ...BUSY });
 

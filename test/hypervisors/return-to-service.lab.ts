@@ -28,7 +28,7 @@ async function beginMaintenance(site: Site, host: Host): Promise<void> {
   await reaches(site, 'empty');
 }
 
-it('keeps a host that lost KVM and huge pages disabled until KVM is repaired and the loss of huge pages is accepted', async () => {
+it('a host that has lost KVM and huge pages stays disabled until KVM is repaired and an operator accepts the loss of huge pages', async () => {
   const site = await openSite(OPTIONS);
   await during(MACHINE, 'sysctl vm.nr_hugepages=16', 'sysctl vm.nr_hugepages=0; modprobe kvm_amd');
   await beginMaintenance(site, MACHINE);

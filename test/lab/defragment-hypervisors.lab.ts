@@ -87,7 +87,7 @@ describe('five hypervisors with one server each', () => {
     expect(forecast.out).toContain('5 hypervisors need a reboot');
   });
 
-  it('a defragmentation empties all hypervisors except those with a server that cannot be migrated or fails to migrate', async () => {
+  it('a defragmentation empties all hypervisors except those with a server that cannot be migrated or whose migration fails', async () => {
     night = await site.nightshift(...GO);
 
     expect(night).toMatchObject({ exit: 0, err: '' });
@@ -144,7 +144,7 @@ describe('five hypervisors with one server each', () => {
     expect(await standing()).toEqual(before);
   });
 
-  it('after a defragmentation, reboots the empty hypervisors first, without any migration', async () => {
+  it('after a defragmentation, the empty hypervisors are rebooted first and need no migrations', async () => {
     const empty = await emptyOnes();
     const before = await standing();
     const boots = empty.map(bootIdOf);

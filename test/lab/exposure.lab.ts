@@ -52,7 +52,7 @@ async function createNetworks() {
 const tcp = (port: number) => ({ protocol: 'tcp', port_range_min: port, port_range_max: port });
 
 it.skipIf(NETWORK_AGENTS.length === 0)(
-  'detects each way in which a server can be reachable from outside, on a real Neutron',
+  'on a real Neutron, detects every way in which a server can be reachable from outside',
   async () => {
     const { outside, inside } = await createNetworks();
     const partners = await create('address_group', { addresses: ['198.51.100.0/24'] });

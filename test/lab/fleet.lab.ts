@@ -50,7 +50,7 @@ async function hypervisorNames(): Promise<string[]> {
 }
 
 it.each([98, 100])(
-  'finds every hypervisor although %i nodes on a page of 100 have no compute service',
+  'finds every hypervisor even if %i nodes in a page of 100 results have no compute service',
   async (count) => {
     addNodes(count, { host: 'retired', type: 'QEMU' });
 
@@ -130,7 +130,7 @@ it.each([
   },
 );
 
-it('marks a server with a Manila share as unable to migrate, in releases that support shares', async () => {
+it('in OpenStack releases that support Manila shares, marks a server with a share as unable to migrate', async () => {
   const { files } = await createServers({ files: { on: HV02 } });
   const call = {
     service: 'identity',

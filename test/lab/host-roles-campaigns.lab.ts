@@ -43,7 +43,7 @@ function openSite(hostRoles: object): Site {
   return site;
 }
 
-it('puts hosts into maintenance in Masakari for their reboot, and blocks reboots while Masakari is handling a failure', async () => {
+it("puts hosts into Masakari's maintenance mode while they reboot, and blocks reboots while Masakari is handling a failure", async () => {
   const masakari = await startMasakari();
   const post = (path: string, kind: string, fields: object) =>
     create(masakari, { service: 'instance_ha', path }, kind, fields);
@@ -89,7 +89,7 @@ it('puts hosts into maintenance in Masakari for their reboot, and blocks reboots
 });
 
 it.skipIf(NETWORK_AGENTS.length === 0)(
-  'blocks the reboot of the only host of a router, unless routers may be moved',
+  "blocks the reboot of a host that is a router's only host, unless routers may be moved",
   async () => {
     const agents = new Map((await cloud.routingAgents()).map(({ host, id }) => [host, id]));
     const router = await create(session, { service: 'network', path: '/routers' }, 'router', {

@@ -23,7 +23,7 @@ function callWith(hostRoles: object): RoleCall {
 }
 
 it.skipIf(NETWORK_AGENTS.length === 0)(
-  "blocks the reboot of a router's only agent until the router has moved",
+  "blocks the reboot of the host with a router's only network agent until the router has been moved",
   async () => {
     const own = (await cloud.routingAgents()).find(({ host }) => host === name)!.id;
     const body = { router: { name: 'lonely' } };

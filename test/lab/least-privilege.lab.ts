@@ -140,7 +140,7 @@ it('names each missing OpenStack permission', async () => {
   for (const rule of ['get_agent', 'get_port']) expect(out.includes(rule)).toBe(HAS_NEUTRON);
 });
 
-it('verifies the permissions of the OpenStack role for drains without changing any server', async () => {
+it('verifies, without changing any server, that the OpenStack role for draining hypervisors has the required permissions', async () => {
   const before = await cloud.actions(server);
 
   const { out } = await siteOf(DRAINER).nightshift('check-config', '--connect');
@@ -186,7 +186,7 @@ it('refuses every change that the read-only role attempts', async () => {
 });
 
 it.runIf(HAS_NEUTRON)(
-  'the OpenStack role for drains can see the ports of other projects, but can change nothing in Neutron',
+  'the OpenStack role for draining hypervisors can see the ports of other projects, but can change nothing in Neutron',
   async () => {
     const drainer = openSession(settingsOf(DRAINER));
     const Ports = z.object({ ports: z.array(WithId.extend({ project_id: z.string() })) });
@@ -239,7 +239,7 @@ it('lets the read-only role do a dry run and send patch notices', async () => {
   expect(site.mails().filter(({ text }) => text.includes('CVE-2026-1234'))).toHaveLength(1);
 });
 
-it('the OpenStack role for drains is sufficient to complete a reboot campaign', async () => {
+it('the OpenStack role for draining hypervisors is sufficient to complete a reboot campaign', async () => {
   expect(await siteOf(DRAINER).nightshift('run', 'reboot-hypervisors', '--go')).toMatchObject({ exit: 0 });
 
   expect(kernelOf(HV01)).toBe(NEW_KERNEL);
@@ -247,7 +247,7 @@ it('the OpenStack role for drains is sufficient to complete a reboot campaign', 
   expect(Object.keys(await disabled())).toEqual([]);
 });
 
-it('the OpenStack role for drains can stop, start and cold-migrate a server, but cannot delete it', async () => {
+it('the OpenStack role for draining hypervisors can stop, start and cold-migrate a server, but cannot delete it', async () => {
   const drainer = openStackCloud(settingsOf(DRAINER));
   const steps = [
     [() => drainer.coldMigrate(server), 'VERIFY_RESIZE'],

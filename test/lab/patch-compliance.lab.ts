@@ -43,7 +43,7 @@ beforeEach(() => {
 });
 afterEach(() => site.close());
 
-it("notifies the creator of a server, its project's contact or the operators, each only about their own servers", async () => {
+it("tells a server's creator, its project's contact or the operators only about the servers that they are responsible for", async () => {
   const { servers } = await cloud.fleet();
   const named = servers.toSorted((a, b) => a.name.localeCompare(b.name));
   const idOf = (name: string) => named.find((server) => server.name === name)?.id;

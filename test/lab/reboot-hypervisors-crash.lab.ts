@@ -92,7 +92,7 @@ async function takeOver(hypervisor: string, during: string, meanwhile = () => {}
   process.stdout.write(`killed ${during}: taken over after ${seconds} s\n`);
 }
 
-it('continues following a running migration after the daemon was killed during a drain', async () => {
+it('continues to monitor a running migration after the daemon was killed during a drain', async () => {
   await site.logged(run(HV01), new RegExp(`^migrate ${servers['web-1']} off ${HV01}`), 'begins');
   const { id } = await migrationOf(servers['web-1']);
 
@@ -115,7 +115,7 @@ it('asks an operator if the daemon was killed during the reboot step and the hos
   expect((await site.nightshift('log', '-f', run(HV02))).exit).toBe(3);
 });
 
-it('a run with an uncertain reboot continues after an operator runs the command from the mail', async () => {
+it('a run whose reboot has an unknown outcome continues after an operator runs the command from the mail', async () => {
   const mail = await until(() => {
     const [found] = site.mails().filter(({ subject }) => subject.includes('needs attention: did'));
     expect(found?.text).toContain('old boot');
@@ -164,7 +164,7 @@ it('reboots each hypervisor exactly once, one at a time, without interrupting an
   expect(await disabled()).toEqual({});
 });
 
-it('migrates each server off each hypervisor only once, and loses no server', async () => {
+it('migrates a server away from any given hypervisor only once, and loses no server', async () => {
   for (const [name, id] of Object.entries(servers)) {
     const moves = (await cloud.migrations(id)).map(({ status, from }) => `${name} off ${from} ${status}`);
     expect(new Set(moves).size).toBe(moves.length);

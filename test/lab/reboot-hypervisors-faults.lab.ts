@@ -106,7 +106,7 @@ it('neither reboots nor enables a hypervisor that an operator takes over during 
   await site.nightshift('reset-breaker', 'reboot-hypervisors');
 });
 
-it('migrates a server that was still being scheduled when the hypervisor was disabled, and arrives during the drain', async () => {
+it('migrates a server that arrives during the drain because it was still being scheduled when the hypervisor was disabled', async () => {
   setMigrations({ [servers.lands]: 'stuck', [servers.stays]: 'stuck' });
   const coming = await sendTo(servers.lands, HV04);
   const watching = await watch();

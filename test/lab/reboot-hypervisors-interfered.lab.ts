@@ -37,7 +37,7 @@ afterAll(async () => {
   await site.close();
 });
 
-it('refuses to reboot a hypervisor that a server left through an unconfirmed resize', async () => {
+it('refuses to reboot a hypervisor that is the source of an unconfirmed server resize', async () => {
   await act(servers.resized, 'migrate', 'VERIFY_RESIZE', { host: 'hv02' });
   expect(await listedOn(HV01)).toEqual([]);
 
@@ -60,7 +60,7 @@ it('refuses to reboot a hypervisor that a server left through an unconfirmed res
   expect(await standing()).toMatchObject({ resized: `ACTIVE on ${HV01}` });
 });
 
-it('a reboot campaign starts nothing during a freeze, aborts its migration on a halt, and finishes when work is allowed again', async () => {
+it('a reboot campaign starts nothing during a freeze, aborts its migration when all work is halted, and finishes when work is allowed again', async () => {
   setMigrations({ [servers.halted]: 'stuck' });
   await site.daemon();
   await site.nightshift('freeze', '--reason', 'storage is slow');

@@ -7,7 +7,7 @@ import { watch } from './support/watch.ts';
 
 const [HV01, , , HV04] = HYPERVISORS;
 
-it('drains hypervisors in two zones at once, while Nova queues the second server of each hypervisor', async () => {
+it('drains hypervisors in two zones at once, while Nova queues the second migration from each hypervisor', async () => {
   resetLab();
   const servers = await createServers({ a: { on: HV01 }, b: { on: HV01 }, c: { on: HV04 }, d: { on: HV04 } });
   const site = new Site({

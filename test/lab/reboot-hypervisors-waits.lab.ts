@@ -33,7 +33,7 @@ describe('a hypervisor whose server cannot be moved', () => {
   });
   afterAll(() => site.close());
 
-  it('a campaign reboots all other hypervisors and finishes without waiting for a blocked hypervisor', async () => {
+  it('a campaign does not wait for a hypervisor with an unmovable server, but reboots all the others and finishes', async () => {
     campaign = await site.start('--option', `hosts=${HV04},${HV05}`);
 
     const { report } = await site.reached(campaign, 'succeeded');
@@ -42,7 +42,7 @@ describe('a hypervisor whose server cannot be moved', () => {
     expect([HV04, HV05].map(kernelOf)).toEqual([NEW_KERNEL, OLD_KERNEL]);
   });
 
-  it('keeps the blocked hypervisor disabled while a run waits for it, and says why', async () => {
+  it('keeps a hypervisor with an unmovable server disabled while a run waits for it, and says why', async () => {
     await site.reached(runOf(campaign, HV05), 'waiting');
 
     // A run is briefly not waiting while it checks.
@@ -62,7 +62,7 @@ describe('a hypervisor whose server cannot be moved', () => {
     expect(site.handback()).toEqual([expect.stringContaining(`hypervisor show ${HV05}`)]);
   });
 
-  it('skips the blocked hypervisor in the next campaign, because a run is already waiting for it', async () => {
+  it('the next campaign skips a hypervisor with an unmovable server, because a run is already waiting for it', async () => {
     const next = await site.start('--option', `hosts=${HV05}`);
 
     const { report } = await site.reached(next, 'succeeded');
@@ -116,7 +116,7 @@ describe('a cloud that loses Nightshift and its Redis during a drain', () => {
     expect(Object.keys(await disabled()).toSorted()).toEqual(['hv03', 'hv05']);
   });
 
-  it('restores the cloud with the undo commands on disk, using only the openstack client', async () => {
+  it('the undo commands that were saved to disk restore the cloud using only the openstack client', async () => {
     openstack(site.handback().join(''));
 
     expect(await disabled()).toEqual({});

@@ -179,7 +179,7 @@ describe('a night with many failures', () => {
     expect(new Set(ends)).toEqual(new Set(['error']));
   });
 
-  it('does not touch a hypervisor that an operator has disabled, or its servers', async () => {
+  it('does not touch a hypervisor that an operator has disabled, or the servers on it', async () => {
     const { theirs } = await standing();
 
     expect(await disabled()).toEqual({ [serviceHost(HV02)]: THEIRS });

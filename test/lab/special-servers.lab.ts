@@ -31,7 +31,7 @@ afterAll(async () => {
   await site.close();
 });
 
-it('reboots four hypervisors, and asks the owner of a vTPM server for permission to restart it', async () => {
+it('reboots four hypervisors, and asks the owner of a server with a vTPM for permission to restart that server', async () => {
   campaign = await site.start();
 
   const { report } = await site.reached(campaign, 'succeeded');

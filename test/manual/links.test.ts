@@ -53,7 +53,7 @@ describe('the manual', () => {
     expect(broken).toEqual([]);
   });
 
-  test('can reach every page of the manual from the README', () => {
+  test('every page of the manual can be reached from the README', () => {
     const reached = new Set(['README.md']);
     for (const page of reached) {
       const targets = links(page).map((target) => target.split('#')[0]!);

@@ -64,7 +64,7 @@ describe.skipIf(!isDebian())('Backend.AI on its real revision graphs', { timeout
     ['by the last release of each line', true, 29, ['24.12.1', '26.7.0']],
     ['release by release', false, 131, ['24.12.0', '26.7.0']],
   ])(
-    'upgrades Backend.AI %s, without refusing a migration after the cluster is stopped',
+    'upgrades Backend.AI %s, and no database migration is refused after the cluster has been stopped',
     async (_, shortest, count, downgrades) => {
       const cluster = clusterWithAlembic(testBed.stateDir);
       const sh = async (script: string) =>

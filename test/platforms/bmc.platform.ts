@@ -31,7 +31,7 @@ async function serve(args: readonly string[], ready: string): Promise<() => stri
 
 describe.skipIf(lacks('pyghmi'))('IPMI (needs the packages ipmitool and python3-pyghmi)', () => {
   it.for([['44454c4c420010358052b4c04f4d4d32'], []])(
-    'powers on and resets a machine with the GUID %s',
+    'powers on and resets a machine whose GUID is %s',
     async (guid) => {
       const port = String(await freePort());
       const output = await serve(

@@ -172,7 +172,7 @@ engine: { leaseMs: 10000, renewMs: 1000, reconcileMs: 1000 }`,
     await ceph.ceph('osd', 'unset', 'noout');
   });
 
-  it('never takes two Ceph hosts down together in a parallel campaign whose daemon is killed at random', async () => {
+  it('a parallel campaign never takes two Ceph hosts down together, even if its daemon is killed at random', async () => {
     const kills: number[] = [];
     let killAt = loggedLines() + randomInt(10, 40);
     const run = await campaign(PARALLEL, async (id) => {

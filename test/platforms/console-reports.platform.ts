@@ -80,7 +80,7 @@ describe('after real runs', () => {
     ['which check failed', ['hv2'], 'The kernel check failed.'],
     ['how to retry the failed hosts', ['Retry 1 failed host…'], 'The job will run again on web2'],
     ['how far the campaign has come', ['Nights'], '2 of 4 hypervisors still need a reboot.'],
-  ])('an operator finds out %s in at most three clicks', async (_, clicks, answer) => {
+  ])('in at most three clicks, an operator can find out %s', async (_, clicks, answer) => {
     const kim = await signedIn(site, VARIANTS[0]![1]);
     for (const name of clicks) await kim.tap(name);
     await kim.sees(answer);

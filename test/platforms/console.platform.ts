@@ -44,7 +44,7 @@ describe('scenarios', () => {
     defineLongScenarios(() => ({ site, browser, variant }));
   });
 
-  it('keeps input, focus and open sections during a live update, supports shortcuts, and leaves the page after sign-out', async () => {
+  it('the web console keeps input, focus and open sections during a live update, supports keyboard shortcuts, and leaves the page after sign-out', async () => {
     const kim = await openUser(browser, DESKTOP, site.url);
     const { page } = kim;
     await page.goto('/jobs/reboot-hypervisors');
@@ -80,7 +80,7 @@ describe('scenarios', () => {
     },
   );
 
-  it('opens a read-only live page from a bookmark with Basic credentials', async () => {
+  it('a bookmark with Basic credentials opens a read-only page with live updates', async () => {
     const display = await openUser(browser, DESKTOP, site.url);
     await display.page.goto(site.url.replace('//', `//wall:${tokenOf('kim')}@`), { waitUntil: 'commit' });
     await display.sees('may only read');

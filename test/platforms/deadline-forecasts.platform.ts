@@ -77,7 +77,7 @@ function follow(advice: string, settings: NightlySettings): void {
   }
 }
 
-it('predicts correctly for nine out of ten campaign deadlines whether they will be met, and which changes would help', {
+it('in nine out of ten cases, correctly predicts whether a campaign will meet its deadline and which changes would help', {
   timeout: HOUR_MS,
 }, async () => {
   const results = {

@@ -100,7 +100,7 @@ describe.skipIf(engine.missing)('a run is completed across an upgrade', { timeou
     await deployment.expectRunToFinish(nightshiftOn('daemon-2'), run);
   });
 
-  it('completes a run while a Git checkout is upgraded under systemd, which reloads the daemon, restarts it after a crash and stops after a configuration error', async () => {
+  it('under systemd, a run survives the upgrade of a Git checkout, and the daemon is restarted after a crash but not after a configuration error', async () => {
     const [earlier, current] = [await sourcesOf(FIRST_RELEASE), await sourcesOf('HEAD')];
     for (const dir of [earlier, current])
       await outputOf('npm', 'ci', '--omit=dev', '--omit=optional', '--prefix', dir);

@@ -24,12 +24,15 @@ const faulty = FAULTY_JOBS.map(
 const sandbox = await openSandbox(new Map([...jobs, ...faulty.map((one) => [one.name, one] as const)]));
 afterAll(() => sandbox.close());
 
-it.each(suites)('finds no problem when $job is killed at every step', async ({ job, tests }) => {
-  for (const test of tests)
-    expect(
-      verdictOfDrill(await drill(sandbox, job, test), { strict: false, verbose: false }).failures,
-    ).toEqual([]);
-});
+it.each(suites)(
+  'the crash test finds no problem when it kills the job $job at every step',
+  async ({ job, tests }) => {
+    for (const test of tests)
+      expect(
+        verdictOfDrill(await drill(sandbox, job, test), { strict: false, verbose: false }).failures,
+      ).toEqual([]);
+  },
+);
 
 it.each(FAULTY_JOBS.map(([mistake, kind], i) => [mistake, kind, i] as const))(
   'the crash test for jobs reports a job that %s: %s',

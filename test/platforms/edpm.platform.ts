@@ -55,7 +55,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
   const deployByHand = (name: string, ...nodeSets: readonly string[]) =>
     cloud.controllers.create(KINDS.deployments, { name }, { nodeSets });
 
-  it('completes an update whose daemon is killed in each stage, and lists the nodes to reboot', async () => {
+  it('completes an EDPM update although the daemon is killed in each stage, and lists the nodes that need a reboot', async () => {
     const { held } = cloud.controllers;
     const stages = {
       compute: `${OVN} to be deployed`,
@@ -87,7 +87,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     ]);
   });
 
-  it("waits for other people's deployments before it sets the target version and before it deploys", async () => {
+  it("an EDPM update waits for other people's deployments before it sets the target version and before it deploys", async () => {
     const { held } = cloud.controllers;
     held.add('compute').add('Keystone').add('storage');
     await deployByHand('scale-out', 'compute');
@@ -123,7 +123,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     expect(await created()).toEqual([OVN, SERVICES, SERVICES.replace('-a1', '-a2')]);
   });
 
-  it('a cancelled EDPM update keeps its lock, and the next run finishes it although a newer version is available', async () => {
+  it('a cancelled EDPM update keeps its lock, and the next run finishes that update even if a newer version is available', async () => {
     cloud.controllers.held.add('compute');
     const run = await cloud.start();
     await run.waitsFor(OVN);
@@ -142,7 +142,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     expect(await versions()).toBe('18.0.4 → 18.0.4');
   });
 
-  it('completes an EDPM update with an unchanged OVN image', async () => {
+  it('completes an EDPM update in which the OVN image does not change', async () => {
     cloud.controllers.isOvnUnchanged = true;
 
     expect(await (await cloud.start()).end()).toMatchObject(SUCCEEDED);

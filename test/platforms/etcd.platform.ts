@@ -22,7 +22,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real etcd cluster', { timeout: PLATFORM_M
     await machines?.close();
   });
 
-  it('restarts the etcd members after an update, with the leader last', async () => {
+  it('after an update, restarts the etcd members and leaves the leader until last', async () => {
     const statuses = await machines.onAll(`${REPLACE_PROGRAM}; etcdctl endpoint status`);
     const leader = MEMBERS[statuses.findIndex((status) => status.includes(', true,'))]!;
 
@@ -30,7 +30,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real etcd cluster', { timeout: PLATFORM_M
     expect(takeEvents(machines)).toEqual(oneByOne(...MEMBERS.filter((name) => name !== leader), leader));
   });
 
-  it('restarts no etcd member while one is cut off from the others, although its unit is active', async () => {
+  it("restarts no etcd member while one member is cut off from the others, even if that member's systemd unit is active", async () => {
     await machines.sh('ctl1', REPLACE_PROGRAM);
     await machines.unplug('ctl2');
 

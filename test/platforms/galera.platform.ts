@@ -41,7 +41,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
   const installed = () => machines.onAll('cat /usr/share/mariadb-snapshot');
   const guards = () => machines.onAll('systemctl show --value -p RefuseManualStop mariadb');
 
-  it('takes down only one Galera member at a time if all get their packages at once and the daemon is killed', async () => {
+  it('takes down only one Galera member at a time, even if all members get their packages at once and the daemon is killed', async () => {
     await publishSnapshot(machines, '20260201');
     await using daemon = await daemonWith(offer('20260201', ...MEMBERS));
 
@@ -61,7 +61,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     expect(await machines.onAll('mariadb -NBe "SELECT COUNT(*) FROM nova.writes"')).toEqual(['1', '1', '1']);
   });
 
-  it('moves one Galera member at a time to a package snapshot whose packages restart the service', async () => {
+  it('updates one Galera member at a time when the packages in the new snapshot restart the service', async () => {
     await publishSnapshot(machines, '20260301');
     await using daemon = await daemonWith(offer('{{ snapshot }}', '{{ machine }}'));
     const select = ['--option', 'snapshot=20260301'];
@@ -82,7 +82,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     expect(await installed()).toEqual(MEMBERS.map(() => '20260301'));
   });
 
-  it('skips a Galera member whose mirror is broken, and prevents its delayed packages from restarting it', async () => {
+  it('skips a Galera member whose package mirror is broken, and prevents packages that arrive later from restarting it', async () => {
     await publishSnapshot(machines, '20260401');
     await machines.sh('ctl1', `touch ${BROKEN_MIRROR}`);
     const options = {
@@ -123,7 +123,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     expect(takeEvents(machines)).toEqual(oneByOne('ctl1'));
   });
 
-  it('reboots a Galera member once its next kernel is accepted', async () => {
+  it('reboots a Galera member once the kernel that it will boot next is accepted', async () => {
     await using daemon = await daemonWith({});
 
     expect((await daemon.run('--go')).report?.headline).toBe(
@@ -132,7 +132,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     expect(takeEvents(machines)).toEqual(oneByOne('ctl1'));
   });
 
-  it('fails the run and mails the operators if the cluster is down', async () => {
+  it('fails the run and mails the operators if the Galera cluster is down', async () => {
     await machines.onAll('systemctl mask --runtime mariadb; systemctl kill --signal=KILL mariadb');
     await using daemon = await daemonWith({ backWithinMinutes: 0.05 });
 

@@ -43,7 +43,7 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
-it('the installed package runs the demo, and the commands that the demo prints', async () => {
+it('the installed package can run the demo and the commands that the demo prints', async () => {
   const out = await run('nightshift', 'demo', '--hypervisors', '6', '--servers', '18', '--pace', '120');
   const printed = out.match(/(?<= {2})nightshift --config .*/g) ?? [];
 

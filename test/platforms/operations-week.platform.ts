@@ -211,7 +211,7 @@ describe.skipIf(!isAble)(
       }
     });
 
-    it('a log cleanup job cleans the logs on the hosts', async () => {
+    it('a log cleanup job cleans up the logs on its target hosts', async () => {
       expect(await disturb(await start('clean-logs'), 20)).toMatchObject({ state: 'succeeded' });
       for (const name of hosts.keys()) expect(readdirSync(pathOn(name, '/var/log'))).toEqual(['new.gz']);
     });

@@ -15,7 +15,7 @@ it.each([
   ['a file', `${PASSWORD}\n`],
   ['a script', `#!/bin/sh\necho '${PASSWORD}'`],
 ])(
-  'upgrades an OSISM site with classic RabbitMQ queues and the vault password in %s',
+  'upgrades an OSISM site that has classic RabbitMQ queues and keeps its vault password in %s',
   async (_, vaultPass) => {
     const [testBed, manager] = await Promise.all([openTestBed(), OsismManager.start()]);
     onTestFinished(async () => {

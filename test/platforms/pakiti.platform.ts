@@ -135,7 +135,7 @@ async function beginDay(
 }
 
 it.skipIf(!HAS_PAKITI)(
-  'sends owners no incorrect statement in 30 simulated days (needs PAKITI_SERVER, PHP and MariaDB)',
+  'the mails to server owners contain no incorrect statement over 30 simulated days (needs PAKITI_SERVER, PHP and MariaDB)',
   { timeout: 900_000 },
   async () => {
     await using pakiti = await startRealPakiti();

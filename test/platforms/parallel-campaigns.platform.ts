@@ -7,7 +7,9 @@ import { ModelCampaign } from '../support/campaigns/model-campaign.ts';
 const HOUR_MS = 3_600_000;
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
 
-it('violates no safety rule in 10,000 campaigns on a model cloud', { timeout: HOUR_MS }, () => {
+it('10,000 parallel reboot campaigns on a model of a cloud violate no safety rule', {
+  timeout: HOUR_MS,
+}, () => {
   const totals = new Map<string, number>();
   for (const seed of seeds(10_000)) {
     const { audit, counts } = new ModelCampaign(seed).play();
@@ -18,7 +20,9 @@ it('violates no safety rule in 10,000 campaigns on a model cloud', { timeout: HO
   expect(totals.get('besideOthers')).toBeGreaterThan(20_000);
 });
 
-it('violates no safety rule in 50 campaigns on the real engine', { timeout: HOUR_MS }, async () => {
+it('50 parallel reboot campaigns on the real engine violate no safety rule', {
+  timeout: HOUR_MS,
+}, async () => {
   const totals = { parallel: 0, rebooted: 0 };
   for (const seed of seeds(50)) {
     const { violations, atOnce, rebooted } = await seededCampaign(seed);

@@ -133,14 +133,14 @@ describe.skipIf(!existsSync(SQUID))('behind Squid (needs the package squid)', ()
     });
   });
 
-  it('reports that a request may have been accepted if its tunnel breaks', async () => {
+  it('reports that the server may have accepted a request if the proxy tunnel breaks', async () => {
     const { port, server } = await startWebServer({ tls });
     server.prependListener('request', ({ socket }) => socket.destroy());
 
     await expect(post(`https://service.test:${port}`)).rejects.toMatchObject({ outcome: 'unknown' });
   });
 
-  it('reads the fleet of a cloud through the proxy', async ({ onTestFinished }) => {
+  it("reads a cloud's hypervisors and servers through the proxy", async ({ onTestFinished }) => {
     const cloud = await startFakeOpenStack(tls);
     onTestFinished(() => cloud.stop());
     const named = (url: string) => url.replace('127.0.0.1', 'service.test');
@@ -156,7 +156,7 @@ describe.skipIf(!existsSync(SQUID))('behind Squid (needs the package squid)', ()
     expect(fleet.hypervisors).not.toEqual([]);
   });
 
-  it("downloads a bundle unless its host has a private address, and bypasses the proxy for the site's mirrors", async () => {
+  it("downloads a release bundle unless its host has a private address, and bypasses the proxy for the site's own mirrors", async () => {
     const { port } = await startWebServer({ tls, body: 'bundle' });
     const url = new URL(`https://service.test:${port}`);
     const get = async (found: string[], addresses = {}) => {

@@ -19,7 +19,7 @@ function shell(host: LaidOutHost, script: string): Buffer {
 }
 
 it.skipIf(!has('lsinitramfs'))(
-  'distinguishes a complete initramfs from a truncated one with lsinitramfs',
+  'uses lsinitramfs to distinguish a complete initramfs from a truncated one',
   async () => {
     using host = new LaidOutHost(OLD);
     useReal(host, 'lsinitramfs');
@@ -47,7 +47,7 @@ it.skipIf(!has('dnf')).each([
     need: 'unclear',
     why: /^needs-restarting failed \(exit 1\): Config error/,
   },
-])('decides from dnf whether a reboot is needed ($what): $need', async ({ config, need, why }) => {
+])('uses dnf to decide whether a reboot is needed ($what): $need', async ({ config, need, why }) => {
   using host = new LaidOutHost(OLD);
   host.install(OLD);
   host.put('/dnf.conf', config);
@@ -57,7 +57,7 @@ it.skipIf(!has('dnf')).each([
 });
 
 it.skipIf(!has('ostree') || process.getuid?.() !== 0)(
-  'reads the kernel of the first ostree deployment without root permissions',
+  'needs no root permissions to read the kernel version of the first ostree deployment',
   async () => {
     using host = new LaidOutHost(OLD);
     shell(host, 'ostree admin init-fs .; ostree admin --sysroot=. os-init default');

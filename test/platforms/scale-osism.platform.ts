@@ -12,7 +12,7 @@ const BOUNDARY = /^(?:(?:acquire|park|end)-run|(?:begin|finish)-step|(?:acquire|
 const AT_ONCE = 4;
 
 it.each([{ add: 'hv1', roles: ['nova'] }, { remove: 'hv1' }])(
-  'scale-osism %j does each action exactly once if the daemon is killed between any two journal entries',
+  'the scale-osism job with %j performs each action exactly once, even if the daemon is killed between any two journal entries',
   { timeout: 900_000 },
   async (options) => {
     async function scale(dieAt?: number) {

@@ -63,7 +63,7 @@ describe.each(formatsWith('cloud'))('a campaign that was under way when %s was s
       await control.approve(run, { key: `stop ${id}`, answer: 'yes', ...KIM });
   }
 
-  it('completes a campaign and all other runs that an earlier release stored', async () => {
+  it('completes a reboot campaign and all other runs that were stored by an earlier release', async () => {
     expect(await unfinished(installation, before)).toEqual([]);
   });
 
@@ -89,14 +89,14 @@ describe.each(formatsWith('cloud'))('a campaign that was under way when %s was s
     expectMailsOnce(installation, before);
   });
 
-  it('after an upgrade, mails no owner while the circuit breaker is open, and no owner who is exempt or whose address has bounced', () => {
+  it('after an upgrade, sends no mail to server owners while the circuit breaker is open, or to owners who are exempt or whose address has bounced', () => {
     const owners = installation.mails.filter(({ to }) => !OPERATORS.includes(to[0]!));
     expect(owners.map(({ to, headers }) => [...to, headers['X-Nightshift-Run']])).toEqual([
       ['dave@delta.example', 'patch-compliance~20261126T090000Z'],
     ]);
   });
 
-  it('starts exactly one run for each scheduled time after an upgrade', async () => {
+  it('after an upgrade, starts exactly one run for each scheduled time', async () => {
     const history = await installation.engine.cron.history();
     expect(history.map(({ at, job, run, leftOut }) => `${at} ${run === undefined ? leftOut : job}`)).toEqual([
       '2026-11-26T10:00:00.000Z read-bounces',

@@ -86,7 +86,7 @@ it('keeps the commands, flags, exit codes, JSON fields, routes, metrics, setting
   expect(missing).toEqual([]);
 });
 
-it('has a recorded successful output for every released command, apart from listed exceptions', () => {
+it('a successful output is recorded for every released command, apart from the listed exceptions', () => {
   const released = readdirSync(FOLDER)
     .map((file) => readFileSync(join(FOLDER, file), 'utf8'))
     .join('');

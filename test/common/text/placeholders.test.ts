@@ -7,7 +7,7 @@ it.each([
   ['{{ constructor }} {{.State}}', {}, '{{ constructor }} {{.State}}'],
   ['{{ a }} {{ b }}', { a: '{{ b }}', b: '$&' }, '{{ b }} $&'],
   ['{{{ a }}}', { a: '1' }, '{1}'],
-])('fills the placeholders in %j with %j', (text, values, filled) => {
+])('fills in the placeholders of the text %j with %j', (text, values, filled) => {
   expect(fillPlaceholders(text, values)).toBe(filled);
 });
 

@@ -75,7 +75,7 @@ describe('parseCron', () => {
     expect(parseCron(expression)).toMatchObject(times);
   });
 
-  it('treats a single cron value with a step as a range up to the maximum of the field', () => {
+  it("treats a cron field with a single value and a step as a range from that value to the field's maximum", () => {
     expect(parseCron('5/20 * * * *').minutes).toEqual([5, 25, 45]);
   });
 });

@@ -56,21 +56,24 @@ it.each([
   ['00:15', '2026-10-24T22:15:00.000Z'],
   ['today', '2026-10-24T21:59:00.000Z'],
   ['tomorrow 08:00', '2026-10-25T07:00:00.000Z'],
-])('parses the deadline %s at 00:30 in Prague on the day before the clocks go back', (text, means) => {
-  expect(parseDeadline(text, 'Europe/Prague', new Date('2026-10-23T22:30Z'))?.toISOString()).toBe(means);
-});
+])(
+  'parses the deadline %s when it is 00:30 in Prague on the day before daylight saving time ends',
+  (text, means) => {
+    expect(parseDeadline(text, 'Europe/Prague', new Date('2026-10-23T22:30Z'))?.toISOString()).toBe(means);
+  },
+);
 
 it.each([
   ['2027-01-14T17:00+01:00', '2027-01-14T16:00:00.000Z'],
   ['2027-01-14T17:00:30Z', '2027-01-14T17:00:30.000Z'],
   ['Thu 9:00', '2026-11-26T09:00:00.000Z'],
   ['9:05', '2026-11-25T09:05:00.000Z'],
-])('parses the deadline %s', (text, means) => {
+])('converts the deadline "%s" to the right point in time', (text, means) => {
   expect(parseDeadline(text, 'UTC', NOW)?.toISOString()).toBe(means);
 });
 
 it.each(['02:30', '2026-10-25T02:30'])(
-  'uses the second occurrence of the repeated time %s once the first has passed',
+  'when the clocks go back and the time %s occurs twice, uses the second occurrence if the first has passed',
   (text) => {
     // It is 02:45 in summer time, and the clocks go back at 03:00.
     const now = new Date('2026-10-25T00:45Z');

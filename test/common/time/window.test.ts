@@ -113,7 +113,7 @@ describe('windowAt', () => {
       backBy: '2026-11-01T10:00Z',
     },
   ])(
-    'the maintenance window follows local time in the night when $night',
+    'the maintenance window follows local time on the night when $night',
     ({ zone, now, opensAt, startBy, backBy }) => {
       const { current } = windowAt(everyNight, zone, new Date(now));
 
@@ -144,7 +144,7 @@ describe('windowAt', () => {
     expect(windowAt(window, 'Europe/Berlin', new Date(now)).current?.opensAt).toEqual(new Date(opensAt));
   });
 
-  it('moves the start period of a window forward when daylight saving time skips all of it', () => {
+  it('moves the period in which work may start to a later time if a daylight saving change skips that whole period', () => {
     const window = { ...everyNight, open: '02:00', startBy: '03:00', backBy: '06:00' };
     const whyAt = (now: string) =>
       whyNotNow({ name: 'night', times: window, zone: 'Europe/Berlin' }, new Date(now), 0);
@@ -172,7 +172,7 @@ describe('windowAt', () => {
     );
   });
 
-  it('the window calculation agrees with a reference implementation that checks every minute', () => {
+  it('the maintenance window calculation agrees with a reference implementation that checks every minute', () => {
     fc.assert(
       fc.property(windows, zones, instants, (window, zone, now) => {
         const state = windowAt(window, zone, now);
@@ -198,15 +198,18 @@ describe('windowFault', () => {
     { open: '22:00', startBy: '05:00', backBy: '05:00' },
     { open: '09:00', startBy: '16:00', backBy: '17:00' },
     { open: '00:00', startBy: '00:00', backBy: '00:00' },
-  ])('accepts a window with open $open, startBy $startBy and backBy $backBy', (window) => {
-    expect(windowFault(window)).toBeUndefined();
-  });
+  ])(
+    'accepts a maintenance window with the settings open: $open, startBy: $startBy and backBy: $backBy',
+    (window) => {
+      expect(windowFault(window)).toBeUndefined();
+    },
+  );
 
   it.each([
     { why: 'after backBy', window: { open: '22:00', startBy: '06:00', backBy: '05:00' } },
     { why: 'before open', window: { open: '22:00', startBy: '21:00', backBy: '05:00' } },
     { why: 'equal to open', window: { open: '22:00', startBy: '22:00', backBy: '05:00' } },
-  ])('rejects a window whose startBy is $why', ({ window }) => {
+  ])('rejects a maintenance window whose `startBy` time is $why', ({ window }) => {
     expect(windowFault(window)).toBe(
       `startBy (${window.startBy}) is not between open (22:00) and backBy (05:00)`,
     );

@@ -111,11 +111,14 @@ describe('endOfWork', () => {
     { zone: 'Pacific/Kiritimati', start: '2026-11-22T12:00Z', due: '2026-11-24T03:00Z' },
     { zone: 'Pacific/Pago_Pago', start: '2026-11-21T09:00Z', due: '2026-11-24T04:00Z' },
     { zone: 'Asia/Kathmandu', start: '2026-11-20T09:00Z', due: '2026-11-23T11:15Z' },
-  ])('counts days in the time zone $zone, starting from $start', ({ zone, start, due }) => {
-    expect(end(start, '1wd', { ...LONDON, zone })).toBe(due);
-  });
+  ])(
+    'counts the days until a due date in the time zone $zone, starting from $start',
+    ({ zone, start, due }) => {
+      expect(end(start, '1wd', { ...LONDON, zone })).toBe(due);
+    },
+  );
 
-  it('the due date is earlier than the start for a negative number of days', () => {
+  it('a negative number of days gives a due date before the start date', () => {
     const due = new Date('2026-11-30T17:00Z');
 
     expect(endOfWork(due, parseOffset('-2d')!, LONDON)).toEqual(new Date('2026-11-28T17:00Z'));
@@ -129,7 +132,7 @@ describe('endOfWork', () => {
     expect(end('2026-11-20T09:00Z', '2wd', { ...LONDON, holidays })).toBe('2026-11-22T17:00Z');
   });
 
-  it('the due date is always a working day, is never before the start, and is later for more days', () => {
+  it('a due date always falls on a working day, is never before the start date, and moves later as the number of days grows', () => {
     const start = fc.date({ min: new Date('2020-01-01'), max: new Date('2060-01-01'), noInvalidDate: true });
     const zone = fc.constantFrom('Europe/London', 'Pacific/Kiritimati', 'America/St_Johns', 'UTC');
     fc.assert(

@@ -109,7 +109,7 @@ export function describeSource(
       expect(other.subjects).toEqual(['two', 'three']);
     });
 
-    it(`returns ${most} announcements that arrived together in pages, each once and in order`, async () => {
+    it(`reads ${most} simultaneous announcements page by page, and returns each one once and in order`, async () => {
       const all = Array.from({ length: most }, (_, n) => `mail ${String(n).padStart(4, '0')}`);
       await side.add(...all);
 
@@ -158,7 +158,7 @@ export function describeSource(
       await expect(side.open().read(undefined, stopped)).rejects.toThrow('the run is over');
     });
 
-    it('throws an error that says whether a retry can help if an announcement source fails', async () => {
+    it('if an announcement source fails, the error says whether a retry can help', async () => {
       await side.add('one');
       await side.breakDown();
 

@@ -225,7 +225,7 @@ describe('an mbox', () => {
     ]);
   });
 
-  it('reads an extremely long line in an mbox file without storing more bytes than requested', async () => {
+  it('keeps no more than the requested number of bytes when an mbox file has an extremely long line', async () => {
     write(`Subject: one\n\n${'x'.repeat(3_000_000)}\nFrom me 10:00 2026\n`, mailOf('two'));
 
     const page = await open().read(undefined, { most: 9, maxBytes: 1000, signal: never });

@@ -130,7 +130,7 @@ async function serving(answer: Answer) {
 describe('an archive', () => {
   const file = (): string => join(dir, 'all.mbox');
 
-  it('does not download an unchanged mailing list archive again, either in a later run or for the next page', async () => {
+  it('does not download an unchanged mailing list archive again for a later run or for the next page of results', async () => {
     const mbox = Buffer.concat(['one', 'two', 'three'].map((one) => inMbox(mailOf(one))));
     const { url, asked } = await serving((request, response) =>
       request.headers['if-none-match'] === '"v1"'
@@ -147,7 +147,7 @@ describe('an archive', () => {
     expect(asked).toEqual(['/ -', '/ "v1"']);
   });
 
-  it('requests a mailing list archive with a date filter from a few days back, so that no mail is missed', async () => {
+  it('starts the date filter for a mailing list archive a few days early, so that no mail is missed', async () => {
     const mails = ['one', 'two'];
     const { url, asked } = await serving((_, response) =>
       response
@@ -185,7 +185,7 @@ describe('an archive', () => {
       says: 'not in mbox format',
     },
   ])(
-    'reports a failed archive download without secrets, and leaves no partial file: $title',
+    'a failed archive download reveals no secrets in its error and leaves no partial file: $title',
     async ({ body, retryable, says }) => {
       const { url } = await serving((_, response) => response.writeHead(200).end(body));
       const source = archiveSource('archive', { url: `${url}/x.mbox.gz?token=hunter2`, file: file() });

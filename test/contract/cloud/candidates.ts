@@ -24,7 +24,7 @@ export function candidatesContract(open: () => Bench): void {
     expect(names?.toSorted()).toEqual(expected.map((index) => hv[index]));
   });
 
-  it('lists a disabled hypervisor as an allocation candidate, but not a hypervisor that is full', async () => {
+  it('Placement lists a disabled hypervisor as an allocation candidate, but not a full hypervisor', async () => {
     const bench = open();
     const [used, ...others] = bench.hv;
     await bench.create('web', { on: used });

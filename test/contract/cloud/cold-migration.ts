@@ -21,7 +21,7 @@ export function coldMigrationContract(open: () => CloudBench, api?: () => Bench)
     return server;
   }
 
-  it('keeps the allocation on the source after an unconfirmed cold migration, although Nova lists no server there', async () => {
+  it('Placement keeps the allocation on the source hypervisor until a cold migration is confirmed, although Nova lists no server there', async () => {
     const server = await resized('left-behind');
 
     const left = await bench.cloud.occupancy(hv[1]);
@@ -91,7 +91,7 @@ export function coldMigrationContract(open: () => CloudBench, api?: () => Bench)
 
   if (api === undefined) return;
 
-  it('returns the server to its source when a cold migration is reverted', async () => {
+  it('moves a server back to its source hypervisor when its cold migration is reverted', async () => {
     const server = await resized('reverted');
 
     expect((await api().act(server, { revertResize: null })).status).toBe(202);

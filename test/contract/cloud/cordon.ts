@@ -16,7 +16,7 @@ export function cordonContract(open: () => CloudBench, api?: () => Bench): void 
 
   const seen = async () => (await bench.cloud.fleet()).hypervisors.find((each) => each.name === name);
 
-  it('keeps the exact reason when a hypervisor is disabled repeatedly', async () => {
+  it('keeps the disable reason unchanged when a hypervisor is disabled repeatedly', async () => {
     const before = await bench.cloud.service(name);
 
     await bench.cloud.cordon(name, REASON);
@@ -41,7 +41,7 @@ export function cordonContract(open: () => CloudBench, api?: () => Bench): void 
     expect(await bench.cloud.service(name)).not.toHaveProperty('disabled');
   });
 
-  it('shows a disabled hypervisor with a trait in Placement', async () => {
+  it('Placement marks a disabled hypervisor with a trait', async () => {
     await bench.cloud.cordon(name, REASON);
     await bench.until(async () => expect((await seen())?.traits).toContain('COMPUTE_STATUS_DISABLED'));
 

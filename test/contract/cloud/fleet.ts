@@ -28,7 +28,7 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
     fleet = await bench.cloud.fleet();
   });
 
-  it('lists every hypervisor as up, under its hypervisor hostname', () => {
+  it('lists every hypervisor by its hypervisor hostname, with the state "up"', () => {
     expect(fleet.hypervisors.map(({ name, up }) => [name, up])).toEqual(bench.hv.map((name) => [name, true]));
   });
 
@@ -103,7 +103,7 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
     expect(group?.members.toSorted()).toEqual([ids.a, ids.b].toSorted());
   });
 
-  it('leaves out deleted servers and their migrations', async () => {
+  it('omits deleted servers and their migrations when reading the cloud', async () => {
     const doomed = await bench.create('doomed', { on: bench.hv[0] });
     await bench.cloud.liveMigrate(doomed, bench.hv[1]);
     await bench.ended(doomed);

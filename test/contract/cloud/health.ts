@@ -37,7 +37,7 @@ export function healthContract(open: () => CloudBench, api?: () => Bench): void 
 
   if (api === undefined) return;
 
-  it('reports a server in ERROR with its hypervisor, until the server is repaired', async () => {
+  it('reports a server in the ERROR state, and names its hypervisor, until the server is repaired', async () => {
     const id = await bench.create('broken', { on: name });
 
     const { status } = await api().act(id, { 'os-resetState': { state: 'error' } });

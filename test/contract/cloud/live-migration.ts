@@ -33,7 +33,7 @@ export function liveMigrationContract(open: () => CloudBench, api?: () => Bench)
     expect(await bench.serverOf(server)).toMatchObject({ hypervisor: hv[3] });
   });
 
-  it('shows a running live migration on both hosts, and allocates resources on both', async () => {
+  it('a live migration in progress is listed for both the source and target hosts, and has resources allocated on both', async () => {
     const server = await bench.create('both-ends', { on: hv[0], migrates: 'stuck' });
 
     await bench.cloud.liveMigrate(server, hv[1]);
@@ -73,7 +73,7 @@ export function liveMigrationContract(open: () => CloudBench, api?: () => Bench)
     expect(await bench.cloud.progress(server, id)).toBeUndefined();
   });
 
-  it('aborts a live migration without side effects, and accepts a second abort', async () => {
+  it('aborts a live migration without side effects, and accepts a repeated abort request', async () => {
     const server = await bench.create('aborted', { on: hv[0], migrates: 'stuck' });
     await bench.cloud.liveMigrate(server, hv[1]);
     const { id, uuid } = await bench.migrating(server, 'running');
@@ -104,7 +104,7 @@ export function liveMigrationContract(open: () => CloudBench, api?: () => Bench)
     await bench.cloud.forceComplete(server, id);
   });
 
-  it('queues a live migration behind another one from the same hypervisor, and can abort it in the queue', async () => {
+  it('queues a second live migration from the same hypervisor, and can abort it while it is queued', async () => {
     const first = await bench.create('first', { on: hv[0], migrates: 'stuck' });
     const second = await bench.create('second', { on: hv[0] });
     const third = await bench.create('third', { on: hv[0] });

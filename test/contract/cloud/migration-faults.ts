@@ -28,7 +28,7 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
     // Nova does not record rollbacks by the hypervisor itself.
     ['fail', 'failed', undefined],
   ])(
-    'leaves the server running on its source hypervisor after %s, and reports the reason',
+    'after %s, the server keeps running on its source hypervisor and the reason is reported',
     async (migrates, status, why) => {
       const server = await bench.create(migrates, { on: hv[0], migrates });
 
@@ -124,7 +124,7 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
     });
   });
 
-  it('leaves an allocation on the source if the server is deleted during its migration', async () => {
+  it('Placement keeps an allocation on the source hypervisor if a server is deleted during its migration', async () => {
     const server = await bench.create('doomed', { on: hv[3], migrates: '120' });
     await bench.cloud.liveMigrate(server, hv[4]);
     const { uuid } = await bench.migrating(server, 'running');

@@ -47,7 +47,7 @@ export function ownServerContract(open: () => CloudBench): void {
     await clear();
   });
 
-  it('deletes a test server, and accepts a second deletion', async () => {
+  it('deletes a test server, and accepts a repeated request to delete it', async () => {
     const id = await make();
     await bench.until(async () => expect(await bench.cloud.server(id)).toMatchObject({ status: 'ACTIVE' }));
 

@@ -41,7 +41,7 @@ export function ownersContract(open: () => CloudBench, api?: () => Bench): void 
     expect(await bench.cloud.projectNames([projectId, NOBODY.projectId])).toEqual({ [projectId]: project });
   });
 
-  it("falls back to the Keystone mail address of a server's creator when looking up its owner", async () => {
+  it("uses the Keystone mail address of a server's creator as the fallback address for its owner", async () => {
     const { name } = api().side.tenant;
     const { id, email } = await userNamed(api(), name);
 

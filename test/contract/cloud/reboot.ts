@@ -56,7 +56,7 @@ export function rebootContract(open: () => Bench): void {
     expect(await run('no-such-program')).toMatchObject({ exit: 127, stdout: '' });
   });
 
-  it('ignores a reboot request if the host has rebooted since the request was made', async () => {
+  it('ignores a reboot request if the host has already rebooted since the request was made', async () => {
     const before = await boot();
 
     const { exit } = await run(...rebootRequest('00000000-0000-4000-8000-000000000000', REBOOT));
@@ -92,7 +92,7 @@ export function rebootContract(open: () => Bench): void {
     expect(back).toMatchObject({ id: service.id, hypervisorId: service.hypervisorId });
   });
 
-  it("stops a hypervisor's guests when it reboots, which Nova notices only later", async () => {
+  it('a hypervisor reboot stops the guests, and Nova notices this only later', async () => {
     expect(await guests()).toMatchObject({ known: true, domains: [] });
     await bench.until(async () =>
       expect(await bench.serverOf(ids.runs)).toMatchObject({ status: 'SHUTOFF' }),
@@ -102,7 +102,7 @@ export function rebootContract(open: () => Bench): void {
     expect(await bench.cloud.allocatedOn(ids.runs)).toEqual([name]);
   });
 
-  it('starts the guests that a reboot has stopped when asked to', async () => {
+  it('guests that were stopped by a reboot can be started again on request', async () => {
     await bench.until(async () => expect((await bench.act(ids.runs, { 'os-start': null })).status).toBe(202));
 
     await bench.until(async () => expect(await bench.serverOf(ids.runs)).toMatchObject({ status: 'ACTIVE' }));

@@ -47,7 +47,7 @@ export function serviceContract(open: () => CloudBench, api?: () => Bench): void
     expect(await bench.serverOf(guest)).toMatchObject({ status: 'ACTIVE', hypervisor: name });
   });
 
-  it('updates the heartbeat time of a dead compute service when its record is changed', async () => {
+  it('changing the record of a dead compute service updates its heartbeat time', async () => {
     await bench.side.crash(name);
     await bench.side.backdateHeartbeat?.(name);
     const down = await becomes({ up: false });

@@ -49,7 +49,7 @@ export function signInContract(open: () => Bench): void {
     ['2.999', 406, 'Version 2.999 is not supported by the API. Minimum is 2.1 and maximum is 2.NEWEST.'],
     ['x', 400, 'API Version String x is of invalid format. Must be of format MajorNum.MinorNum.'],
   ])(
-    'checks the token before it rejects microversion %s with status %i',
+    'rejects a request that has a valid token and the microversion %s with status %i',
     async (microversion, expected, message) => {
       const { status, body } = await bench.nova('GET', '/servers/detail', { microversion });
 

@@ -22,7 +22,7 @@ export function specialServerContract(open: () => CloudBench, api?: () => Bench)
     ['dedicated', { vcpus: 0, pcpus: 4 }],
     ['mixed', { vcpus: 2, pcpus: 3 }],
   ] as const)(
-    'gives a server with the CPU policy %s the size that Placement allocates',
+    'the size of a server with the CPU policy %s matches its allocation in Placement',
     async (policy, cpus) => {
       const { size, hypervisor } = await bench.serverOf(ids[policy]);
       const { hypervisors } = await bench.cloud.fleet();
@@ -40,7 +40,7 @@ export function specialServerContract(open: () => CloudBench, api?: () => Bench)
     expect(await bench.migrating(ids.dedicated, 'completed')).toMatchObject({ to: bench.hv[1] });
   });
 
-  it('marks a server with a vTPM as unable to migrate, and refuses its live migration permanently', async () => {
+  it('marks a server with a vTPM as unable to migrate, and rejects its live migration with a permanent error', async () => {
     expect(await bench.serverOf(ids.vtpm)).toMatchObject({ pinned: 'vTPM' });
     await expect(bench.cloud.liveMigrate(ids.vtpm)).rejects.toMatchObject({
       retryable: false,
@@ -50,7 +50,7 @@ export function specialServerContract(open: () => CloudBench, api?: () => Bench)
 
   if (api === undefined) return;
 
-  it("lists a server's Manila shares with microversion 2.97 or later", async () => {
+  it("uses microversion 2.97 or later to list a server's Manila shares", async () => {
     const minor = Math.min(bench.side.newestMinor, 97);
 
     const answer = await api().nova('GET', `/servers/${ids.vtpm}/shares`, { microversion: `2.${minor}` });
@@ -58,7 +58,7 @@ export function specialServerContract(open: () => CloudBench, api?: () => Bench)
     expect(answer).toMatchObject(minor < 97 ? { status: 404 } : { status: 200, body: { shares: [] } });
   });
 
-  it('leaves a soft-deleted server out of the fleet, but still counts it on its hypervisor', async () => {
+  it('omits a soft-deleted server from the list of servers, but still counts it on its hypervisor', async () => {
     const id = ids.deleted;
     await api().nova('POST', `/servers/${id}/metadata`, { body: { metadata: { 'lab:delete': 'soft' } } });
 

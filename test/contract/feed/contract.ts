@@ -49,7 +49,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       expect(Date.parse(poll.takenAt)).toBeLessThanOrEqual(Date.now());
     });
 
-    it('lists each finding of a machine once', () => {
+    it('a vulnerability feed lists each finding for a machine only once', () => {
       const [host] = listed(VULNERABLE);
       const { subjects, heard } = evidence(VULNERABLE);
 
@@ -74,7 +74,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       expect(NOW.getTime() - silentFrom).toBeLessThan(86_400_000);
     });
 
-    it('lists a machine that has stopped reporting as not reporting, and never as patched', () => {
+    it('a vulnerability feed lists a machine that no longer sends reports as "not reporting", never as patched', () => {
       const { subjects, heard, silentFrom } = evidence(SILENT);
 
       expect(subjects.length > 0 || heard === 'no').toBe(true);
@@ -82,7 +82,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       else if (poll.listsClean) expect(heard).toBe('no');
     });
 
-    it('lists a duplicate machine once, with its latest report', () => {
+    it('lists a machine only once, with its latest report, if it appears twice in a vulnerability feed', () => {
       const [host, ...others] = listed(TWICE);
 
       expect(others).toEqual([]);
@@ -140,7 +140,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       expect(spoilt.warnings.join()).not.toBe('');
     });
 
-    it('throws an error that says whether a retry can help if the feed fails', async () => {
+    it('if a vulnerability feed fails, the error says whether a retry can help', async () => {
       await side.breakDown();
 
       await expect(side.feed.poll(never)).rejects.toMatchObject({

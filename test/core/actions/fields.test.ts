@@ -28,7 +28,7 @@ it('creates a command-line flag for each field of an action, unless the action e
   ]);
 });
 
-it('returns flag values and defaults under the names of the action’s fields', () => {
+it('returns the values and defaults of command-line flags under the matching field names of the action', () => {
   const typed = '--answer no --stop-servers --exec a --exec b --reason late'.split(' ');
   const command = describeAction(new Command(), action).parse(typed, { from: 'user' });
 

@@ -57,7 +57,7 @@ const labelOf = (key: string) => (key === 'plan' ? 'Plan the night' : key);
 const logLine = (fields: object) =>
   JSON.stringify({ time: '2026-11-24T22:00:00Z', level: 'info', ...fields });
 
-it('shows the label of a step, and omits fields that the message already names', () => {
+it('a log line shows the label of its step, and omits fields that its message already mentions', () => {
   const line = logLine({
     step: 'plan',
     message: 'web-1 moved to hv03.',
@@ -77,6 +77,6 @@ it.each([
   [{ step: 'plan', message: 'done', level: 'warn' }, false],
   [{ step: 'plan', message: 'found 3 hypervisors' }, false],
   [{ step: 'restart hv01', message: 'done', tookMs: 30 }, false],
-])('decides whether the log line %j is routine: %s', (fields, expected) => {
+])('decides whether the log line %j is a routine message: %s', (fields, expected) => {
   expect(isRoutine(logLine(fields), labelOf)).toBe(expected);
 });

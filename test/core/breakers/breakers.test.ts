@@ -22,7 +22,7 @@ const three = {
 };
 
 describe('the circuit breaker for all reboots', () => {
-  it('the circuit breaker for reboots opens when the configured number of hypervisors were left disabled within the configured number of days', () => {
+  it('the circuit breaker for reboots opens when too many hypervisors were left disabled within the configured number of days', () => {
     const open = openBreakers({}, three, { rule: RULE, now: NOW });
 
     expect(open).toEqual({
@@ -73,7 +73,7 @@ describe('the circuit breaker for one kernel version', () => {
   const rule = { ...RULE, perKernel: true };
   const records = { hv1: failed('2026-11-01T23:00:00Z'), hv2: failed('2026-11-23T23:00:00Z', '6.1.0-29') };
 
-  it('a circuit breaker opens for each kernel version with which a hypervisor failed, however long ago', () => {
+  it('a circuit breaker opens for each kernel version that a hypervisor failed with, no matter how long ago the failure was', () => {
     expect(Object.keys(openBreakers({}, records, { rule, now: NOW }))).toEqual([
       'kernel 6.1.0-28',
       'kernel 6.1.0-29',

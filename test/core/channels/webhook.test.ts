@@ -98,15 +98,18 @@ describe('the webhook', () => {
     [429, true],
     [500, true],
     [503, true],
-  ])('decides whether to retry a webhook that returns status %i: %s', async (status, retryable) => {
-    answer = (response) => response.writeHead(status, { location: urlOf('/elsewhere') }).end('no');
+  ])(
+    'a webhook responds with status %i, and the client decides whether to retry: %s',
+    async (status, retryable) => {
+      answer = (response) => response.writeHead(status, { location: urlOf('/elsewhere') }).end('no');
 
-    const error = await refusal(post({ url: urlOf() }));
+      const error = await refusal(post({ url: urlOf() }));
 
-    expect(error).toMatchObject({ retryable, outcome: 'not sent' });
-    expect(error.message).toContain(`returned ${status}`);
-    expect(seen).toHaveLength(1);
-  });
+      expect(error).toMatchObject({ retryable, outcome: 'not sent' });
+      expect(error.message).toContain(`returned ${status}`);
+      expect(seen).toHaveLength(1);
+    },
+  );
 
   it('reports an unknown outcome if the webhook closes the connection without a response', async () => {
     answer = (response) => response.destroy();

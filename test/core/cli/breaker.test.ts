@@ -14,7 +14,7 @@ beforeEach(async () => {
 });
 afterEach(() => site.close());
 
-it('lists open circuit breakers with their reasons, and lets the job continue after reset-breaker', async () => {
+it('lists open circuit breakers with their reasons, and lets the job continue after the reset-breaker command', async () => {
   const shown = await site.nightshift('breaker');
   const reset = await site.nightshift('reset-breaker', 'reboot-hypervisors', '--reason', 'a bad DIMM');
   const after = await site.json('breaker');

@@ -18,7 +18,7 @@ it('reports a valid configuration as valid', async () => {
   expect(await site.json('check-config')).toEqual({ file: join(site.dir, 'nightshift.yaml'), faults: [] });
 });
 
-it('makes every command list all configuration errors with their line numbers, and start nothing', async () => {
+it('if the configuration is invalid, every command lists all errors with their line numbers and starts nothing', async () => {
   site.write(
     'faulty.yaml',
     'dryRun: maybe\nstateDir: elsewhere\njobs:\n  send-pin: {}\n  reboot-hypervisors: { armed: 3 }\n',
@@ -88,7 +88,7 @@ it.each([
     { 'reboot-hypervisors.ts': 'export default { summary: "x", options: {}, run() {} };' },
     /jobsDir: \S+reboot-hypervisors\.ts has the same name as a built-in job; rename it/,
   ],
-])('rejects the configuration if the folder with the site’s own jobs %s', async (_, folder, files, fault) => {
+])('rejects the configuration if the folder for custom jobs %s', async (_, folder, files, fault) => {
   if (Object.keys(files).length > 0) mkdirSync(join(site.dir, folder));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(site.dir, folder, name), text);
   site.write(`${folder}.yaml`, `jobsDir: ${folder}\n`);
@@ -121,11 +121,14 @@ it.each([
     feed: 'sacn',
     err: 'Runs of patch-compliance will fail, because the feed sacn is not configured under `feeds`: unknown feed, did you mean `scan`?\n',
   },
-])('warns if the feed $feed of patch-compliance is not configured', async ({ feed, err }) => {
-  site.write(
-    'feed.yaml',
-    `stateDir: state\nfeeds: { scan: { drop: { file: scan.csv } } }\njobs: { patch-compliance: { options: { feed: ${feed} } } }\n`,
-  );
+])(
+  'warns if the patch-compliance job uses the feed $feed and that feed is not configured',
+  async ({ feed, err }) => {
+    site.write(
+      'feed.yaml',
+      `stateDir: state\nfeeds: { scan: { drop: { file: scan.csv } } }\njobs: { patch-compliance: { options: { feed: ${feed} } } }\n`,
+    );
 
-  expect(await site.nightshift('check-config', '-c', 'feed.yaml')).toMatchObject({ exit: 0, err });
-});
+    expect(await site.nightshift('check-config', '-c', 'feed.yaml')).toMatchObject({ exit: 0, err });
+  },
+);

@@ -77,7 +77,7 @@ describe('a running daemon whose configuration was broken after its start', () =
   const config = () => join(site.dir, 'nightshift.yaml');
   const daemon = () => new RegExp(`1 daemon received the request: \\S+:${service.child.pid}\\.`);
 
-  it('lets an operator freeze, thaw and cancel from another directory with an empty environment', async () => {
+  it('an operator can run the freeze, thaw and cancel commands from another directory and without environment variables', async () => {
     const shell = { cwd: folder() };
 
     const frozen = await typed(shell, '-c', config(), 'freeze', '--reason', 'storage');
@@ -129,7 +129,7 @@ describe('a running daemon whose configuration was broken after its start', () =
   });
 });
 
-it('does not claim to have notified a daemon that is not responding', async () => {
+it('a command does not claim to have notified a daemon that is not responding', async () => {
   const site = await openSite();
   onTestFinished(() => site.close());
   // What a daemon leaves behind that was just killed.
@@ -267,7 +267,7 @@ describe.skipIf(!maySwitch)('a service with its own user and environment', () =>
     return [...new Set(files.map((file) => statSync(join(dir, 'state', file)).uid))];
   }
 
-  it("lets root reach the service's Redis without REDIS_URL, and tells other users which user to switch to", async () => {
+  it("root can reach the service's Redis without REDIS_URL, and other users are told which account to switch to", async () => {
     const server = await redisServer('--requirepass', 'hunter2', '--unixsocketperm', '777');
     onTestFinished(() => server.remove());
     chmodSync(server.dir, 0o755);

@@ -150,7 +150,7 @@ describe('the configuration that init writes, with mail and a feed added', () =>
     };
   }
 
-  it('the configuration from nightshift init has no schedule, so that arming a job does not start unattended reboots', () => {
+  it('nightshift init configures no schedule, so that allowing a job to make changes does not start unattended reboots', () => {
     expect(written.jobs).toEqual({
       'reboot-hypervisors': expect.not.objectContaining({ schedule: expect.anything() }),
     });
@@ -233,7 +233,7 @@ describe('the configuration that init writes, with mail and a feed added', () =>
     ['reboot-hypervisors', /^This is a dry run.*needs? a reboot/s],
     ['list-kernels', /^hv03\S* {2}6\.1\./m],
     ['restart-nova-compute', /^(\d) hypervisors: \1 done/m],
-  ])('runs the job %s with the configuration that nightshift init writes', async (job, report) => {
+  ])('the configuration that nightshift init writes is sufficient to run the job %s', async (job, report) => {
     configure({
       dryRun: false,
       jobsDir: join(EXAMPLES, 'jobs'),

@@ -49,7 +49,7 @@ http: { listen: '${listen}', tls: { cert: cert, key: 'file:key' } }
   await expectHealth(1, 'certificate');
 });
 
-it('leaves no data in the state directory that other users may read', async () => {
+it('other users cannot read any data in the state directory', async () => {
   const site = await openSite();
   onTestFinished(() => site.close());
 

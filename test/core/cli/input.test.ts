@@ -145,7 +145,7 @@ describe('command aliases', () => {
 });
 
 describe('jobs', () => {
-  it('lists built-in and custom jobs, and shows where each is armed', async () => {
+  it('lists built-in and custom jobs, and shows where each job is allowed to make changes', async () => {
     const { exit, out } = await site.nightshift('jobs');
 
     const ours = [...(await ownJobs())].map(
@@ -177,7 +177,7 @@ describe('jobs', () => {
   });
 
   it.skipIf(!existsSync('/usr/bin/script'))(
-    'keeps the output of the jobs command within a terminal of 80 columns',
+    'the output of the jobs command fits an 80-column terminal',
     async () => {
       const shown = await site.onTerminal('jobs', 'reboot-hypervisors');
 

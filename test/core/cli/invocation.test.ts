@@ -17,7 +17,7 @@ it.each([
   [{ SUDO_COMMAND: '/usr/bin/nightshift runs', USER: 'root' }, 'sudo nightshift'],
   [{ SUDO_COMMAND: '/opt/ns/src/nightshift.js runs', USER: 'ns' }, 'sudo -u ns /opt/ns/src/nightshift.js'],
   [{ SUDO_COMMAND: '/bin/bash', USER: 'root' }, 'nightshift'],
-])('with the environment %o, starts suggested commands with %s', (env, program) => {
+])('in the environment %o, suggested commands begin with %s', (env, program) => {
   expect(programAsTyped(env)).toBe(program);
 });
 
@@ -56,7 +56,7 @@ it('recognises every nightshift command that a message in the source code sugges
   expect(commands.filter((name) => suggested.has(name) && !known.includes(name))).toEqual([]);
 });
 
-it('includes the program path and configuration file in commands that will be run from another shell', () => {
+it('adds the program path and the configuration file to suggested commands that will be run from another shell', () => {
   const PATH = mkdtempSync(join(tmpdir(), 'ns-path-'));
   onTestFinished(() => rmSync(PATH, { recursive: true }));
   const ofNpm = join(PATH, 'node_modules');
@@ -70,7 +70,7 @@ it('includes the program path and configuration file in commands that will be ru
   expect(programForOthers('/a.yaml', { PATH: ofNpm })).toMatch(/src\/nightshift\.js'? -c \/a\.yaml$/);
 });
 
-it('accepts every command that appears in a mail, after adding the configuration flag', async () => {
+it('every command that a mail suggests is still valid after the configuration flag is added', async () => {
   const names = (await commandLine()).commands.map((command) => command.name());
   const word = String.raw`'[^'\n]*'|[\w=|-]+`;
   const pattern = new RegExp(

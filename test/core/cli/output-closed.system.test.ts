@@ -18,7 +18,7 @@ async function site(): Promise<Site> {
 it.each([
   ['its output is closed', (child: ReturnType<Site['start']>['child']) => void child.stdout?.destroy()],
   ['its terminal is closed', (child: ReturnType<Site['start']>['child']) => void child.kill('SIGHUP')],
-])('continues the run when %s, and notes that in its log', async (_, leave) => {
+])('a run continues when %s, and its log records the event', async (_, leave) => {
   const { start, pings, dir } = await site();
   const running = start('run', 'send-ping', '--go', '--follow', '-o', 'restMs=1000', '-o', 'times=4');
   await running.says('ping 1 {2}done');

@@ -32,7 +32,7 @@ jobs:
   });
   afterEach(() => site.close());
 
-  it('resumes both a waiting run and the child run that it is waiting for, without a daemon', async () => {
+  it('resumes both a waiting run and the child run that it is waiting for when no daemon is running', async () => {
     const running = site.start('run', 'await-child', '--go', '--follow');
     await running.says('start writer {2}done');
     running.child.kill('SIGINT');
@@ -54,7 +54,7 @@ jobs:
     },
   );
 
-  it('shows the messages of child runs under their names with --follow', async () => {
+  it("the --follow flag shows the messages of each child run under that run's name", async () => {
     const { out } = await site.nightshift('run', 'await-child', '--go', '--follow', '-o', 'lines=3');
 
     expect(out.match(/(?<= {2}writer {2})line \d/g)).toEqual(['line 0', 'line 1', 'line 2']);
@@ -147,7 +147,7 @@ jobs:
     expect(answers()).toBe('yes by kim\n');
   });
 
-  it('accepts an approval from the command line, and the first answer counts', async () => {
+  it('accepts an approval from the command line, and uses only the first answer', async () => {
     const run = await start('ask-first');
     await reaches(run, 'waiting');
 
@@ -188,7 +188,7 @@ jobs:
     expect(Date.parse(over.endedAt ?? '')).toBeGreaterThan(Date.parse(ended.endedAt ?? ''));
   });
 
-  it('loses no line of a followed log if the connection breaks at any byte and the daemon is killed', async () => {
+  it('a client that follows a log loses no lines, even if the connection breaks at any byte and the daemon is killed', async () => {
     const chance = chanceOf(11);
     const run = await start('write-log');
     const events: CutEvents = { lines: [], last: '', end: undefined };

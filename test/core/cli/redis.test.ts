@@ -11,7 +11,7 @@ async function site(settings = ''): Promise<Site> {
 
 describe('an unreachable Redis', () => {
   it.each(['runs', 'daemon'])(
-    'the command %s exits quickly with a one-sentence error and exit code 69 if Redis is unreachable',
+    'if Redis is unreachable, the command %s exits quickly with a one-sentence error and exit code 69',
     async (command) => {
       const away = await site(`redis: { url: "redis://127.0.0.1:${await freePort()}" }`);
 
@@ -77,7 +77,7 @@ describe('a Redis that lost data', () => {
     });
   });
 
-  it('after Redis has lost data, accepts a halt but not a thaw, and stays halted once the loss is accepted', async () => {
+  it('after Redis has lost data, work can be halted but not restarted, and stays halted once an operator accepts the loss', async () => {
     const { nightshift, ping, redis } = await site();
     await ping();
     await redis.hincrby('{nightshift}:meta', 'seq', -1);

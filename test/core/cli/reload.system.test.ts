@@ -102,7 +102,7 @@ it('a configuration reload applies no changes if the new port is in use', async 
   expect(await accepts(second)).toBe(true);
 });
 
-it('refuses to reload with a different state directory, and does not create it', async () => {
+it('refuses to reload a configuration that names a different state directory, and does not create that directory', async () => {
   configure({ stateDir: 'elsewhere' });
 
   daemon.child.kill('SIGHUP');
@@ -121,7 +121,7 @@ it('refuses to reload a changed environment file, because that needs a restart',
   expect(ended).toMatchObject({ exit: 78, err: expect.stringContaining('`environment` has changed') });
 });
 
-it("a configuration reload loads a new job, and later a change to the job's helper file", async () => {
+it("a configuration reload picks up a new job, and a later reload picks up a change to the job's helper file", async () => {
   site.write('jobs/greet.ts', GREET);
   for (const greeting of ['Good evening', 'Good morning']) {
     site.write('jobs/lib/greeting.ts', `export const greeting: string = '${greeting}';`);

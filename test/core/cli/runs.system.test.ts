@@ -28,7 +28,7 @@ function stepOf(run: RunRecord, key: string) {
 }
 
 describe('run', () => {
-  it('does a dry run without --go, and says how to make changes', async () => {
+  it('nightshift run does a dry run if --go is omitted, and explains how to make real changes', async () => {
     const { exit, out, err } = await site.nightshift('run', 'send-ping', '-o', 'times=3');
 
     expect(out).toBe(
@@ -59,7 +59,7 @@ describe('run', () => {
     expect(site.pings()).toEqual(['ping 1', 'ping 2']);
   });
 
-  it('shows the log and the progress with --follow', async () => {
+  it('nightshift run --follow shows the log and the progress of the run', async () => {
     const { out } = await site.nightshift('run', 'send-ping', '--go', '--follow');
 
     expect(out).toMatch(/^\w{3} \d+ \w{3} \d{4}, UTC\n\d\d:\d\d:\d\d {2}rest 1 /m);
@@ -74,7 +74,7 @@ describe('run', () => {
     expect(shown.split('\n').filter((line) => line.startsWith('1 of 2'))).toEqual([]);
   });
 
-  it('prints nothing but the run record with --json', async () => {
+  it('nightshift run --json prints only the run record', async () => {
     const run = await site.json<RunRecord>('run', 'send-ping', '--go', '--follow');
 
     expect(run).toMatchObject({
@@ -87,7 +87,7 @@ describe('run', () => {
     });
   });
 
-  it('passes a run to the running daemon, and log -f follows the run until it ends', async () => {
+  it('nightshift run passes the run to the running daemon, and nightshift log -f follows the run until it ends', async () => {
     const service = await daemon();
 
     const { exit, out } = await site.nightshift('run', 'send-ping', '--go', '-o', 'restMs=1500');
@@ -117,7 +117,7 @@ describe('run', () => {
   });
 
   it.each(['SIGINT', 'SIGTERM'] as const)(
-    'interrupts the run on %s and prints a resume command that works',
+    'the signal %s interrupts the run, and the command prints a working command to resume it',
     async (signal) => {
       const running = site.start('run', 'send-ping', '--go', '-f', '-o', 'restMs=1000');
       await running.says('ping 1 {2}done');
@@ -291,7 +291,7 @@ describe('a run that failed', () => {
 });
 
 describe('freeze, halt and thaw', () => {
-  it('a freeze pauses disruptive steps with a message, and a thaw continues them', async () => {
+  it('a freeze pauses disruptive steps and says so, and the thaw command lets them continue', async () => {
     const frozen = await site.nightshift('freeze', '--reason', 'network works');
     const held = await site.nightshift('run', 'send-ping', '--go');
     const [id = ''] = held.out.split(':');
@@ -343,7 +343,7 @@ describe('stored data', () => {
     expect(await site.json('show', 'send-ping')).toMatchObject({ id: second });
   });
 
-  it('prints JSON for every command with --json', async () => {
+  it('every command prints JSON if --json is given', async () => {
     const id = await site.ping();
 
     expect(await site.json('runs')).toMatchObject([{ id, state: 'succeeded' }]);

@@ -19,7 +19,7 @@ async function daemonBehind(site: Site, behindMs: number): Promise<Engine> {
   });
 }
 
-it('names a daemon that has paused its schedules, and gives the reason', async () => {
+it('names a daemon whose schedules are paused, and gives the reason', async () => {
   const site = await openSite();
   onTestFinished(() => site.close());
   site.write('night.yaml', 'stateDir: state\njobs: { reboot-hypervisors: { schedule: "30 22 * * *" } }\n');

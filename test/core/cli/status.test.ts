@@ -42,7 +42,7 @@ it('shows a freeze at the top of the status, and warns about it in lists and dry
     expect((await site.nightshift(...line.split(' '))).err, line).toMatch(frozen);
 });
 
-it('lists a failed run with the command that shows it', async () => {
+it('nightshift status lists a failed run together with the command that shows its details', async () => {
   const id = await site.ping({ file: '/missing/pings' });
 
   const { out } = await site.nightshift('status');
@@ -53,7 +53,7 @@ it('lists a failed run with the command that shows it', async () => {
   expect(await site.json('status')).toMatchObject({ daemons: 0, running: [], needs: [{ run: id }] });
 });
 
-it('filters runs by time, and by the displayed names of states', async () => {
+it('filters runs by time, and by the state names that users see', async () => {
   const id = await site.ping();
 
   expect(await site.json('runs', '--since', '1h', '--state', 'Succeeded')).toMatchObject([{ id }]);
@@ -70,7 +70,7 @@ it('colours the states of runs without misaligning the columns', () => {
   ]);
 });
 
-it('says first that the maintenance window is closed when a job is started outside the window', () => {
+it('if a job is started outside the maintenance window, the output first says that the window is closed', () => {
   const window = { open: '22:00', startBy: '04:00', backBy: '05:00', days: [...WEEKDAYS], except: [] };
   const config = { timezone: 'UTC', windows: { nightly: window }, jobs: { a: { window: 'nightly' } } };
   const warningAt = (time: string, options = {}) =>

@@ -13,7 +13,7 @@ async function nightshift(...args: readonly string[]): Promise<string> {
 }
 
 describe('nightshift token', () => {
-  it('creates an API token and the matching line of configuration', async () => {
+  it('creates an API token, and prints the line to add to the configuration', async () => {
     const out = await nightshift('token', 'kim', '--may', 'operate');
 
     const token = /ns_[\w-]{43}/.exec(out)?.[0] ?? '';

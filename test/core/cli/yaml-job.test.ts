@@ -61,7 +61,7 @@ it('lists a YAML job with its options like any other job', async () => {
   );
 });
 
-it('shows what a YAML job would do in a dry run, and makes the changes with --go', async () => {
+it('a YAML job only shows what it would do in a dry run, and makes the changes if --go is given', async () => {
   const args = ['-c', 'yaml-job.yaml', 'run', 'leave-word', '-o', 'word=9.10'];
   const dry = await site.nightshift(...args);
   const real = await site.nightshift(...args, '--go');
@@ -98,7 +98,7 @@ it('reports invalid options of a YAML job like those of any other job', async ()
   expect(exit).toBe(2);
 });
 
-it('reports errors in a YAML job together with configuration errors, with file, line and column', async () => {
+it('reports the errors in a YAML job, each with its file, line and column, together with the configuration errors', async () => {
   const { err, exit } = await site.nightshift('check-config', '-c', 'faulty.yaml');
 
   const at = (file: string) => join(site.dir, 'faulty', file);

@@ -111,7 +111,7 @@ describe('the configuration file', () => {
     expect((await readConfig({ env: {}, cwd, jobs })).file).toBe(usual);
   });
 
-  it('allows only dry runs and arms no job if there is no configuration file', async () => {
+  it('allows only dry runs if there is no configuration file', async () => {
     const config = await readConfig({ env: {}, cwd, jobs });
 
     expect(config).toEqual({
@@ -188,7 +188,7 @@ describe('custom jobs', () => {
     ).rejects.toThrow('line 3  jobs.restart-agents.options.bach: unknown option, did you mean `batch`?');
   });
 
-  it('reports custom jobs that cannot be loaded together with the other configuration errors', async () => {
+  it('reports custom jobs that fail to load in the same list as the other configuration errors', async () => {
     const reading = readSite('dryRun: maybe\njobsDir: bad');
 
     await expect(reading).rejects.toThrow(`line 2  jobsDir: ${join(dir, 'bad')} does not exist`);
@@ -257,7 +257,7 @@ jobs:
     expect(config.redis.url?.reveal()).toBe('redis://:hunter2@redis.example.org');
   });
 
-  it('allows a monitoring URL with plain HTTP and no credentials, and stores credentials as secrets', async () => {
+  it('allows a plain HTTP monitoring URL without credentials, and stores monitoring credentials as secrets', async () => {
     const config = await read(
       'prometheus: { url: "http://prom.example.org:9090/p" }\nalertmanager: { url: "https://am", user: ns, password: env:PW, ca: ca.pem }',
       { PW: 's3cret' },
@@ -317,7 +317,7 @@ feeds:
     );
   });
 
-  it('validates custom mail templates and reports errors with line numbers', async () => {
+  it('validates custom mail templates, and gives the line number of each error', async () => {
     await mkdir(join(dir, 'mail'));
     await writeFile(join(dir, 'mail/reboot-consent.txt.liquid'), 'Subject: x\n\n{{ servr }}\n');
     const faults = await read('mailTemplates: mail').then(
@@ -785,7 +785,7 @@ jobs:
     expect(faults).toEqual([`line 1 ${fault}`]);
   });
 
-  it('reports readable errors with line numbers for any content of the configuration file', async () => {
+  it('configuration errors are readable and have line numbers, whatever the file contains', async () => {
     const keys = Object.keys((await configSchema({ env: {}, cwd, jobs, windows: [] })).shape);
     const names = fc.constantFrom(
       'nightly',
@@ -821,7 +821,7 @@ jobs:
     );
   });
 
-  it('reports all invalid job options together, but not missing options, which can be given when a run starts', async () => {
+  it('reports all invalid job options at once, but allows missing options because they can be given when a run starts', async () => {
     const options = '{ limit: 0, limt: 3, colour: red }';
 
     expect(await faultsIn(`jobs:\n  reboot-hypervisors:\n    options: ${options}`)).toEqual([
@@ -1087,7 +1087,7 @@ describe('a secret', () => {
       'line 1 mail: must be a mapping (key: value)',
     ],
   ])(
-    'rejects a secret that is written in the configuration file, without printing it: %s',
+    'rejects a secret that is written directly in the configuration file, and does not print the secret: %s',
     async (_, yaml, fault) => {
       const faults = await faultsIn(yaml);
 

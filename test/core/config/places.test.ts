@@ -31,7 +31,7 @@ describe('the base directories of relative paths', () => {
     ],
     ['the command is run in that folder', '/srv/a.yaml', '/srv', { own: '/srv', earlier: [] }],
   ])(
-    'resolves relative paths from the configuration folder, then from the legacy locations, when %s',
+    'when %s, a relative path is looked up in the configuration folder first and in the legacy locations second',
     (_, file, cwd, bases) => {
       expect(basesOf(file, cwd)).toEqual(bases);
     },
@@ -85,7 +85,7 @@ describe('the state directory', () => {
     ],
   ];
 
-  it.each(table)('chooses the state directory when it finds %s', (_, found, chosen) => {
+  it.each(table)('chooses the right state directory when it finds %s', (_, found, chosen) => {
     expect(chooseState('var', BASES, (path) => found[path] ?? 'nothing')).toEqual(chosen);
   });
 

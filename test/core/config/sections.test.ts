@@ -6,16 +6,24 @@ const WANTED = ['redis', 'stateDir'];
 const BROKEN = 'windows: { nightly: {\n';
 
 it.each([
-  ['after the syntax error', `${BROKEN}stateDir: /state\n`, { stateDir: '/state' }],
+  ['finds a section after the syntax error', `${BROKEN}stateDir: /state\n`, { stateDir: '/state' }],
   [
-    'before the syntax error',
+    'finds a section before the syntax error',
     `# ours\nredis:\n  url: env:R # its URL\n${BROKEN}`,
     { redis: { url: 'env:R' } },
   ],
-  ['after an unclosed quote', 'timezone: "UTC\nredis: { url: /r.sock }', { redis: { url: '/r.sock' } }],
-  ['that was saved on Windows', `\uFEFFstateDir: /state\r\n${BROKEN}`, { stateDir: '/state' }],
-  ['nowhere', `${BROKEN}# redis: { url: /r.sock }\n`, {}],
-])('reads a section of a broken YAML file %s', (_, text, found) => {
+  [
+    'finds a section after an unclosed quote',
+    'timezone: "UTC\nredis: { url: /r.sock }',
+    { redis: { url: '/r.sock' } },
+  ],
+  [
+    'finds a section despite Windows line endings',
+    `\uFEFFstateDir: /state\r\n${BROKEN}`,
+    { stateDir: '/state' },
+  ],
+  ['ignores a section that is commented out', `${BROKEN}# redis: { url: /r.sock }\n`, {}],
+])('when a YAML file is broken, the reader %s', (_, text, found) => {
   expect(readSections(text, WANTED)).toMatchObject(found);
 });
 

@@ -12,7 +12,7 @@ it.each([
   ['armed jobs in dry-run mode', { ...ARMED, dryRun: true }, 0],
   ['no armed job', { jobs: { ping: { armed: false } } }, 0],
 ])(
-  'warns about missing monitoring only if jobs are armed and nothing monitors the daemon: %s',
+  'warns about missing monitoring only if jobs may make changes and nothing monitors the daemon: %s',
   (_, settings, count) => {
     expect(warningsOf(settings)).toHaveLength(count);
   },

@@ -82,7 +82,7 @@ describe('a private CA', () => {
 });
 
 describe('a secret in a file', () => {
-  it('reloads a secret when its file changes, keeps it while the file is empty or missing, and never logs it', async () => {
+  it('reloads a secret when its file changes, keeps the old value while the file is empty or missing, and never logs the secret', async () => {
     const { url, requests } = await startWebServer({ body: '{"items":[]}' });
     const token = write('token', 'first\n');
     const { ctx, redact } = await open({ kubernetes: { url, token: `file:${token}` } });

@@ -62,7 +62,7 @@ describe('signing in', () => {
       expect((await server.ask(path, { token: null })).status, path).toBe(401);
   });
 
-  it('the sign-in page rejects an unknown token without echoing it, and redirects to the requested page after a valid token', async () => {
+  it('the sign-in page rejects an unknown token without displaying it, and redirects to the requested page if the token is valid', async () => {
     const refused = await (await new ConsoleClient(server.url).open('/runs?job=mine')).press('Sign in', {
       token: 'mistyped',
     });
@@ -170,7 +170,7 @@ describe('a session', () => {
     expect((await page.press('Sign in', { token: OPERATE })).text).toContain('Type mine to confirm');
   });
 
-  it('does not accept a console session for the API, and never reveals its secret or token through the API', async () => {
+  it("the API does not accept a web console session, and never reveals the session's secret or token", async () => {
     const client = await signedIn(OPERATE);
     expect((await client.open('/api/v1/runs')).status).toBe(401);
     const { text } = await server.ask('/api/v1/sessions');
@@ -185,7 +185,7 @@ describe('a change', () => {
     [{}, { origin: 'https://other.example' }],
     [{}, { 'sec-fetch-site': 'same-site' }],
   ])(
-    'the web console rejects a forged form submission with the fields %j and the headers %j',
+    'the web console rejects a forged form submission that has the fields %j and the headers %j',
     async (fields, headers) => {
       const form = await (await signedIn(OPERATE)).open('/do/freeze');
       expect((await form.press('Pause all work', fields, headers)).status).toBe(403);
@@ -193,7 +193,7 @@ describe('a change', () => {
     },
   );
 
-  it('the web console shows pages with Basic authentication, but accepts no changes', async () => {
+  it('with Basic authentication, the web console shows pages but accepts no changes', async () => {
     const client = new ConsoleClient(server.url);
     expect((await server.ask('/', { token: null })).headers.get('www-authenticate')).toMatch(/^Basic /);
     expect((await client.open('/read-only')).headers.get('www-authenticate')).toMatch(/^Basic /);
@@ -217,7 +217,7 @@ describe('a change', () => {
     }
   });
 
-  it('does not let a user who may run only specific jobs set the commands of a built-in job', async () => {
+  it('a user who may run only specific jobs cannot set the commands that a built-in job executes', async () => {
     const start = (job: string, options: object, token = LIMITED) =>
       server.ask(`/api/v1/jobs/${job}/runs`, { method: 'POST', token, body: { options } });
     const command = { nextKernel: 'uname -r' };
@@ -233,7 +233,7 @@ describe('a change', () => {
     expect((await pat.open(`/do/start?job=reboot-hypervisors&preview=${String(json.id)}`)).status).toBe(403);
   });
 
-  it('limits changes through the API to the jobs that the token allows', async () => {
+  it('an API token can make changes only to the jobs that it is allowed to operate', async () => {
     const ask = (path: string, method = 'POST') => server.ask(path, { method, token: LIMITED });
     const { paths } = (await server.ask('/api/openapi.json')).json as { paths: Record<string, object> };
     // A webhook gets its job from the configuration, so the tests of webhooks cover its permission.

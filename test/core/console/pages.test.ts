@@ -156,7 +156,7 @@ describe('the pages', () => {
     expect(await kim.open(path)).toMatchObject({ status: 404, text: expect.stringContaining(hint) });
   });
 
-  it('shows a read-only user what needs attention, and says who can act instead of showing buttons', async () => {
+  it('the web console shows a read-only user what needs attention and who can act on it, but no action buttons', async () => {
     const { text, html } = await (await ConsoleClient.signedIn(server.url, READ)).open('/');
     expect(text).toMatch(
       /2 items need attention.*May db-1 stop\?.*If nobody acts by .*with the answer "no".*Only kim can make changes.*Nova is down/,
@@ -169,7 +169,7 @@ describe('the pages', () => {
     ['/jobs/campaign', true],
     ['/hypervisors/hv07', true],
     ['/jobs/plans', false],
-  ])('shows an open question on %s: %s', async (path, isShown) => {
+  ])("decides whether the page %s shows a run's unanswered question: %s", async (path, isShown) => {
     expect((await kim.open(path)).text.includes('If nobody acts by')).toBe(isShown);
   });
 
@@ -182,14 +182,14 @@ describe('the pages', () => {
     expect((await kim.open('/runs.csv')).html).toContain(`"'=3 needed it`);
   });
 
-  it('counts the open findings by project, and redirects old bookmarks to the list of findings', async () => {
+  it('counts the open vulnerability findings per project, and redirects old bookmarks to the list of findings', async () => {
     const overview = await kim.open('/compliance');
 
     expect((await overview.follow('alpha')).text).toContain('Findings in project');
     expect((await kim.open('/compliance?state=overdue')).path).toBe('/compliance/findings?state=overdue');
   });
 
-  it('searches and downloads the log of a run together with its child runs', async () => {
+  it('searches and downloads the log of a run, including the logs of its child runs', async () => {
     const [, log = ''] = (await kim.open(`/runs/${campaign}?q=nova`)).text.split('Only warnings and errors');
     expect(log).toMatch(/hv08 .*Nova is down/);
     expect(log).not.toContain('saw');
@@ -215,7 +215,7 @@ describe('starting a job', () => {
     expect(html).toMatch(/aria-invalid="true" type="text" value="many".*value="\[a\]"/s);
   });
 
-  it('starts one run per preview, however often the button is pressed', async () => {
+  it('the web console starts only one run from a preview, no matter how often the start button is pressed', async () => {
     const before = await realRuns();
     const page = await preview({ 'options.hosts': '[9.10, b]' });
     const forms = [await page.follow('Start…'), await page.follow('Start…')];
@@ -237,7 +237,7 @@ describe('starting a job', () => {
     expect(await realRuns()).toBe(before);
   });
 
-  it("requires typing the job's name to start it with a higher limit than the configured limit", async () => {
+  it("a user must type the job's name to start the job with a limit above the configured one", async () => {
     const refused = await (await (await preview({ 'options.limit': '6' })).follow('Start…')).press(
       'Plan the night',
       { typed: 'yes' },
@@ -246,7 +246,7 @@ describe('starting a job', () => {
     expect((await refused.press('Plan the night', { typed: 'plans' })).text).toContain('The run has started');
   });
 
-  it('refuses to start a job from a preview that is older than 15 minutes, or a job that is not armed', async () => {
+  it('refuses to start a job if its preview is older than 15 minutes or the job is not allowed to make changes', async () => {
     const form = await (await preview()).follow('Start…');
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 16 * 60_000 });
     const late = await form.press('Plan the night').finally(() => vi.useRealTimers());
@@ -290,7 +290,7 @@ describe('the forms', () => {
     expect((await server.engine.control.mode()).mode).toBe('');
   });
 
-  it('tells a user who answers too late whose answer was recorded', async () => {
+  it('if a user answers a question too late, the web console says whose answer was recorded', async () => {
     const id = await run('asks', 'waiting');
     const form = await (await kim.open(`/runs/${id}`)).follow('Yes…');
     await server.engine.control.approve(id, { key: 'count', answer: 'no', by: 'lee', why: 'too late' });
@@ -299,7 +299,7 @@ describe('the forms', () => {
     );
   });
 
-  it('accepts an answer to a question that version 0.1.0 stored', async () => {
+  it('accepts an answer to a question that was stored by version 0.1.0', async () => {
     const id = await run('asks', 'waiting');
     const redis = server.testBed.redis.connect();
     await redis.hdel(`{nightshift}:run:${id}`, 'questions').finally(() => redis.disconnect());
@@ -332,7 +332,7 @@ describe('the forms', () => {
     ['asks', 'waiting', 'Kill…', 'Kill this run', { typed: 'asks' }, 'cancelled'],
     ['reboot-hypervisors', 'waiting', 'Stop…', 'Stop this run', { when: 'now' }, 'cancelled'],
   ])(
-    'the web console controls a run of %s that is %s with the button %s',
+    'when a run of %s is %s, the web console can control it with the button %s',
     async (job, before, link, button, fields, after) => {
       const id = await run(job, before);
       await confirm(`/runs/${id}`, link, button, fields);
@@ -358,20 +358,20 @@ describe('the forms', () => {
   it.each([
     ['/hypervisors/hv07', 'Claim…', 'Claim hv07', /Claimedby kim until/],
     ['/jobs/plans', 'Pause the schedule…', 'Pause the schedule', /Pausedby kim/],
-  ])('lets a user on %s undo %s with one click', async (path, link, button, shown) => {
+  ])('on the page %s, a user can undo the action "%s" with one click', async (path, link, button, shown) => {
     const done = await confirm(path, link, button);
     expect(done.text).toMatch(shown);
     expect((await done.press('Undo')).text).not.toMatch(shown);
   });
 
-  it('shows on the card of a failed hypervisor who has claimed it', async () => {
+  it('the card of a failed hypervisor shows which operator has claimed it', async () => {
     await put(LAST_SEEN, 'hv09', { at: AT, up: true, aggregates: [], servers: 0 });
     await put(REBOOTS, 'hv09', { at: AT, verdict: 'failed', why: 'it did not come back', run: 'old~1' });
     const { text } = await confirm('/hypervisors/hv09', 'Claim…', 'Claim hv09', { reason: 'on my way' });
     expect(text).toMatch(/It did not come back\.\s*Claimed by kim: on my way/);
   });
 
-  it('records changes to breakers, exemptions, replies, addresses, releases and personal data in the audit log', async () => {
+  it('the audit log records changes to circuit breakers, exemptions, replies, addresses, releases and personal data', async () => {
     await put(BREAKERS, 'reboots', { state: 'open', since: AT, why: 'two failed' });
     await put(MAINTENANCES, 'hv07', {
       hypervisor: 'hv07',
@@ -422,7 +422,7 @@ describe('the forms', () => {
     expect((await page.press('Dark', { theme: 'dark' })).html).toContain('data-theme="dark"');
   });
 
-  it('lets an operator sign in after Redis has lost its data, and accept the loss', async () => {
+  it('after Redis has lost its data, an operator can sign in and accept the loss', async () => {
     const redis = server.testBed.redis.connect();
     await redis.flushall().finally(() => redis.disconnect());
     await expect.poll(() => server.engine.doubt).toMatch(/flushed|empty/);

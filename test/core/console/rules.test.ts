@@ -42,7 +42,7 @@ it.each([
   ['/ops/runs', '/runs'],
   ['/runs', '/runs'],
   ['/opsx', '/opsx'],
-])('routes %s below the base path /ops as %s', (url, routed) => {
+])('with the base path /ops, the URL %s is routed to %s', (url, routed) => {
   expect(withoutBasePath(url, '/ops')).toBe(routed);
 });
 
@@ -71,9 +71,12 @@ describe('runs', () => {
     ['hv07: given back, db-1 did not move.', 'held', 'returned to service'],
     ['hv07: held, it is claimed.', 'skipped', 'skipped'],
     ['3 needed a reboot: 1 held, 2 done.', 'done', 'succeeded'],
-  ])('gives a run from an earlier release with the headline "%s" the badge %s', (headline, tone, word) => {
-    expect(runBadge({ ...run, headline })).toEqual({ tone, word });
-  });
+  ])(
+    'a run that an earlier release stored with the headline "%s" gets the badge %s',
+    (headline, tone, word) => {
+      expect(runBadge({ ...run, headline })).toEqual({ tone, word });
+    },
+  );
 
   it.each([
     ['given back', 'Returned to service without a reboot.', 'held'],
@@ -100,7 +103,7 @@ describe('runs', () => {
   it.each([
     [3, '1 rebooted, 1 failed, 1 not rebooted, 1 in progress, 2 remaining'],
     [1, '1 rebooted, 1 failed, 1 in progress, 3 remaining'],
-  ])('shows the progress of a campaign that has finished %i of 6 hypervisors as %s', (done, shown) => {
+  ])('when a campaign has finished %i of 6 hypervisors, its progress is shown as %s', (done, shown) => {
     const fleet = [
       { run: `${run.id}~hv01`, state: 'failed', tone: 'failed', word: 'failed' },
       { run: `${run.id}~hv02`, state: 'in-progress', tone: 'running', word: 'in progress' },
@@ -160,7 +163,7 @@ describe('permissions', () => {
     [['audit', 'a', 'b'], { operate: ['x', 'y'] }],
     [['ops'], 'operate'],
     [['a', 'ops'], { operate: ['*', ...groups.a.operate] }],
-  ])('gives a user in the groups %j the permission %j', (member, may) => {
+  ])('a user in the groups %j gets the permission %j', (member, may) => {
     expect(permissionOfGroups(member, groups)).toEqual(may);
   });
 
@@ -169,9 +172,12 @@ describe('permissions', () => {
     ['/api/v1/runs/:id/cancel', { id: 'x~1~child' }, 'x'],
     ['/api/v1/runs/:id/cancel', { id: 'x' }, undefined],
     ['/api/v1/replies/:id/accept', { id: 'x~1' }, undefined],
-  ])('checks the request %s with %j against the permission for the job %s', (route, params, job) => {
-    expect(jobOfRoute(route, params)).toBe(job);
-  });
+  ])(
+    'a request to the route %s with the parameters %j needs the permission for the job %s',
+    (route, params, job) => {
+      expect(jobOfRoute(route, params)).toBe(job);
+    },
+  );
 
   it.each([
     [
@@ -185,7 +191,7 @@ describe('permissions', () => {
     [{ user: 'kim', 'realm.roles': 'devops' }, { refused: expect.stringContaining('none of the groups') }],
     [{ user: 'kim', realm: null }, { refused: expect.stringContaining('http.oidc.groupsClaim') }],
     [{ 'realm.roles': ['ops'] }, { refused: expect.stringContaining('http.oidc.nameClaim') }],
-  ])("derives a user's permissions from the claims %j", (claims, person) => {
+  ])("derives a user's permissions from the OpenID Connect claims %j", (claims, person) => {
     expect(personOf(claims, { nameClaim: 'user', groupsClaim: 'realm.roles', groups })).toEqual(person);
   });
 
@@ -214,7 +220,7 @@ describe('two previews', () => {
     ['planned in 412 ms at 22:01 UTC', 'planned in 1.2 s at 22:02 UTC'],
     ['done in ~59 min', 'done in ~1 h 2 min'],
     ['as of 2026-11-24T22:00:00.000Z, see job~1', 'as of 2026-11-24T22:00:09.123Z, see job~2'],
-  ])('treats previews with "%s" and "%s" as equal', (before, after) => {
+  ])('treats a job preview that says "%s" as equal to one that says "%s"', (before, after) => {
     expect(changesBetween(plan('job~1', before), plan('job~2', after))).toBeUndefined();
   });
 
@@ -223,14 +229,14 @@ describe('two previews', () => {
     ['2 hypervisors', '3 hypervisors'],
     ['to fd00::10:11', 'to fd00::10:12'],
     ['to 10.0.0.11:22', 'to 10.0.0.12:22'],
-  ])('treats previews with "%s" and "%s" as different', (before, after) => {
+  ])('treats a job preview that says "%s" as different from one that says "%s"', (before, after) => {
     expect(changesBetween(plan('job~1', before), plan('job~2', after))).toEqual({
       added: [after],
       removed: [before],
     });
   });
 
-  it('treats two previews as different if a line occurs more often or the job has changed', () => {
+  it('treats two job previews as different if one repeats a line more often or the job has changed', () => {
     const before = plan('job~1', 'stop web');
     expect(changesBetween(before, plan('job~2', 'stop web', 'stop web'))?.added).toEqual(['stop web']);
     expect(changesBetween(before, { ...before, definition: '2' })?.added).toEqual(['Version of the job: 2']);

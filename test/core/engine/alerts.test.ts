@@ -115,7 +115,7 @@ describe('a job that fails', () => {
     });
   });
 
-  it('sends reminders about a failing job after one, two and four days, and then weekly', async () => {
+  it('sends reminders about a failing job after one, two and four days, and weekly after that', async () => {
     const { engine } = await alertingEngine();
     await have(engine, 'failed');
     const days = [];
@@ -166,7 +166,7 @@ describe('a job that fails', () => {
     ['before', 'settle-alert'],
     ['after', 'settle-alert'],
   ] as const)(
-    'reports a failing job once, even if the process dies just %s it sends the mail "%s"',
+    'reports a failing job only once, even if the process dies just %s the Redis script "%s"',
     async (when, script) => {
       const dying = await alertingEngine({
         deathAt: (point) => point.when === when && point.script === script,
@@ -198,7 +198,7 @@ describe('a job that fails', () => {
     expect(told().map(({ job }) => job)).toEqual(jobs);
   });
 
-  it('an alert that cannot be formatted blocks no other mail, and a newer version sends it later', async () => {
+  it('an alert that cannot be formatted blocks no other mail, and is sent later by a newer version of Nightshift', async () => {
     const { engine: old } = await alertingEngine({
       alertMail: (alert) => {
         if (alert.job === 'try') throw new Error('no words');
@@ -270,7 +270,7 @@ describe('runs that raise no alert', () => {
     expect(told().map(({ kind }) => kind)).toEqual(['failing']);
   });
 
-  it('sends no alert for a child run that its parent waits for, but does for an independent child run', async () => {
+  it('sends an alert for an independent child run, but not for a child run whose parent waits for it', async () => {
     const { engine } = await alertingEngine();
     await engine.start();
     broken.add('bad');
@@ -348,7 +348,7 @@ describe('an outage', () => {
   const start = new Date('2027-01-01T00:00:30Z').getTime();
   const minute = (n: number): Date => new Date(start + n * 60_000);
 
-  it('reports an outage once with all missed runs, even if ten engines restart at the same time', async () => {
+  it('sends one outage alert that lists all missed runs, even if ten engines restart at the same time', async () => {
     const schedules = [minutely];
     const daemons = await Promise.all(Array.from({ length: 10 }, () => alertingEngine({ schedules })));
     const tick = (n: number) => Promise.all(daemons.map(({ engine }) => engine.cron.tick(minute(n))));
@@ -363,7 +363,7 @@ describe('an outage', () => {
     ]);
   });
 
-  it('the outage alert says whether the latest missed run is started late', async () => {
+  it('the outage alert says whether the most recent missed run is started belatedly', async () => {
     const { engine } = await alertingEngine({ schedules: [{ ...minutely, catchUp: 'last' }] });
     for (const n of [0, 5, 6, 20]) await engine.cron.tick(minute(n));
     await engine.sendMails();
@@ -441,7 +441,7 @@ describe('a run that waits', () => {
     expect(ofRun()).toHaveLength(2);
   });
 
-  it('does not report a waiting run that is within its limit, is not due to end yet, or only has an overdue child run', async () => {
+  it('sends no alert for a waiting run if it is within its time limit, its wait is not due to end yet, or only its child run is overdue', async () => {
     const engine = await daemon();
     await waiting(engine, 'holds', 0);
     const quiet = [await waiting(engine, 'queues', 23), await waiting(engine, 'until', 200)];

@@ -92,7 +92,7 @@ describe('a job that declares its change', () => {
     ['adding a step for new runs only', skipsNewStep, []],
     ['adding a step for all runs', after((ctx) => act(ctx, 'new', { ...ONCE, added: true })), ['new']],
     ['a new read step', after((ctx) => act(ctx, 'new', { effect: 'read' })), ['new']],
-  ])('a job that declares a change to its code continues an older run after %s', async (_, job, more) => {
+  ])('after %s, an older run continues if its job declares the code change', async (_, job, more) => {
     await begin();
 
     expect(await (await engineWith(job)).work(ID)).toBe('succeeded');
@@ -100,7 +100,7 @@ describe('a job that declares its change', () => {
     expect(done).toEqual(['prepare', ...more, 'finish', 'clean up']);
   });
 
-  it('a run that starts after a step was added to its job executes that step in every replay', async () => {
+  it('if a step was added to a job before a run started, every replay of that run includes the step', async () => {
     expect(await (await begin(skipsNewStep)).work(ID)).toBe('succeeded');
     expect(done).toEqual(['new', ...ALL]);
   });
@@ -114,7 +114,7 @@ describe('a job with an undeclared change', () => {
     ['changed an effect', 'no', OTHER_EFFECT, 'prepare', ['prepare'], 'result of prepare'],
     ['removed a step', 'no', preparing(async () => 'nothing'), 'finish', [], 'nothing'],
   ] as const)(
-    'if a job %s without declaring it, the run stops before making changes and continues after the answer %s',
+    'if a job %s without declaring the change, its run stops before making changes, and continues after the answer %s',
     async (_, happened, job, step, more, result) => {
       await begin();
       const engine = await engineWith(job);
@@ -130,7 +130,7 @@ describe('a job with an undeclared change', () => {
     },
   );
 
-  it('asks about a renamed step even if an earlier new step was already approved', async () => {
+  it('asks an operator about a renamed step, even if a newly added step before it was already approved', async () => {
     await begin();
     const engine = await engineWith(preparing((ctx) => act(ctx, 'new').then(() => act(ctx, 'make ready'))));
     await engine.work(ID);
@@ -140,7 +140,7 @@ describe('a job with an undeclared change', () => {
     expect(done).toEqual(['prepare', 'new']);
   });
 
-  it('a run that stopped at an undeclared change continues when the job is restored and the run is resumed', async () => {
+  it("a run that stopped because of an undeclared job change can be resumed after the job's code is restored", async () => {
     const original = await begin();
     await (await engineWith(RENAMED)).work(ID);
     await original.control.resume(ID, KIM);
@@ -149,7 +149,7 @@ describe('a job with an undeclared change', () => {
     expect(done).toEqual(ALL);
   });
 
-  it('a cancelled run of a changed job cleans up once an operator has decided about the step', async () => {
+  it('a cancelled run whose job has changed cleans up after an operator has decided about the changed step', async () => {
     await begin();
     const engine = await engineWith(RENAMED);
     await engine.control.cancel(ID, KIM);
@@ -174,7 +174,7 @@ describe('a job with an undeclared change', () => {
     ['succeeded', async () => {}],
     ['failed', () => Promise.reject(new Error('broken'))],
   ])(
-    'asks an operator once before a run of a changed job ends as %s without reaching a recorded step',
+    'asks an operator once if a changed job would end its run as %s without reaching a previously recorded step',
     async (state, run) => {
       await begin();
       const engine = await engineWith(jobOf(run));
@@ -209,7 +209,7 @@ describe('the options of a waiting run', () => {
     .prefault('a');
   const nested = (n: number) => z.object({ n: z.int().default(n) }).prefault({});
 
-  it('a waiting run keeps its option defaults, gains new options and drops removed ones', async () => {
+  it("when a job's options change, a waiting run keeps its old defaults, gains the new options and drops the removed ones", async () => {
     await begin(taking({ n: z.int().default(1), inner: nested(1), gone: z.int().default(1), text }));
     const engine = await engineWith(
       taking({ n: z.int().default(2), inner: nested(2), added: z.int().default(2), text }),
@@ -277,17 +277,20 @@ describe('an older daemon', () => {
     expect(await older.work(ID)).toBe('cancelled');
   });
 
-  it.each(['state', 'effect'])('an older daemon stops at a step with an unknown %s', async (field) => {
-    const engine = await begin();
-    const record = JSON.parse((await redis.hget(`${HASH}:journal`, 'prepare')) ?? '') as object;
-    await redis.hset(`${HASH}:journal`, 'prepare', JSON.stringify({ ...record, [field]: 'undone' }));
+  it.each(['state', 'effect'])(
+    'an older daemon stops a run at a step whose %s it does not recognize',
+    async (field) => {
+      const engine = await begin();
+      const record = JSON.parse((await redis.hget(`${HASH}:journal`, 'prepare')) ?? '') as object;
+      await redis.hset(`${HASH}:journal`, 'prepare', JSON.stringify({ ...record, [field]: 'undone' }));
 
-    expect(await engine.work(ID)).toBe('waiting');
-    expect((await engine.runs.get(ID))?.waiting?.for).toBe(
-      `a newer version of Nightshift that supports the ${field} "undone" of step "prepare"`,
-    );
-    expect(done).toEqual(['prepare']);
-  });
+      expect(await engine.work(ID)).toBe('waiting');
+      expect((await engine.runs.get(ID))?.waiting?.for).toBe(
+        `a newer version of Nightshift that supports the ${field} "undone" of step "prepare"`,
+      );
+      expect(done).toEqual(['prepare']);
+    },
+  );
 
   it('an older daemon does not touch a run with an unknown state', async () => {
     const engine = await begin();

@@ -90,7 +90,7 @@ describe('the clock of a daemon', () => {
   );
 
   it.each([90_000, -300_000])(
-    'a daemon whose clock is off by %i ms starts no scheduled runs, and is reported until the clock is corrected',
+    'a daemon whose clock is off by %i ms starts no scheduled runs, and is reported as faulty until its clock is corrected',
     async (aheadMs) => {
       const clock = clockAhead(aheadMs);
       const wrong = await testBed.engine(jobs, { schedules: [MINUTELY], clock });
@@ -114,7 +114,7 @@ describe('the clock of a daemon', () => {
     },
   );
 
-  it('stops reporting a wrong clock once its daemon has stopped', async () => {
+  it("stops reporting a daemon's wrong clock after that daemon has stopped", async () => {
     const wrong = await testBed.engine(jobs, { schedules: [MINUTELY], clock: clockAhead(90_000) });
     const right = await testBed.engine(jobs);
     await wrong.engine.start();
@@ -182,7 +182,7 @@ describe('daemons whose clocks differ', () => {
     { ahead: 'five hours', aheadMs: 300 * MINUTE_MS },
     { ahead: 'a year', aheadMs: 365 * 1440 * MINUTE_MS },
   ])(
-    'daemons still create scheduled runs after all clocks were $ahead ahead for a while',
+    'daemons still create scheduled runs after all their clocks were temporarily ahead by $ahead',
     async ({ aheadMs }) => {
       const { engine } = await testBed.engine(jobs, { schedules: [MINUTELY] });
       const start = Date.parse('2027-03-28T00:00:30Z');
@@ -281,20 +281,23 @@ describe("Redis's clock", () => {
   it.each([
     { first: 'a reconciliation', timings: { renewMs: 75, reconcileMs: 10 } },
     { first: 'a renewal of the lease', timings: { renewMs: 10, reconcileMs: HOUR_MS } },
-  ])('no run ends when the Redis clock jumps forward by hours and $first comes next', async ({ timings }) => {
-    const { id, finish } = await runInStep(timings);
+  ])(
+    'no run is ended when the Redis clock jumps forward by hours and the next event is $first',
+    async ({ timings }) => {
+      const { id, finish } = await runInStep(timings);
 
-    await set(HOURS_MS);
-    const redis = testBed.redis.connect();
-    const leases = new Set<string | null>();
-    await eventually('eight renewals', async () => {
-      leases.add(await redis.hget(`{nightshift}:run:${id}`, 'leaseUntil'));
-      return leases.size > 8 || leases.has(null);
-    });
-    redis.disconnect();
+      await set(HOURS_MS);
+      const redis = testBed.redis.connect();
+      const leases = new Set<string | null>();
+      await eventually('eight renewals', async () => {
+        leases.add(await redis.hget(`{nightshift}:run:${id}`, 'leaseUntil'));
+        return leases.size > 8 || leases.has(null);
+      });
+      redis.disconnect();
 
-    expect(await finish()).toMatchObject({ state: 'succeeded', claims: 1 });
-  });
+      expect(await finish()).toMatchObject({ state: 'succeeded', claims: 1 });
+    },
+  );
 
   it('no run is taken from a healthy daemon when the Redis clock jumps forward by hours', async () => {
     const { works, id, finish } = await runInStep({ renewMs: HOUR_MS, reconcileMs: HOUR_MS });

@@ -127,7 +127,7 @@ describe('a mail in the outbox', () => {
     expect(await dueIn(id)).toBeUndefined();
   });
 
-  it('an engine that was suspended for too long leaves its mail to other engines', async () => {
+  it('an engine that was suspended for too long lets other engines send the mail that it had claimed', async () => {
     const sent: string[] = [];
     const taken = gate();
     const thawed = gate();
@@ -195,7 +195,7 @@ describe('a mail in the outbox', () => {
     expect(await stateOf(id)).toBe('refused: greylisted');
   });
 
-  it('sends a mail with an unknown outcome at most twice, however often it was deferred before', async () => {
+  it('sends a mail at most twice if its delivery cannot be confirmed, no matter how often it was deferred before', async () => {
     let tries = 0;
     const outcomes = ['not sent', 'not sent', 'unknown', 'not sent', 'unknown', 'unknown'] as const;
     const engine = await sender(() => {
@@ -215,7 +215,7 @@ describe('a mail in the outbox', () => {
     expect(await dueIn(id)).toBeUndefined();
   });
 
-  it('waits ten minutes before retrying a mail with an unknown outcome', async () => {
+  it('waits ten minutes before resending a mail whose delivery could not be confirmed', async () => {
     const engine = await sender(() =>
       Promise.reject(new MailError('the line went dead', { retryable: true, outcome: 'unknown' })),
     );
@@ -319,7 +319,7 @@ describe('a mail in the outbox', () => {
     expect(posted).toEqual(['webhook:operators']);
   });
 
-  it('retries a mail only for the remaining recipients, from any process, and records which recipients were refused', async () => {
+  it('any process retries a mail only for the remaining recipients, and records which recipients were refused', async () => {
     const asked: (readonly string[])[] = [];
     const answers = [
       new MailError('ann has it, bob is refused, eve is put off', {
@@ -361,7 +361,7 @@ describe('a mail in the outbox', () => {
     ]);
   });
 
-  it('sends a mail with an explicit id only once, even from several runs, and threads it with earlier mails', async () => {
+  it('sends a mail that has an explicit ID only once, even if several runs request it, and puts it in one thread with earlier mails', async () => {
     const notice = jobOf(async (ctx) => {
       await ctx.mail('alice', {
         to: ['alice@example.org'],

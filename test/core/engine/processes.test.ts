@@ -87,7 +87,7 @@ describe('daemons in separate processes', () => {
     await control.control.decide(run, { step, happened, ...KIM });
   }
 
-  it('daemons that are killed at random complete every step, and repeat no `once` or `verify` step', async () => {
+  it('daemons that are killed at random still complete every step, and never repeat a step of the type `once` or `verify`', async () => {
     const kills = 20;
     const runs = await Promise.all([1, 2, 3, 4].map(() => create({ steps: 40, stepMs: 120 })));
     await daemon(QUICK);
@@ -220,7 +220,7 @@ describe('daemons in separate processes', () => {
     expect((await control.runs.get(run))?.claims).toBe(2);
   });
 
-  it('a daemon finishes a `once` step before shutting down, and accepts no new runs meanwhile', async () => {
+  it('a daemon that is shutting down finishes a non-repeatable (`once`) step, and accepts no new runs meanwhile', async () => {
     await Promise.all([daemon({}), daemon({})]);
     const run = await create({ steps: 2, stepMs: 3000, effects: ['once'] });
     await eventually('the first step', async () => (await control.runs.get(run))?.steps.length === 1);

@@ -74,7 +74,7 @@ describe('a run that crashes its daemons', () => {
     await eventually('another run', async () => (await control.runs.state(other)) === 'succeeded');
   });
 
-  it('a quarantined run continues where it stopped when it is resumed after the fix', async () => {
+  it('a quarantined run continues where it stopped when it is resumed after its job was fixed', async () => {
     const run = await control.create({ job: 'poison', ...CLI });
     await feed(run);
     appendFileSync(world, 'cured\n');

@@ -81,7 +81,7 @@ describe.concurrent('a run during a Redis outage', () => {
     { how: 'restarted', at: 'in a step', awayMs: 2300 },
     { how: 'restarted', at: 'at the end', awayMs: 2300 },
   ])(
-    'repeats only the step in progress when Redis is $how $at for $awayMs ms, with leases of 300 ms',
+    'with 300 ms leases, only the step in progress is repeated when Redis is $how $at for $awayMs ms',
     async (trouble) => {
       const server = await redisServer();
       try {
@@ -102,7 +102,7 @@ describe.concurrent('a run during a Redis outage', () => {
     { how: 'restarted', at: 'in a step', awayMs: 45_000 },
     { how: 'restarted', at: 'at the end', awayMs: 45_000 },
   ])(
-    'repeats only a step that outlasts its lease when Redis is $how $at for $awayMs ms, with the default timings',
+    'with the default timings, a step is repeated only if it outlasts its lease when Redis is $how $at for $awayMs ms',
     async (trouble) => {
       const server = await redisServer();
       try {
@@ -116,7 +116,7 @@ describe.concurrent('a run during a Redis outage', () => {
     },
   );
 
-  it.concurrent('refuses to start a run, with a clear message, if Redis has never responded', async () => {
+  it.concurrent('if Redis has never responded, starting a run fails with a clear message', async () => {
     const nowhere = { url: 'redis://kim:p@ss@127.0.0.1:1', stateDir: '/nowhere', onError: () => {} };
 
     await expect(openRedis(nowhere)).rejects.toThrow(

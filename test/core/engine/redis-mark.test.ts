@@ -51,14 +51,14 @@ describe('the Redis write counter in the state directory', () => {
     expect(mark()).toEqual({ epoch: 'one', seq: 101 });
   });
 
-  it('the stored write count is reset after accept-redis, even to a lower value', () => {
+  it('the accept-redis command resets the stored Redis write count, even to a lower value', () => {
     trusting('one', 100);
     trusting('two', 3);
 
     expect(mark()).toEqual({ epoch: 'two', seq: 3 });
   });
 
-  it('the stored write count never decreases when several processes update it at the same time', async () => {
+  it('the stored Redis write count never decreases when several processes update it at the same time', async () => {
     trusting('one', 1);
     const savers = [300, 1000, 600].map(saver);
     const seen: number[] = [];
@@ -76,7 +76,7 @@ describe('the Redis write counter in the state directory', () => {
   it.each([
     ['long ago', 0],
     ['before the clock was put back', Date.now() / 1000 + 3600],
-  ])('updates the stored write count even if another process died while updating it, %s', (_, at) => {
+  ])('updates the stored Redis write count even if another process died during an update %s', (_, at) => {
     trusting('one', 1);
     closeSync(openSync(`${file}.lock`, 'wx'));
     utimesSync(`${file}.lock`, at, at);

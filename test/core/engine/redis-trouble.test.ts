@@ -52,7 +52,7 @@ describe('a Redis that has lost data', () => {
     return eventually('doubt', async () => engine.doubt);
   }
 
-  it('notices a flushed Redis during a run, and stops all work until an operator accepts the loss', async () => {
+  it('notices during a run that Redis was flushed, and stops all work until an operator accepts the data loss', async () => {
     const here = await machine('here');
     const there = await machine('there');
     for (const engine of [here, there]) await engine.start();
@@ -121,7 +121,7 @@ describe('a Redis that has lost data', () => {
     expect(did).toEqual(['one', 'two', 'two', 'three']);
   });
 
-  it('accepts a Redis data loss only once if the response is lost, so that the next data loss is noticed', async () => {
+  it('if the response to accept-redis is lost and the request is repeated, the next Redis data loss is still noticed', async () => {
     const redis = testBed.redis.connect();
     const { engine } = await testBed.engine(
       { try: jobOf(async () => {}) },
@@ -147,7 +147,7 @@ describe('a Redis that has lost data', () => {
     redis.disconnect();
   });
 
-  it('after a restore, starts no queued or scheduled run that may already have run since the backup', async () => {
+  it('after Redis is restored from a backup, starts no queued or scheduled run that may have been executed since the backup', async () => {
     const redis = testBed.redis.connect();
     const twoHoursAgo = new Date(Date.now() - 2 * 3_600_000);
     const cron = `0 ${twoHoursAgo.getUTCHours()} * * *`;
@@ -174,7 +174,7 @@ describe('a Redis that has lost data', () => {
     redis.disconnect();
   });
 
-  it('after a data loss, frees the concurrency slots of runs that wait for an operator', async () => {
+  it('after Redis has lost data, frees the concurrency slots of runs that wait for an operator', async () => {
     const redis = testBed.redis.connect();
     const job = jobOf(async (ctx) => {
       await ctx.slot('drains', 1, 'drains');
@@ -197,7 +197,7 @@ describe('a Redis that has lost data', () => {
     redis.disconnect();
   });
 
-  it('reports lost Redis data and a damaged redis-mark.json with clear messages', async () => {
+  it('gives clear error messages for lost Redis data and for a damaged redis-mark.json file', async () => {
     const engine = await machine('here');
     await engine.close();
     writeFileSync(join(testBed.stateDir, 'here', 'redis-mark.json'), '');
@@ -237,7 +237,7 @@ describe('a private Redis', () => {
     return access;
   }
 
-  it('starts the private Redis once, however many processes start together, and stops it with the last process', async () => {
+  it('starts the private Redis only once, no matter how many processes start together, and stops it when the last process exits', async () => {
     const script = new URL('./support/redis-user.ts', import.meta.url).pathname;
     const users = Array.from({ length: 4 }, () =>
       spawn(process.execPath, [script, stateDir], { stdio: ['pipe', 'pipe', 'inherit'] }),

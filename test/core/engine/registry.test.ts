@@ -18,7 +18,7 @@ describe('a job file that cannot be loaded', () => {
     ['with a syntax error', 'export const a = 1;\nlet b = ;\n', /cannot be loaded/],
     ['that throws', "\nthrow new Error('no luck');", /no luck/],
     ['that does not export a job', 'export default 3;', /its default export must come from defineJob/],
-  ])('reports the name of a job file %s', async (_, text, why) => {
+  ])("the error for a job file %s includes the file's name", async (_, text, why) => {
     writeFileSync(join(folder, 'restart-agents.ts'), text);
 
     const error = await loadJobs(folder).catch((thrown: Error) => thrown);

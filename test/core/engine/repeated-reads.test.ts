@@ -20,7 +20,7 @@ describe('the open runs', () => {
     await ctx.approval('second', { question: 'Reboot?', ...FOR_AN_HOUR });
   });
 
-  it('the list of open runs shows every change by another process, even between two waits', async () => {
+  it('the list of unfinished runs shows every change that another process makes, even between two waits of a run', async () => {
     const { engine: reader } = await testBed.engine({ try: asksTwice });
     const { engine } = await testBed.engine({ try: asksTwice });
     const seen = async () =>
@@ -44,7 +44,7 @@ describe('the open runs', () => {
     expect(await seen()).toEqual([]);
   });
 
-  it('the list of open runs shows the progress of a running run', async () => {
+  it('the list of unfinished runs shows the progress of a run that is being executed', async () => {
     const [first, end] = [gate(), gate()];
     const counts = jobOf(async (ctx) => {
       ctx.progress(1, 2, 'hypervisors');

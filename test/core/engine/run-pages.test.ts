@@ -37,20 +37,23 @@ async function idsByPages(filter: RunFilter): Promise<string[]> {
 }
 
 describe('pages of runs', () => {
-  it.each([1, 7, 100, 229, 230, 1000])('pages of %i runs contain every run once, in order', async (limit) => {
-    const ids = await idsByPages({ limit });
+  it.each([1, 7, 100, 229, 230, 1000])(
+    'paging through the list of runs, %i at a time, returns every run once and in order',
+    async (limit) => {
+      const ids = await idsByPages({ limit });
 
-    expect(ids).toEqual(newestFirst);
-    expect(ids.toSorted()).toEqual(IDS.toSorted());
-  });
+      expect(ids).toEqual(newestFirst);
+      expect(ids.toSorted()).toEqual(IDS.toSorted());
+    },
+  );
 
-  it('pages that are filtered by job contain only the runs of that job', async () => {
+  it('paging through runs with a job filter returns only the runs of that job', async () => {
     expect(await idsByPages({ job: 'thirds', limit: 10 })).toEqual(
       newestFirst.filter((id) => id.startsWith('thirds')),
     );
   });
 
-  it('pages that are filtered by state find the runs in that state, even if they are rare', async () => {
+  it('paging through runs with a state filter finds the runs in that state, even if they are rare', async () => {
     const rare = [newestFirst[3], newestFirst[120], newestFirst.at(-1)] as string[];
     for (const id of rare) await engine.control.cancel(id, KIM);
 
@@ -58,7 +61,7 @@ describe('pages of runs', () => {
     expect(await idsByPages({ state: 'failed' })).toEqual([]);
   });
 
-  it('the next page continues at the same position if runs were created or deleted meanwhile', async () => {
+  it('the next page of runs continues at the same position, even if runs were created or deleted in the meantime', async () => {
     const first = await engine.runs.page({ limit: 10 });
     const last = first.runs.at(-1)?.id ?? '';
     const redis = testBed.redis.connect();

@@ -38,14 +38,17 @@ describe('dueInstants', () => {
     { cron: '0 0 * * fri', zone: 'Africa/Cairo', day: '2027-04-29', due: ['22:00'] },
     { cron: '0 0 * * sun', zone: 'America/Santiago', day: '2027-09-05', due: ['04:00'] },
     { cron: '0 0 * * sun', zone: 'America/Havana', day: '2027-03-14', due: ['05:00'] },
-  ])("agrees with Debian's cron on when $cron is due in $zone on $day", ({ cron, zone, day, due }) => {
-    const after = new Date(Date.parse(day) - 1);
-    const upTo = new Date(after.getTime() + 24 * 3_600_000);
+  ])(
+    "the schedule $cron in $zone is due at the same times on $day as in Debian's cron",
+    ({ cron, zone, day, due }) => {
+      const after = new Date(Date.parse(day) - 1);
+      const upTo = new Date(after.getTime() + 24 * 3_600_000);
 
-    const instants = dueInstants({ cron, zone }, { after, upTo });
+      const instants = dueInstants({ cron, zone }, { after, upTo });
 
-    expect(instants.map((at) => at.toISOString().slice(11, 16))).toEqual(due);
-  });
+      expect(instants.map((at) => at.toISOString().slice(11, 16))).toEqual(due);
+    },
+  );
 
   it('the scheduled times agree with a reference implementation that checks every minute', () => {
     fc.assert(
@@ -156,7 +159,7 @@ function minutesOn(zone: string, from: number, upTo: number): Minute[] {
 describe('planTick', () => {
   const hourly = { cron: '0 * * * *', zone: 'UTC', overlap: 'skip' } as const;
 
-  it('starts at most the latest missed run, and reports the other missed runs', () => {
+  it('starts at most the most recent missed scheduled run, and reports the other missed runs', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 72 }),

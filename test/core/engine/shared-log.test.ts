@@ -56,7 +56,7 @@ async function logOn(engine: Engine, chunkBytes = 2 ** 24): Promise<string> {
   }
 }
 
-it('every machine shows the same log after a run has moved to another machine, in chunks of any size', async () => {
+it('after a run has moved to another machine, every machine shows the same log, whatever chunk size it is read in', async () => {
   await a.work(run);
   await b.control.approve(run, { key: 'go', answer: 'yes', ...KIM });
   expect(await b.work(run)).toBe('succeeded');
@@ -74,7 +74,7 @@ it('shows log lines on other machines while the run is still writing its log', a
   open.close();
 });
 
-it('copies log lines that exist only in a local file to Redis when the daemon starts', async () => {
+it('when the daemon starts, it uploads to Redis the log lines that exist only in a local file', async () => {
   await b.work(run);
   write('a', 'left behind\n');
 
@@ -97,7 +97,7 @@ it('copies each complete log line to Redis once, however many processes send it'
   expect(await logOn(b)).toBe('one\nother\ntwo\n');
 });
 
-it('keeps only 4 MiB of a long log in Redis, and says once where the rest is', async () => {
+it('keeps only 4 MiB of a long log in Redis, and adds one note that says where the rest is', async () => {
   const line = `${'x'.repeat(999_999)}\n`;
   for (const count of [5, 1]) {
     write('a', line.repeat(count));
@@ -123,7 +123,7 @@ it('a log can be read while Redis is full, and its copy in Redis catches up afte
   await eventually('the line', async () => (await logOn(b)) === 'one\n');
 });
 
-it('deletes the copy of a log in Redis when its last file is deleted', async () => {
+it('deletes the Redis copy of a log when the last file of that log is deleted', async () => {
   write('a', 'one\n');
   write('b', 'two\n');
   for (const { logs } of [a, b]) await logs.share(run);

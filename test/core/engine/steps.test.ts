@@ -42,7 +42,7 @@ describe('a run', () => {
     );
   }
 
-  it('keeps the details of a failed step, and the table rows that `verify` writes when the step took effect', async () => {
+  it('keeps the details of a failed step, and keeps the table rows that its `verify` check writes if the step took effect', async () => {
     const { engine } = await engineFor(async (ctx) => {
       const verify: StepOptions<null>['verify'] = async ({ table }) => {
         table('moves').set('a', 'verified');
@@ -123,7 +123,7 @@ describe('a run', () => {
     ];
 
     it.each(cases)(
-      'recovers from a crash in a $effect step at $at: the outcome is $outcome, with $effects effects',
+      'recovers from a crash in a step of the type $effect at $at: the outcome is $outcome, and the step takes effect $effects times',
       async ({ effect, at, outcome, effects }) => {
         const look: StepOptions<string>['verify'] = async () =>
           world.happened('acted') ? { happened: 'yes', value: 'acted' } : { happened: 'no' };
@@ -198,7 +198,7 @@ describe('a run', () => {
       { happened: 'no', effects: ['rebooted', 'rebooted', 'after mine'], outcome: 'succeeded' },
       { happened: 'failed', effects: ['rebooted'], outcome: 'failed' },
     ] as const)(
-      'a run with an unknown step outcome continues as the operator decides: $happened',
+      'after a step with an unknown outcome, the run continues according to the operator\'s answer "$happened"',
       async ({ happened, effects, outcome }) => {
         const { id, engine } = await parked();
 
@@ -210,7 +210,7 @@ describe('a run', () => {
       },
     );
 
-    it('a run with an unknown step outcome rejects a decision about another step, and cannot be resumed without a decision', async () => {
+    it('a run that has a step with an unknown outcome rejects a decision about another step, and cannot be resumed without a decision', async () => {
       const { id, engine } = await parked();
 
       await expect(engine.control.decide(id, { step: 'after', happened: 'yes', ...KIM })).rejects.toThrow(
@@ -220,7 +220,7 @@ describe('a run', () => {
       expect((await engine.runs.get(id))?.state).toBe('needs-decision');
     });
 
-    it('a run with an unknown step outcome ends when it is cancelled, without repeating the reboot', async () => {
+    it('a run whose reboot step has an unknown outcome ends when it is cancelled, and does not repeat the reboot', async () => {
       const { id, engine } = await parked();
 
       await engine.control.cancel(id, KIM);
@@ -275,7 +275,7 @@ describe('a run', () => {
       expect(step?.tries).toBe(run.tries);
     });
 
-    it('reports the error of a `once` step only once', async () => {
+    it('does not report the error of a non-repeatable (`once`) step twice', async () => {
       const { engine } = await engineFor((ctx) =>
         ctx.step('reboot', { effect: 'once' }, () => Promise.reject(new Error('the line went dead'))),
       );
@@ -307,7 +307,7 @@ describe('a run', () => {
       ['its own code', new PermanentError('no valid host', { code: 'no-host' }), 'no-host'],
       ['a general code', new Error('no valid host'), 'failed'],
     ])(
-      'a replay throws the same error as the original step with %s, so that the job takes the same path',
+      'if a step failed with %s, its replay throws the same error, so that the job takes the same path',
       async (_, thrown, code) => {
         const run = async (ctx: Context): Promise<void> => {
           const fails = ctx.step('move', { effect: 'idempotent' }, async () => {
@@ -342,7 +342,7 @@ describe('a run', () => {
       },
     );
 
-    it('a resumed run continues at the failed step, keeps earlier steps and repeats later ones', async () => {
+    it('a resumed run continues at the failed step, keeps the results of earlier steps, and repeats later steps', async () => {
       const { engine } = await engineFor(async (ctx) => {
         await ctx.step('first', { effect: 'idempotent' }, async () => void ctx.world.effects.push('first'));
         const proof = ctx.step('prove', { effect: 'read' }, async () => {
@@ -371,7 +371,7 @@ describe('a run', () => {
       await expect(engine.control.resume(id, KIM)).rejects.toThrow('it has succeeded');
     });
 
-    it('after a step fails, other branches finish their current steps and start no more', async () => {
+    it('after a step fails, the other branches of the run finish their current steps and start no new ones', async () => {
       const { engine } = await engineFor(async (ctx) => {
         const slow = ctx
           .step('slow', { effect: 'idempotent' }, async () => {
@@ -440,7 +440,7 @@ describe('a run', () => {
       expect(await engine.work(id)).toBe('succeeded');
     });
 
-    it('treats the outcome of a timed-out `once` step as unknown', async () => {
+    it('treats the outcome of a non-repeatable (`once`) step as unknown if the step times out', async () => {
       const { engine } = await engineFor((ctx) =>
         ctx.step('hang', { effect: 'once', timeoutMs: 20 }, () => new Promise<void>(() => {})),
       );
@@ -547,7 +547,7 @@ describe('a run', () => {
     });
   });
 
-  it('stores step results over 64 KiB outside the journal, and detects when such a result was modified', async () => {
+  it('stores step results larger than 64 KiB outside the journal, and detects if such a result was modified', async () => {
     const large = { rows: Array.from({ length: 20_000 }, (_, i) => `row ${i}`) };
     const run = async (ctx: Context): Promise<void> => {
       const plan = await ctx.step('plan', { effect: 'read' }, async () => {
@@ -577,7 +577,7 @@ describe('a run', () => {
     redis.disconnect();
   });
 
-  it('writes table rows and mails atomically with the end of their step', async () => {
+  it("saves a step's table rows and mails in the same transaction that records the end of the step", async () => {
     const run = async (ctx: Context): Promise<void> => {
       await ctx.step('remember', { effect: 'idempotent' }, async (scope) => {
         const table = scope.table('seen');

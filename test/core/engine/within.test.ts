@@ -7,7 +7,7 @@ it('returns the result or error of an operation that finishes before its timeout
   await expect(within(HOUR_MS, Promise.reject(new Error('refused')))).rejects.toThrow('refused');
 });
 
-it('returns the fallback value if an operation times out, and ignores its later error', async () => {
+it('returns the fallback value if an operation times out, and ignores an error that the operation throws later', async () => {
   const { promise, reject } = Promise.withResolvers<string>();
   expect(await within(1, promise, 'late')).toBe('late');
   expect(await within(1, promise)).toBeUndefined();

@@ -62,7 +62,7 @@ describe.runIf(MAY_MOUNT)('unusual hosts', () => {
       expect(Buffer.from(await print(words), 'base64').toString()).toBe(`${words.join('|')}|`);
   });
 
-  it.each(SHELLS)('runs scripts detached from the SSH connection with %s', async (shell) => {
+  it.each(SHELLS)('with the login shell %s, scripts run detached from the SSH connection', async (shell) => {
     const text = AWKWARD[0]!;
     const ended = await run(shell, [
       { script: 'printf %s "$1$A"', args: [text], env: { A: text }, expect: { stdout: text + text } },
@@ -97,7 +97,7 @@ describe.runIf(MAY_MOUNT)('unusual hosts', () => {
     expect(ended.error).toMatch(/^exit code 7: .*the disk is full/);
   });
 
-  it('finishes a step whose command leaves a process in the background', async () => {
+  it('finishes a step even if its command leaves a background process running', async () => {
     const ended = await run('bash', [
       {
         script: 'tail --pid=$1 -f /dev/null & echo started',

@@ -22,7 +22,7 @@ it('retries a GET request if the server has closed the idle connection', async (
   expect(requests).toHaveLength(2);
 });
 
-it('does not retry an HTTP request that makes changes if the connection closes, because its outcome is unknown', async () => {
+it("does not retry a modifying HTTP request after the connection closes, because the request's outcome is unknown", async () => {
   const { server, send } = await openWithIdleConnection();
 
   server.closeAllConnections();

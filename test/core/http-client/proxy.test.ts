@@ -15,7 +15,7 @@ describe('the proxy', () => {
     [{ HTTPS_PROXY: 'a:3128' }, 'http://a:3128/'],
     [{ https_proxy: 'http://a', HTTPS_PROXY: 'http://b' }, 'http://a/'],
     [{ https_proxy: '', ALL_PROXY: 'http://b' }, 'http://b/'],
-  ])('the proxy for an https URL with the environment %j is %s', (env, proxy) => {
+  ])('in the environment %j, the proxy for an HTTPS URL is %s', (env, proxy) => {
     expect(proxyFor(new URL('https://service.test'), env)?.href).toBe(proxy);
   });
 

@@ -75,7 +75,7 @@ it.each([
   expect(json).toMatchObject({ lines: messages.map((message) => ({ message })), complete });
 });
 
-it('hides child runs under their parent, unless they failed or are asking a question', async () => {
+it('the list of runs collapses child runs under their parent, unless they have failed or are asking a question', async () => {
   const { runs } = server.engine;
 
   expect(await withChildren(runs, await runs.list({ topLevel: true }))).toMatchObject([
@@ -85,7 +85,7 @@ it('hides child runs under their parent, unless they failed or are asking a ques
   ]);
 });
 
-it('finds a run by its job name or the end of its id, but only for read-only commands', async () => {
+it('only read-only commands can find a run by its job name or by the end of its ID', async () => {
   expect(await findRunToRead(server.engine, 'parent')).toBe(id);
   expect(await findRunToRead(server.engine, 'hv01')).toBe(`${id}~hv01`);
   await expect(findRun(server.engine, 'parent')).rejects.toThrow('several run ids start with parent');

@@ -123,7 +123,7 @@ describe('authentication', () => {
 });
 
 describe('without any token in the configuration', () => {
-  it('refuses every request and explains how to create a token if none is configured', async () => {
+  it('if no API token is configured, the API refuses every request and explains how to create a token', async () => {
     const testServer = await open({ http: 'tokens: []' });
 
     const asked = await testServer.ask('/api/v1/runs', { token: OPERATE });
@@ -173,7 +173,7 @@ describe('listening', () => {
     expect(status).toBe(200);
   });
 
-  it('reports an invalid TLS certificate for the API in one line', async () => {
+  it('prints a one-line error if the TLS certificate for the API is invalid', async () => {
     await expect(
       openTestServer({ http: `tls: { cert: gone.pem, key: "file:${tls('server-key')}" }` }),
     ).rejects.toThrow(/^http\.tls\.cert: .*gone\.pem does not exist$/);
@@ -182,7 +182,7 @@ describe('listening', () => {
     ).rejects.toThrow(/^http\.tls: the certificate or its key is not valid: /);
   });
 
-  it('reports in one line that the API port is in use', async () => {
+  it('prints a one-line error if the API port is in use', async () => {
     const taken = createServer().listen(0, '127.0.0.1');
     await new Promise((resolve) => taken.once('listening', resolve));
     const { port } = taken.address() as { port: number };

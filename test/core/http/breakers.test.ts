@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => testServer.close());
 
-it('a read-only token can list breakers, but closing one requires the operate permission and a reason', async () => {
+it('a read-only token can list circuit breakers, but closing a breaker requires the `operate` permission and a reason', async () => {
   const path = `/api/v1/breakers/${encodeURIComponent('kernel 6.1.0-28')}/reset`;
   const shown = await testServer.ask('/api/v1/breakers', { token: READ });
   const read = await testServer.ask(path, { method: 'POST', body: { why: 'x' }, token: READ });

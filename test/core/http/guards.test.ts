@@ -28,7 +28,7 @@ describe('a permission for single jobs', () => {
   const tokenEntry = (name: string, withinScope: boolean) =>
     `{ name: ${name}, may: { operate: [own, reboot-hypervisors], withinScope: ${withinScope} }, sha256: "${createHash('sha256').update(name).digest('hex')}" }`;
 
-  it('a token for specific jobs cannot override the maintenance window, and with withinScope can only narrow the configured options', async () => {
+  it('a token for specific jobs cannot override the maintenance window, and with `withinScope` it can only narrow the configured options', async () => {
     const server = await open({
       http: `tokens: [${tokenEntry('free', false)}, ${tokenEntry('scoped', true)}]`,
       settings:
@@ -69,14 +69,14 @@ describe('a permission for single jobs', () => {
     },
   );
 
-  it('limits a user to the configured scope of a job, unless another of their groups allows more for that job', () => {
+  it("limits a user to the configured scope of a job, unless another of the user's groups has wider permissions for that job", () => {
     const groups = { desk: { operate: ['a', 'b'], withinScope: true }, dba: { operate: ['b'] } };
 
     expect(permissionOfGroups(['desk', 'dba'], groups)).toEqual({ operate: ['a', 'b'], withinScope: ['a'] });
   });
 });
 
-it('rejects very large invalid requests with a short response', async () => {
+it('sends only a short error response to a very large invalid request', async () => {
   const server = await open();
 
   for (const [name, { path, ...request }] of Object.entries(WRONG_REQUESTS)) {
@@ -109,7 +109,7 @@ describe('behind a proxy', () => {
     );
   });
 
-  it('includes the base path in the Location header of a run and in the OpenAPI document', async () => {
+  it('includes the base path in the Location header for a run and in the OpenAPI document', async () => {
     const url = 'https://example.org/ops/ns';
     const server = await open({ http: `${TOKENS}, publicUrl: "${url}"` });
 
@@ -121,7 +121,7 @@ describe('behind a proxy', () => {
   });
 });
 
-it('finds a matching run and audit log entry on the first page, however many newer entries there are', async () => {
+it('a filtered list shows the matching run or audit log entry on its first page, no matter how many newer entries exist', async () => {
   const server = await open();
   const { json } = await server.post('/api/v1/jobs/own/runs');
   await server.post(`/api/v1/runs/${String(json.id)}/cancel`, { why: 'the needle' });

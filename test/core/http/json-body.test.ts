@@ -17,7 +17,7 @@ describe('a JSON request body', () => {
     ['an unpaired surrogate', ['\ud83d'], 'contains invalid Unicode: an unpaired surrogate'],
     ['an unpaired surrogate in a key', { '\ude42': 1 }, 'contains invalid Unicode: an unpaired surrogate'],
     ['an infinite number', { a: JSON.parse('1e999') as number }, 'contains a number that is too large'],
-  ])('checks the limits of a JSON body with %s', (_, value, fault) => {
+  ])('applies the limits for JSON request bodies to a body with %s', (_, value, fault) => {
     expect(findJsonFault(value)).toBe(fault);
   });
 });

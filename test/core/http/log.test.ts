@@ -248,7 +248,7 @@ describe('following a log', () => {
     expect(json.faults).toMatchObject([{ path: 'header.last-event-id' }]);
   });
 
-  it('a log stream ends when the server closes, without claiming that the run has ended', async () => {
+  it('when the server closes, a log stream ends without claiming that the run has ended', async () => {
     writing = gate();
     const other = await openTestServer({
       jobs: { waits: jobOf(() => writing.passed) },

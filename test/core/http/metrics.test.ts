@@ -56,7 +56,7 @@ describe('the metrics', () => {
     });
   });
 
-  it('metrics reflect runs, leases, mails and the freeze', async () => {
+  it('the metrics reflect runs, leases, mails and whether a freeze is active', async () => {
     for (const job of ['holds', 'holds', 'mails']) {
       await testServer.post(`/api/v1/jobs/${job}/runs`, { go: true });
     }

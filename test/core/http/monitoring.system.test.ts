@@ -109,7 +109,7 @@ describe.skipIf(!HAS_PROMETHEUS)('monitoring', () => {
     });
   });
 
-  it('Prometheus alerts on a stopped daemon, Redis problems, pending decisions and stuck mails if they persist', () => {
+  it('Prometheus alerts on persistent problems: a stopped daemon, Redis errors, pending decisions and stuck mails', () => {
     const causes = [
       ['NightshiftDown', 'up', 0],
       ['NightshiftRedisDown', 'nightshift_redis_up', 0],
@@ -132,7 +132,7 @@ describe.skipIf(!HAS_PROMETHEUS)('monitoring', () => {
     expect(testRules(tests)).toContain('SUCCESS');
   });
 
-  it('Prometheus alerts on an installation that is down while another is up, and ignores other targets', () => {
+  it('Prometheus alerts if one Nightshift installation is down while another is up, and ignores unrelated scrape targets', () => {
     const series = {
       'up{job="prod",instance="a"}': '1 0x20',
       'nightshift_redis_up{job="prod",instance="a"}': '1 stale',

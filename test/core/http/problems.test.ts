@@ -74,18 +74,21 @@ describe('an invalid request', () => {
       415,
       'body-not-json',
     ],
-  ])('responds to an invalid request with a problem document: %s', async (_, path, asked, status, kind) => {
-    const answer = await testServer.ask(path, asked);
+  ])(
+    'responds to an invalid request with a Problem Details document: %s',
+    async (_, path, asked, status, kind) => {
+      const answer = await testServer.ask(path, asked);
 
-    expect(answer.status).toBe(status);
-    expect(answer.headers.get('content-type')).toContain(PROBLEM_TYPE);
-    expect(ProblemBody.strict().parse(answer.json)).toMatchObject({
-      type: `urn:nightshift:problem:${kind}`,
-      status,
-    });
-    expect(answer.json.detail).toMatch(/^[A-Z/"].*\.$/);
-    expect(answer.text).not.toMatch(/FST_ERR|node_modules|\bat .*:\d+:\d+/);
-  });
+      expect(answer.status).toBe(status);
+      expect(answer.headers.get('content-type')).toContain(PROBLEM_TYPE);
+      expect(ProblemBody.strict().parse(answer.json)).toMatchObject({
+        type: `urn:nightshift:problem:${kind}`,
+        status,
+      });
+      expect(answer.json.detail).toMatch(/^[A-Z/"].*\.$/);
+      expect(answer.text).not.toMatch(/FST_ERR|node_modules|\bat .*:\d+:\d+/);
+    },
+  );
 
   it('lists the supported methods in the response to a request with the wrong method', async () => {
     const jobs = await testServer.ask('/api/v1/jobs', { method: 'DELETE' });
@@ -118,17 +121,20 @@ describe('an invalid request', () => {
       400,
       'unreadable-request',
     ],
-  ])('responds to an unparseable request with a problem document: %s', async (_, bytes, status, kind) => {
-    const answer = await responseTo(bytes);
-    const [head = '', body = ''] = answer.split('\r\n\r\n');
+  ])(
+    'responds to an unparseable request with a Problem Details document: %s',
+    async (_, bytes, status, kind) => {
+      const answer = await responseTo(bytes);
+      const [head = '', body = ''] = answer.split('\r\n\r\n');
 
-    expect(head).toMatch(new RegExp(`^HTTP/1.1 ${status} `));
-    expect(head).toContain(`Content-Type: ${PROBLEM_TYPE}`);
-    expect(ProblemBody.strict().parse(JSON.parse(body))).toMatchObject({
-      type: `urn:nightshift:problem:${kind}`,
-      status,
-    });
-  });
+      expect(head).toMatch(new RegExp(`^HTTP/1.1 ${status} `));
+      expect(head).toContain(`Content-Type: ${PROBLEM_TYPE}`);
+      expect(ProblemBody.strict().parse(JSON.parse(body))).toMatchObject({
+        type: `urn:nightshift:problem:${kind}`,
+        status,
+      });
+    },
+  );
 
   it('logs the details of an internal error, and does not send them to the client', async () => {
     const redis = testServer.testBed.redis.connect();

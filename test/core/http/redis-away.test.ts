@@ -47,14 +47,17 @@ describe('while Redis is not responding', () => {
     ['POST', '/api/v1/jobs/quiet/runs'],
     ['POST', '/api/v1/runs/quiet~1/cancel'],
     ['POST', '/api/v1/freeze'],
-  ])('%s %s reports that Redis is not responding and that nothing was done', async (method, path) => {
-    const { status, headers, json } = await testServer.ask(path, { method });
+  ])(
+    'the response to %s %s says that Redis is not responding and that nothing was done',
+    async (method, path) => {
+      const { status, headers, json } = await testServer.ask(path, { method });
 
-    expect(status).toBe(503);
-    expect(headers.get('retry-after')).toBe('2');
-    expect(json).toMatchObject({ type: 'urn:nightshift:problem:unavailable' });
-    expect(json.detail).toMatch(/^Redis is not responding, so (nothing|there is no data)/);
-  });
+      expect(status).toBe(503);
+      expect(headers.get('retry-after')).toBe('2');
+      expect(json).toMatchObject({ type: 'urn:nightshift:problem:unavailable' });
+      expect(json.detail).toMatch(/^Redis is not responding, so (nothing|there is no data)/);
+    },
+  );
 
   it('shows a page that explains the Redis outage and reloads when Redis is back', async () => {
     const { status, text } = await testServer.ask('/');

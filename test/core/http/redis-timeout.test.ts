@@ -53,7 +53,7 @@ describe('a Redis query with a timeout', () => {
     expect(await ask(async () => 'answer')).toBe('answer');
   });
 
-  it('fails a query if Redis stops responding during it, and handles the query’s late rejection', async () => {
+  it('fails a query if Redis stops responding while it runs, and handles the error that the query throws later', async () => {
     const server = redis();
     const ask = withRedisTimeout({ probe: server.probe, ...QUICK });
     const late = Promise.withResolvers<never>();

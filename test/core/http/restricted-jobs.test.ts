@@ -48,13 +48,13 @@ it.each([
   ['both', '/api/v1/webhooks/hook', {}, 200],
   ['both', '/api/v1/jobs/other/runs', {}, 201],
 ])(
-  'with a restricted job, a request with the token "%s" to %s with the body %j gets status %i',
+  'for a restricted job, a request that uses the token "%s" to call %s with the body %j gets status %i',
   async (token, path, body, status) => {
     expect((await post(token, path, body)).status).toBe(status);
   },
 );
 
-it('lets any operator cancel a run of a restricted job, but not retry it', async () => {
+it('any operator can cancel a run of a restricted job, but retrying it needs a permission for that job', async () => {
   const { json } = await post('named', START, { options, go: true });
   const run = `/api/v1/runs/${String(json.id)}`;
 

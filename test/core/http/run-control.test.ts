@@ -230,7 +230,7 @@ describe('controlling the installation', () => {
     expect(await auditOf('')).toContainEqual({ act, by: 'kim', why: mode === '' ? '' : 'kim: storm' });
   });
 
-  it('freeze pauses disruptive steps and thaw continues them', async () => {
+  it('the freeze endpoint pauses disruptive steps, and the thaw endpoint lets them continue', async () => {
     await testServer.post('/api/v1/freeze');
     const id = await start('works');
     const waiting = await reaches(id, 'waiting');

@@ -56,7 +56,7 @@ async function ended(id: unknown): Promise<Record<string, unknown>> {
 }
 
 describe('starting a run', () => {
-  it('starting a run returns the run and its location, and executes it', async () => {
+  it('a request to start a run returns the run and its URL, and the run is executed', async () => {
     const started = await testServer.post('/api/v1/jobs/reboot/runs', {
       options: { hosts: ['hv03'] },
       go: true,
@@ -131,7 +131,7 @@ describe('starting a run', () => {
     });
   });
 
-  it('the API says why a run is a dry run although `go` was set', async () => {
+  it('if a run is a dry run although the request set `go`, the API explains why', async () => {
     const { json } = await testServer.post('/api/v1/jobs/quiet/runs', { go: true });
 
     expect(json).toMatchObject({ acting: false, dryRunBecause: 'quiet is not armed' });
@@ -202,7 +202,7 @@ describe('an Idempotency-Key', () => {
     ['another value of go', { options: { name: 'a' }, go: true }, 'quiet'],
     ['another job', { options: { name: 'a' } }, 'fails'],
   ])(
-    'rejects a used Idempotency-Key with %s, and names the run that it was used for',
+    'rejects a request that reuses an Idempotency-Key with %s, and names the run that the key was used for',
     async (what, body, job) => {
       const first = await ask(`other ${what}`.replaceAll(' ', '-'), { options: { name: 'a' } });
 
@@ -230,7 +230,7 @@ describe('an Idempotency-Key', () => {
 });
 
 describe('reading runs', () => {
-  it('lists jobs with their options and where they are armed', async () => {
+  it('the API lists jobs with their options, and shows where each job is allowed to make changes', async () => {
     const { json } = await testServer.ask('/api/v1/jobs', { token: READ });
 
     expect(json.jobs).toHaveLength(5);
@@ -289,7 +289,7 @@ describe('reading runs', () => {
   });
 
   it.each(['reboot~1', 'reboot~1:journal', '..%2F..%2Fetc%2Fpasswd', '%00', 'ü', 'x'.repeat(400)])(
-    'responds with 404 for the unknown run %s, for its log and for operations on it',
+    'responds with 404 to requests for the unknown run %s, for its log and for operations on it',
     async (id) => {
       for (const [method, path] of [
         ['GET', ''],

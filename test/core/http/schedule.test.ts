@@ -57,7 +57,7 @@ describe('GET /schedule', () => {
     });
   });
 
-  it('lists the requested number of scheduled runs, with the soonest upcoming and the newest past runs first', async () => {
+  it('lists the requested number of scheduled runs, starting with the next upcoming run and the most recent past run', async () => {
     const { json } = await testServer.ask('/api/v1/schedule?next=2&limit=1', { token: READ });
 
     const ahead = json.ahead as Row[];
@@ -83,7 +83,7 @@ describe('a paused schedule', () => {
     for (const { id } of await testServer.engine.runs.open()) await testServer.engine.work(id);
   };
 
-  it('a paused schedule starts no run until it is resumed, and shows who paused it', async () => {
+  it('a paused schedule shows who paused it, and starts no run until it is resumed', async () => {
     await endRuns();
     await testServer.post('/api/v1/jobs/often/pause', { why: 'storage work' });
 

@@ -17,10 +17,10 @@ describe('the token of a request', () => {
     ['an unknown token', 'Bearer third', undefined],
     ['a hash instead of a token', `Bearer ${sha256('first')}`, undefined],
     ['another scheme', 'Basic first', undefined],
-    ['two', 'Bearer first second', undefined],
-    ['none', 'Bearer ', undefined],
+    ['two tokens', 'Bearer first second', undefined],
+    ['no token', 'Bearer ', undefined],
     ['no header', undefined, undefined],
-  ])('looks up the token of a request: %s', (_, header, name) => {
+  ])('identifies the API token from the Authorization header of a request: %s', (_, header, name) => {
     expect(findToken(header, TOKENS)?.name).toBe(name);
   });
 });

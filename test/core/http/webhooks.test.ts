@@ -52,7 +52,7 @@ it('a webhook starts one dry run for each firing alert, and none when the alert 
   expect((await server.post(PATH, body)).json).toEqual(json);
 });
 
-it('a webhook reports a missing field in one alert, and still starts runs for the other alerts', async () => {
+it('a webhook reports that one alert lacks a field, and still starts runs for the other alerts', async () => {
   const { status, text } = await server.post(PATH, payload(['firing'], ['firing', 'db03']));
 
   expect([status, text]).toEqual([422, expect.stringContaining('{{ item.labels.host }}')]);

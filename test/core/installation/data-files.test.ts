@@ -19,7 +19,7 @@ it.each([
   ['without a byte order mark', 'windows.json', '\ufeff{"name":"ü"}'],
   ['decompressed', 'fleet.json.gz', gzipSync('{"name":"ü"}')],
   ['decompressed, regardless of its name', 'renamed.json', gzipSync('{"name":"ü"}')],
-])('reads the text of a data file %s', async (_, name, bytes) => {
+])('returns the text of a data file %s', async (_, name, bytes) => {
   expect(await readDataFile(file(name, bytes))).toBe('{"name":"ü"}');
 });
 

@@ -99,7 +99,7 @@ describe('the heartbeat', () => {
     expect(said()).toEqual([]);
   });
 
-  it('the heartbeat stops while Redis is not responding, and this is logged once', async () => {
+  it('the heartbeat stops while Redis is not responding, and the interruption is logged once', async () => {
     const engine = await daemon({ timings: { leaseMs: 3000, reconcileMs: 100 } });
     await engine.start();
     await beats();
@@ -130,7 +130,7 @@ describe('the heartbeat', () => {
     expect(said()).toEqual([expect.stringContaining('has lost') as string]);
   });
 
-  it('the heartbeat stops if a run is due and is not started although a worker is free', async () => {
+  it('the heartbeat stops if a due run is not started although a worker is free', async () => {
     const engine = await daemon();
     const run = await engine.create({ job: 'try', ...CLI });
     await engine.work(run);
@@ -166,7 +166,7 @@ describe('the heartbeat', () => {
     expect(engine.unhealthyReason).toBe('this daemon is shutting down and handing over its runs');
   });
 
-  it('keeps sending one kind of heartbeat if the second kind fails, and logs the failure and the recovery once', async () => {
+  it('if one kind of heartbeat fails, keeps sending the other kind, and logs the failure and the recovery once each', async () => {
     status = 500;
     const engine = await daemon();
     await engine.start();

@@ -109,7 +109,7 @@ describe('a log field', () => {
     'privateKey',
     'api_key',
     'passphrase',
-  ])('masks a log field named %s, with any value and at any depth', (name) => {
+  ])('masks a log field named %s, whatever its value and nesting depth', (name) => {
     const line = { a: [{ b: { [name]: { id: 'gAAAA', extra: [1] } } }], [name]: 'x' };
 
     expect(redact(line)).toEqual({ a: [{ b: { [name]: '[secret]' } }], [name]: '[secret]' });

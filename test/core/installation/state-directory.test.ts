@@ -18,7 +18,7 @@ it.each([
   { kind: 'that everybody shares', before: '1777', after: '1777' },
   { kind: 'with a heartbeat file', before: '755', after: '755', beat: 'beat' },
 ])(
-  'restricts access to the subfolders of a state directory $kind, and leaves the directory with mode $after',
+  'for a state directory $kind, restricts access to the subfolders and leaves the directory itself with mode $after',
   ({ before, after, beat }) => {
     mkdirSync(join(dir, 'redis'), { mode: 0o755 });
     chmodSync(dir, before);
@@ -31,7 +31,7 @@ it.each([
 );
 
 it.each(['.', 'logs', 'logs/state'])(
-  'names the file that prevents creating the state directory %s',
+  'if a file prevents the state directory %s from being created, the error names that file',
   (path) => {
     writeFileSync(join(dir, 'logs'), '');
 

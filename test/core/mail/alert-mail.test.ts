@@ -109,7 +109,7 @@ describe('the mail about an outage', () => {
     });
   });
 
-  it('the outage mail says when a missed run is started late', () => {
+  it('the outage mail mentions it if a missed run is started belatedly', () => {
     const { subject, lines } = mailOf({ ...missed, last: missed.first, missed: 1, late: true });
 
     expect(subject).toBe(
@@ -131,7 +131,7 @@ it('the mail about an invalid schedule names the job and the error', () => {
 });
 
 describe('the mail about a run', () => {
-  it('the mail about a long wait says what the run is waiting for, for how long, and how to cancel it', () => {
+  it('the mail about a long wait says what the run is waiting for, how long it has waited, and how to cancel the run', () => {
     const alert: Alert = {
       kind: 'waiting',
       job: 'reboot-hypervisors',

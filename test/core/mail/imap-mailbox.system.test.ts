@@ -93,7 +93,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(peers.flags(user)).toEqual(['']);
     });
 
-    it('returns no more of a mail than the requested length', async () => {
+    it('truncates a mail from the mailbox to the requested length', async () => {
       inbox('a'.repeat(500_000));
 
       const page = await read(open(), undefined, { maxBytes: 1000 });
@@ -117,7 +117,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect((await read(open(), after.cursor)).renumbered).toBe(false);
     });
 
-    it('does not retry a wrong mailbox password immediately, so that the account is not locked', async () => {
+    it('does not immediately retry a mailbox login with a wrong password, so that the account does not get locked', async () => {
       inbox('one');
       const mailbox = open({ password: 'hunter2' });
 

@@ -15,7 +15,7 @@ afterAll(() => rmSync(dir, { recursive: true }));
 const asFile = (facts: unknown) => ({ text: JSON.stringify(facts), place: 'facts.json' });
 
 it.each(MAIL_TEMPLATES)(
-  'every example of the mail %s is valid as a data file, and renders the same from that file',
+  'every example of the mail %s can be saved as a valid data file that renders the same mail',
   async (template) => {
     for (const [example, facts] of Object.entries(TEMPLATES[template].examples)) {
       const shown = await previewMail({ template, example }, SITE);

@@ -92,7 +92,7 @@ it('the mail to an owner says what will happen, why and when, and lists the choi
   expect(text).toContain('openstack server set --property nightshift:drain=stop 3f2a');
 });
 
-it('the mail to an owner lists servers from several hypervisors under the earliest deadline', () => {
+it('the mail to a server owner lists servers from several hypervisors together, under the earliest deadline', () => {
   const gpuB = { ...GPU_A, id: '91cc', name: 'gpu-b' };
   const other = {
     name: 'hv20',
@@ -113,7 +113,7 @@ it('the mail to an owner lists servers from several hypervisors under the earlie
   expect(html).toContain('<b>gpu-b</b>');
 });
 
-it('prevents names from injecting headers, lines or HTML into a mail', () => {
+it('names that are inserted into a mail cannot inject headers, lines or HTML', () => {
   const name = 'a\r\nBcc: all@example.org\n\n<script>alert(1)</script>\u202e';
   const servers = [{ ...GPU_A, name }];
   const hypervisors = [{ ...FACTS.hypervisors[0]!, name, servers }];

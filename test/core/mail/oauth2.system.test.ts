@@ -87,7 +87,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(tokens.grants).toEqual(['refresh_token', 'refresh_token']);
     });
 
-    it('explains why no OAuth2 token was issued without showing the secret, and pauses all mail', async () => {
+    it('if no OAuth2 token is issued, pauses all mail and explains why without showing the secret', async () => {
       const { send, read } = await open({}, 'expired-secret');
       const message = expect.stringContaining(
         'did not issue an OAuth2 token: invalid_client [secret] is not valid',

@@ -36,11 +36,11 @@ describe('an SMTP reply about a recipient', () => {
     [['5.2.2', 'smtp; 550 5.1.1 no such user'], 'doubtful'],
     [['', '550 5.1.1 no such user'], 'bounced'],
     [['', '550 no such user'], 'bounced'],
-  ])('uses the first specific status code in the SMTP reply %j: %s', (texts, verdict) => {
+  ])('extracts the first specific status code from the SMTP reply %j: %s', (texts, verdict) => {
     expect(classifyStatus(...texts)).toBe(verdict);
   });
 
-  it('quotes an SMTP reply on one shortened line, without control characters', () => {
+  it('shortens a quoted SMTP reply to one line and removes its control characters', () => {
     expect(quoteReply('550\r\n  no\u001B[31m \u202Esuch user\t')).toBe('550 no [31m such user');
     expect(quoteReply('x'.repeat(10_000))).toHaveLength(302);
   });

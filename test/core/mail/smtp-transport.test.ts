@@ -89,7 +89,7 @@ describe('a mail', () => {
     expect(parsed(smtp.received[0]!.raw).headers['list-id']).toBe('Cloud patching <patching.example.org>');
   });
 
-  it('dates a mail with the time of sending, unless a date is given', async () => {
+  it('sets the Date header of a mail to the time of sending, unless a date is given', async () => {
     const { sink, smtp } = await relay();
     const before = Date.now();
 
@@ -148,7 +148,7 @@ describe('a mail', () => {
       change: { headers: { bcc: 'eve@example.org' } },
       says: 'header bcc cannot be set',
     },
-  ])('rejects a mail with $fault before connecting to the relay', async ({ change, says }) => {
+  ])('rejects a mail that has $fault, without connecting to the relay', async ({ change, says }) => {
     const { sink, smtp } = await relay();
 
     const failed = sink.send({ ...mail, ...change });
@@ -225,7 +225,7 @@ describe('a relay', () => {
     );
   });
 
-  it('delivers a mail to the other recipients if the relay refuses one', async () => {
+  it('delivers a mail to the remaining recipients if the relay refuses one recipient', async () => {
     const { sink, smtp } = await relay({
       options: { onRcptTo: onRcpt({ 'bob@example.org': reply(550, 'no such user') }) },
     });
@@ -372,7 +372,7 @@ describe('connections', () => {
     expect(count.connections).toBe(2);
   });
 
-  it('replaces an SMTP connection that the relay has closed, without an error', async () => {
+  it('silently replaces an SMTP connection that the relay has closed', async () => {
     const { send, smtp, count } = await counting();
     await Promise.all([0, 1].map(send));
 
@@ -412,7 +412,7 @@ describe('connections', () => {
     expect(count.connections).toBe(1);
   });
 
-  it('does not immediately resend a mail if the connection breaks after it was transmitted', async () => {
+  it('does not immediately resend a mail if the connection breaks after the mail was transmitted', async () => {
     let mails = 0;
     const { send, smtp } = await counting({
       onData(stream, _, done) {
@@ -489,7 +489,7 @@ describe('the envelope sender', () => {
     expect(parsed(smtp.received[0]!.raw).headers.from).toBe('Cloud patching <patching@example.org>');
   });
 
-  it('uses the same envelope sender for all recipients without VERP', async () => {
+  it('uses the same envelope sender for all recipients if VERP is turned off', async () => {
     const { sink, smtp } = await relay({ settings: { bounces: { ...bounces, verp: false } } });
 
     await sink.send(mail);
@@ -499,7 +499,7 @@ describe('the envelope sender', () => {
     ]);
   });
 
-  it('reports which recipients got the mail if one is refused and the connection then breaks', async () => {
+  it('reports which recipients got the mail if one recipient is refused and the connection then breaks', async () => {
     let mails = 0;
     const { sink } = await relay({
       settings: { bounces },
@@ -577,7 +577,7 @@ describe('TLS', () => {
     expect(smtp.received[0]?.secure).toBe(true);
   });
 
-  it('does not use TLS for SMTP on the loopback interface or if plain text is configured', async () => {
+  it('does not use TLS for SMTP if the relay is on the loopback interface or plain text is configured', async () => {
     for (const insecure of [undefined, true]) {
       const { sink, smtp } = await relay({ settings: { insecure } });
 

@@ -89,7 +89,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
     expect((await silences()).map(({ status }) => status.state).toSorted()).toEqual(['active', 'expired']);
   });
 
-  it('ends each Alertmanager silence with the given marker once, and no other silences', async () => {
+  it('ends each Alertmanager silence that has the given marker exactly once, and leaves other silences alone', async () => {
     const other = newMark();
     await manager.silence({ mark: other, matchers: MATCHERS, until: inMinutes(30) });
     await manager.silence({ mark: newMark(), matchers: MATCHERS, until: inMinutes(30) });
@@ -133,7 +133,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
     ]);
   });
 
-  it('reports a request that Alertmanager rejects as a permanent error, with Alertmanager’s message', async () => {
+  it('if Alertmanager rejects a request, reports a permanent error that includes Alertmanager’s message', async () => {
     await expect(manager.alerts({ instance: 'hv(' })).rejects.toMatchObject({
       name: 'HttpError',
       retryable: false,

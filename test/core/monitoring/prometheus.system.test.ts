@@ -75,7 +75,7 @@ describe('a server at the URL of Prometheus', () => {
       header: 'Basic bnM6czNjcmV0',
     },
   ])(
-    'authenticates to Prometheus as $who, under the configured base path',
+    'authenticates to Prometheus as $who, and uses the configured base path',
     async ({ credential, header }) => {
       const seen: IncomingMessage[] = [];
       const at = await listen(

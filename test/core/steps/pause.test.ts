@@ -7,7 +7,7 @@ const never = new AbortController().signal;
 const timers = REAL_TIMERS;
 
 describe('pause', () => {
-  it('rejects with the abort reason as soon as the pause is aborted', async () => {
+  it('aborting a pause immediately rejects its promise with the abort reason', async () => {
     const stop = new AbortController();
     const paused = REAL_TIMERS.pause(60_000, stop.signal);
 

@@ -97,7 +97,7 @@ it('returns the last lines of stdout and stderr of a remote command, and logs al
   expect(said).toEqual([...Array.from({ length: 3000 }, (_, n) => String(n + 1)), 'well']);
 });
 
-it('reports where the output of a failed command is, and runs the command again when the run is resumed', async () => {
+it('reports where to find the output of a failed command, and runs the command again when the run is resumed', async () => {
   const { engine, id } = await begin(`${mark('tried')}; echo no such service; [ -e ${file('cure')} ]`);
 
   expect(await engine.work(id)).toBe('failed');

@@ -163,7 +163,7 @@ steps:
     },
   );
 
-  it('kills a command that outlived its daemon, and its child processes, when the run is cancelled', async () => {
+  it("when a run is cancelled, kills a command that outlived its daemon, including the command's child processes", async () => {
     const script = 'sleep 600 & echo $! >$1.child; echo $$ >$1.begun; sleep 600';
     const { engine, id, ended } = await takenOver('left', jobOf(script, 'left', '    effect: idempotent\n'));
 
@@ -219,7 +219,7 @@ describe('the command of a step', () => {
     expect(world.lines('halted.begun')).toEqual(['x', 'x']);
   });
 
-  it('kills a command that times out, and then asks an operator, naming the command, host and start time', async () => {
+  it('kills a command that times out, and then asks an operator a question that names the command, host and start time', async () => {
     const run = await world.run(jobOf('echo $$ >$1.begun; sleep 600', 'late', '    timeout: 2s\n'), {
       place: 'late',
       options: {},
@@ -263,7 +263,7 @@ describe('a command on a host without flock', () => {
     expect(world.lines('appliance.begun')).toEqual(['x']);
   });
 
-  it('asks for a decision if the daemon dies during a command on a host without flock, and explains how to check whether the command is still running', async () => {
+  it('if the daemon dies during a command on a host without flock, asks an operator and explains how to check whether the command is still running', async () => {
     const text = jobOf(
       'echo x >>$1.begun; sleep 3',
       'unseen',

@@ -30,7 +30,7 @@ describe('Ansible', () => {
       env: { PATH: process.env.PATH, HOME: site.dir, LANG: 'C.UTF-8' },
     });
 
-  it('runs a playbook on the target with the configured SSH login, and does not evaluate Jinja in values', async () => {
+  it('runs an Ansible playbook on the target host with the configured SSH login, and does not evaluate Jinja expressions in values', async () => {
     site.write(
       'play.yml',
       `- { hosts: web, gather_facts: false, tasks: [raw: "echo {{ inventory_hostname }} {{ word | quote }} {{ token | length }} >>${site.dir}/played"] }`,
@@ -61,7 +61,7 @@ steps: [{ ansible: { playbook: ../play.yml, vars: { word: "{{ options.word }}", 
     ]);
   });
 
-  it('reports the line of an error in an Ansible inventory without revealing its password', async () => {
+  it('reports the line number of an error in an Ansible inventory without revealing the password in that inventory', async () => {
     site.write('bad.ini', '[db]\ndb1 ansible_password="Zq7x');
     await expect(readInventory('bad.ini')).rejects.toThrow(
       /^(?!.*Zq7x).*line 2 of \S+bad\.ini; to see the details, run `ansible-inventory --list -i bad\.ini`$/,

@@ -57,7 +57,7 @@ async function succeeds(text: string): Promise<void> {
 }
 
 describe('a script step', () => {
-  it('runs a script of any size with its interpreter, arguments and input, and then removes it', async () => {
+  it('runs a script of any size with its interpreter, arguments and input, and removes the script afterwards', async () => {
     site.write(
       'jobs/a.sh',
       `#!/bin/bash -e\n#${'x'.repeat(200_000)}\necho "\${BASH_SOURCE[0]}|$#|$2|$N|$(cat)"`,
@@ -81,7 +81,7 @@ steps:
 });
 
 describe('outputs and errors of steps', () => {
-  it('makes step outputs and errors available to conditions, error handlers and the steps after the targets', async () => {
+  it('makes step outputs and errors available to conditions, error handlers and the steps that run after all targets', async () => {
     await succeeds(`targets: { from: hosts, batch: 2 }
 steps:
   - { name: a, ssh: [echo, '{"ids":[9007199254740993],"host":"{{ target.name }}"}'], capture: { n: 'web(\\d)' } }
@@ -107,7 +107,7 @@ steps:
     ],
     ['local: [printenv, TOKEN]', 'stdout', 'exit code 1'],
   ])(
-    'fails the run instead of passing on a missing or unsafe output of the step { %s }',
+    'fails the run if the output of the step { %s } is missing or unsafe, instead of passing it on',
     async (first, output, why) => {
       const { error, steps } = await run(
         `steps: [{ name: a, ${first} }, { name: b, local: [echo, "{{ steps.a.${output} }}"] }]`,
@@ -229,7 +229,7 @@ describe('host keys', () => {
     ]);
   });
 
-  it('does not trust a cloud server because of a host key that is listed for its IP address', async () => {
+  it('does not trust a cloud server merely because its host key is listed for its IP address', async () => {
     const ssh = sshHosts({ user: sshd.user, key: sshd.userKey, knownHosts: [sshd.knownHosts()] });
     const server = ssh.host('app', { address: '127.0.0.1', port: sshd.port, keyName: '3f2a' });
     await expect(server.run(['true'], { timeoutMs: 60_000 })).rejects.toMatchObject({

@@ -132,7 +132,7 @@ function withoutSsh(place: string): Partial<Clients> {
   return { host: () => machine };
 }
 
-it('a YAML job ends like an uninterrupted run if the daemon dies between any two journal entries', async () => {
+it('a run of a YAML job has the same result as an uninterrupted run if the daemon dies between any two journal entries', async () => {
   const whole = await night({ place: 'whole', clients: withoutSsh('whole') });
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const { boundaries, asked, counted, end } = await night({

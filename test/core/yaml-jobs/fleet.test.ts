@@ -69,7 +69,7 @@ describe('a host that hangs', () => {
     expect(traced().slice(4)).toEqual(['second a']);
   });
 
-  it('counts a hanging host against maxFailed until an operator has decided', async () => {
+  it('counts an unresponsive host toward the maxFailed limit until an operator has made a decision', async () => {
     const ended = await run({}, [step(NAME, 'sleep 600', { timeout: '1s' })]);
     await cancel(ended);
 
@@ -87,7 +87,7 @@ it('starts the next host in a worker pool while a slow host is still running', a
 describe('phases', () => {
   const targets = { except: { name: 'c' } };
 
-  it("finishes a phase on all hosts before a run-once step, and passes that step's output to later phases", async () => {
+  it("finishes a phase on all hosts before starting a run-once step, and passes that step's output to later phases", async () => {
     await run(targets, [
       step(`stop ${NAME}`),
       step('sync', 'echo 7', { name: 'sync', on: 'c' }),
@@ -97,7 +97,7 @@ describe('phases', () => {
     expect(traced()).toEqual(['stop a', 'stop b', 'sync', 'start 7 a', 'start 7 b']);
   });
 
-  it('runs the cleanup steps on every started host if a later phase cannot run', async () => {
+  it('if a later phase cannot run, still runs the cleanup steps on every host where work has started', async () => {
     const steps = [step(`stop ${NAME}`), step('sync', 'exit 3', { on: 'c' }), step(`start ${NAME}`)];
     const ended = await run(targets, steps, { finally: [step(`back ${NAME}`)] });
 
@@ -113,7 +113,7 @@ describe('phases', () => {
 });
 
 describe('the result of a run', () => {
-  it('fails the run at the end if a step failed in a job with keepGoing', async () => {
+  it('a job with keepGoing continues after a failed step, but its run fails at the end', async () => {
     const ended = await run({ limit: 1 }, [step('', 'exit 3', { name: 'dump' }), step('start')], {
       keepGoing: true,
       onError: [step('{{ run.error }}')],
@@ -127,7 +127,7 @@ describe('the result of a run', () => {
     [false, 'failed'],
     [true, 'succeeded'],
   ])(
-    'the setting mayDoNothing (%s) decides whether a run succeeds if no host matches or every step fails',
+    'the setting mayDoNothing (%s) decides whether a run succeeds when no host matches or every step fails',
     async (mayDoNothing, state) => {
       const none = await run({ where: { group: 'webs' } }, [step('x')], { mayDoNothing });
       const broken = await run({ limit: 1 }, [step('x', 'exit 1', { onError: 'continue' })], {
@@ -162,7 +162,7 @@ it('passes outsideWindow to a called job only if the calling run has that option
 });
 
 describe('choosing hosts', () => {
-  it('retries a run on only the hosts that failed', async () => {
+  it('retries a run only on the hosts that failed', async () => {
     const { id } = await run({ maxFailed: '100%' }, [
       step(NAME, '[ "$1" != b ] || [ -e "$2/repaired" ] || exit 1'),
     ]);
@@ -172,7 +172,7 @@ describe('choosing hosts', () => {
     expect(traced()).toEqual(['a', 'c', 'b']);
   });
 
-  it('limits a run with --hosts, and starts nothing if a name is not a target', async () => {
+  it('the --hosts flag limits a run to the named hosts, and nothing starts if one of them is not a target of the job', async () => {
     await run({}, [step(NAME)], {}, '--hosts', 'c,a');
     const before = await site.json('runs');
     const { exit, err } = await site.nightshift('run', 'job', '--go', '--hosts', 'a,x');
@@ -186,7 +186,7 @@ describe('choosing hosts', () => {
 it.each([
   ['refuse', { exit: 2, err: expect.stringContaining('the job allows one run at a time') }],
   ['queue', { exit: 3, out: expect.stringContaining('only one run of this job is allowed at a time') }],
-])('prevents overlapping runs of a job with overlap: %s', async (overlap, expected) => {
+])('prevents overlapping runs of a job whose `overlap` setting is %s', async (overlap, expected) => {
   const first = await run(undefined, [{ wait: '1h' }], { overlap });
   const second = await site.nightshift('run', 'job', '--go');
   for (const open of await site.json<RunRecord[]>('runs', '--state', 'waiting')) await cancel(open);

@@ -306,7 +306,7 @@ describe('valid YAML jobs', () => {
     expect(faultsIn(jobWith(`  - ssh: ${command}`, options))).toEqual([]);
   });
 
-  it("stores a job definition that depends on the job's name, but not on the formatting of its file", () => {
+  it("the stored definition of a job depends on the job's name, but not on the formatting of its file", () => {
     const one = readYamlJob('job', 'summary: x\nsteps:\n  - wait: 1m # a while\n    name: rest\n');
     const two = readYamlJob('job', 'steps: [{ name: rest, wait: 1m }]\nsummary: "x"\n');
     const other = readYamlJob('other', 'summary: x\nsteps: [{ name: rest, wait: 1m }]\n');
@@ -356,7 +356,7 @@ it.each([
   ]);
 });
 
-it('stores a script file with the job definition, without Windows line endings', () => {
+it('stores a script file with the job definition, and removes its Windows line endings', () => {
   const read = readYamlJob('job', jobWith('  - script: { file: a.sh }'), () => '\uFEFF#!/bin/sh\r\nid\r\n');
   const source = 'source' in read ? read.source : '';
   expect(source).toContain(JSON.stringify('#!/bin/sh\nid\n'));

@@ -80,7 +80,7 @@ finally:
       '3 hypervisors are in aggregate general: 1 to process, 2 skipped, 1 at a time.',
     ],
     [false, '3 hypervisors are in aggregate general: 3 to process, 1 at a time.'],
-  ])('shows in a dry run which targets the job is armed for: %j', async (armed, headline) => {
+  ])('a dry run shows which targets the job is allowed to change: %j', async (armed, headline) => {
     const run = await world.run(job('  - ssh: [true]'.replace('true', '"true"')), {
       acting: false,
       place: place(),
@@ -101,7 +101,7 @@ describe('a run of a YAML job', () => {
     expect(world.lines('values')).toEqual(["a b; $(c) 'd"]);
   });
 
-  it('processes targets in batches, in order of their names', async () => {
+  it('processes target hosts in batches, sorted by name', async () => {
     const run = await world.run(
       job(
         `  - ssh: ${append('{{ target.name }}', 'batches')}`,
@@ -125,7 +125,7 @@ describe('a run of a YAML job', () => {
     expect(run.report?.headline).toBe('No hypervisor is in aggregate none or other, down, enabled.');
   });
 
-  it('skips hypervisors that the job is not armed for', async () => {
+  it('skips hypervisors that the job is not allowed to change', async () => {
     const run = await world.run(job(`  - ssh: ${append('{{ target.name }}', 'armed')}`), {
       place: place(),
       clients: { armed: { aggregates: ['canary'] } },
@@ -182,7 +182,7 @@ finally:
     });
   });
 
-  it('continues after up to maxFailed failures, and fails the run at the end', async () => {
+  it('tolerates up to maxFailed failed targets, but marks the run as failed at the end', async () => {
     const run = await world.run(
       job(
         `  - ssh: [sh, -c, '[ "$1" != hv1 ]', sh, "{{ target.name }}"]`,
@@ -198,7 +198,7 @@ finally:
     });
   });
 
-  it('continues after a failed step with onError: continue, and reports the failure', async () => {
+  it('a step with "onError: continue" lets the run continue after it fails, and the failure is reported', async () => {
     const run = await world.run(
       job(
         `  - { name: try, ssh: ["false"], onError: continue }\n  - ssh: ${append('{{ target.name }}', 'goes-on')}`,
@@ -234,16 +234,19 @@ finally:
     ['stdout: { matches: "^h.llo$" }', 'echo, hello', 'succeeded', undefined],
     ['stdout: hell', 'echo, hello', 'failed', 'stdout is "hello", not "hell"'],
     ['stderr: { contains: x }', 'echo, hello', 'failed', 'stderr is "", not text that contains "x"'],
-  ])('checks the expectation %s against the command [%s]: %s', async (expect_, command, state, error) => {
-    const run = await world.run(job(`  - { ssh: [${command}], expect: { ${expect_} }, on: hv1 }`, ''), {
-      place: place(),
-    });
+  ])(
+    'a step with the expectation %s and the command [%s] ends in the state %s',
+    async (expect_, command, state, error) => {
+      const run = await world.run(job(`  - { ssh: [${command}], expect: { ${expect_} }, on: hv1 }`, ''), {
+        place: place(),
+      });
 
-    expect(run.state).toBe(state);
-    expect(run.error).toBe(error);
-  });
+      expect(run.state).toBe(state);
+      expect(run.error).toBe(error);
+    },
+  );
 
-  it('waits for a check to match without occupying a worker', async () => {
+  it('a run occupies no worker while it waits for a check to succeed', async () => {
     const { engine } = await world.process(
       {
         job: job(
@@ -294,7 +297,7 @@ finally:
     expect(run.waiting?.for).toContain('an operator to decide whether "slow" took effect');
   });
 
-  it('determines an unknown outcome without an operator if the step has a verify check', async () => {
+  it("uses a step's `verify` check to resolve an unknown outcome without asking an operator", async () => {
     const run = await world.run(
       job(
         `  - name: slow\n    ssh: [sh, -c, 'echo done >> "$1"; sleep 60', sh, "{{ options.dir }}/verified"]
@@ -425,7 +428,7 @@ finally:\n  - mail: { to: operators, template: report }`),
     ]);
   });
 
-  it('retries a job step whose child run failed', async () => {
+  it('retries a step that runs another job if that child run has failed', async () => {
     const child = `summary: Child\nsteps: [{ script: 'case $1 in *try-2) ;; *) exit 1 ;; esac', args: ["{{ run.id }}"], on: hv1 }]`;
     const parent = 'summary: Parent\nsteps: [{ job: { name: child }, retry: { tries: 3, pause: 1s } }]';
     const { engine } = await world.process({ job: parent, child }, { place: place() });
@@ -458,7 +461,7 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
     expect(world.lines('servers')).toEqual(['app web']);
   });
 
-  it('releases the lease of a hypervisor while a child run works on it', async () => {
+  it('a parent run releases its lease on a hypervisor while a child run works on that hypervisor', async () => {
     const options =
       'options: { dir: { type: string, required: true }, name: { type: string, required: true } }';
     const child = `summary: Child\n${options}\ntargets: { from: hypervisors, where: { name: "{{ options.name }}" } }\nsteps:\n  - ssh: ${append('child on {{ target.name }}', 'lent')}`;
@@ -513,7 +516,7 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
     },
   );
 
-  it('reboots hypervisors in a reboot step in the same way as the job reboot-hypervisor', async () => {
+  it('a reboot step reboots hypervisors in the same way as the reboot-hypervisor job', async () => {
     const cloud = new FakeCloud(HYPERVISORS, [server('a', 'hv1')]);
     cloud.hosts.get('hv3')!.kernel = '6.1.0-28';
     const run = await world.run(job('  - reboot: { pollMs: 1, migrateAtLeastSeconds: 20 }'), {
@@ -570,13 +573,16 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
         'the request was not sent: POST to 127.0.0.1:CLOSED got no response: connect ECONNREFUSED 127.0.0.1:CLOSED',
       ],
       ['{ method: POST, url: URL/silent }', 'timeout: 1s', 'needs-decision', undefined],
-    ])('checks the response to an HTTP request (%s %s): %s', async (call, more, state, error) => {
-      const step = `  - { http: ${call.replace('URL', url).replaceAll('CLOSED', String(closed))}${more === '' ? '' : `, ${more}`} }`;
-      const run = await world.run(job(step, ''), { place: place() });
+    ])(
+      'an `http` step with the request %s and the settings "%s" ends in the state %s',
+      async (call, more, state, error) => {
+        const step = `  - { http: ${call.replace('URL', url).replaceAll('CLOSED', String(closed))}${more === '' ? '' : `, ${more}`} }`;
+        const run = await world.run(job(step, ''), { place: place() });
 
-      expect(run.state).toBe(state);
-      expect(run.error).toBe(error?.replaceAll('CLOSED', String(closed)));
-    });
+        expect(run.state).toBe(state);
+        expect(run.error).toBe(error?.replaceAll('CLOSED', String(closed)));
+      },
+    );
 
     it.each(['.', '..'])(
       'does not send a request if the value %j would change the path of the URL',
@@ -598,7 +604,7 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
       expect(requests).toEqual([String.raw`PUT / undefined {"a\"": "say \"hi\""}`]);
     });
 
-    it('fails without asking an operator if a header contains a character that cannot be sent', async () => {
+    it('an `http` step fails without asking an operator if a header contains a character that cannot be sent', async () => {
       const steps = `  - http: { method: POST, url: "${url}/", headers: { X-Note: "{{ options.word }}" } }`;
       const run = await world.run(job(steps, ''), { place: place(), options: { word: '😀' } });
 
@@ -618,7 +624,7 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
   });
 
   it.each(['cancel', 'freeze'] as const)(
-    'stops between two targets on %s, and runs the cleanup steps',
+    'after the %s command, a run stops before the next target and runs the cleanup steps',
     async (act) => {
       const text = job(
         `  - ssh: ${append('on {{ target.name }}', act)}\n  - wait: { ssh: [test, -e, "{{ options.dir }}/${act}-go"], within: 1h, every: 1s }
@@ -682,17 +688,20 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
   it.each([
     ['idempotent', { error: 'failed: hv1 (exit code 1: no output)', failedStep: undefined }],
     ['read', { error: 'exit code 1: no output', failedStep: 'check hv1' }],
-  ])('resumes a run only if no error handler may have undone a step: %s', async (effect, expected) => {
-    const handler = `{ steps: [{ ssh: ["true"], effect: ${effect} }] }`;
-    const { error, failedStep } = await world.run(
-      job(`  - { name: check, ssh: ["false"], onError: ${handler} }`),
-      {
-        place: place(),
-      },
-    );
+  ])(
+    'a failed run can be resumed only if its error handler cannot have undone a step (handler effect: %s)',
+    async (effect, expected) => {
+      const handler = `{ steps: [{ ssh: ["true"], effect: ${effect} }] }`;
+      const { error, failedStep } = await world.run(
+        job(`  - { name: check, ssh: ["false"], onError: ${handler} }`),
+        {
+          place: place(),
+        },
+      );
 
-    expect({ error, failedStep }).toEqual(expected);
-  });
+      expect({ error, failedStep }).toEqual(expected);
+    },
+  );
 
   it('waits for a hypervisor that another run is working on', async () => {
     const text = job('  - wait: { ssh: [test, -e, "{{ options.dir }}/let-go"], within: 1h, every: 1s }');

@@ -34,12 +34,12 @@ it('starts a batch when all targets of the previous batch have finished or are b
   expect([await startedAfter('b', 'end'), await startedAfter('a', 'stepAside')]).toEqual(['ab', 'abcd']);
 });
 
-it('continues targets that were already started before it starts new ones', async () => {
+it('continues work on target hosts that were already started before starting new ones', async () => {
   const { startedAfter } = play({ places: 1, hasBegun: (item) => item > 'b' });
   expect([await startedAfter('c', 'end'), await startedAfter('d', 'end')]).toEqual(['cd', 'cda']);
 });
 
-it('lets running targets finish, but starts no new ones, once the run has to stop', async () => {
+it('when a run has to stop, work on the current target hosts finishes, but no new hosts are started', async () => {
   let mayStart = true;
   const { done, startedAfter } = play({ mayStartMore: () => mayStart });
   mayStart = false;

@@ -104,7 +104,7 @@ describe('a night in which the cloud reports something misleading or changes', (
     expect(all('reboot asked')).toEqual([]);
   });
 
-  it('a guest that Nova does not list is found on the hypervisor, and nothing is rebooted', async () => {
+  it('nothing is rebooted if a guest that Nova does not list is found on the hypervisor', async () => {
     const { says, all } = await night({
       prepare: (world) =>
         once(world, 'migration began', () => {
@@ -160,14 +160,14 @@ describe('a night in which the cloud reports something misleading or changes', (
     expect(run.state).toBe('failed');
   });
 
-  it('a host that accepts the reboot but does not go down is not reported as done', async () => {
+  it('a host that accepts the reboot command but does not go down is not reported as successfully rebooted', async () => {
     const { says, all } = await night({ rules: [{ what: 'ignored' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*has not rebooted/);
     expect(all('went down')).toEqual([]);
   });
 
-  it('a server that has moved counts as moved, whatever the status of its migration', async () => {
+  it('a server that has left its hypervisor counts as migrated, whatever the status of its migration', async () => {
     const { says } = await night({ rules: [{ what: 'failed, but moved' }] });
 
     expect(says('hv01')).toMatch(/^done: rebooted/);
@@ -181,7 +181,7 @@ describe('a night in which the cloud reports something misleading or changes', (
     expect(says('hv02')).toBe('nothing');
   });
 
-  it('capacity is checked before each hypervisor, not only before the first', async () => {
+  it('free capacity is checked before each hypervisor is drained, not only before the first one', async () => {
     const { says, all } = await night({
       needs: ['hv01', 'hv02'],
       prepare: (world) =>
@@ -221,7 +221,7 @@ describe('a night in which the cloud reports something misleading or changes', (
     expect(says('hv02')).toMatch(/^done/);
   });
 
-  it('a failed drain re-enables the hypervisor immediately', async () => {
+  it('a hypervisor is re-enabled immediately if its drain fails', async () => {
     const { log } = await night({ rules: [{ what: 'refuse' }] });
     const failedAt = log.findLast(({ what }) => what === 'migration ended')?.at ?? 0;
     const backAt = log.findLast(({ what }) => what === 'uncordoned')?.at ?? Infinity;
@@ -229,7 +229,7 @@ describe('a night in which the cloud reports something misleading or changes', (
     expect(backAt - failedAt).toBeLessThan(60_000);
   });
 
-  it('a second campaign on the same fleet does nothing', async () => {
+  it('a second reboot campaign on the same cloud does nothing', async () => {
     const { again } = await night({});
     const second = await again();
 
@@ -300,13 +300,13 @@ describe('a night with failing migrations, reboots or APIs', () => {
     for (const name of needs) expect(says(name)).toMatch(/^done/);
   });
 
-  it('a guest without a free NUMA node is reported with Nova’s error', async () => {
+  it('if no NUMA node has room for a guest, the report includes Nova’s error', async () => {
     const { says } = await night({ rules: [{ what: 'does not fit' }] });
 
     expect(says('hv01')).toMatch(/^given back: .*NUMA topology/);
   });
 
-  it('a guest that the host cannot migrate is reported with Nova’s error', async () => {
+  it('if the host cannot migrate a guest, the report includes Nova’s error', async () => {
     const { says } = await night({ rules: [{ what: 'unsupported' }] });
 
     expect(says('hv01')).toMatch(/^given back: .*vtpm/);
@@ -321,7 +321,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(withGpu.filter(({ id }) => asked.includes(id))).toEqual([]);
   });
 
-  it('does not migrate a member of a strict server group if the group allows no target', async () => {
+  it("does not migrate a member of a strict server group if the group's policy allows no target hypervisor", async () => {
     const { says, all } = await night({
       prepare: (world) => {
         const id = 'a0000000-0000-4000-8000-000000000001';
@@ -337,13 +337,13 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(all('cordoned')).toEqual([]);
   });
 
-  it('"no valid host" is reported with Nova’s error', async () => {
+  it('if Nova finds "no valid host" for a migration, the report includes Nova’s error', async () => {
     const { says } = await night({ rules: [{ what: 'no valid host' }] });
 
     expect(says('hv01')).toMatch(/^given back: .*No valid host was found/);
   });
 
-  it('a remaining allocation in Placement prevents the reboot and is reported', async () => {
+  it('an allocation that remains in Placement after the drain prevents the reboot and is reported', async () => {
     const { says, all } = await night({ rules: [{ when: { nth: 1 }, what: 'allocation left' }] });
 
     expect(all('allocation left')).toEqual(['hv01']);
@@ -358,7 +358,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(all('reboot asked')).toEqual([]);
   });
 
-  it('a destination whose libvirt cannot be reached is replaced by another one', async () => {
+  it('another migration target is chosen if libvirt on the first target cannot be reached', async () => {
     const { says } = await night({
       hypervisors: 6,
       servers: 12,
@@ -368,7 +368,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(says('hv01')).toMatch(/^done/);
   });
 
-  it('a target is not blamed for an aborted migration that ends as failed', async () => {
+  it('the target hypervisor is not blamed if Nova reports an aborted migration as failed', async () => {
     const { says, world } = await night({
       rules: [{ what: 'never converges' }, { what: 'abort ends as failed' }],
     });
@@ -389,7 +389,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(says('hv01')).toMatch(/^done/);
   });
 
-  it('keeps a hypervisor disabled for an operator if a migration leaves one of its guests in ERROR', async () => {
+  it('leaves a hypervisor disabled for an operator to inspect if a migration puts one of its guests in the ERROR state', async () => {
     const { says, world } = await night({ rules: [{ when: { nth: 1 }, what: 'left in ERROR' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*ERROR/);
@@ -425,7 +425,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(log).toEqual([]);
   });
 
-  it('migrates a server that arrives after the hypervisor was disabled, before rebooting', async () => {
+  it('if a server arrives after the hypervisor was disabled, migrates that server before the reboot', async () => {
     const { says, world } = await night({ rules: [{ what: 'server lands', seconds: 8 }] });
     const late = Object.values(world.state.servers).find(({ name }) => name === 'late-on-hv01');
 
@@ -441,14 +441,14 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(all('went down')).toEqual([]);
   });
 
-  it('a host that boots the old kernel is not reported as done', async () => {
+  it('a host that boots the old kernel is not reported as successfully rebooted', async () => {
     const { says, world } = await night({ rules: [{ what: 'old kernel' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*6\.1\.0-18-amd64/);
     expect(hv(world, 'hv01').disabled).toBe(true);
   });
 
-  it('a host without its compute service is not reported as done', async () => {
+  it('a host that comes back without its compute service is not reported as successfully rebooted', async () => {
     const { says } = await night({ rules: [{ what: 'no service' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*compute service/);
@@ -457,17 +457,20 @@ describe('a night with failing migrations, reboots or APIs', () => {
   it.each([
     ['hv01', 'ovn-controller'],
     ['hv04', 'neutron-openvswitch-agent'],
-  ])('a host whose network agent is missing is not reported as done: %s', async (name, binary) => {
-    const rules = [{ what: 'no network agent' }] as const;
-    const { says, world } = await night({ hypervisors: 4, needs: [name], rules });
+  ])(
+    'a host whose network agent is missing is not reported as successfully rebooted: %s',
+    async (name, binary) => {
+      const rules = [{ what: 'no network agent' }] as const;
+      const { says, world } = await night({ hypervisors: 4, needs: [name], rules });
 
-    expect(says(name)).toBe(
-      `needs you: the hypervisor failed its checks: network agents that were alive before are missing: ${binary} (not alive)`,
-    );
-    expect(hv(world, name).disabled).toBe(true);
-  });
+      expect(says(name)).toBe(
+        `needs you: the hypervisor failed its checks: network agents that were alive before are missing: ${binary} (not alive)`,
+      );
+      expect(hv(world, name).disabled).toBe(true);
+    },
+  );
 
-  it('a network agent that was down before the drain is not required after it', async () => {
+  it('a network agent that was already down before the drain does not have to be up afterwards', async () => {
     const { says, run } = await night({
       prepare: (world) => {
         const [agent] = networkAgents(hv(world, 'hv01'));
@@ -496,13 +499,13 @@ describe('a night with failing migrations, reboots or APIs', () => {
     );
   });
 
-  it('a host whose compute service has a new id is not reported as done', async () => {
+  it('a host whose compute service has a new ID is not reported as successfully rebooted', async () => {
     const { says } = await night({ rules: [{ what: 'second service' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*ID of its compute service has changed/);
   });
 
-  it('a host with a failed unit is not reported as done', async () => {
+  it('a host with a failed systemd unit is not reported as successfully rebooted', async () => {
     const { says } = await night({ rules: [{ what: 'failed unit' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*failed/);
@@ -536,7 +539,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(says('hv01')).toMatch(/^done/);
   });
 
-  it('a hypervisor that never comes back is reported, and nothing more is started', async () => {
+  it('a hypervisor that never comes back from its reboot is reported, and no further hypervisor is started', async () => {
     const { says, all } = await night({
       needs: ['hv01', 'hv02', 'hv03'],
       rules: [{ when: { nth: 1 }, what: 'never back' }],
@@ -547,7 +550,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(all('went down')).toHaveLength(1);
   });
 
-  it('temporary 503 responses of the control plane are retried', async () => {
+  it('requests are retried if the control plane temporarily responds with status 503', async () => {
     const { says } = await night({
       prepare: (world) =>
         once(world, 'migration began', () => {

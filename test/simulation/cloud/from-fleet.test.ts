@@ -23,7 +23,7 @@ describe('a simulated cloud built from a fleet file', () => {
     expect(open(fleet, 4).state).not.toEqual(open(fleet, 3).state);
   });
 
-  it('uses the kernels in the fleet file, or adds a pending kernel if the file has none', () => {
+  it('the simulated cloud uses the kernels in the fleet file, or adds a pending kernel update if the file lists none', () => {
     const world = open(
       fleetFile({
         hypervisors: {
@@ -41,7 +41,7 @@ describe('a simulated cloud built from a fleet file', () => {
     expect(world.named('old').boot.kernel).toBe('6.0');
   });
 
-  it('keeps the reason of disabled hypervisors, and powers off the hypervisors that are down', () => {
+  it('the simulated cloud keeps the disable reasons of hypervisors, and powers off the hypervisors that are down', () => {
     const world = open(
       fleetFile({
         hypervisors: { hv1: { enabled: false, disabledReason: 'disk swap' }, hv2: { up: false } },
@@ -132,7 +132,7 @@ describe('a simulated cloud built from a fleet file', () => {
       to: undefined,
     },
     {
-      what: 'beside as many of its group as may be together',
+      what: 'can migrate next to a member of its anti-affinity group if the limit per host allows it',
       wish: {
         hypervisors: { hv1: {}, hv2: {} },
         servers: { a: {}, b: { hypervisor: 'hv2' } },
@@ -141,16 +141,16 @@ describe('a simulated cloud built from a fleet file', () => {
       to: 'hv2',
     },
     {
-      what: 'nowhere outside its zone',
+      what: 'cannot migrate out of its zone',
       wish: { hypervisors: { hv1: { az: 'one' }, hv2: { az: 'two' } }, servers: { a: { az: 'one' } } },
       to: undefined,
     },
     {
-      what: 'into no other cell',
+      what: 'cannot migrate to another cell',
       wish: { hypervisors: { hv1: { cell: 'c1' }, hv2: { cell: 'c2' } } },
       to: undefined,
     },
-  ])('the simulated cloud lets a server migrate $what', ({ wish, to }) => {
+  ])('in the simulated cloud, a server $what', ({ wish, to }) => {
     const world = open(fleetFile({ servers: { a: {} }, ...wish }));
 
     expect(chooseHost(world, world.server('a')!, { wanted: null })).toBe(to);
@@ -158,7 +158,7 @@ describe('a simulated cloud built from a fleet file', () => {
 });
 
 describe('servers with devices', () => {
-  it('deletes servers with devices after a while, and replaces them unless the hypervisor is disabled', () => {
+  it('the simulated cloud eventually deletes servers with passthrough devices, and replaces them unless the hypervisor is disabled', () => {
     const servers = Object.fromEntries(
       ['hv1', 'hv2'].flatMap((hypervisor) =>
         Array.from({ length: 20 }, (_, i) => [
@@ -183,10 +183,13 @@ describe('servers with devices', () => {
   it.each([
     { what: 'their ages', ages: [1, 2, 4, 8, 16], medianDays: 4 },
     { what: 'what is usual, where few ages are known', ages: [100, 100], medianDays: 3 },
-  ])('takes the lifetime of servers with devices from $what', ({ ages, medianDays }) => {
-    const found = lifetimesOf(ages);
+  ])(
+    'the simulated cloud takes the lifetime of servers with passthrough devices from $what',
+    ({ ages, medianDays }) => {
+      const found = lifetimesOf(ages);
 
-    expect(found.medianDays).toBeCloseTo(medianDays);
-    expect(found.spread).toBeGreaterThan(0.5);
-  });
+      expect(found.medianDays).toBeCloseTo(medianDays);
+      expect(found.spread).toBeGreaterThan(0.5);
+    },
+  );
 });

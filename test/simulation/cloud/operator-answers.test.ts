@@ -5,17 +5,32 @@ import type { SimulatedHypervisor } from '../../../src/simulation/cloud/state.ts
 import { seedFleet } from '../../../src/simulation/demo/fleet.ts';
 
 it.each<{ what: string; step: string; about: Partial<SimulatedHypervisor>; happened: string | undefined }>([
-  { what: 'yes of one that has booted since', step: 'reboot hv01', about: { boots: 1 }, happened: 'yes' },
   {
-    what: 'yes of one that is going down',
+    what: 'answers yes for a reboot if the hypervisor has booted since',
+    step: 'reboot hv01',
+    about: { boots: 1 },
+    happened: 'yes',
+  },
+  {
+    what: 'answers yes for a reboot if the hypervisor is shutting down',
     step: 'reboot hv01',
     about: { power: 'going down' },
     happened: 'yes',
   },
-  { what: 'no of one that runs on', step: 'reboot hv01', about: {}, happened: 'no' },
-  { what: 'nothing of one that there is not', step: 'reboot hv77', about: {}, happened: undefined },
-  { what: 'nothing of another step', step: 'migrate hv01', about: {}, happened: undefined },
-])('the console shows $what', ({ step, about, happened }) => {
+  {
+    what: 'answers no for a reboot if the hypervisor is still running',
+    step: 'reboot hv01',
+    about: {},
+    happened: 'no',
+  },
+  { what: 'gives no answer for an unknown hypervisor', step: 'reboot hv77', about: {}, happened: undefined },
+  {
+    what: 'gives no answer for a step that is not a reboot',
+    step: 'migrate hv01',
+    about: {},
+    happened: undefined,
+  },
+])('when asked whether a step took effect, the simulated operator $what', ({ step, about, happened }) => {
   const state = seedFleet({ seed: 7, hypervisors: 6, servers: 0, at: 0 });
   Object.assign(state.hypervisors['hv01']!, about);
 

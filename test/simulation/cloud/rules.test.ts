@@ -57,7 +57,7 @@ describe('the log over HTTP', () => {
   let world: TestSimulator | undefined;
   afterEach(() => world?.close());
 
-  it('the simulated cloud returns the events since the last request for its log', async () => {
+  it('the event log of the simulated cloud returns only the events since the previous request', async () => {
     world = await openTestSimulator();
     const { cloud, simulator } = world;
     const read = async (after: number) => {

@@ -40,7 +40,7 @@ function group(world: World, policy: Group['policy'], members: readonly Simulate
 }
 
 describe('a campaign with safeguards', () => {
-  it('disables a rebooted hypervisor again if it accepts no server, and does not start the next hypervisor', async () => {
+  it('disables a rebooted hypervisor again if it accepts no server, and does not move on to the next hypervisor', async () => {
     const { says, all, world } = await night({
       needs: ['hv01', 'hv02'],
       options: ({ state }) => ({ canary: { flavor: 'm1.small', image: state.image } }),
@@ -56,7 +56,7 @@ describe('a campaign with safeguards', () => {
     expect(all('booted')).toEqual(['hv01']);
   });
 
-  it('a hypervisor is not rebooted if a step before the reboot fails', async () => {
+  it('a hypervisor is not rebooted if a step that precedes the reboot fails', async () => {
     const balancer = { name: 'balancer', on: 'hv03', before: ['sudo', 'systemctl', 'stop', 'haproxy'] };
     const { says, all, world } = await night({
       options: { holdOff: [{ ...balancer, after: ['true'] }] },
@@ -81,7 +81,7 @@ describe('a campaign with safeguards', () => {
     expect(asked.toSorted()).toEqual(its.toSorted());
   });
 
-  it('servers with a passed-through device are reported first, and none is stopped', async () => {
+  it('servers with a passthrough device are reported first, and none of them is stopped', async () => {
     const { run, world, log } = await night({ ...GPU_NIGHT, options: { maxWaiting: 0 } });
     const said = run.report?.lines?.join('\n');
     const running = withGpu(world).filter(({ vmState }) => vmState === 'active');
@@ -146,7 +146,7 @@ describe('a campaign with safeguards', () => {
     expect(mail?.text).toContain(run.report?.headline);
   });
 
-  it('owners are notified a day before their server is stopped, and it runs until then', async () => {
+  it('owners are notified a day before their server is stopped, and the server keeps running until then', async () => {
     const { says, run, log, world, mails } = await night({
       options: { allow: { stop: true }, owners: { noticeHours: 24 } },
       prepare: (w) => {
@@ -164,7 +164,7 @@ describe('a campaign with safeguards', () => {
     expect(log).toEqual([]);
   });
 
-  it('distinguishes hypervisors that are slow, waiting for a deletion, waiting for an owner, or impossible to drain', async () => {
+  it('distinguishes hypervisors that are slow to drain, waiting for a server deletion, waiting for a server owner, or impossible to drain', async () => {
     const { says } = await night({
       hypervisors: 8,
       servers: 40,
@@ -183,7 +183,7 @@ describe('a campaign with safeguards', () => {
     expect(says('hv07')).toMatch(/^held: 1 server cannot be live-migrated: .*PCI device/);
   });
 
-  it('applies a reboot budget to the whole maintenance window, however many campaigns run in it', async () => {
+  it('the limit on reboots applies to the whole maintenance window, no matter how many campaigns run in it', async () => {
     const { all, says, again } = await night({
       needs: ['hv01', 'hv02'],
       options: { budgets: [{ per: 'window', atMost: 1 }] },
@@ -210,7 +210,7 @@ describe('a campaign with safeguards', () => {
     expect(second.run.report?.lines?.join('\n')).toMatch(/reset-breaker/);
   });
 
-  it('skips a hypervisor if a server in a strict group has lost its last allowed target since the plan was made', async () => {
+  it('skips a hypervisor if one of its servers in a strict server group has lost its last allowed migration target since planning', async () => {
     const { says, all } = await night({
       hypervisors: 6,
       servers: 12,
@@ -227,7 +227,7 @@ describe('a campaign with safeguards', () => {
     expect(all('cordoned')).toEqual(['hv02']);
   });
 
-  it('resources allocated in Placement are not free, even if Nova lists no server there', async () => {
+  it('resources that are allocated in Placement do not count as free, even if Nova lists no server on that hypervisor', async () => {
     const { says, log } = await night({
       prepare: (world) => {
         for (const [index, host] of ['hv02', 'hv03'].entries()) {
@@ -247,7 +247,7 @@ describe('a campaign with safeguards', () => {
     expect(log).toEqual([]);
   });
 
-  it('the status of a night of reboots is the status of its worst outcome', async () => {
+  it('the overall status of a night of reboots is that of its worst outcome', async () => {
     const { run, says } = await night({
       needs: ['hv01', 'hv02'],
       rules: [{ when: { nth: 2 }, what: 'failed unit' }],
@@ -259,7 +259,7 @@ describe('a campaign with safeguards', () => {
     expect(run.report?.headline).toMatch(/1 was rebooted(,| and) 1 needs attention/);
   });
 
-  it('disables a hypervisor again if it becomes unhealthy after its reboot, and does not start the next hypervisor', async () => {
+  it('disables a hypervisor again if it becomes unhealthy after its reboot, and does not move on to the next hypervisor', async () => {
     const { says, all, world } = await night({
       needs: ['hv01', 'hv02'],
       options: { soakMinutes: 10 },
@@ -273,7 +273,7 @@ describe('a campaign with safeguards', () => {
     expect(all('cordoned').filter((name) => name === 'hv02')).toEqual([]);
   });
 
-  it('starts the next hypervisor only after the previous one has been healthy for some time', async () => {
+  it('moves on to the next hypervisor only after the previous one has been healthy for some time', async () => {
     const { log } = await night({ needs: ['hv01', 'hv02'], options: { soakMinutes: 4 } });
     const back = log.find(({ what }) => what === 'uncordoned')?.at ?? Infinity;
     const next = log.findLast(({ what }) => what === 'cordoned')?.at ?? 0;
@@ -287,7 +287,7 @@ describe('a campaign in a cloud with other services', () => {
     { rules: [], verdict: /^done/ },
     { rules: [{ what: 'old kernel' }], verdict: /^needs you/ },
   ])(
-    'pauses automatic evacuation and alerts while a host is down, and restores them for any outcome ($verdict)',
+    'pauses automatic evacuation and alerts while a host is down, and restores them whatever the outcome ($verdict)',
     async ({ rules, verdict }) => {
       const agent = { name: 'HA agent', on: 'hv03', before: ['sudo', 'systemctl', 'stop', 'nova-compute'] };
       let wasOff: boolean | undefined;

@@ -118,7 +118,7 @@ describe('a simulated cloud over HTTP', () => {
     expect([fleet.hypervisors.length, fleet.servers.length]).toEqual([24, 310]);
   });
 
-  it('lets the client read the whole cloud in pages of seven rows', async () => {
+  it('a client can read the whole simulated cloud in pages of seven rows', async () => {
     const { cloud } = await open({ hypervisors: 9, servers: 60, rowsPerPage: 7 });
 
     const { hypervisors, servers } = await cloud.fleet();
@@ -207,7 +207,7 @@ describe('fault injection in a simulated cloud', () => {
     ['prefail', 'failed'],
     [3, 'completed'],
   ] as const)(
-    'applies the injected fault "%s" and ends the live migration as %s, regardless of the server\'s metadata',
+    'the injected fault "%s" ends a simulated live migration as %s, regardless of the server\'s metadata',
     async (fault, status) => {
       const { cloud, simulator } = await open();
       const id = someServer(simulator.world.state);
@@ -280,7 +280,7 @@ describe('fault injection in a simulated cloud', () => {
     expect(await world.cloud.service(NAME)).toMatchObject({ up: false });
   });
 
-  it('the simulated cloud fails live migrations to a hypervisor that goes down', async () => {
+  it('in the simulated cloud, live migrations fail if their target hypervisor goes down', async () => {
     const { cloud, simulator } = await open();
     const id = someServer(simulator.world.state);
     simulator.faults.migrations[id] = 'stuck';
@@ -294,7 +294,7 @@ describe('fault injection in a simulated cloud', () => {
     expect(await cloud.allocatedOn(id)).toEqual(['hv01.site.example']);
   });
 
-  it('generates valid SSH keys although ssh2 sometimes generates invalid ones', () => {
+  it('always generates valid SSH keys, although the ssh2 library sometimes generates invalid ones', () => {
     const keys = Array.from({ length: 1000 }, makeSshKeys).flatMap(({ host, user }) => [host, user]);
 
     expect(keys.filter((key) => ssh2.utils.parseKey(key) instanceof Error)).toEqual([]);
@@ -324,7 +324,7 @@ describe('fault injection in a simulated cloud', () => {
 });
 
 describe('a simulated cloud that is saved to a file', () => {
-  it('restores the simulated cloud after a restart, with its keys and running operations', async () => {
+  it('restores the simulated cloud, including its SSH keys and running operations, after a restart', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'ns-kept-'));
     const keepIn = join(dir, 'cloud.json');
     const clock = fastClock();

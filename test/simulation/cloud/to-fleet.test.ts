@@ -8,7 +8,7 @@ import { fleetOf } from '../../support/to-fleet.ts';
 
 const AT = Date.UTC(2026, 10, 24);
 
-it('a fleet survives the conversion to a simulated cloud and back', () => {
+it('converting a fleet file to a simulated cloud and back preserves its data', () => {
   const fleet = fleetFile({
     name: 'there and back',
     takenAt: new Date(AT).toISOString(),
@@ -46,7 +46,7 @@ it('a fleet survives the conversion to a simulated cloud and back', () => {
   });
 });
 
-it('a simulated cloud has the same allocations after the conversion to a fleet and back', () => {
+it('converting a simulated cloud to a fleet file and back preserves its allocations', () => {
   const world = seedWorld({ seed: 7, hypervisors: 8, servers: 60, at: AT }, HANDLERS);
 
   const again = worldOf(fleetOf(world, 'twice'), { seed: 1, at: AT }, HANDLERS);

@@ -41,7 +41,7 @@ afterAll(async () => {
 const WISH = ['--jobs', 'reboot-hypervisors', '--from', '2026-11-23', '--faults', 'none'] as const;
 
 describe('nightshift rehearse', () => {
-  it('shows when the campaign finishes, what it costs, and which hypervisors are blocked and why', async () => {
+  it('nightshift rehearse shows when the campaign finishes, what it costs, and which hypervisors are blocked and why', async () => {
     const { exit, out, err } = await site.nightshift('rehearse', '--fleet', 'fleet.json', ...WISH);
 
     // On a slow machine it reports its progress.
@@ -56,7 +56,7 @@ describe('nightshift rehearse', () => {
     expect(exit).toBe(0);
   });
 
-  it('shows the median and the 90th percentile of rehearsals with several seeds', async () => {
+  it('nightshift rehearse shows the median and the 90th percentile across simulations with several seeds', async () => {
     const wish = ['--fleet', 'fleet.json.gz', '--seeds', '2', '--nights', '1', ...WISH];
     const { exit, out } = await site.nightshift('rehearse', ...wish);
 
@@ -66,7 +66,7 @@ describe('nightshift rehearse', () => {
     expect(exit).toBe(0);
   });
 
-  it('prints every rehearsal with --json, with the same result for the same seed', async () => {
+  it('nightshift rehearse --json prints every simulation, and gives the same result for the same seed', async () => {
     const wish = ['rehearse', '--fleet', 'fleet.json', '--seed', '7', '--nights', '1', ...WISH];
     const found = await site.json<Forecast>(...wish);
 

@@ -18,7 +18,7 @@ function write(file: string, text: string): void {
   site.write(file, text);
 }
 
-it('imports Rundeck jobs with valid settings, runs their crash tests and other tests, and does not overwrite existing files', async () => {
+it('importing Rundeck jobs produces valid settings and jobs whose tests can be run, and overwrites no existing file', async () => {
   const importing = ['import', 'rundeck', join(SAMPLES, 'export.xml'), '--out', 'new'];
   expect(await nightshift(...importing)).toMatchObject({ exit: 0 });
   expect(await nightshift(...importing)).toMatchObject({ exit: 2, err: expect.stringContaining('--force') });

@@ -24,21 +24,21 @@ describe.skipIf(!existsSync('/usr/bin/script'))("in the demo's console, a new op
     return () => demo.interrupt();
   });
 
-  it('a new operator sees what happened last night in one click', async () => {
+  it('in one click, a new operator can see what happened last night', async () => {
     const { text } = await start.follow('View the night');
 
     expect(text).toMatch(new RegExp(`Nightshift rebooted \\d+ hypervisors\\. ${failedHost} failed`));
     expect(text).toMatch(/Live migrations ?[1-9]\d+ .*Servers stopped ?0 /);
   });
 
-  it('a new operator sees why the hypervisor hv23 was not rebooted in one click, and what the server owners have answered in two clicks', async () => {
+  it("a new operator needs one click to see why the hypervisor hv23 was not rebooted, and two to see the server owners' answers", async () => {
     const night = await start.follow('View the night');
 
     expect(night.text).toMatch(/Not rebooted.*hv23 ?Blocked.*gpu-308.*Nightshift will wait/);
     expect((await night.follow('hv23')).text).toMatch(/Owners asked.*gpu-308.*@.*gpu-309.*@.*agree/);
   });
 
-  it('a new operator finds out with one search where the server web-298 was migrated to', async () => {
+  it('with one search, a new operator can find out where the server web-298 was migrated to', async () => {
     const { servers } = loadState(join(home, 'demo/cloud.json'))!.state;
     const { host } = Object.values(servers).find(({ name }) => name === 'web-298')!;
 
@@ -47,19 +47,19 @@ describe.skipIf(!existsSync('/usr/bin/script'))("in the demo's console, a new op
     );
   });
 
-  it('a new operator sees which post-reboot check failed in one click', async () => {
+  it('in one click, a new operator can see which post-reboot check failed', async () => {
     expect((await start.follow(failedHost)).text).toMatch(
       /The kernel check failed.*Kernel ?Failed.*6\.1\.0-28/,
     );
   });
 
-  it('a new operator sees when the reboot campaign will finish in one click', async () => {
+  it('in one click, a new operator can see when the reboot campaign will finish', async () => {
     expect((await start.follow('View the night')).text).toMatch(
       /\d+ more should be done by \w{3} \d+ \w{3} \d{4}\./,
     );
   });
 
-  it('a new operator retries a job on its failed hosts in two clicks', async () => {
+  it('in two clicks, a new operator can retry a job on the hosts where it failed', async () => {
     const retry = await (await start.follow('Retry 2 failed hosts…')).press('Retry failed hosts');
 
     await expect

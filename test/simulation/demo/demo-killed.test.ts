@@ -20,7 +20,7 @@ describe('the demo', () => {
     expect(second.out).toContain('The interrupted night continues');
   });
 
-  it('the demo starts a new night after the previous night has finished, and a second demo gets its own ports and folder', async () => {
+  it('the demo starts a new simulated night after the previous one has finished, and a second demo gets its own ports and folder', async () => {
     const first = demo(...SMALL);
     const portsOf = async ({ says }: Demo) => {
       const [, cloud] = await says(/cloud +http:\/\/127\.0\.0\.1:(\d+)/);

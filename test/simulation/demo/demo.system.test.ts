@@ -48,7 +48,7 @@ describe('the demo', () => {
     expect(out).not.toContain('\u001b');
   });
 
-  it('the demo leaves a configuration with which commands can query its runs', async () => {
+  it('the demo leaves behind a configuration that lets commands query its runs', async () => {
     const runs = JSON.parse(await nightshift('demo', 'runs')) as { id: string; state: string }[];
     const why = JSON.parse(await nightshift('demo', 'why', 'hypervisor hv08')) as { note: object };
 

@@ -12,7 +12,7 @@ describe('the cloud of the demo', () => {
   });
 
   it.each([7, 8, 9])(
-    'builds a demo cloud with seed %i that has 23 hypervisors to reboot, of which one is blocked and one is disabled',
+    'the demo cloud for seed %i has 23 hypervisors to reboot, of which one is blocked and one is disabled',
     (seed) => {
       const state = seedFleet({ seed, hypervisors: 24, servers: 310, at: AT });
       const hosts = Object.values(state.hypervisors);

@@ -16,16 +16,19 @@ describe('the suggestions', () => {
     ]);
   });
 
-  it.each([40, 60, 80])('wraps a command for %i columns without changing its meaning to a shell', (width) => {
-    const commands = layOutSuggestions(SIGHTS, width)
-      .filter((line) => line.startsWith('    '))
-      .join('\n');
-    const argumentsIn = (script: string) =>
-      spawnSync('sh', ['-c', `curl() { printf '[%s]' "$@"; }; npx() { printf '(%s)' "$@"; }\n${script}`], {
-        encoding: 'utf8',
-      }).stdout;
+  it.each([40, 60, 80])(
+    'wraps a command to a width of %i columns without changing how a shell interprets it',
+    (width) => {
+      const commands = layOutSuggestions(SIGHTS, width)
+        .filter((line) => line.startsWith('    '))
+        .join('\n');
+      const argumentsIn = (script: string) =>
+        spawnSync('sh', ['-c', `curl() { printf '[%s]' "$@"; }; npx() { printf '(%s)' "$@"; }\n${script}`], {
+          encoding: 'utf8',
+        }).stdout;
 
-    expect(argumentsIn(commands)).toBe(argumentsIn(SIGHTS.map(([, what]) => what).join('\n')));
-    expect(argumentsIn(commands)).toContain('[Authorization: Bearer demo]');
-  });
+      expect(argumentsIn(commands)).toBe(argumentsIn(SIGHTS.map(([, what]) => what).join('\n')));
+      expect(argumentsIn(commands)).toContain('[Authorization: Bearer demo]');
+    },
+  );
 });

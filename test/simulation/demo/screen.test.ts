@@ -21,7 +21,7 @@ describe('the screen', () => {
     expect(screen.width).toBe(Number.POSITIVE_INFINITY);
   });
 
-  it('overwrites status lines in a single write, and only if they changed', () => {
+  it('redraws the status lines in a single write, and only if they have changed', () => {
     const { written, screen } = stream(true);
 
     screen.show(['a', 'b']);

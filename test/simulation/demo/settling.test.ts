@@ -9,7 +9,7 @@ function run(id: string, state: RunRecord['state'], parent?: string): RunRecord 
 
 const WAITS = [run('a', 'waiting')];
 
-it('the demo ends its night when all top-level runs have ended, even if child runs are waiting', () => {
+it('the demo ends its simulated night when all top-level runs have ended, even if child runs are waiting', () => {
   const isOver = createEndDetector();
   const now = { isFrozen: false, atMs: 0 };
 
@@ -17,14 +17,14 @@ it('the demo ends its night when all top-level runs have ended, even if child ru
   expect(isOver([run('a', 'succeeded'), run('a~b', 'running', 'a')], now)).toBe(false);
 });
 
-it('the demo ends its night when nothing has changed for ten seconds', () => {
+it('the demo ends its simulated night when nothing has changed for ten seconds', () => {
   const isOver = createEndDetector();
   const after = (seconds: number) => isOver(WAITS, { isFrozen: false, atMs: seconds * 1000 });
 
   expect([0, 9, 11].map(after)).toEqual([false, false, true]);
 });
 
-it('the demo does not end its night during a freeze or just after the freeze is lifted', () => {
+it('the demo does not end its simulated night during a freeze or just after the freeze is lifted', () => {
   const isOver = createEndDetector();
   const frozen = [0, 20, 40].map((seconds) => isOver(WAITS, { isFrozen: true, atMs: seconds * 1000 }));
   const thawed = [41, 49, 51].map((seconds) => isOver(WAITS, { isFrozen: false, atMs: seconds * 1000 }));

@@ -41,7 +41,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     expect((await nightshift('releases')).out).toContain('Node OS');
   });
 
-  it('the demo starts with two weeks of history, on the same clock that commands use', async () => {
+  it('the demo starts with two weeks of history, and commands use the same clock as the demo', async () => {
     const { out } = await nightshift('--json', 'hypervisors');
 
     const ages = (JSON.parse(out) as { bootedAt?: string }[]).map(

@@ -101,7 +101,7 @@ describe('the suggestions', () => {
   };
   const NIGHTSHIFT = 'npx nightshift --config var/demo/nightshift.yaml';
 
-  it('suggests only commands that work without a daemon after the demo has ended, including `why` for unfinished hypervisors', () => {
+  it('after the demo has ended, it suggests only commands that work without a daemon, including `nightshift why` for unfinished hypervisors', () => {
     expect(suggestionsFor(options)).toEqual([
       ['what needs attention', `${NIGHTSHIFT} status`],
       ['what happened', `${NIGHTSHIFT} runs`],
@@ -111,7 +111,7 @@ describe('the suggestions', () => {
     ]);
   });
 
-  it('unsets REDIS_URL in suggested commands if it points to another Redis', () => {
+  it("the demo's suggested commands unset REDIS_URL if that variable points to another Redis", () => {
     const [first] = suggestionsFor({ ...options, otherRedis: true });
 
     expect(first?.[1]).toBe(`env -u REDIS_URL ${NIGHTSHIFT} status`);

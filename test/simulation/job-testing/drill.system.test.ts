@@ -52,7 +52,7 @@ describe('a drill', () => {
     });
   });
 
-  it('does not let a job catch the simulated kill as if it were an error', async () => {
+  it("a job cannot catch the crash test's simulated kill as if it were an error", async () => {
     body = (ctx) =>
       ctx.step('touch', { effect: 'idempotent' }, () => ssh(ctx, 'touch', 'x').catch(() => post(ctx)));
     const { findings } = await drill(sandbox, 'own', defaultTest({}));

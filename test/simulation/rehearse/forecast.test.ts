@@ -45,7 +45,7 @@ describe('median and 90th percentile', () => {
     expect(spreadOf(numbers)).toEqual(spread);
   });
 
-  it('the forecast uses the lower values as the pessimistic case for free memory', () => {
+  it('the forecast treats lower values of free memory as the pessimistic case', () => {
     const shares = [0.5, 0.4, 0.3];
     const courses = shares.map((share) => course({ headroom: { freeGib: 1, share, at: FROM } }));
 
@@ -160,7 +160,7 @@ describe('the report', () => {
     expect(describeForecast(forecast, 'UTC').headline).toBe(headline);
   });
 
-  it('groups unfinished hypervisors by reason, the most frequent first', () => {
+  it('groups unfinished hypervisors by reason, and lists the most frequent reason first', () => {
     const alike = ['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((hypervisor) => ({ hypervisor, why: 'no turn' }));
     const forecast = forecastOf([
       course({ unfinished: [...left('hv1'), ...alike] }),

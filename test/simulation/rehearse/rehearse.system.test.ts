@@ -42,7 +42,7 @@ describe('a rehearsal', () => {
     expect(course?.headroom?.share).toBeLessThan(1);
   });
 
-  it('two rehearsals on the same fleet give the same result, for any fleet', async () => {
+  it('for any fleet, two rehearsals give the same result', async () => {
     const fleets = fc.array(fc.integer({ min: 0, max: 4 }), { minLength: 2, maxLength: 4 });
     await fc.assert(
       fc.asyncProperty(fleets, fc.integer({ min: 1, max: 1000 }), async (guests, seed) => {
@@ -55,7 +55,7 @@ describe('a rehearsal', () => {
     );
   });
 
-  it('finishes the campaign after the servers with devices have been deleted', async () => {
+  it('a rehearsed campaign finishes after the servers with passthrough devices have been deleted', async () => {
     const createdAt = new Date(FROM - 3 * 86_400_000).toISOString();
     const young = Object.fromEntries(
       Array.from({ length: 6 }, (_, i) => [`young-${i}`, { hypervisor: 'hv2', pinned: 'gpu', createdAt }]),
@@ -88,7 +88,7 @@ describe('a rehearsal', () => {
     ]);
   });
 
-  it('a rehearsal simulates an operator for a hypervisor that does not come back, and continues with the remaining hypervisors', async () => {
+  it("a rehearsal simulates an operator's response to a hypervisor that does not come back, and continues with the remaining hypervisors", async () => {
     const faults = [{ what: 'never back', when: { hypervisor: 'hv2' } }] as const;
 
     const { courses, unfinished } = await play(fleetOf([0, 0, 0, 0]), { faults });
@@ -110,7 +110,7 @@ describe('a rehearsal', () => {
     ]);
   });
 
-  it('reboots every hypervisor that can be drained, even if the least loaded ones cannot be', async () => {
+  it('a rehearsal reboots every hypervisor that can be drained, even if the least loaded hypervisors cannot be drained', async () => {
     const stuck = ['hv1', 'hv2', 'hv3', 'hv4', 'hv5', 'hv6', 'hv7'];
     const fleet = fleetFile({
       isolatedAggregates: stuck,
@@ -136,7 +136,7 @@ describe('a rehearsal', () => {
     expect(unfinished).toEqual(stuck.map((hypervisor) => ({ hypervisor, courses: 1, why })));
   });
 
-  it("quotes the last campaign's reason for hypervisors that were never started", async () => {
+  it('for hypervisors that were never started, a rehearsal quotes the reason that the last campaign gave', async () => {
     const schedules = usual.schedules.map((one) => ({ ...one, options: { limit: 1 } }));
 
     const { unfinished } = await play(fleetOf([0, 0, 0]), { site: { ...usual, schedules }, nights: 1 });

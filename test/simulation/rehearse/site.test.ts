@@ -67,7 +67,7 @@ it.each([
   await expect(readSite(write(''), jobs)).rejects.toThrow(says);
 });
 
-it('rejects a configuration with invalid jobs, with the line number', async () => {
+it('rejects a configuration that has invalid jobs, and gives the line number', async () => {
   const file = write('jobs:\n  reboot-hypervisors: { schedule: never, options: { limt: 3 } }\n');
 
   await expect(readSite(file, ['reboot-hypervisors'])).rejects.toThrow(

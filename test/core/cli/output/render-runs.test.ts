@@ -47,7 +47,7 @@ const unknown = {
 } as const;
 
 describe('a report', () => {
-  it('prints a report with its table fitted to the terminal, and its headline and other lines unchanged', () => {
+  it('fits the table of a report to the terminal width, and prints the headline and other lines unchanged', () => {
     const report = {
       headline: '2 hypervisors need a reboot.',
       sheet: {
@@ -75,7 +75,7 @@ describe('a report', () => {
 });
 
 describe('a list of runs', () => {
-  it('uses the short name of the child run that a run is waiting for', () => {
+  it('the list of runs uses a short name for the child run that a run is waiting for', () => {
     const waiting = { for: `${run.id}~hv07 to end`, since: '2026-11-24T22:50:00Z' };
     expect(renderRuns([{ ...run, state: 'waiting', waiting }], { ...view, width: 200 })[1]).toContain(
       'waiting for hv07 to end',
@@ -126,7 +126,7 @@ describe('a list of runs', () => {
     ]);
   });
 
-  it("does not repeat the parent's ID as the requester of a child run", () => {
+  it("the list of runs does not repeat the parent run's ID as the requester of a child run", () => {
     const child: RunRecord = { ...queued, id: `${ID}~hv07`, trigger: { kind: 'run', by: ID } };
 
     expect(renderRuns([child], { ...view, width: 80 })).toEqual([
@@ -195,7 +195,7 @@ describe('the details of a run', () => {
     ]);
   });
 
-  it('shortens an option whose value is a script in the details of a run', () => {
+  it('the details of a run shorten an option value that contains a script', () => {
     const script = `\nif command -v grubby; then\n  ${'grubby --default-kernel; '.repeat(9)}\nfi`;
 
     const lines = renderRun({ ...run, options: { nextKernel: script, short: 'a\nb' } }, view);
@@ -205,7 +205,7 @@ describe('the details of a run', () => {
     );
   });
 
-  it('omits the notes of a run that only repeat its report', () => {
+  it("omits a run's notes if they only repeat its report", () => {
     const notes = [
       { subject: 'hypervisor hv03', verdict: 'done', why: 'rebooted in 41 s' },
       { subject: 'hypervisor hv11', verdict: 'held', why: 'disabled by somebody else: "ask Kim"' },
@@ -269,7 +269,7 @@ describe('the details of a run', () => {
     ]);
   });
 
-  it('shows what is known about a pending decision, with commands quoted for the shell', () => {
+  it('shows the known facts about a pending decision, and shell-quotes the suggested commands', () => {
     const lines = renderRun({ ...run, state: 'needs-decision', steps: [unknown] }, view);
 
     const needs = lines.slice(lines.findIndex((line) => line.startsWith('Needs attention')));
@@ -332,15 +332,12 @@ describe('the details of a run', () => {
       record: { state: 'waiting', waiting: { for: 'x', since: '2026-11-24T22:50:00Z' } },
       needs: [],
     },
-  ] as const)(
-    "ends the details of a run with the operator's choices if the run $what",
-    ({ record, needs }) => {
-      const lines = renderRun({ ...run, ...record }, view);
+  ] as const)("if a run $what, its details end with the operator's choices", ({ record, needs }) => {
+    const lines = renderRun({ ...run, ...record }, view);
 
-      const from = lines.findIndex((line) => line.startsWith('Needs attention'));
-      expect(from < 0 ? [] : lines.slice(from)).toEqual(needs);
-    },
-  );
+    const from = lines.findIndex((line) => line.startsWith('Needs attention'));
+    expect(from < 0 ? [] : lines.slice(from)).toEqual(needs);
+  });
 
   it('shows where a run failed, what it is waiting for and which daemon is executing it', () => {
     const lines = renderRun(
@@ -370,7 +367,7 @@ describe('the details of a run', () => {
 });
 
 describe('why', () => {
-  it('shows the latest note about a hypervisor, with its run and time', () => {
+  it('nightshift why shows the latest note about a hypervisor, with the run that wrote it and the time', () => {
     const note = {
       subject: 'hypervisor hv19',
       verdict: 'waits',

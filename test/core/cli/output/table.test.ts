@@ -28,7 +28,7 @@ describe('a table', () => {
     ]);
   });
 
-  it('shortens further text columns of a table if necessary, but never shortens numbers', () => {
+  it('shortens more than one text column of a table if necessary, but never shortens numbers', () => {
     expect(renderTable(sheet, 20)).toEqual([
       '#  hypervi…  guests  why       drain   GiB',
       '1  hv03           0  6.1.0-1…  –         0',
@@ -102,7 +102,7 @@ describe('a table with a column that is never shortened', () => {
     expect(renderRows(steps, 100)).toEqual(renderTable(steps));
   });
 
-  it('prints a long table column on the next line instead of shortening a name', () => {
+  it('moves a long table column to the next line instead of shortening a name', () => {
     expect(renderRows(steps, 50)).toEqual([
       'step                               state',
       'plan                               done',
@@ -112,7 +112,7 @@ describe('a table with a column that is never shortened', () => {
     ]);
   });
 
-  it('prints table columns with their labels on the next line if they do not fit', () => {
+  it('moves table columns that do not fit to the next line, together with their labels', () => {
     expect(renderRows(steps, 36)).toEqual([
       'step',
       'plan',
@@ -152,7 +152,7 @@ describe('truncate', () => {
     ['日本語', 5, '日本…'],
     ['日本語', 4, '日…'],
     ['x', 0, '…'],
-  ])('truncates %s to %d columns as %s', (text, width, cut) => {
+  ])('truncating %s to %d columns gives %s', (text, width, cut) => {
     expect(truncate(text, width)).toBe(cut);
   });
 });

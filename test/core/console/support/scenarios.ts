@@ -19,7 +19,7 @@ async function signedInAt(setting: Setting, address: string, name = 'kim'): Prom
 }
 
 export function defineShortScenarios(setting: Setting): void {
-  it('lets an operator answer a question from a mail in four taps, including the sign-in', async () => {
+  it('an operator who opens a question from a mail can sign in and answer it in four taps', async () => {
     const { site, variant } = setting();
     const id = await site.run('restart-switch', 'waiting');
     const kim = await signedInAt(setting, await site.linkInMail(id));
@@ -54,7 +54,7 @@ export function defineShortScenarios(setting: Setting): void {
     await kim.sees('The freeze is lifted');
   });
 
-  it('signs in through OpenID Connect, with the permissions of the group', async () => {
+  it('a user who signs in through OpenID Connect gets the permissions of their group', async () => {
     const { site, browser, variant } = setting();
     const user = await openUser(browser, variant, site.url);
     const logIn = async (name: string): Promise<void> => {
@@ -119,7 +119,7 @@ export function defineLongScenarios(setting: Setting): void {
     expect([first!.boots - 1, second!.boots]).toEqual(before.boots);
   });
 
-  it('counts one answer when two people answer at the same time, and tells the second person whose answer counted', async () => {
+  it('when two people answer at the same time, only one answer counts, and the second person is told whose it was', async () => {
     const { site } = setting();
     const id = await site.run('restart-switch', 'waiting');
     const [kim, lee] = [

@@ -21,14 +21,18 @@ describe('the elapsed time of a one-minute lease', () => {
       clocks: clocksAt(1000, 3.6e6, 1000),
       passed: 1000,
     },
-    { what: 'two minutes in which it was put back', clocks: clocksAt(1.2e5, -3.6e6, 1.2e5), passed: 1.2e5 },
-  ])('counts $passed ms as elapsed on a lease after $what', ({ clocks, passed }) => {
+    {
+      what: 'two minutes in which the wall clock was put back',
+      clocks: clocksAt(1.2e5, -3.6e6, 1.2e5),
+      passed: 1.2e5,
+    },
+  ])("after $what, $passed ms of a lease's duration count as elapsed", ({ clocks, passed }) => {
     expect(passedMs(momentNow(clocksAt(0, 0, 0)), MINUTE, clocks)).toBe(passed);
   });
 });
 
 describe('a lease', () => {
-  it('a lease is measured from when its renewal was sent, not from the response', async () => {
+  it('the duration of a lease is measured from the time of the renewal request, not from the time of the response', async () => {
     const answered = gate();
     const over = gate();
     const asked: number[] = [];

@@ -31,7 +31,7 @@ function inState(engine: Engine, id: string, state: string) {
 }
 
 describe('a run that waits', () => {
-  it('a waiting run uses no worker between checks, and continues with the result of the last check', async () => {
+  it('a waiting run occupies no worker between checks, and continues with the result of the last check', async () => {
     let open = false;
     const engine = await daemonFor({
       try: async (ctx) => {
@@ -59,7 +59,7 @@ describe('a run that waits', () => {
     expect(did.at(-1)).toBe('open');
   });
 
-  it('a wait that times out fails and says what it was waiting for', async () => {
+  it('when a wait times out, it fails with an error that says what it was waiting for', async () => {
     const engine = await daemonFor({
       try: async (ctx) => {
         await ctx.waitUntil('port', { why: 'the port to open', withinMs: 30, everyMs: 10 }, () =>
@@ -93,7 +93,7 @@ describe('a run that waits', () => {
     expect(run.error).toContain('no such port');
   });
 
-  it('a cancelled run keeps waiting for work that cannot be stopped, and reports each check', async () => {
+  it('a cancelled run keeps waiting for work that cannot be stopped, and reports the result of each check', async () => {
     let open = false;
     const engine = await daemonFor({
       try: async (ctx) => {
@@ -223,7 +223,7 @@ describe('an event that happens just before a run starts waiting', () => {
     return engine.create({ job, ...CLI }).then((id) => ({ engine, id }));
   }
 
-  it('a run notices a child run that ends just before the run starts waiting for it', async () => {
+  it('a parent run notices that a child run has ended, even if this happens just before the parent starts waiting', async () => {
     const jobs = {
       parent: async (ctx: Context) => (await ctx.call('hv07', 'child', {})).state,
       child: () => Promise.resolve(),
@@ -283,7 +283,7 @@ describe('a subject that a run is working on', () => {
 });
 
 describe('a lease that a run has released', () => {
-  it('a replay does not acquire a lease again that the run has already released', async () => {
+  it('replaying a run does not reacquire a lease that the run has already released', async () => {
     let open = false;
     const engine = await daemonFor({
       passes: async (ctx) => {
@@ -340,7 +340,7 @@ describe('a lease that a run has released', () => {
 });
 
 describe('an answer given to one run', () => {
-  it('an answer to one run can be read by another run, but does not answer that run’s questions', async () => {
+  it('an answer given to one run can be read by a second run, but does not answer the second run’s questions', async () => {
     const engine = await daemonFor({
       one: async () => 'asks nothing',
       two: async (ctx) =>
@@ -359,7 +359,7 @@ describe('an answer given to one run', () => {
 });
 
 describe('a child run', () => {
-  it('a child run is created once, and its parent uses no worker while waiting for it', async () => {
+  it('a child run is created only once, and its parent occupies no worker while waiting for it', async () => {
     let release = false;
     const engine = await daemonFor({
       parent: async (ctx) => {
@@ -410,7 +410,7 @@ describe('a child run', () => {
     { said: 'cancel', becomes: 'cancelled' },
     { said: 'kill', becomes: 'lost' },
   ] as const)(
-    'a daemon creates no child run after a $said that it has not noticed yet',
+    'a daemon creates no child run after a $said request, even if it has not been notified of the request yet',
     async ({ said, becomes }) => {
       const about = gate();
       const heard = gate();
@@ -462,7 +462,7 @@ describe('a child run', () => {
 });
 
 describe('a concurrency slot', () => {
-  it('a run releases its concurrency slot while it waits, and must acquire it again', async () => {
+  it('a run releases its concurrency slot while it waits, and must reacquire the slot to continue', async () => {
     const go = new Set<string>();
     const engine = await daemonFor({
       try: async (ctx) => {
@@ -488,7 +488,7 @@ describe('a concurrency slot', () => {
     expect(did).toEqual(['a begins', 'b begins', 'b ends', 'a ends']);
   });
 
-  it('no more runs hold a concurrency slot than the limit allows', async () => {
+  it('the number of runs that hold a concurrency slot never exceeds the limit', async () => {
     let inside = 0;
     let most = 0;
     const engine = await daemonFor({
@@ -545,7 +545,7 @@ it.each([
       ctx.waitUntil('up', { why: 'hv1', withinMs: 60_000, everyMs: '1m' as never }, async () => undefined),
     said: 'everyMs: 1m',
   },
-])('$call without a valid duration fails the run and says why', async ({ run, said }) => {
+])('calling $call without a valid duration fails the run with an explanation', async ({ run, said }) => {
   const { engine } = await testBed.engine({ try: jobOf(run) });
   const id = await engine.create({ job: 'try', ...CLI });
 

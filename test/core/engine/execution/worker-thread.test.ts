@@ -7,7 +7,7 @@ const MODULE = new URL('../support/computed.ts', import.meta.url).href;
 const never = new AbortController().signal;
 
 describe('computing in a worker thread', () => {
-  it('returns the result of a function from the worker thread, including Maps', async () => {
+  it('returns the result of a function that ran in a worker thread, even if the result contains Maps', async () => {
     const counted = await openComputeThread(never)(MODULE, countTo, 3, new Map([['a', 1]]));
     expect(counted).toEqual(
       new Map([

@@ -24,17 +24,20 @@ it.each([
   [{ cluster_enabled: '1' }, 'it is a node of a Redis Cluster,'],
   [{ sentinel_masters: '1', master0: 'name=kolla,status=ok' }, '?sentinel=kolla'],
   [{ sentinel_masters: '2', master0: 'name=kolla,status=ok' }, '?sentinel=NAME'],
-])('rejects the unsupported server %o by name, without advice about its settings', (info, says) => {
-  expect(unmetRequirements({ ...GOOD, aof_enabled: '0', ...info }, {})).toEqual([
-    expect.stringContaining(says),
-  ]);
-});
+])(
+  'rejects the unsupported server %o with an error that names it and gives no advice about Redis settings',
+  (info, says) => {
+    expect(unmetRequirements({ ...GOOD, aof_enabled: '0', ...info }, {})).toEqual([
+      expect.stringContaining(says),
+    ]);
+  },
+);
 
 it.each([
   [{ maxmemory: '0', used_memory: '200' }, /^$/],
   [{ maxmemory: '100', used_memory: '200', mem_not_counted_for_evict: '150' }, /^$/],
   [{ maxmemory: '100', used_memory: '200' }, /out of memory/],
   [{ aof_last_write_status: 'err' }, /disk is full/],
-])('describes the storage problem of a Redis that reports %o as %s', (info, says) => {
+])('when Redis reports %o, its storage problem is described as %s', (info, says) => {
   expect(storageProblems(info).join()).toMatch(says);
 });

@@ -48,7 +48,7 @@ async function work(id: string) {
 }
 
 describe('a question', () => {
-  it('a question shows what it affects and which value it needs, in the run and in the mail', async () => {
+  it('both the run and the mail show what a question affects and which value it needs', async () => {
     const run = await work(await create('ask'));
     const mail = questionMail({ ...QUESTION, operators: ['ops@example.org'], run: run.id, key: 'size' });
 
@@ -106,6 +106,6 @@ it.each<[ValueSpec, Scalar, Scalar | undefined]>([
   [{ type: 'enum', values: ['1', '2'] }, 2, '2'],
   [{ type: 'string', pattern: 'a|b' }, 'ab', undefined],
   [{ type: 'string' }, 'two\nlines', undefined],
-])('for a question that expects %j, parses the value %j as %j', (spec, given, value) => {
+])('when a question expects %j, the answer %j is parsed as %j', (spec, given, value) => {
   expect(parseValue(spec, given)).toBe(value);
 });

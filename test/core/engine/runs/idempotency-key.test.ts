@@ -16,7 +16,7 @@ const quiet = jobOf(async () => {});
 const asked = { by: 'kim', key: 'tonight', asks: { job: 'quiet', options: { a: 1, b: 2 } } } as const;
 
 describe('a request with an idempotency key', () => {
-  it('creates one run per idempotency key, however often the request is sent and to whichever engine', async () => {
+  it('creates one run per idempotency key, no matter how often the request is sent or which engine receives it', async () => {
     const [first, second] = await Promise.all([testBed.engine({ quiet }), testBed.engine({ quiet })]);
     const ask = () => ({ job: 'quiet', ...CLI, request: asked });
 

@@ -103,7 +103,7 @@ describe('a lease', () => {
     );
   });
 
-  it('neither the holder of a lease nor a dry run waits for that lease', async () => {
+  it('a run does not wait for a lease if it already holds the lease or is a dry run', async () => {
     const engine = await engineFor(async (ctx) => {
       await ctx.lease('fleet', 'once');
       await ctx.lease('fleet', 'twice');
@@ -176,7 +176,7 @@ describe('a lease', () => {
     expect(did.toSorted()).toEqual(['has hv1', 'one', 'two', 'two']);
   });
 
-  it('a run notices a lease that is released while its other branch is still working', async () => {
+  it('a run notices that a lease was released, even while another branch of the run is still working', async () => {
     const finish = gate();
     const working = gate();
     const engine = await engineFor(async (ctx) => {
@@ -211,7 +211,7 @@ describe('a lease', () => {
     expect(await engine.work(id)).toBe('succeeded');
   });
 
-  it('a cancelled run leaves the queue for a lease and cleans up', async () => {
+  it('a run that is cancelled while it waits for a lease leaves the queue and cleans up', async () => {
     const stay = gate();
     const holding = gate();
     const engine = await engineFor(async (ctx) => {
@@ -267,7 +267,7 @@ describe('a freeze', () => {
 });
 
 describe('a halt', () => {
-  it('a halt aborts disruptive steps, and their outcome is verified after it is lifted', async () => {
+  it('a halt aborts disruptive steps, and their outcome is verified after the halt is lifted', async () => {
     const under = gate();
     const engine = await engineFor(async (ctx) => {
       await ctx.step(
@@ -301,7 +301,7 @@ describe('a halt', () => {
     expect(did).toEqual(['migrates, try 1', 'aborted', 'asked', 'migrates, try 2']);
   });
 
-  it('a halt does not abort `once` steps or steps that are not disruptive', async () => {
+  it('a halt aborts neither non-repeatable (`once`) steps nor non-disruptive steps', async () => {
     const both = gate();
     let begun = 0;
     const go = gate();
@@ -428,7 +428,7 @@ describe('cancelling a run', () => {
 });
 
 describe('killing a run', () => {
-  it('kills a run whose daemon hangs, and refuses that daemon’s next write', async () => {
+  it('kills a run whose daemon is unresponsive, and refuses that daemon’s next write', async () => {
     const under = gate();
     const thawed = gate();
     // Every call of the first owner to Redis hangs from its first `finish-step`, as if the process were
@@ -466,7 +466,7 @@ describe('killing a run', () => {
     expect(testBed.logged.join('\n')).toContain('has stopped updating the run');
   });
 
-  it('a killed run can be resumed, and its interrupted step is handled according to its declared effect', async () => {
+  it("a killed run can be resumed, and its interrupted step is handled according to the step's declared `effect`", async () => {
     const under = gate();
     const engine = await engineFor(async (ctx) => {
       await ctx.step('cordon', { effect: 'idempotent' }, async () => void did.push('cordoned'));
@@ -501,7 +501,7 @@ describe('killing a run', () => {
 });
 
 describe('a decision', () => {
-  it('a decision can be made from any process, and the run continues on any worker', async () => {
+  it("an operator's decision can be submitted from any process, and the run continues on any worker", async () => {
     const run: Run = async (ctx) => {
       await ctx.step('reboot', { effect: 'once' }, () => Promise.reject(new Error('the line went dead')));
       await ctx.step('after', { effect: 'read' }, async () => void did.push('after'));
@@ -518,7 +518,7 @@ describe('a decision', () => {
     expect(did).toEqual(['after']);
   });
 
-  it('a pending decision blocks the whole run, even if another branch is due soon', async () => {
+  it("a run that waits for an operator's decision is blocked completely, even if another of its branches is due soon", async () => {
     const engine = await engineFor(async (ctx) => {
       await Promise.all([
         ctx.step('reboot', { effect: 'once' }, () => Promise.reject(new Error('the line went dead'))),
@@ -532,7 +532,7 @@ describe('a decision', () => {
     expect(await redis.zscore('{nightshift}:open', id)).toBe('inf');
   });
 
-  it('a run that continues after a decision does not acquire a released lease again, which could deadlock', async () => {
+  it("a run that continues after an operator's decision does not reacquire a released lease, because that could cause a deadlock", async () => {
     const { engine } = await testBed.engine({
       reboots: jobOf(async (ctx) => {
         await ctx.lease('hv1', 'reboots it');
@@ -556,7 +556,7 @@ describe('a decision', () => {
     expect(await engine.work(plans)).toBe('succeeded');
   });
 
-  it('a decision does not restart a cancelled run', async () => {
+  it("an operator's decision does not restart a cancelled run", async () => {
     const engine = await engineFor((ctx) =>
       ctx.step('reboot', { effect: 'once' }, () => Promise.reject(new Error('the line went dead'))),
     );
@@ -604,7 +604,7 @@ describe('time limits', () => {
     expect(await audited(id)).toContain('seize');
   });
 
-  it('the time limit of a run aborts disruptive steps, refuses new ones, and leaves time for cleanup', async () => {
+  it('when a run reaches its time limit, disruptive steps are aborted, new ones are refused, and time is left for cleanup', async () => {
     const engine = await engineFor(
       async (ctx) => {
         const options = { effect: 'idempotent', disruptive: true } as const;
@@ -650,7 +650,7 @@ describe('time limits', () => {
     expect((await other.runs.get(id))?.resumes).toBe(1);
   });
 
-  it('the time limit of a run stops the child runs that it waits for, and then leaves time for cleanup', async () => {
+  it('when a run reaches its time limit, the child runs that it waits for are stopped, and it then gets time for cleanup', async () => {
     const putBack = (ctx: Context, ms: number) =>
       ctx.step('put back', { effect: 'idempotent' }, async ({ timers, signal }) => {
         await timers.pause(ms, signal);
@@ -701,7 +701,7 @@ describe('a request whose response was lost', () => {
     await expect(engine.control.cancel(id, KIM)).rejects.toThrow('has already ended');
   });
 
-  it('confirms a kill, with the steps in progress, and a resume, even if the first response was lost', async () => {
+  it('confirms a kill request (listing the steps in progress) and a resume request, even if the first response was lost', async () => {
     const under = gate();
     const engine = await engineFor(
       (ctx) =>
@@ -726,7 +726,7 @@ describe('a request whose response was lost', () => {
 });
 
 describe('a run that exceeds its time limit', () => {
-  it('the time limit of a run starts again when an operator resumes it', async () => {
+  it('the time limit of a run is reset when an operator resumes the run', async () => {
     let fails = true;
     const engine = await engineFor(
       (ctx) =>
@@ -833,7 +833,7 @@ describe('a run that is requested twice at once', () => {
 });
 
 describe('a write that is repeated because its response was lost', () => {
-  it('repeating a write after a lost response does not duplicate ends, waits, decisions or mails', async () => {
+  it('repeating a Redis write after a lost response records no run end, wait, decision or mail twice', async () => {
     const around =
       (call: CallScript): CallScript =>
       async (name, args, blob) => {
@@ -872,7 +872,7 @@ describe('a write that is repeated because its response was lost', () => {
 });
 
 describe('the end of a step that is repeated because its response was lost', () => {
-  it('recording the end of a step again does not overwrite what another run has written since', async () => {
+  it('recording the end of a step a second time does not overwrite what another run has written in the meantime', async () => {
     const carriedOut = gate();
     const writtenOver = gate();
     const around =
@@ -940,7 +940,7 @@ describe('handing over runs at shutdown', () => {
     expect(did).toEqual(['try 1', 'try 2']);
   });
 
-  it('a shutdown stops a step that is about to begin, and waits for a `once` step', async () => {
+  it('a shutdown prevents a new step from starting, and waits for a non-repeatable (`once`) step to finish', async () => {
     const beginning = gate();
     const answered = gate();
     const around =
@@ -979,7 +979,7 @@ describe('handing over runs at shutdown', () => {
     expect(did).toEqual(['once', 'about to']);
   });
 
-  it('a shutdown waits only a limited time for a `once` step, whose outcome is then unknown', async () => {
+  it('a shutdown waits only a limited time for a non-repeatable (`once`) step, and then treats its outcome as unknown', async () => {
     const under = gate();
     const run: Run = (ctx) =>
       ctx.step('reboot', { effect: 'once' }, async () => {

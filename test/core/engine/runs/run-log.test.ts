@@ -87,7 +87,7 @@ describe('the log of a run', () => {
   });
 });
 
-it('a run whose log cannot be written is still executed, and the daemon reports it', async () => {
+it('a run is still executed if its log cannot be written, and the daemon reports the problem', async () => {
   const testBed = await openTestBed();
   writeFileSync(join(testBed.stateDir, 'logs'), 'no folder');
   const { engine } = await testBed.engine({ try: jobOf(async (ctx) => ctx.log.info('begins')) });

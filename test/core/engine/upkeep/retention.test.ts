@@ -147,7 +147,7 @@ describe('runs', () => {
       expect([before.runs, justEnded.runs, after.runs]).toEqual([0, 0, 2]);
     });
 
-    it('keeps finished child runs while their parent has not ended, because its replay needs their results', async () => {
+    it('keeps finished child runs until their parent run has ended, because replaying the parent needs their results', async () => {
       const engine = await engineOf({ parent: starts('call'), waits });
       const id = await worked(engine, 'parent');
       await engine.control.kill(`${id}~child`, KIM);
@@ -239,7 +239,7 @@ describe('runs', () => {
 });
 
 describe('logs', () => {
-  it('deletes logs after their own retention period, unless their run has not ended', async () => {
+  it('deletes logs after the log retention period, unless their run is still unfinished', async () => {
     const { engine } = await testBed.engine(
       { quiet, waits: jobOf((ctx) => ctx.sleep('rest', 3_600_000)) },
       { keep: { logsDays: 14 } },
@@ -293,7 +293,7 @@ describe('mails', () => {
     expect(await engine.forget()).toEqual(NOTHING);
   });
 
-  it('deletes the server’s reply to an old refused mail, but keeps the mail marked as refused', async () => {
+  it('deletes the mail server’s reply to an old refused mail, but keeps the mail marked as refused', async () => {
     const posts = jobOf((ctx) => ctx.mail('hello', { to: ['bob@example.org'], subject: 'Hi', text: 'Hi' }));
     const deliver = () => Promise.reject(new Error('no mailbox bob@example.org'));
     const { engine } = await testBed.engine({ posts }, { deliver });
@@ -306,7 +306,7 @@ describe('mails', () => {
     expect(Object.values(await redis.hgetall('{nightshift}:outbox:state'))).toEqual(['refused']);
   });
 
-  it('keeps mails that have not been sent yet, and their runs', async () => {
+  it('the cleanup of old data keeps unsent mails and the runs that they belong to', async () => {
     const posts = jobOf((ctx) => ctx.mail('hello', { to: ['bob@example.org'], subject: 'Hi', text: 'Hi' }));
     const engine = await engineOf({ posts });
     const id = await worked(engine, 'posts');

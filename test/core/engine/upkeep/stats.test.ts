@@ -25,7 +25,7 @@ describe('stats', () => {
     });
   });
 
-  it('the statistics count running, waiting and finished runs, on every engine', async () => {
+  it("every engine's statistics count the running, waiting and finished runs", async () => {
     const { passed, open } = gate();
     const jobs = {
       holds: jobOf(async (ctx) => {

@@ -9,7 +9,7 @@ it.each([
   ['kim@site.example@a', ['kim@site.example a 22']],
   ['2001:db8::1,[2001:db8::2]:2222', ['ops 2001:db8::1 22', 'ops 2001:db8::2 2222']],
   ['a,hv01,b', ['ops a 22']],
-])('routes the connection to hv01 with the jump setting %s through %j', (jump, hops) => {
+])('with the jump host setting %s, the connection to the host hv01 goes through %j', (jump, hops) => {
   const { jumps } = routeTo('hv01', { user: 'ops', jump });
 
   expect(jumps.map(({ user, host, port }) => `${user} ${host} ${port}`)).toEqual(hops);
@@ -28,7 +28,7 @@ it('reads the user and port from an entry in ssh.addresses', () => {
   expect(to).toEqual({ name: 'hv01', user: 'root', host: '192.0.2.1', port: 2222 });
 });
 
-it('does not use an ssh.addresses entry that matches only the short host name, and explains why', () => {
+it('does not use an ssh.addresses entry that matches only the short host name, and explains why it was not used', () => {
   const addresses = { hv01: '192.0.2.1', 'hv02.a.example': '192.0.2.2', manager: '192.0.2.3' };
   const hint =
     'The entry hv01 in ssh.addresses is not used for hv01.a.example, because the names must match exactly.';

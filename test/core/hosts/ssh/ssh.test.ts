@@ -261,7 +261,7 @@ describe('an SSH command that is never sent', () => {
 });
 
 describe('the SSH client', () => {
-  it('the SSH client does not keep the process alive after its commands have finished or it is closed', async () => {
+  it('the SSH client does not keep the process alive once its commands have finished or the client is closed', async () => {
     const settings = { user: sshd.user, key: sshd.userKey, knownHosts: [sshd.knownHosts()], port: sshd.port };
     const script = `
       import { sshHosts } from ${JSON.stringify(new URL('../../../../src/core/hosts/ssh/ssh.ts', import.meta.url))};
@@ -503,7 +503,7 @@ describe('connecting through a jump host', () => {
       listed: () => bastion.knownHosts(),
       says: () => `hv01 (127.0.0.1:${sshd.port}) is unknown`,
     },
-  ])('refuses to connect through a jump host without knowing $title', async ({ listed, says }) => {
+  ])('refuses to connect through a jump host if it does not know $title', async ({ listed, says }) => {
     const agent = await startAgent(sshd, bastion);
 
     const error = await refused(through({ agent, knownHosts: [listed()] }));

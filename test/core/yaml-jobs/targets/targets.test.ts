@@ -63,7 +63,7 @@ it.each([
   ['servers', { where: { project: 'alpha' } }, 'app b'],
   ['servers', { where: { project: 'p2' } }, 'c d'],
   ['servers', { where: { metadata: { role: 'web' } } }, 'app'],
-])('selects target hosts from %s with the filter %j: "%s"', async (from, filters, names) => {
+])('selecting target hosts from %s with the filter %j gives "%s"', async (from, filters, names) => {
   expect((await choose(from, filters)).order.map(({ name }) => name).join(' ')).toBe(names);
 });
 
@@ -72,13 +72,13 @@ describe('a cloud server as a target', () => {
     [{}, '192.0.2.5'],
     [{ address: '10.*' }, '10.0.0.5'],
   ])(
-    'connects to a server with the settings %j at %s, and looks up its host key by server ID',
+    'with the settings %j, connects to a server at the address %s, and looks up its host key by server ID',
     async (more, address) => {
       expect((await choose('servers', more)).order[0]?.access).toEqual({ address, keyName: 'a' });
     },
   );
 
-  it('skips a server that is not running or is outside the armed projects', async () => {
+  it('skips a server that is not running or is outside the projects that the job is allowed to change', async () => {
     expect((await choose('servers', {}, { projects: ['alpha'] })).held).toEqual([
       { name: 'c', why: 'not armed (outside project alpha)' },
       { name: 'd', why: 'not armed (outside project alpha)' },
@@ -88,11 +88,11 @@ describe('a cloud server as a target', () => {
 });
 
 describe('an inventory host', () => {
-  it('records only the host variables that the job uses in the journal', async () => {
+  it('the journal records only the host variables that the job uses', async () => {
     expect((await choose('hosts', {})).order[0]?.vars).toEqual({ role: 'main' });
   });
 
-  it('accepts a host that is in two inventories, unless they give it different addresses', () => {
+  it('accepts a host that is listed in two inventories, unless the inventories give it different addresses', () => {
     const withEntry = (db1: object) => mergeHosts([...HOSTS, ...hostsOfFile('lab', { hosts: { db1 } })]);
     expect(withEntry({ groups: ['lab'] })[2]).toMatchObject({
       groups: ['db', 'lab'],

@@ -28,7 +28,7 @@ const alive = async (name: string) =>
   (await cloud.agents(name)).map((agent) => `${agent.binary} ${agent.alive ? 'alive' : 'down'}`);
 
 describe('network agents', () => {
-  it('simulates OVN agents, and Open vSwitch agents on every fourth hypervisor', async () => {
+  it('simulates Open vSwitch agents on every fourth hypervisor, and OVN agents on the others', async () => {
     expect(await alive('hv01')).toEqual(['neutron-ovn-metadata-agent alive', 'ovn-controller alive']);
     expect(await alive('hv04')).toEqual([
       'neutron-dhcp-agent alive',
@@ -37,7 +37,7 @@ describe('network agents', () => {
     ]);
   });
 
-  it('stops network agents with their hypervisor, and starts them at the next boot', async () => {
+  it('simulated network agents stop when their hypervisor stops, and start at its next boot', async () => {
     machine('hv01').reboot();
     pass(2);
     const [before] = await cloud.agents('hv01');
@@ -108,7 +108,7 @@ describe('network agents', () => {
     expect(await request(agents, 'of nobody')).toMatchObject({ status: 401 });
   });
 
-  it('simulates no network agents for state files of older versions', async () => {
+  it('simulates no network agents if the state file was written by an older version', async () => {
     const { hypervisors } = simulator.world.state;
     Object.assign(hypervisors['hv01']!, { networkAgents: undefined });
 

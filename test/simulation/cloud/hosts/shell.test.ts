@@ -128,7 +128,7 @@ describe('the simulated shell', () => {
     'cat </dev/null; echo $?',
     'echo a\\\nb',
     'echo semi\\;colon "a;b" \'c|d\'',
-  ])('the simulated shell runs %j like /bin/sh', async (script) => {
+  ])('the simulated shell runs %j in the same way as /bin/sh', async (script) => {
     const args = ['first arg', 'second'];
 
     const done = await work(script, { args });
@@ -185,15 +185,18 @@ describe('the product’s commands on a simulated hypervisor', () => {
     expect(parseNeed(answer)).toMatchObject({ need: 'yes', next: '6.1.0-28-amd64' });
   });
 
-  it.each([0, 1000])('a simulated hypervisor lists its running guests for the user ID %i', async (uid) => {
-    const answer = await work(GUESTS_PROBE, { args: [''], uid });
+  it.each([0, 1000])(
+    'a simulated hypervisor lists its running guests when asked by the user with ID %i',
+    async (uid) => {
+      const answer = await work(GUESTS_PROBE, { args: [''], uid });
 
-    expect(parseHostGuests(answer)).toMatchObject({
-      known: true,
-      domains: ['instance-00000001'],
-      processes: 1,
-    });
-  });
+      expect(parseHostGuests(answer)).toMatchObject({
+        known: true,
+        domains: ['instance-00000001'],
+        processes: 1,
+      });
+    },
+  );
 
   it('a simulated hypervisor shows its libvirt guests only to root', async () => {
     expect(await work('virsh list --name', { uid: 1000 })).toMatchObject({ exit: 0, stdout: '\n' });
@@ -204,7 +207,7 @@ describe('the product’s commands on a simulated hypervisor', () => {
     ['another', 'nothing', 75, 0],
     ['boot-1', 'qemu-system-x86', 76, 0],
   ])(
-    'a simulated hypervisor answers a reboot request for boot %s, while boot %s is running, with exit code %i',
+    'a request to reboot from boot ID %s, sent to a simulated hypervisor whose boot ID is %s, returns exit code %i',
     async (bootId, runs, exit, reboots) => {
       const on = machine({
         files: () => new Map(Object.entries({ ...FILES, '/proc/412/comm': `${runs}\n` })),

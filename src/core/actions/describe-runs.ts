@@ -11,7 +11,13 @@ import type { JobHealth } from '../engine/alerts.ts';
 import type { Sheet, Trigger } from '../engine/job.ts';
 import type { RunQuestion } from '../engine/runs/records.ts';
 import type { Mode } from '../engine/runs/run-control.ts';
-import { isWaitingForPerson, type RunRecord, type RunSummary, type StepView } from '../engine/runs/runs.ts';
+import {
+  isWaitingForPerson,
+  type RunRecord,
+  type RunSummary,
+  type StepView,
+  WAIT_AFTER_DATA_LOSS,
+} from '../engine/runs/runs.ts';
 
 export type FailingJob = Extract<JobHealth, { state: 'failing' }>;
 
@@ -58,7 +64,6 @@ export function runFacts(
     waiting && ['waiting', `for ${waiting.for}, since ${at(waiting.since)}`],
     cancel === undefined ? undefined : ['cancelled', `by ${cancel}`],
     error === undefined ? undefined : ['error', failedStep === undefined ? error : `${failedStep}: ${error}`],
-    run.claims > 1 ? ['picked up', formatCount(run.claims, 'time')] : undefined,
     run.resumes > 0 ? ['resumed', formatCount(run.resumes, 'time')] : undefined,
   ];
   return facts.filter((fact) => fact !== undefined);
@@ -132,7 +137,10 @@ export function pendingActions({
   if (state === 'needs-decision' && unknown.length > 0) return unknown.map((step) => decisionOn(id, step));
   const resume = ['to continue', `nightshift resume ${id}`] as const;
   if (state === 'needs-decision') {
-    const commands = [resume, ['to stop', `nightshift kill ${id}`] as const];
+    const commands =
+      waiting?.for === WAIT_AFTER_DATA_LOSS
+        ? [['to clean up and stop', `nightshift cancel ${id}`] as const, resume]
+        : [resume, ['to stop', `nightshift kill ${id}`] as const];
     return [{ what: waiting?.for ?? 'an operator to check the run', commands }];
   }
   // A failed dry run can simply be started again.

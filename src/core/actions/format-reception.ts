@@ -18,10 +18,11 @@ export async function awaitReception(
 /** `run`: the run that the request concerned; without a daemon, the text says how to resume it. */
 export function formatReception(
   { received, silent }: Reception,
-  { redisName }: Pick<Engine, 'redisName'>,
+  { redisName, doubt }: Pick<Engine, 'redisName' | 'doubt'>,
   run?: { readonly id: string; readonly state: string },
 ): string[] {
   if (received.length + silent.length === 0) {
+    if (doubt !== undefined) return ['Daemons do no work while the data in Redis cannot be used.'];
     const next = run?.state === 'queued' ? `; to continue it: nightshift resume ${run.id}` : '.';
     return [`No daemon is connected to this Redis (${redisName})${next}`];
   }

@@ -1,5 +1,6 @@
 /** The text of `nightshift status`. */
 import { formatCount, formatInstant } from '../../common/format.ts';
+import { ACCEPT_REDIS } from '../console/needs.ts';
 import { formatMode } from './describe-runs.ts';
 import type { Status } from './status.ts';
 
@@ -11,9 +12,9 @@ const MAX_NEEDS = 10;
 const MAX_LINES = 3;
 
 export function formatStatus(status: Status, { zone, now }: { zone: string; now: Date }): string[] {
-  const { mode, dryRun, daemons, window, facts, running, waiting, needs } = status;
+  const { mode, dryRun, window, facts, running, waiting, needs } = status;
   const rows: Row[] = [
-    ['Daemons', [daemons === 0 ? NO_DAEMON : `${daemons} running.`]],
+    ['Daemons', [formatDaemons(status)]],
     ['Changes', dryRun ? ['Disabled, because the configuration says dryRun: true.'] : []],
     ['Window', window ? [formatWindow(window, zone, now)] : []],
     ...facts.map(({ label, text }): Row => [label, [text]]),
@@ -29,6 +30,12 @@ export function formatStatus(status: Status, { zone, now }: { zone: string; now:
 }
 
 const NO_DAEMON = 'No daemon is running, so no runs start or continue. To start one, run: nightshift daemon';
+
+function formatDaemons({ daemons, needs }: Status): string {
+  if (!needs.some(({ command }) => command === ACCEPT_REDIS))
+    return daemons === 0 ? NO_DAEMON : `${daemons} running.`;
+  return `${daemons === 0 ? 'None' : daemons} running on this machine. No work starts until you run: ${ACCEPT_REDIS}`;
+}
 
 function formatWindow(window: NonNullable<Status['window']>, zone: string, now: Date): string {
   const at = (time: string) => formatInstant(new Date(time), zone);

@@ -8,9 +8,10 @@ export const NO_DAEMON = {
   runs: `No daemon is running, so queued and waiting runs will not continue. ${HOW}`,
 } as const;
 
+/** Daemons do not register in a Redis that lost data, so there is no warning until that Redis is accepted. */
 export async function unlessDaemonLives(
-  engine: Pick<Engine, 'daemonLives'>,
+  engine: Pick<Engine, 'daemonLives' | 'doubt'>,
   warning: string,
 ): Promise<string | undefined> {
-  return (await engine.daemonLives()) ? undefined : warning;
+  return engine.doubt !== undefined || (await engine.daemonLives()) ? undefined : warning;
 }

@@ -8,6 +8,7 @@ import type { OperatorNeed } from '../console/needs.ts';
 import { overviewReader } from '../console/overview.ts';
 import { runLine } from '../console/parts/run-labels.ts';
 import { ModeSchema } from '../engine/runs/records.ts';
+import { localDaemons } from '../installation/daemon-status.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { defineAction } from './action.ts';
 import { runStateName } from './describe-runs.ts';
@@ -61,10 +62,12 @@ export const SHOW_STATUS = defineAction({
       [...open.values()]
         .filter((run) => !open.has(run.parent ?? '') && names.includes(runStateName(run)))
         .map((run) => ({ run: run.id, acting: run.acting, text: runLine(run) }));
+    // Daemons do not register in a Redis that lost data, so only those on this machine can be seen then.
+    const daemons = engine.doubt === undefined ? await engine.daemons() : localDaemons(config.stateDir);
     return {
       mode: { ...mode, ...(since && { since }) },
       dryRun: config.dryRun,
-      daemons: (await engine.daemons()).length,
+      daemons: daemons.length,
       ...(opening && {
         window: {
           opensAt: opening.opensAt.toISOString(),

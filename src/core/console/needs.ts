@@ -13,6 +13,8 @@ import type { FormLink } from './parts/form-values.ts';
 import { pathTo } from './parts/links.ts';
 import { canResume, isInTree, jobTitle, openQuestions, runTitle } from './parts/run-labels.ts';
 
+export const ACCEPT_REDIS = 'nightshift accept-redis';
+
 export interface OperatorNeed {
   readonly tone: 'needs' | 'failed';
   readonly headline: string;
@@ -62,7 +64,7 @@ function redisNeeds({ doubt, newerFormat }: Engine): OperatorNeed[] {
       headline: 'The data in Redis cannot be used',
       lines: [doubt],
       otherwise: 'No job will start or continue.',
-      ...(!newerFormat && { command: 'nightshift accept-redis' }),
+      ...(!newerFormat && { command: ACCEPT_REDIS }),
       forms,
     },
   ];

@@ -6,6 +6,7 @@ import { tryStep } from '../steps/try-step.ts';
 import type { Definition, YamlStep } from './definition.ts';
 import { formatCondition } from './expectation.ts';
 import { type StepEnvironment, whyNotNeeded } from './run-step.ts';
+import { chosenHosts } from './targets/select-targets.ts';
 import {
   formatWhere,
   nounOf,
@@ -27,7 +28,7 @@ interface Planned {
 const AT_ONCE = 8;
 
 export async function dryRun(
-  ctx: Context<unknown>,
+  ctx: Context<Readonly<Record<string, unknown>>>,
   { definition, chosen, values }: { definition: Definition; chosen: TargetSelection; values: Values },
 ): Promise<void> {
   const noun = nounOf(definition.targets);
@@ -62,7 +63,8 @@ export async function dryRun(
     ...listOf('on error', definition.onError, values),
     ...listOf('finally', definition.finally, values),
   ];
-  const headline = headlineOf(definition, { planned, chosen, values });
+  const isLimited = (chosenHosts(definition.options, ctx.options) ?? []).length > 0;
+  const headline = headlineOf(definition, { planned, chosen, values, isLimited });
   const columns = ['#', noun, 'would run', 'would skip'];
   ctx.report(rows.length === 0 ? { headline, lines } : { headline, sheet: { columns, rows }, lines });
 }
@@ -94,7 +96,12 @@ async function plan(
 
 function headlineOf(
   { targets }: Definition,
-  { planned, chosen, values }: { planned: readonly Planned[]; chosen: TargetSelection; values: Values },
+  {
+    planned,
+    chosen,
+    values,
+    isLimited,
+  }: { planned: readonly Planned[]; chosen: TargetSelection; values: Values; isLimited: boolean },
 ): string {
   if (targets === undefined) return 'The job has no targets, so its steps run once.';
   const total = planned.length + chosen.held.length;
@@ -106,7 +113,8 @@ function headlineOf(
     [chosen.held.length, 'skipped'],
   ] as const;
   const counts = parts.filter(([n]) => n > 0).map(([n, word]) => `${n} ${word}`);
-  return `${formatCount(total, nounOf(targets))} ${total === 1 ? 'is' : 'are'} ${formatWhere(targets, values)}: ${counts.join(', ')}, ${paceOf(targets, planned.length).places} at a time.`;
+  const where = isLimited ? 'selected' : formatWhere(targets, values);
+  return `${formatCount(total, nounOf(targets))} ${total === 1 ? 'is' : 'are'} ${where}: ${counts.join(', ')}, ${paceOf(targets, planned.length).places} at a time.`;
 }
 
 function listOf(title: string, steps: readonly YamlStep[], values: Values): string[] {

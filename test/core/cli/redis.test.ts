@@ -105,4 +105,21 @@ describe('a Redis that lost data', () => {
     );
     expect(await json('runs', '--state', 'needs-decision')).toMatchObject([{ id }]);
   });
+
+  it('shows that the daemon is running while it waits for accept-redis, and then offers to cancel open runs', async () => {
+    const { nightshift, ping, redis, start } = await site();
+    await nightshift('freeze');
+    const id = await ping();
+    await redis.hincrby('{nightshift}:meta', 'seq', -1);
+    await start('daemon').says('nightshift starts no jobs');
+
+    const [status, runs] = [await nightshift('status'), await nightshift('runs')];
+    await nightshift('accept-redis');
+
+    expect(status.out).toContain(
+      '1 running on this machine. No work starts until you run: nightshift accept-redis',
+    );
+    expect(runs.err).not.toContain('No daemon');
+    expect((await nightshift('show', id)).out).toContain(`to clean up and stop  nightshift cancel ${id}`);
+  });
 });

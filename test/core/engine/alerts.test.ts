@@ -95,6 +95,27 @@ describe('a job that fails', () => {
     expect(await redis.hlen('{nightshift}:alerts')).toBe(0);
   });
 
+  it('does not report a recovery when a run succeeds that started before the failed one', async () => {
+    const [started, release] = [gate(), gate()];
+    const slow = jobOf(async ({ options: { name } }) => {
+      if (name === 'bad') throw new Error('bad is broken');
+      started.open();
+      await release.passed;
+    });
+    const { engine } = await testBed.engine({ slow }, { alertMail: tell });
+    const earlier = await engine.create({ job: 'slow', ...CLI });
+    const working = engine.work(earlier);
+    await started.passed;
+    await age(`{nightshift}:run:${earlier}`, 'startedAt', 1000);
+    await engine.work(await engine.create({ job: 'slow', ...CLI, options: { name: 'bad' } }));
+
+    release.open();
+
+    expect(await working).toBe('succeeded');
+    await engine.sendMails();
+    expect(told().map(({ kind }) => kind)).toEqual(['failing']);
+  });
+
   it('shows whether a job is failing', async () => {
     const { engine } = await alertingEngine();
     expect((await engine.health()).get('try')).toEqual({ state: 'ok' });

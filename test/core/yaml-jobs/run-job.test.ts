@@ -74,6 +74,12 @@ finally:
     expect(world.lines('dry')).toEqual([]);
   });
 
+  it('says in a dry run how many hosts were selected', async () => {
+    const run = await world.run(job('  - ssh: ["true"]'), { acting: false, options: { onlyHosts: ['hv2'] } });
+
+    expect(run.report?.headline).toBe('1 hypervisor is selected: 1 to process, 1 at a time.');
+  });
+
   it.each([
     [
       { aggregates: ['canary'] },
@@ -654,7 +660,7 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
       if (act === 'cancel') {
         expect(run.report?.headline).toBe('3 hypervisors: 3 skipped.');
         expect(notesOf(run)['hypervisor hv3']).toBe(
-          `held: job: not started: cancelled by kim: looked at it while waiting for "test -e ${world.dir}/cancel-go" on hv1 to return the expected result`,
+          `held: job: not started: cancelled by kim: looked at it; the run was waiting for "test -e ${world.dir}/cancel-go" on hv1 to return the expected result`,
         );
       }
     },

@@ -108,7 +108,7 @@ const RULES: readonly Rule[] = [
     ({ machine, to }, id, owner = to) => machine?.id === id && machine.owner === owner,
   ],
   [
-    /^Its package report of (.+) shows:$/,
+    /^Its last check on (.+) shows:$/,
     (reading, day) => {
       reading.report = lastReportFromAnAddress(reading.machine, day);
       return reading.report !== undefined;

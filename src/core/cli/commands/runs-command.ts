@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander';
 import { parseDuration } from '../../../common/time/duration.ts';
 import { type LocalNow, parseDeadline } from '../../../common/time/parse-deadline.ts';
-import { NO_DAEMON } from '../../actions/no-daemon.ts';
+import { NO_DAEMON, unlessDaemonLives } from '../../actions/no-daemon.ts';
 import { parseCount } from '../../actions/parse-value.ts';
 import { findJob } from '../../actions/start-run.ts';
 import { RUN_STATE_FILTERS, type RunFilter } from '../../engine/runs/runs.ts';
@@ -53,7 +53,8 @@ async function runs(
   terminal.print(...renderRuns(folds ? await withChildren(engine.runs, found) : found, view));
   terminal.json(found);
   const needsDaemon = found.some(({ state }) => state === 'queued' || state === 'waiting');
-  if (needsDaemon && !(await engine.daemonLives())) terminal.warn(NO_DAEMON.runs);
+  const warning = needsDaemon ? await unlessDaemonLives(engine, NO_DAEMON.runs) : undefined;
+  if (warning !== undefined) terminal.warn(warning);
   return EXIT.done;
 }
 

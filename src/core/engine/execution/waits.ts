@@ -142,7 +142,7 @@ export class Waits {
     const why = typeof wait.why === 'function' ? wait.why() : wait.why;
     const { clock, steps } = this.#deps;
     if (steps.cancelled !== undefined && throughCancel === undefined) {
-      throw new Cancelled(`cancelled by ${steps.cancelled} while waiting for ${why}`);
+      throw new Cancelled(`cancelled by ${steps.cancelled}; the run was waiting for ${why}`);
     }
     const leftMs = since.getTime() + withinMs - clock.now().getTime();
     if (leftMs <= 0) {

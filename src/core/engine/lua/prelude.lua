@@ -255,6 +255,13 @@ local function remind_at(reminders)
   return now_ms + math.min(2 ^ reminders, 7) * 86400000 - 3600000
 end
 
+-- Whether a run started before another one and has not been resumed since.
+local function started_before(run, other)
+  local own = redis.call('HMGET', run_key(run), 'startedAt', 'resumes')
+  local others = other and redis.call('HGET', run_key(other), 'startedAt')
+  return own[1] and others and tonumber(own[2] or '0') == 0 and tonumber(own[1]) < tonumber(others)
+end
+
 -- Updates the health of a job after one of its runs has ended, and raises an alert if it has changed. Some
 -- runs do not count: attached children, which are their parent's responsibility, and cancelled runs, manual
 -- dry runs and refused commands, whose result the person sees.
@@ -279,7 +286,8 @@ local function update_health(run, state)
     if args.alertOnSuccess and not failing and is[2] == '1' and not is[4] then
       raise('succeeded', { job = job, run = run, headline = report.headline })
     end
-    if not failing or sibling then return end
+    -- Neither does the success of a run that was already in progress when the failed run started.
+    if not failing or sibling or started_before(run, was[4]) then return end
     redis.call('DEL', known)
     redis.call('HSET', known, 'state', 'ok', 'since', now_ms)
     raise('recovered', { job = job, run = run, since = tonumber(was[2]), failures = tonumber(was[3]), thread = was[6] })

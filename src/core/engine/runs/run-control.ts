@@ -5,13 +5,13 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
-import type { AuditEntry, FrontEnd } from '../audit-trail.ts';
+import type { FrontEnd } from '../audit-trail.ts';
 import { redisNow } from '../clock.ts';
 import { RefusedError, type StepConflict } from '../errors.ts';
 import { FAILED, parseJournal, type StepRecord } from '../execution/journal.ts';
 import { settleConflict } from '../execution/replay-check.ts';
 import type { Answered, Json } from '../job.ts';
-import type { ManualChanges } from '../redis/manual-changes.ts';
+import type { ManualChange, ManualChanges } from '../redis/manual-changes.ts';
 import type { RedisTrust } from '../redis/redis-trust.ts';
 import type { CallScript } from '../redis/scripts.ts';
 import { tableIn } from '../tables.ts';
@@ -19,7 +19,7 @@ import { checkAnswer } from './answers.ts';
 import { ORPHANS, type Orphan } from './orphan.ts';
 import { type Reception, waitForReception } from './reception.ts';
 import type { Mode, RunQuestion } from './records.ts';
-import { isOver, type RunRecord, type Runs } from './runs.ts';
+import { isOver, type RunRecord, type Runs, WAIT_AFTER_DATA_LOSS } from './runs.ts';
 
 export type { Mode } from './records.ts';
 
@@ -27,6 +27,11 @@ export type { Mode } from './records.ts';
 export interface Actor {
   readonly by: string;
   readonly why: string;
+}
+
+interface RowChange extends Actor {
+  /** When the row stops applying. It is shown if the change is lost and has to be repeated. */
+  readonly until?: string;
 }
 
 export interface Decision extends Actor {
@@ -203,14 +208,19 @@ export class RunControl {
     const { call, trust } = this.#options;
     if (trust.doubt === undefined) throw new RefusedError('Redis is already trusted; nothing was changed');
     const newEpoch = randomUUID();
-    const { rest } = await call('accept-redis', { by, newEpoch, replaces: [trust.epoch] });
+    const { rest } = await call('accept-redis', {
+      by,
+      newEpoch,
+      replaces: [trust.epoch],
+      waitingFor: WAIT_AFTER_DATA_LOSS,
+    });
     const { redis, prefix } = this.#options;
     trust.accept(newEpoch, Number((await redis.hget(`${prefix}:meta`, 'seq')) ?? 0));
     return Number(rest[0]);
   }
 
   /** What people have changed from this machine that Redis no longer has. Ask before `acceptRedis`. */
-  async lostChanges(): Promise<AuditEntry[]> {
+  async lostChanges(): Promise<ManualChange[]> {
     const { redis, prefix, manualChanges } = this.#options;
     const [epoch, seq] = await redis.hmget(`${prefix}:meta`, 'epoch', 'seq');
     return manualChanges.after({ epoch: epoch ?? '', seq: Number(seq ?? 0) });
@@ -260,7 +270,7 @@ export class RunControl {
    * Writes one row of a table, or deletes it if `value` is absent. Steps see the change when they next read
    * the table. Safe to repeat; audited once.
    */
-  async setRow(row: TableRow, actor: Actor): Promise<void> {
+  async setRow(row: TableRow, actor: RowChange): Promise<void> {
     await this.#writeRow(row, actor, false);
   }
 
@@ -270,13 +280,25 @@ export class RunControl {
   }
 
   /** Returns whether the row has changed. */
-  async #writeRow({ table, key, value }: TableRow, { by, why }: Actor, ifAbsent: boolean): Promise<boolean> {
+  async #writeRow(
+    { table, key, value }: TableRow,
+    { by, why, until }: RowChange,
+    ifAbsent: boolean,
+  ): Promise<boolean> {
     const { call, via, trust, manualChanges } = this.#options;
     const row = { table, row: key, value: JSON.stringify(value), ifAbsent };
     if ((await call('set-row', { ...row, by, why })).verdict !== 'OK') return false;
     if (via !== undefined) {
       const act = `${value === undefined ? 'delete' : 'set'} ${table} ${key}`;
-      await manualChanges.record(trust, { at: new Date().toISOString(), run: '', act, by, why, via });
+      await manualChanges.record(trust, {
+        at: new Date().toISOString(),
+        run: '',
+        act,
+        by,
+        why,
+        via,
+        ...(until && { until }),
+      });
     }
     return true;
   }

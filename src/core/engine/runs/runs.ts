@@ -23,6 +23,10 @@ import {
   type SubjectNote,
 } from './records.ts';
 
+/** What a run is waiting for if it was unfinished when Redis lost data. */
+export const WAIT_AFTER_DATA_LOSS =
+  'an operator: Redis lost data, so this run may have done more than its journal says. Cancel the run, or resume it only if its steps are safe to repeat';
+
 export type { ChildView, LeaseTurn, RunRecord, RunSummary, StepView, SubjectNote } from './records.ts';
 export { RUN_STATES } from './records.ts';
 

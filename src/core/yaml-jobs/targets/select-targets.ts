@@ -53,7 +53,8 @@ export async function checkChosenHosts(
   if (fault !== undefined) throw new UserError(fault);
 }
 
-function chosenHosts(
+/** The hosts to which the run is limited, if it is. */
+export function chosenHosts(
   declared: Definition['options'],
   options: Readonly<Record<string, unknown>>,
 ): readonly string[] | undefined {

@@ -96,7 +96,7 @@ export async function claim(
       await control.setRow({ table: CLAIMS, key }, { by: 'nightshift', why: 'the claim expired' });
   }
   const value: Claim = { by, reason, since: now.toISOString(), until: until.toISOString() };
-  await control.setRow({ table: CLAIMS, key: hypervisor, value }, { by, why: reason });
+  await control.setRow({ table: CLAIMS, key: hypervisor, value }, { by, why: reason, until: value.until });
   return { hypervisor, ...value };
 }
 

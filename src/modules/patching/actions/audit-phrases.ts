@@ -3,7 +3,7 @@ import type { AuditPhrases } from '../../../core/actions/activity.ts';
 import { EXEMPTIONS } from '../tables.ts';
 
 const phrases: AuditPhrases = {
-  [`set ${EXEMPTIONS}`]: 'changed the exemption for',
+  [`set ${EXEMPTIONS}`]: 'created or changed the exemption for',
 };
 
 export default phrases;

@@ -167,7 +167,7 @@ export async function exempt(
   const exemption = { ...subject, reason, approvedBy: by, until: request.until.toISOString() };
   const value: ExemptionRow = { exemption, at: now.toISOString() };
   const key = exemptionKey(subject);
-  await control.setRow({ table: EXEMPTIONS, key, value }, { by, why: reason });
+  await control.setRow({ table: EXEMPTIONS, key, value }, { by, why: reason, until: exemption.until });
   return shown([key, value]);
 }
 
@@ -186,7 +186,7 @@ async function unexempt(
     exemption: { ...row.exemption, until: at },
     ended: { by, why, at },
   };
-  await control.setRow({ table: EXEMPTIONS, key, value }, { by, why });
+  await control.setRow({ table: EXEMPTIONS, key, value }, { by, why, until: at });
   return shown([key, value]);
 }
 

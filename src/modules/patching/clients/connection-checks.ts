@@ -19,7 +19,7 @@ function checkFeed(name: string, clients: Clients): Promise<Connection> {
   return runCheck(targetUnder(`feed ${name}`, `feeds.${name}`), async (signal) => {
     const { hosts, complete, warnings } = await clients.feed(name).poll(signal);
     return [
-      `${formatCount(hosts.length, 'machine')}${complete ? '' : ', incomplete'}`,
+      `${formatCount(hosts.length, 'host')}${complete ? '' : ', incomplete'}`,
       ...warnings.slice(0, 3),
     ].join('; ');
   });

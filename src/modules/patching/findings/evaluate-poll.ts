@@ -71,10 +71,19 @@ export function* evaluatePollCooperatively(
   }
   for (const id of previous.keys()) if (!servers.has(id)) next.set(id, null);
   const hosts = { matched, ambiguous: ambiguous.length, nobody: nobody.length };
+  const candidates = new Set(ambiguous.flatMap((host) => host.candidates));
+  const unlisted = [...servers.values()].filter(
+    ({ id, state, leftAlone }) =>
+      state === 'unknown' && leftAlone === undefined && !context.hosts.get(id)?.length && !candidates.has(id),
+  ).length;
   return {
     next,
     servers,
-    counts: { ...tally(servers.values(), evaluationInput.now, evaluationInput.reportedAt), hosts },
+    counts: {
+      ...tally(servers.values(), evaluationInput.now, evaluationInput.reportedAt),
+      ...(unlisted > 0 && { unlisted }),
+      hosts,
+    },
     ...(doubted && { doubted }),
     ...(baseline && { baseline }),
     warnings: [...exemptNames.warnings, ...unaskedIn([...servers.values()])],

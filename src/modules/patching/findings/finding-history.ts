@@ -205,6 +205,8 @@ export interface Counts {
   readonly states: Readonly<Record<ComplianceState, number>>;
   /** Number of servers that are not evaluated. */
   readonly leftAlone: number;
+  /** Number of servers whose state is unknown and that match no host in the feed; absent if there are none. */
+  readonly unlisted?: number;
   readonly open: number;
   /** Number of open findings past their due date. */
   readonly overdue: number;

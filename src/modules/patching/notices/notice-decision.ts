@@ -92,7 +92,7 @@ function writtenToday(rows: Iterable<readonly [string, NoticeRow]>, clock: Notic
   return [...rows].filter(([key, row]) => !isContactRow(key) && sentToday({ row }, clock).length > 0).length;
 }
 
-/** `CVE-2026-1234 on web-1 is new (plus 2 other findings)` */
+/** `CVE-2026-1234 on web-1 is new to this recipient (plus 2 other findings)` */
 function formatNews(news: readonly NoticeReason[]): string {
   const kind = mostImportantKind(news);
   const { finding, server, why } = news.find((one) => one.kind === kind)!;

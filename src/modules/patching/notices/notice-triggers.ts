@@ -46,7 +46,7 @@ export function triggerOf(
     );
   if (told === undefined) {
     const moments = own.map(({ at }) => clock.stepAt(at, due, clock.at));
-    if (moments.some((at) => at <= now)) return { news: 'first', why: 'is new' };
+    if (moments.some((at) => at <= now)) return { news: 'first', why: 'is new to this recipient' };
     return quiet('grace', now, [{ at: Math.min(...moments), what: 'reminder' }]);
   }
   const reached = own.filter((step) => isNew(step, finding, { told, clock }));

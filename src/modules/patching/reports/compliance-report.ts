@@ -122,7 +122,9 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
   const { counts, before, zone, notices } = day;
   const { servers, states, overdue } = counts;
   const stateCounts = STATE_LABELS.flatMap(([state, words]) =>
-    states[state] > 0 ? [`${states[state]} ${words}`] : [],
+    states[state] > 0
+      ? [`${states[state]} ${words}${state === 'unknown' ? formatUnlisted(counts) : ''}`]
+      : [],
   );
   const needs = needsOf(day);
   return {
@@ -131,7 +133,7 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
     headline: `${formatCount(servers, 'server')}${stateCounts.length === 0 ? '' : `: ${stateCounts.join(', ')}`}. ${formatFindingCounts(counts)}`,
     lines: [
       ...(needs.length === 0 ? [] : ['Needs attention', ...needs.map((line) => `  ${line}`)]),
-      `${before === undefined ? 'first report' : `since ${formatDay(new Date(before.at), zone)}`}  ${formatChange(counts, before)}`,
+      `${before === undefined ? 'first report to operators' : `since the report to operators of ${formatDay(new Date(before.at), zone)}`}  ${formatChange(counts, before)}`,
       ...(counts.leftAlone === 0
         ? []
         : [`skipped  ${formatCount(counts.leftAlone, 'server')} younger than policy.minServerAge`]),
@@ -159,6 +161,11 @@ export function complianceMail(
     subject: `[nightshift] ${day}: ${posted}, ${asks}`,
     text: `${[headline, ...lines].join('\n')}\n`,
   };
+}
+
+function formatUnlisted({ unlisted, states }: Counts): string {
+  if (unlisted === undefined) return '';
+  return unlisted === states.unknown ? ' (not in the feed)' : ` (${unlisted} of them not in the feed)`;
 }
 
 function formatFindingCounts({ open, overdue, exempt }: Counts): string {
@@ -257,7 +264,7 @@ function formatChange(
       : [`${formatCount(withdrawn, 'finding')} withdrawn without a known fix`]),
     ...changes.map(([change, words]) => `${change > 0 ? '+' : ''}${change} ${words}`),
   ];
-  return parts.length === 0 ? 'nothing changed' : parts.join(', ');
+  return parts.length === 0 ? 'no findings were opened or resolved' : parts.join(', ');
 }
 
 function formatSent(decisions: readonly NoticeDecision[]): string {

@@ -39,7 +39,7 @@ export async function reportCompliance(
   const lines = [
     ...reportLines,
     ...(kept ? [formatKept(kept)] : []),
-    ...formatMode(ctx, decisionSummary.toSend),
+    ...formatMode(ctx, ctx.acting ? sent.length : decisionSummary.toSend),
   ];
   await ctx.step('report', { effect: 'read' }, async (scope) => {
     await deleteExpired(ctx, scope);
@@ -81,8 +81,9 @@ function formatKept({ count, why }: NonNullable<Notified['kept']>): string {
   return `postponed  ${formatCount(count, 'notice')}: ${why}`;
 }
 
-function formatMode({ acting, options: { to } }: Ctx, toSend: number): string[] {
-  if (!acting) return toSend === 0 ? [] : ['dry run  none of these notices was sent'];
+function formatMode({ acting, options: { to } }: Ctx, notices: number): string[] {
+  if (notices === 0) return [];
+  if (!acting) return ['dry run  none of these notices was sent'];
   return to === undefined
     ? []
     : [`redirected  all of these notices went to ${to}; the owners do not count as notified`];

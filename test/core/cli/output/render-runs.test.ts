@@ -179,7 +179,6 @@ describe('the details of a run', () => {
       '  started     Tue 24 Nov 2026 22:41 UTC',
       '  ended       Tue 24 Nov 2026 22:45 UTC, took 4 min',
       '  progress    2 of 2 hypervisors',
-      '  picked up   2 times',
       '  resumed     1 time',
       '  definition  sha256:abc',
       '',

@@ -69,7 +69,7 @@ it('accounts for every hypervisor after Redis is restored from a backup, and ret
   const accepted = await nightshift('accept-redis');
   site.start('daemon');
 
-  expect(accepted.out).toMatch(/kim claimed hv03\.site\.example.*memory test/);
+  expect(accepted.out).toMatch(/kim claimed hv03\.site\.example, ending on .*memory test/);
   expect(accepted.out).not.toContain('before the backup');
   expect(accepted.out).toContain(`nightshift orphan return ${HV1}`);
   await eventually('both orphans', async () => (await json<unknown[]>('orphan', 'list')).length === 2);

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import { erasePerson } from '../../../../src/modules/patching/actions/person.ts';
+import { previewNotice } from '../../../../src/modules/patching/actions/preview-notice.ts';
 import {
   ADDRESSES,
   type DeliveryProblem,
@@ -94,7 +95,7 @@ describe('a run of patch-compliance', () => {
     site.now = dayAfter(3);
     const run = await look(process, { acting: false });
 
-    expect(run.report?.lines).toContain('first report  1 finding opened, 0 resolved');
+    expect(run.report?.lines).toContain('first report to operators  1 finding opened, 0 resolved');
     expect(reports()).toHaveLength(1);
   });
 
@@ -108,7 +109,9 @@ describe('a run of patch-compliance', () => {
     site.now = dayAfter(3);
     const run = await look(process, { options });
 
-    expect(run.report?.lines).toContain('since Fri 20 Nov 2026  nothing changed');
+    expect(run.report?.lines).toContain(
+      'since the report to operators of Fri 20 Nov 2026  no findings were opened or resolved',
+    );
   });
 
   it('when a feed is replaced, withdraws the findings that only the old feed reported', async () => {
@@ -184,7 +187,7 @@ describe('a run of patch-compliance', () => {
       lines: expect.arrayContaining(['would be sent  1 notice: 1 about new findings']),
       sheet: {
         columns: ['would be sent to', 'notice', 'servers', 'why'],
-        rows: [['alice@alpha.example', 'first', 1, 'CVE-1 on web is new']],
+        rows: [['alice@alpha.example', 'first', 1, 'CVE-1 on web is new to this recipient']],
       },
     });
     expect(run.report?.lines).toContain('dry run  none of these notices was sent');
@@ -302,6 +305,24 @@ describe('recipients of notices', () => {
 
     expect(mailsAt(testBed, site.place).owners.flatMap(({ to }) => to)).toEqual(whom);
     expect(Object.keys(await rowsOf(process, 'patch-cases')).toSorted()).toEqual(['mail', 'web']);
+  });
+
+  it('does not say that notices were redirected on a day without a digest', async () => {
+    site.now = dayAfter(1);
+    const run = await look(process, { options: { to: 'kim@example.org' } });
+
+    expect(run.report?.lines).toContain('queued  no notices');
+    expect(run.report?.lines?.join('\n')).not.toContain('redirected');
+  });
+
+  it('can preview a notice after a manual dry run on a day without a digest', async () => {
+    site.now = dayAfter(1);
+    await look(process, { acting: false, trigger: { kind: 'cli', by: 'kim' } });
+
+    const config = { jobs: {}, timezone: 'Europe/London' };
+    const { about } = await previewNotice(process.engine, 'alice@alpha.example', { config, now: site.now });
+
+    expect(about[0]).toContain('will be sent no earlier than Mon 23 Nov 2026');
   });
 
   it('still notifies an owner after a test copy of the notice was sent to another address', async () => {

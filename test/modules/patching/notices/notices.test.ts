@@ -41,7 +41,7 @@ describe('notices to one owner', () => {
       thread: [],
       period: '20261120',
     });
-    expect(decision.why).toBe(`${CVE} on web is new (plus 1 other finding)`);
+    expect(decision.why).toBe(`${CVE} on web is new to this recipient (plus 1 other finding)`);
   });
 
   it.each([

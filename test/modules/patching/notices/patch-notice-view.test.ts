@@ -53,7 +53,7 @@ describe('the text of a patch notice', () => {
       'Hello,',
       'One server in your project Alpha needs attention.',
       'Please take the steps below by Fri 27 Nov 2026 17:00 GMT.',
-      'Its package report of Fri 20 Nov 2026 shows:',
+      'Its last check on Fri 20 Nov 2026 shows:',
       'openssl 3.0.11 has a critical vulnerability (CVE-2026-1234). Version 3.0.15 fixes it.',
       'sudo apt update && sudo apt upgrade',
       'more time is needed',

@@ -66,12 +66,20 @@ describe('the patch compliance report', () => {
       lines: [
         'Needs attention',
         `  Server web web… (owner alice@alpha.example) still has ${CVE}, due Sun 22 Nov 2026 17:00 GMT. You can lock it or disconnect it from the network.`,
-        'since Fri 20 Nov 2026  1 finding opened, 0 resolved, +1 vulnerable, -1 unknown, +1 overdue',
+        'since the report to operators of Fri 20 Nov 2026  1 finding opened, 0 resolved, +1 vulnerable, -1 unknown, +1 overdue',
         'queued  1 notice: 1 about new findings',
       ],
     });
     expect(complianceMail(report, '1 notice sent').subject).toBe(
       '[nightshift] Mon 23 Nov 2026: 1 notice sent, 1 overdue, 1 needs attention',
+    );
+  });
+
+  it('says that servers are unknown because they are not in the feed', () => {
+    const { counts } = site().memory.see(poll(FIRST_POLL, [host('web', [CVE])]));
+
+    expect(describeCompliance(dayOf(counts, {})).headline).toContain(
+      '1 vulnerable, 1 unknown (not in the feed).',
     );
   });
 

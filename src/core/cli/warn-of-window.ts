@@ -23,5 +23,5 @@ export function closedWindowWarning(
   const { mayStart, next } = windowAt(window, timezone, now);
   if (mayStart) return undefined;
   const until = next === undefined ? '' : ` until ${formatInstant(next.opensAt, timezone)}`;
-  return `The maintenance window "${name}" is closed${until}, so this run starts no disruptive work now. To start it anyway, add --option outsideWindow=true.`;
+  return `The maintenance window "${name}" is closed${until}, so this run starts no work that needs the window. It may still make other changes. To ignore the window, add --option outsideWindow=true.`;
 }

@@ -59,7 +59,7 @@ export function renderWhy(known: SubjectNote, view: Omit<View, 'now'>): string[]
   const begun = note.since === undefined ? '' : ` since ${instant(note.since)}`;
   const { evidence, until, sheet, lines = [] }: Partial<Note> = isCurrent ? note : {};
   const facts: (readonly [string, string] | undefined)[] = [
-    evidence === undefined ? undefined : ['evidence', evidence],
+    evidence === undefined ? undefined : ['evidence', evidence.replaceAll('; ', '\n')],
     until === undefined ? undefined : ['until', `${instant(until)} at the latest`],
     present === undefined ? ['reported by', `${run}, ${instant(at)}`] : undefined,
   ];

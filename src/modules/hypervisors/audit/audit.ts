@@ -230,7 +230,7 @@ function pinned({ servers }: Fleet): AuditFinding[] {
   const fixed = servers.filter((server) => decideDrain(server).does === 'pinned');
   return [...Map.groupBy(fixed, ({ hypervisor }) => hypervisor)].map(([name, guests]) => {
     const names = guests.map((server) => `${serverName(server)} (${server.pinned})`).toSorted(byName);
-    const why = `${formatCount(guests.length, 'server')} cannot be migrated and will block a drain until deleted: ${formatList(names, 3)}`;
+    const why = `${formatCount(guests.length, 'server')} cannot be migrated and will block a drain until deleted, shut down or approved for a restart: ${formatList(names, 3)}`;
     return { kind: 'pinned', id: name, subject: name, why };
   });
 }

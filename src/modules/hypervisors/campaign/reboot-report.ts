@@ -9,6 +9,7 @@ import {
 } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
+import type { WaitTerms } from '../drain/wait-report.ts';
 import { enableCommand } from '../probe/disable-reason.ts';
 import type { ObstacleCode } from '../probe/obstacle.ts';
 import { formatUnchecked, type Unchecked } from '../probe/unchecked.ts';
@@ -41,6 +42,9 @@ export interface CampaignResult {
   readonly limit: number;
   /** Outcomes so far. Hypervisors of the plan without one were not started. */
   readonly outcomes: readonly RebootOutcome[];
+  /** The hypervisors of the plan for which this run has started a wait. */
+  readonly startedWaits?: readonly string[];
+  readonly waitTerms: WaitTerms;
   /** Why the others were not started. */
   readonly stopped?: string;
   /** The breaker that tonight's failures have opened, and how to reset it. */
@@ -60,7 +64,7 @@ const SHOWN = 12;
 /** The plan, as shown before anything is done. */
 export function describePlan(
   plan: RebootPlan,
-  { limit, acting }: { readonly limit: number; readonly acting: boolean },
+  { limit, acting, waitTerms }: Pick<CampaignResult, 'limit' | 'waitTerms'> & { readonly acting: boolean },
 ) {
   const { order, waits, later } = plan;
   const { skipped, unwaited, failedEarlier, unchecked } = heldIn(plan);
@@ -88,7 +92,10 @@ export function describePlan(
   const sheet = { columns: ['#', 'hypervisor', 'servers', 'reason', 'drain time', 'GiB to move'], rows };
   const lines = [
     ...reportSection('Needs attention', (plan.left ?? []).flatMap(formatFailure)),
-    ...reportSection('Blocked', [...waits.map(formatWait), ...unwaited.map(formatReason)]),
+    ...reportSection('Blocked', [
+      ...waits.flatMap((wait) => formatWait(wait, acting ? 'will be' : 'would be', waitTerms)),
+      ...unwaited.map(formatReason),
+    ]),
     ...reportSection('Skipped', skipped.map(formatReason)),
     ...reportSection('Not checked', formatUnchecked(unchecked)),
     ...reportSection('Postponed', formatOverLimit(later, limit)),
@@ -98,7 +105,7 @@ export function describePlan(
 
 /** The result of the night. Every hypervisor of the plan is counted once. */
 export function describeNight(night: CampaignResult) {
-  const { plan, limit, stopped } = night;
+  const { plan, limit, stopped, startedWaits = [], waitTerms } = night;
   const { skipped, unwaited, unchecked } = heldIn(plan);
   const unreached = unreachedIn(night);
   const { returned, blocked } = failedDrainsIn(night);
@@ -114,7 +121,9 @@ export function describeNight(night: CampaignResult) {
       ...blocked.map(
         (one) => `${formatReason(one)} The hypervisor is now disabled and is waiting for that server.`,
       ),
-      ...plan.waits.map(formatWait),
+      ...plan.waits.flatMap((wait) =>
+        formatWait(wait, startedWaits.includes(wait.name) ? 'is now' : 'will be', waitTerms),
+      ),
       ...unwaited.map(formatReason),
     ]),
     ...reportSection(
@@ -137,7 +146,7 @@ export function describeNight(night: CampaignResult) {
 
 /**
  * The mail to operators about the night of `date` (`2026-11-24`). Undefined if nothing changed, nothing stopped the
- * campaign and nobody has to act.
+ * campaign and nobody has to act. Starting a wait is a change, but a wait that continues is not.
  */
 export function nightMail(
   night: CampaignResult,
@@ -146,7 +155,8 @@ export function nightMail(
   const rebooted = outcomesOf(night, 'done').length;
   const failed = outcomesOf(night, 'failed').length + (night.plan.left?.length ?? 0);
   const { returned, blocked } = failedDrainsIn(night);
-  if (rebooted + failed + returned.length + blocked.length === 0 && !night.red) return undefined;
+  const disabled = blocked.length + (night.startedWaits?.length ?? 0);
+  if (rebooted + failed + returned.length + disabled === 0 && !night.red) return undefined;
   const counts: [number, string][] = [
     [rebooted, 'rebooted'],
     [failed, failed === 1 ? 'needs attention' : 'need attention'],
@@ -243,10 +253,21 @@ function formatReason({ name, why }: { readonly name: string; readonly why: stri
   return `${name}  ${asSentence(why)}`;
 }
 
-function formatWait(wait: PlannedWait): string {
-  if (wait.since === undefined) return formatReason(wait);
-  const since = formatInstant(new Date(wait.since), 'UTC');
-  return `${formatReason(wait)} The run ${wait.run} has been waiting since ${since}.`;
+function formatWait(
+  wait: PlannedWait,
+  tense: 'would be' | 'will be' | 'is now',
+  { days, asksOwners }: WaitTerms,
+): string[] {
+  if (wait.since !== undefined) {
+    const since = formatInstant(new Date(wait.since), 'UTC');
+    return [`${formatReason(wait)} The run ${wait.run} has been waiting since ${since}.`];
+  }
+  const will = tense === 'would be' ? 'would' : 'will';
+  const owners = asksOwners ? ` Their owners ${will} be asked to agree to a restart.` : '';
+  return [
+    formatReason(wait),
+    `  ${wait.name} ${tense} disabled in Nova, and ${will} wait up to ${formatCount(days, 'day')} for the servers that block it.${owners}`,
+  ];
 }
 
 function formatFailure(failure: LeftOut & Pick<RebootOutcome, 'cancelled'>): string[] {
@@ -281,9 +302,10 @@ function formatPostponed(names: readonly string[], why: string): string[] {
 function formatRebooted(rebooted: readonly RebootOutcome[]): string[] {
   const [slowest] = rebooted.toSorted((a, b) => (b.drainMs ?? 0) - (a.drainMs ?? 0));
   if (slowest === undefined) return [];
-  const drain = slowest.drainMs
-    ? ` The longest drain took ${formatDuration(slowest.drainMs)} (${slowest.name}).`
-    : '';
+  const took = slowest.drainMs ? formatDuration(slowest.drainMs) : undefined;
+  const sentence =
+    rebooted.length === 1 ? ` Its drain took ${took}.` : ` The longest drain took ${took} (${slowest.name}).`;
+  const drain = took === undefined ? '' : sentence;
   const are = rebooted.length === 1 ? 'is' : 'are';
   return [`${formatList(namesOf(rebooted), SHOWN)} ${are} back in service.${drain}`];
 }

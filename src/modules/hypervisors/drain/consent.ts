@@ -196,12 +196,13 @@ export function standingOf(
 export function formatAnswer(
   standing: ConsentStatus,
   { answer, notice }: { readonly answer: Answer | undefined; readonly notice: MaintenanceNotice | undefined },
+  noticeHours: number,
 ): string {
   if (standing.is === 'refused') return standing.why;
   if (answer !== undefined)
-    return standing.is === 'agreed' || standing.why === answer.why
+    return standing.is === 'agreed' || standing.why === answer.why || notice === undefined
       ? answer.why
-      : `${answer.why}; the notice period is not over`;
+      : `${answer.why}; the notice period ends on ${formatInstant(earliestAfter(notice, noticeHours), 'UTC')}`;
   if (notice === undefined) return 'not asked yet';
   if (notice.email === null) return 'no owner is known';
   const reminded =

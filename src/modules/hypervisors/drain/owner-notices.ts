@@ -13,6 +13,8 @@ export type MaintenanceNotice = {
   readonly at: string;
   /** The run that sent it, or that asked the question. */
   readonly run: string;
+  /** The owner had already agreed, so the mail was a notice and not a question. */
+  readonly hadAgreed?: true;
   /** When a reminder was sent. */
   readonly remindedAt?: string;
 };

@@ -1,6 +1,6 @@
 /** Report on a hypervisor that waits for servers to end: start and deadline, and owner, expected lifetime and answer per server. */
 
-import { formatCount, formatDuration, formatList } from '../../../common/format.ts';
+import { formatCount, formatDuration, formatInstant, formatList } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { ExpectedEnd } from '../../openstack/fleet/server-lifetimes.ts';
@@ -23,6 +23,10 @@ export interface Awaited {
   readonly asked: string | undefined;
   /** An answer can still be recorded for its owner. */
   readonly isOpen: boolean;
+  /** Set if its owner has agreed to a restart. The end of the notice period is unknown until the owner is notified. */
+  readonly agreed?: { readonly noticeEnds: Date | undefined } | undefined;
+  /** Why its owner has not been notified yet. */
+  readonly delay?: string | undefined;
 }
 
 export interface WaitQuestion {
@@ -32,6 +36,25 @@ export interface WaitQuestion {
   readonly servers: readonly Awaited[];
   /** Reason under which the hypervisor is disabled; undefined while it is enabled. */
   readonly disabled: string | undefined;
+}
+
+/** How long a wait lasts at most, and whether the owners are asked to agree to a restart. */
+export interface WaitTerms {
+  readonly days: number;
+  readonly asksOwners: boolean;
+}
+
+interface WaitOptions {
+  readonly waitDays: number;
+  readonly owners?:
+    | { readonly ask: boolean; readonly deadlineDays: number; readonly otherwise: string }
+    | undefined;
+}
+
+export function waitTermsOf({ waitDays, owners }: WaitOptions): WaitTerms {
+  if (!owners?.ask) return { days: waitDays, asksOwners: false };
+  const { deadlineDays, otherwise } = owners;
+  return { days: otherwise === 'wait' ? Math.max(deadlineDays, waitDays) : deadlineDays, asksOwners: true };
 }
 
 /** The content of the note about the wait. `why` continues the words "is waiting". */
@@ -49,16 +72,48 @@ export function describeWait({ run, since, until, servers, disabled }: WaitQuest
   const [they, owners] = servers.length === 1 ? ['that server', 'its owner'] : ['they', 'their owners'];
   const agree = isAsked ? `, or for ${owners} to agree to a restart` : '';
   return {
-    why: `for ${formatCount(servers.length, 'server')} to be deleted or shut down${agree}, because ${they} cannot be live-migrated (${formatList(whys, 3)})`,
+    why:
+      formatAllAgreed(servers) ??
+      `for ${formatCount(servers.length, 'server')} to be deleted or shut down${agree}, because ${they} cannot be live-migrated (${formatList(whys, 3)})`,
     since: since.toISOString(),
     until: until.toISOString(),
     sheet: { columns: ['server', 'project', 'owner', 'notified', 'answer', 'reason'], rows },
     lines: [
       formatDisabled(disabled),
+      ...formatDelays(servers),
       ...formatLifetimes(servers),
       ...servers.filter(({ isOpen }) => isOpen).map((one) => recordCommand(run, one)),
     ],
   };
+}
+
+/** Undefined unless all owners have agreed. Gives a time and no state, because it is shown until the next check. */
+export function formatNoticePeriod(servers: readonly Pick<Awaited, 'agreed'>[]): string | undefined {
+  if (servers.length === 0 || servers.some(({ agreed }) => agreed === undefined)) return undefined;
+  const ends = servers.flatMap(({ agreed }) => agreed?.noticeEnds?.getTime() ?? []);
+  return ends.length < servers.length
+    ? 'the notice period starts when the notice is sent'
+    : `the notice period ends on ${formatInstant(new Date(Math.max(...ends)), 'UTC')}`;
+}
+
+function formatAllAgreed(servers: readonly Awaited[]): string | undefined {
+  const period = formatNoticePeriod(servers);
+  return period && `for its reboot. ${ownersHave(servers)} agreed to a restart, and ${period}`;
+}
+
+function formatDelays(servers: readonly Awaited[]): string[] {
+  return [...Map.groupBy(servers, ({ delay }) => delay)].flatMap(([delay, alike]) =>
+    delay === undefined ? [] : [`${ownersHave(alike)} not been notified yet, because ${delay}.`],
+  );
+}
+
+function ownersHave(servers: readonly Awaited[]): string {
+  const names = formatList(
+    servers.map(({ server }) => server.name),
+    3,
+  );
+  const isOne = servers.length === 1 || servers.every(({ owner }) => owner && owner === servers[0]?.owner);
+  return isOne ? `The owner of ${names} has` : `The owners of ${names} have`;
 }
 
 /** Servers with the same statistics share a sentence. */

@@ -15,6 +15,7 @@ const LABELS = labelsByPattern({
   'stop requests before *': 'Check for a request to stop before $1',
   'begin to wait for *': 'Record that $1 is blocked',
   'tell the owners on *': 'Notify the owners of servers on $1',
+  'tell the owners on *, round *': 'Notify or remind the owners of servers on $1',
   'end the downtime of *': 'Record that $1 is up again',
   'wait for * to recover on *': 'Wait for the role $1 to recover',
   'options of the reboot campaign': 'Read the options of the reboot campaign',
@@ -69,6 +70,7 @@ const LABELS = labelsByPattern({
   'remember *': 'Save the result for $1',
   'end of the servers pinned to *': 'Wait for the servers that cannot leave $1',
   'answers of the owners on *': 'Wait for the owners of servers on $1',
+  'answers of the owners on *, round *': 'Keep waiting for the owners of servers on $1',
 });
 
 const stepLabels: StepLabels = (job, journal) => {

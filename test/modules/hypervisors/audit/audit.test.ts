@@ -145,7 +145,7 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
     'servers that cannot move',
     servers(server('a', 'hv1', { pinned: 'PCI device' }), server('b', 'hv1', { pinned: 'PCI device' })),
     'hv1',
-    /^2 servers cannot be migrated and will block a drain until deleted: a a… \(PCI device\) and b/,
+    /^2 servers cannot be migrated and will block a drain until deleted, shut down or approved for a restart: a a… \(PCI device\) and b/,
   ],
 ])('reports a finding of the kind "%s" for %s', (kind, _, asked, subject, why) => {
   const found = auditCloud(question(asked));

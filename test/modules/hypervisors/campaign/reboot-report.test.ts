@@ -10,7 +10,8 @@ import {
 } from '../../../../src/modules/hypervisors/campaign/reboot-report.ts';
 
 const RUN = 'reboot-hypervisors~20261124T224100Z';
-const DRY_RUN = { limit: 2, acting: false };
+const waitTerms = { days: 14, asksOwners: true };
+const DRY_RUN = { limit: 2, acting: false, waitTerms };
 const kernel = '6.1.0-18 runs, 6.1.0-28 boots next';
 const plan: RebootPlan = {
   order: [
@@ -42,6 +43,7 @@ const plan: RebootPlan = {
 const night: CampaignResult = {
   plan,
   limit: 2,
+  waitTerms,
   outcomes: [
     { name: 'hv03', verdict: 'done', why: 'rebooted in 41 s', run: `${RUN}~hv03` },
     { name: 'hv07', verdict: 'done', why: 'rebooted in 50 s', drainMs: 660_000, run: `${RUN}~hv07` },
@@ -61,6 +63,22 @@ it('reports a hypervisor with GPU servers as blocked, even if the limit maxWaiti
     expect(lines[lines.indexOf('Blocked') + 1]).toContain('hv19');
     expect(lines).not.toContain('Skipped');
   }
+});
+
+it('says that a blocked hypervisor is disabled only once its wait has started', () => {
+  const waiting = { ...plan, waits: [{ name: 'hv19', why: '1 server cannot be live-migrated' }] };
+
+  expect(describePlan(waiting, DRY_RUN).lines).toContain(
+    '    hv19 would be disabled in Nova, and would wait up to 14 days for the servers that block it. Their owners would be asked to agree to a restart.',
+  );
+  expect(describeNight({ ...night, plan: waiting }).lines.join('\n')).toContain('hv19 will be disabled');
+  expect(mailOf({ ...night, plan: waiting, startedWaits: ['hv19'] })?.text).toContain('hv19 is now disabled');
+});
+
+it('does not speak of the longest drain if only one hypervisor was rebooted', () => {
+  const { lines } = describeNight({ ...night, outcomes: night.outcomes.slice(1) });
+
+  expect(lines).toContain('  hv07 is back in service. Its drain took 11 min.');
 });
 
 describe('describePlan', () => {
@@ -255,7 +273,7 @@ function names(n: number, as: string): string[] {
 it('reports a hypervisor that failed on an earlier night as needing attention, and not also as skipped', () => {
   const left = [{ name: 'hv11', why: 'it failed on Monday', run: RUN }];
 
-  const { headline, lines } = describePlan({ ...plan, later: [], left }, { limit: 2, acting: true });
+  const { headline, lines } = describePlan({ ...plan, later: [], left }, { ...DRY_RUN, acting: true });
 
   expect(headline).toBe('3 hypervisors need a reboot. 2 will be rebooted in this run and 1 needs attention.');
   expect(lines.filter((line) => /^\S/.test(line))).toEqual(['Needs attention']);

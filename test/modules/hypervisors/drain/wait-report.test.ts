@@ -72,3 +72,16 @@ it.each([
 ])('says who disabled the waiting hypervisor when the disable reason is %j', (disabled, line) => {
   expect(describeWait({ ...QUESTION, disabled }).lines[0]).toBe(line);
 });
+
+it('says why an owner who has already agreed has not been notified yet', () => {
+  const servers = [{ ...GPU_B, agreed: { noticeEnds: undefined }, delay: 'bob already received a mail' }];
+
+  const { why, lines } = describeWait({ ...QUESTION, servers });
+
+  expect(why).toBe(
+    'for its reboot. The owner of gpu-b has agreed to a restart, and the notice period starts when the notice is sent',
+  );
+  expect(lines).toContain(
+    'The owner of gpu-b has not been notified yet, because bob already received a mail.',
+  );
+});

@@ -124,7 +124,7 @@ describe('an audit', () => {
       () => {
         cloud.add(server('gpu', 'hv2', { pinned: 'PCI device of class gpu' }));
       },
-      /^1 hypervisor with servers that cannot be migrated\n {2}hv2 {2}1 server cannot be migrated and will block a drain until deleted: gpu gpu…/,
+      /^1 hypervisor with servers that cannot be migrated\n {2}hv2 {2}1 server cannot be migrated and will block a drain until deleted, shut down or approved for a restart: gpu gpu…/,
     ],
     [
       'servers that Nova cannot see',

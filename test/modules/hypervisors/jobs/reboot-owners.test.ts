@@ -151,6 +151,7 @@ describe('servers that cannot be moved', () => {
 
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
     expect(noteOf({ notes }, 'hypervisor hv1')).toContain('the notice period is not over');
+    expect(noteOf({ notes }, 'server gpu-a')).toMatch(/, and had already agreed to a restart$/);
   });
 
   it('asks an operator to decide if the owner of an unmovable server is unknown', async () => {

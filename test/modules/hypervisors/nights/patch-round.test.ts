@@ -228,6 +228,23 @@ it('learns during a campaign that drains are quicker than estimated', async () =
 });
 
 describe('the wait for a GPU node', () => {
+  it('mails the report when the wait begins, and then says that the owner has agreed', async () => {
+    const site = await open(smallFleet({ hypervisors: 0, gpus: [1] }), {
+      owners: { ask: true, noticeHours: 96 },
+    });
+    await site.passDays(1);
+
+    site.world.server('gpu1-s1')!.metadata['nightshift:drain'] = 'stop';
+    await site.passDays(1);
+
+    expect((await site.mails()).filter(({ to }) => to.includes(OPERATOR))).toMatchObject([
+      { text: expect.stringContaining('gpu1 is now disabled in Nova, and will wait up to 14 days') },
+    ]);
+    expect(await site.why('gpu1')).toMatch(/has agreed to a restart, and the notice period ends on \w+ \d+/);
+    const [run] = await site.engine.runs.list({ state: 'waiting', limit: 10 });
+    expect(run?.waiting?.for).toContain('the owners have agreed, and the notice period ends on');
+  });
+
   it('starts waiting for a GPU node even if the night is too short for all drains', async () => {
     const times = { ...EVERY_NIGHT, startBy: '22:35' };
     const site = await open(smallFleet({ each: 1, gpus: [1] }), {}, { times });

@@ -13,7 +13,7 @@ import { noticesOf } from '../../drain/steps/notify-of-maintenance.ts';
 import { readFailedDepartures } from '../../drain/steps/record-departures.ts';
 import { LIVES } from '../../drain/steps/record-lifetimes.ts';
 import { WAITS } from '../../drain/steps/wait-for-servers.ts';
-import type { KnownWait } from '../../drain/wait-report.ts';
+import { type KnownWait, waitTermsOf } from '../../drain/wait-report.ts';
 import { idleClaims } from '../../maintenance/claims.ts';
 import { endedRuns } from '../../probe/steps/ended-runs.ts';
 import { survey } from '../../probe/steps/survey.ts';
@@ -98,7 +98,7 @@ async function recordObstacles(
 
 /** The plan for people. A dry run also points out settings that slow the campaign down. */
 export function reportOnPlan({ options, acting }: Campaign, plan: RebootPlan) {
-  const report = describePlan(plan, { limit: options.limit, acting });
+  const report = describePlan(plan, { limit: options.limit, acting, waitTerms: waitTermsOf(options) });
   const hints = acting ? [] : settingsHints(plan, options);
   return { ...report, lines: [...report.lines, ...reportSection('How to finish sooner', hints)] };
 }

@@ -3,6 +3,7 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
+import { waitTermsOf } from '../../drain/wait-report.ts';
 import { forecastAfterRun } from '../../forecast/steps/campaign-deadline.ts';
 import { withNightPage } from '../../history/night-mail.ts';
 import { nightOf } from '../../history/night-record.ts';
@@ -36,13 +37,15 @@ import { waitForStubborn } from './wait-for-stubborn.ts';
  */
 export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<void> {
   const outcomes: RebootOutcome[] = [];
+  const turns: WaitTurns = new Map();
+  const settings = { limit: ctx.options.limit, waitTerms: waitTermsOf(ctx.options) };
   const report = (how: CampaignStop & Pick<CampaignResult, 'forecast'> = {}): CampaignResult => {
-    const night = { plan, limit: ctx.options.limit, outcomes, at: ctx.now(), ...how };
+    const startedWaits = [...turns].flatMap(([name, whyNot]) => (whyNot === null ? [name] : []));
+    const night = { plan, ...settings, startedWaits, outcomes, at: ctx.now(), ...how };
     ctx.progress(outcomes.length, plan.order.length, 'hypervisors');
     ctx.report(describeNight(night));
     return night;
   };
-  const turns: WaitTurns = new Map();
   const { error, ...stop } = await runBatches(ctx, plan, { outcomes, report, turns });
   const how = { ...stop, plan: holdUnstartedWaits(ctx, plan, { turns, stopped: stop.stopped }) };
 

@@ -6,11 +6,11 @@ import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { type Life, lifetimesOf } from '../../../openstack/fleet/server-lifetimes.ts';
 import { readReplies, responsibleOwners } from '../../../openstack/owners/steps/read-replies.ts';
 import type { MaintenanceNotice } from '../owner-notices.ts';
-import { describeWait } from '../wait-report.ts';
+import { type Awaited, describeWait } from '../wait-report.ts';
 import { LIVES } from './record-lifetimes.ts';
 
 /** A server that is waited for. */
-export interface InTheWay {
+export interface InTheWay extends Pick<Awaited, 'agreed' | 'delay'> {
   readonly server: Server;
   readonly why: string;
   readonly notice?: MaintenanceNotice | undefined;
@@ -35,7 +35,7 @@ export async function recordWait(
   const projects = await ctx.cloud.projectNames(servers.map(({ server }) => server.projectId));
   const untold = servers.filter(({ notice }) => notice === undefined).map(({ server }) => server);
   const owners = untold.length === 0 ? {} : await responsibleOwners(ctx, untold, await readReplies(scope));
-  const rows = servers.map(({ server, why, notice, asked, isOpen = false }) => ({
+  const rows = servers.map(({ server, why, notice, asked, isOpen = false, agreed, delay }) => ({
     server,
     why,
     project: projects[server.projectId],
@@ -44,6 +44,8 @@ export async function recordWait(
     kind: lifetimesOf(lives, server),
     asked,
     isOpen,
+    agreed,
+    delay,
   }));
   const said = describeWait({ run: ctx.runId, servers: rows, disabled, ...term });
   ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', ...said });

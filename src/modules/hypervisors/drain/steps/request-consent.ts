@@ -208,12 +208,13 @@ async function send(ctx: Context<ConsentSettings>, scope: StepScope, digest: Dig
   await sendConsentMail(ctx, scope, digest);
   scope.table(OWNER_MAILS).set(mailKey(owner.email), { at, run: ctx.runId });
   const notices = scope.table(OWNER_NOTICES);
-  for (const { server, question } of asked)
+  for (const { server, question, answer } of asked)
     notices.set(server.id, {
       email: owner.email,
       by: owner.by,
       at,
       run: question.run,
+      ...(answer?.is === 'yes' && { hadAgreed: true }),
     } satisfies MaintenanceNotice);
   for (const { server, notice } of reminded)
     notices.set(server.id, { ...notice!, remindedAt: at } satisfies MaintenanceNotice);

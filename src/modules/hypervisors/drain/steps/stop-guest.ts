@@ -82,7 +82,7 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
         await ctx.cloud.stop(guest.id);
         asked = true;
         pending = 'it did not shut down';
-        log.info(`Shutting down ${guest.name}, as its owner prefers.`, { server: guest.name });
+        log.info(`Shutting down ${guest.name}.`, { server: guest.name });
         return undefined;
       };
       const ended = await poll(look, { everyMs: move.settings.pollMs, withinMs, signal, timers });

@@ -21,18 +21,20 @@ import {
 } from '../consent.ts';
 import { type Agreements, obstacleOf } from '../drain-policy.ts';
 import {
+  earliestAfter,
   type LastMail,
   type MaintenanceNotice,
   nextMailAt,
   type OwnerRefusal,
   standingRefusal,
 } from '../owner-notices.ts';
+import { formatNoticePeriod, waitTermsOf } from '../wait-report.ts';
 import { type CheckWaitSettings, whyWaitIsPointless } from './check-wait.ts';
 import { formatLater, formatTold, OWNER_MAILS, OWNER_REFUSALS } from './notify-of-maintenance.ts';
 import type { OwnerRules } from './owner-options.ts';
 import { type Pinned, pinnedServers } from './pinned-servers.ts';
 import { readConsent } from './read-consent.ts';
-import { asCourtesy, recordWait, type Term } from './record-wait.ts';
+import { asCourtesy, type InTheWay, recordWait, type Term } from './record-wait.ts';
 import {
   type AskingOf,
   type ConsentSettings,
@@ -72,11 +74,14 @@ export async function waitForConsent(
   const since = ctx.now();
   const after = (days: number): Date => new Date(since.getTime() + days * DAY_MS);
   const deadline = after(rules.deadlineDays);
-  const mostDays =
-    rules.otherwise === 'wait' ? Math.max(rules.deadlineDays, ctx.options.waitDays) : rules.deadlineDays;
+  const mostDays = waitTermsOf({ waitDays: ctx.options.waitDays, owners: rules }).days;
   const asking: AskingOf = { hypervisor: name, need, deadline, remindAt: remindAt(deadline, rules), rules };
+  let lastSeen: readonly InTheWay[] = [];
+  const onSeen = (servers: readonly InTheWay[]): void => {
+    lastSeen = servers;
+  };
   const wait = {
-    why: `the servers that block ${name} to be deleted or shut down, or for their owners to agree to a restart`,
+    why: () => formatAwaited(name, lastSeen),
     // One day more, because the check itself reports that the deadline has passed.
     withinMs: (mostDays + 1) * DAY_MS,
     everyMs: ctx.options.waitPollSeconds * 1000,
@@ -90,7 +95,7 @@ export async function waitForConsent(
     const again: Date = new Date(ctx.now().getTime() + (isFutile ? HOUR_MS : 0));
     const seen = await tryStep(() =>
       ctx.waitUntil<WaitResult>(`answers of the owners on ${name}${nth}`, wait, (scope) =>
-        check(ctx, name, { scope, asking, again, term: { since, until: after(mostDays) } }),
+        check(ctx, name, { scope, asking, again, onSeen, term: { since, until: after(mostDays) } }),
       ),
     );
     if (!seen.ok) return { gaveUp: { why: seen.error.message } };
@@ -100,6 +105,14 @@ export async function waitForConsent(
       await rememberRefused(ctx, `remember who refused on ${name}${nth}`, seen.value.refused);
     isExpected = seen.value.is === 'untold';
   }
+}
+
+/** Continues the words "waiting for". */
+function formatAwaited(name: string, servers: readonly InTheWay[]): string {
+  const period = formatNoticePeriod(servers);
+  return period === undefined
+    ? `the servers that block ${name} to be deleted or shut down, or for their owners to agree to a restart`
+    : `the reboot of ${name} (the owners have agreed, and ${period})`;
 }
 
 /** Deletes all open questions of this run. Safe to repeat. */
@@ -133,6 +146,7 @@ interface ConsentCheckContext {
   readonly asking: AskingOf;
   readonly again: Date;
   readonly term: Term;
+  readonly onSeen: (servers: readonly InTheWay[]) => void;
 }
 
 /** A server that prevents the reboot, and the status of its question. `isHeld`: an answer would not help. */
@@ -175,8 +189,11 @@ async function check(
   if (scope.now() >= again && (await isSomebodyToBeAsked(ctx, scope, { pinned, rules })))
     return { is: 'untold' };
   await asCourtesy(scope, async () => {
-    await recordWait(ctx, scope, { name, ...term, servers: pinned.map(asInTheWay) });
-    await noteServers(ctx, scope, pinned);
+    const later = await laterMails(ctx, scope, pinned);
+    const servers = pinned.map((one) => asInTheWay(one, rules, later.get(one.server.id)?.why));
+    at.onSeen(servers);
+    await recordWait(ctx, scope, { name, ...term, servers });
+    noteServers(ctx, pinned, later);
   });
   return undefined;
 }
@@ -259,36 +276,60 @@ async function isSomebodyToBeAsked(
   return digests.length + unowned.length > 0;
 }
 
-function asInTheWay({ server, why, isHeld, notice, answer, standing }: PinnedServer) {
-  const asked = isHeld && standing.is === 'open' ? standing.why : formatAnswer(standing, { answer, notice });
-  return { server, why, notice, asked, isOpen: !isHeld && standing.is === 'open' && answer === undefined };
+/** `whyLater`: why the owner cannot get another mail yet. */
+function asInTheWay(
+  pinned: PinnedServer,
+  { noticeHours, gatherMinutes }: OwnerRules,
+  whyLater: string | undefined,
+): InTheWay {
+  const { server, why, isHeld, notice, answer, standing } = pinned;
+  const asked =
+    isHeld && standing.is === 'open' ? standing.why : formatAnswer(standing, { answer, notice }, noticeHours);
+  const gathering = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
+  const noticeEnds = notice && earliestAfter(notice, notice.email === null ? 0 : noticeHours);
+  return {
+    server,
+    why,
+    notice,
+    asked,
+    isOpen: !isHeld && standing.is === 'open' && answer === undefined,
+    agreed: answer?.is === 'yes' ? { noticeEnds } : undefined,
+    delay: whyLater ?? (isUntold(pinned) && gatherMinutes > 0 ? gathering : undefined),
+  };
 }
 
-/** Notes for each server whether its owner was notified, will be later, or is unknown. */
-async function noteServers(
+function isUntold({ isHeld, notice, standing }: PinnedServer): boolean {
+  return !isHeld && !notice && standing.is === 'open';
+}
+
+/** Notes on the servers whose owners have to wait for their next mail, by server id. */
+type LaterMails = ReadonlyMap<string, ReturnType<typeof formatLater>>;
+
+async function laterMails(
   ctx: Consenting,
   scope: StepScope,
   pinned: readonly PinnedServer[],
-): Promise<void> {
-  const untold = pinned.filter(
-    ({ isHeld, notice, standing }) => !isHeld && !notice && standing.is === 'open',
+): Promise<LaterMails> {
+  const untold = pinned.filter(isUntold).map(({ server }) => server);
+  if (untold.length === 0) return new Map();
+  const owners = await responsibleOwners(ctx, untold, await readReplies(scope));
+  const mails = await scope.table(OWNER_MAILS).all<LastMail>();
+  return new Map(
+    untold.flatMap(({ id }) => {
+      const email = owners[id]?.email;
+      if (email === undefined) return [];
+      const next = nextMailAt(mails.get(mailKey(email)), scope.now());
+      return next === undefined ? [] : [[id, formatLater(email, next)] as const];
+    }),
   );
-  const owners =
-    untold.length === 0
-      ? {}
-      : await responsibleOwners(
-          ctx,
-          untold.map(({ server }) => server),
-          await readReplies(scope),
-        );
-  const mails = Object.fromEntries(await scope.table(OWNER_MAILS).all<LastMail>());
+}
+
+/** Notes for each server whether its owner was notified, will be later, or is unknown. */
+function noteServers(ctx: Consenting, pinned: readonly PinnedServer[], later: LaterMails): void {
   for (const { server, notice, isHeld, standing } of pinned) {
     if (isHeld || standing.is === 'refused') continue;
-    const subject = `server ${server.name}`;
-    const email = owners[server.id]?.email;
-    const next = email === undefined ? undefined : nextMailAt(mails[mailKey(email)], scope.now());
-    if (notice !== undefined) ctx.note({ subject, ...formatAsked(notice, ctx.runId, server.id) });
-    else if (email !== undefined && next !== undefined) ctx.note({ subject, ...formatLater(email, next) });
+    const said = notice === undefined ? later.get(server.id) : formatAsked(notice, ctx.runId, server.id);
+    if (said !== undefined) ctx.note({ subject: `server ${server.name}`, ...said });
   }
 }
 
@@ -299,5 +340,8 @@ function formatAsked(
 ): { verdict: string; why: string } {
   const { verdict, why } = formatTold(notice);
   const how = `; to agree to a restart on behalf of the owner: nightshift approve ${run} 'stop ${server}' --answer yes --reason '…'`;
-  return { verdict, why: why + (notice.email === null ? how : ', and was asked to agree to a restart') };
+  const asked = notice.hadAgreed
+    ? ', and had already agreed to a restart'
+    : ', and was asked to agree to a restart';
+  return { verdict, why: why + (notice.email === null ? how : asked) };
 }

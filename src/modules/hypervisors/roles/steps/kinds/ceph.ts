@@ -127,4 +127,7 @@ async function changeNoout(
   const args = ['osd', verb, 'noout', ...unflagged];
   const answer = await ask(...args);
   if (answer.exit !== 0) throw cephFailure(on, args, complaintOf(answer));
+  call.scope.log.info(
+    `${verb === 'set-group' ? 'Set' : 'Cleared'} Ceph's noout flag for ${formatList(unflagged)}.`,
+  );
 }

@@ -31,8 +31,17 @@ const Options = z.strictObject({
   kernels,
   bootFiles,
   bootFreeMb,
-  mail: z.boolean().default(false).describe('Email operators about new and resolved findings'),
-  shown: z.int().positive().default(20).describe('Maximum number of findings listed for each kind'),
+  mail: z
+    .boolean()
+    .default(false)
+    .describe(
+      'Email operators about the problems that the audit has newly found, and about those that have been resolved',
+    ),
+  shown: z
+    .int()
+    .positive()
+    .default(20)
+    .describe('Maximum number of findings that the report lists for each kind of problem'),
 });
 
 type Ctx = Context<z.output<typeof Options>>;

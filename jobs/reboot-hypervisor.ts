@@ -17,15 +17,17 @@ const Options = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'Skip the health check before the drain. A campaign sets this option because it has already run that check',
+      'Skip the health check of the cloud before the drain. A reboot campaign sets this option because it has already run that check',
     ),
   assigned: AssignmentSchema.optional().describe(
-    'The migrations planned for this drain. A parallel campaign sets this option',
+    'The migrations planned for this drain. A reboot campaign sets this option when it drains several hypervisors in parallel',
   ),
   stubborn: z
     .array(z.string())
     .optional()
-    .describe('IDs of the servers whose live migration keeps failing. A campaign sets this option'),
+    .describe(
+      'IDs of the servers whose live migration keeps failing. A reboot campaign sets this option automatically',
+    ),
   ...rebootSettings,
 });
 

@@ -16,7 +16,7 @@ const Options = z.strictObject({
   until: z.iso
     .datetime()
     .describe(
-      'The end of the reservation, in UTC. Hypervisors that no campaign has started on by then are returned to service',
+      'When the reservation of the empty hypervisors ends, in UTC. Hypervisors that no reboot campaign has started to work on by then are returned to service',
     ),
   pollMs: z
     .int()
@@ -31,7 +31,7 @@ const LOOK_EVERY_MS = 60_000;
 
 export default defineJob({
   title: 'Return reserved hypervisors',
-  summary: 'Enable hypervisors that were kept empty for a campaign but were not rebooted',
+  summary: 'Enable hypervisors that were kept empty for a reboot campaign but were not rebooted',
   options: Options,
 
   async run(ctx) {

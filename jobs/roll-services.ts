@@ -78,7 +78,7 @@ const Options = z
       .number()
       .positive()
       .default(10)
-      .describe('How many seconds to wait between checks of the clusters'),
+      .describe('How many seconds to wait between health checks of the clustered services'),
     outsideWindow,
   })
   .refine(({ update, updateProbe }) => update === undefined || updateProbe !== undefined, {

@@ -42,7 +42,7 @@ const Options = z
     roles: z
       .array(Role)
       .default(COMPUTE_ROLES)
-      .describe('The roles to deploy to a new node after its bootstrap, in order'),
+      .describe('The OSISM roles to deploy to a new node after it has been bootstrapped, in order'),
     firstUser: Name.default('osism').describe(
       'The existing account on a new node that OSISM uses to create its operator user',
     ),

@@ -23,14 +23,19 @@ const Options = z.strictObject({
     .date()
     .optional()
     .describe(
-      'First night to compare, as a UTC date such as 2026-11-24. By default, all recorded nights are compared',
+      'The first night for which planned and actual reboots are compared, as a UTC date such as 2026-11-24. By default, all recorded nights are compared',
     ),
   nextKernel: needSettings.nextKernel,
-  shown: z.int().positive().default(20).describe('Maximum number of hypervisors listed for each outcome'),
+  shown: z
+    .int()
+    .positive()
+    .default(20)
+    .describe('Maximum number of hypervisors that the report lists for each outcome of the comparison'),
 });
 
 export default defineJob({
-  summary: 'Compare the reboots that an unarmed campaign planned with the reboots that operators performed',
+  summary:
+    'Compare the reboots that a campaign planned in dry runs with the reboots that operators performed',
   options: Options,
 
   async run(ctx) {

@@ -49,12 +49,12 @@ const Options = z.strictObject({
     .number()
     .positive()
     .default(15)
-    .describe('How many minutes a component may take to pass its checks after it is updated'),
+    .describe('How many minutes an AI Factory component may take to pass its checks after it is updated'),
   pollSeconds: z
     .number()
     .positive()
     .default(15)
-    .describe('How often to check the progress of commands on the bastion, in seconds'),
+    .describe('How often to check the progress of the update commands on the bastion host, in seconds'),
   again: z
     .boolean()
     .default(false)

@@ -36,7 +36,7 @@ const Options = z
       .enum(['services', 'system', 'reboots'])
       .default('services')
       .describe(
-        'What to do. `services` runs the minor update of OpenStack, including the services on the nodes. `system` updates all other packages on the nodes. `reboots` only lists the nodes that need a reboot',
+        'The phase of the update to run. `services` runs the minor update of OpenStack, including the services on the nodes. `system` updates all other packages on the nodes. `reboots` only lists the nodes that need a reboot',
       ),
     version: z
       .string()
@@ -49,19 +49,19 @@ const Options = z
       .enum(['update-services', 'update'])
       .optional()
       .describe(
-        'The type of service that updates the nodes in the phase `services`. The type `update` also installs all other packages. The default is `update-services` if the cloud has that service',
+        'The type of data plane service that updates the nodes in the `services` phase. The type `update` also updates all other packages. The default is `update-services` if the cloud has that service',
       ),
     extraServices: Names.describe(
-      'Custom data plane services to deploy after the service that updates the nodes',
+      'Custom data plane services to deploy after the nodes have been updated by the update service',
     ),
     ovnNodeSets: Names.describe(
-      'Node sets that run OVN but do not list an OVN service. The phase `services` updates OVN on them, too',
+      'Node sets that run OVN but do not list an OVN service. The `services` phase also updates OVN on these node sets',
     ),
     nodeSets: Names.describe(
-      'Limits the phases `system` and `reboots` to these node sets. The default is all node sets',
+      'Limits the `system` and `reboots` phases of the update to these node sets. The default is all node sets',
     ),
     excludePackages: Names.describe(
-      'Packages to exclude from the update, in addition to the exclusions of each node set. The phase `system` always updates openvswitch',
+      'Packages to exclude from the update, in addition to the exclusions of each node set. The `system` phase always updates openvswitch',
     ),
     stageMinutes: z
       .number()

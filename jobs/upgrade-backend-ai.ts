@@ -52,7 +52,9 @@ const Options = z.strictObject({
     .refine(({ manager, agent }) => manager !== undefined && agent !== undefined, {
       error: 'must list hosts for at least `manager` and `agent`',
     })
-    .describe('The hosts that run each component. Database migrations run on the first manager host'),
+    .describe(
+      'The hosts that run each Backend.AI component. Database migrations run on the first manager host',
+    ),
   environment: z
     .string()
     .min(1)
@@ -64,7 +66,7 @@ const Options = z.strictObject({
     .string()
     .min(1)
     .default('/home/bai/manager')
-    .describe("The manager's folder, which contains alembic.ini"),
+    .describe('The folder of the Backend.AI manager, which contains alembic.ini'),
   appProxyAlembic: z
     .string()
     .startsWith('/')
@@ -106,7 +108,7 @@ const Options = z.strictObject({
     .number()
     .nonnegative()
     .default(0)
-    .describe('How many hours to wait between notifying the users and starting the upgrade'),
+    .describe('How many hours to wait between notifying the Backend.AI users and starting the upgrade'),
   health: z
     .partialRecord(ComponentName, HealthUrl)
     .default({})
@@ -119,13 +121,15 @@ const Options = z.strictObject({
     .max(1200)
     .default(120)
     .describe(
-      'How many seconds a component may take to pass its health check after settleSeconds have passed',
+      'How many seconds a Backend.AI component may take to pass its health check, counted from the end of the initial wait (`settleSeconds`)',
     ),
   settleSeconds: z
     .number()
     .nonnegative()
     .default(20)
-    .describe('How many seconds to wait after starting the components before checking their health'),
+    .describe(
+      'How many seconds to wait after starting the Backend.AI components before checking their health',
+    ),
   pollSeconds: z
     .number()
     .positive()

@@ -48,21 +48,21 @@ const Options = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'Update the configuration repository on the manager before installing a fix with `services` or `advisory`',
+      'Update the configuration repository on the OSISM manager before installing a fix that was selected with the option `services` or `advisory`',
     ),
   limit: z
     .string()
     .min(1)
     .optional()
     .describe(
-      'Limit a fix with `services` or `advisory` to these Ansible hosts or groups, for example compute',
+      'The Ansible hosts or groups, such as compute, on which to install a fix that was selected with the option `services` or `advisory`',
     ),
   from: z
     .string()
     .min(1)
     .optional()
     .describe(
-      'Start the upgrade at this role or named command, for example nova, and skip all earlier commands',
+      'Start the upgrade at this OSISM role or named command, for example nova, and skip all earlier commands',
     ),
   thenReboot: ThenReboot,
   ...customerSettings,

@@ -15,7 +15,7 @@ const Options = z.strictObject({
     .min(1)
     .optional()
     .describe(
-      'Read only the source with this name in `announcements.sources`. By default, all sources are read',
+      'Read release announcements only from the source with this name in `announcements.sources`. By default, all sources are read',
     ),
 });
 

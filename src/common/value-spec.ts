@@ -16,7 +16,7 @@ export const ValueSpecSchema = z
   })
   .meta({
     id: 'ValueSpec',
-    description: 'The value that must be provided when the question is answered with yes',
+    description: 'Describes the value that an operator must enter when answering a question with yes',
   });
 export type ValueSpec = RecordOf<typeof ValueSpecSchema>;
 

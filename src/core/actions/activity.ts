@@ -13,12 +13,20 @@ import { DISMISSED_FAILURES } from './dismissed-failures.ts';
 const ActivitySchema = z
   .object({
     at: Timestamp,
-    by: z.string().describe('The user, token or daemon that did it. Empty for events of a run'),
+    by: z
+      .string()
+      .describe(
+        'The user, token or daemon that performed the action. Empty if the entry records an event of a run',
+      ),
     via: z
       .string()
-      .describe('Where the request came from: cli, api, console or link. Empty if no user is recorded'),
+      .describe(
+        'The interface that the request came from: cli, api, console or link. Empty if no user is recorded',
+      ),
     what: z.string(),
-    run: z.string().describe('The id of the run. Empty if the entry is not about a run'),
+    run: z
+      .string()
+      .describe('The ID of the run that this activity entry is about. Empty if the entry is not about a run'),
     why: z.string(),
   })
   .meta({ id: 'Activity' });
@@ -29,20 +37,31 @@ export const LIST_ACTIVITY = defineRedisAction({
   redis: 'reads',
   route: ['GET', '/activity', 'List the entries of the audit log, newest first'],
   query: z.strictObject({
-    by: z.string().optional().describe('Show only entries of this user or token'),
-    run: z.string().optional().describe('Show only runs whose id starts with this text, such as a job name'),
-    search: z.string().optional().describe('Show only entries that contain this text, ignoring case'),
-    all: QueryFlag.describe('Include events of daemons and runs, of which the latest 100,000 are kept'),
-    limit: integerUpTo(10_000, 50).describe('Maximum number of entries'),
+    by: z.string().optional().describe('Show only the activity of this user or token'),
+    run: z
+      .string()
+      .optional()
+      .describe('Show only the activity of runs whose ID starts with this text, such as a job name'),
+    search: z
+      .string()
+      .optional()
+      .describe('Show only activity entries that contain this text, ignoring case'),
+    all: QueryFlag.describe(
+      'Also show the events of daemons and runs. Nightshift keeps the latest 100,000 events',
+    ),
+    limit: integerUpTo(10_000, 50).describe('Maximum number of activity entries to show'),
     cursor: z
       .string()
       .regex(/^[1-9]\d{0,14}-\d{1,9}$/, 'is not a valid cursor; use the one from the previous page')
       .optional()
-      .describe('The cursor from the previous page, to get the next page'),
+      .describe('To get the next page of results, pass the cursor that the previous page returned'),
   }),
   result: z.object({
     entries: z.array(ActivitySchema),
-    next: z.string().optional().describe('Cursor of the next page; missing on the last page'),
+    next: z
+      .string()
+      .optional()
+      .describe('The cursor with which to request the next page. Absent on the last page'),
   }),
   async run({ by, run = '', search = '', ...paging }, { engine }) {
     const phrases = await allPhrases();

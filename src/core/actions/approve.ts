@@ -12,12 +12,14 @@ const ApprovalBody = z.strictObject({
     .string()
     .min(1)
     .max(1000)
-    .describe('The key of the question. A question can be answered before it is asked'),
-  answer: z.enum(['yes', 'no']).describe('Your answer'),
+    .describe(
+      'The key that identifies the question to answer. A question can be answered before the run asks it',
+    ),
+  answer: z.enum(['yes', 'no']).describe('Your answer to the question that the run has asked'),
   value: z
     .union([z.string().max(1000), z.number(), z.boolean()])
     .optional()
-    .describe('The value that the question asks for. It is used only with the answer yes'),
+    .describe('The value to submit if the question asks for one. It is used only when the answer is yes'),
   why: OptionalWhy,
 });
 

@@ -12,7 +12,7 @@ import { defineAction, Why } from './action.ts';
 const NamedBreaker = z.object({ name: z.string(), ...BreakerSchema.shape }).meta({
   id: 'Breaker',
   description:
-    'A circuit breaker. While it is open, it blocks either a whole campaign or reboots into one kernel version',
+    'A circuit breaker. While it is open, it blocks either a whole campaign or all reboots into one kernel version',
 });
 type ShownBreaker = RecordOf<typeof NamedBreaker>;
 
@@ -42,7 +42,9 @@ export const RESET_BREAKER = defineAction({
   id: 'resetBreaker',
   route: ['POST', '/breakers/:name/reset', 'Close an open breaker; past failures no longer count'],
   params: z.object({ name: z.string().min(1) }),
-  body: z.strictObject({ why: Why.describe('What was wrong and how it was fixed') }),
+  body: z.strictObject({
+    why: Why.describe('What caused the circuit breaker to open, and how it was fixed'),
+  }),
   result: NamedBreaker,
   run: (input, { control, by, now }) => resetBreaker(control, { ...input, by }, now),
   description:

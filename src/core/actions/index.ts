@@ -47,7 +47,7 @@ const actions: ActionList = {
     },
     {
       usage: 'thaw',
-      summary: 'end a freeze or halt',
+      summary: 'end a freeze or halt, so that paused runs continue',
       aliases: ['unfreeze'],
       load: async () => (await import('./mode.ts')).THAW,
     },
@@ -98,7 +98,7 @@ const actions: ActionList = {
   admin: [
     {
       usage: 'halt',
-      summary: 'freeze, and also abort migrations in progress',
+      summary: 'pause disruptive actions and abort running migrations',
       load: async () => (await import('./mode.ts')).HALT,
     },
     {
@@ -109,7 +109,7 @@ const actions: ActionList = {
     {
       parent: ORPHAN,
       usage: 'list',
-      summary: 'list orphans and how to undo them',
+      summary: 'list changes left behind by runs, and how to undo them',
       load: async () => (await import('./orphans.ts')).LIST_ORPHANS,
     },
     {

@@ -11,8 +11,8 @@ const BATCH_SIZE = 500;
 export const Filter = z.string().trim().min(1).max(300).optional();
 export const Named = z.object({ id: z.string(), name: z.string() });
 export const PAGE_FIELDS = {
-  limit: integerUpTo(10_000, DEFAULT_LIMIT).describe('Rows per page'),
-  page: integerUpTo(1_000_000, 1).describe('The page to show'),
+  limit: integerUpTo(10_000, DEFAULT_LIMIT).describe('The number of rows on each page'),
+  page: integerUpTo(1_000_000, 1).describe('The number of the page to show'),
 };
 
 export function searchFor(search: string): (text: string | undefined) => boolean {

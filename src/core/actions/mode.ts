@@ -28,7 +28,9 @@ function modeAction(
     redis: 'changes',
     route: ['POST', `/${name}`, summary],
     body: z
-      .strictObject({ why: OptionalWhy.describe('The reason, which is shown with every paused run') })
+      .strictObject({
+        why: OptionalWhy.describe('The reason for pausing work, which is shown with every paused run'),
+      })
       .prefault({}),
     result: ModeSchema,
     async run({ why }, { control, by }) {

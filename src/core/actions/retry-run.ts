@@ -40,19 +40,24 @@ export const RETRY_RUN = defineAction({
   params: z.object({ id: z.string() }),
   body: z
     .strictObject({
-      held: z.boolean().default(false).describe('Also run on the hosts that were skipped or not reached'),
-      go: z.boolean().default(false).describe('Make changes. Without this, the new run is a dry run'),
+      held: z
+        .boolean()
+        .default(false)
+        .describe('Also run the job on the hosts that the original run skipped or did not reach'),
+      go: z
+        .boolean()
+        .default(false)
+        .describe('Allow the new run to make changes. By default, it is a dry run'),
       why: OptionalWhy,
     })
     .prefault({}),
   result: RunSchema.extend({
-    hosts: z.array(z.string()).describe('The targets of the new run'),
+    hosts: z.array(z.string()).describe('The hosts on which the new run repeats the job'),
     dryRunBecause: z.string().optional(),
   }),
   starts: ({ id }) => ({ job: id.split('~', 1)[0]!, options: {} }),
   description:
-    'Starts a new run of a YAML job with the same options, only on the hosts where the given run has failed. It starts ' +
-    'with the first step and uses the current version of the job. Steps that run once are repeated, too.',
+    'Starts a new run of a YAML job with the same options, only on the hosts where the given run has failed. The new run starts with the first step and uses the current version of the job. Steps that run only once per run are also repeated.',
   async run({ id, held, go, why }, context) {
     const { engine, by, via } = context;
     const run = await getRun(engine, id);

@@ -22,9 +22,11 @@ const DecisionBody = z.strictObject({
   happened: z
     .enum(['yes', 'no', 'failed'])
     .describe(
-      'yes: the step took effect. no: it did not, so run it again. failed: it did not, and it must not be retried',
+      'Whether the step took effect. Use yes if it did, no if it did not and should run again, or failed if it did not and must not be retried',
     ),
-  value: AnyJson.optional().describe('Result of the step (YAML or JSON), if the job needs it'),
+  value: AnyJson.optional().describe(
+    'The result of the step in YAML or JSON, if the job needs that result to continue',
+  ),
   why: OptionalWhy,
 });
 

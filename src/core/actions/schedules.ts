@@ -24,7 +24,7 @@ const PauseSchema = z
     why: z.string(),
     since: Timestamp,
     until: Timestamp.optional().describe(
-      'When the pause ends. If absent, the pause lasts until an operator resumes the schedule',
+      'When the pause of the schedule ends. If absent, the pause lasts until an operator resumes the schedule',
     ),
   })
   .meta({ id: 'SchedulePause' });
@@ -32,7 +32,7 @@ type SchedulePause = RecordOf<typeof PauseSchema>;
 
 export const ScheduleFaults = z
   .array(ScheduleFaultSchema)
-  .describe('Jobs that are not started by their schedule, because the schedule is not valid');
+  .describe('Jobs that are not started automatically because their schedule is not valid');
 
 const ScheduleSchema = z
   .object({
@@ -45,8 +45,8 @@ const ScheduleSchema = z
   .meta({ id: 'Schedule' });
 
 const ScheduleQuery = z.strictObject({
-  next: integerUpTo(100, 3).describe('Number of upcoming runs per job'),
-  limit: integerUpTo(1000, 50).describe('Number of past runs'),
+  next: integerUpTo(100, 3).describe('How many upcoming runs to list for each job'),
+  limit: integerUpTo(1000, 50).describe('How many past scheduled runs to list'),
 });
 
 const params = z.object({ job: z.string() });

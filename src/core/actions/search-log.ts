@@ -16,11 +16,13 @@ const LogQuery = z.strictObject({
     .string()
     .max(1000)
     .default('')
-    .describe('The text to find in the message, the step or any field, ignoring case'),
-  host: z.string().max(1000).optional().describe('Show only the lines of this host'),
-  step: z.string().max(1000).optional().describe('Show only the lines of the step with this name'),
+    .describe('The text to find in the message, step name or any other field of a log line, ignoring case'),
+  host: z.string().max(1000).optional().describe('Show only the log lines of this host'),
+  step: z.string().max(1000).optional().describe('Show only the log lines of the step with this name'),
   errors: QueryFlag.describe('Show only warnings and errors'),
-  limit: integerUpTo(10_000, 500).describe('The maximum number of lines. The most recent lines are returned'),
+  limit: integerUpTo(10_000, 500).describe(
+    'The maximum number of log lines to return. If more lines match, the most recent ones are returned',
+  ),
 });
 type LogFilter = z.output<typeof LogQuery>;
 type LogLine = NonNullable<ReturnType<typeof parseLine>>;
@@ -36,8 +38,16 @@ export const SEARCH_LOG = defineRedisAction({
   params: z.object({ id: z.string() }),
   query: LogQuery,
   result: z.object({
-    lines: z.array(AnyJson).describe('Objects with time, level, run, step and message; oldest first'),
-    complete: z.boolean().describe('False if there may be more matching lines'),
+    lines: z
+      .array(AnyJson)
+      .describe(
+        'The matching log lines, oldest first. Each is an object with the fields time, level, run, step and message',
+      ),
+    complete: z
+      .boolean()
+      .describe(
+        'Whether the search result is complete. False if more log lines may match than were returned',
+      ),
   }),
   async run({ id, ...filter }, { engine }) {
     await getRun(engine, id);

@@ -8,10 +8,10 @@ import { defineRedisAction, ReasonBody } from './action.ts';
 
 const SessionSchema = z
   .object({
-    id: z.string().describe('Identifies the session; cannot be used to sign in'),
+    id: z.string().describe('The ID of the web console session. It cannot be used to sign in'),
     name: z.string(),
     method: z.enum(['token', 'oidc']),
-    address: z.string().describe('The address that the sign-in came from'),
+    address: z.string().describe('The IP address from which the user signed in'),
     createdAt: Timestamp,
     usedAt: Timestamp.describe('When the session was last used, accurate to ten minutes'),
     expiresAt: Timestamp,

@@ -19,7 +19,7 @@ const OpenRuns = z.array(z.object({ run: z.string(), acting: z.boolean(), text: 
 const StatusSchema = z
   .object({
     mode: ModeSchema,
-    dryRun: z.boolean().describe('The configuration allows dry runs only'),
+    dryRun: z.boolean().describe('Whether the configuration allows only dry runs'),
     daemons: z.int().describe('The number of running daemons, on all machines'),
     window: z
       .object({ opensAt: Timestamp, startBy: Timestamp, backBy: Timestamp, isOpen: z.boolean() })
@@ -27,7 +27,7 @@ const StatusSchema = z
       .describe('The maintenance window that is open now, or else the next one'),
     facts: z
       .array(z.object({ label: z.string(), text: z.string() }))
-      .describe('Status lines that the modules add, such as the progress of a campaign'),
+      .describe('Additional lines for the status overview, such as the progress of a reboot campaign'),
     running: OpenRuns,
     waiting: OpenRuns.describe('Runs that are waiting and do not need an operator'),
     needs: z
@@ -37,7 +37,10 @@ const StatusSchema = z
           lines: Strings,
           since: Timestamp.optional(),
           run: z.string().optional(),
-          command: z.string().optional().describe('The command that shows details or resolves the problem'),
+          command: z
+            .string()
+            .optional()
+            .describe('The command that shows the details of the problem or resolves it'),
         }),
       )
       .describe('Everything that needs the attention of an operator, the most urgent first'),

@@ -13,7 +13,7 @@ export const BreakerSchema = z.object({
   /** Failures from before a breaker was closed do not open it again. */
   since: Timestamp,
   why: z.string(),
-  by: z.string().optional().describe('The user who closed the breaker'),
+  by: z.string().optional().describe('The user who closed the circuit breaker'),
 });
 export type Breaker = RecordOf<typeof BreakerSchema>;
 

@@ -41,28 +41,30 @@ function entrySchema(site: ResolveContext, jobs: readonly string[]) {
       .describe('The events to send notifications about'),
     subject: Word.superRefine(checkTemplate)
       .optional()
-      .describe('A Liquid template that replaces the standard subject'),
+      .describe('A Liquid template that replaces the standard subject of notifications'),
     text: Word.superRefine(checkTemplate)
       .optional()
-      .describe('A Liquid template that replaces the standard text'),
+      .describe('A Liquid template that replaces the standard text of notifications'),
     body: z
       .json()
       .superRefine(checkTemplate)
       .optional()
-      .describe('A custom body for `webhook`. Each string in it is a Liquid template'),
-    contentType: Word.optional().describe('The Content-Type header for `webhook`'),
+      .describe('A custom request body for the webhook. Each string in the body is a Liquid template'),
+    contentType: Word.optional().describe('The Content-Type header of the webhook requests'),
     headers: z
       .record(z.string().regex(/^[\w-]+$/), secret(site))
       .optional()
       .describe(
-        'Additional HTTP headers for `webhook`. Each value is a secret reference (env:, file: or cmd:)',
+        'Additional HTTP headers for the webhook requests. Each value is a secret reference (env:, file: or cmd:)',
       ),
     secret: secret(site)
       .optional()
       .describe(
-        'A secret with which the body for `webhook` is signed. The HMAC-SHA256 is sent in the header X-Nightshift-Signature',
+        'A secret for signing the body of the webhook requests. The HMAC-SHA256 signature is sent in the header X-Nightshift-Signature',
       ),
-    ca: file(site).optional().describe('A PEM file with CA certificates to trust for this destination'),
+    ca: file(site)
+      .optional()
+      .describe('A PEM file with CA certificates to trust when sending notifications to this destination'),
   });
   return keys.superRefine((entry, ctx) => {
     exactlyOne<string>(entry, ['mail', ...Object.keys(CHANNEL_TYPES)], ctx);

@@ -27,13 +27,13 @@ export function permissionSchema(jobs: readonly string[]): z.ZodType<Permission>
           .array(Word)
           .min(1)
           .describe(
-            'The jobs that may be started, and whose runs may be controlled. `"*"` stands for all jobs that are not `restricted`',
+            'The jobs that the user or token may start, and whose runs they may control. `"*"` stands for all jobs that are not `restricted`',
           ),
         withinScope: z
           .boolean()
           .optional()
           .describe(
-            'Allow a request only to narrow the options that are configured for these jobs, not to widen them',
+            'Prevent requests from going beyond the options that are configured for the permitted jobs. For example, a request may select fewer hosts than are configured, but not more',
           ),
       }),
     ],
@@ -55,7 +55,7 @@ export function oidcSchema(site: ResolveContext, jobs: readonly string[]) {
     clientId: Word.describe('The client ID under which Nightshift is registered with the identity provider'),
     clientSecret: secret(site)
       .optional()
-      .describe('The client secret, as a secret reference. Leave it out for a public client'),
+      .describe('The OpenID Connect client secret, as a secret reference. Leave it out for a public client'),
     ca: file(site).optional().describe('A PEM file with CA certificates to trust for the identity provider'),
     label: Word.default('single sign-on').describe(
       'The name of the identity provider on the sign-in button, after "Sign in with"',
@@ -63,10 +63,14 @@ export function oidcSchema(site: ResolveContext, jobs: readonly string[]) {
     scopes: z
       .array(Word)
       .default(['profile', 'email'])
-      .describe('The scopes to request in addition to `openid`. Some providers also need `groups`'),
-    nameClaim: Word.default('preferred_username').describe('The claim that contains the user name'),
+      .describe(
+        'The OpenID Connect scopes to request in addition to `openid`. Some identity providers also need `groups`',
+      ),
+    nameClaim: Word.default('preferred_username').describe(
+      'The OpenID Connect claim that contains the user name',
+    ),
     groupsClaim: Word.default('groups').describe(
-      'The claim that contains the groups of the user. It can be a path, such as realm_access.roles',
+      'The OpenID Connect claim that contains the groups of the user. It can be a path, such as realm_access.roles',
     ),
     sessionHours: Positive.max(30 * 24)
       .default(12)

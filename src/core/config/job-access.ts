@@ -11,11 +11,11 @@ export function jobAccessKeys(site: ResolveContext & { readonly jobs: object }) 
   );
   const inventory = z
     .strictObject({
-      file: file(site).optional().describe('A YAML file that lists the hosts'),
+      file: file(site).optional().describe('A YAML file that lists the hosts of this inventory'),
       ansible: file(site)
         .optional()
         .describe(
-          'An Ansible inventory to use instead of `file`. It can be anything that `ansible -i` accepts',
+          'An Ansible inventory to read the hosts from, instead of a YAML file. It can be anything that `ansible -i` accepts',
         ),
     })
     .superRefine((given, ctx) => exactlyOne(given, ['file', 'ansible'], ctx));
@@ -51,7 +51,9 @@ export function jobAccessKeys(site: ResolveContext & { readonly jobs: object }) 
       .strictObject({
         jobs: jobs
           .default([])
-          .describe('The jobs that have this permission. They run with all rights of the daemon'),
+          .describe(
+            'The jobs that may run commands on the machine of the daemon. These commands have all the privileges of the daemon',
+          ),
       })
       .prefault({})
       .describe('Permission to run commands, scripts and playbooks on the machine of the daemon'),

@@ -63,10 +63,12 @@ export function webUrl(site: ResolveContext) {
 export function signInKeys(site: ResolveContext) {
   return {
     token: secret(site).optional().describe('A bearer token, as a secret reference (env:, file: or cmd:)'),
-    user: Word.optional().describe('The user name for HTTP Basic authentication, instead of `token`'),
+    user: Word.optional().describe(
+      'The user name for HTTP Basic authentication, as an alternative to a bearer token',
+    ),
     password: secret(site)
       .optional()
-      .describe('The password of `user`, as a secret reference (env:, file: or cmd:)'),
+      .describe('The password for HTTP Basic authentication, as a secret reference (env:, file: or cmd:)'),
     ca: path(site).optional().describe('A PEM file with CA certificates to trust for this server'),
   };
 }

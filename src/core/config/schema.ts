@@ -92,32 +92,32 @@ function coreSchema(site: SchemaContext) {
     heartbeat: heartbeatSchema(site)
       .optional()
       .describe(
-        'A regular signal to your monitoring system, sent only while the daemon is healthy. Set up an alert for when it stops',
+        'A heartbeat that is sent to your monitoring system at regular intervals while the daemon is healthy. Set up an alert for missing heartbeats',
       ),
     redis: redisSchema(site).prefault({}).describe('The Redis server in which runs are stored'),
     stateDir: Word.transform((given) => site.stateDir ?? resolve(site.cwd, given))
       .prefault(STATE_DIR)
       .describe(
-        'The state directory. It contains the private Redis, the logs of runs, and instructions for undoing changes by hand',
+        'The directory in which Nightshift keeps its state: the data of its private Redis server, the logs of runs, and instructions for undoing changes by hand',
       ),
     jobsDir: path(site)
       .optional()
       .describe('A folder with your own jobs, one YAML or TypeScript file for each job'),
     site: SiteSchema.prefault({}).describe(
-      'The name and contact details with which mails to server owners are signed',
+      'The name and contact details that appear in the signature of mails to server owners',
     ),
     mailTemplates: path(site)
       .optional()
       .describe(
         'A folder with your own Liquid templates for mails to server owners. Copy the templates that you want to change from config/mail/',
       ),
-    http: httpSchema(site).prefault({}).describe('The HTTP API and the web console'),
-    ssh: sshSchema(site).optional().describe('SSH access to hypervisors and other hosts'),
+    http: httpSchema(site).prefault({}).describe('Settings for the HTTP API and the web console'),
+    ssh: sshSchema(site).optional().describe('Settings for SSH access to hypervisors and other hosts'),
     ...jobAccessKeys(site),
     mail: mailSchema(site)
       .optional()
       .describe(
-        'Outgoing mail. Without this section, mails are saved in the `mail` folder of the state directory and are not sent',
+        'Settings for outgoing mail. Without this section, mails are saved in the `mail` folder of the state directory and are not sent',
       ),
     mailboxes: mailboxesSchema(site)
       .default({})
@@ -133,7 +133,7 @@ function coreSchema(site: SchemaContext) {
     jobs: jobsSchema(site)
       .prefault({})
       .describe(
-        'Settings for each job, by job name. A job that is not listed is not armed and has no schedule',
+        'Settings for each job, by job name. A job that is not listed may not make changes and has no schedule',
       ),
     webhooks: webhooksSchema(Object.keys(site.jobs))
       .default({})
@@ -171,20 +171,24 @@ const TimeOfDay = text(form.timeFault);
 
 const WindowSchema = z
   .strictObject({
-    open: TimeOfDay.describe('The time of day at which the window opens, such as "22:00"'),
-    startBy: TimeOfDay.describe('The time of day after which no new work starts'),
-    backBy: TimeOfDay.describe('The time of day by which everything must be back in service'),
+    open: TimeOfDay.describe('The time of day at which the maintenance window opens, such as "22:00"'),
+    startBy: TimeOfDay.describe('The time of day after which no new work starts in the maintenance window'),
+    backBy: TimeOfDay.describe(
+      'The time of day by which everything that was taken down in the maintenance window must be back in service',
+    ),
     days: z
       .array(z.enum(WEEKDAYS))
       .min(1)
       .default([...WEEKDAYS])
       .describe(
-        'The weekdays on which the window opens. A window that opens on Thursday night also covers early Friday morning',
+        'The weekdays on which the maintenance window opens. A window that opens on Thursday night also covers early Friday morning',
       ),
     except: z
       .array(text(form.daysFault).transform(form.parseDays))
       .default([])
-      .describe('Dates on which the window does not open, such as 2027-04-02 or 2026-12-24..2027-01-02'),
+      .describe(
+        'Dates on which the maintenance window does not open, such as 2027-04-02 or 2026-12-24..2027-01-02',
+      ),
   })
   .superRefine((window, ctx) => {
     const message = windowFault(window);
@@ -202,7 +206,7 @@ const KeepSchema = z.strictObject({
   outputMiB: Positive.max(1024)
     .default(16)
     .describe(
-      'How much output of each command is logged, in MiB. Of longer output, only the beginning and the end are logged',
+      'How much output of each command is logged, in MiB. If the output is longer, only its beginning and its end are logged',
     ),
   // After an outage, schedules of up to a month are checked again.
   ledgerDays: z
@@ -221,17 +225,17 @@ const EngineSchema = z
       'How long a daemon may be unresponsive before another daemon takes over its runs, in milliseconds',
     ),
     renewMs: Positive.default(1500).describe(
-      'How often a daemon renews the lease of each run, in milliseconds. It must be at most half of `leaseMs`',
+      'How often a daemon renews its lease (lock) on each run that it executes, in milliseconds. The interval must be at most half of `leaseMs`',
     ),
     reconcileMs: Positive.default(2000).describe(
-      'How often a daemon looks for runs that are due or have lost their daemon, in milliseconds',
+      'How often a daemon looks for runs that are due or whose daemon has stopped responding, in milliseconds',
     ),
     drainMs: z
       .int()
       .min(0)
       .default(60_000)
       .describe(
-        'How long a daemon that is shutting down waits for steps that must not be repeated, in milliseconds',
+        'How long a daemon that is shutting down waits for running steps to finish if they are not safe to repeat, in milliseconds',
       ),
     // One attempt to send a mail can take 100 s, and no other sender may take the mail during that time.
     hideMailMs: z
@@ -254,12 +258,12 @@ function operatorsSchema(site: SchemaContext) {
     webhook: webUrl(site)
       .optional()
       .describe(
-        'A URL to which each message is also posted as JSON. If the URL contains a token, give it as a secret reference (env:, file: or cmd:)',
+        'A URL to which each message for the operators is also posted as JSON. If the URL contains a token, give it as a secret reference (env:, file: or cmd:)',
       ),
     webhookSecret: secret(site)
       .optional()
       .describe(
-        'A secret with which the webhook body is signed. The HMAC-SHA256 is sent in the header X-Nightshift-Signature',
+        'A secret for signing the body of webhook requests. The HMAC-SHA256 signature is sent in the header X-Nightshift-Signature',
       ),
     webhookCa: file(site)
       .optional()
@@ -283,7 +287,7 @@ function heartbeatSchema(site: SchemaContext) {
     url: webUrl(site)
       .optional()
       .describe('A URL that each heartbeat requests with GET, as healthchecks.io and Uptime Kuma expect'),
-    ca: file(site).optional().describe('A PEM file with CA certificates to trust for `url`'),
+    ca: file(site).optional().describe('A PEM file with CA certificates to trust for the heartbeat URL'),
     everySeconds: Positive.default(60).describe('The interval between heartbeats, in seconds'),
   });
   return keys.superRefine(({ file, url }, ctx) => {
@@ -298,7 +302,7 @@ function httpSchema(site: SchemaContext) {
   const jobs = Object.keys(site.jobs);
   const keys = z.strictObject({
     listen: Listen.describe(
-      'The address and port to listen on. Any address other than loopback requires `tls` or `insecure`',
+      'The address and port on which the HTTP API and the web console listen. Any address other than loopback requires `tls` or `insecure`',
     ),
     /** Never ends with a slash. */
     publicUrl: text(form.publicUrlFault)
@@ -332,7 +336,9 @@ function httpSchema(site: SchemaContext) {
     tokens: z
       .array(
         z.strictObject({
-          name: Word.describe('The name of the user or program, which is shown in the audit log'),
+          name: Word.describe(
+            'The name of the user or program that uses the token. It is shown in the audit log',
+          ),
           may: permissionSchema(jobs).describe(
             'What the token allows: `read`, `operate`, or `{ operate: [JOB, …] }` to operate only the listed jobs',
           ),
@@ -369,12 +375,12 @@ function sshSchema(site: SchemaContext) {
     user: Word.describe('The user name for SSH logins'),
     key: secret(site)
       .optional()
-      .describe('The private key, as a secret reference such as file:/etc/nightshift/id_ed25519'),
+      .describe('The private SSH key, as a secret reference such as file:/etc/nightshift/id_ed25519'),
     passphrase: secret(site).optional().describe('The passphrase of the private key, as a secret reference'),
     agent: secret(site, () => undefined)
       .transform((socket) => socket.reveal())
       .optional()
-      .describe('The socket of an SSH agent to use instead of `key`, such as env:SSH_AUTH_SOCK'),
+      .describe('The socket of an SSH agent to use instead of a private key, such as env:SSH_AUTH_SOCK'),
     knownHosts: file(site)
       .transform((file): [string, ...string[]] => [file])
       .default([resolve(site.env.HOME ?? homedir(), '.ssh/known_hosts'), '/etc/ssh/ssh_known_hosts'])
@@ -517,7 +523,7 @@ function jobsSchema({
             'What to do about scheduled runs that were missed because no daemon was running: `none` skips them, and `last` starts the most recent one late',
           ),
         longWaitHours: Positive.default(24).describe(
-          'Alert the operators once if a run has been waiting for this many hours and the end of the wait is not known',
+          'Alert the operators once if a run has been waiting for this many hours and it is not known when the wait will end',
         ),
         hidden: z
           .boolean()

@@ -12,7 +12,11 @@ export const SiteSchema = z.strictObject({
   contact: Word.optional().describe(
     'How server owners can reach you: a mail address, a URL or a phone number. By default, the address in `mail.from` is used',
   ),
-  url: text(form.webFault).optional().describe('The URL of a page on your website that explains these mails'),
+  url: text(form.webFault)
+    .optional()
+    .describe(
+      'The URL of a page on your website that explains the mails that server owners receive from Nightshift',
+    ),
 });
 
 interface SenderSettings {

@@ -22,17 +22,19 @@ const LogHeaders = z.looseObject({
     .string()
     .optional()
     .describe(
-      'For example, `bytes=1000-` returns everything after the first 1000 bytes, or status 416 if there is nothing more yet',
+      'The byte range of the log to return. For example, `bytes=1000-` returns everything after the first 1000 bytes, or status 416 if there is nothing more yet',
     ),
   'last-event-id': z
     .string()
     .regex(/^\d{1,15}$/)
     .optional()
-    .describe('Follow from this byte offset: the id of the last event received'),
+    .describe(
+      'The byte offset from which to continue streaming the log. Use the ID of the last event that you received',
+    ),
 });
 
 const LOG = {
-  [NDJSON]: { schema: z.string().describe('One JSON object per line') },
+  [NDJSON]: { schema: z.string().describe('The log of the run, with one JSON object per line') },
   [EVENTS]: {
     schema: z
       .string()
@@ -80,9 +82,12 @@ export function addLogRoute(app: App, context: ServerContext): void {
       params: RunParams,
       headers: LogHeaders,
       response: {
-        200: { description: 'The whole log, or a stream that follows it', content: LOG },
+        200: {
+          description: 'The whole log of the run, or a stream of log lines as they are written',
+          content: LOG,
+        },
         204: z.null().describe('The run has ended and its whole log was sent. Do not reconnect'),
-        206: { description: 'The requested byte range', content: { [NDJSON]: LOG[NDJSON] } },
+        206: { description: 'The requested byte range of the log', content: { [NDJSON]: LOG[NDJSON] } },
         ...ERROR_RESPONSES,
       },
     },

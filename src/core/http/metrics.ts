@@ -92,10 +92,10 @@ export function addMetrics(app: App, context: ServerContext): void {
     url: '/metrics',
     schema: {
       operationId: 'metrics',
-      summary: 'Metrics for Prometheus',
+      summary: 'Get metrics for Prometheus',
       response: {
         200: {
-          description: 'Prometheus text format',
+          description: 'The metrics in the Prometheus text format',
           content: { 'text/plain': { schema: z.string() } },
         },
         ...ERROR_RESPONSES,

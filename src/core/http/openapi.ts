@@ -49,7 +49,7 @@ export function addOpenApiRoute(app: App): void {
     url: '/api/openapi.json',
     schema: {
       operationId: 'describe',
-      summary: 'This OpenAPI document',
+      summary: 'Get the OpenAPI description of this API',
       response: { 200: z.record(z.string(), z.unknown()).describe('OpenAPI 3.1'), ...ERROR_RESPONSES },
     },
     handler: () => app.swagger() as unknown as Record<string, unknown>,

@@ -20,14 +20,14 @@ export function addPreviewRoute(app: App, { config }: ServerContext): void {
     url: '/api/v1/mail-preview/:template',
     schema: {
       operationId: 'previewMail',
-      summary: 'Preview a mail to a server owner with example data; sends nothing',
+      summary: 'Preview a mail to a server owner with example data, without sending it',
       params: z.object({ template: z.enum(MAIL_TEMPLATES) }),
       querystring: z.object({
         example: z
           .string()
           .max(50)
           .optional()
-          .describe('The name of the example to show, such as reminder or escalated'),
+          .describe('The set of example data to show in the mail preview, such as reminder or escalated'),
       }),
       response: PAGE_RESPONSES,
     },

@@ -47,7 +47,7 @@ export const ProblemBody = z
     title: z.string(),
     status: z.int(),
     detail: z.string().describe('A human-readable explanation of what is wrong and what to do'),
-    instance: z.string().optional().describe('Identifies the request in the daemon log'),
+    instance: z.string().optional().describe('An ID with which you can find the request in the daemon log'),
     faults: z
       .array(z.object({ path: z.string(), message: z.string() }))
       .optional()

@@ -30,7 +30,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
     url: '/api/v1/jobs',
     schema: {
       operationId: 'listJobs',
-      summary: 'List jobs with their options and where each is armed',
+      summary: 'List jobs with their options and where each job may make changes',
       response: { 200: z.object({ jobs: z.array(JobSchema) }), ...ERROR_RESPONSES },
     },
     handler: async () => {
@@ -50,7 +50,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
     url: '/api/v1/jobs/:job/runs',
     schema: {
       operationId: 'startRun',
-      summary: 'Start a run; a dry run unless `go` is true',
+      summary: 'Start a run, which is a dry run unless `go` is true',
       params: z.object({ job: z.string() }),
       headers: NewRunHeaders,
       body: NewRunBody,
@@ -58,7 +58,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
         200: StartedRunSchema.describe(
           'The run that an earlier request with the same Idempotency-Key started',
         ),
-        201: StartedRunSchema.describe('A new run'),
+        201: StartedRunSchema.describe('The run that this request started'),
         ...ERROR_RESPONSES,
       },
     },

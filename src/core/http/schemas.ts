@@ -12,12 +12,12 @@ export const StartedRunSchema = RunSchema.extend({
 
 export const RunPageSchema = z
   .object({
-    runs: z.array(RunSummarySchema).describe('Newest first'),
+    runs: z.array(RunSummarySchema).describe('The runs on this page, newest first'),
     next: z
       .string()
       .optional()
       .describe(
-        'Cursor of the next page; missing on the last page. A short page is not necessarily the last',
+        'The cursor with which to request the next page. Absent on the last page. A page with few results is not necessarily the last page',
       ),
   })
   .meta({ id: 'RunPage' });
@@ -25,9 +25,12 @@ export const RunPageSchema = z
 export const RunQuery = z.strictObject({
   job: z.string().min(1).optional(),
   state: z.enum(RUN_STATE_FILTERS).optional(),
-  topLevel: QueryFlag.describe('Leave out child runs, which other runs started'),
+  topLevel: QueryFlag.describe('Leave out child runs, which are runs that were started by another run'),
   limit: integerUpTo(200, 50),
-  cursor: z.string().optional().describe('The `next` value from the previous page'),
+  cursor: z
+    .string()
+    .optional()
+    .describe('To get the next page of results, pass the `next` value that the previous page returned'),
 });
 
 export const NewRunBody = z
@@ -48,7 +51,9 @@ export const NewRunHeaders = z.looseObject({
     .string()
     .regex(/^[\x21-\x7e]{1,200}$/)
     .optional()
-    .describe('Requests with the same key and body within 24 hours start only one run'),
+    .describe(
+      'A key that prevents duplicate runs. Requests with the same key and body within 24 hours start only one run',
+    ),
 });
 
 /** `JobHealth` is a union, which clients see as one object. */
@@ -56,7 +61,7 @@ const HealthSchema = z
   .object({
     state: z.enum(['ok', 'failing']),
     since: Timestamp.optional().describe(
-      'When the job entered this state. Absent if the job has never failed',
+      'When the job started failing, or when it recovered. Absent if the job has never failed',
     ),
     failures: z.int().optional().describe('The number of failed runs since the job started failing'),
     run: z.string().optional().describe('The latest failed run'),
@@ -80,10 +85,14 @@ export const JobSchema = z
       .describe('Where the job may make changes'),
     schedule: z.string().optional(),
     window: z.string().optional(),
-    configured: z.record(z.string(), z.unknown()).describe('Options set in the configuration'),
-    options: z.record(z.string(), z.unknown()).describe('JSON Schema of the options'),
+    configured: z
+      .record(z.string(), z.unknown())
+      .describe('The options that are set for this job in the configuration'),
+    options: z.record(z.string(), z.unknown()).describe("The JSON Schema of the job's options"),
     definition: z.string(),
-    health: HealthSchema.optional().describe('Absent while Redis is not responding'),
+    health: HealthSchema.optional().describe(
+      'Whether the job is failing, and since when. Absent while Redis is not responding',
+    ),
   })
   .meta({ id: 'Job' });
 

@@ -14,7 +14,7 @@ const READY = z.object({
   schedulesHeld: z
     .string()
     .optional()
-    .describe('Why this daemon has paused its schedules; it still executes runs'),
+    .describe('Why this daemon has paused its schedules. The daemon still executes runs in the meantime'),
   scheduleFaults: ScheduleFaults.optional(),
 });
 
@@ -59,7 +59,7 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
     schema: {
       operationId: 'why',
       summary:
-        'Explain the state of a subject, given as `hypervisor NAME`, `owner ADDRESS`, `server ID` or `release VERSION`',
+        'Explain the state of a hypervisor, owner, server or release, given as `hypervisor NAME`, `owner ADDRESS`, `server ID` or `release VERSION`',
       params: z.object({ subject: z.string() }),
       response: { 200: WhySchema, ...ERROR_RESPONSES },
     },
@@ -71,7 +71,8 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
     url: '/api/v1/why/:noun/:name',
     schema: {
       operationId: 'whyNamed',
-      summary: 'Explain the state of a subject, given as two path segments such as `hypervisor/hv19`',
+      summary:
+        'Explain the state of a hypervisor, owner, server or release, given as two path segments such as `hypervisor/hv19`',
       params: z.object({ noun: z.string(), name: z.string() }),
       response: { 200: WhySchema, ...ERROR_RESPONSES },
     },

@@ -17,7 +17,11 @@ const HANDLER = {
   type: 'object',
   properties: {
     steps: { ...STEPS, description: 'The steps to run if this step fails' },
-    continue: { type: 'boolean', description: 'If true, the job continues if these steps succeed' },
+    continue: {
+      type: 'boolean',
+      description:
+        'If true, the job continues after a failed step as long as the steps that handle the failure succeed',
+    },
   },
   required: ['steps'],
   additionalProperties: false,

@@ -17,12 +17,12 @@ export function mailSchema(site: ResolveContext) {
       ),
     user: secret(site, () => undefined)
       .optional()
-      .describe('The user name for the relay'),
-    password: secret(site).optional().describe('The password for the relay, as a secret reference'),
+      .describe('The user name for the mail relay'),
+    password: secret(site).optional().describe('The password for the mail relay, as a secret reference'),
     oauth2: oauth2Schema(site)
       .optional()
       .describe('Log in with OAuth 2.0 instead of a password, as Microsoft 365 and Gmail require'),
-    ca: path(site).optional().describe('A PEM file with CA certificates to trust for the relay'),
+    ca: path(site).optional().describe('A PEM file with CA certificates to trust for the mail relay'),
     maxPerMinute: Positive.optional().describe(
       'The maximum number of mails per minute, for all daemons together. By default, there is no limit',
     ),
@@ -31,20 +31,24 @@ export function mailSchema(site: ResolveContext) {
       .min(1)
       .max(50)
       .default(2)
-      .describe('The maximum number of connections that each daemon opens to the relay'),
+      .describe('The maximum number of connections that each daemon opens to the mail relay'),
     dkim: z
       .strictObject({
-        domain: text(form.hostFault).describe('The signing domain'),
+        domain: text(form.hostFault).describe('The domain for which mails are signed with DKIM'),
         selector: text(form.hostFault).describe(
-          'The selector under which the public key is published in DNS',
+          'The DKIM selector under which the public key is published in DNS',
         ),
-        key: rsaKey(site).describe('The private RSA key in PEM format, as a secret reference'),
+        key: rsaKey(site).describe(
+          'The private RSA key for DKIM signatures in PEM format, as a secret reference',
+        ),
       })
       .optional()
       .describe('Sign outgoing mails with DKIM'),
     bounces: z
       .strictObject({
-        address: text(form.addressFault).describe('The envelope sender, which receives the bounces'),
+        address: text(form.addressFault).describe(
+          'The envelope sender address of outgoing mails, which receives the bounces',
+        ),
         verp: z
           .boolean()
           .default(true)
@@ -53,18 +57,22 @@ export function mailSchema(site: ResolveContext) {
           ),
       })
       .optional()
-      .describe('Where bounces are sent. By default, they go to the address in `from`'),
+      .describe(
+        'Where bounced mails are returned to. By default, they go to the sender address (`mail.from`)',
+      ),
     listId: text(form.listIdFault)
       .optional()
       .describe(
-        'The List-Id header, by which recipients can filter these mails, such as "Cloud patching <patching.example.org>"',
+        'The List-Id header, which lets recipients filter mails from Nightshift, such as "Cloud patching <patching.example.org>"',
       ),
     folder: path(site)
       .optional()
       .describe('A folder in which mails are saved instead of being sent. It cannot be combined with `smtp`'),
     from: text(form.mailboxFault)
       .optional()
-      .describe('The sender, such as "Cloud patching <patching@example.org>". Required with `smtp`'),
+      .describe(
+        'The sender of outgoing mails, such as "Cloud patching <patching@example.org>". Required if `smtp` is set',
+      ),
   });
   return keys
     .superRefine(({ smtp, user, password, oauth2, folder, from }, ctx) => {
@@ -122,16 +130,22 @@ export function mailboxesSchema(site: ResolveContext) {
 function oauth2Schema(site: ResolveContext) {
   return z
     .strictObject({
-      tokenUrl: text(form.webFault).describe('The URL of the token endpoint of the provider'),
-      clientId: Word.describe('The client ID of the application that you registered with the provider'),
-      clientSecret: secret(site).optional().describe('The client secret, as a secret reference'),
+      tokenUrl: text(form.webFault).describe("The URL of the mail provider's OAuth 2.0 token endpoint"),
+      clientId: Word.describe(
+        'The OAuth 2.0 client ID of the application that you registered with the mail provider',
+      ),
+      clientSecret: secret(site).optional().describe('The OAuth 2.0 client secret, as a secret reference'),
       refreshToken: secret(site)
         .optional()
         .describe(
           'A refresh token of the mail account, as a secret reference. Without it, the client credentials grant is used',
         ),
-      scope: Word.optional().describe('The scope to request, such as https://outlook.office365.com/.default'),
-      ca: path(site).optional().describe('A PEM file with CA certificates to trust for the token endpoint'),
+      scope: Word.optional().describe(
+        'The OAuth 2.0 scope to request, such as https://outlook.office365.com/.default',
+      ),
+      ca: path(site)
+        .optional()
+        .describe('A PEM file with CA certificates to trust for the OAuth 2.0 token endpoint'),
     })
     .refine(({ clientSecret, refreshToken }) => clientSecret ?? refreshToken, {
       error: 'needs clientSecret, refreshToken or both',

@@ -15,7 +15,7 @@ export function webhooksSchema(jobs: readonly string[]) {
     z.string().regex(/^[\w-]+$/),
     z.strictObject({
       job: text((name) => (jobs.includes(name) ? undefined : didYouMeanMessage('job', name, jobs))).describe(
-        "The job to start. The caller's token needs permission to operate this job",
+        "The job that the webhook starts. The caller's token needs the `operate` permission for this job",
       ),
       go: z
         .boolean()
@@ -30,7 +30,7 @@ export function webhooksSchema(jobs: readonly string[]) {
         .record(z.string().regex(/^(payload|item)\./), z.string())
         .default({})
         .describe(
-          'Conditions for starting a run. Each key is a field, such as payload.status or item.status, and its value is the value that the field must have',
+          'Conditions that a webhook request must meet to start a run. Each entry names a field, such as payload.status or item.status, and the value that this field must have',
         ),
       options: z
         .record(z.string(), Template)

@@ -31,7 +31,7 @@ export function addWebhookRoute(app: App, context: ServerContext): void {
           runs: z
             .array(z.string())
             .describe(
-              'The ID of the run for each event. A repeated event returns the run that it started the first time',
+              'The ID of the run for each event in the request. For a repeated event, this is the run that was started when the event first arrived',
             ),
         }),
         ...ERROR_RESPONSES,

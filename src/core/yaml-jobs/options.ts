@@ -3,43 +3,43 @@ import { z } from 'zod';
 import { Pattern } from './schemas.ts';
 
 const Shared = {
-  required: z.boolean().default(false).describe('Whether users must give a value'),
-  about: z.string().default('').describe('A description of the option for users'),
+  required: z.boolean().default(false).describe('Whether users must give a value for this option'),
+  about: z.string().default('').describe('A description of the option, which is shown to users'),
 };
 
 const Text = z.strictObject({
-  type: z.literal('string').describe('Any text'),
+  type: z.literal('string').describe('An option whose value is a string'),
   pattern: Pattern.optional().describe(
     'A regular expression that must match the whole value. If omitted, the value must not start with a dash',
   ),
-  default: z.string().optional().describe('The value to use if none is given'),
+  default: z.string().optional().describe('The value to use if the user does not set the option'),
   ...Shared,
 });
 const Whole = z.strictObject({
-  type: z.literal('integer').describe('A whole number'),
+  type: z.literal('integer').describe('An option whose value is a whole number'),
   min: z.int().optional().describe('The smallest allowed value'),
   max: z.int().optional().describe('The largest allowed value'),
-  default: z.int().optional().describe('The value to use if none is given'),
+  default: z.int().optional().describe('The value to use if the user does not set the option'),
   ...Shared,
 });
 const Truth = z.strictObject({
-  type: z.literal('boolean').describe('Either true or false'),
-  default: z.boolean().optional().describe('The value to use if none is given'),
+  type: z.literal('boolean').describe('An option whose value is either true or false'),
+  default: z.boolean().optional().describe('The value to use if the user does not set the option'),
   ...Shared,
 });
 const Choice = z.strictObject({
-  type: z.literal('enum').describe('One of the values in `values`'),
-  values: z.array(z.string().min(1)).min(1).describe('The allowed values'),
-  default: z.string().optional().describe('The value to use if none is given'),
+  type: z.literal('enum').describe('An option whose value must be one of the choices listed in `values`'),
+  values: z.array(z.string().min(1)).min(1).describe('The values that users can choose from'),
+  default: z.string().optional().describe('The value to use if the user does not set the option'),
   ...Shared,
 });
 const List = z.strictObject({
-  type: z.literal('list').describe('A list of strings'),
-  values: Choice.shape.values.optional().describe('The allowed values for each item'),
+  type: z.literal('list').describe('An option whose value is a list of strings'),
+  values: Choice.shape.values.optional().describe('The values that are allowed as items of the list'),
   pattern: Pattern.optional().describe(
-    'A regular expression that each item must match. It is used only if `values` is omitted',
+    'A regular expression that each item of the list must match. It is used only if `values` is omitted',
   ),
-  default: z.array(z.string()).optional().describe('The list to use if none is given'),
+  default: z.array(z.string()).optional().describe('The list to use if the user does not set the option'),
   ...Shared,
 });
 
@@ -104,7 +104,7 @@ export function optionsSchema(
   return z.strictObject({
     ...(targets && {
       [ONLY_HOSTS]: (targets.mustChoose ? hosts : hosts.optional()).describe(
-        'Run only on the targets with these names',
+        'Run the job only on the target machines with these names',
       ),
     }),
     ...Object.fromEntries(

@@ -43,13 +43,13 @@ export const JobFile = z.strictObject({
     .enum(['allow', 'queue', 'refuse'])
     .default('allow')
     .describe(
-      'What happens if the job is started while a real run of it is unfinished: run both (allow), wait (queue) or reject the new run (refuse)',
+      'What happens if the job is started while an earlier run that makes changes has not finished: both runs proceed (allow), the new run waits (queue), or the new run is rejected (refuse)',
     ),
   restricted: z
     .boolean()
     .default(false)
     .describe(
-      'If true, only users whose permission names this job may start it, and the audit log records its options',
+      'If true, the job can be started only by users whose permission lists it by name, and the audit log records its options',
     ),
   keepGoing: z
     .boolean()
@@ -62,7 +62,9 @@ export const JobFile = z.strictObject({
       'If true, the run succeeds even if it has no targets to run on, or if every step fails under `onError: continue`',
     ),
   steps: List.min(1).describe('The steps of the job, in order'),
-  onError: List.default([]).describe('Cleanup steps that run after a target or the run has failed'),
+  onError: List.default([]).describe(
+    'Cleanup steps that run after the job has failed on a target machine, or after the run has failed',
+  ),
   finally: List.default([]).describe('Cleanup steps that always run, even if the run is cancelled or frozen'),
 });
 

@@ -23,8 +23,12 @@ export const Argument = z
   .refine((word) => !word.includes('\0'), { error: 'must not contain a NUL character' });
 
 export const Retries = z.strictObject({
-  tries: z.int().min(2).max(100).describe('The maximum number of attempts, including the first'),
-  pause: Duration.prefault('5s').describe('How long to wait between attempts, such as 5s'),
+  tries: z
+    .int()
+    .min(2)
+    .max(100)
+    .describe('The maximum number of attempts to run the step, including the first attempt'),
+  pause: Duration.prefault('5s').describe('How long to wait before retrying a failed step, such as 5s'),
 });
 
 /** A command as a list of arguments. They reach the program unchanged: they are quoted for the remote shell. */
@@ -50,9 +54,13 @@ function patternFault(pattern: string): string | undefined {
 export const Text = z.union(
   [
     z.string(),
-    z.strictObject({ contains: z.string().min(1).describe('Text that must appear in the value') }),
     z.strictObject({
-      matches: Pattern.describe('A regular expression that must match somewhere in the value'),
+      contains: z.string().min(1).describe('Text that must appear in the output or value that is checked'),
+    }),
+    z.strictObject({
+      matches: Pattern.describe(
+        'A regular expression that must match somewhere in the output or value that is checked',
+      ),
     }),
   ],
   { error: 'must be a string (the whole output), { contains: text } or { matches: regular expression }' },
@@ -63,11 +71,13 @@ const Bound = z.union([z.number(), z.string()]).optional();
 /** The condition under which a step runs. */
 export const When = z
   .strictObject({
-    value: z.string().describe('The value to test, such as "{{ steps.renew.outcome }}"'),
-    is: Text.optional().describe('The step runs if the value matches this text'),
-    isNot: Text.optional().describe('The step runs if the value does not match this text'),
-    greaterThan: Bound.describe('The step runs if the value is a number greater than this'),
-    lessThan: Bound.describe('The step runs if the value is a number less than this'),
+    value: z
+      .string()
+      .describe('The value that the step\'s condition tests, such as "{{ steps.renew.outcome }}"'),
+    is: Text.optional().describe('The step runs if the tested value matches this text'),
+    isNot: Text.optional().describe('The step runs if the tested value does not match this text'),
+    greaterThan: Bound.describe('The step runs if the tested value is greater than this number'),
+    lessThan: Bound.describe('The step runs if the tested value is less than this number'),
   })
   .refine((when) => Object.keys(when).length === 2, {
     error: 'needs exactly one of `is`, `isNot`, `greaterThan` and `lessThan`',
@@ -81,7 +91,7 @@ export const ForEach = z
   })
   .optional()
   .describe(
-    'Repeats the step for each item of this list, until an item fails. The current item is {{ item }}',
+    'Repeats the step for each item of this list, and stops if the step fails for an item. The current item is available as {{ item }}',
   );
 
 const Exit = z.int().min(0).max(255);

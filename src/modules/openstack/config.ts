@@ -9,7 +9,7 @@ export default function configKeys(site: SchemaContext) {
     clouds: cloudsSchema(site)
       .default({})
       .describe(
-        'OpenStack clouds by name. Nightshift manages the only cloud, or the one named `main`. Default: the cloud from the OS_* variables or clouds.yaml',
+        'OpenStack clouds, under names of your choice. If you list several, Nightshift manages the one named `main`. The default is the cloud from the OS_* variables or clouds.yaml',
       ),
   };
 }

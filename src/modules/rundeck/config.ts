@@ -24,12 +24,14 @@ export default function configKeys({ jobs }: SchemaContext) {
                 .record(z.string(), Word)
                 .default({})
                 .describe(
-                  'Options that were renamed. Each key is the name in Rundeck, and its value is the name in Nightshift',
+                  "Job options that were renamed. Each key is the option's name in Rundeck, and its value is the name in Nightshift",
                 ),
             }),
           )
           .default({})
-          .describe('The jobs that callers may start, by their job ID in Rundeck'),
+          .describe(
+            'The jobs that can be started through the Rundeck-compatible API, by their job ID in Rundeck',
+          ),
       })
       .optional()
       .describe(

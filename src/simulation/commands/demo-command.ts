@@ -30,7 +30,7 @@ export function defineDemo(command: Command): void {
 
 function withOptions(command: Command): Command {
   return command
-    .description('Plays a night of maintenance on a simulated cloud. This takes about a minute.')
+    .description('Demonstrates a night of maintenance on a simulated cloud. This takes about a minute.')
     .option('--seed <n>', 'random seed; the same seed gives the same cloud', integerFrom(0), 7)
     .option('--hypervisors <n>', 'number of hypervisors', integerFrom(MIN_HYPERVISORS, 99), 24)
     .option('--servers <n>', 'number of servers (default: 13 per hypervisor)', integerFrom(0))
@@ -40,7 +40,7 @@ function withOptions(command: Command): Command {
       integerFrom(1, 3600),
       DEFAULT_PACE,
     )
-    .option('--new', 'begin a new night instead of continuing an interrupted one', false)
+    .option('--new', 'start a new demo instead of continuing an interrupted one', false)
     .option('--jobs <dir>', 'folder with your own jobs, to try them on the simulated cloud');
 }
 

@@ -24,7 +24,7 @@ const commands: CommandList = {
   campaign: [
     {
       usage: 'rehearse',
-      summary: 'forecast a campaign by simulating it on a fleet file',
+      summary: 'forecast a reboot campaign by simulating it on a fleet file',
       load: async () => (await import('./rehearse-command.ts')).defineRehearse,
     },
   ],

@@ -23,7 +23,10 @@ export function defineTest(command: Command): void {
     .description(
       "Runs the tests in tests/JOB.yaml next to the job's file, on a simulated cloud and simulated hosts. It compares the job's actions and mails with the expected ones, and exits with 1 if a test fails.",
     )
-    .option('--verbose', "list the job's actions, its mails, and the calls that have no stub");
+    .option(
+      '--verbose',
+      "list the job's actions, its mails, and the calls for which the test defines no response",
+    );
 }
 
 export function defineDrill(command: Command): void {
@@ -33,6 +36,9 @@ export function defineDrill(command: Command): void {
     )
     .option('-o, --option <name=value>', 'set an option of a job that has no tests; repeatable', parseOptions)
     .option('--strict', 'also fail if a step cannot be verified, or the job returns a different result')
-    .option('--thorough', 'use a separate run for each kill, which is slower but finds the exact place')
-    .option('--verbose', 'list the calls that have no stub');
+    .option(
+      '--thorough',
+      'use a separate run for each simulated crash, which is slower but shows exactly which crash causes a problem',
+    )
+    .option('--verbose', 'list the calls for which the test defines no response');
 }

@@ -73,7 +73,7 @@ export function defineRehearse(command: Command): void {
     .addOption(
       new Option(
         '--recommend',
-        'rehearse the campaign with several settings and print those that finish soonest; without faults unless --faults is given',
+        'simulate the campaign with several settings and print the settings that finish soonest; no faults are simulated unless --faults is given',
       ).implies({ faults: 'none', jobs: [CAMPAIGN_JOB] }),
     )
     .action(async (options: RehearseOptions, self: Command) => {

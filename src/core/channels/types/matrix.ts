@@ -15,13 +15,15 @@ export default defineChannelType({
   schema: (site) =>
     z
       .strictObject({
-        url: text(webFault).describe('The URL of the homeserver'),
+        url: text(webFault).describe('The URL of the Matrix homeserver'),
         room: Room.describe(
-          'The ID of a room that the account has joined, in quotes, such as "!abc:example.org"',
+          'The ID of a Matrix room that the sending account has joined, in quotes, such as "!abc:example.org"',
         ),
-        token: secret(site).describe('The access token of the account, as a secret reference'),
+        token: secret(site).describe(
+          'The access token of the Matrix account that sends the notifications, as a secret reference',
+        ),
       })
-      .describe('A Matrix room'),
+      .describe('The Matrix room to which notifications are sent'),
   destination: ({ room }) => room,
   request: (matrix, message) => ({
     method: 'PUT',

@@ -36,7 +36,7 @@ export function defineHosts(command: Command): void {
   describeArgument(command, "list only these hosts; * matches any text, and '!NAME' excludes a host");
   command
     .description(
-      'Lists the machines on which jobs can run, and logs in to each. Exits with 1 if a login fails, a host key is unknown, or the names match nothing.',
+      'Lists the machines on which jobs can run, and logs in to each machine. Exits with 1 if a login fails, a host key is unknown, or no machine matches the given names.',
     )
     .addOption(
       new Option(

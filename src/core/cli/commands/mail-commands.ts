@@ -29,11 +29,11 @@ export function defineMail(command: Command): void {
     .description(
       `Shows a mail (${MAIL_TEMPLATES.join(', ')}) with example data. It uses your template in mailTemplates if there is one, and otherwise the built-in template. --json also prints the data, which you can save, edit and pass back with --facts.`,
     )
-    .argument('<mail>', 'name of the mail')
-    .option('--example <name>', 'use another example, such as reminder')
-    .option('--facts <file>', 'render with the data in this JSON file')
-    .option('--owner <address>', 'show the next mail that this owner will get if nothing changes')
-    .option('--html', 'print the HTML part')
+    .argument('<mail>', 'name of the mail template')
+    .option('--example <name>', 'use another set of example data, such as reminder')
+    .option('--facts <file>', 'render the mail with the data in this JSON file')
+    .option('--owner <address>', 'show the next mail that this server owner will get if nothing changes')
+    .option('--html', 'print the HTML version of the mail')
     .action(async (mail: string, options: PreviewOptions, self: Command) => {
       if (options.owner !== undefined) await previewNext(mail, options, self);
       else await preview(mail, options, self.optsWithGlobals<GlobalOptions>());

@@ -25,7 +25,7 @@ import { renderWhy } from '../output/render-runs.ts';
 export function defineJobs(command: Command): void {
   command
     .description(
-      'Lists the jobs with their schedules and where they are armed. If you name a job, lists its options.',
+      'Lists the jobs with their schedules and where they may make changes. If you name a job, the command lists the options of that job.',
     )
     .action(withInstallation(jobs));
 }
@@ -41,9 +41,9 @@ export function defineShow(command: Command): void {
 export function defineLog(command: Command): void {
   command
     .description('Prints the log of a run. With --json, prints one JSON object per line.')
-    .option('-f, --follow', 'keep printing until the run ends or starts waiting')
-    .option('--host <host>', 'print only the lines of this host')
-    .option('--step <step>', 'print only the lines of the step with this name')
+    .option('-f, --follow', 'keep printing the log until the run ends or starts waiting')
+    .option('--host <host>', 'print only the log lines of this host')
+    .option('--step <step>', 'print only the log lines of the step with this name')
     .action(withRedis('reads', log));
 }
 

@@ -16,7 +16,7 @@ export function defineRun(command: Command): void {
       'the deadline for reboots: a date such as 2026-07-15, or a security advisory; same as --option by=…',
     )
     .option('--hosts <names>', 'run only on these targets, separated by commas')
-    .option('--go', 'make changes; without it, the run is a dry run')
+    .option('--go', 'make changes; without this flag, the run is a dry run')
     .addOption(dryRunFlag())
     .option('-f, --follow', 'show progress until the run ends or starts waiting')
     .addHelpText('after', `\nExample: nightshift run ${exampleJob()} --option limit=2 --go --follow`)

@@ -17,11 +17,11 @@ export function defineRuns(command: Command): void {
     .description(
       "Lists runs, newest first. Child runs are summarised on their parent's line, unless they failed or need attention.",
     )
-    .option('--job <job>', 'only runs of this job')
-    .addOption(withChoices(new Option('--state <state>', 'only runs in this state'), RUN_STATE_FILTERS))
+    .option('--job <job>', 'list only runs of this job')
+    .addOption(withChoices(new Option('--state <state>', 'list only runs in this state'), RUN_STATE_FILTERS))
     .option(
       '--since <time>',
-      'only runs created since then: 12h, 3d, 2026-11-24 or 2026-11-24T22:00',
+      'list only runs created since this time, such as 12h, 3d, 2026-11-24 or 2026-11-24T22:00',
       optionParser(checkSince),
     )
     .option('--limit <n>', 'maximum number of runs to list', optionParser(parseCount), 50)

@@ -14,7 +14,9 @@ export function defineToken(command: Command): void {
       'Creates a token for the API and the web console, and prints the configuration line that enables it. The token is shown only once. The configuration contains only its hash.',
     )
     .addOption(
-      new Option('--may <what>', 'what the token allows').choices(['read', 'operate']).default('read'),
+      new Option('--may <what>', 'the permission that the token grants')
+        .choices(['read', 'operate'])
+        .default('read'),
     )
     .addHelpText('after', '\nExample: nightshift token kim --may operate')
     .action((name: string, _: unknown, self: Command) => {

@@ -36,7 +36,7 @@ const DECISION_FIELDS = actionFields(DECIDE_RUN, {
   },
   value: {
     label: 'Result of the step',
-    help: 'Fill this in only if the step happened and the job needs its result. Use YAML or JSON.',
+    help: 'Fill this in only if the step took effect and the job needs its result. Use YAML or JSON.',
   },
 });
 

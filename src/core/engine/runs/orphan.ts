@@ -6,15 +6,24 @@ import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 export const ORPHANS = 'orphans';
 
 export const OrphanSchema = z.object({
-  id: z.string().describe('The name of the file with the undo instructions, without .txt'),
+  id: z
+    .string()
+    .describe(
+      'The name of the file with the instructions for undoing the change, without the extension .txt',
+    ),
   subject: z.string(),
-  run: z.string().describe('The run that made the change'),
+  run: z.string().describe('The run that made the change and left it behind'),
   since: Timestamp,
-  machine: z.string().describe('The machine that has the file with the undo instructions'),
+  machine: z
+    .string()
+    .describe('The machine that stores the file with the instructions for undoing the change'),
   file: z.string(),
   lines: z.array(z.string()).describe('Shell commands that undo the change, with comments'),
   command: z.string().optional().describe('The Nightshift command that undoes the change, if there is one'),
-  caution: z.string().optional().describe('What to consider before running that command'),
+  caution: z
+    .string()
+    .optional()
+    .describe('What to consider before running the command that undoes the change'),
 });
 
 export type Orphan = RecordOf<typeof OrphanSchema> & {

@@ -32,7 +32,9 @@ const TriggerSchema = z.object({
     .string()
     .optional()
     .describe('Who started the run: the name of a user or token, or the id of another run'),
-  instant: Timestamp.optional().describe('The scheduled time of a cron run'),
+  instant: Timestamp.optional().describe(
+    'The time at which the run was due, if it was started by a schedule',
+  ),
 });
 export type Trigger = RecordOf<typeof TriggerSchema>;
 
@@ -40,14 +42,16 @@ const QuestionSchema = z
   .object({
     key: z.string().describe('The key to use when answering the question'),
     question: z.string(),
-    about: Strings.describe('What the answer affects, one item per line'),
+    about: Strings.describe('A list of what the answer to the question will affect, with one item per line'),
     until: Timestamp.optional(),
-    otherwise: z.enum(['yes', 'no']).describe('The answer if nobody responds in time'),
+    otherwise: z
+      .enum(['yes', 'no'])
+      .describe('The answer that is used if nobody responds to the question in time'),
     value: ValueSpecSchema.optional(),
     notBy: z
       .string()
       .optional()
-      .describe('The user who started the run and is therefore not allowed to answer yes'),
+      .describe('The user who started the run and is therefore not allowed to answer the question with yes'),
   })
   .meta({ id: 'Question' });
 /** A question to which a run awaits the answer. */
@@ -59,7 +63,7 @@ const summary = {
   state: z.enum(RUN_STATES),
   trigger: TriggerSchema,
   options: AnyJson,
-  acting: z.boolean().describe('False for a dry run, which changes nothing'),
+  acting: z.boolean().describe('Whether the run may make changes. False for a dry run'),
   createdAt: Timestamp,
   startedAt: Timestamp.optional(),
   endedAt: Timestamp.optional(),
@@ -71,11 +75,16 @@ const summary = {
   questions: z
     .array(QuestionSchema)
     .optional()
-    .describe('The open questions of the run. Absent if there are none'),
-  parent: z.string().optional().describe('The run that started this run'),
-  headline: z.string().optional().describe('The first line of the report'),
-  outcome: z.string().optional().describe('The result code of the report'),
-  killed: z.literal(true).optional().describe('The run was killed without cleanup, and can be resumed'),
+    .describe(
+      'The questions that the run has asked and that have not been answered yet. Absent if there are none',
+    ),
+  parent: z.string().optional().describe('The parent run that started this run'),
+  headline: z.string().optional().describe("The first line of the run's report"),
+  outcome: z.string().optional().describe("The machine-readable result code from the run's report"),
+  killed: z
+    .literal(true)
+    .optional()
+    .describe('Whether the run was killed without cleanup. A killed run can be resumed'),
   cancel: z.string().optional().describe('Who cancelled the run, and why'),
   error: z.string().optional(),
   failedStep: z.string().optional(),
@@ -106,7 +115,7 @@ const SheetSchema = z
     columns: Strings,
     rows: z.array(z.array(z.union([z.string(), z.number(), z.null(), z.object({ at: Timestamp })]))),
   })
-  .meta({ id: 'Sheet', description: 'A table; a cell is a string, a number, a time or null' });
+  .meta({ id: 'Sheet', description: 'A table in which each cell is a string, a number, a time or null' });
 /** A table for people; numbers are aligned right, and times are shown in the reader's time zone. */
 export type Sheet = RecordOf<typeof SheetSchema>;
 
@@ -120,13 +129,13 @@ const NoteSchema = z
       .string()
       .optional()
       .describe(
-        'A machine-readable code for the kind of note. Use it instead of the texts, which may change',
+        'A machine-readable code for the kind of note. Scripts should use this code, because the wording of notes may change',
       ),
     why: z.string(),
     evidence: z.string().optional(),
-    since: Timestamp.optional().describe('Since when this has been the case'),
-    until: Timestamp.optional().describe('The latest time until which the note applies'),
-    sheet: SheetSchema.optional().describe('Details as a table'),
+    since: Timestamp.optional().describe('When the situation that the note describes began'),
+    until: Timestamp.optional().describe('The time after which the note no longer applies'),
+    sheet: SheetSchema.optional().describe('A table with further details'),
     /** Sentences below the table. */
     lines: Strings.optional(),
   })
@@ -141,7 +150,7 @@ const ReportSchema = z
       .string()
       .optional()
       .describe(
-        'A machine-readable code for the kind of result. Use it instead of the texts, which may change',
+        'A machine-readable code for the result of the run. Scripts should use this code, because the wording of reports may change',
       ),
     sheet: SheetSchema.optional(),
     /** Sentences below the table. */
@@ -160,7 +169,7 @@ const ChildSchema = z
       .nullable()
       .describe('What the run is waiting for, as a phrase that completes "waiting for …"'),
     since: Timestamp.describe('When the run entered its current state'),
-    until: Timestamp.nullable().describe('When the wait ends, if known'),
+    until: Timestamp.nullable().describe('When the run will stop waiting, if that is known'),
   })
   .meta({ id: 'Child' });
 /** A run that was started by another run. */
@@ -173,7 +182,7 @@ export const RunSchema = z
     result: AnyJson.optional().describe('Return value of the job, as JSON'),
     report: ReportSchema.optional(),
     notes: z.array(NoteSchema),
-    steps: z.array(StepSchema).describe('The steps, in the order in which they started'),
+    steps: z.array(StepSchema).describe('The steps of the run, in the order in which they started'),
     claims: z.int().describe('How many times a process has started executing the run'),
     resumes: z.int().describe('How many times an operator has resumed the run'),
   })
@@ -184,7 +193,9 @@ export type RunRecord = RecordOf<typeof RunSchema>;
 export const AnsweredSchema = z
   .object({
     answer: z.enum(['yes', 'no']),
-    value: ScalarSchema.optional().describe('The value given with yes, if the question asks for one'),
+    value: ScalarSchema.optional().describe(
+      'The value that was submitted with the answer yes, if the question asks for a value',
+    ),
     by: z.string(),
     why: z.string(),
   })
@@ -194,7 +205,9 @@ export type Answered = RecordOf<typeof AnsweredSchema>;
 
 export const ModeSchema = z
   .object({
-    mode: z.enum(['freeze', 'halt', '']).describe('Empty if the installation is neither frozen nor halted'),
+    mode: z
+      .enum(['freeze', 'halt', ''])
+      .describe('Whether Nightshift is frozen or halted. Empty during normal operation'),
     why: z.string(),
     since: Timestamp.optional(),
   })
@@ -205,8 +218,8 @@ export const InstantSchema = z
   .object({
     job: z.string(),
     at: Timestamp,
-    run: z.string().optional().describe('The run that was started'),
-    leftOut: z.string().optional().describe('Why no run was started'),
+    run: z.string().optional().describe('The run that the schedule started at this time'),
+    leftOut: z.string().optional().describe('Why the schedule did not start a run at this time'),
   })
   .meta({ id: 'Instant' });
 /** A past or future instant of a schedule. */
@@ -215,7 +228,7 @@ export type Instant = RecordOf<typeof InstantSchema>;
 const TurnSchema = z
   .object({
     run: z.string(),
-    why: z.string().describe('Why the run needs the subject, such as a hypervisor'),
+    why: z.string().describe('Why the run needs the lock on the resource, such as a hypervisor'),
     since: Timestamp,
   })
   .meta({ id: 'Turn' });
@@ -227,23 +240,32 @@ export const WhySchema = z
     run: z.string(),
     at: Timestamp,
     note: NoteSchema,
-    held: TurnSchema.optional().describe('The run that has locked the subject, if any'),
-    queue: z.array(TurnSchema).describe('The runs that are waiting for the subject, in order'),
+    held: TurnSchema.optional().describe(
+      'The run that holds the lock on the resource, such as a hypervisor. Absent if the resource is not locked',
+    ),
+    queue: z
+      .array(TurnSchema)
+      .describe(
+        'The runs that are waiting for the lock on the resource, such as a hypervisor, in queue order',
+      ),
     present: Strings.optional().describe(
-      'Sentences that describe the current state of the subject, if more is known than the note says',
+      'Sentences that describe the current state of the hypervisor, server, owner or release, if more is known than its latest note says',
     ),
     isCurrent: z
       .boolean()
       .optional()
-      .describe('Whether the note still applies. Set only together with `present`'),
+      .describe(
+        'Whether the latest note still describes the current state. This field is only set if the field `present` is also set',
+      ),
     history: z
       .array(z.object({ at: Timestamp, text: z.string(), run: z.string().optional() }))
       .optional()
-      .describe('The history of the subject, newest first'),
+      .describe('The history of the hypervisor, server, owner or release, newest first'),
   })
   .meta({
     id: 'Why',
-    description: 'The latest note about a subject, such as a hypervisor, and the run that has locked it',
+    description:
+      'The latest note that a run recorded about a resource, such as a hypervisor, and the run that holds the lock on that resource',
   });
 export type SubjectNote = RecordOf<typeof WhySchema>;
 

@@ -14,27 +14,41 @@ const Step = z
   .strictObject({
     ansible: z
       .strictObject({
-        playbook: Word.optional().describe('The path of the playbook'),
+        playbook: Word.optional().describe('The path of the Ansible playbook'),
         text: Argument.min(1)
           .optional()
-          .describe('The playbook itself, instead of `playbook`. Braces in it are Jinja, not job templates'),
-        inventory: Word.optional().describe('An inventory to use instead of the configured inventories'),
+          .describe(
+            'An inline Ansible playbook, as an alternative to a playbook file. Expressions in double braces are evaluated by Ansible as Jinja, not by Nightshift',
+          ),
+        inventory: Word.optional().describe(
+          'An Ansible inventory to use for this playbook instead of the configured inventories',
+        ),
         limit: Word.optional().describe(
           'An Ansible host pattern. If set, the playbook runs once for these hosts instead of once per target',
         ),
-        tags: z.array(Word).min(1).optional().describe('Run only the tasks with these tags'),
-        skipTags: z.array(Word).min(1).optional().describe('Skip the tasks with these tags'),
+        tags: z.array(Word).min(1).optional().describe('Run only the Ansible tasks with these tags'),
+        skipTags: z.array(Word).min(1).optional().describe('Skip the Ansible tasks with these tags'),
         vars: z
           .record(z.string(), z.json())
           .default({})
-          .describe('Extra variables. They may contain secrets. Jinja in them is not evaluated'),
-        become: z.boolean().default(false).describe('Whether to pass --become'),
-        check: z.boolean().default(false).describe('Whether to pass --check'),
+          .describe(
+            'Extra variables for the Ansible playbook. They may contain secrets. Jinja expressions in their values are not evaluated',
+          ),
+        become: z
+          .boolean()
+          .default(false)
+          .describe('Whether to run the Ansible playbook with privilege escalation (--become)'),
+        check: z
+          .boolean()
+          .default(false)
+          .describe('Whether to run the Ansible playbook in check mode (--check)'),
       })
       .refine(({ playbook, text }) => (playbook === undefined) !== (text === undefined), {
         error: 'needs either `playbook` or `text`',
       })
-      .describe("Runs an Ansible playbook on the daemon's machine, or on the control node in `on`"),
+      .describe(
+        "Runs an Ansible playbook on the daemon's machine, or on the control node that the key `on` names",
+      ),
     on: On,
     ...CommandStepKeys,
   })

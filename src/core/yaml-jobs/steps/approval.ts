@@ -9,20 +9,27 @@ import { DONE, NamedStepKeys, stepType } from './step-type.ts';
 
 const Approval = z
   .strictObject({
-    question: z.string().min(1).describe('The question to ask'),
+    question: z.string().min(1).describe('The question to ask the operators'),
     about: z
       .preprocess((given) => [given].flat(), z.array(z.string().min(1)))
       .optional()
-      .describe('Lines that explain what the answer affects. The default is the names of the targets'),
+      .describe(
+        'Lines of text that tell the operators what their answer will affect. By default, the names of the target machines are listed',
+      ),
     value: AskedValue.transform((value) => value as ValueSpec)
       .optional()
-      .describe('Asks for a value together with the answer yes. Declare it like an option'),
+      .describe(
+        'A value that the operator must enter when answering yes. Declare it in the same way as a job option',
+      ),
     secondPerson: z
       .boolean()
       .default(false)
       .describe('If true, the user who started the run cannot approve it'),
-    within: Duration.describe('How long to wait for an answer, such as 4h'),
-    otherwise: z.enum(['yes', 'no']).default('no').describe('The answer to use if nobody responds in time'),
+    within: Duration.describe('How long to wait for an operator to answer the approval request, such as 4h'),
+    otherwise: z
+      .enum(['yes', 'no'])
+      .default('no')
+      .describe('The answer to use if nobody responds to the approval request in time'),
   })
   .superRefine(
     ({ value, secondPerson, otherwise }, ctx) => {

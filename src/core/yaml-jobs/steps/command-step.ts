@@ -45,11 +45,17 @@ const Environment = z.record(z.string(), Argument).superRefine((env, ctx) => {
     });
 });
 
-export const On = z.string().min(1).optional().describe('The host to run on instead of the target');
+export const On = z
+  .string()
+  .min(1)
+  .optional()
+  .describe("The host on which to run the step, instead of the job's target machine");
 
 export const CommandStepKeys = {
   ...ActingStepKeys,
-  expect: Expectation.prefault({}).describe('The result that counts as success. The default is exit code 0'),
+  expect: Expectation.prefault({}).describe(
+    'The exit code and output with which the command counts as successful. The default is exit code 0',
+  ),
   env: Environment.optional().describe('Environment variables for the command. Values may contain secrets'),
   stdin: Argument.optional().describe('The standard input of the command. It may contain secrets'),
   cwd: Argument.min(1).optional().describe('The working directory of the command'),
@@ -59,7 +65,7 @@ export const CommandStepKeys = {
     .default(false)
     .describe('Runs the command with passwordless sudo: true for root, or a user name'),
   capture: Captures.default({}).describe(
-    'Extracts outputs from standard output. Each key names an output, and its value is a regular expression whose first group is extracted',
+    'Extracts values from the standard output of the command. Each key is the name of a step output, and its value is a regular expression whose first capture group is extracted',
   ),
 };
 

@@ -26,10 +26,12 @@ const Step = z
           .string()
           .optional()
           .describe(
-            'The path of the file, relative to the job file. It is stored with the run, so it must not contain secrets',
+            'The path of the file to copy, relative to the job file. The file is stored with the run, so it must not contain secrets',
           ),
-        text: Argument.describe('The content of the file, instead of `from`'),
-        to: Argument.min(1).describe('The path of the file on the target'),
+        text: Argument.describe(
+          'The text to write to the file, as an alternative to copying a file with `from`',
+        ),
+        to: Argument.min(1).describe('The destination path of the file on the target machine'),
         mode: z
           .string()
           .regex(/^[0-7]{3,4}$/, { error: 'must be an octal file mode, such as "0640"' })
@@ -38,7 +40,7 @@ const Step = z
             'The file mode, such as "0640". By default an existing file keeps its mode, and a new file gets 0644',
           ),
       })
-      .describe('Copies a text file to the target'),
+      .describe('Copies a text file to the target machine'),
     on: On,
     ...CommandStepKeys,
     effect: CommandStepKeys.effect

@@ -70,7 +70,9 @@ const Step = z
           .enum(['GET', 'HEAD', 'OPTIONS', 'POST', 'PUT', 'PATCH', 'DELETE'])
           .default('GET')
           .describe('The HTTP method'),
-        url: Url.describe('The URL. Values from templates are URL-encoded'),
+        url: Url.describe(
+          'The URL of the HTTP request. Values that templates insert into it are URL-encoded',
+        ),
         headers: Headers.default({}).describe(
           'The request headers. Credentials must come from {{ secrets.NAME }}',
         ),
@@ -90,11 +92,11 @@ const Step = z
     effect: EffectWord.exclude(['verify'])
       .optional()
       .describe(
-        'Whether the request is safe to repeat. The default is read for GET, HEAD and OPTIONS, and once for other methods',
+        'Whether the HTTP request is safe to repeat. The default is `read` (changes nothing) for GET, HEAD and OPTIONS, and `once` (never repeated automatically) for other methods',
       ),
     timeout: Duration.optional().describe('The time limit for the request. The default is 30s'),
     retry: Retries.optional().describe(
-      'Retries the request after a failure. Not allowed with the effect once',
+      'Retries the HTTP request after a failure. Retries are not allowed if the step has `effect: once`',
     ),
     expect: z
       .strictObject({
@@ -107,7 +109,7 @@ const Step = z
         ),
       })
       .prefault({})
-      .describe('The response that counts as success'),
+      .describe('The HTTP status and body with which the request counts as successful'),
   })
   .superRefine((step, ctx) => {
     const fault = (path: string[], message: string) => ctx.addIssue({ code: 'custom', path, message });

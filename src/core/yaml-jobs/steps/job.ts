@@ -13,12 +13,15 @@ const Step = z.strictObject({
         .string()
         .regex(/^[a-z][a-z0-9-]*$/, { error: 'is not a valid job name' })
         .describe('The name of the job to run'),
-      options: z.record(z.string(), z.json()).default({}).describe('The options to pass to that job'),
+      options: z
+        .record(z.string(), z.json())
+        .default({})
+        .describe('The options to pass to the job that this step runs'),
     })
     .describe('Runs another job and waits for it to finish'),
   ...FallibleStepKeys,
   forEach: ForEach,
-  retry: Retries.optional().describe('Runs the job again if it fails'),
+  retry: Retries.optional().describe('Runs the job that this step calls again if that job fails'),
 });
 
 /** The result of a YAML job that its window or a person kept from doing its work. */

@@ -21,13 +21,15 @@ const Line = z
 const Step = z.strictObject({
   mail: z
     .strictObject({
-      to: To.describe('The recipients: operators, an address, a template or a list of addresses'),
+      to: To.describe(
+        'The recipients of the mail: the keyword `operators`, an address, a template or a list of addresses',
+      ),
       template: z
         .literal('report')
         .optional()
-        .describe('Set to report to send the report of the run instead of `text`'),
-      subject: Line.optional().describe('The subject. It is required unless `template` is set'),
-      text: z.string().min(1).optional().describe('The body, as plain text'),
+        .describe('Set this to `report` to mail the report of the run instead of your own text'),
+      subject: Line.optional().describe('The subject of the mail. It is required unless `template` is set'),
+      text: z.string().min(1).optional().describe('The body of the mail, as plain text'),
     })
     .superRefine(({ template, subject, text }, ctx) => {
       const fault = (key: string, message: string) => ctx.addIssue({ code: 'custom', path: [key], message });

@@ -12,7 +12,7 @@ const Script = z.strictObject(
       .refine((text) => !/\{\{\s*(options|secrets|steps|target|run)\./.test(text), {
         error: 'contains a template, but scripts are uploaded unchanged; pass the value in `args` or `env`',
       })
-      .describe('The text of the script. It must not contain templates'),
+      .describe('The text of the script. It must not contain {{ … }} placeholders'),
     /** Where `text` came from; see `inlineFiles`. */
     file: z.string().optional().describe('The path of the script, relative to the job file'),
     interpreter: Command.optional().describe(

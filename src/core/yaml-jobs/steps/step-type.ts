@@ -139,12 +139,16 @@ export const ActingStepKeys = {
   effect: EffectWord.optional().describe(
     'Whether the step is safe to repeat: read (changes nothing), idempotent (safe to repeat), verify (the `verify` check decides) or once (never repeated automatically; the default)',
   ),
-  unless: Probe.optional().describe('A read-only check that runs first. If it matches, the step is skipped'),
+  unless: Probe.optional().describe(
+    'A read-only check that runs before the step. If the check returns the expected result, the step is skipped',
+  ),
   verify: Probe.optional().describe(
-    'A read-only check that shows whether the step took effect, if its outcome is unknown',
+    'A read-only check that runs if the outcome of the step is unknown, to find out whether the step took effect',
   ),
   timeout: Duration.optional().describe('The time limit for the command. The default is 10m'),
-  retry: Retries.optional().describe('Retries the step after a failure. Not allowed with the effect once'),
+  retry: Retries.optional().describe(
+    'Retries the step after a failure. Retries are not allowed if the step has `effect: once`',
+  ),
 };
 
 /** Checks that `effect`, `verify` and `retry` are compatible. */

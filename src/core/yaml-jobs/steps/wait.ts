@@ -13,8 +13,8 @@ import { DONE, FallibleStepKeys, type StepContext, type StepEnd, stepType } from
 const MARGIN_MS = 60_000;
 
 const Limits = {
-  within: Duration.describe('How long to wait before the step fails, such as 5m'),
-  every: Duration.prefault('10s').describe('How long to wait between checks'),
+  within: Duration.describe('How long to wait for the expected result before the step fails, such as 5m'),
+  every: Duration.prefault('10s').describe('How long to wait before checking again for the expected result'),
 };
 const Until = Probe.extend(Limits);
 const UntilUp = z.strictObject({
@@ -28,7 +28,11 @@ const Step = z.strictObject({
       error: ({ input }) => `${notADuration(input)} or probe: { ssh: [...], stdout: …, within: 5m }`,
     })
     .describe('Waits for a duration such as 5m, or until a command or a URL returns the expected result'),
-  on: z.string().min(1).optional().describe('The host to run the check on instead of the target'),
+  on: z
+    .string()
+    .min(1)
+    .optional()
+    .describe("The host on which to run the check, instead of the job's target machine"),
   ...FallibleStepKeys,
 });
 

@@ -23,30 +23,36 @@ const Labels = wordsWithout(/[\s,*|]/, 'use a list for several values; wildcards
 export const FILTERS = {
   hypervisors: z
     .strictObject({
-      aggregate: Words.describe('The host aggregate. Prefix a value with ! to exclude it'),
-      zone: Words.describe('The availability zone. Prefix a value with ! to exclude it'),
-      name: Words.describe('The name of the hypervisor. * matches any text'),
-      up: z.boolean().describe('Whether the hypervisor is up'),
-      enabled: z.boolean().describe('Whether the hypervisor is enabled in Nova'),
+      aggregate: Words.describe(
+        'Selects hypervisors by host aggregate. Prefix an aggregate with ! to exclude it',
+      ),
+      zone: Words.describe('Selects machines by availability zone. Prefix a zone with ! to exclude it'),
+      name: Words.describe('Selects hypervisors by name. * matches any text'),
+      up: z.boolean().describe('Selects hypervisors by whether they are up'),
+      enabled: z.boolean().describe('Selects hypervisors by whether they are enabled in Nova'),
     })
     .partial(),
   hosts: z
     .strictObject({
-      inventory: Words.describe('The name of the inventory that lists the host'),
+      inventory: Words.describe('Selects hosts by the name of the inventory that lists them'),
       group: Labels.describe(
-        'The inventory group. Prefix a value with ! to exclude it, or with & to require it',
+        'Selects hosts by inventory group. Prefix a group with ! to exclude it, or with & to require it',
       ),
-      tag: Labels.describe('The tag. Prefix a value with ! to exclude it, or with & to require it'),
-      name: HostNames.describe('The name of the host. * matches any text'),
-      vars: ByKey.describe('Host variables and the values that they must have'),
+      tag: Labels.describe(
+        'Selects machines by tag. Prefix a tag with ! to exclude it, or with & to require it',
+      ),
+      name: HostNames.describe('Selects hosts by name. * matches any text'),
+      vars: ByKey.describe('Selects hosts whose inventory variables have these values'),
     })
     .partial(),
   servers: z
     .strictObject({
-      project: Words.describe("The name or ID of the server's project"),
-      tag: Words.describe('The tag. Prefix a value with ! to exclude it, or with & to require it'),
-      name: Words.describe('The name of the server. * matches any text'),
-      metadata: ByKey.describe('Metadata keys and the values that they must have'),
+      project: Words.describe('Selects servers by the name or ID of their project'),
+      tag: Words.describe(
+        'Selects machines by tag. Prefix a tag with ! to exclude it, or with & to require it',
+      ),
+      name: Words.describe('Selects servers by name. * matches any text'),
+      metadata: ByKey.describe('Selects servers whose metadata keys have these values'),
     })
     .partial(),
 };

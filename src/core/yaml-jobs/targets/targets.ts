@@ -31,7 +31,7 @@ export function targetsSchema(from: unknown) {
   return z
     .strictObject({
       from: Source.describe(
-        'The kind of machine: hypervisors, hosts from the inventories, or servers in the cloud',
+        'The kind of machine that the job runs on: hypervisors, hosts from the inventories, or servers in the cloud',
       ),
       where: filter
         .default({})
@@ -42,7 +42,7 @@ export function targetsSchema(from: unknown) {
         .describe('Excludes the machines that match this filter, or any filter in this list'),
       user: forServers.describe('The SSH user for cloud servers. The default is ssh.user'),
       address: forServers.describe(
-        "A pattern such as 10.20.* that selects one of a server's addresses. The default is its last IPv4 address",
+        "A pattern such as 10.20.* that selects which of a server's IP addresses to connect to. The default is the server's last IPv4 address",
       ),
       batch: countOrShare(1)
         .optional()
@@ -51,7 +51,9 @@ export function targetsSchema(from: unknown) {
         ),
       pool: countOrShare(1)
         .optional()
-        .describe('Like `batch`, but the next target starts as soon as any target has finished'),
+        .describe(
+          'How many target machines to process at a time. Unlike with `batch`, the next machine starts as soon as any machine has finished',
+        ),
       maxFailed: countOrShare(0)
         .default(0)
         .describe(
@@ -61,17 +63,19 @@ export function targetsSchema(from: unknown) {
         .int()
         .min(1)
         .optional()
-        .describe('The maximum number of targets. The first usable targets in order of name are chosen'),
+        .describe(
+          'The maximum number of target machines in one run. The machines are sorted by name, and the first usable ones are chosen',
+        ),
       stepByStep: z
         .boolean()
         .default(false)
-        .describe('If true, all targets finish each step before the next step starts'),
+        .describe('If true, each step finishes on all target machines before the next step starts'),
       mustChoose: z
         .boolean()
         .default(false)
         .describe('If true, users must name the targets with --hosts when they start the job'),
       takes: Duration.prefault('1m').describe(
-        'How long one target may take. A target starts only if the maintenance window stays open that long',
+        'How long the job may take on one target machine. Work on a machine starts only if the maintenance window stays open that long',
       ),
     })
     .refine(({ batch, pool }) => batch === undefined || pool === undefined, {

@@ -42,7 +42,7 @@ export const CONFIRM_RELEASE = defineAction({
   }),
   body: z.strictObject({
     sha256: z.string().regex(SHA256).describe('The SHA-256 checksum of the bundle, as 64 hexadecimal digits'),
-    why: Why.describe('Where you got the checksum'),
+    why: Why.describe('Where you got the checksum of the release bundle'),
   }),
   result: ReleaseViewSchema,
   run: confirmRelease,

@@ -31,7 +31,9 @@ export const ObtainedBundleSchema = z.object({
   reason: z
     .string()
     .optional()
-    .describe('A short code that says why the bundle was refused. Only set for refused bundles'),
+    .describe(
+      'A short code that says why the release bundle was rejected. Absent unless the bundle was rejected',
+    ),
   /** Folder with its contents; absent for a refused bundle. */
   path: z.string().optional(),
   /** The downloaded file, which `bytes` and `sha256` describe; absent for a refused bundle. */

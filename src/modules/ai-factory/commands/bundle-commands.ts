@@ -57,7 +57,7 @@ export function defineBundle(bundle: Command): void {
       .option('--into <dir>', 'folder to store the bundle in (default: the configured bundle folder)')
       .option(
         '--host <host>',
-        'allow this host in addition to the hosts in the channel file; can be repeated',
+        'allow downloads from this host in addition to the trusted hosts in the channel file; can be repeated',
         append,
       )
       .option(

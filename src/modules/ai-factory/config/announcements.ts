@@ -50,18 +50,20 @@ export function announcementsSchema(site: AnnouncementSite) {
           .describe(
             'The folder that bundles are stored in, with one subfolder per version. The default is the folder `bundles` in `stateDir`',
           ),
-        keep: Positive.default(5).describe('How many of the newest bundles to download and keep'),
-        maxGiB: z.number().positive().default(50).describe('The maximum size of one bundle, in GiB'),
+        keep: Positive.default(5).describe('How many of the newest release bundles to download and keep'),
+        maxGiB: z.number().positive().default(50).describe('The maximum size of one release bundle, in GiB'),
         deliver: z
           .strictObject({
-            host: Word.describe('The bastion host, as [user@]host[:port]'),
+            host: Word.describe(
+              'The bastion host to which verified release bundles are copied, as [user@]host[:port]',
+            ),
             dir: text(remoteFolderFault).describe(
-              'Absolute path of the folder on the bastion. It is created if it does not exist',
+              'Absolute path of the folder on the bastion host to which release bundles are copied. It is created if it does not exist',
             ),
           })
           .optional()
           .describe(
-            'Where to copy verified bundles over SFTP when watch-announcements is armed. By default, bundles are not copied',
+            'Where to copy verified release bundles over SFTP, if the job watch-announcements may make changes. By default, bundles are not copied',
           ),
       })
       .prefault({})
@@ -72,14 +74,14 @@ export function announcementsSchema(site: AnnouncementSite) {
           .record(Word, text(mirrorAddressFault))
           .default({})
           .describe(
-            'The IP address of your mirror for each host name in the channel file, such as 192.0.2.20 or 192.0.2.20:8443. All other hosts must resolve to public addresses',
+            'Maps each trusted download host to the IP address of your mirror, such as 192.0.2.20 or 192.0.2.20:8443. Hosts without a mirror must resolve to public addresses',
           ),
         ca: path(site)
           .optional()
           .describe('Path of a PEM file with additional CA certificates to trust for downloads'),
       })
       .prefault({})
-      .describe('Mirrors of the download hosts inside your own network'),
+      .describe('Mirrors in your own network from which release bundles are downloaded'),
     matrix: file(site)
       .optional()
       .describe(
@@ -110,10 +112,16 @@ function sourceSchema(site: AnnouncementSite) {
       : didYouMeanMessage('mailbox', name, mailboxes);
   return z
     .strictObject({
-      mailbox: text(mailboxFault).optional().describe('The name of an IMAP mailbox under `mailboxes`'),
-      maildir: path(site).optional().describe('Path of a Maildir folder'),
-      mbox: path(site).optional().describe('Path of an mbox file'),
-      folder: path(site).optional().describe('Path of a folder with .eml files'),
+      mailbox: text(mailboxFault)
+        .optional()
+        .describe(
+          'The name of the IMAP mailbox that receives release announcements, as configured under `mailboxes`',
+        ),
+      maildir: path(site).optional().describe('Path of a Maildir folder that contains release announcements'),
+      mbox: path(site).optional().describe('Path of an mbox file that contains release announcements'),
+      folder: path(site)
+        .optional()
+        .describe('Path of a folder that contains release announcements as .eml files'),
       archive: webUrl(site)
         .optional()
         .describe(

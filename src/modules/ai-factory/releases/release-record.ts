@@ -77,7 +77,9 @@ const BundleSchema = z
         corrections: z.number(),
         author: z.string() as z.ZodType<Author | 'person'>,
       })
-      .describe('The information that the bundle was verified against'),
+      .describe(
+        'The checksum that the release bundle was verified against, and where that checksum came from',
+      ),
   })
   .meta({ id: 'Bundle' });
 /** What the bundle was verified by. If it changes, the bundle has to be verified again. */
@@ -91,7 +93,7 @@ const PlanFactsSchema = z.object({
   minutes: MinuteRange.optional(),
   needsApproval: z.boolean(),
   unmetCondition: z.string().optional(),
-  said: z.string().describe('A short description of the expected downtime'),
+  said: z.string().describe('A short description of the downtime that the update is expected to cause'),
   at: Timestamp,
 });
 
@@ -114,7 +116,7 @@ export const ReleaseRecordSchema = z.object({
     .object({ sha256: z.string(), over: Strings, by: z.string(), why: z.string(), at: Timestamp })
     .optional()
     .describe(
-      'The checksum that an operator confirmed. `over` lists the checksums that had been announced at that time',
+      'The bundle checksum that an operator confirmed. Its field `over` lists the checksums that had been announced at that time',
     ),
   /** Why the bundle could not be fetched yet; `until` is the time of the next attempt. */
   waiting: z.object({ why: z.string(), since: Timestamp, until: Timestamp }).optional(),
@@ -126,7 +128,9 @@ export const ReleaseRecordSchema = z.object({
   acted: z
     .object({ at: Timestamp, installed: z.string() })
     .optional()
-    .describe('Present if this release or a later one is installed'),
+    .describe(
+      'The installed version, and when Nightshift recorded it. Absent until this release or a later one is installed',
+    ),
 });
 export type ReleaseRecord = RecordOf<typeof ReleaseRecordSchema>;
 export type Confirmation = NonNullable<ReleaseRecord['confirmed']>;

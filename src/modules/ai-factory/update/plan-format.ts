@@ -31,7 +31,9 @@ const StepSchema = z
     affected: Strings,
     unaffected: Strings,
     before: Strings,
-    commands: z.array(Strings).describe('Program and arguments of each command, for information only'),
+    commands: z
+      .array(Strings)
+      .describe('The program and arguments of each update command. They are listed for information only'),
     /** Effects of settings, if the downtime depends on them. */
     impacts: z.array(
       z.object({ change: z.string(), affects: z.string(), minutes: MinuteRange, apply: Strings }),
@@ -62,7 +64,9 @@ export const UpdatePlanSchema = z
     unmetCondition: z
       .string()
       .optional()
-      .describe('An announced upgrade condition that the installed version does not meet'),
+      .describe(
+        'A requirement for upgrading that the release announcement states and the installed version does not meet',
+      ),
     steps: z.array(StepSchema),
     /** `windowMinutes`: all windows together, if the length of each is known. `unknown`: steps of unknown length. */
     downtime: z.object({
@@ -77,7 +81,9 @@ export const UpdatePlanSchema = z
         before: z
           .string()
           .optional()
-          .describe('The notice period, such as `1d`, `2w`, or `5wd` for five working days'),
+          .describe(
+            'How long before the update people must be notified, such as `1d`, `2w`, or `5wd` for five working days',
+          ),
         at: Strings,
         component: z.string(),
         why: z.string(),
@@ -99,7 +105,7 @@ export const UpdatePlanSchema = z
       .object({ path: z.string(), sha256: z.string(), state: z.enum(['verified', 'unverified']) })
       .optional(),
   })
-  .meta({ id: 'UpdatePlan', description: 'The steps that update the site to a release' });
+  .meta({ id: 'UpdatePlan', description: 'The steps that update your AI Factory installation to a release' });
 export type UpdatePlan = RecordOf<typeof UpdatePlanSchema>;
 export type ChangeKind = UpdatePlan['change'];
 export type PlannedNotice = UpdatePlan['tell'][number];

@@ -23,18 +23,20 @@ export const defragmentSettings = {
     .nonnegative()
     .default(3)
     .describe(
-      'How many migrations may fail before the run stops. A server whose migration has failed stays where it is',
+      'How many migrations may fail before the run stops. A server whose migration has failed stays on its current hypervisor',
     ),
   keepEmpty: z
     .int()
     .nonnegative()
     .default(1)
-    .describe('How many hypervisor failures each pool must still be able to absorb after the run'),
+    .describe(
+      'How many hypervisors may fail in each pool (an availability zone or a listed aggregate) with enough capacity left for their servers after the run',
+    ),
   pools: z
     .array(z.string().min(1))
     .default([])
     .describe(
-      'Aggregates that count as separate pools for keepEmpty. The other hypervisors of each availability zone form one pool',
+      'Aggregates that each need their own spare capacity. The other hypervisors of each availability zone share their spare capacity',
     ),
   parallel: z.int().positive().default(10).describe('Maximum number of concurrent migrations'),
   outPerHypervisor: z
@@ -53,7 +55,7 @@ export const defragmentSettings = {
     // Less than a day, or servers moved late last night would be blocked tonight.
     .default(20)
     .describe(
-      'How many hours must pass before this job moves the same server again. Migrations that Nova refused are remembered for the same time',
+      'How many hours must pass before this job moves the same server again. Migrations that Nova refused are remembered for the same number of hours',
     ),
   maxGibPerHypervisor: z
     .number()
@@ -74,7 +76,7 @@ export const defragmentSettings = {
     .positive()
     .default(60)
     .describe(
-      'How many seconds the planner may search. Ordering the migrations and checking the plan take additional time',
+      'How many seconds the planner may search for a defragmentation plan. Ordering the migrations and checking the plan take additional time',
     ),
   seed: z
     .int()
@@ -85,7 +87,7 @@ export const defragmentSettings = {
     .int()
     .positive()
     .default(1000)
-    .describe('Maximum number of rounds in which the planner tries to improve the plan'),
+    .describe('Maximum number of rounds in which the planner tries to improve the defragmentation plan'),
   isolatedAggregates,
   approval: z
     .strictObject({
@@ -93,7 +95,9 @@ export const defragmentSettings = {
         .number()
         .positive()
         .default(2)
-        .describe('How many hours to wait for approval. Without an answer, no servers are moved'),
+        .describe(
+          'How many hours to wait for an operator to approve the migrations. Without an answer, no servers are moved',
+        ),
     })
     .optional()
     .describe('Ask operators for approval before moving any server. By default, no approval is needed'),
@@ -102,7 +106,7 @@ export const defragmentSettings = {
     .positive()
     .default(8)
     .describe(
-      'How many hours empty hypervisors stay reserved for reboot-hypervisors if the job has no maintenance window',
+      'How many hours the emptied hypervisors stay reserved for the job reboot-hypervisors if no maintenance window is configured',
     ),
   gate: gateSettings,
   ...drainSettings,

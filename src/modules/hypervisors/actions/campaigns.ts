@@ -30,7 +30,7 @@ export const SHOW_FORECAST = defineAction({
   result: z.object({ forecast: ForecastSchema.nullable() }),
   run: async (_, { control }) => ({ forecast: (await latestForecast(control)) ?? null }),
   description:
-    'Shows the latest forecast. Nightshift updates the forecast after each scheduled campaign, and every day while a deadline is set.',
+    'Shows the latest forecast of when all hypervisors will be rebooted. Nightshift updates the forecast after each scheduled campaign, and every day while a deadline is set.',
   print: ({ forecast }, { zone }) =>
     forecast === null
       ? [

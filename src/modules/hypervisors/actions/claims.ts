@@ -37,7 +37,9 @@ export const CLAIM_HYPERVISOR = defineAction({
   params,
   body: z.strictObject({
     until: timeField('When the claim expires'),
-    reason: Why.describe('Why you are claiming the hypervisor. Reports show this reason when they skip it'),
+    reason: Why.describe(
+      'Why you are reserving the hypervisor. Reports show this reason when a job skips the hypervisor',
+    ),
   }),
   result: NamedClaim,
   run: ({ until, ...input }, context) =>

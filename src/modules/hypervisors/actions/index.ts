@@ -74,7 +74,7 @@ const actions: ActionList = {
     {
       parent: REBOOT,
       usage: 'accept <hypervisor>',
-      summary: 'accept a difference that made a post-reboot check fail',
+      summary: 'accept a change that made a post-reboot check fail',
       load: async () => (await import('./reboot-requests.ts')).ACCEPT_DIFFERENCES,
     },
   ],
@@ -82,7 +82,7 @@ const actions: ActionList = {
     {
       parent: ORPHAN,
       usage: 'return <hypervisor>',
-      summary: 'check an orphaned hypervisor and return it to service',
+      summary: 'check and enable a hypervisor that a lost run left disabled',
       load: async () => (await import('./orphans.ts')).RETURN_ORPHAN,
     },
   ],

@@ -138,7 +138,7 @@ const UndrainBody = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      'Accept all changes to devices, CPUs, memory, systemd units and clock synchronisation. libvirt and KVM must still work',
+      "Accept all changes that the checks find in the hypervisor's devices, CPUs, memory, systemd units and clock synchronisation. libvirt and KVM must still work",
     ),
   why: OptionalWhy,
 });

@@ -29,7 +29,9 @@ export const REQUEST_REBOOT = defineAction({
     firmware: z
       .boolean()
       .optional()
-      .describe('The reboot installs firmware, so never reset the hypervisor automatically'),
+      .describe(
+        'Indicates that the reboot installs firmware, so that Nightshift never resets the hypervisor automatically',
+      ),
   }),
   result: NamedRequest,
   async run({ hypervisor, reason, firmware = false }, { control, by, now }) {
@@ -103,7 +105,7 @@ export const ACCEPT_DIFFERENCES = defineAction({
       .array(z.string().min(1).max(1000))
       .min(1)
       .describe(
-        'Name of the difference, as shown by the failed check, such as unit:smartd.service. Use * as a wildcard',
+        'The name of the change to accept, as shown by the failed post-reboot check, such as unit:smartd.service. Use * as a wildcard',
       ),
     why: OptionalWhy,
   }),

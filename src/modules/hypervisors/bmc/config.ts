@@ -24,12 +24,14 @@ export function bmcSchema(site: ResolveContext) {
         .optional()
         .describe('URL of a standalone Ironic without Keystone. Set either url or cloud'),
       cloud: Word.optional().describe('Name of the cloud in clouds.yaml that runs Ironic'),
-      file: file(site).optional().describe('Path of the clouds.yaml file that contains this cloud'),
+      file: file(site)
+        .optional()
+        .describe('Path of the clouds.yaml file that describes the cloud that runs Ironic'),
     })
     .superRefine((given, ctx) => exactlyOne(given, ['cloud', 'url'], ctx));
   const entry = z.strictObject({
     hypervisors: Word.default('*').describe(
-      'Full or short hostname of the hypervisors that this entry applies to. Use * as a wildcard',
+      'Full or short hostname of the hypervisors that these BMC settings apply to. Use * as a wildcard',
     ),
     redfish: template(webFault)
       .optional()
@@ -46,7 +48,9 @@ export function bmcSchema(site: ResolveContext) {
     password: secret(site).optional().describe('Password for the BMC or the standalone Ironic'),
     ca: file(site)
       .optional()
-      .describe('File with additional CA certificates for verifying the TLS certificate'),
+      .describe(
+        'A file with additional CA certificates for verifying the TLS certificate of the BMC or of Ironic',
+      ),
     fingerprints: z
       .array(Fingerprint)
       .min(1)
@@ -63,7 +67,9 @@ export function bmcSchema(site: ResolveContext) {
     checkUuid: z
       .boolean()
       .default(true)
-      .describe('Refuse the reset if the BMC reports a UUID other than the UUID of the hypervisor'),
+      .describe(
+        'Refuse to reset a hypervisor if its BMC reports a different machine UUID than the hypervisor does',
+      ),
   });
   return z.array(
     entry.superRefine((given, ctx) => {

@@ -44,9 +44,9 @@ export const HypervisorStatusSchema = z
   .object({
     name: z.string(),
     state: z.enum(HYPERVISOR_STATES),
-    label: z.enum(HYPERVISOR_LABELS).describe('The state that is shown to people'),
+    label: z.enum(HYPERVISOR_LABELS).describe('The state of the hypervisor as it is displayed to operators'),
     why: z.string(),
-    run: z.string().optional().describe('The run that the state comes from'),
+    run: z.string().optional().describe('The run that recorded this state of the hypervisor'),
     zone: z.string().optional(),
     aggregates: Strings,
     roles: z
@@ -56,10 +56,15 @@ export const HypervisorStatusSchema = z
     servers: z
       .int()
       .optional()
-      .describe('The number of servers at `seenAt`. Absent if the hypervisor has been drained since then'),
-    kernel: z.string().optional().describe('The running kernel. Absent if it is unknown'),
+      .describe(
+        'The number of servers on the hypervisor when a job last read it (`seenAt`). Absent if the hypervisor has been drained since then',
+      ),
+    kernel: z
+      .string()
+      .optional()
+      .describe('The kernel version that the hypervisor is running. Absent if it is unknown'),
     bootedAt: Timestamp.optional(),
-    seenAt: Timestamp.describe('When a job last read the hypervisor from the cloud'),
+    seenAt: Timestamp.describe('When a job last read the state of the hypervisor from the cloud'),
   })
   .meta({ id: 'Hypervisor' });
 export type HypervisorStatus = RecordOf<typeof HypervisorStatusSchema>;

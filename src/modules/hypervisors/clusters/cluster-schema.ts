@@ -14,7 +14,7 @@ export const ClusterSchema = z.strictObject({
     .array(NonEmpty)
     .min(1)
     .describe(
-      'systemd units that must be active. A unit is restarted if it is still running code that has been updated',
+      'The systemd units that must be active on each cluster member. A unit is restarted if it is still running the old version of updated software',
     ),
   kind: z
     .enum(KIND_NAMES)
@@ -23,17 +23,19 @@ export const ClusterSchema = z.strictObject({
       'Type of cluster. If set, Nightshift also checks the health status that the cluster software reports',
     ),
   client: NonEmpty.optional().describe(
-    'Shell command that runs the client of the cluster software on a member, such as docker exec mariadb mysql',
+    'Shell command that starts the command-line client of the cluster software on a cluster member, such as docker exec mariadb mysql',
   ),
   check: NonEmpty.optional().describe(
-    'Shell command that runs on a member and exits with 0 if the member is healthy',
+    'Shell command that runs on a cluster member and exits with 0 if the member is healthy',
   ),
   leads: NonEmpty.optional().describe(
-    'Shell command that runs on a member and exits with 0 if the member is the leader. The leader is updated last',
+    'Shell command that runs on a cluster member and exits with 0 if the member is the leader. The leader is updated last',
   ),
   keep: z
     .int()
     .nonnegative()
     .optional()
-    .describe('Number of members that must stay healthy. The default is more than half'),
+    .describe(
+      'Number of cluster members that must stay healthy. The default is more than half of the members',
+    ),
 });

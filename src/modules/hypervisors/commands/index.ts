@@ -15,12 +15,12 @@ const commands: CommandList = {
     {
       parent: {
         name: 'shadow',
-        summary: 'compare the plans of an unarmed campaign with actual reboots',
+        summary: 'compare reboots planned in dry runs with actual reboots',
         description:
-          'Compares the reboots that an unarmed campaign planned with the reboots that operators performed.',
+          'Compares the reboots that a campaign planned in dry runs with the reboots that operators performed.',
       },
       usage: 'report',
-      summary: 'compare the plans of an unarmed campaign with actual reboots',
+      summary: 'compare reboots planned in dry runs with actual reboots',
       load: async () => (await import('./report-commands.ts')).defineShadowReport,
     },
   ],

@@ -19,7 +19,7 @@ export function defineShadowReport(command: Command): void {
     command,
     'shadow-report',
     'Compares the reboots that an unarmed campaign planned with the reboots that operators performed.',
-  ).option('--since <date>', 'compare only nights on or after this date, such as 2026-11-24');
+  ).option('--since <date>', 'compare planned and actual reboots only from this date, such as 2026-11-24');
 }
 
 function defineReport(command: Command, job: string, description: string): Command {

@@ -9,42 +9,53 @@ export const ParallelSchema = z.strictObject({
   hypervisors: Limit.default(1).describe(
     'How many hypervisors a campaign drains and reboots at the same time',
   ),
-  perZone: Limit.default(1).describe('How many of those hypervisors may be in the same availability zone'),
-  perRack: Limit.default(1).describe(
-    'How many of those hypervisors may be in the same rack (see rackPrefixes)',
+  perZone: Limit.default(1).describe(
+    'How many hypervisors in the same availability zone may be drained and rebooted at the same time',
   ),
-  zones: Limit.optional().describe('How many availability zones may be affected at the same time'),
+  perRack: Limit.default(1).describe(
+    'How many hypervisors in the same rack may be drained and rebooted at the same time. The option rackPrefixes defines the racks',
+  ),
+  zones: Limit.optional().describe(
+    'In how many availability zones hypervisors may be drained and rebooted at the same time',
+  ),
   servers: Limit.default(1).describe(
-    'How many servers leave one hypervisor at the same time. Nova queues migrations beyond its max_concurrent_live_migrations',
+    'How many servers are migrated off one hypervisor at the same time. Nova queues any migrations that exceed its max_concurrent_live_migrations setting',
   ),
   moveOnce: z
     .boolean()
     .optional()
     .describe(
-      'Start an additional drain only if all its servers fit on hypervisors that need no reboot. This is slower at first, but few servers move twice',
+      'Drain an additional hypervisor in parallel only if all its servers fit on hypervisors that need no reboot. This is slower at first, but few servers have to move twice',
     ),
   migrations: Limit.optional().describe('How many migrations may run at the same time in the whole cloud'),
-  perTarget: Limit.optional().describe('How many migrations may run to one hypervisor at the same time'),
+  perTarget: Limit.optional().describe('How many servers may be migrated to one hypervisor at the same time'),
   links: z
     .array(
       z.strictObject({
-        prefix: z.string().min(1).describe('The beginning of the names of the aggregates or traits'),
-        migrations: Limit.describe('How many migrations each of these uplinks carries at the same time'),
+        prefix: z
+          .string()
+          .min(1)
+          .describe('The name prefix of the aggregates or traits whose hypervisors share a network uplink'),
+        migrations: Limit.describe('How many migrations may use each network uplink at the same time'),
       }),
     )
     .default([])
     .describe(
-      'Limits for network uplinks. Each aggregate or trait with the given prefix has an uplink that carries the given number of migrations at the same time',
+      'Limits on simultaneous migrations over network uplinks. The hypervisors of each aggregate or trait with the given name prefix are treated as sharing one uplink',
     ),
 });
 export type ParallelLimits = z.output<typeof ParallelSchema>;
 
 /** What a drain that runs beside others may do. It does nothing else. */
 export const AssignmentSchema = z.strictObject({
-  moves: z.record(z.string(), z.string()).describe('The target hypervisor for each server id'),
+  moves: z
+    .record(z.string(), z.string())
+    .describe('Maps the ID of each server to the hypervisor that it will be migrated to'),
   stops: z.array(z.string()).describe('The ids of the servers that are shut down instead of migrated'),
-  atOnce: z.int().nonnegative().describe('The number of simultaneous migrations'),
-  links: z.array(z.string()).describe('The network links on which these migrations are reserved'),
+  atOnce: z.int().nonnegative().describe('The number of migrations that this drain may run at the same time'),
+  links: z
+    .array(z.string())
+    .describe('The network uplinks on which capacity is reserved for the migrations of this drain'),
 });
 export type Assignment = RecordOf<typeof AssignmentSchema>;
 

@@ -10,25 +10,30 @@ export const ForecastSchema = z
   .object({
     at: Timestamp,
     run: z.string().describe('The run that made the forecast'),
-    remaining: z.int().describe('The number of hypervisors that need a reboot or could not be checked'),
+    remaining: z.int().describe('The number of hypervisors that still need a reboot or could not be checked'),
     blocked: z
       .int()
       .describe(
-        'How many of the remaining hypervisors will not be rebooted unless somebody acts. This includes failed, disabled and skipped hypervisors',
+        'How many hypervisors still need a reboot but will not get one unless an operator intervenes. This includes failed, disabled and skipped hypervisors',
       ),
     finishAt: Timestamp.nullable().describe(
-      'When the other remaining hypervisors should be done. Null if there are none',
+      'When the reboots of all hypervisors that are not blocked are expected to finish. Null if there are no such hypervisors',
     ),
     latestFinishAt: Timestamp.optional().describe(
-      'When they should be done if drains are slow or fail. Absent until a reboot has been measured',
+      'When the reboots are expected to finish if drains are slow or fail. Absent until the duration of a reboot has been measured',
     ),
-    daysLeft: z.number().nullable().describe('The number of days from `at` to `finishAt`'),
+    daysLeft: z
+      .number()
+      .nullable()
+      .describe(
+        'The number of days from the time of the forecast (`at`) until the reboots are expected to finish (`finishAt`)',
+      ),
     deadline: Timestamp.nullable(),
     onTime: z
       .boolean()
       .nullable()
       .describe(
-        'Whether the deadline should be met. False while `blocked` is above 0, and null without a deadline',
+        'Whether the reboots are expected to finish by the deadline. False while any hypervisor is blocked, and null if no deadline is set',
       ),
     headline: z.string(),
     lines: Strings,

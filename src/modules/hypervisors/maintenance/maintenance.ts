@@ -16,13 +16,13 @@ export const MaintenanceSchema = z.object({
   reason: z.string(),
   state: z.enum(['draining', 'running commands', 'empty', 'checking', 'needs you']),
   until: Timestamp.nullable().describe(
-    'When the maintenance ends. Null if it ends when its commands finish or when an operator ends it',
+    'When the maintenance of the hypervisor ends. Null if it lasts until its commands finish or an operator ends it',
   ),
   problem: z.string().nullable().describe('Why the maintenance needs attention from an operator'),
   staying: z
     .array(z.string())
     .optional()
-    .describe('Servers that are not running and have stayed on the hypervisor'),
+    .describe('Servers that are not running and were left on the hypervisor during its maintenance'),
 });
 export type Maintenance = RecordOf<typeof MaintenanceSchema>;
 

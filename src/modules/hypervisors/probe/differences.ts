@@ -23,7 +23,11 @@ export interface Comparison {
 export const ACCEPTED_DIFFERENCES = 'accepted-differences';
 
 export const AcceptanceSchema = z.object({
-  differences: z.array(z.string()).describe('Names of the accepted differences. * is a wildcard'),
+  differences: z
+    .array(z.string())
+    .describe(
+      'Names of the changes that an operator has accepted after the reboot, such as a missing device. * is a wildcard',
+    ),
   by: z.string(),
   since: Timestamp,
 });

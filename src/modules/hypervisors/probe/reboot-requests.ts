@@ -15,7 +15,7 @@ export const RebootRequestSchema = z.object({
   since: Timestamp,
   firmware: z
     .boolean()
-    .describe('The reboot installs firmware, so the hypervisor is not reset automatically'),
+    .describe('Whether the reboot installs firmware. If it does, the hypervisor is not reset automatically'),
 });
 export type RebootRequest = RecordOf<typeof RebootRequestSchema>;
 

@@ -36,14 +36,14 @@ export const RoleSettingsSchema = z.strictObject({
     .array(z.enum(ROLE_NAMES))
     .default([])
     .describe(
-      'Roles that Nightshift neither checks nor prepares, because they can go down safely or your own commands handle them',
+      'Additional roles of hypervisors, such as Ceph storage, that Nightshift neither checks nor prepares for a reboot. List a role if it can safely go down or if your own commands handle it',
     ),
   recoverWithinMinutes: z
     .number()
     .positive()
     .default(60)
     .describe(
-      'How long a role may take to recover after a reboot, in minutes. After that, the hypervisor stays disabled',
+      'How many minutes the additional roles of a hypervisor, such as Ceph storage, may take to recover after a reboot. If they take longer, the hypervisor stays disabled',
     ),
   ceph: z
     .strictObject({
@@ -73,7 +73,7 @@ export const RoleSettingsSchema = z.strictObject({
         ),
     })
     .prefault({})
-    .describe('How to handle Neutron routers'),
+    .describe('How to handle Neutron routers that run on a hypervisor that is about to be rebooted'),
   masakari: z
     .strictObject({
       monitorSeconds: z

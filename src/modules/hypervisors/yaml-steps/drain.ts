@@ -31,7 +31,7 @@ const Step = z.strictObject({
   drain: MaintenanceOptions.omit({ hypervisor: true, commands: true })
     .extend({
       until: Until.optional().describe(
-        'When to enable the hypervisor again, as a time or a duration. By default, it is enabled after the commands',
+        "When to enable the hypervisor again, as a time or a duration. By default, it is enabled when the step's commands have finished",
       ),
       whileEmpty: z.array(WhileEmpty).default([]).describe('Commands to run while the hypervisor is empty'),
     })

@@ -16,14 +16,20 @@ import type { OsismSettings } from './run-osism-command.ts';
 export const customerSettings = {
   customers: z
     .strictObject({
-      to: z.array(z.email()).default([]).describe('Email addresses to notify, such as a mailing list'),
-      owners: z.boolean().default(false).describe('Also notify the owner of every server'),
+      to: z
+        .array(z.email())
+        .default([])
+        .describe('Email addresses of the customers to notify about the maintenance, such as a mailing list'),
+      owners: z
+        .boolean()
+        .default(false)
+        .describe('Also notify the owner of every server in the cloud about the maintenance'),
       message: z
         .string()
         .min(1)
         .optional()
         .describe(
-          'A closing paragraph for the announcement and the completion mail, such as whom to contact',
+          'A closing paragraph for the mails that tell customers about the start and end of the work. For example, it can say whom to contact',
         ),
     })
     .refine(({ to, owners }) => owners || to.length > 0, 'must have addresses in `to`, or `owners: true`')
@@ -35,7 +41,7 @@ export const customerSettings = {
     .number()
     .nonnegative()
     .default(24)
-    .describe('How many hours to wait between notifying customers and running the first command'),
+    .describe('How many hours to wait between notifying customers and running the first OSISM command'),
 };
 
 type Ctx = Context<OsismSettings & z.output<z.ZodObject<typeof customerSettings>>>;

@@ -20,13 +20,13 @@ export const osismSettings = {
     .positive()
     .default(60)
     .describe(
-      'How many minutes a command is expected to take. A command starts only if it can finish within the maintenance window',
+      'How many minutes an OSISM command is expected to take. A command starts only if it can finish within the maintenance window',
     ),
   commandWithinHours: z
     .number()
     .positive()
     .default(12)
-    .describe('How many hours a command may take before an operator is asked to check its result'),
+    .describe('How many hours an OSISM command may take before an operator is asked to check its result'),
   pollSeconds: z
     .number()
     .positive()

@@ -37,7 +37,9 @@ export const CLEAR_ADDRESS = defineAction({
   id: 'clearAddress',
   route: ['POST', '/addresses/:address/clear', 'Resume mail to an address; past bounces are ignored'],
   params: z.object({ address: z.string().min(1) }),
-  body: z.strictObject({ why: Why.describe('What was wrong and how it was fixed') }),
+  body: z.strictObject({
+    why: Why.describe('Why mail to the address could not be delivered, and how that was fixed'),
+  }),
   result: AddressSchema,
   run: (input, { control, by, now }) => clearAddress(control, { ...input, by }, now),
   description:

@@ -43,14 +43,15 @@ const ExemptionSchema = z
   })
   .meta({
     id: 'Exemption',
-    description: 'An exemption from patch notices. It applies to findings that match all of its IDs',
+    description:
+      'An exemption from patch notices. It applies to findings that match every server, project, image and CVE that it names',
   });
 type ShownExemption = RecordOf<typeof ExemptionSchema>;
 
 const ExemptionBody = z
   .strictObject({
     server: Id.optional().describe(
-      'Server ID. If you combine server, project, image and cve, all of them must match',
+      'The ID of the server to exempt. If you combine server, project, image and cve, a finding must match all of them',
     ),
     project: Id.optional(),
     image: Id.optional(),
@@ -58,7 +59,14 @@ const ExemptionBody = z
       'A CVE, or another finding ID such as security-updates, reboot-required or not-reporting',
     ),
     until: timeField('When the exemption ends'),
-    reason: z.string().trim().min(1).max(1000).describe('Shown to operators, and to owners in their notices'),
+    reason: z
+      .string()
+      .trim()
+      .min(1)
+      .max(1000)
+      .describe(
+        'The reason for the exemption. It is shown to operators, and to server owners in their patch notices',
+      ),
   })
   .refine(
     ({ server, project, image, cve }) => [server, project, image, cve].some((each) => each !== undefined),
@@ -113,7 +121,7 @@ export const UNEXEMPT = defineAction({
   result: ExemptionSchema,
   run: (input, { control, by, now }) => unexempt(control, { ...input, by }, now),
   description:
-    'Ends an exemption now, regardless of who created it. The time that was already exempt does not count against the owner.',
+    "Ends an exemption now, regardless of who created it. The time during which the exemption applied does not count towards the owner's deadline.",
   async resolve(words, { why }, { control }) {
     // Either as it was given to `exempt`, or the key that `exemptions` lists.
     const subject = exemptSubjectFrom(words, await nameable(control));

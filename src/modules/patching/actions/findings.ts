@@ -40,13 +40,17 @@ import { readNoticeLog } from './read-notice-log.ts';
 
 const FindingSchema = z
   .object({
-    id: z.string().describe('A CVE, an advisory ID, security-updates, reboot-required or not-reporting'),
+    id: z
+      .string()
+      .describe(
+        'The ID of the finding: a CVE, an advisory ID, security-updates, reboot-required or not-reporting',
+      ),
     kind: z.enum(['advisory', 'updates', 'reboot', 'silence']),
     state: z.enum(FINDING_STATES),
     since: Timestamp,
     due: Timestamp,
     exemptUntil: Timestamp.optional(),
-    rule: z.string().describe('The policy rule that set the due date'),
+    rule: z.string().describe('The rule of the patch policy that set the due date of the finding'),
     exploited: z.boolean().describe('Whether the vulnerability is known to be exploited'),
     exposure: z.enum(['exposed', 'internal', 'unknown']),
     exposureDetail: z.string().optional().describe('The open ports of the server, or why they are unknown'),
@@ -59,14 +63,14 @@ const FindingSchema = z
 export type ListedFinding = RecordOf<typeof FindingSchema>;
 
 const FindingList = z.object({
-  total: z.int().describe('Total number of matches across all pages'),
+  total: z.int().describe('The total number of matching findings across all pages'),
   findings: z.array(FindingSchema),
 });
 const FindingQuery = z.strictObject({
   project: ProjectFilter,
-  owner: Filter.describe('Only servers of the owner with this mail address'),
+  owner: Filter.describe('Show only findings on servers of the owner with this mail address'),
   search: Filter.describe('Text to search for in servers, projects, owners and CVEs'),
-  state: z.enum(FINDING_STATES).optional().describe('Only findings in this state'),
+  state: z.enum(FINDING_STATES).optional().describe('Show only findings in this state'),
   ...PAGE_FIELDS,
 });
 

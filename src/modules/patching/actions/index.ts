@@ -9,7 +9,7 @@ const ADDRESS = {
 
 const REPLY = {
   name: 'reply',
-  summary: "accept or decline an owner's reply",
+  summary: "accept or decline a server owner's reply",
   description:
     'Accepts or declines a reply from `nightshift replies`. The next run of patch-compliance notifies the owner.',
 };
@@ -70,7 +70,7 @@ const actions: ActionList = {
     {
       parent: REPLY,
       usage: 'decline <id>',
-      summary: 'decline a reply',
+      summary: "decline a server owner's reply",
       load: async () => (await import('./replies.ts')).DECLINE_REPLY,
     },
     {

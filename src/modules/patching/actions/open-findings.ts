@@ -28,7 +28,7 @@ interface OpenFindings {
 }
 type InProject = Pick<RecordedServer, 'projectId' | 'projectName'>;
 
-export const ProjectFilter = Filter.describe('Only this project, by name or id');
+export const ProjectFilter = Filter.describe('Show only the project with this name or ID');
 
 export async function readOpenFindings({ control, config, now }: FindingsContext): Promise<OpenFindings> {
   const [cases, recorded, owners, exemptionRows] = await Promise.all([

@@ -23,19 +23,19 @@ const OwnerSchema = z
     email: z.string(),
     name: z.string().optional(),
     projects: Strings,
-    servers: z.int().describe('Number of servers with findings'),
+    servers: z.int().describe("The number of this owner's servers that have patch findings"),
     overdue: z.int(),
     open: z.int().describe('Number of findings that are neither overdue nor exempt'),
     exempt: z.int(),
     firstDue: Timestamp,
     lastNotified: Timestamp.optional(),
-    held: z.string().optional().describe('Why a notice that is due was not sent'),
+    held: z.string().optional().describe('Why the owner has not been sent a patch notice that is due'),
   })
   .meta({ id: 'Owner' });
 type ListedOwner = RecordOf<typeof OwnerSchema>;
 
 const OwnerList = z.object({
-  total: z.int().describe('Total number of matches across all pages'),
+  total: z.int().describe('The total number of matching owners across all pages'),
   owners: z.array(OwnerSchema),
   unowned: z.int().describe('Number of servers that have findings but no known owner'),
 });

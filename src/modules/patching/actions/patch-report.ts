@@ -16,7 +16,7 @@ export const PATCH_REPORT = defineAction({
   id: 'patchReport',
   route: ['GET', '/patch-report', 'Report time to patch, overdue findings and exemptions for a period'],
   query: PatchReportQuery.extend({
-    csv: z.enum(REPORT_TABLES).optional().describe('Print all rows of one table as CSV'),
+    csv: z.enum(REPORT_TABLES).optional().describe('Print all rows of this table of the patch report as CSV'),
   }),
   // The API has a route of its own for CSV.
   request: PatchReportQuery,

@@ -17,7 +17,7 @@ const PersonSchema = z
     address: z.string(),
     tables: z
       .record(z.string(), z.record(z.string(), AnyJson))
-      .describe('The records, by table name and key'),
+      .describe('The stored records that contain the mail address, by table name and key'),
   })
   .meta({ id: 'Person', description: 'Every stored record that contains a mail address' });
 type Person = RecordOf<typeof PersonSchema>;
@@ -43,13 +43,13 @@ export const ERASE_PERSON = defineAction({
   id: 'erasePerson',
   route: ['POST', '/people/:address/erase', 'Erase a person from all tables, and return the deleted data'],
   params,
-  body: z.strictObject({ why: Why.describe('Recorded in the audit log') }),
+  body: z.strictObject({
+    why: Why.describe('The reason for erasing the data. It is recorded in the audit log'),
+  }),
   result: PersonSchema,
   run: ({ address, why }, { control, by }) => erasePerson(control, address, { by, why }),
   description:
-    'Deletes all records about the address, and removes the address from other records. Runs, logs, audit entries and mails that ' +
-    'contain it are deleted when their retention ends. If the person still owns servers in the cloud, new records ' +
-    'will be created.',
+    'Deletes all records about a mail address, and removes the address from other records. Runs, logs, audit entries and mails that contain it are deleted when their retention period ends. If the person still owns servers in the cloud, new records will be created.',
   print(person) {
     const count = rowsOf(person).length;
     return [

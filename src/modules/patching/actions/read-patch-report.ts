@@ -33,7 +33,7 @@ export const PatchReportSchema = z
     from: Timestamp,
     to: Timestamp,
     recordedSince: Timestamp.nullable().describe(
-      'When the records begin. Findings that were closed earlier are missing. Null before the first poll',
+      'The time from which the history of findings is kept. Findings that were closed before this time are not included in the report. Null until a patch feed has been read for the first time',
     ),
     total: PatchStatisticsSchema,
     projects: z
@@ -49,17 +49,17 @@ export const PatchReportSchema = z
           due: Timestamp,
           daysOverdue: z.number(),
           closedAt: Timestamp.optional().describe(
-            'Set if the finding was closed after the end of the period',
+            'When the finding was closed. Only set if it was closed after the end of the reporting period',
           ),
         }),
       )
-      .describe('Findings that were overdue at the end of the period, earliest due date first'),
+      .describe('Findings that were overdue at the end of the reporting period, earliest due date first'),
     exemptions: z
       .array(
         z.object({
           subject: z.string(),
           project: Named.optional().describe(
-            'Absent unless the exemption is limited to a project that has findings',
+            'The project that the exemption applies to. Absent unless the exemption is limited to a project that has findings',
           ),
           until: Timestamp,
           ended: z.boolean(),
@@ -67,7 +67,7 @@ export const PatchReportSchema = z
           reason: z.string(),
         }),
       )
-      .describe('Exemptions that were in force at any time during the period, sorted by end date'),
+      .describe('Exemptions that were in force at any time during the reporting period, sorted by end date'),
   })
   .meta({ id: 'PatchReport' });
 export type PatchReport = RecordOf<typeof PatchReportSchema>;

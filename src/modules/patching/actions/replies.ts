@@ -23,7 +23,7 @@ const ReplySchema = z
   .object({
     id: z.string(),
     at: Timestamp,
-    from: z.string().describe('The address that the link was sent to'),
+    from: z.string().describe('The mail address to which the reply link was sent'),
     askedAt: Timestamp,
     topic: z.enum(['patch', 'reboot']),
     server: z.object({
@@ -35,19 +35,25 @@ const ReplySchema = z
     }),
     answer: z.enum(ANSWERS),
     time: Timestamp.optional().describe(
-      'For more-time, the requested deadline. For may-stop, the earliest time at which the server may be stopped',
+      'The time that the owner chose. For a `more-time` reply, it is the requested deadline. For a `may-stop` reply, it is the earliest time at which the server may be stopped',
     ),
     comment: z.string(),
-    summary: z.string().describe('The answer as a sentence'),
+    summary: z.string().describe("The server owner's reply, written as a sentence"),
     needsDecision: z.boolean(),
     group: z
       .object({
-        id: z.string().describe('Use this ID to accept or decline all replies in the group'),
+        id: z
+          .string()
+          .describe(
+            "The ID with which you can accept or decline the owner's replies for all of these servers at once",
+          ),
         servers: z.int(),
         names: z.string(),
       })
       .optional()
-      .describe('Set if the same answer was given for several servers at once'),
+      .describe(
+        'The group of replies that this reply belongs to. Only set if the owner gave the same answer for several servers at once',
+      ),
     decision: z
       .object({ verdict: z.enum(['accepted', 'declined']), by: z.string(), why: z.string(), at: Timestamp })
       .optional(),
@@ -88,7 +94,15 @@ export const ACCEPT_REPLY = defineAction({
   id: 'acceptReply',
   route: ['POST', '/replies/:id/accept', 'Accept a request for more time, or an offer to stop a server'],
   params,
-  body: z.strictObject({ why: z.string().max(1000).optional().describe('Shown to the owner') }).prefault({}),
+  body: z
+    .strictObject({
+      why: z
+        .string()
+        .max(1000)
+        .optional()
+        .describe('The reason for your decision, which is shown to the server owner'),
+    })
+    .prefault({}),
   result: ReplySchema,
   async run({ id, why = '' }, context) {
     const replies = await findReplies(id, context);
@@ -99,7 +113,7 @@ export const ACCEPT_REPLY = defineAction({
     return decide(replies, { verdict: 'accepted', why }, context);
   },
   description:
-    'Accepting "more time" exempts the findings in the notice until the requested date. Accepting "you may stop it" only records that you will stop the server yourself. Nightshift never stops a server because of missing patches.',
+    'Accepts a reply from a server owner. Accepting "more time" exempts the findings in the notice until the requested date. Accepting "you may stop it" only records that you will stop the server yourself. Nightshift never stops a server because of missing patches.',
   print({ answer, server, time = '', group }, { zone }) {
     const when = formatInstant(new Date(time), zone);
     if (group !== undefined) {
@@ -122,7 +136,9 @@ export const DECLINE_REPLY = defineAction({
   id: 'declineReply',
   route: ['POST', '/replies/:id/decline', 'Decline a reply, so that the owner receives notices again'],
   params,
-  body: z.strictObject({ why: Why.describe('Shown to the owner') }),
+  body: z.strictObject({
+    why: Why.describe('The reason for your decision, which is shown to the server owner'),
+  }),
   result: ReplySchema,
   async run({ id, why }, context) {
     const replies = await findReplies(id, context);

@@ -20,7 +20,7 @@ export function definePreviewFeed(command: Command): void {
     .description(
       'Reads a scanner export, or a folder of exports, in the same way as a feed of type `drop`. Shows the detected layout, which hosts match a server, the severity of the findings, and what was ignored. This command stores nothing and sends no mail.',
     )
-    .option('--feed <name>', 'use the settings of this feed, such as its layout and time zone')
+    .option('--feed <name>', 'use the settings of this patch feed, such as its layout and time zone')
     .action(async (file: string, { feed }: { readonly feed?: string }, self: Command) => {
       const common = self.optsWithGlobals<GlobalOptions>();
       const preview = await readPreview(file, feed, await checkConfig(common.config));

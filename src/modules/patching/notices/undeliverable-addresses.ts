@@ -14,13 +14,13 @@ export const DeliveryProblemSchema = z.object({
    */
   state: z
     .enum(['bounced', 'complained', 'doubtful', 'clear'])
-    .describe('Only addresses in the state `bounced` are blocked'),
+    .describe('The delivery state of the mail address. Mail is blocked only in the state `bounced`'),
   /** Problems from before an address was cleared are ignored. */
   since: Timestamp,
   why: z.string(),
   source: z.enum(['refusal', 'bounce', 'complaint', 'person']),
-  mail: z.string().optional().describe('Message-ID of the mail that caused the problem'),
-  by: z.string().optional().describe('Who cleared the address'),
+  mail: z.string().optional().describe('The Message-ID of the mail that caused the delivery problem'),
+  by: z.string().optional().describe('The user who allowed mail to be sent to this address again'),
 });
 export type DeliveryProblem = RecordOf<typeof DeliveryProblemSchema>;
 

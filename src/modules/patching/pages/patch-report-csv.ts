@@ -15,7 +15,10 @@ export function addPatchReportCsvRoute(app: App, { engine, config, ask }: Server
     summary: 'Download one table of the patch report as CSV',
     querystring: CsvQuery,
     response: {
-      200: { description: 'UTF-8 with a byte order mark', content: { 'text/csv': { schema: z.string() } } },
+      200: {
+        description: 'The table as a CSV file, in UTF-8 with a byte order mark',
+        content: { 'text/csv': { schema: z.string() } },
+      },
       ...ERROR_RESPONSES,
     },
   };

@@ -16,7 +16,8 @@ function addNextNoticeRoute(app: App, { config, engine, ask }: ServerContext): v
     url: '/api/v1/people/:address/next-notice',
     schema: {
       operationId: 'previewNotice',
-      summary: 'Preview the next patch notice of an owner if nothing changes; sends nothing',
+      summary:
+        'Preview the next patch notice that a server owner will get if nothing changes, without sending it',
       params: z.object({ address: z.string().min(3).max(260) }),
       response: PAGE_RESPONSES,
     },

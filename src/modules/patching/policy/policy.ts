@@ -35,12 +35,12 @@ const TimeOfDay = form(timeFault);
 
 const EscalationSchema = z.strictObject({
   at: form(offsetFault).describe(
-    'When this step happens: `first` for the first notice, or an offset from the due date such as -2d, +0d or +3wd (working days)',
+    'When this escalation step happens: `first` for the first notice, or an offset from the due date such as -2d, +0d or +3wd (working days)',
   ),
   to: z
     .array(z.enum(['owner', 'projectContacts', 'operators']))
     .min(1)
-    .describe('Who is notified at this step'),
+    .describe('Who is notified about an unpatched server at this escalation step'),
   propose: z
     .array(z.enum(['lock', 'shelve', 'networkOff', 'reboot']))
     .min(1)
@@ -61,7 +61,7 @@ const DEFAULT_ESCALATION: readonly z.input<typeof EscalationSchema>[] = [
 export const PolicySchema = z.strictObject({
   timezone: form(zoneFault)
     .optional()
-    .describe('Time zone for all dates and times in the policy. Default: the top-level `timezone`'),
+    .describe('Time zone for all dates and times in the patch policy. Default: the top-level `timezone`'),
   workday: z
     .strictObject({
       from: TimeOfDay.default('09:00').describe('Start of the working hours (HH:MM)'),
@@ -69,19 +69,21 @@ export const PolicySchema = z.strictObject({
     })
     .superRefine((workday, ctx) => addFault(ctx, workdayFault(workday)))
     .prefault({})
-    .describe('Working hours. Deadlines that are given in days fall at the end of the working hours'),
+    .describe(
+      'Your working hours. A patch deadline that is given in days expires at the end of the working hours on its last day',
+    ),
   workingDays: Weekdays.default([...WORKWEEK]).describe('Days of the week that count as working days'),
   holidays: z
     .array(form(daysFault))
     .default([])
     .describe('Dates or date ranges that are not working days, such as 2026-12-25 or 2026-12-24..2027-01-02'),
   clockStart: ClockStart.default('firstSeen').describe(
-    'When the grace period starts. `firstSeen`: when a poll first shows the finding. `advisory`: when the advisory was published or tagged, if the feed has that date, but never before the server was created',
+    'When the time allowed for patching starts. With `firstSeen`, it starts when the patch feed first reports the finding. With `advisory`, it starts when the advisory was published or tagged, if the feed has that date, but never before the server was created',
   ),
   preset: z
     .enum(PRESET_NAMES)
     .optional()
-    .describe('A built-in set of rules. Your own `rules` are checked first'),
+    .describe('A built-in set of rules for patch deadlines. Your own `rules` are checked first'),
   rules: z
     .array(RuleSchema)
     .min(1)
@@ -94,10 +96,10 @@ export const PolicySchema = z.strictObject({
     .default([])
     .describe('CVEs to treat as known to be exploited, in addition to the catalog in `vulnerabilities.kev`'),
   exposure: ExposureSchema.prefault({}).describe(
-    'Describes the network outside the cloud, to determine which servers the Internet can reach',
+    'Describes the network outside the cloud, so that Nightshift can determine which servers are reachable from the Internet',
   ),
   minServerAge: Span.default('7d').describe(
-    'Servers younger than this, such as 12h or 7d, are not evaluated',
+    'The patch policy does not apply to servers that are younger than this, such as 12h or 7d',
   ),
   escalation: z
     .array(EscalationSchema)
@@ -107,34 +109,36 @@ export const PolicySchema = z.strictObject({
   digest: z
     .strictObject({
       at: TimeOfDay.default('09:00').describe(
-        'Earliest time of day at which digests are sent (HH:MM). Schedule the job at or after this time',
+        'Earliest time of day at which server owners are sent their digest of patch findings (HH:MM). Schedule the job at or after this time',
       ),
-      days: Weekdays.default([...WORKWEEK]).describe('Days of the week on which digests are sent'),
+      days: Weekdays.default([...WORKWEEK]).describe(
+        'Days of the week on which server owners are sent their digest of patch findings',
+      ),
       criticalImmediately: z
         .boolean()
         .default(true)
         .describe(
-          'Send notices for rules with `critical: true` in the next run, without waiting for the digest',
+          'Send patch notices for rules with `critical: true` in the next run, without waiting for the daily digest',
         ),
     })
     .prefault({})
     .describe('When owners receive their daily digest, a single notice about all of their servers'),
   quietHours: z
     .strictObject({
-      from: TimeOfDay.describe('Start of the quiet hours (HH:MM)'),
-      to: TimeOfDay.describe('End of the quiet hours (HH:MM)'),
+      from: TimeOfDay.describe('Start of the quiet hours, during which no patch notices are sent (HH:MM)'),
+      to: TimeOfDay.describe('End of the quiet hours, during which no patch notices are sent (HH:MM)'),
       exceptCritical: z
         .boolean()
         .default(false)
         .describe('Send notices for rules with `critical: true` even during quiet hours'),
     })
     .optional()
-    .describe('Time of day during which no notices are sent'),
+    .describe('The hours of the day during which no patch notices are sent'),
   exemptions: z
     .array(ExemptionSchema)
     .default([])
     .describe(
-      'Temporary exemptions from the policy. You can also add exemptions with the command `patch exempt`',
+      'Temporary exemptions from the patch policy. You can also add exemptions with the command `patch exempt`',
     ),
   resolve: z
     .strictObject({
@@ -143,10 +147,12 @@ export const PolicySchema = z.strictObject({
         .min(1)
         .max(100)
         .default(2)
-        .describe('Number of consecutive complete polls that must lack a finding before it is closed'),
+        .describe(
+          'How many times in a row a finding must be absent from a complete read of the patch feed before it is closed',
+        ),
     })
     .prefault({})
-    .describe('When a finding is closed'),
+    .describe('Settings for closing findings that the patch feed no longer reports'),
   reopenKeepsClock: Span.default('14d').describe(
     'A closed finding that reappears within this time, such as 14d, keeps its original due date',
   ),
@@ -154,18 +160,20 @@ export const PolicySchema = z.strictObject({
     .record(z.string().min(1), z.string().min(1))
     .default({})
     .describe(
-      'Maps host names in the feed to server IDs, for hosts that cannot be matched automatically. Use `none` for a host that is not a server in this cloud',
+      'Maps host names in the patch feed to server IDs, for hosts that cannot be matched automatically. Use `none` for a host that is not a server in this cloud',
     ),
   services: z
     .strictObject({
       users: z
         .array(z.string().min(1))
         .default(['octavia', 'trove', 'magnum', 'heat', 'sahara', 'manila'])
-        .describe('Keystone user names of the services'),
+        .describe('Keystone user names of the OpenStack services that create servers on behalf of users'),
       projects: z
         .array(z.string().min(1))
         .default(['service', 'services'])
-        .describe('Names of the projects that belong to the services'),
+        .describe(
+          'Names of the projects that belong to OpenStack services that create servers on behalf of users',
+        ),
     })
     .prefault({})
     .describe(

@@ -13,7 +13,7 @@ export const Span = form(durationFault);
 
 /** All given conditions must match. Without any, every finding matches, except `not-reporting` and those without a fix. */
 const MatchSchema = z.strictObject({
-  tags: NonEmptyTexts.optional().describe('Matches findings that have one of these tags in the feed'),
+  tags: NonEmptyTexts.optional().describe('Matches findings that have one of these tags in the patch feed'),
   severity: z
     .array(z.enum(SEVERITIES))
     .min(1)
@@ -34,41 +34,45 @@ const MatchSchema = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      'Set to false to match findings for which the vendor has published no fix. No other rule matches these findings',
+      'Set to false to match findings for which the vendor has published no fix. Only rules with this setting match such findings',
     ),
   kev: z
     .boolean()
     .optional()
     .describe(
-      'Matches by whether the CVE is known to be exploited, according to `vulnerabilities.kev` or `policy.kev`',
+      'Matches findings based on whether their CVE is known to be exploited, according to `vulnerabilities.kev` or `policy.kev`',
     ),
   exposed: z
     .boolean()
     .optional()
     .describe(
-      'Matches by whether the server can be reached from the Internet. A server whose exposure is unknown counts as exposed',
+      'Matches findings based on whether their server can be reached from the Internet. A server whose exposure is unknown counts as exposed',
     ),
   automatable: z
     .array(z.enum(['yes', 'no', 'unknown']))
     .min(1)
     .optional()
-    .describe('Matches by whether attacks can be automated, according to `vulnerabilities.assessments`'),
+    .describe(
+      'Matches findings based on whether attacks on the vulnerability can be automated, according to `vulnerabilities.assessments`',
+    ),
   impact: z
     .array(z.enum(['total', 'partial', 'unknown']))
     .min(1)
     .optional()
-    .describe('Matches by how much control an attacker gains, according to `vulnerabilities.assessments`'),
+    .describe(
+      'Matches findings based on how much control an attacker gains, according to `vulnerabilities.assessments`',
+    ),
   package: NonEmptyTexts.optional().describe('Matches findings in one of these packages. `*` is a wildcard'),
   rebootRequired: z
     .boolean()
     .optional()
-    .describe('Matches by whether the fix is already installed and only needs a reboot'),
+    .describe('Matches findings based on whether the fix is already installed and only needs a reboot'),
   pendingSecurity: z
     .literal(true)
     .optional()
     .describe('Matches servers that have pending security updates, with or without an advisory'),
   notReportingFor: Span.optional().describe(
-    'Matches servers that have not reported to the feed for this long, such as 7d',
+    'Matches servers that have not reported to the patch feed for this long, such as 7d',
   ),
 });
 
@@ -80,8 +84,12 @@ export const RuleSchema = z.strictObject({
     .min(1)
     .max(100)
     .optional()
-    .describe('Name of the rule in lists and metrics. Default: a summary of its conditions'),
-  match: MatchSchema.describe('Conditions that a finding must meet. All given conditions must be true'),
+    .describe(
+      "The name of the patch rule, as shown in lists and metrics. The default is a summary of the rule's conditions",
+    ),
+  match: MatchSchema.describe(
+    'Conditions that a finding must meet for this patch rule to apply. All given conditions must be true',
+  ),
   grace: form((text) => (graceHours(text) === undefined ? graceFault(text) : undefined)).describe(
     'Time that the owner has to fix the finding, such as 12h (hours), 7d (calendar days), 2w (weeks) or 5wd (working days)',
   ),
@@ -89,16 +97,19 @@ export const RuleSchema = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      'Use the due date from CISA’s KEV catalog if it is earlier. If that date has passed, the finding is due on the next day',
+      "Use the due date from CISA’s catalog of known exploited vulnerabilities (KEV) if it is earlier than the rule's own deadline. If that date has passed, the finding is due on the next day",
     ),
-  triage: z.boolean().optional().describe('Also ask the owner to check the server for signs of a break-in'),
+  triage: z
+    .boolean()
+    .optional()
+    .describe('Also ask the owner to check whether the server has been compromised'),
   clockStart: ClockStart.optional().describe(
-    'When the grace period of this rule starts. Overrides `policy.clockStart`',
+    'When the time that this rule allows for patching starts. Overrides `policy.clockStart`',
   ),
   remind: form(remindFault)
     .default('weekly')
     .describe(
-      'How often the owner is reminded: daily, weekly, never, or an interval such as 3d or 2wd (working days)',
+      'How often the server owner is reminded of an open finding: daily, weekly, never, or an interval such as 3d or 2wd (working days)',
     ),
   critical: z
     .boolean()

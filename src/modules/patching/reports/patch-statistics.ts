@@ -10,18 +10,28 @@ const Days = z.number().nullable();
 
 export const PatchStatisticsSchema = z.object({
   openAtStart: z.int(),
-  found: z.int().describe('Findings that were opened during the period, including reopened findings'),
+  found: z
+    .int()
+    .describe(
+      'The number of findings that were opened during the reporting period, including reopened findings',
+    ),
   patched: z.int(),
-  patchedLate: z.int().describe('Patched findings that were already overdue when they were patched'),
+  patchedLate: z.int().describe('The number of findings that were patched after their due date'),
   closedOtherwise: z
     .int()
-    .describe('Findings that were withdrawn, or whose server was deleted or started reporting again'),
+    .describe(
+      'The number of findings that were closed without a patch, because they were withdrawn or their server was deleted or started reporting again',
+    ),
   open: z
     .int()
-    .describe('Findings that were open at the end of the period, including exempt and overdue findings'),
-  overdue: z.int().describe('Findings that were overdue at the end of the period'),
-  medianDays: Days.describe('Median number of days to patch. Null if nothing was patched'),
-  p90Days: Days.describe('Number of days within which 90% of the patched findings were patched'),
+    .describe(
+      'The number of findings that were open at the end of the reporting period, including exempt and overdue findings',
+    ),
+  overdue: z.int().describe('The number of findings that were overdue at the end of the reporting period'),
+  medianDays: Days.describe(
+    'The median number of days that it took to patch a finding. Null if nothing was patched',
+  ),
+  p90Days: Days.describe('The 90th percentile of the number of days that it took to patch a finding'),
   maxDays: Days,
 });
 export type PatchStatistics = RecordOf<typeof PatchStatisticsSchema>;

@@ -40,12 +40,14 @@ export const PatchOptions = z.strictObject({
         .min(1)
         .max(90)
         .default(14)
-        .describe('Number of days over which bounces and complaints are counted'),
+        .describe('Number of days over which bounced mails and spam complaints are counted'),
       mails: z
         .int()
         .min(1)
         .default(20)
-        .describe('Minimum number of mails sent in that period before the limits apply'),
+        .describe(
+          'How many mails must have been sent during the counting period before the limits on bounces and spam complaints apply',
+        ),
       bouncedPercent: Percent.default(10).describe('Maximum percentage of mails that may bounce'),
       complainedPercent: Percent.default(2).describe(
         'Maximum percentage of mails that may be reported as spam',
@@ -53,7 +55,7 @@ export const PatchOptions = z.strictObject({
     })
     .prefault({})
     .describe(
-      'Limits for bounces and spam complaints. Above a limit, all notices stop until an operator resets the breaker `patch-notices`',
+      'Limits for bounces and spam complaints. If a limit is exceeded, no patch notices are sent until an operator resets the circuit breaker `patch-notices`',
     ),
   doubtAt: z
     .strictObject({
@@ -62,15 +64,15 @@ export const PatchOptions = z.strictObject({
         .min(1)
         .default(10)
         .describe(
-          'Minimum number of servers that the previous list must have had for `vanishedPercent` to apply',
+          'The limit on servers that disappear from the patch feed (`vanishedPercent`) applies only if the feed previously listed at least this many servers',
         ),
       vanishedPercent: Percent.default(50).describe(
-        'Maximum percentage of servers that may disappear between two polls. Set it to 100 to trust every list, even an empty one',
+        'Maximum percentage of servers that may disappear from the patch feed between two reads. Set it to 100 to trust the feed even if it is empty',
       ),
     })
     .prefault({})
     .describe(
-      'When to distrust a feed because many servers disappear from it or stop reporting at once. Until an operator confirms the list, no findings are closed and owners are not notified about missing reports',
+      "Limits for detecting a faulty patch feed, in which many servers disappear or stop reporting at once. Until an operator confirms the feed's data, no findings are closed and owners are not notified about missing reports",
     ),
   keepDays: z
     .int()

@@ -29,7 +29,7 @@ export function defineImport(command: Command): void {
       'Converts Rundeck job exports in YAML, XML or JSON. The report lists what was converted, what you need to review and ' +
         'what has no equivalent. If an essential part of a job cannot be converted, the job is written as a draft and the exit code is 3.',
     )
-    .argument('<file...>', 'export files; if jobs call each other, import them in one command')
+    .argument('<file...>', 'files exported from Rundeck; if jobs call each other, import them in one command')
     .option('--out <folder>', 'folder to write the jobs to', 'imported-jobs')
     .option('--project <name>', 'the name of the project in Rundeck, for jobs that use ${job.project}')
     .option('--force', 'replace existing files')

@@ -2,14 +2,35 @@
 import { z } from 'zod';
 
 const Ring = z.union([
-  z.strictObject({ hypervisors: z.int().positive().describe('The number of hypervisors in this ring') }),
-  z.strictObject({ aggregate: z.string().min(1).describe('The aggregate whose hypervisors form this ring') }),
+  z.strictObject({
+    hypervisors: z
+      .int()
+      .positive()
+      .describe(
+        'The number of hypervisors in this rollout ring, which is one stage in the rollout of a new kernel',
+      ),
+  }),
+  z.strictObject({
+    aggregate: z
+      .string()
+      .min(1)
+      .describe(
+        'The aggregate whose hypervisors form this rollout ring, which is one stage in the rollout of a new kernel',
+      ),
+  }),
   z.literal('all'),
 ]);
 
 const Budget = z.strictObject({
-  per: z.enum(['window', 'zone', 'aggregate', 'rack']).describe('What the budget applies to'),
-  atMost: z.int().nonnegative().describe('The maximum number of hypervisors'),
+  per: z
+    .enum(['window', 'zone', 'aggregate', 'rack'])
+    .describe(
+      'Whether the limit on reboots applies to the whole maintenance window, or separately to each zone, aggregate or rack',
+    ),
+  atMost: z
+    .int()
+    .nonnegative()
+    .describe('The maximum number of hypervisors that may be rebooted under this reboot budget'),
 });
 
 export const admissionSettings = {
@@ -23,7 +44,9 @@ export const admissionSettings = {
     .number()
     .nonnegative()
     .default(1)
-    .describe('How long a ring must run a new kernel without problems before the next ring starts, in days'),
+    .describe(
+      'How many days the hypervisors of a rollout ring must run a new kernel without problems before the next ring is rebooted',
+    ),
   budgets: z
     .array(Budget)
     .default([])
@@ -35,10 +58,10 @@ export const admissionSettings = {
     .min(1)
     .optional()
     .describe(
-      'The id of the server that Nightshift runs on, whose hypervisor is rebooted last. By default, Nightshift reads the id from the firmware',
+      "The ID of the server that Nightshift itself runs on. The hypervisor of that server is rebooted last. By default, Nightshift reads the ID from the server's firmware",
     ),
   rackPrefixes: z
     .array(z.string().min(1))
     .default(['rack-', 'CUSTOM_RACK_'])
-    .describe('The prefixes of the aggregates and traits that name the rack of a hypervisor'),
+    .describe('Name prefixes of the aggregates and traits that identify which rack a hypervisor is in'),
 };

@@ -6,11 +6,11 @@ export const approvalSettings = {
     .boolean()
     .default(false)
     .describe(
-      'Ask operators for approval before each hypervisor. If they answer no, the hypervisor is skipped',
+      'Ask operators for approval before rebooting each hypervisor. If they answer no, the hypervisor is skipped',
     ),
   approveWithinMinutes: z
     .number()
     .positive()
     .default(60)
-    .describe('How long to wait for an approval before the campaign stops, in minutes'),
+    .describe('How many minutes to wait for an operator to approve a reboot before the campaign stops'),
 };

@@ -22,7 +22,7 @@ const Names = z.union([
 export const campaignSettings = {
   limit: z.int().positive().default(5).describe('The maximum number of hypervisors to reboot in one run'),
   hosts: Names.default([]).describe(
-    'Consider only the hypervisors with these hypervisor hostnames. By default, all are considered',
+    'Limit the reboot campaign to the hypervisors with these hostnames. By default, all hypervisors are considered',
   ),
   by: DeadlineOption.optional(),
   maxFailed: z
@@ -35,7 +35,7 @@ export const campaignSettings = {
     .nonnegative()
     .default(3)
     .describe(
-      'How many drains in a row may fail, with all servers intact, before the campaign stops. Hypervisors whose drain also failed in an earlier run do not count',
+      'How many drains in a row may fail without harming any server before the campaign stops. Hypervisors whose drain also failed in an earlier run do not count',
     ),
   maxWaiting: z
     .int()
@@ -52,12 +52,14 @@ export const campaignSettings = {
         .int()
         .positive()
         .default(3)
-        .describe('How many hypervisors must fail and stay disabled for the breaker to open'),
+        .describe(
+          'How many hypervisors must fail and stay disabled for the circuit breaker to open and stop all reboot campaigns',
+        ),
       days: z
         .number()
         .positive()
         .default(7)
-        .describe('The period in which those failures are counted, in days'),
+        .describe('The number of days over which the circuit breaker counts failed hypervisors'),
     })
     .prefault({})
     .describe(

@@ -5,17 +5,21 @@ import type { RoomRules } from '../../../openstack/fleet/capacity-rules.ts';
 export const roomSettings = {
   headroom: z
     .strictObject({
-      hypervisors: z.int().nonnegative().default(0).describe('How many hypervisor failures to keep room for'),
+      hypervisors: z
+        .int()
+        .nonnegative()
+        .default(0)
+        .describe('How many hypervisor failures the cloud must still have spare capacity for during a drain'),
       pools: z
         .array(z.string().min(1))
         .default([])
         .describe(
-          'Aggregates that each need their own spare capacity. All other hypervisors share it with their availability zone',
+          'Aggregates that each need their own spare capacity. All other hypervisors share the spare capacity of their availability zone',
         ),
     })
     .prefault({})
     .describe(
-      'The spare capacity to keep. A hypervisor is drained only if there would still be room for all servers after this many of the largest other hypervisors had failed',
+      'The spare capacity to keep during a drain. A hypervisor is drained only if all servers would still fit after the given number of the largest remaining hypervisors had failed',
     ),
   cpuDirection: z
     .boolean()
@@ -27,7 +31,7 @@ export const roomSettings = {
     .array(z.string().min(1))
     .default([])
     .describe(
-      'The prefixes of the aggregates that represent your cells. Servers never leave their cell, but Nova does not report cells',
+      'Name prefixes of the aggregates that represent your Nova cells. Nightshift needs them to keep each server in its cell, because Nova does not report cells',
     ),
   crossAzAttach: z
     .boolean()
@@ -39,7 +43,7 @@ export const roomSettings = {
     .array(z.string().min(1))
     .default([])
     .describe(
-      'The aggregates that accept only servers that request them, such as GPU aggregates. Nova does not report which aggregates do',
+      'Aggregates that are reserved for servers that explicitly request them, such as GPU aggregates. You must list them because Nova does not report this restriction',
     ),
 };
 

@@ -6,24 +6,36 @@ import { DRAIN_PREFERENCES } from '../drain-preference.ts';
 const Preference = z.enum(DRAIN_PREFERENCES);
 
 const Class = z.strictObject({
-  class: z.string().min(1).describe('The name of the class, which reports show'),
+  class: z.string().min(1).describe('A name for this class of servers, which is shown in reports'),
   name: z
     .string()
     .optional()
-    .describe('A pattern for the names of servers. * matches any text, and ? matches one character'),
+    .describe(
+      'A pattern that the name of a server must match for this rule to apply. * matches any text, and ? matches one character',
+    ),
   metadata: z
     .record(z.string(), z.string())
     .optional()
-    .describe('The metadata keys that a server must have, each with a pattern for its value'),
-  project: z.string().optional().describe('The id of the project that a server must belong to'),
-  tag: z.string().optional().describe("A pattern that one of the server's tags must match"),
+    .describe(
+      'The metadata keys that a server must have for this rule to apply, each with a pattern for its value',
+    ),
+  project: z
+    .string()
+    .optional()
+    .describe('The ID of the project that a server must belong to for this rule to apply'),
+  tag: z
+    .string()
+    .optional()
+    .describe("A pattern that one of a server's tags must match for this rule to apply"),
   oneAtATime: z
     .union([z.literal(true), z.string().min(1)])
     .optional()
     .describe(
-      'Which matching servers form a cluster, whose members move one at a time. Use true for all servers of a project, "*" for servers whose names are equal up to the last fixed text of the name pattern, or a metadata key for servers with the same value',
+      'Groups the matching servers of each project into clusters, whose members are migrated one at a time. Use true for a single cluster per project, a metadata key to group them by the value of that key, or "*" to group them by the start of their name. For example, with the name pattern `*-db-*`, shop-db-1 and shop-db-2 form one cluster',
     ),
-  drain: Preference.optional().describe('The drain policy for the matching servers'),
+  drain: Preference.optional().describe(
+    'The drain policy for servers that match this rule, which says how they are handled when their hypervisor is drained',
+  ),
 });
 
 export const drainSettings = {
@@ -33,12 +45,14 @@ export const drainSettings = {
         .boolean()
         .default(false)
         .describe(
-          'Cold-migrate a server if its drain policy is cold. If the option owners is set, also do so after the notice period when its live migration keeps failing',
+          "Allow cold migration of servers whose drain policy is `cold`. If the option `owners` is set, a server whose live migration keeps failing is also cold-migrated after its owner's notice period",
         ),
       stop: z
         .boolean()
         .default(false)
-        .describe('Shut a server down and start it again after the reboot if its drain policy is stop'),
+        .describe(
+          'Allow servers whose drain policy is `stop` to be shut down, and started again after their hypervisor has rebooted',
+        ),
       forceComplete: z
         .boolean()
         .default(false)
@@ -47,22 +61,24 @@ export const drainSettings = {
         ),
     })
     .prefault({})
-    .describe('What a drain may do in addition to live migration'),
+    .describe('The methods that Nightshift may use to drain a hypervisor, in addition to live migration'),
   projects: z
     .record(z.string(), Preference)
     .default({})
-    .describe('The drain policy for each project id: live, cold, stop, ask or never'),
+    .describe(
+      "Maps project IDs to a drain policy, which says how the project's servers are handled when their hypervisor is drained: live, cold, stop, ask or never",
+    ),
   classes: z
     .array(Class)
     .default(() => structuredClone(USUAL_CLASSES) as z.output<typeof Class>[])
     .describe(
-      'Rules that give servers a drain policy, or recognise clusters that have no server group. Your rules replace the default rules',
+      'Rules that assign a drain policy to servers, or identify clusters of servers that have no server group. Your rules replace the default rules',
     ),
   movable: z
     .array(z.string().min(1))
     .default([])
     .describe(
-      'Patterns for the reasons that do not prevent live migration in your cloud. Examples are "PCI device of class gpu-vf" if that device is live_migratable (Nova 2025.1), and "virtual GPU" (Nova 2024.1)',
+      'Patterns for reasons that normally prevent live migration but do not apply in your cloud. Examples are "PCI device of class gpu-vf" if that device is live_migratable (Nova 2025.1), and "virtual GPU" (Nova 2024.1)',
     ),
   avoid: z
     .array(z.string())

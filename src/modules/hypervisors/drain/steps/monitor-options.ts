@@ -9,14 +9,19 @@ const Word = z.string().refine((word) => !fillPlaceholders(word, { address: '', 
 
 export const Monitor = z
   .strictObject({
-    on: z.string().min(1).describe('The host on which the probe runs. It must be able to reach the servers'),
+    on: z
+      .string()
+      .min(1)
+      .describe(
+        'The host from which Nightshift checks that servers respond during their migration. It must be able to reach the servers',
+      ),
     run: z
       .array(Word)
       .refine((words) => words.some((word) => word.includes('{{')), {
         error: 'must name the server with {{ address }} or {{ id }}',
       })
       .default(['ping', '-c', '1', '-W', '1', '{{ address }}'])
-      .describe('A command that exits with 0 if the server responds'),
+      .describe('A command that checks a migrating server and exits with 0 if the server responds'),
     abortAfterSeconds: z
       .number()
       .positive()
@@ -27,7 +32,7 @@ export const Monitor = z
       .positive()
       .default(60)
       .describe(
-        'Treat the server as lost if it does not respond within this many seconds after its migration',
+        'Treat a migrated server as lost if it does not respond within this many seconds after its migration',
       ),
   })
   .describe(

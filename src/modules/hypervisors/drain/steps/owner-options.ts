@@ -13,37 +13,39 @@ export const ownerSettings = {
         .nonnegative()
         .default(48)
         .describe(
-          'How long after its owner was notified a server may be shut down or cold-migrated, in hours',
+          'How many hours Nightshift waits after notifying the owner of a server before it may shut down or cold-migrate that server',
         ),
       deadlineDays: z
         .number()
         .positive()
         .default(14)
-        .describe('How long to wait for the answers of owners, in days. It replaces waitDays'),
+        .describe(
+          'How many days to wait for server owners to agree to a restart. This limit is used instead of the option waitDays',
+        ),
       otherwise: z
         .enum(['give-back', 'wait'])
         .default('give-back')
         .describe(
-          'What to do if an owner does not agree. give-back returns the hypervisor to service without a reboot, and wait waits up to waitDays for the server to be deleted or shut down',
+          'What to do if the owner of a server does not agree to a restart. `give-back` returns the hypervisor to service without a reboot. `wait` waits up to `waitDays` days for the server to be deleted or shut down',
         ),
       reminderDays: z
         .number()
         .nonnegative()
         .optional()
         .describe(
-          'How many days before the deadline owners who have not answered get one reminder. The default is a third of deadlineDays, and 0 turns reminders off',
+          'When to send one reminder to server owners who have not answered a restart request, in days before the deadline. The default is a third of deadlineDays, and 0 turns reminders off',
         ),
       gatherMinutes: z
         .number()
         .nonnegative()
         .default(10)
         .describe(
-          'How long to collect questions about other hypervisors so that each owner gets a single mail, in minutes',
+          "How many minutes to wait before asking a server owner to agree to a restart. Requests for the owner's servers on several hypervisors are combined into one mail during this time",
         ),
       announceMoves: z
         .boolean()
         .default(false)
-        .describe('Notify the contacts of projects on the night of their live migrations'),
+        .describe('Notify the contacts of a project on the night when its servers are live-migrated'),
     })
     .refine(({ reminderDays = 0, deadlineDays }) => reminderDays < deadlineDays, {
       path: ['reminderDays'],
@@ -51,7 +53,7 @@ export const ownerSettings = {
     })
     .optional()
     .describe(
-      'How to notify and ask the owners of servers. Without this option, owners get no mail and there is no notice period',
+      'Settings for notifying server owners and asking them to agree to restarts. Without this option, owners get no mail and there is no notice period',
     ),
 };
 

@@ -13,7 +13,7 @@ const Command = z.strictObject({
     .describe(
       'The command and its arguments, as a list. You can use the placeholders {{ hypervisor }} and {{ shortname }}',
     ),
-  on: Template.default('{{ hypervisor }}').describe('The host on which the command runs'),
+  on: Template.default('{{ hypervisor }}').describe('The host on which the maintenance command runs'),
   withinMinutes: z.number().positive().default(60).describe('Timeout for the command, in minutes'),
 });
 
@@ -43,7 +43,7 @@ export const MaintenanceOptions = z.strictObject({
     .nonnegative()
     .default(60)
     .describe(
-      'How many minutes before the end of the maintenance operators get a reminder. 0 turns the reminder off',
+      'When to remind operators that the maintenance is about to end, in minutes before its end. 0 turns the reminder off',
     ),
   stopServers: z
     .boolean()
@@ -54,7 +54,9 @@ export const MaintenanceOptions = z.strictObject({
   moveStopped: z
     .boolean()
     .default(false)
-    .describe('Also move stopped servers, by cold migration. The drain is refused if any server would stay'),
+    .describe(
+      'Also move stopped servers off the hypervisor, by cold migration. The drain is refused if any server would remain on the hypervisor',
+    ),
   takeOver: z
     .boolean()
     .default(false)

@@ -57,7 +57,11 @@ export const needSettings = {
       'Commands that make new packages available to a hypervisor after its drain, such as [{ on: aquilon, run: [aq, compile, --hostname, "{{ machine }}"] }]',
     ),
   ...snapshotSettings,
-  updateWithinMinutes: z.number().positive().default(60).describe('Timeout for the update, in minutes'),
+  updateWithinMinutes: z
+    .number()
+    .positive()
+    .default(60)
+    .describe('Timeout for installing the updates on a hypervisor, in minutes'),
   maxUptimeDays: z
     .int()
     .positive()

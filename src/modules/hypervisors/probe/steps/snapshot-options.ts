@@ -6,7 +6,7 @@ const NonEmpty = z.string().min(1);
 
 export const OfferCommand = z
   .strictObject({
-    on: NonEmpty.describe('Host that runs the command'),
+    on: NonEmpty.describe('The host on which the command runs'),
     run: z.array(NonEmpty).min(1).describe('The command and its arguments, as a list'),
     withinMinutes: z.number().positive().default(60).describe('Timeout for the command, in minutes'),
   })
@@ -24,15 +24,15 @@ const Snapshot = z.preprocess(
 
 export const snapshotSettings = {
   snapshotProbe: NonEmpty.optional().describe(
-    'Shell command that runs on a machine and prints the package snapshot that the machine is locked to',
+    'Shell command that runs on a machine and prints which snapshot of the package repositories the machine is pinned to',
   ),
   snapshot: Snapshot.optional().describe(
-    'Package snapshot that all machines should use. The commands in `before` that contain {{ snapshot }} switch a machine to it',
+    'The snapshot of the package repositories that all machines should use. A machine is switched to it by the commands in the option `before` that contain {{ snapshot }}',
   ),
   allowOlderSnapshot: z
     .boolean()
     .default(false)
     .describe(
-      'Switch to the snapshot even if a machine is on a newer or unknown snapshot. This may downgrade packages',
+      'Switch a machine to the configured package snapshot even if it uses a newer or unknown snapshot. This may downgrade packages',
     ),
 };

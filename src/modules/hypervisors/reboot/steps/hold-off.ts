@@ -40,16 +40,16 @@ const SilenceSchema = z.strictObject({
 
 const ActSchema = z.strictObject({
   name: z.string().min(1).describe('A unique name for the command, shown in reports'),
-  on: Template.describe('The host on which the commands run'),
+  on: Template.describe('The host on which to run the commands that pause and resume the other system'),
   before: Argv.describe(
     'Command to run before the reboot. It must be safe to run twice, and must change nothing if it fails',
   ),
   after: Argv.describe('Command that undoes the `before` command. It must be safe to run twice'),
   unless: Argv.optional().describe(
-    'Command that exits with 0 if somebody else has already made the change. In that case, neither `before` nor `after` runs',
+    'Command that exits with 0 if somebody else has already paused the system. In that case, Nightshift runs neither the `before` command nor the `after` command',
   ),
   undo: Template.optional().describe(
-    'Instructions for undoing the change by hand. The default is an ssh command that runs `after`',
+    'Instructions for undoing the `before` command by hand. The default is an ssh command that runs the `after` command',
   ),
 });
 

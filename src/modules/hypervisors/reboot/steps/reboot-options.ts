@@ -57,7 +57,9 @@ export const rebootSettings = {
     .number()
     .positive()
     .default(300)
-    .describe('How often to check on servers that cannot be migrated, in seconds'),
+    .describe(
+      'How often to check whether servers that cannot be migrated have been deleted or stopped, in seconds',
+    ),
   outsideWindow: z.boolean().default(false).describe('Make changes even if the maintenance window is closed'),
   parallelEmpty: z
     .strictObject({
@@ -80,7 +82,7 @@ export const rebootSettings = {
       'Limits for rebooting several empty hypervisors at once. For hypervisors with running servers, see the option parallel',
     ),
   parallel: ParallelSchema.prefault({}).describe(
-    'Limits for simultaneous drains and migrations, such as { hypervisors: 4, perZone: 2, perRack: 1, servers: 2, links: [{ prefix: rack-, migrations: 4 }] }. By default, one runs at a time',
+    'Limits for simultaneous drains and migrations, such as { hypervisors: 4, perZone: 2, perRack: 1, servers: 2, links: [{ prefix: rack-, migrations: 4 }] }. By default, drains and migrations run one at a time',
   ),
   pollMs: z
     .int()

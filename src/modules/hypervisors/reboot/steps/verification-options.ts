@@ -6,7 +6,7 @@ export const verificationSettings = {
     .record(z.string(), z.number().positive())
     .default({})
     .describe(
-      'Overrides backWithinMinutes for each hardware model, as the firmware names it, such as { "PowerEdge*": 20, default: 30 }',
+      'How many minutes each hardware model may take to come back from a reboot, such as { "PowerEdge*": 20, default: 30 }. Use the model names that the firmware reports. This overrides backWithinMinutes',
     ),
   devices: z
     .string()
@@ -19,7 +19,7 @@ export const verificationSettings = {
     .array(z.string().min(1))
     .default([])
     .describe(
-      'Changes after the reboot that do not count as a failure. Use the names that a failed check shows, such as ["unit:smartd.service", "driver:*"]',
+      'Changes to a hypervisor that the post-reboot checks do not count as a failure. Use the names that a failed check shows, such as ["unit:smartd.service", "driver:*"]',
     ),
   checks: z
     .record(z.string(), z.string().min(1))
@@ -29,18 +29,26 @@ export const verificationSettings = {
     ),
   canary: z
     .strictObject({
-      flavor: z.string().min(1).describe('ID of the flavor for the test server'),
-      image: z.string().min(1).describe('ID of the image for the test server'),
+      flavor: z
+        .string()
+        .min(1)
+        .describe('ID of the flavor for the test server that is started on a rebooted hypervisor'),
+      image: z
+        .string()
+        .min(1)
+        .describe('ID of the image for the test server that is started on a rebooted hypervisor'),
       network: z
         .string()
         .min(1)
         .optional()
-        .describe('ID of the network for the test server. By default, the server has no network'),
+        .describe(
+          'ID of the network for the test server that is started on a rebooted hypervisor. By default, the server has no network',
+        ),
       timeoutSeconds: z
         .number()
         .positive()
         .default(300)
-        .describe('How long the test server may take to start, in seconds'),
+        .describe('How long the test server may take to start on a rebooted hypervisor, in seconds'),
     })
     .optional()
     .describe(

@@ -56,7 +56,7 @@ function dropSchema(site: ResolveContext) {
       url: webUrl(site)
         .optional()
         .describe(
-          'URL from which the export is downloaded. Use `env:` or `file:` if the URL contains a token',
+          'URL from which the scanner export is downloaded. Use `env:` or `file:` if the URL contains a token',
         ),
       machineFiles: path(site)
         .optional()
@@ -79,26 +79,28 @@ function dropSchema(site: ResolveContext) {
           'How to read ambiguous dates such as 03/12/2026. Default: the order is detected from the other dates in the file',
         ),
       layout: LayoutSchema.optional().describe(
-        'Describes the columns or fields of an export that has no built-in layout',
+        'Describes the columns or fields of a scanner export whose format Nightshift does not recognise',
       ),
       scanLogsIn: z
         .boolean()
         .optional()
         .describe(
-          'Set to false if the scanner does not log in to servers by design. By default, a scan without a login counts as failed',
+          'Set to false if the scanner is not meant to log in to servers. By default, a scan without a login counts as failed',
         ),
       complete: z
         .boolean()
         .default(true)
-        .describe('Set to false if the export lists only new findings. The feed then never closes a finding'),
+        .describe(
+          'Set to false if the scanner export lists only new findings. A finding is then never closed for being absent from the export',
+        ),
       listsClean: z
         .boolean()
         .optional()
         .describe(
-          'Set to true if the export also lists servers without findings. A missing server then counts as not reporting',
+          'Set to true if the scanner export also lists servers without findings. A server that is missing from the export then counts as not reporting',
         ),
       staleAfter: Span.prefault('7d').describe(
-        'Maximum age of the export, such as 12h, 7d or 2w. If the export is older, the run fails',
+        'Maximum age of the scanner export, such as 12h, 7d or 2w. If the export is older, the run fails',
       ),
     })
     .superRefine((given, ctx) => {

@@ -18,7 +18,7 @@ import { defineFeedType, Span, Tags } from '../feed-type.ts';
 export default defineFeedType({
   schema: (site) =>
     pakitiSchema(site).describe(
-      'A feed that is read from a Pakiti 3 server. Machines without a tagged CVE are not in its list',
+      'A patch feed that is read from a Pakiti 3 server. It lists only machines that have a CVE that is tagged in Pakiti',
     ),
   async open(name, settings, { zone, now }) {
     const { openPakiti } = await import('./feed.ts');
@@ -45,7 +45,7 @@ function pakitiSchema(site: ResolveContext) {
       cert: path(site)
         .optional()
         .describe('Path of a PEM client certificate, if the Pakiti server requires one'),
-      key: secret(site).optional().describe('Private key of the client certificate'),
+      key: secret(site).optional().describe('Private key of the client certificate for the Pakiti server'),
       timezone: text(form.zoneFault)
         .optional()
         .describe('Time zone of the Pakiti server. Default: the top-level `timezone`'),
@@ -62,7 +62,7 @@ function pakitiSchema(site: ResolveContext) {
         .boolean()
         .default(true)
         .describe(
-          'Look up the affected package and the fixed version. This takes one request per CVE and operating system',
+          'Look up the affected package and the fixed version of each finding in Pakiti. This takes one request per CVE and operating system',
         ),
     })
     .superRefine((given, ctx) => {

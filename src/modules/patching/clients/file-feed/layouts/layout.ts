@@ -17,75 +17,97 @@ export const LayoutSchema = z
       .min(1)
       .max(100)
       .default('custom layout')
-      .describe('Name of the layout, as shown by `nightshift patch preview FILE`'),
+      .describe('A name for this format of scanner export, as shown by `nightshift patch preview FILE`'),
     has: z
       .array(Place)
       .min(1)
       .describe(
-        'Fields that a file must contain for this layout to apply. A field is a column name, or a path in JSON or XML',
+        'Fields that a scanner export must contain to be read with this layout. A field is a column name, or a path in JSON or XML',
       ),
-    machines: Place.optional().describe('Path to the list of hosts in a JSON or XML file'),
+    machines: Place.optional().describe(
+      'Path to the list of hosts in a scanner export in JSON or XML format',
+    ),
     findings: Place.optional().describe(
-      'Path from each host to its findings. If this is not set, each entry under `machines` is one finding',
+      'Path from each host in the scanner export to its findings. If this is not set, each entry under `machines` is one finding',
     ),
     lookup: z
       .strictObject({
-        in: Place.describe('Path to the list'),
-        key: Place.describe('Field that has the same value in a finding and in its entry in the list'),
+        in: Place.describe(
+          'Path to the list in the scanner export that holds further details about the findings',
+        ),
+        key: Place.describe(
+          'The field that links a finding to its entry in the list of details. It must have the same value in both',
+        ),
       })
       .optional()
-      .describe('A separate list with more details about each finding, such as a glossary'),
+      .describe(
+        'A separate list in the scanner export with more details about each finding, such as a glossary',
+      ),
     total: Place.optional().describe(
       'Field with the total number of findings in a paginated export. A file with fewer findings is incomplete',
     ),
-    unfinished: Condition.describe('Patterns, by field, that show that the scan did not finish'),
+    unfinished: Condition.describe(
+      'Maps fields of the scanner export to patterns that indicate an unfinished scan',
+    ),
     filePerMachine: z
       .boolean()
       .optional()
       .describe(
-        'Each file describes one host. The file name is used as the host name if `host` has no value',
+        'Set to true if each exported file describes one host. The file name is then used as the host name if the `host` field has no value',
       ),
 
     host: Source.describe(
-      'Field with the host name. Wherever a list of fields is given, the first field with a value is used',
+      'The field of the scanner export that contains the host name. If you list several fields, here or for another key, the first field with a value is used',
     ),
-    addresses: Source.describe('Field with the IP addresses of the host'),
-    os: Source.describe('Field with the operating system'),
+    addresses: Source.describe('The field of the scanner export that contains the IP addresses of the host'),
+    os: Source.describe('The field of the scanner export that contains the operating system of the host'),
     lastReport: Source.describe(
-      'Field with the time of the scan. If several fields are given, the latest time is used',
+      'The field of the scanner export that contains the time of the scan. If several fields are given, the latest time is used',
     ),
     dateOrder: z
       .enum(['dayFirst', 'monthFirst'])
       .optional()
       .describe('How the scanner writes ambiguous dates such as 03/12/2026'),
     loginFailed: Condition.describe(
-      'Patterns, by field, that show that the scanner could not log in to the host',
+      'Maps fields of the scanner export to patterns that indicate that the scanner could not log in to the host',
     ),
 
-    cve: Source.describe('Field with the CVE IDs. Each CVE becomes one finding'),
-    id: Source.describe(
-      'Field with the ID of a finding that has no CVE, or a template such as `acme-{Check}`',
+    cve: Source.describe(
+      'The field of the scanner export that contains the CVE IDs. Each CVE becomes one finding',
     ),
-    title: Source.describe('Field with the title of the finding'),
-    rating: Source.describe('Field with the severity rating'),
+    id: Source.describe(
+      'The field of the scanner export that identifies a finding without a CVE, or a template for that ID such as `acme-{Check}`',
+    ),
+    title: Source.describe('The field of the scanner export that contains the title of the finding'),
+    rating: Source.describe('The field of the scanner export that contains the severity rating'),
     ratings: z
       .record(z.string(), z.enum(['critical', 'high', 'medium', 'low']))
       .optional()
       .describe(
         'Maps the scanner’s own ratings, such as P1, to severities. Common words such as High or Important need no mapping',
       ),
-    score: Source.describe('Field with the CVSS score'),
-    package: Source.describe('Field with the name of the affected package'),
-    installed: Source.describe('Field with the installed version'),
-    fixed: Source.describe('Field with the version that fixes the finding'),
-    advisedAt: Source.describe('Field with the publication date of the advisory'),
-    url: Source.describe('Field with a link to details about the finding'),
-    skip: Condition.describe(
-      'Patterns, by field, for rows that are not findings, such as informational or fixed rows. These rows still show that the host was scanned',
+    score: Source.describe('The field of the scanner export that contains the CVSS score'),
+    package: Source.describe(
+      'The field of the scanner export that contains the name of the affected package',
     ),
-    noFix: Condition.describe('Patterns, by field, that show that no fix is available'),
+    installed: Source.describe(
+      'The field of the scanner export that contains the installed version of the package',
+    ),
+    fixed: Source.describe(
+      'The field of the scanner export that contains the package version that fixes the finding',
+    ),
+    advisedAt: Source.describe(
+      'The field of the scanner export that contains the publication date of the advisory',
+    ),
+    url: Source.describe('The field of the scanner export that contains a link to details about the finding'),
+    skip: Condition.describe(
+      'Maps fields of the scanner export to patterns that identify rows that are not findings, such as informational rows or fixed problems. These rows still show that the host was scanned',
+    ),
+    noFix: Condition.describe(
+      'Maps fields of the scanner export to patterns that indicate that no fix is available',
+    ),
     systemPackage: Condition.describe(
-      'Patterns, by field, that show that an operating system package is affected. Owners get an update command only for these findings',
+      'Maps fields of the scanner export to patterns that indicate that an operating system package is affected. Owners get an update command only for these findings',
     ),
   })
   .superRefine(({ host, addresses, filePerMachine, cve, id }, ctx) => {

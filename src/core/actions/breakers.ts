@@ -40,7 +40,7 @@ export const LIST_BREAKERS = defineAction({
 
 export const RESET_BREAKER = defineAction({
   id: 'resetBreaker',
-  route: ['POST', '/breakers/:name/reset', 'Close an open breaker; past failures no longer count'],
+  route: ['POST', '/breakers/:name/reset', 'Close an open circuit breaker and stop counting past failures'],
   params: z.object({ name: z.string().min(1) }),
   body: z.strictObject({
     why: Why.describe('What caused the circuit breaker to open, and how it was fixed'),

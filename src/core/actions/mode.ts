@@ -12,10 +12,14 @@ export const FREEZE = modeAction(
 );
 export const HALT = modeAction(
   'halt',
-  'Freeze, and also abort migrations in progress',
+  'Pause all disruptive actions and abort migrations in progress',
   'Pauses all disruptive actions and aborts migrations in progress. Cleanup continues.',
 );
-export const THAW = modeAction('', 'End a freeze or halt', 'Ends a freeze or halt: paused actions continue.');
+export const THAW = modeAction(
+  '',
+  'End a freeze or halt, so that paused runs continue',
+  'Ends a freeze or halt: paused actions continue.',
+);
 
 function modeAction(
   mode: Mode['mode'],

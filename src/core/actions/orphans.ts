@@ -8,7 +8,7 @@ import { defineRedisAction } from './action.ts';
 export const LIST_ORPHANS = defineRedisAction({
   id: 'orphans',
   redis: 'reads',
-  route: ['GET', '/orphans', 'List changes that no run is going to undo'],
+  route: ['GET', '/orphans', 'List the changes that killed or lost runs left behind'],
   result: z.array(OrphanSchema),
   run: async (_, { engine, stateDir }) =>
     (await listOrphans(engine, stateDir)).map(({ undo: _undo, ...orphan }) => orphan),

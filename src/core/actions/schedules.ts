@@ -53,7 +53,11 @@ const params = z.object({ job: z.string() });
 
 export const LIST_SCHEDULE = defineAction({
   id: 'schedule',
-  route: ['GET', '/schedule', 'List upcoming runs of scheduled jobs, and the outcome of the latest ones'],
+  route: [
+    'GET',
+    '/schedule',
+    'List upcoming runs of scheduled jobs, and the outcome of recent scheduled runs',
+  ],
   query: ScheduleQuery,
   result: ScheduleSchema,
   async run({ next, limit }, { engine, control, now }) {

@@ -50,7 +50,11 @@ export type Status = RecordOf<typeof StatusSchema>;
 
 export const SHOW_STATUS = defineAction({
   id: 'status',
-  route: ['GET', '/status', 'Show the freeze, the daemons, the window, open runs and what needs attention'],
+  route: [
+    'GET',
+    '/status',
+    'Show whether work is frozen, the running daemons, the maintenance window, unfinished runs and what needs attention',
+  ],
   result: StatusSchema,
   async run(_, context) {
     const { engine, config, now } = context;

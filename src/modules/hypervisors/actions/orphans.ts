@@ -9,7 +9,11 @@ import { findHypervisor } from '../probe/find-hypervisor.ts';
 
 export const RETURN_ORPHAN = defineAction({
   id: 'returnOrphan',
-  route: ['POST', '/orphans/:hypervisor/return', 'Check an orphaned hypervisor and return it to service'],
+  route: [
+    'POST',
+    '/orphans/:hypervisor/return',
+    'Check a hypervisor that a lost or killed run left disabled, and return it to service',
+  ],
   params: z.object({ hypervisor: z.string().min(1) }),
   body: ReasonBody,
   result: z.object({ hypervisor: z.string(), run: z.string(), acting: z.boolean() }),

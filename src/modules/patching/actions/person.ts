@@ -41,7 +41,11 @@ export const EXPORT_PERSON = defineAction({
 
 export const ERASE_PERSON = defineAction({
   id: 'erasePerson',
-  route: ['POST', '/people/:address/erase', 'Erase a person from all tables, and return the deleted data'],
+  route: [
+    'POST',
+    '/people/:address/erase',
+    'Erase the stored data about a person, and return what was deleted',
+  ],
   params,
   body: z.strictObject({
     why: Why.describe('The reason for erasing the data. It is recorded in the audit log'),

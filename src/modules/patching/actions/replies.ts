@@ -69,7 +69,7 @@ export const LIST_REPLIES = defineAction({
   route: [
     'GET',
     '/replies',
-    'List replies from owners, those that need a decision first and then the newest',
+    'List replies from server owners, newest first, with replies that need a decision at the top',
   ],
   result: z.array(ReplySchema),
   run: (_, context) => listReplies(context),

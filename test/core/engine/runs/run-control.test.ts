@@ -916,7 +916,7 @@ describe('handing over runs at shutdown', () => {
     expect(await working).toBe('queued');
   });
 
-  it('a cancellation interrupts the pause between two attempts of a step', async () => {
+  it('a handover interrupts the pause between two attempts of a step', async () => {
     const tried = gate();
     const run: Run = async (ctx) => {
       const retry = { tries: 3, firstMs: 60_000, maxMs: 60_000 };

@@ -20,7 +20,11 @@ const StatusSchema = z
   .object({
     mode: ModeSchema,
     dryRun: z.boolean().describe('Whether the configuration allows only dry runs'),
-    daemons: z.int().describe('The number of running daemons, on all machines. While Redis is not trusted, only the daemons on this machine are counted'),
+    daemons: z
+      .int()
+      .describe(
+        'The number of running daemons, on all machines. While Redis is not trusted, only the daemons on this machine are counted',
+      ),
     window: z
       .object({ opensAt: Timestamp, startBy: Timestamp, backBy: Timestamp, isOpen: z.boolean() })
       .optional()

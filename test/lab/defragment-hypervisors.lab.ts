@@ -155,7 +155,7 @@ describe('five hypervisors with one server each', () => {
 
     const { rebooted, cutOff } = await watching.stop();
     expect(said).toMatchObject({ exit: 0, err: '' });
-    expect(said.out).toContain(`${empty.length} done`);
+    expect(said.out).toMatch(new RegExp(`${empty.length} (was|were) rebooted`));
     expect(rebooted.toSorted()).toEqual(empty);
     expect(empty.map(bootIdOf).filter((boot) => boots.includes(boot))).toEqual([]);
     expect(empty.map(kernelOf)).toEqual(empty.map(() => NEW_KERNEL));

@@ -141,7 +141,7 @@ describe('a rehearsal', () => {
 
     const { unfinished } = await play(fleetOf([0, 0, 0]), { site: { ...usual, schedules }, nights: 1 });
 
-    const why = 'the campaign had not reached it yet (the last campaign: limit=1)';
+    const why = 'the campaign had not reached it yet (the last campaign: the limit is 1 hypervisor per run)';
     expect(unfinished).toEqual(['hv2', 'hv3'].map((hypervisor) => ({ hypervisor, courses: 1, why })));
   });
 

@@ -278,7 +278,7 @@ function formatFailure(failure: LeftOut & Pick<RebootOutcome, 'cancelled'>): str
       `${formatReason(failure)} It is still disabled. Its run was cancelled and cannot be resumed.`,
       show,
       `  After fixing it, run:   ${enableCommand(name)}`,
-      `  Then try again:         nightshift run reboot-hypervisor --option hypervisor=${name} --go`,
+      `  Then try again:         nightshift run reboot-hypervisors --hosts ${name} --go`,
     ];
   return [
     `${formatReason(failure)} It is still disabled.`,

@@ -102,7 +102,7 @@ describe('a defragmentation on the simulated cloud', () => {
     const run = await play('reboot-hypervisors', { limit: kept.length });
 
     expect(kept.length).toBeGreaterThan(0);
-    expect(run.report?.headline).toContain(`${kept.length} done`);
+    expect(run.report?.headline).toMatch(new RegExp(`${kept.length} (was|were) rebooted`));
     const booted = world.log.flatMap((each) => (each.what === 'booted' ? [each.hypervisor] : []));
     expect(booted.toSorted()).toEqual(kept);
     expect(moves(world)).toBe(moved);

@@ -199,7 +199,7 @@ describe('nightMail', () => {
       '[nightshift] Campaign cancelled, 1 hypervisor needs attention (night of 24 November)',
     );
     expect(mail?.text).toContain(
-      '    Then try again:         nightshift run reboot-hypervisor --option hypervisor=hv03 --go\n',
+      '    Then try again:         nightshift run reboot-hypervisors --hosts hv03 --go\n',
     );
     expect(mail?.text).not.toContain('nightshift resume');
     expect(mail?.text).toContain('hv07 has to wait for a later run: cancelled by kim: wrong night');

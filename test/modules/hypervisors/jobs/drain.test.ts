@@ -295,14 +295,10 @@ describe('a guest that prefers to be stopped', () => {
     const worked = await reboot(ALLOWED);
 
     expect(said(worked)).toMatch(/^done: /);
-    expect(said(worked, 'server a')).toBe(
-      'started again: it was stopped for the reboot of hv1, as its owner prefers',
-    );
+    expect(said(worked, 'server a')).toBe('started again: it was stopped for the reboot of hv1');
     expect(cloud.calls).toEqual(['cordon hv1', 'stop a', 'reboot hv1', 'start a', 'uncordon hv1']);
     expect(cloud.state.servers).toEqual({ a: 'ACTIVE on hv1' });
-    expect(waysBack).toEqual([
-      ['# a on hv1 was stopped for a reboot, as its owner prefers', 'openstack server start a'],
-    ]);
+    expect(waysBack).toEqual([['# a on hv1 was stopped for a reboot', 'openstack server start a']]);
     expect(world.handback).toEqual(new Map());
   });
 

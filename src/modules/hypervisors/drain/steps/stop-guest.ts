@@ -73,10 +73,7 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
         if (late !== undefined || waits !== undefined) return late;
         await ctx.handback.write(
           subjectOf(guest),
-          [
-            `# ${guest.name} on ${from} was stopped for a reboot, as its owner prefers`,
-            `openstack server start ${guest.id}`,
-          ],
+          [`# ${guest.name} on ${from} was stopped for a reboot`, `openstack server start ${guest.id}`],
           recoveryOf(from, { kind: 'stopped server', id: guest.id, name: guest.name, action: guest.action }),
         );
         await ctx.cloud.stop(guest.id);
@@ -131,7 +128,7 @@ async function startAgain(
   ctx.note({
     subject: `server ${guest.name}`,
     verdict: said === null ? 'started again' : 'left',
-    why: said ?? `it was stopped for the reboot of ${name}, as its owner prefers`,
+    why: said ?? `it was stopped for the reboot of ${name}`,
   });
 }
 

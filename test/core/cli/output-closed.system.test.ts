@@ -30,7 +30,7 @@ it.each([
   expect(pings()).toEqual(['ping 1', 'ping 2', 'ping 3', 'ping 4']);
   expect(exit).toBe(0);
   expect(err).toContain(`${id}: the output was closed, but the run continues.`);
-  expect(readFileSync(join(dir, 'state/logs', `${id}.ndjson`), 'utf8')).toContain('output closed');
+  expect(readFileSync(join(dir, 'state/logs', `${id}.ndjson`), 'utf8')).toContain('output was closed');
 });
 
 it.each([

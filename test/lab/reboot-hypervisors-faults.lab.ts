@@ -103,7 +103,8 @@ it('neither reboots nor enables a hypervisor that an operator takes over during 
   expect(kernelOf(HV03)).toBe(OLD_KERNEL);
   expect(site.handback()).toEqual([]);
   await cloud.uncordon(HV03);
-  await site.nightshift('reset-breaker', 'reboot-hypervisors');
+  const reset = await site.nightshift('reset-breaker', 'reboot-hypervisors', '--reason', 'hv03 is repaired');
+  expect(reset.exit).toBe(0);
 });
 
 it('migrates a server that arrives during the drain because it was still being scheduled when the hypervisor was disabled', async () => {

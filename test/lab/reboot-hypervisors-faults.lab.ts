@@ -128,7 +128,12 @@ it('migrates a server that arrives during the drain because it was still being s
 it('aborts a migration that is stuck, and moves the server to another hypervisor', async () => {
   setMigrations({ [servers.busy]: 'stuck once' });
 
-  const run = await start([HV05], { mbPerSecond: 10_000, migrateAtLeastSeconds: 5 });
+  // The lab's stuck migration still copies a few bytes, so only the upper time limit ends it.
+  const run = await start([HV05], {
+    mbPerSecond: 10_000,
+    migrateAtLeastSeconds: 5,
+    migrateAtMostSeconds: 20,
+  });
 
   const { result } = await site.reached(runOf(run, HV05), 'succeeded');
   expect(result).toMatchObject({ verdict: 'done' });

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { RunSummary } from '../../src/core/engine/runs/runs.ts';
 import type { HypervisorStatus } from '../../src/modules/hypervisors/state/hypervisor-status.ts';
-import { freePort } from '../support/sshd.ts';
+import { freePort } from '../support/ports.ts';
 import {
   act,
   cloud,

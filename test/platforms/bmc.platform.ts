@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startFakeOpenStack } from '../modules/openstack/api/fake-openstack.ts';
 import { LOGIN_KEYS, openBmc } from '../support/bmc.ts';
+import { freePort } from '../support/ports.ts';
 import { BMC_LOGIN } from '../support/redfish.ts';
-import { freePort } from '../support/sshd.ts';
 
 const PYTHON = '/usr/bin/python3';
 const dir = mkdtempSync(join(tmpdir(), 'nightshift-bmc-'));

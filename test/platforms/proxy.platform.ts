@@ -12,8 +12,8 @@ import { type HttpSettings, openHttpClient } from '../../src/core/http-client/cl
 import { openMirror } from '../../src/modules/ai-factory/clients/bundles/mirror.ts';
 import { openStackCloud } from '../../src/modules/openstack/api/cloud.ts';
 import { startFakeOpenStack } from '../modules/openstack/api/fake-openstack.ts';
+import { freePort } from '../support/ports.ts';
 import { makeCertificate } from '../support/smtp.ts';
-import { freePort } from '../support/sshd.ts';
 import { startWebServer } from '../support/web-server.ts';
 
 const SQUID = '/usr/sbin/squid';

@@ -8,7 +8,8 @@ import type { Clients } from '../../src/context.ts';
 import { type SshHosts, sshHosts } from '../../src/core/hosts/ssh/ssh.ts';
 import { EFFECTS, ENDINGS, IN_DOUBT, STOPPED, Trial } from '../core/yaml-jobs/support/endings.ts';
 import { openWorld, type World } from '../core/yaml-jobs/support/world.ts';
-import { freePort, type Sshd, startSshd } from '../support/sshd.ts';
+import { freePort } from '../support/ports.ts';
+import { type Sshd, startSshd } from '../support/sshd.ts';
 import { MAY_MOUNT, startWithUser } from '../support/unusual-hosts.ts';
 
 const LOGINS = [

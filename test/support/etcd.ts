@@ -9,7 +9,7 @@ import { delimiter, join } from 'node:path';
 import type { CommandResult } from '../../src/core/hosts/host.ts';
 import { eventually } from './engine.ts';
 import { isHere } from './monitoring.ts';
-import { freePort } from './sshd.ts';
+import { freePort } from './ports.ts';
 
 /** Left out on a machine that has it not: the test run names what it left untried. */
 export const HAS_ETCD = isHere('etcd') && isHere('etcdctl', 'version');

@@ -17,8 +17,8 @@ import { connect } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from './engine.ts';
+import { freePort } from './ports.ts';
 import { makeCertificate } from './smtp.ts';
-import { freePort } from './sshd.ts';
 
 /**
  * Any name is a mailbox of lab.example, `name+tag` is that of `name`; but at RCPT `gone…` is refused with 550 and

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from './engine.ts';
-import { freePort } from './sshd.ts';
+import { freePort } from './ports.ts';
 
 interface Monitor {
   readonly url: string;

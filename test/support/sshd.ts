@@ -1,12 +1,10 @@
 /** A real OpenSSH server for one test: own host keys, own authorized key, a free port on the loopback. */
 import { execFileSync, spawn } from 'node:child_process';
-import { randomInt } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import net from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { freePort } from './ports.ts';
 
 export interface Sshd {
   readonly port: number;
@@ -96,25 +94,6 @@ export async function startSshd(
 
 export function generateKey(file: string, type: string, passphrase = ''): void {
   execFileSync('ssh-keygen', ['-q', '-t', type, '-N', passphrase, '-C', '', '-f', file]);
-}
-
-/**
- * A port for a server that cannot choose its own, or for a connection that must be refused. It stays free: it is below
- * those that the kernel assigns, and an abstract socket reserves it against other tests until this process ends.
- */
-export async function freePort(): Promise<number> {
-  for (;;) {
-    const port = randomInt(10_000, 15_000);
-    try {
-      await once(net.createServer().listen(`\0nightshift-test-port-${port}`).unref(), 'listening');
-      const probe = net.createServer().listen(port, '127.0.0.1');
-      await once(probe, 'listening');
-      await once(probe.close(), 'close');
-      return port;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
-    }
-  }
 }
 
 /** Resolves once sshd says so; rejects with all that it said if it ends before. */

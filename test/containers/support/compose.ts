@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { freePort } from '../../support/sshd.ts';
+import { freePort } from '../../support/ports.ts';
 import type { ContainerEngine } from './container-engine.ts';
 import { CHECKOUT, type Deployment, PATIENTLY } from './deployment.ts';
 

@@ -6,7 +6,7 @@ import { describe } from 'vitest';
 import { openPrometheusFeed } from '../../../src/modules/patching/feeds/prometheus/feed.ts';
 import { eventually } from '../../support/engine.ts';
 import { HAS_PROMETHEUS, startPrometheus } from '../../support/monitoring.ts';
-import { freePort } from '../../support/sshd.ts';
+import { freePort } from '../../support/ports.ts';
 import { describeFeed, type Side } from './contract.ts';
 import { MACHINES, type Machine } from './machines.ts';
 

@@ -45,7 +45,7 @@ it('if the configuration is invalid, every command lists all errors with their l
 });
 
 it('reports clouds that are missing from clouds.yaml or have incomplete credentials', async () => {
-  site.write('clouds.yaml', 'clouds: { lab: { auth: { auth_url: "http://127.0.0.1:9/v3" } } }');
+  site.write('clouds.yaml', 'clouds: { lab: { auth: { auth_url: "https://keystone.example/v3" } } }');
   site.write('cloudy.yaml', 'clouds:\n  main: { cloud: prod }\n  spare: { cloud: lab }\n');
 
   const { exit, err } = await site.nightshift('check-config', '-c', 'cloudy.yaml');

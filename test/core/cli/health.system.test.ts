@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { openSite } from '../../support/nightshift.ts';
+import { freePort } from '../../support/ports.ts';
 import { makeCertificate } from '../../support/smtp.ts';
-import { freePort } from '../../support/sshd.ts';
 import { redisServer } from '../engine/support/redis-server.ts';
 
 it('checks the health of a daemon whose API and Redis use TLS with a private certificate authority', async () => {

@@ -1,7 +1,7 @@
 /** Commands fail quickly or warn when Redis is unreachable, has unsafe settings, or has lost data. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { openSite, type Site } from '../../support/nightshift.ts';
-import { freePort } from '../../support/sshd.ts';
+import { freePort } from '../../support/ports.ts';
 
 async function site(settings = ''): Promise<Site> {
   const opened = await openSite({ settings });

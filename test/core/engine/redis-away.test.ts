@@ -1,9 +1,11 @@
 /** Runs survive an outage of a real Redis, and repeat at most the step that was in flight. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openRedis } from '../../../src/core/engine/redis/redis.ts';
 import type { CallScript } from '../../../src/core/engine/redis/scripts.ts';
 import { eventually, openTestBed, type TestBed } from '../../support/engine.ts';
+import { closedAddress } from '../../support/ports.ts';
 import { CLI, type Context, gate, jobOf } from './support/jobs.ts';
 import { type RedisServer, redisServer } from './support/redis-server.ts';
 
@@ -117,10 +119,11 @@ describe.concurrent('a run during a Redis outage', () => {
   );
 
   it.concurrent('if Redis has never responded, starting a run fails with a clear message', async () => {
-    const nowhere = { url: 'redis://kim:p@ss@127.0.0.1:1', stateDir: '/nowhere', onError: () => {} };
+    const closed = await closedAddress();
+    const nowhere = { url: `redis://kim:p@ss@${closed}`, stateDir: '/nowhere', onError: () => {} };
 
     await expect(openRedis(nowhere)).rejects.toThrow(
-      'Redis redis://127.0.0.1:1 cannot be reached: connect ECONNREFUSED 127.0.0.1:1',
+      `Redis redis://${closed} cannot be reached: connect ECONNREFUSED ${closed}`,
     );
   });
 });

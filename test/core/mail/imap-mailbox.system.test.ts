@@ -4,8 +4,8 @@ import { imapMailbox, type MailboxSettings } from '../../../src/core/mail/imap-m
 import type { Mailbox, MailboxCursor, PageLimits } from '../../../src/core/mail/mailbox.ts';
 import { eventually } from '../../support/engine.ts';
 import { type MailPeers, startMailPeers, WHY_NO_MAIL_PEERS } from '../../support/mail-peers.ts';
+import { freePort } from '../../support/ports.ts';
 import { makeCertificate } from '../../support/smtp.ts';
-import { freePort } from '../../support/sshd.ts';
 
 /** Short pauses instead of minutes. */
 const SOON = {

@@ -1,4 +1,5 @@
 /** The SMTP client against a local relay: delivery, connection reuse, and retries for deferred recipients only. */
+
 import { createHash, createVerify, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,8 +15,8 @@ import {
   type SmtpSettings,
   smtpTransport,
 } from '../../../src/core/mail/smtp-transport.ts';
+import { closedAddress, freePort } from '../../support/ports.ts';
 import { type Certificate, makeCertificate, reply, type Smtp, startSmtp } from '../../support/smtp.ts';
-import { freePort } from '../../support/sshd.ts';
 
 let certificate: Certificate;
 beforeAll(() => {
@@ -429,9 +430,11 @@ describe('connections', () => {
   });
 });
 
-describe('a relay that accepts no mail', () => {
+describe('a relay that accepts no mail', async () => {
+  const closed = await closedAddress();
+
   it.each([
-    { title: 'the relay is down', how: {}, change: { url: 'smtp://127.0.0.1:9' }, forAll: true },
+    { title: 'the relay is down', how: {}, change: { url: `smtp://${closed}` }, forAll: true },
     {
       title: 'the relay refuses connections',
       how: { options: { onConnect: (_, done) => done(reply(554, 'go away')) } },

@@ -7,7 +7,7 @@ import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { server } from '../../support/builders.ts';
 import { eventually } from '../../support/engine.ts';
 import { FakeCloud } from '../../support/fake-cloud.ts';
-import { freePort } from '../../support/sshd.ts';
+import { freePort } from '../../support/ports.ts';
 import { HYPERVISORS, openWorld, type World, workToEnd } from './support/world.ts';
 
 const KIM = { by: 'kim', why: 'looked at it' };

@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { openSession, type Session } from '../../../src/modules/openstack/api/session.ts';
 import { installPrograms } from '../../../src/setup/install-prerequisites.js';
 import { TEST_RUN } from '../../support/machine.js';
-import { freePort } from '../../support/sshd.ts';
+import { freePort } from '../../support/ports.ts';
 import { session, settings } from './cloud.ts';
 import { labDir, openrc, until } from './lab.ts';
 

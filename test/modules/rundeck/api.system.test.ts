@@ -4,8 +4,9 @@ import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Running, Site } from '../../support/nightshift.ts';
+import { freePort } from '../../support/ports.ts';
 import { openSshSite } from '../../support/ssh-site.ts';
-import { freePort, startSshd } from '../../support/sshd.ts';
+import { startSshd } from '../../support/sshd.ts';
 
 const GREET = {
   name: 'greet',

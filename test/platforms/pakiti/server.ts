@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually } from '../../support/engine.ts';
 import { isHere } from '../../support/monitoring.ts';
-import { freePort } from '../../support/sshd.ts';
+import { freePort } from '../../support/ports.ts';
 import { ADVISORIES, type Machine, packagesOf, SYSTEMS } from './machines.ts';
 
 const execute = promisify(execFile);

@@ -10,7 +10,7 @@ import { z } from 'zod';
 import { openJsonApi } from '../../../src/core/http-client/json-api.ts';
 import { eventually } from '../../support/engine.ts';
 import { isHere } from '../../support/monitoring.ts';
-import { freePort } from '../../support/sshd.ts';
+import { freePort } from '../../support/ports.ts';
 
 const execute = promisify(execFile);
 

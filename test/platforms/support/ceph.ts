@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { installPrograms } from '../../../src/setup/install-prerequisites.js';
 import { eventually } from '../../support/engine.ts';
 import { TEST_RUN } from '../../support/machine.js';
-import { freePort } from '../../support/sshd.ts';
+import { freePort } from '../../support/ports.ts';
 
 const run = promisify(execFile);
 const PROGRAMS = ['ceph-mon', 'ceph-mgr', 'ceph-osd'].map((name) => ({ any: [name], debian: name }));

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Host } from '../../../src/core/hosts/host.ts';
 import { eventually } from '../../support/engine.ts';
 import { isHere } from '../../support/monitoring.ts';
-import { freePort } from '../../support/sshd.ts';
+import { freePort } from '../../support/ports.ts';
 import { thisMachine } from '../../support/this-machine.ts';
 import { PLATFORM_MS } from './job-daemon.ts';
 

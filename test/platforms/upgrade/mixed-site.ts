@@ -11,8 +11,8 @@ import { redisServer } from '../../core/engine/support/redis-server.ts';
 import { OPERATE, TOKENS } from '../../core/http/support/server.ts';
 import { COMPILE_CACHE } from '../../support/compile-cache.ts';
 import { eventually } from '../../support/engine.ts';
+import { freePort } from '../../support/ports.ts';
 import { fastClock } from '../../support/simulator.ts';
-import { freePort } from '../../support/sshd.ts';
 import { installRelease, REPOSITORY } from './release.ts';
 
 export type Generation = 'old' | 'new';

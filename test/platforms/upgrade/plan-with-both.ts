@@ -10,7 +10,7 @@ import type { World } from '../../../src/simulation/cloud/world.ts';
 import { patchList } from '../../../src/simulation/demo/patch-list.ts';
 import { redisServer } from '../../core/engine/support/redis-server.ts';
 import { COMPILE_CACHE } from '../../support/compile-cache.ts';
-import { freePort } from '../../support/sshd.ts';
+import { freePort } from '../../support/ports.ts';
 import { hasCommit, installRelease, REPOSITORY } from './release.ts';
 
 const LAST_RELEASE = 'd38e4c2d';

@@ -1,8 +1,7 @@
 /** A real daemon in a process of its own, with the built-in jobs, a simulated cloud and an OpenID Connect provider. */
+
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import { globSync, readFileSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { simpleParser } from 'mailparser';
 import { parse, stringify } from 'yaml';
@@ -11,6 +10,7 @@ import { openSimulator, type Simulator } from '../../../../src/simulation/cloud/
 import { siteFiles } from '../../../../src/simulation/demo/site.ts';
 import { eventually } from '../../../support/engine.ts';
 import { openSite, type Running, type Site } from '../../../support/nightshift.ts';
+import { freePort } from '../../../support/ports.ts';
 import { fastClock } from '../../../support/simulator.ts';
 import { CLIENT_SECRET, openProvider } from './provider.ts';
 
@@ -139,12 +139,4 @@ function writeSettings(
   };
   for (const [name, text] of Object.entries(files)) site.write(name, text);
   site.write('nightshift.yaml', stringify(settings));
-}
-
-async function freePort(): Promise<number> {
-  const probe = createServer().listen(0, '127.0.0.1');
-  await once(probe, 'listening');
-  const { port } = probe.address() as AddressInfo;
-  await once(probe.close(), 'close');
-  return port;
 }

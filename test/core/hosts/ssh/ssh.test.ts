@@ -13,7 +13,8 @@ import {
   type SshSettings,
   sshHosts,
 } from '../../../../src/core/hosts/ssh/ssh.ts';
-import { freePort, generateKey, type Sshd, startSshd } from '../../../support/sshd.ts';
+import { freePort } from '../../../support/ports.ts';
+import { generateKey, type Sshd, startSshd } from '../../../support/sshd.ts';
 
 let sshd: Sshd;
 beforeAll(async () => {

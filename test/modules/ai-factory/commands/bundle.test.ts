@@ -1,4 +1,5 @@
 /** `nightshift bundle`: verifying, unpacking and fetching bundles, without printing the secrets in URLs. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -17,6 +18,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { runCommand } from '../../../support/command-hosts.ts';
 import { COMPILE_CACHE } from '../../../support/compile-cache.ts';
+import { closedAddress } from '../../../support/ports.ts';
 import { bundle, sha256, tgz } from '../clients/bundles/tar-maker.ts';
 import { answer, type MirrorServer, startMirror } from '../support/mirror.ts';
 import { makeSigners, type Signers } from '../support/signers.ts';
@@ -49,7 +51,7 @@ async function nightshift(...args: readonly string[]) {
     PATH: process.env.PATH,
     HOME: dir,
     ...COMPILE_CACHE,
-    REDIS_URL: 'redis://127.0.0.1:1',
+    REDIS_URL: `redis://${await closedAddress()}`,
   };
   return await runCommand({ args: ['bundle', ...args], cwd: dir, env });
 }

@@ -1,4 +1,5 @@
 /** The health check before each hypervisor, with a real Prometheus, a real Alertmanager and commands over real SSH. */
+
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
@@ -13,6 +14,7 @@ import {
   startAlertmanager,
   startPrometheus,
 } from '../../../support/monitoring.ts';
+import { closedAddress } from '../../../support/ports.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
 import { openProcess, type World, work } from '../../../support/run-job.ts';
 import { startSshd } from '../../../support/sshd.ts';
@@ -106,12 +108,15 @@ describe.skipIf(!HAS_ALERTMANAGER || !HAS_PROMETHEUS)(
     });
 
     it('fails the health check while Prometheus is not responding', async () => {
-      world = { ...world, monitoring: { prometheus: openPrometheus({ url: 'http://127.0.0.1:1' }) } };
+      world = {
+        ...world,
+        monitoring: { prometheus: openPrometheus({ url: `http://${await closedAddress()}` }) },
+      };
 
       const note = await noteOnGate({ prometheus: [{ name: 'q', query: '1', above: 0 }] });
 
       expect(note).toMatch(
-        /^red: the health check "q" failed: Prometheus at 127\.0\.0\.1:1: .* ECONNREFUSED/,
+        /^red: the health check "q" failed: Prometheus at 127\.0\.0\.1:\d+: .* ECONNREFUSED/,
       );
     });
   },

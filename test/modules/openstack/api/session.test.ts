@@ -1,8 +1,10 @@
 /** Calls to a faulty cloud: expired tokens, errors, lost and late responses. */
+
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { OpenStackError } from '../../../../src/modules/openstack/api/error.ts';
 import { openSession, type ServiceCall } from '../../../../src/modules/openstack/api/session.ts';
+import { closedAddress } from '../../../support/ports.ts';
 import { type FakeOpenStack, startFakeOpenStack } from './fake-openstack.ts';
 import { pem, sample } from './samples.ts';
 
@@ -252,13 +254,14 @@ describe('timeouts', () => {
   });
 
   it('names the address in the error if the connection is refused', async () => {
-    const settings = { ...cloud.settings, authUrl: 'http://127.0.0.1:1/v3', timing: { retryForMs: 0 } };
+    const closed = await closedAddress();
+    const settings = { ...cloud.settings, authUrl: `http://${closed}/v3`, timing: { retryForMs: 0 } };
 
     const error = await errorOf(openSession(settings)(list, Anything));
 
     expect(error.retryable).toBe(true);
     expect(error.message).toBe(
-      'Keystone: logging in to cloud test (clouds.yaml) at 127.0.0.1:1 got no response: connect ECONNREFUSED 127.0.0.1:1',
+      `Keystone: logging in to cloud test (clouds.yaml) at ${closed} got no response: connect ECONNREFUSED ${closed}`,
     );
   });
 });

@@ -1,11 +1,15 @@
 /** Fleet export: anonymised by default, readable again, and replacing a file only with --force. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { parseFleet } from '../../../../src/modules/openstack/fleet/fleet-file.ts';
 import { openSite, type Site } from '../../../support/nightshift.ts';
+import { closedAddress } from '../../../support/ports.ts';
 import { type FakeOpenStack, startFakeOpenStack } from '../api/fake-openstack.ts';
+
+const CLOSED = await closedAddress();
 
 let cloud: FakeOpenStack;
 let site: Site;
@@ -32,7 +36,7 @@ function cloudsYaml(): string {
     },
   });
   return JSON.stringify({
-    clouds: { lab: entry(`${cloud.url}/identity/v3`), away: entry('http://127.0.0.1:9/v3') },
+    clouds: { lab: entry(`${cloud.url}/identity/v3`), away: entry(`http://${CLOSED}/v3`) },
   });
 }
 

@@ -1,10 +1,12 @@
 /** Patch feeds as they are built from the configuration, with their time zones and certificates. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readConfig } from '../../../../src/core/config/read-config.ts';
 import { openClients } from '../../../../src/core/installation/clients.ts';
+import { closedAddress } from '../../../support/ports.ts';
 import { type PakitiDouble, startPakiti } from '../support/pakiti.ts';
 
 let dir: string;
@@ -47,12 +49,13 @@ describe('configured feeds', () => {
   });
 
   it('fails the poll if the CA file is unreadable, and reads the file again for the next poll', async () => {
-    const feed = await feedOf({ p: { pakiti: { url: 'https://127.0.0.1:1/pakiti', ca: 'ca.pem' } } }, 'p');
+    const url = `https://${await closedAddress()}/pakiti`;
+    const feed = await feedOf({ p: { pakiti: { url, ca: 'ca.pem' } } }, 'p');
     await expect(feed.poll(never)).rejects.toThrow('ca.pem');
     writeFileSync(join(dir, 'ca.pem'), '');
 
     await expect(feed.poll(never)).rejects.toThrow(
-      /Pakiti at 127\.0\.0\.1:1: GET api\/hosts\.php got no response/,
+      /Pakiti at 127\.0\.0\.1:\d+: GET api\/hosts\.php got no response/,
     );
   });
 

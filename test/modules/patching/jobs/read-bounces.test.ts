@@ -1,4 +1,5 @@
 /** The bounce job marks undeliverable addresses and reports them once. */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { PermanentError } from '../../../../src/common/errors.ts';
 import { type Clients } from '../../../../src/context.ts';
@@ -13,10 +14,11 @@ import { clientsOver } from '../../../support/clients.ts';
 import { type DeathPoint, eventually, openTestBed, type TestBed } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
 import { type MailTestBed, OURS, openMailing, workOne } from '../../../support/mail-test-bed.ts';
+import { closedAddress } from '../../../support/ports.ts';
 import { reply, type Smtp, startSmtp } from '../../../support/smtp.ts';
 import { JOBS, marks, told } from '../support/bounce-jobs.ts';
 
-const NOBODY = 'smtp://127.0.0.1:9';
+const NOBODY = `smtp://${await closedAddress()}`;
 const CAME = '2026-01-27T10:00:00.000Z';
 
 /** A delivery report about a mail to site.example, as stored in the mailbox. */

@@ -1,8 +1,10 @@
 /** Messages about a hypervisor that cannot be reached. */
+
 import { describe, expect, it } from 'vitest';
 import type { Context } from '../../../../../src/context.ts';
 import { SshError, sshHosts } from '../../../../../src/core/hosts/ssh/ssh.ts';
 import { askBoot, askGuests, askNeed } from '../../../../../src/modules/hypervisors/probe/steps/ask-host.ts';
+import { closedAddress } from '../../../../support/ports.ts';
 import { openTestSimulator } from '../../../../support/simulator.ts';
 
 const options = { nextKernel: 'true', listDomains: 'true' };
@@ -38,7 +40,8 @@ describe('a host that does not respond', () => {
 
   it('does not repeat the hostname if the connection error already contains it', async () => {
     const world = await openTestSimulator();
-    const nowhere = sshHosts({ ...world.ssh, addresses: { hv03: '127.0.0.1:1' } });
+    const closed = await closedAddress();
+    const nowhere = sshHosts({ ...world.ssh, addresses: { hv03: closed } });
     try {
       const ctx = { options, host: (name: string) => nowhere.host(name) } as unknown as Context<
         typeof options
@@ -46,7 +49,7 @@ describe('a host that does not respond', () => {
 
       expect(await askNeed(ctx, 'hv03', options, { signal })).toMatchObject({
         need: 'unclear',
-        why: 'hv03 (127.0.0.1:1) cannot be reached: connect ECONNREFUSED 127.0.0.1:1',
+        why: `hv03 (${closed}) cannot be reached: connect ECONNREFUSED ${closed}`,
       });
     } finally {
       nowhere.close();

@@ -42,23 +42,24 @@ export function optionsOf(
   site: Site,
   { jobs, mails, hold }: { jobs: Registry<Clients>; mails: OutgoingMail[]; hold: Hold },
 ): Shared {
-  const handback = handbackIn(join(testBed.stateDir, 'handback'));
   return {
     redis: { ...testBed.redis, close: () => Promise.resolve() },
     prefix: PREFIX,
     stateDir: testBed.stateDir,
     jobs,
     revive: restoreYamlJob,
-    clientsFor: async ({ job }) =>
-      clientsOver({
+    clientsFor: async ({ job, id }) => {
+      const handback = handbackIn(join(testBed.stateDir, 'handback'), id);
+      return clientsOver({
         operators: OPERATORS,
         zone: ZONE,
         handback: {
-          write: (subject, lines) => hold(handback.write(subject, lines)),
-          clear: (subject) => hold(handback.clear(subject)),
+          write: (...args) => hold(handback.write(...args)),
+          clear: (...args) => hold(handback.clear(...args)),
         },
         ...site.clients(job, hold),
-      }),
+      });
+    },
     deliver: async (mail) => {
       site.deliver(mail);
       mails.push(mail);

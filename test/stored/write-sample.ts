@@ -17,6 +17,7 @@ import { openMaintenanceSite } from './maintenance-site.ts';
 import { type MortalEngine, openMortalEngine, type Unfinished, workAndDie } from './mortal-engine.ts';
 import { beginLast, loseKeys, playCloud, UNFINISHED } from './play-cloud.ts';
 import { beginReset, playMaintenance, RESET } from './play-maintenance.ts';
+import { beginReturn, playOrphan } from './play-orphan.ts';
 import { beginWatch, playUpdates, WATCH } from './play-updates.ts';
 import { dumpFolder, dumpRedis } from './sample.ts';
 import { openUpdatesSite } from './updates-site.ts';
@@ -53,6 +54,11 @@ if (isMissing('maintenance')) {
   const maintenance = { testBed: await openTestBed(), site: await openMaintenanceSite() };
   await play(maintenance, playMaintenance);
   await store('maintenance', maintenance, { unfinished: [RESET], begin: beginReset });
+}
+if (isMissing('orphan')) {
+  const orphan = { testBed: await openTestBed(), site: await openMaintenanceSite() };
+  await play(orphan, (installation, site) => playOrphan(installation, site, orphan.testBed.stateDir));
+  await store('orphan', orphan, { unfinished: [], begin: beginReturn });
 }
 // What was killed in the middle of its work would never let go.
 process.exit(0);

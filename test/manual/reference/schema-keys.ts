@@ -75,14 +75,29 @@ function defaultOf({ schema: { default: value }, isRequired }: Key): string {
   return value === '' ? '' : code(typeof value === 'string' ? value : JSON.stringify(value));
 }
 
-export function keyTable(heading: string, keys: readonly Key[]): string[] {
+/** For each row that a page has shown, the parent of its key. */
+export type KnownKeys = Map<string, string>;
+
+/** Several keys that were already described below another parent share one row, which names that parent. */
+export function keyTable(heading: string, keys: readonly Key[], known: KnownKeys = new Map()): string[] {
+  const rows = keys.map((key) => {
+    const cells = [typeOf(key.schema), defaultOf(key), sentence(descriptionOf(key.schema))];
+    const steps = key.path.split('.');
+    const parent = steps.slice(0, -1).join('.');
+    const row = JSON.stringify([steps.at(-1), ...cells]);
+    const original = known.get(row);
+    if (original === undefined) known.set(row, parent);
+    return { name: code(key.path), cells, parent, original };
+  });
+  const groups = Map.groupBy(rows, ({ name, parent, original }) =>
+    original ? `${parent} ${original}` : name,
+  );
   return table(
     [heading, 'Type', 'Default', 'Description'],
-    keys.map((key) => [
-      code(key.path),
-      typeOf(key.schema),
-      defaultOf(key),
-      sentence(descriptionOf(key.schema)),
-    ]),
+    [...groups.values()].map((group) => {
+      const { cells, original } = group[0]!;
+      const names = group.map(({ name }) => name).join(', ');
+      return group.length > 1 ? [names, '', '', `As in ${code(original!)}.`] : [names, ...cells];
+    }),
   );
 }

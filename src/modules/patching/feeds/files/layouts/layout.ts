@@ -46,9 +46,7 @@ export const LayoutSchema = z
     total: Place.optional().describe(
       'Field with the total number of findings in a paginated export. A file with fewer findings is incomplete',
     ),
-    unfinished: Condition.describe(
-      'Maps fields of the scanner export to patterns that indicate an unfinished scan',
-    ),
+    unfinished: Condition.describe('Maps fields to patterns that indicate an unfinished scan'),
     filePerMachine: z
       .boolean()
       .optional()
@@ -57,22 +55,22 @@ export const LayoutSchema = z
       ),
 
     host: Source.describe(
-      'The field of the scanner export that contains the host name. If you list several fields, here or for another key, the first field with a value is used',
+      'The field that contains the host name. If you list several fields, here or for another key, the first field with a value is used',
     ),
-    addresses: Source.describe('The field of the scanner export that contains the IP addresses of the host'),
-    os: Source.describe('The field of the scanner export that contains the operating system of the host'),
+    addresses: Source.describe('The field that contains the IP addresses of the host'),
+    os: Source.describe('The field that contains the operating system of the host'),
     lastReport: Source.describe(
-      'The field of the scanner export that contains the time of the scan. If several fields are given, the latest time is used',
+      'The field that contains the time of the scan. If several fields are given, the latest time is used',
     ),
     dateOrder: z
       .enum(['dayFirst', 'monthFirst'])
       .optional()
       .describe('How the scanner writes ambiguous dates such as 03/12/2026'),
     loginFailed: Condition.describe(
-      'Maps fields of the scanner export to patterns that indicate that the scanner could not log in to the host',
+      'Maps fields to patterns that indicate that the scanner could not log in to the host',
     ),
     examined: Condition.describe(
-      'Maps fields of the scanner export to patterns that show that the packages of the host were examined. A host without such a row never counts as patched. Default: every row shows it',
+      'Maps fields to patterns that show that the packages of the host were examined. A host without such a row never counts as patched. Default: every row shows it',
     ),
     listsClean: z
       .union([z.boolean(), Condition.unwrap()])
@@ -81,48 +79,34 @@ export const LayoutSchema = z
         'Set to true if the scanner export also lists hosts without findings, or map fields to patterns of rows that only such an export has. The findings of a host that is missing from it stay open',
       ),
     endOfLife: Condition.describe(
-      'Maps fields of the scanner export to patterns that indicate that the operating system no longer receives security updates',
+      'Maps fields to patterns that indicate that the operating system no longer receives security updates',
     ),
 
-    cve: Source.describe(
-      'The field of the scanner export that contains the CVE IDs. Each CVE becomes one finding',
-    ),
+    cve: Source.describe('The field that contains the CVE IDs. Each CVE becomes one finding'),
     id: Source.describe(
-      'The field of the scanner export that identifies the advisory or check, or a template such as `acme-{Check}`. It is the ID of a finding without a CVE, and notices list the CVEs of one advisory together',
+      'The field that identifies the advisory or check, or a template such as `acme-{Check}`. It is the ID of a finding without a CVE, and notices list the CVEs of one advisory together',
     ),
-    title: Source.describe('The field of the scanner export that contains the title of the finding'),
-    solution: Source.describe(
-      'The field of the scanner export that contains advice on fixing the finding. Notices quote it',
-    ),
-    rating: Source.describe('The field of the scanner export that contains the severity rating'),
+    title: Source.describe('The field that contains the title of the finding'),
+    solution: Source.describe('The field that contains advice on fixing the finding. Notices quote it'),
+    rating: Source.describe('The field that contains the severity rating'),
     ratings: z
       .record(z.string(), z.enum(['critical', 'high', 'medium', 'low']))
       .optional()
       .describe(
         'Maps the scanner’s own ratings, such as P1, to severities. Common words such as High or Important need no mapping',
       ),
-    score: Source.describe('The field of the scanner export that contains the CVSS score'),
-    package: Source.describe(
-      'The field of the scanner export that contains the name of the affected package',
-    ),
-    installed: Source.describe(
-      'The field of the scanner export that contains the installed version of the package',
-    ),
-    fixed: Source.describe(
-      'The field of the scanner export that contains the package version that fixes the finding',
-    ),
-    advisedAt: Source.describe(
-      'The field of the scanner export that contains the publication date of the advisory',
-    ),
-    url: Source.describe('The field of the scanner export that contains a link to details about the finding'),
+    score: Source.describe('The field that contains the CVSS score'),
+    package: Source.describe('The field that contains the name of the affected package'),
+    installed: Source.describe('The field that contains the installed version of the package'),
+    fixed: Source.describe('The field that contains the package version that fixes the finding'),
+    advisedAt: Source.describe('The field that contains the publication date of the advisory'),
+    url: Source.describe('The field that contains a link to details about the finding'),
     skip: Condition.describe(
-      'Maps fields of the scanner export to patterns that identify rows that are not findings, such as informational rows or fixed problems. These rows still show that the host was scanned',
+      'Maps fields to patterns that identify rows that are not findings, such as informational rows or fixed problems. These rows still show that the host was scanned',
     ),
-    noFix: Condition.describe(
-      'Maps fields of the scanner export to patterns that indicate that no fix is available',
-    ),
+    noFix: Condition.describe('Maps fields to patterns that indicate that no fix is available'),
     systemPackage: Condition.describe(
-      'Maps fields of the scanner export to patterns that indicate that an operating system package is affected. Owners get an update command only for these findings',
+      'Maps fields to patterns that indicate that an operating system package is affected. Owners get an update command only for these findings',
     ),
   })
   .superRefine(({ host, addresses, filePerMachine, cve, id }, ctx) => {

@@ -6,6 +6,7 @@ import { DAY_MS, HOUR_MS } from '../../src/common/time/duration.ts';
 import { sum } from '../../src/common/totals.ts';
 import type { Json } from '../../src/core/engine/job.ts';
 import type { OutgoingMail } from '../../src/core/engine/outbox.ts';
+import { listHypervisors } from '../../src/modules/hypervisors/actions/hypervisors.ts';
 import { ParallelSchema } from '../../src/modules/hypervisors/options/parallel-options.ts';
 import { formatStarter } from '../../src/modules/hypervisors/setup/starter.ts';
 import type { FleetFile } from '../../src/modules/openstack/fleet/fleet-file.ts';
@@ -105,10 +106,14 @@ async function playNights(site: PatchSite, owners: Owners): Promise<Night[]> {
   const nights: Night[] = [];
   let mailed = 0;
   while (nights.length < NIGHTS && nights.at(-1)?.patched !== Object.keys(world.state.hypervisors).length) {
-    await site.passDays(nights.length + 1 - (world.now - FIRST_DAY) / DAY_MS);
+    const noon = FIRST_DAY + (nights.length + 1) * DAY_MS;
+    await site.passCampaign({ upTo: noon });
+    const whenWritten = await listHypervisors(site.engine, new Date(world.now));
+    await site.passDays((noon - world.now) / DAY_MS);
     const mails = (await site.mails()).filter(({ to }) => to.includes(OPERATOR)).slice(mailed);
     mailed += mails.length;
-    nights.push({ patched: site.patched().size, mails, ...(await checkMorning(site, nights.at(-1))) });
+    const morning = await checkMorning(site, { whenWritten, before: nights.at(-1) });
+    nights.push({ patched: site.patched().size, mails, ...morning });
     await followReports(site);
     if (owners !== 'silent') await agreeAsOwners(site);
   }

@@ -37,25 +37,22 @@ export interface Morning {
 
 /**
  * The dry run and the audit come last, because they refresh what the other views show. They take most of the time, and
- * are left out if all views agreed on the morning `before` and nothing has changed since.
+ * are left out if all views agreed on the morning `before` and nothing has changed since. `whenWritten` is the list of
+ * hypervisors at the end of the night's campaign.
  */
-export async function checkMorning(site: PatchSite, before?: Morning): Promise<Morning> {
+export async function checkMorning(
+  site: PatchSite,
+  { whenWritten, before }: { whenWritten: readonly HypervisorStatus[]; before: Morning | undefined },
+): Promise<Morning> {
   const context = await contextOf(site);
   const list = await listHypervisors(site.engine, context.now);
-  const stuck: Stuck = new Map(
-    list
-      .filter(needsSomebody)
-      .map(({ name, obstacles }) => [
-        name,
-        keyOf(obstacles.map((one) => ({ ...one, server: one.server?.name }))),
-      ]),
-  );
+  const stuck = stuckAmong(list);
   const faults = [
     ...(await checkList(site, list, context)),
     ...(await checkWhy(site, list, context)),
     ...(await checkStatus(stuck, context)),
     ...(await checkForecast(stuck, context)),
-    ...(await checkNightReport(site, list, stuck)),
+    ...(await checkNightReport(site, list, whenWritten)),
   ];
   const situation = JSON.stringify([site.world.log.length, [...stuck]]);
   const isKnown = before?.situation === situation && before.faults.length === 0;
@@ -117,20 +114,40 @@ async function checkForecast(stuck: Stuck, context: ActionContext) {
   ];
 }
 
-/** The report of the night, which is also its mail. It is not judged if a wait has ended since, which changes the room of all. */
-async function checkNightReport({ engine }: PatchSite, list: readonly HypervisorStatus[], stuck: Stuck) {
+/**
+ * The report of the night, which is also its mail, must agree with the list at the time when it was written. It must
+ * also agree with this morning's list, unless a wait has ended in between, which may change the room of any hypervisor.
+ */
+async function checkNightReport(
+  { engine }: PatchSite,
+  list: readonly HypervisorStatus[],
+  whenWritten: readonly HypervisorStatus[],
+) {
   const runs = await engine.runs.list({ job: 'reboot-hypervisors', limit: 2 });
   const night = runs.find(({ acting }) => acting);
   const { report, endedAt = '' } = (night && (await engine.runs.getWithoutChildren(night.id))) ?? {};
   const runsOfHosts = await engine.runs.list({ job: 'reboot-hypervisor', limit: 1000 });
-  if (runsOfHosts.some((run) => (run.endedAt ?? '') > endedAt)) return [];
-  const isUnchanged = ([name]: readonly [string, string]) =>
-    list.some((one) => one.name === name && one.state !== 'failed');
-  const reported = stuckIn(report?.sections);
-  return compare(
-    'the morning report',
-    new Map([...stuck].filter(isUnchanged)),
-    new Map([...reported].filter(isUnchanged)),
+  const isOutdated = runsOfHosts.some((run) => (run.endedAt ?? '') > endedAt);
+  const compareWith = (view: string, statuses: readonly HypervisorStatus[]) => {
+    // A report has a section of its own for the failures of the night.
+    const failed = new Set(statuses.flatMap(({ name, state }) => (state === 'failed' ? [name] : [])));
+    const withoutFailed = (stuck: Stuck) => new Map([...stuck].filter(([name]) => !failed.has(name)));
+    return compare(view, withoutFailed(stuckAmong(statuses)), withoutFailed(stuckIn(report?.sections)));
+  };
+  return [
+    ...compareWith('the report at the end of the night', whenWritten),
+    ...(isOutdated ? [] : compareWith('the morning report', list)),
+  ];
+}
+
+function stuckAmong(list: readonly HypervisorStatus[]): Stuck {
+  return new Map(
+    list
+      .filter(needsSomebody)
+      .map(({ name, obstacles }) => [
+        name,
+        keyOf(obstacles.map((one) => ({ ...one, server: one.server?.name }))),
+      ]),
   );
 }
 

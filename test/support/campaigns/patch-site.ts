@@ -1,7 +1,7 @@
 /** A site that runs the real campaign on its schedule, in virtual time, on the cloud of a fleet file. */
 import auditCloud from '../../../jobs/audit-cloud.ts';
 import watchDeadline from '../../../jobs/watch-deadline.ts';
-import { DAY_MS } from '../../../src/common/time/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { WEEKDAYS, type Window } from '../../../src/common/time/window.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
 import { scheduledStarts } from '../../../src/core/installation/scheduled-starts.ts';
@@ -18,6 +18,8 @@ import { REBOOT_JOBS } from '../reboot-jobs.ts';
 export const OPERATOR = 'operators@site.example';
 /** Monday 11 January 2027, at noon. */
 export const FIRST_DAY = Date.UTC(2027, 0, 11, 12);
+/** 22:30:01. */
+const STARTED_BY_MS = 22.5 * HOUR_MS + 1000;
 export const EVERY_NIGHT: Window = {
   open: '22:00',
   startBy: '04:00',
@@ -97,6 +99,13 @@ export async function openPatchSite(
     stateDir: testBed.stateDir,
     mails: () => environment.mails(),
     passDays: (days: number) => environment.play({ upTo: world.now + days * DAY_MS }),
+    /** From noon until the end of that evening's campaign. */
+    async passCampaign({ upTo }: { readonly upTo: number }): Promise<void> {
+      await environment.play({ upTo: world.now - (world.now % DAY_MS) + STARTED_BY_MS });
+      const [campaign] = await engine.runs.list({ job: 'reboot-hypervisors', limit: 1 });
+      if (campaign !== undefined && campaign.endedAt === undefined)
+        await environment.play({ run: campaign.id, upTo });
+    },
     forecast: () => latestForecast(engine.control),
     /** Runs a job now with the site's options, without changing the cloud. */
     async dryRun(job: 'reboot-hypervisors' | 'audit-cloud') {

@@ -46,9 +46,7 @@ it('refuses to reboot a hypervisor that is the source of an unconfirmed server r
 
   expect(exit).toBe(0);
   const text = out.replaceAll(/\s+/g, ' ');
-  expect(text).toMatch(
-    /would not be empty after a drain: migration \d+ of .* is still open \(status finished\)/,
-  );
+  expect(text).toMatch(/resized was moved to \S+ by a resize that nobody has confirmed/);
   expect(text).toMatch(/resized has a resize that nobody has confirmed/);
   expect([HV01, HV02].map(kernelOf)).toEqual([OLD_KERNEL, OLD_KERNEL]);
   expect(await disabled()).toEqual({});

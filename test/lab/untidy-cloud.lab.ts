@@ -24,6 +24,7 @@ import {
   HYPERVISORS,
   kernelOf,
   NEW_KERNEL,
+  OLD_KERNEL,
   resetLab,
   setMigrations,
   until,
@@ -163,6 +164,33 @@ it('tells each owner that the servers are running again, and the operators of ea
       HYPERVISORS.length,
     );
   }, 30_000);
+});
+
+it('asks the owner whose unconfirmed resize blocks the hypervisor that the server has left', {
+  timeout: 600_000,
+}, async () => {
+  await site.close();
+  resetLab();
+  const owner = 'frank@zeta.example';
+  const { resized } = await createServers({ resized: { on: HV01, owner } });
+  await act(resized, 'migrate', 'VERIFY_RESIZE', { host: 'hv02' });
+  site = new Site({ options: { hosts: [HV01], owners: { ask: true } } });
+  await site.daemon();
+
+  await site.reached(await site.start(), 'succeeded');
+
+  const blocked = (await listHypervisors()).find(({ name }) => name === HV01);
+  expect(blocked?.obstacles).toMatchObject([{ code: 'resized-away', who: 'owner', server: { id: resized } }]);
+  expect([kernelOf(HV01), await disabled()]).toEqual([OLD_KERNEL, {}]);
+  const command = `openstack server resize confirm ${resized}`;
+  await until(() => expect(site.mails().find(({ to }) => to.includes(owner))?.text).toContain(command));
+
+  openstack(command);
+  await until(async () => expect(await standing()).toEqual({ resized: `ACTIVE on ${HV02}` }));
+  await site.reached(await site.start(), 'succeeded');
+
+  expect(kernelOf(HV01)).toBe(NEW_KERNEL);
+  expect(await powerActionsOf(resized)).toEqual([]);
 });
 
 /** They answer yes to every question. One of them deletes a server while it is being migrated. */

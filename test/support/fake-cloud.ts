@@ -338,6 +338,11 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     this.allocations.set(migration.uuid, { on: migration.from, size: server.size });
   }
 
+  async openMigrations(): Promise<readonly Migration[]> {
+    this.tick();
+    return structuredClone(this.#listedMigrations().filter((migration) => !isFinal(migration)));
+  }
+
   async migrations(id: string): Promise<readonly Migration[]> {
     this.tick();
     return structuredClone(

@@ -16,6 +16,9 @@ export function untidyContract(open: () => Bench): void {
   const asTenant = (id: string, body: object) =>
     bench.nova('POST', `/servers/${id}/action`, { body, token: tenant });
 
+  const openMigrationsOf = async (id: string) =>
+    (await bench.cloud.openMigrations()).filter(({ serverId }) => serverId === id);
+
   async function reaches(id: string, status: string): Promise<void> {
     await bench.until(async () => {
       const server = await bench.serverOf(id);
@@ -84,12 +87,14 @@ export function untidyContract(open: () => Bench): void {
     expect(size.ramMb).toBe(16_384);
     expect(migration).toMatchObject({ kind: 'resize', from: bench.hv[0], to: hypervisor });
     expect(await bench.cloud.allocatedOn(migration.uuid)).toEqual([bench.hv[0]]);
+    expect(await openMigrationsOf(id)).toMatchObject([{ uuid: migration.uuid, from: bench.hv[0] }]);
     await expect(bench.cloud.liveMigrate(id)).rejects.toThrow('vm_state resized');
     expect(await bench.act(id, { 'os-stop': null })).toMatchObject({ status: 409 });
 
     await bench.act(id, { revertResize: null });
     await reaches(id, 'ACTIVE');
     expect(await bench.serverOf(id)).toMatchObject({ hypervisor: bench.hv[0], size: { ramMb: 2048 } });
+    await bench.until(async () => expect(await openMigrationsOf(id)).toEqual([]));
   });
 
   it('does not migrate even the only member of an affinity group', async () => {

@@ -125,9 +125,7 @@ describe('a night in which the cloud reports something misleading or changes', (
       },
     });
 
-    expect(says('hv01')).toMatch(
-      /^given back: 4 domains active on the host, but Nova lists only 3: instance-/,
-    );
+    expect(says('hv01')).toMatch(/^held: .* 4 domains active on the host, but Nova lists only 3: instance-/);
     expect(all('moved')).toEqual([]);
   });
 

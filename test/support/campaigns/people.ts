@@ -1,7 +1,7 @@
 /** What the people of a simulated site do in the morning: owners who agree, and an operator who follows the reports. */
 
 import { listHypervisors } from '../../../src/modules/hypervisors/actions/hypervisors.ts';
-import { OWNER_NOTICES } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
+import { OWNER_NOTICES, RESIZE_REQUESTS } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { confirm } from '../../../src/simulation/cloud/cold-migration.ts';
 import type { SimulatedHypervisor } from '../../../src/simulation/cloud/state.ts';
 import type { World } from '../../../src/simulation/cloud/world.ts';
@@ -13,16 +13,17 @@ interface Site {
   readonly world: World;
 }
 
-/** Every owner who has been asked agrees to a restart, in the server's metadata. */
+/** Every owner does as asked: they agree to a restart in the server's metadata, or confirm its resize. */
 export async function agreeAsOwners({ engine, world }: Site): Promise<void> {
   for (const id of (await engine.control.rows(OWNER_NOTICES)).keys()) {
     const server = world.server(id);
     if (server !== undefined) server.metadata['nightshift:drain'] = 'stop';
   }
+  for (const id of (await engine.control.rows(RESIZE_REQUESTS)).keys()) confirmResize(world, id);
 }
 
 /**
- * Repairs and resumes failed hypervisors, confirms the resizes that occupy a hypervisor, and raises the inventory of a
+ * Repairs and resumes failed hypervisors, confirms the resizes whose owners are not asked, and raises the inventory of a
  * hypervisor above its capacity until it has been rebooted. The operator notices nothing that Nightshift does not
  * report, and adds no hardware.
  */
@@ -34,16 +35,16 @@ export async function followReports({ engine, world }: Site): Promise<void> {
       await engine.control.resume(run, { by: 'operator', why: 'repaired' });
     }
     if (obstacles.some(({ code }) => code === 'above-capacity')) raiseInventory(world, hypervisor);
-    if (obstacles.some(({ code }) => code === 'occupied')) confirmResizes(world, hypervisor);
+    for (const { code, who, server } of obstacles)
+      if (code === 'resized-away' && who === 'operator') confirmResize(world, server!.id);
     if (label === 'rebooted') hypervisor.stock = { ...hypervisor.stock, ramRatio: 1 };
   }
   await simulateOperator(engine, world.state);
 }
 
-function confirmResizes(world: World, { host }: SimulatedHypervisor): void {
-  for (const migration of world.state.migrations)
-    if (migration.from === host && migration.status === 'finished' && world.server(migration.server))
-      confirm(world, migration);
+function confirmResize(world: World, server: string): void {
+  const resize = world.migrationsOf(server).find(({ status }) => status === 'finished');
+  if (resize !== undefined && world.server(server) !== undefined) confirm(world, resize);
 }
 
 function repair(world: World, hypervisor: SimulatedHypervisor): void {

@@ -13,6 +13,8 @@ type FailedArrival = {
   readonly server: { readonly id: string; readonly name: string };
   readonly from: string;
   readonly at: string;
+  /** The server did not reach another target either. */
+  readonly hasStayed?: true;
 };
 
 /** The live migrations to one hypervisor that have failed since a server last arrived there, oldest first. */
@@ -37,6 +39,8 @@ export function withFailure(before: FailedArrivals, failure: FailedArrival): Fai
 export function keepsFailing(failures: FailedArrivals, now: Date): boolean {
   const latest = failures.at(-1);
   if (latest === undefined || failures.length < FAILURES_IN_A_ROW) return false;
+  // Their common source would explain the failures just as well.
+  if (failures.every(({ from, hasStayed }) => hasStayed && from === latest.from)) return false;
   return now.getTime() - Date.parse(latest.at) < AVOIDED_HOURS * HOUR_MS;
 }
 

@@ -6,7 +6,7 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
-import type { Occupancy } from '../../openstack/fleet/cloud.ts';
+import type { Migration, Occupancy } from '../../openstack/fleet/cloud.ts';
 import { allocationKey, type KnownRows, migrationKey } from '../../openstack/fleet/stale-records.ts';
 import type { HostGuests } from '../probe/host-guests.ts';
 import { describeServerCause } from '../state/describe-server-cause.ts';
@@ -73,10 +73,7 @@ export function whyCannotBeEmptied(
   const guests = leaving.length;
   const lasting = occupancy.migrations
     .filter(({ serverId }) => !leaving.some(({ id }) => id === serverId))
-    .filter(
-      ({ status, updatedAt }) =>
-        status === 'finished' || Date.parse(occupancy.from) - Date.parse(updatedAt) > STUCK_MS,
-    );
+    .filter((migration) => isLasting(migration, occupancy.from));
   const reasons = reasonsByMigrations({ ...occupancy, migrations: lasting }, known);
   if (host.known && host.domains.length > guests) {
     const domains = formatCount(host.domains.length, 'domain');
@@ -89,6 +86,11 @@ export function whyCannotBeEmptied(
     );
   }
   return reasons.length === 0 ? undefined : reasons.join('; ');
+}
+
+/** Whether an open migration will still be open after a drain that begins at the time `at`. */
+export function isLasting({ status, updatedAt }: Migration, at: string): boolean {
+  return status === 'finished' || Date.parse(at) - Date.parse(updatedAt) > STUCK_MS;
 }
 
 function withoutServers(occupancy: Occupancy, ids: readonly string[]): Occupancy {
@@ -156,7 +158,7 @@ function reasonsByMigrations({ migrations }: Occupancy, stale: KnownRows): strin
   });
 }
 
-function isAtRest(server: Occupancy['servers'][number]): boolean {
+export function isAtRest(server: Occupancy['servers'][number]): boolean {
   return decideDrain({ ...server, locked: false }).does === 'stays';
 }
 

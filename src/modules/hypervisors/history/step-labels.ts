@@ -19,6 +19,7 @@ const LABELS = labelsByPattern({
   'begin to wait for *': 'Record that $1 is blocked',
   'tell the owners how the wait for * ended': 'Tell the owners of servers on $1 how the wait has ended',
   'tell operators about the wait for *': 'Tell the operators how the wait for $1 has ended',
+  'ask the owners about their resizes': 'Ask owners to confirm or revert their resizes',
   'tell the owners on *': 'Notify the owners of servers on $1',
   'tell the owners on *, round *': 'Notify or remind the owners of servers on $1',
   'end the downtime of *': 'Record that $1 is up again',

@@ -28,8 +28,12 @@ type Facts = {
   readonly 'cell-down': { readonly invisibleServers: number };
   /** Placement lets no server leave it. `command` raises its allocation ratios. */
   readonly 'above-capacity': { readonly excess: readonly Excess[]; readonly command?: string };
-  /** It would not be empty even if all its servers left. `resized`: ids of the servers that may be reverted to it. */
-  readonly occupied: { readonly finding: string; readonly resized: readonly string[] };
+  /** Because of a stuck migration or a guest that Nova does not know, it would not be empty if all its servers left. */
+  readonly occupied: { readonly finding: string };
+  /** These servers have left it by a resize that nobody has confirmed, so they may be reverted to it. */
+  readonly 'resized-away': { readonly servers: readonly ResizedServer[] };
+  /** Migrations of several servers off it have failed, and none has succeeded. `at`: the latest failure. */
+  readonly 'no-departures': { readonly at: string; readonly retryAt: string; readonly why?: string };
   readonly 'servers-block': { readonly servers: readonly BlockingServer[] };
   readonly 'stop-refused': { readonly servers: readonly (ServerFinding & { readonly askAgainAt: string })[] };
   /** The run that was waiting for its servers has not noticed yet that somebody has enabled it. */
@@ -66,6 +70,15 @@ export type FindingCode =
   | 'unexplained';
 
 type ServerFinding = { readonly id: string; readonly name: string; readonly why: string };
+
+export type ResizedServer = {
+  readonly id: string;
+  readonly name: string;
+  /** The hypervisor that it is on now. */
+  readonly to: string;
+  /** Campaigns ask its owner to confirm or revert the resize. */
+  readonly isOwnerAsked: boolean;
+};
 
 /** The days are those within which half, and 90%, of the `endings` similar servers have ended. */
 export type BlockingServer = Blocking & {

@@ -47,6 +47,10 @@ export function describeReason({ code, facts }: Reason): ReportText {
       return `${formatExcess(facts.excess)}, so Nova refuses to migrate its servers`;
     case 'occupied':
       return `it would not be empty after a drain: ${facts.finding}`;
+    case 'resized-away':
+      return listServers(facts.servers, 'may return to it', ({ to }) => `(unconfirmed resize to ${to})`);
+    case 'no-departures':
+      return `several servers have failed to leave it, and none has succeeded, so the cause is probably not a server${facts.why === undefined ? '' : `. The last failure: ${facts.why.replace(/\.$/, '')}`}`;
     case 'servers-block':
       return describeBlockingServers(facts.servers);
     case 'stop-refused':

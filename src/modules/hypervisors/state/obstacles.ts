@@ -9,7 +9,7 @@ import type { Reason } from '../names/reason.ts';
 import type { PlanObstacle } from '../tables/plan-obstacles.ts';
 import { describeReason } from './describe-reason.ts';
 import { remedyFor } from './remedies.ts';
-import { serverObstacles } from './server-obstacles.ts';
+import { resizeObstacle, serverObstacles } from './server-obstacles.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
 export const ObstacleSchema = z
@@ -37,7 +37,7 @@ export type HypervisorObstacle = RecordOf<typeof ObstacleSchema>;
 /** An obstacle whose age is known only if its cause says when it began. */
 export type UndatedObstacle = Omit<HypervisorObstacle, 'since'> & { readonly since?: string | undefined };
 
-export interface ObstacleFacts extends Pick<StoredFacts, 'wait' | 'notices'> {
+export interface ObstacleFacts extends Pick<StoredFacts, 'wait' | 'notices' | 'resizeRequests'> {
   readonly name: string;
   /** The terms on which campaigns wait for its servers, if they do. */
   readonly waitTerms?: PlanObstacle['waitTerms'];
@@ -47,6 +47,7 @@ export interface ObstacleFacts extends Pick<StoredFacts, 'wait' | 'notices'> {
 export function obstaclesFor(reasons: readonly Reason[], facts: ObstacleFacts): UndatedObstacle[] {
   return reasons.flatMap((reason) => {
     if (reason.code === 'servers-block') return serverObstacles(reasons, facts);
+    if (reason.code === 'resized-away') return reason.facts.servers.map((one) => resizeObstacle(one, facts));
     // A refusal is part of the obstacle of its server.
     if (reason.code === 'stop-refused') return [];
     return [

@@ -13,7 +13,7 @@ import type { UndatedObstacle } from './obstacles.ts';
 export type Remedy = Pick<UndatedObstacle, 'who' | 'nextStep' | 'actions' | 'since'>;
 
 /** `server-obstacles.ts` has the remedies for servers. */
-type HostReason = Exclude<Reason, { code: 'servers-block' | 'stop-refused' }>;
+type HostReason = Exclude<Reason, { code: 'servers-block' | 'stop-refused' | 'resized-away' }>;
 
 export function remedyFor({ code, facts }: HostReason, name: string): Remedy {
   switch (code) {
@@ -56,9 +56,15 @@ export function remedyFor({ code, facts }: HostReason, name: string): Remedy {
       );
     }
     case 'occupied':
-      return facts.resized.length === 0
-        ? byOperator('End the migration that is stuck, or remove the guest that Nova does not know.')
-        : byOperator('Ask the owner to confirm or revert the resize.', ...facts.resized.map(confirmResize));
+      return byOperator('End the migration that is stuck, or remove the guest that Nova does not know.');
+    case 'no-departures':
+      return byOperator(
+        reportText`Check the logs of nova-compute and libvirt on the hypervisor. If Nova found no valid host, check the log of nova-scheduler, and the options isolatedAggregates and cellPrefixes. Campaigns try again after ${{ day: facts.retryAt }}.`,
+        {
+          label: 'To try again now',
+          command: `nightshift run reboot-hypervisor --option hypervisor=${name} --go`,
+        },
+      );
     case 'enabled-during-wait':
       return byItself('The next campaign starts a new wait.');
     case 'awaiting-turn':
@@ -123,10 +129,6 @@ function actionsAfterFailure(name: string, { run }: { readonly run: string }): R
     },
     { label: 'Or enable it yourself', command: enableCommand(name) },
   ];
-}
-
-function confirmResize(server: string): ReportAction {
-  return { label: 'Or confirm it yourself', command: `openstack server resize confirm ${server}` };
 }
 
 function endMaintenance(hypervisor: string): ReportAction {

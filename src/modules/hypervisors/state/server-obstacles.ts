@@ -5,7 +5,8 @@ import { withQuery } from '../../../core/console/parts/links.ts';
 import type { ReportAction } from '../../../core/reports/report.ts';
 import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import { consentCommand } from '../names/consent-command.ts';
-import type { BlockingServer, Reason } from '../names/reason.ts';
+import type { BlockingServer, Reason, ResizedServer } from '../names/reason.ts';
+import type { ResizeRequest } from '../tables/owner-notices.ts';
 import type { KnownWait } from '../tables/waits.ts';
 import { describeServerCause } from './describe-server-cause.ts';
 import type { ObstacleFacts, UndatedObstacle } from './obstacles.ts';
@@ -26,6 +27,32 @@ export function serverObstacles(reasons: readonly Reason[], facts: ObstacleFacts
       ...remedyForServer(server, refusal, facts),
     };
   });
+}
+
+/** The obstacle of the hypervisor that the server has left. */
+export function resizeObstacle(server: ResizedServer, { resizeRequests }: ObstacleFacts): UndatedObstacle {
+  const { id, name, to, isOwnerAsked } = server;
+  return {
+    code: 'resized-away',
+    server: { id, name },
+    cause: `The server ${name} was moved to ${to} by a resize that nobody has confirmed, so it may still return.`,
+    ...remedyForResize(isOwnerAsked, resizeRequests?.get(id)),
+    actions: [{ label: 'To confirm it, which cannot be undone', command: confirmResizeCommand(id) }],
+  };
+}
+
+function remedyForResize(isOwnerAsked: boolean, request: ResizeRequest | undefined): Omit<Remedy, 'actions'> {
+  if (!isOwnerAsked) return { who: 'operator', nextStep: 'Ask the owner to confirm or revert the resize.' };
+  if (request === undefined)
+    return { who: 'owner', nextStep: 'Nightshift asks the owner to confirm or revert the resize.' };
+  if (request.email === null)
+    return { who: 'operator', nextStep: 'No owner is known, so find somebody who can confirm the resize.' };
+  const nextStep = reportText`The owner was asked on ${{ day: request.at }} to confirm or revert the resize.`;
+  return { who: 'owner', nextStep };
+}
+
+export function confirmResizeCommand(id: string): string {
+  return `${describeServerCause({ code: 'unconfirmed-resize' }).command} ${id}`;
 }
 
 function remedyForServer(server: BlockingServer, refusal: Refusal | undefined, facts: ObstacleFacts): Remedy {

@@ -8,7 +8,12 @@ import { CLAIMS, type Claim, currentClaim } from '../tables/claims.ts';
 import { FORECASTS } from '../tables/forecasts.ts';
 import { LAST_SEEN, type SeenHypervisor } from '../tables/last-seen.ts';
 import type { Maintenance } from '../tables/maintenances.ts';
-import { type MaintenanceNotice, OWNER_NOTICES } from '../tables/owner-notices.ts';
+import {
+  type MaintenanceNotice,
+  OWNER_NOTICES,
+  RESIZE_REQUESTS,
+  type ResizeRequest,
+} from '../tables/owner-notices.ts';
 import {
   OBSTACLE_AGES,
   type ObstacleAges,
@@ -30,6 +35,8 @@ export interface StoredFacts {
   readonly wait?: KnownWait | undefined;
   /** What owners have been told, by server id. Needed only with `wait`. */
   readonly notices?: ReadonlyMap<string, MaintenanceNotice>;
+  /** By server id. */
+  readonly resizeRequests?: ReadonlyMap<string, ResizeRequest>;
   /** It was emptied for a campaign, and is kept disabled for it. */
   readonly isReserved?: boolean;
   readonly obstacle?: PlanObstacle | undefined;
@@ -71,6 +78,7 @@ export async function readStoredFacts(source: FactSource, now: Date): Promise<Ma
   // Sorting by code units first spares callers most of the slow comparisons of the natural order.
   const hypervisors = [...seen].toSorted((a, b) => (a[0] < b[0] ? -1 : 1));
   const holders = await source.holders(hypervisors);
+  const resizeRequests = await source.rows(RESIZE_REQUESTS);
   const notices = waits.size === 0 ? new Map<string, MaintenanceNotice>() : await source.rows(OWNER_NOTICES);
   const [claims, reserved] = [Object.fromEntries(claimRows), Object.fromEntries(reservedRows)];
   const outOfReach = new Map(
@@ -87,6 +95,7 @@ export async function readStoredFacts(source: FactSource, now: Date): Promise<Ma
         holder,
         wait: wait?.run === holder ? wait : undefined,
         notices,
+        resizeRequests,
         breakers,
         isReserved: isReserved(reserved, { name, disabled: one.disabled }),
         obstacle: obstacles.get(name),

@@ -11,6 +11,12 @@ export const OWNER_MAILS = defineTable<LastMail>('owner-mails');
 /** By server id. */
 export const OWNER_REFUSALS = defineTable<OwnerRefusal>('owner-refusals');
 
+/** By server id. */
+export const RESIZE_REQUESTS = defineTable<ResizeRequest>('resize-requests');
+
+/** The latest request to confirm or revert a resize. `email` is null if no owner is known. */
+export type ResizeRequest = Pick<MaintenanceNotice, 'email' | 'at'>;
+
 /** Record that an owner was notified, or that none is known. */
 export type MaintenanceNotice = {
   /** Null if no owner is known. */

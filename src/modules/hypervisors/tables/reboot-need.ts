@@ -22,6 +22,8 @@ export type RebootNeed =
       readonly updates?: UpdateStatus;
       /** The reboot installs firmware. */
       readonly firmware?: true;
+      /** A survey has found that it would not be empty after a drain. Plans check whether that is still so. */
+      readonly wasOccupied?: true;
       /** The services on it that other hosts may depend on. */
       readonly services?: readonly ServiceProcess[];
     })

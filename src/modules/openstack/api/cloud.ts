@@ -22,7 +22,7 @@ import {
   toComputeService,
 } from './hypervisors.ts';
 import { listFailoverHosts, listRecoveringHosts, setOnMaintenance } from './masakari.ts';
-import { abort, forceComplete, listMigrations, readProgress } from './migrations.ts';
+import { abort, forceComplete, listMigrations, listOpenMigrations, readProgress } from './migrations.ts';
 import { readNetwork } from './network.ts';
 import { readNodes } from './nodes.ts';
 import { readOccupancy } from './occupancy.ts';
@@ -141,6 +141,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     forceComplete: (serverId, migrationId) => forceComplete(session, serverId, migrationId),
 
     migrations: (serverId) => listMigrations(session, { instance_uuid: serverId }),
+    openMigrations: () => listOpenMigrations(session),
     progress: (serverId, migrationId) => readProgress(session, serverId, migrationId),
     whyMigrationFailed: (serverId) => readWhyMigrationFailed(session, serverId),
     abortMigration: (serverId, migrationId) => abort(session, serverId, migrationId),

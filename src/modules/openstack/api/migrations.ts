@@ -34,10 +34,10 @@ function toMigration(row: z.infer<typeof Row>): Migration {
   };
 }
 
-/** Migrations of one server, or from and to one compute host; newest first. */
+/** Migrations of one server, from and to one compute host, or with one status; newest first. */
 export async function listMigrations(
   session: Session,
-  of: { readonly instance_uuid: string } | { readonly host: string },
+  of: { readonly instance_uuid: string } | { readonly host: string } | { readonly status: string },
 ): Promise<Migration[]> {
   const rows = await readPages(
     session,
@@ -47,6 +47,27 @@ export async function listMigrations(
   return rows
     .map(toMigration)
     .toSorted((a, b) => b.createdAt.localeCompare(a.createdAt) || Number(b.id) - Number(a.id));
+}
+
+/** Every status that Nova gives a migration before a final one. */
+const OPEN_STATUSES = [
+  'accepted',
+  'queued',
+  'preparing',
+  'running',
+  'pre-migrating',
+  'migrating',
+  'post-migrating',
+  'finished',
+  'confirming',
+  'reverting',
+];
+
+/** Nova's filter takes only one status, and without a filter it lists the whole history of the cloud. */
+export async function listOpenMigrations(session: Session): Promise<Migration[]> {
+  const lists = await Promise.all(OPEN_STATUSES.map((status) => listMigrations(session, { status })));
+  // A migration that advances meanwhile may be in two lists.
+  return [...new Map(lists.flat().map((migration) => [migration.uuid, migration])).values()];
 }
 
 const bytes = z.number().nullish();

@@ -324,6 +324,8 @@ export interface Cloud extends HostServices {
   deleteServer(serverId: string): Promise<void>;
   /** All migrations of one server, newest first. */
   migrations(serverId: string): Promise<readonly Migration[]>;
+  /** The migrations of all servers that are not final. Takes one call for each such status, and lists no history. */
+  openMigrations(): Promise<readonly Migration[]>;
   /** Progress of a migration; undefined if it is not running. */
   progress(serverId: string, migrationId: string): Promise<MigrationProgress | undefined>;
   /** Nova's explanation of why the newest migration of a server failed, if any. */

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { type DrainPolicy } from '../../../../src/modules/hypervisors/drain/drain-policy.ts';
 import {
   type FailedDeparture,
+  sourceBlockedUntil,
   stubbornAmong,
   whyStubborn,
   withFailedDeparture,
@@ -15,6 +16,19 @@ import { rebootSettings } from '../../../../src/modules/hypervisors/options/rebo
 import { outcomeOf } from '../support/drain-decisions.ts';
 
 /** Each failure is `SERVER HYPERVISOR RUN HOW`. `failed` was sent to two targets, `one-target` to one, `refused` to none. */
+function record(failures: readonly string[], { haveOthersLeft }: { haveOthersLeft: boolean }) {
+  const known: Record<string, FailedDeparture> = {};
+  for (const [hour, failure] of failures.entries()) {
+    const [id = '', from = '', run = '', how = ''] = failure.split(' ');
+    const targets = { failed: ['hv8', 'hv9'], 'one-target': ['hv9'] }[how] ?? [];
+    const runs = how === 'refused' ? [] : [run];
+    const at = new Date(hour * 3_600_000).toISOString();
+    const departure = haveOthersLeft ? { run, at } : undefined;
+    known[id] = withFailedDeparture(known, id, { from, at, runs, drains: [run], targets, departure });
+  }
+  return known;
+}
+
 it.each<[string, string[], string | undefined]>([
   ['one failed drain', ['web hv1 a failed'], undefined],
   ['one failed drain that was recorded twice', ['web hv1 a failed', 'web hv1 a failed'], undefined],
@@ -40,17 +54,51 @@ it.each<[string, string[], string | undefined]>([
     'drain-keeps-failing',
   ],
 ])('decides whether a server counts as repeatedly failing to migrate (history: %s)', (_, failures, code) => {
-  const known: Record<string, FailedDeparture> = {};
-  for (const failure of failures) {
-    const [id = '', from = '', run = '', how] = failure.split(' ');
-    const targets = how === 'refused' ? [] : how === 'failed' ? ['hv8', 'hv9'] : ['hv9'];
-    const runs = how === 'refused' ? [] : [run];
-    known[id] = withFailedDeparture(known, id, { from, at: '', runs, drains: [run], targets });
-  }
+  const known = record(failures, { haveOthersLeft: true });
 
   expect(whyStubborn(known.web!)).toBe(code);
   expect(stubbornAmong([{ id: 'web', hypervisor: 'hv1' }], known)).toEqual(code ? ['web'] : []);
   expect(stubbornAmong([{ id: 'web', hypervisor: 'hv7' }], known)).toEqual([]);
+});
+
+it.each<[string, string[], { stubborn: string[]; isSourceBlocked: boolean }]>([
+  [
+    'one server has failed twice',
+    ['web hv1 a failed', 'web hv1 b failed'],
+    { stubborn: [], isSourceBlocked: false },
+  ],
+  [
+    'two servers have failed',
+    ['web hv1 a failed', 'db hv1 b failed'],
+    { stubborn: [], isSourceBlocked: false },
+  ],
+  [
+    'two servers have failed in three drains',
+    ['web hv1 a failed', 'db hv1 b failed', 'web hv1 c failed'],
+    { stubborn: [], isSourceBlocked: true },
+  ],
+  [
+    'Nova has refused two servers in three drains',
+    ['web hv1 a refused', 'db hv1 b refused', 'web hv1 c refused'],
+    { stubborn: [], isSourceBlocked: true },
+  ],
+  [
+    'its only server has failed three times',
+    ['web hv1 a failed', 'web hv1 b failed', 'web hv1 c failed'],
+    { stubborn: ['web'], isSourceBlocked: false },
+  ],
+])('judges a hypervisor that no server has left (%s)', (_, failures, expected) => {
+  const known = record(failures, { haveOthersLeft: false });
+
+  expect({
+    stubborn: stubbornAmong(
+      ['web', 'db'].map((id) => ({ id, hypervisor: 'hv1' })),
+      known,
+    ),
+    isSourceBlocked: sourceBlockedUntil(known.web!) !== undefined,
+  }).toEqual(expected);
+  expect(whyStubborn(known.web!)).not.toBe('server-keeps-failing');
+  expect(sourceBlockedUntil(known.web!, { run: 'by hand', at: '1970-01-02' })).toBeUndefined();
 });
 
 const COLD = { allow: { cold: true, stop: false }, owners: { ask: false } };

@@ -73,3 +73,19 @@ it.each<[string, [migration: string, hour: number][], number, boolean]>([
     expect(keepsFailing(recorded, atHour(hour))).toBe(isAvoided);
   },
 );
+
+it.each([
+  ['the same source', 'hv1', false],
+  ['different sources', 'hv2', true],
+])('judges a target by two servers from %s that reached no other target either', (_, from, isAvoided) => {
+  const failureOf = (id: string, source: string) =>
+    ({
+      migration: id,
+      server: { id, name: id },
+      from: source,
+      at: atHour(0).toISOString(),
+      hasStayed: true,
+    }) as const;
+
+  expect(keepsFailing([failureOf('a', 'hv1'), failureOf('b', from)], atHour(1))).toBe(isAvoided);
+});

@@ -134,9 +134,11 @@ describe('a hypervisor above its capacity, in a cloud whose release may allow mi
   });
 });
 
-it('reports a guest that Nova does not know as an obstacle after one attempt', async () => {
+it('reports a guest that Nova does not know as an obstacle, even if it has appeared after the plan', async () => {
   run.cloud.add(server('a', 'hv1'));
-  answerGuests(run, 'domains_exit=0\ndomain:a\ndomain:x\nprocesses=2\n');
+  run.before('guests of hv1, look 1', () =>
+    answerGuests(run, 'domains_exit=0\ndomain:a\ndomain:x\nprocesses=2\n'),
+  );
 
   const { report } = await run.start('reboot-hypervisors', { hosts: ['hv1'], pollMs: 10_000 });
 

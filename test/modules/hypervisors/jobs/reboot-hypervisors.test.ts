@@ -336,7 +336,7 @@ describe('reboot-hypervisors', () => {
       const worked = await night();
 
       expect(whyOf(worked, 'hv1')).toBe(
-        'held: it would not be empty after a drain: resize 1 of server resized from hv1 to hv3 is still open (status finished)',
+        'held: 1 server may return to it: resized (unconfirmed resize to hv3)',
       );
       expect(cloud.calls).toEqual(['cordon hv2', 'reboot hv2', 'uncordon hv2']);
     });

@@ -67,7 +67,7 @@ describe('a hypervisor whose libvirt cannot be queried', () => {
     const { says, log } = await night({ ...setup, setProcessName: true, strayGuests: ['handmade'] });
 
     expect(says('hv01')).toMatch(
-      /^given back: .*processes on the host, but Nova lists only .*handmade \(PID \d+\)/,
+      /^held: .*processes on the host, but Nova lists only .*handmade \(PID \d+\)/,
     );
     expect(log.filter(({ what }) => what === 'migration began' || what === 'reboot asked')).toEqual([]);
   });

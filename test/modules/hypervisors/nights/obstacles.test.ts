@@ -1,7 +1,10 @@
 /** Hypervisors that stay unpatched for weeks: what operators hear of them, and that the list follows the cloud. */
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
+import { confirm } from '../../../../src/simulation/cloud/cold-migration.ts';
+import { leaveResizeUnconfirmed } from '../../../../src/simulation/cloud/untidy.ts';
+import type { World } from '../../../../src/simulation/cloud/world.ts';
 import { FIRST_DAY, OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
 async function open(...settings: Parameters<typeof openPatchSite>) {
@@ -67,4 +70,122 @@ it.each([
   await site.passDays(0.8);
 
   expect([before, byDay, await blockers()]).toEqual([['gpu1-s1', 'gpu1-s2'], ['gpu1-s2'], ['gpu1-s2']]);
+});
+
+describe('the source of an unconfirmed resize', () => {
+  const OWNER = 'ann@alpha.example';
+
+  async function openWithResize(metadata: Record<string, string>) {
+    const site = await open(smallFleet({ hypervisors: 2, each: 1 }), {
+      hosts: ['hv1'],
+      owners: { ask: true },
+    });
+    const server = site.world.server('hv2-s1')!;
+    Object.assign(server.metadata, { 'nightshift:owner': OWNER, ...metadata });
+    leaveResizeUnconfirmed(site.world, server, 'hv1');
+    return { ...site, requests: async () => (await site.mails()).filter(({ to }) => to.includes(OWNER)) };
+  }
+
+  it('stays in service while the owner is asked once a week, and is rebooted after the confirmation', async () => {
+    const site = await openWithResize({});
+
+    await site.passDays(7);
+    expect(await site.requests()).toMatchObject([
+      { text: expect.stringContaining('openstack server resize confirm hv2-s1') },
+    ]);
+    expect((await site.statusOf('hv1'))?.obstacles).toMatchObject([
+      { code: 'resized-away', server: { id: 'hv2-s1' }, who: 'owner' },
+    ]);
+    await site.passDays(1);
+    expect(await site.requests()).toHaveLength(2);
+    expect(site.world.log.filter(({ what }) => what === 'cordoned')).toEqual([]);
+
+    confirm(site.world, site.world.migrationsOf('hv2-s1')[0]!);
+    await site.passDays(1);
+    expect(site.rebootNights()).toEqual({ hv1: 9 });
+  });
+
+  it('is left to operators if the drain policy of the server is never', async () => {
+    const site = await openWithResize({ 'nightshift:drain': 'never' });
+
+    await site.passDays(1);
+
+    expect(await site.requests()).toEqual([]);
+    expect((await site.statusOf('hv1'))?.obstacles).toMatchObject([
+      { code: 'resized-away', who: 'operator' },
+    ]);
+  });
+});
+
+it.each<[string, (world: World) => () => void]>([
+  [
+    'a guest that Nova does not know',
+    (world) => {
+      const stray = world.server('hv2-s1')!;
+      world.run(stray, { host: 'hv1', running: true });
+      return () => world.run(stray, { host: 'hv2', running: true });
+    },
+  ],
+  [
+    'a stuck migration',
+    (world) => {
+      const server = world.server('hv2-s1')!;
+      leaveResizeUnconfirmed(world, server, 'hv1');
+      const [migration] = world.migrationsOf(server.id);
+      server.vmState = 'active';
+      Object.assign(migration!, { status: 'confirming', updatedAt: Date.UTC(2020, 0) });
+      return () => Object.assign(migration!, { status: 'error' });
+    },
+  ],
+])('shows %s in the first dry run, and starts no drain until it is gone', async (_, spoil) => {
+  const site = await open(smallFleet({ hypervisors: 2, each: 1 }), { hosts: ['hv1'] });
+  const repair = spoil(site.world);
+
+  await site.dryRun('reboot-hypervisors');
+  expect((await site.statusOf('hv1'))?.obstacles).toMatchObject([{ code: 'occupied', who: 'operator' }]);
+  await site.passDays(1);
+  expect(site.world.log.filter(({ what }) => what === 'cordoned')).toEqual([]);
+
+  repair();
+  await site.passDays(1);
+  expect(site.rebootNights()).toEqual({ hv1: 2 });
+});
+
+it.each([2, 4])(
+  'blames neither a server nor a target if no server can leave a hypervisor (%i hypervisors)',
+  async (hypervisors) => {
+    const site = await open(smallFleet({ hypervisors }), {
+      hosts: ['hv1'],
+      owners: { ask: true, gatherMinutes: 0 },
+    });
+    const ids = ['hv1-s1', 'hv1-s2', 'hv1-s3'];
+    for (const id of ids) site.faults.migrations[id] = 'fail';
+
+    await site.passDays(3);
+    expect((await site.statusOf('hv1'))?.obstacles).toMatchObject([
+      { code: 'no-departures', who: 'operator' },
+    ]);
+    expect(site.world.log.filter(({ what }) => what === 'cordoned')).toHaveLength(3);
+    const mails = await site.mails();
+    expect(mails.filter(({ to, subject }) => !to.includes(OPERATOR) || subject.includes('to hv'))).toEqual(
+      [],
+    );
+
+    for (const id of ids) delete site.faults.migrations[id];
+    await site.passDays(7);
+    expect(site.patched()).toEqual(new Set(['hv1']));
+  },
+);
+
+it('asks the owner of the first server of a drain only after another server has left', async () => {
+  const site = await open(smallFleet(), { hosts: ['hv1'], owners: { ask: true, gatherMinutes: 0 } });
+  site.faults.migrations['hv1-s2'] = 'fail';
+
+  await site.passDays(1);
+
+  expect(site.world.state.migrations[0]?.server).toBe('hv1-s2');
+  expect(site.moves()).toHaveLength(1);
+  expect((await site.statusOf('hv1'))?.obstacles).toMatchObject([
+    { code: 'keeps-failing', server: { id: 'hv1-s2' }, who: 'owner' },
+  ]);
 });

@@ -108,7 +108,8 @@ describe('a drain for which Nova finds no valid host', () => {
     await site.passDays(2);
 
     const refusal = site.world.state.migrations.find(({ status }) => status === 'error')!;
-    expect(site.moves().filter(({ at }) => at > refusal.createdAt)).toEqual([]);
+    // One other server is moved, to show that the hypervisor is not the cause.
+    expect(site.moves().filter(({ at }) => at > refusal.createdAt)).toMatchObject([{ server: 'hv1-s1' }]);
     expect(site.world.state.migrations).toHaveLength(migrations);
     expect(await site.forecast()).toMatchObject({ remaining: 1, blocked: 1, finishAt: null });
     expect(await requestsIn(site)).toMatchObject([

@@ -2,12 +2,16 @@
 
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
-import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { endedRuns } from '../../compute-service/steps/ended-runs.ts';
 import { readReservations } from '../../compute-service/steps/reserve.ts';
 import { stubbornAmong } from '../../drain/failed-departures.ts';
 import { devicesFor } from '../../drain/steps/cold-places.ts';
-import { findAboveCapacity, findOccupied } from '../../drain/steps/find-undrainable.ts';
+import { findOccupied } from '../../drain/steps/find-occupied.ts';
+import {
+  findAboveCapacity,
+  findResizedAway,
+  findWithoutDepartures,
+} from '../../drain/steps/find-undrainable.ts';
 import { noticesOf } from '../../drain/steps/notify-of-maintenance.ts';
 import { readFailedDepartures } from '../../drain/steps/record-departures.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
@@ -34,9 +38,10 @@ export async function readQuestion(
   // An unarmed job still shows what it would do.
   const armed = ctx.acting || site.armed !== false ? site.armed : true;
   const holds = await readExclusions({ ...site, ...(ctx.zone && { zone: ctx.zone }) }, scope, ruleOf(site));
-  const needsReboot = ({ hypervisor }: Server): boolean =>
-    needs[hypervisor]?.need === 'yes' && only?.includes(hypervisor) !== false;
-  const fleet = await withCandidates(ctx.cloud, await ctx.cloud.trackedFleet(), needsReboot);
+  const isWanted = (name: string) => needs[name]?.need === 'yes' && only?.includes(name) !== false;
+  const fleet = await withCandidates(ctx.cloud, await ctx.cloud.trackedFleet(), ({ hypervisor }) =>
+    isWanted(hypervisor),
+  );
   const ended = await endedRuns(scope, fleet);
   const waiting: Record<string, KnownWait> = {};
   for (const [name, wait] of await table(WAITS).all())
@@ -46,13 +51,17 @@ export async function readQuestion(
   const policy = { projects, classes, allow, movable, owners, stubborn };
   const measured = Object.fromEntries(await table(BANDWIDTH).all());
   const admission = admissionOf(site);
-  const search = { fleet, isWanted: (name: string) => needs[name]?.need === 'yes' };
-  const failed = Object.keys(needs).filter(
-    (name) => givenBackOf(holds.records[name], needs[name]) !== undefined,
-  );
+  const search = { fleet, isWanted, policy };
+  const suspects = Object.entries(needs).flatMap(([name, need]) => {
+    const hasFailed = givenBackOf(holds.records[name], need) !== undefined;
+    return isWanted(name) && (hasFailed || (need.need === 'yes' && need.wasOccupied)) ? [name] : [];
+  });
+  // Of several reasons for one hypervisor, the last counts.
   const undrainable = {
-    ...(await findOccupied(ctx, scope, { ...search, failed, listDomains: site.options.listDomains })),
-    ...(await findAboveCapacity(ctx, scope, { ...search, policy })),
+    ...(await findWithoutDepartures(scope, search)),
+    ...(await findResizedAway(ctx, search)),
+    ...(await findOccupied(ctx, scope, { fleet, suspects, listDomains: site.options.listDomains })),
+    ...(await findAboveCapacity(ctx, scope, search)),
   };
   return {
     fleet,

@@ -1,10 +1,12 @@
-/** Survey of all hypervisors: asks each one whether it needs a reboot, and detects its roles. */
+/** Survey of all hypervisors: asks each one whether it needs a reboot, and detects its roles and its foreign guests. */
 
 import { whyNotArmed } from '../../../../common/dry-run.ts';
 import { PermanentError } from '../../../../common/errors.ts';
 import type { Context } from '../../../../core/context.ts';
+import { markOccupied } from '../../drain/steps/find-occupied.ts';
 import { findHypervisor } from '../../names/find-hypervisor.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
+import { readSiteRules } from '../../options/site-rules.ts';
 import { assessRoles, type SiteCommands } from '../../roles/steps/assess-roles.ts';
 import { recordRequiredFixes } from '../../state/steps/check-packages.ts';
 import { findNeed } from '../../state/steps/find-need.ts';
@@ -18,6 +20,8 @@ export interface SurveySettings extends NeedSettings, SiteCommands {
   readonly hosts: readonly string[];
   /** Refresh the package lists of the hypervisors for which the job is armed. A survey changes nothing else. */
   readonly refresh?: boolean;
+  /** Default: that of the site's campaigns. */
+  readonly listDomains?: string;
 }
 
 const AT_ONCE = 16;
@@ -47,7 +51,9 @@ export async function survey(
       }
     };
     await Promise.all(Array.from({ length: AT_ONCE }, askNext));
-    const needs = await assessRoles(ctx, scope, answers, settings);
+    const assessed = await assessRoles(ctx, scope, answers, settings);
+    const { listDomains = readSiteRules(ctx).listDomains } = settings;
+    const needs = await markOccupied(ctx, scope, { fleet, needs: assessed, listDomains });
     await recordSurvey(scope, { fleet, needs, at });
     await recordRequiredFixes(ctx, scope, all);
     await recordServers(ctx, scope, { fleet, at });

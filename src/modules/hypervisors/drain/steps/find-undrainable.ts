@@ -5,11 +5,10 @@ import { commandToRaise, findExcess } from '../../../openstack/fleet/above-capac
 import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { readResizeSources } from '../../../openstack/fleet/resize-sources.ts';
 import type { Reason } from '../../names/reason.ts';
-import { askGuests } from '../../probe/steps/ask-host.ts';
-import { type DrainPolicy, decideDrain } from '../drain-policy.ts';
-import { whyCannotBeEmptied } from '../is-empty.ts';
-import { readStaleRecords } from './check-stale-records.ts';
-import { readFailedDepartures } from './record-departures.ts';
+import { type DrainPolicy, decideDrain, preferenceOf } from '../drain-policy.ts';
+import { hasVeto } from '../drain-preference.ts';
+import { sourceBlockedUntil } from '../failed-departures.ts';
+import { readFailedDepartures, readLastDeparture } from './record-departures.ts';
 
 type ByHypervisor = Record<string, Reason>;
 
@@ -17,13 +16,14 @@ interface Search {
   readonly fleet: Fleet;
   /** The hypervisors that are to be drained. */
   readonly isWanted: (name: string) => boolean;
+  readonly policy: DrainPolicy;
 }
 
 /** A newer Placement may allow the migrations, so there a hypervisor counts only once Nova has refused one. */
 export async function findAboveCapacity(
   { cloud }: Context<unknown>,
   scope: StepScope,
-  { fleet, isWanted, policy }: Search & { readonly policy: DrainPolicy },
+  { fleet, isWanted, policy }: Search,
 ): Promise<ByHypervisor> {
   const overfull = fleet.hypervisors.filter((host) => isWanted(host.name) && findExcess(host).length > 0);
   if (overfull.length === 0) return {};
@@ -50,43 +50,42 @@ function sizesToMigrate({ name }: Hypervisor, { servers }: Fleet, policy: DrainP
     .map(({ size }) => size);
 }
 
-/**
- * Applies the check with which a drain begins. That takes several calls, so it covers only the sources of unconfirmed
- * resizes and the hypervisors whose last drain has failed. Disabled hypervisors are left out, because they may be in the
- * middle of a drain.
- */
-export async function findOccupied(
-  ctx: Context<unknown>,
-  { signal }: StepScope,
-  {
-    fleet,
-    isWanted,
-    failed,
-    listDomains,
-  }: Search & { readonly failed: readonly string[]; readonly listDomains: string },
+/** The hypervisors that no server has been able to leave in the latest drains. */
+export async function findWithoutDepartures(
+  scope: StepScope,
+  { fleet, isWanted, policy }: Search,
 ): Promise<ByHypervisor> {
-  const sources = await readResizeSources(ctx.cloud, fleet);
-  const suspects = new Set([...failed, ...sources.values()]);
+  const failures = await readFailedDepartures(scope);
   const found: ByHypervisor = {};
-  for (const { name, up, disabled } of fleet.hypervisors) {
-    if (!suspects.has(name) || !isWanted(name) || !up || disabled !== undefined) continue;
-    // One hypervisor must not prevent the plan. Its drain applies the same check, and reports the error.
-    const finding = await whyOccupied(ctx, name, { listDomains, signal }).catch(() => undefined);
-    signal.throwIfAborted();
-    const resized = [...sources].flatMap(([id, from]) => (from === name ? [id] : []));
-    if (finding !== undefined) found[name] = { code: 'occupied', facts: { finding, resized } };
+  for (const server of fleet.servers) {
+    const { id, hypervisor } = server;
+    const failed = failures[id];
+    if (failed?.from !== hypervisor || !isWanted(hypervisor) || decideDrain(server, policy).does !== 'live')
+      continue;
+    const retryAt = sourceBlockedUntil(failed, await readLastDeparture(scope, hypervisor));
+    if (retryAt === undefined || retryAt <= scope.now()) continue;
+    const facts = { at: failed.at, retryAt: retryAt.toISOString(), ...(failed.why && { why: failed.why }) };
+    found[hypervisor] = { code: 'no-departures', facts };
   }
   return found;
 }
 
-async function whyOccupied(
-  ctx: Context<unknown>,
-  name: string,
-  { listDomains, signal }: { readonly listDomains: string; readonly signal: AbortSignal },
-): Promise<string | undefined> {
-  const known = (await readStaleRecords(ctx.cloud, name)).map(({ key }) => key);
-  const occupancy = await ctx.cloud.occupancy(name);
-  const host = await askGuests(ctx, name, listDomains, signal);
-  const running = occupancy.servers.filter((row) => decideDrain({ ...row, locked: false }).does !== 'stays');
-  return whyCannotBeEmptied({ occupancy, host, known }, running);
+/** The sources of unconfirmed resizes. */
+export async function findResizedAway(
+  { cloud }: Context<unknown>,
+  { fleet, isWanted, policy }: Search,
+): Promise<ByHypervisor> {
+  const sources = await readResizeSources(cloud, fleet);
+  const away = fleet.servers.filter(({ id, hypervisor }) => (sources.get(id) ?? hypervisor) !== hypervisor);
+  const found: ByHypervisor = {};
+  for (const [name, resized] of Map.groupBy(away, ({ id }) => sources.get(id)!)) {
+    const servers = resized.map((server) => ({
+      id: server.id,
+      name: server.name,
+      to: server.hypervisor,
+      isOwnerAsked: policy.owners?.ask === true && !hasVeto(preferenceOf(server, policy)),
+    }));
+    if (isWanted(name)) found[name] = { code: 'resized-away', facts: { servers } };
+  }
+  return found;
 }

@@ -35,6 +35,8 @@ export type Guest = {
   readonly target: string | null;
   /** Set if an earlier drain could not live-migrate it: the targets that it did not reach. */
   readonly failedTo?: readonly string[];
+  /** It goes before those that have failed, to show whether any server can leave the hypervisor. */
+  readonly isTrial?: true;
   /** Throughput measured on its hypervisor, or the configured one. */
   readonly mbPerSecond: number;
 };

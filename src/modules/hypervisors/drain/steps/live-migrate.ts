@@ -31,6 +31,7 @@ import {
 import { isRefusal, MigrationAttempts } from './migration-attempts.ts';
 import { turnOf } from './migration-target.ts';
 import { recordArrival, recordFailedArrivals } from './record-arrivals.ts';
+import { recordDeparture } from './record-departures.ts';
 import { moveDetails, moveStep, recordMove } from './record-move.ts';
 
 const ABORT_MS = 3 * 60_000;
@@ -53,7 +54,7 @@ export async function liveMigrate(ctx: Context<unknown>, move: GuestMove): Promi
   await tryStep(() =>
     ctx.step(`record targets after ${move.key}`, { effect: 'read' }, async (scope) => {
       const migrations = await migrationsSince(ctx, move.guest);
-      await recordFailedArrivals(ctx, { guest: move.guest, migrations }, scope);
+      await recordFailedArrivals(ctx, { guest: move.guest, migrations, hasLeft: false }, scope);
       if (migrations.length > 0) await recordMove(ctx, scope, move, { how: 'failed' });
     }),
   );
@@ -81,14 +82,20 @@ function migrationStep(ctx: Context<unknown>, move: GuestMove): Promise<Migrated
       const startedAt = scope.now();
       const attempts = await MigrationAttempts.read(ctx, move, scope);
       const ended = await new LiveMigration(ctx, move, { scope, attempts }).run(longestMs);
-      await recordFailedArrivals(ctx, { guest, migrations: attempts.ended }, scope);
+      await recordFailedArrivals(
+        ctx,
+        { guest, migrations: attempts.ended, hasLeft: ended.how === 'moved' },
+        scope,
+      );
       scope.describe({
         ...moveDetails(move),
         attempts: attempts.ended.map(({ to, status }) => ({ to, status })),
       });
-      if (ended.how === 'moved') recordArrival(scope, ended.to);
-      if (ended.how === 'moved') logArrival(scope, guest, { to: ended.to, startedAt });
-      else if (ended.how === 'refused') scope.log.info(ended.why, { server: guest.name });
+      if (ended.how === 'moved') {
+        recordDeparture(ctx, scope, move.from);
+        recordArrival(scope, ended.to);
+        logArrival(scope, guest, { to: ended.to, startedAt });
+      } else if (ended.how === 'refused') scope.log.info(ended.why, { server: guest.name });
       else scope.skipped(ended.how === 'late' ? ended.why : `it was ${ended.how} in the meantime`);
       return ended;
     },

@@ -23,7 +23,7 @@ export function formatLate(why: string): string {
 
 /**
  * Why not all guests have left; undefined when they have. After a failure no further move starts, and those under way
- * are completed. Guests that have failed before go first, so that no other is moved in vain.
+ * are completed. Guests that have failed before go first, after at most one trial, so that no other is moved in vain.
  */
 export async function moveGuests(
   ctx: Context<unknown>,
@@ -47,11 +47,16 @@ export async function moveGuests(
     }
     return undefined;
   };
-  const { doubtful = [], others = [] } = Object.groupBy(guests, ({ failedTo }) =>
-    failedTo === undefined ? 'others' : 'doubtful',
-  );
-  if (atOnce <= 1) return work([...doubtful, ...others]);
-  const stuck = await work(doubtful);
+  const {
+    trial = [],
+    doubtful = [],
+    others = [],
+  } = Object.groupBy(guests, ({ isTrial, failedTo }) => {
+    if (isTrial) return 'trial';
+    return failedTo === undefined ? 'others' : 'doubtful';
+  });
+  if (atOnce <= 1) return work([...trial, ...doubtful, ...others]);
+  const stuck = await work([...trial, ...doubtful]);
   if (stuck !== undefined) return stuck;
 
   const queuedMs = (atOnce - 1) * Math.max(0, ...guests.map((guest) => timeFor(guest, settings)));

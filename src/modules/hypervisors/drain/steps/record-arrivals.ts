@@ -44,7 +44,8 @@ export async function recordFailedArrivals(
   {
     guest: { id, name, failedTo = [] },
     migrations,
-  }: { readonly guest: Guest; readonly migrations: readonly Migration[] },
+    hasLeft,
+  }: { readonly guest: Guest; readonly migrations: readonly Migration[]; readonly hasLeft: boolean },
   scope: Pick<StepScope, 'table' | 'now' | 'log' | 'mail'>,
 ): Promise<void> {
   const failures = migrations.filter(failedOnTheWay);
@@ -54,7 +55,13 @@ export async function recordFailedArrivals(
   const now = scope.now();
   for (const { uuid, from, to } of failures) {
     const before = (await table.get(to)) ?? [];
-    const after = withFailure(before, { migration: uuid, server: { id, name }, from, at: now.toISOString() });
+    const after = withFailure(before, {
+      migration: uuid,
+      server: { id, name },
+      from,
+      at: now.toISOString(),
+      ...(!hasLeft && { hasStayed: true }),
+    });
     table.set(to, after);
     if (keepsFailing(before, now) || !keepsFailing(after, now)) continue;
     scope.log.warn(`live migrations to ${to} keep failing, so other targets are preferred from now on`);

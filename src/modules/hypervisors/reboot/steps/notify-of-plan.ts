@@ -13,11 +13,13 @@ import { notifyOfMaintenance, type ToTell } from '../../drain/steps/notify-of-ma
 import type { OwnerSettings } from '../../options/owner-options.ts';
 import { OWNER_MAILS } from '../../tables/owner-notices.ts';
 import type { RebootPlan } from '../plan/reboot-plan.ts';
+import { askAboutResizes } from './ask-about-resizes.ts';
 
 type Ctx = Context<OwnerSettings & Omit<DrainPolicy, 'owners'>>;
 
 /** One mail per owner. Owners who had one within a day are notified by the next campaign. Sent even if the run is frozen or cancelled. */
-export async function notifyOfCampaign(ctx: Ctx, { held, order, stubborn }: RebootPlan): Promise<void> {
+export async function notifyOfCampaign(ctx: Ctx, plan: RebootPlan): Promise<void> {
+  const { held, order, stubborn } = plan;
   const { owners } = ctx.options;
   if (owners === undefined) return;
   const policy = { ...ctx.options, stubborn };
@@ -30,6 +32,7 @@ export async function notifyOfCampaign(ctx: Ctx, { held, order, stubborn }: Rebo
         return servers.filter(({ id }) => untold.has(id)).flatMap((server) => toNotice(server, policy));
       },
     });
+  await askAboutResizes(ctx, plan);
   const drained = new Set(order.map(({ name }) => name));
   const makingRoom = new Set(order.flatMap(({ makesRoom = [] }) => makesRoom.map(({ id }) => id)));
   if (drained.size > 0)

@@ -1,0 +1,100 @@
+/**
+ * Finds the hypervisors that would not be empty after a drain, because of a stuck migration or a guest that Nova does not
+ * know. The check is the one with which a drain begins. It takes several calls, so it is applied only to suspects.
+ */
+
+import { mapWithLimit } from '../../../../common/concurrency-limit.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
+import type { Fleet, Migration } from '../../../openstack/fleet/cloud.ts';
+import type { Reason } from '../../names/reason.ts';
+import { askGuests } from '../../probe/steps/ask-host.ts';
+import type { RebootNeed } from '../../tables/reboot-need.ts';
+import { isAtRest, isLasting, whyCannotBeEmptied } from '../is-empty.ts';
+import { readStaleRecords } from './check-stale-records.ts';
+
+type Needs = Readonly<Record<string, RebootNeed>>;
+
+interface Search {
+  readonly fleet: Fleet;
+  readonly listDomains: string;
+}
+
+const AT_ONCE = 16;
+
+/**
+ * For a survey: sets `wasOccupied` in the needs. Asks each host that needs a reboot for its guests, and Nova for the
+ * open migrations of the cloud.
+ */
+export async function markOccupied(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { needs, ...search }: Search & { readonly needs: Needs },
+): Promise<Needs> {
+  const { fleet, listDomains } = search;
+  const wanted = inService(fleet).filter((name) => needs[name]?.need === 'yes');
+  if (wanted.length === 0) return needs;
+  // The drain applies the same check, and reports the error.
+  const open = await ctx.cloud.openMigrations().catch(() => []);
+  const stuck = withoutResizes(open, fleet).filter((migration) =>
+    isLasting(migration, scope.now().toISOString()),
+  );
+  const involved = new Set(stuck.flatMap(({ from, to }) => [from, to]));
+  const running = Map.groupBy(
+    fleet.servers.filter((server) => !isAtRest(server)),
+    ({ hypervisor }) => hypervisor,
+  );
+  const suspects = await mapWithLimit(wanted, AT_ONCE, async (name) => {
+    if (involved.has(name)) return [name];
+    const host = await askGuests(ctx, name, listDomains, scope.signal);
+    const expected = running.get(name)?.length ?? 0;
+    return host.known && Math.max(host.domains.length, host.processes) > expected ? [name] : [];
+  });
+  const found = await findOccupied(ctx, scope, { ...search, suspects: suspects.flat() });
+  const marked = Object.entries(needs).map(([name, need]) => [
+    name,
+    name in found ? { ...need, wasOccupied: true } : need,
+  ]);
+  return Object.fromEntries(marked);
+}
+
+/** By hypervisor. */
+export async function findOccupied(
+  ctx: Context<unknown>,
+  { signal }: StepScope,
+  { suspects, ...search }: Search & { readonly suspects: readonly string[] },
+): Promise<Record<string, Reason>> {
+  const found: Record<string, Reason> = {};
+  for (const name of new Set(suspects).intersection(new Set(inService(search.fleet)))) {
+    // One hypervisor must not prevent the plan. Its drain applies the same check, and reports the error.
+    const finding = await whyOccupied(ctx, name, { ...search, signal }).catch(() => undefined);
+    signal.throwIfAborted();
+    if (finding !== undefined) found[name] = { code: 'occupied', facts: { finding } };
+  }
+  return found;
+}
+
+/** A disabled hypervisor may be in the middle of a drain. */
+function inService({ hypervisors }: Fleet): string[] {
+  return hypervisors.flatMap(({ name, up, disabled }) => (up && disabled === undefined ? [name] : []));
+}
+
+async function whyOccupied(
+  ctx: Context<unknown>,
+  name: string,
+  { fleet, listDomains, signal }: Search & { readonly signal: AbortSignal },
+): Promise<string | undefined> {
+  const known = (await readStaleRecords(ctx.cloud, name)).map(({ key }) => key);
+  const read = await ctx.cloud.occupancy(name);
+  const occupancy = { ...read, migrations: withoutResizes(read.migrations, fleet) };
+  const host = await askGuests(ctx, name, listDomains, signal);
+  return whyCannotBeEmptied(
+    { occupancy, host, known },
+    read.servers.filter((row) => !isAtRest(row)),
+  );
+}
+
+/** A resize that is waiting for its owner is an obstacle of its own. */
+function withoutResizes(migrations: readonly Migration[], { servers }: Fleet): Migration[] {
+  const unconfirmed = new Set(servers.flatMap(({ id, status }) => (status === 'VERIFY_RESIZE' ? [id] : [])));
+  return migrations.filter(({ serverId, status }) => status !== 'finished' || !unconfirmed.has(serverId));
+}

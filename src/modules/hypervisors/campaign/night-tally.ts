@@ -22,6 +22,8 @@ export interface CampaignResult {
   readonly startedWaits?: readonly string[];
   /** Those for which it has not, although the plan said so. */
   readonly unstartedWaits?: readonly { readonly name: string; readonly why: string }[];
+  /** The runs of all waits that it has started, by hypervisor. */
+  readonly waitRuns?: ReadonlyMap<string, string> | undefined;
   /** The site's time zone. */
   readonly zone: string;
   /** Why the others were not started. */

@@ -189,3 +189,17 @@ it('asks the owner of the first server of a drain only after another server has 
     { code: 'keeps-failing', server: { id: 'hv1-s2' }, who: 'owner' },
   ]);
 });
+
+it('reports the lack of room that the waits of the same night cause', async () => {
+  const options = { maxWaiting: 1, owners: { ask: true } };
+  const site = await open(smallFleet({ hypervisors: 2, each: 2 }), options);
+  for (const id of ['hv1-s1', 'hv2-s1']) site.world.server(id)!.locked = true;
+  const codes = async () => (await site.statusOf('hv2'))?.obstacles.map(({ code }) => code);
+
+  await site.passDays(1);
+  const afterNight = await codes();
+  await site.dryRun('reboot-hypervisors');
+
+  expect(afterNight).toEqual(['no-room', 'locked']);
+  expect(await codes()).toEqual(afterNight);
+});

@@ -28,6 +28,8 @@ export interface CampaignNight extends CampaignProgress {
   readonly newTurns: Map<string, number>;
   /** The keys of the steps that have looked for room. */
   readonly roomChecks: Set<string>;
+  /** The runs that it has started to wait for servers, by hypervisor. */
+  readonly waitRuns: Map<string, string>;
   /** Publishes the outcomes so far. */
   readonly report: () => void;
 }

@@ -2,6 +2,8 @@
 
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
+import type { Fleet } from '../../../openstack/fleet/cloud.ts';
+import { rebootReason } from '../../compute-service/disable-reason.ts';
 import { endedRuns } from '../../compute-service/steps/ended-runs.ts';
 import { readReservations } from '../../compute-service/steps/reserve.ts';
 import { stubbornAmong } from '../../drain/failed-departures.ts';
@@ -24,14 +26,21 @@ import { givenBackOf, REBOOTS } from '../../tables/reboots.ts';
 import { LIVES } from '../../tables/servers.ts';
 import { type KnownWait, WAITS } from '../../tables/waits.ts';
 import { admissionOf, ruleOf } from '../campaign-rules.ts';
+import type { CampaignResult } from '../night-tally.ts';
 
 export const PLANNER = import.meta.resolve('../../reboot/plan/reboot-order.ts');
+
+export interface QuestionSubject
+  extends Pick<RebootQuestion, 'needs' | 'only'>,
+    Pick<CampaignResult, 'waitRuns'> {
+  readonly site: CampaignSite;
+}
 
 /** For use inside a step. */
 export async function readQuestion(
   ctx: Context<unknown>,
   scope: StepScope,
-  { site, needs, only }: Pick<RebootQuestion, 'needs' | 'only'> & { readonly site: CampaignSite },
+  { site, needs, only, waitRuns }: QuestionSubject,
 ) {
   const { table } = scope;
   const { limit, mbPerSecond, maxWaiting, projects, classes, allow, movable, owners } = site.options;
@@ -39,13 +48,11 @@ export async function readQuestion(
   const armed = ctx.acting || site.armed !== false ? site.armed : true;
   const holds = await readExclusions({ ...site, ...(ctx.zone && { zone: ctx.zone }) }, scope, ruleOf(site));
   const isWanted = (name: string) => needs[name]?.need === 'yes' && only?.includes(name) !== false;
-  const fleet = await withCandidates(ctx.cloud, await ctx.cloud.trackedFleet(), ({ hypervisor }) =>
+  const tracked = await withCandidates(ctx.cloud, await ctx.cloud.trackedFleet(), ({ hypervisor }) =>
     isWanted(hypervisor),
   );
-  const ended = await endedRuns(scope, fleet);
-  const waiting: Record<string, KnownWait> = {};
-  for (const [name, wait] of await table(WAITS).all())
-    if (!(await scope.hasEnded(wait.run))) waiting[name] = wait;
+  const ended = await endedRuns(scope, tracked);
+  const { fleet, waiting } = await readWaits(scope, tracked, waitRuns);
   const lives = Object.fromEntries(await table(LIVES).all());
   const stubborn = stubbornAmong(fleet.servers, await readFailedDepartures(scope));
   const policy = { projects, classes, allow, movable, owners, stubborn };
@@ -87,6 +94,30 @@ export async function readQuestion(
     room: roomRules(site.options),
     self: site.options.self ?? ctx.ownServer,
   };
+}
+
+/**
+ * The waits under way. One that has only just been started counts as if it had disabled its hypervisor already, because
+ * that room is about to be gone.
+ */
+async function readWaits(
+  { table, hasEnded, now }: StepScope,
+  fleet: Fleet,
+  started: QuestionSubject['waitRuns'] = new Map(),
+) {
+  const waiting: Record<string, KnownWait> = {};
+  for (const [name, wait] of await table(WAITS).all()) if (!(await hasEnded(wait.run))) waiting[name] = wait;
+  const starting = new Map<string, string>();
+  for (const [name, run] of started) {
+    if (name in waiting || (await hasEnded(run))) continue;
+    waiting[name] = { run, since: now().toISOString() };
+    starting.set(name, rebootReason(run));
+  }
+  const hypervisors = fleet.hypervisors.map((host) => {
+    const disabled = starting.get(host.name);
+    return disabled === undefined ? host : { disabled, ...host };
+  });
+  return { fleet: { ...fleet, hypervisors }, waiting };
 }
 
 /** The hypervisors that the option `hosts` leaves out, and that needed a reboot when they were last asked. */

@@ -15,19 +15,19 @@ import { MAINTENANCES } from '../../tables/maintenances.ts';
 import { OBSTACLE_AGES, type ObstacleAges, PLAN_OBSTACLES } from '../../tables/plan-obstacles.ts';
 import { type CampaignResult, needsLeft } from '../night-tally.ts';
 import { obstaclesIn } from '../plan-obstacles.ts';
-import { PLANNER, readQuestion } from './read-question.ts';
+import { PLANNER, type QuestionSubject, readQuestion } from './read-question.ts';
 
 /**
  * Adds the obstacles that are left after the night's work, which may have cleared some and found others. If the cloud
  * cannot be read now, those of the plan stand.
  */
 export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, night: Night): Promise<Night> {
-  const { plan, outcomes, startedWaits = [] } = night;
+  const { plan, outcomes, startedWaits = [], waitRuns } = night;
   if (outcomes.length + startedWaits.length === 0) return { ...night, obstructed: plan.obstructed };
   const needs = needsLeft(night);
   const reviewed = await tryStep(() =>
     ctx.step('review the night', { effect: 'read', retry: { tries: 1 } }, (scope) =>
-      reviewHypervisors(ctx, scope, { site: ctx, needs }),
+      reviewHypervisors(ctx, scope, { site: ctx, needs, waitRuns }),
     ),
   );
   return { ...night, obstructed: reviewed.ok ? reviewed.value : plan.obstructed };
@@ -37,11 +37,11 @@ export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, n
 export async function reviewHypervisors(
   ctx: Context<unknown>,
   scope: StepScope,
-  { site, needs }: { readonly site: CampaignSite; readonly needs: RebootQuestion['needs'] },
+  subject: QuestionSubject,
 ): Promise<Obstructed[]> {
-  const question = await readQuestion(ctx, scope, { site, needs });
+  const question = await readQuestion(ctx, scope, subject);
   const plan = await scope.compute(PLANNER, planReboots, question);
-  return recordObstacles(ctx, scope, { site, question, plan });
+  return recordObstacles(ctx, scope, { site: subject.site, question, plan });
 }
 
 /** Returns the hypervisors of the question that have obstacles. For use inside a step. */

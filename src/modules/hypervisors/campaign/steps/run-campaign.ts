@@ -44,6 +44,7 @@ export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<Fi
     retried: new Set(),
     newTurns: new Map(),
     roomChecks: new Set(),
+    waitRuns: new Map(),
     outcomes: [],
     report: () => publishResult(ctx, resultSoFar()),
   };
@@ -53,6 +54,7 @@ export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<Fi
     limit: ctx.options.limit,
     zone: ctx.zone ?? 'UTC',
     startedWaits: [...turns].flatMap(([name, whyNot]) => (whyNot === null ? [name] : [])),
+    waitRuns: night.waitRuns,
     outcomes: night.outcomes,
     at: ctx.now(),
   });

@@ -24,7 +24,7 @@ export async function startWaits(
     );
     if (refusal !== undefined) return stopFor(refusal);
     if (admitted.length === 0) continue;
-    await ctx.start(...childFor(ctx, night, name, { wait: true }));
+    night.waitRuns.set(name, await ctx.start(...childFor(ctx, night, name, { wait: true })));
     turns.set(name, null);
   }
   return undefined;

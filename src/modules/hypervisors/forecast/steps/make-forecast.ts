@@ -4,7 +4,7 @@ import { firstStart, windowAt } from '../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
 import { parallelRulesOf } from '../../campaign/campaign-rules.ts';
-import { readQuestion } from '../../campaign/steps/read-question.ts';
+import { type QuestionSubject, readQuestion } from '../../campaign/steps/read-question.ts';
 import { reviewHypervisors } from '../../campaign/steps/review-hypervisors.ts';
 import { rebootRunOf } from '../../compute-service/disable-reason.ts';
 import { type Agreements, hasAgreedInAdvance } from '../../drain/drain-policy.ts';
@@ -37,6 +37,7 @@ export async function makeForecast(
     site,
     needs,
     obstructed: known,
+    waitRuns,
     deadline,
     mayBlock = () => true,
   }: {
@@ -44,6 +45,7 @@ export async function makeForecast(
     readonly needs: CampaignQuestion['needs'];
     /** The hypervisors that have obstacles, if this run has just found that out. */
     readonly obstructed?: readonly Obstructed[] | undefined;
+    readonly waitRuns?: QuestionSubject['waitRuns'];
     readonly deadline: number | undefined;
     /** Whether it matters to the deadline if this hypervisor cannot be rebooted. */
     readonly mayBlock?: (name: string) => boolean;
@@ -51,7 +53,10 @@ export async function makeForecast(
 ): Promise<ForecastRecord> {
   const obstructed = known ?? (await reviewHypervisors(ctx, scope, { site, needs }));
   const maintenances = await scope.table(MAINTENANCES).all();
-  const read = withMaintenancesAsClaims(await readQuestion(ctx, scope, { site, needs }), maintenances);
+  const read = withMaintenancesAsClaims(
+    await readQuestion(ctx, scope, { site, needs, waitRuns }),
+    maintenances,
+  );
   const busy = underWay(read);
   const booting = busy
     .filter((name) => needs[name]?.need === 'unclear')

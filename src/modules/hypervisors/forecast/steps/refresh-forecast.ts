@@ -18,7 +18,8 @@ const ONE_TRY = { effect: 'read', retry: { tries: 1 } } as const;
 /** Stores the forecast after a scheduled run and returns its headline. Null while a deadline has its own reports. */
 export async function forecastAfterRun(ctx: Campaign, night: CampaignResult): Promise<string | null> {
   if (ctx.trigger.kind !== 'cron' || ctx.scheduleOf === undefined) return null;
-  const question = { site: ctx, needs: needsLeft(night), obstructed: night.obstructed, deadline: undefined };
+  const { obstructed, waitRuns } = night;
+  const question = { site: ctx, needs: needsLeft(night), obstructed, waitRuns, deadline: undefined };
   const made = await tryStep(() =>
     ctx.step('forecast', ONE_TRY, async (scope) => {
       const forecast = await makeForecast(ctx, scope, question);

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { openStackCloud } from '../../src/modules/openstack/api/cloud.ts';
 import { openSession } from '../../src/modules/openstack/api/session.ts';
 import { readOpenStackSettings } from '../../src/modules/openstack/api/settings/settings.ts';
-import { cloud, createServers, disabled, openstack, session, standing } from './support/cloud.ts';
+import { act, cloud, createServers, disabled, openstack, session, standing } from './support/cloud.ts';
 import {
   HYPERVISORS,
   kernelOf,
@@ -268,13 +268,17 @@ it('the OpenStack role for draining hypervisors is sufficient to complete a rebo
   expect(Object.keys(await disabled())).toEqual([]);
 });
 
-it('the OpenStack role for draining hypervisors can stop, start and cold-migrate a server, but cannot delete it', async () => {
+it('the OpenStack role for draining hypervisors can stop, start, unrescue, unpause and cold-migrate a server, but cannot delete it', async () => {
   const drainer = openStackCloud(settingsOf(DRAINER));
   const steps = [
     [() => drainer.coldMigrate(server), 'VERIFY_RESIZE'],
     [() => drainer.confirmResize(server), 'ACTIVE'],
     [() => drainer.stop(server), 'SHUTOFF'],
     [() => drainer.start(server), 'ACTIVE'],
+    [() => act(server, 'rescue', 'RESCUE', {}), 'RESCUE'],
+    [() => drainer.unrescue(server), 'ACTIVE'],
+    [() => act(server, 'pause', 'PAUSED'), 'PAUSED'],
+    [() => drainer.unpause(server), 'ACTIVE'],
   ] as const;
 
   for (const [change, status] of steps) {

@@ -313,7 +313,9 @@ describe('reboot-hypervisors', () => {
     );
 
     it('returns the hypervisor to service if it looks empty only because its cell is not responding', async () => {
-      cloud.cellDown.set('hv1', 'silent');
+      cloud.onCall = (call) => {
+        if (call === 'cordon hv1') cloud.cellDown.set('hv1', 'silent');
+      };
 
       const worked = await night();
 

@@ -7,6 +7,7 @@ import { parse } from 'yaml';
 import { configSchema } from '../../src/core/config/schema.ts';
 import { availableJobs } from '../../src/core/installation/check-config.ts';
 import { readYamlJob } from '../../src/core/yaml-jobs/yaml-job.ts';
+import { parseFleet } from '../../src/modules/openstack/fleet/fleet-file.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -72,4 +73,13 @@ describe('the YAML examples in the manual', () => {
     );
     expect(errors.map(({ path, message }) => `${path.join('.')}: ${message}`)).toEqual([]);
   });
+});
+
+test('the example of a fleet file is valid, and its page names every field that has a default', () => {
+  const page = readFileSync(join(ROOT, 'docs/reference/fleet-file.md'), 'utf8');
+  const fleet = parseFleet(/```json\n(.*?)```/s.exec(page)![1]!, 'the example');
+  const fields = [fleet, ...fleet.hypervisors, ...fleet.servers].flatMap((part) => Object.keys(part));
+  expect(fields.filter((field) => !page.includes(`\`${field}\``) && !page.includes(`"${field}"`))).toEqual(
+    [],
+  );
 });

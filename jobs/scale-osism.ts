@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { whyNotArmed } from '../src/common/dry-run.ts';
 import { PermanentError } from '../src/common/errors.ts';
 import { formatCount } from '../src/common/format.ts';
-import { isSameHost } from '../src/common/names.ts';
+import { isSameHost, shortName } from '../src/common/names.ts';
 import { type Context, defineJob, type StepScope } from '../src/context.ts';
 import { subjectOf } from '../src/modules/hypervisors/compute-service/steps/cordon.ts';
 import {
@@ -107,11 +107,12 @@ async function addNode(ctx: Ctx, node: string): Promise<void> {
     withinMs: REGISTERS_WITHIN_MS,
     everyMs: pollSeconds * 1000,
   };
-  await ctx.waitUntil(
-    'registered',
-    wait,
-    async () => (await hypervisorsNamed(ctx, node)).find(({ up }) => up)?.name,
-  );
+  await ctx.waitUntil('registered', wait, async () => {
+    const names = await ctx.cloud.hypervisorNames(shortName(node));
+    for (const name of names.filter((one) => isSameHost(one, node)))
+      if ((await ctx.cloud.service(name)).up) return name;
+    return undefined;
+  });
   ctx.report({ headline: `${node} was added, and Nova reports it as up.` });
 }
 

@@ -194,8 +194,12 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     return (await this.fleet()).hypervisors;
   }
 
-  async hypervisorNames() {
-    return (await this.hypervisors()).map(({ name }) => name);
+  async trackedServers() {
+    return (await this.fleet()).servers;
+  }
+
+  async hypervisorNames(part = '') {
+    return (await this.hypervisors()).map(({ name }) => name).filter((name) => name.includes(part));
   }
 
   async allServers() {
@@ -552,6 +556,14 @@ export class FakeCloud extends FakeHostServices implements Cloud {
       ...host.asAgents().flatMap(({ binary, alive }) => (alive ? [] : [`${binary} on ${host.name}`])),
     ]);
     return { errors, down };
+  }
+
+  async remainingFaults(faults: CloudHealth): Promise<CloudHealth> {
+    const { errors, down } = await this.health();
+    return {
+      errors: errors.filter(({ id }) => faults.errors.some((one) => one.id === id)),
+      down: down.filter((one) => faults.down.includes(one)),
+    };
   }
 
   at(second: number): string {

@@ -20,8 +20,10 @@ export abstract class FakeHostServices implements HostServices {
   abstract changed(call: string): void;
 
   /** An agent has set up all its routers, unless a test gives it another number. */
-  async routingAgents(): Promise<RoutingAgent[]> {
-    return this.routing.map((agent) => ({ routersSetUp: this.#routersOn(agent.id).length, ...agent }));
+  async routingAgents(host?: string): Promise<RoutingAgent[]> {
+    return this.routing
+      .filter((agent) => host === undefined || agent.host === host)
+      .map((agent) => ({ routersSetUp: this.#routersOn(agent.id).length, ...agent }));
   }
 
   async routersOn(agentId: string) {

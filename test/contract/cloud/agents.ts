@@ -23,6 +23,16 @@ export function agentContract(open: () => CloudBench): void {
     expect((await cloud.health()).down).toEqual([]);
   });
 
+  it('lists the routing agents of one host as the list of all hosts has them', async () => {
+    const { cloud, hv } = bench;
+    const all = await cloud.routingAgents();
+
+    for (const name of new Set([...hv, ...all.map(({ host }) => host)]))
+      expect((await cloud.routingAgents(name)).map(({ id, host }) => [id, host])).toEqual(
+        all.filter(({ host }) => host === name).map(({ id, host }) => [id, host]),
+      );
+  });
+
   it('throws an error when asked for the network agents of an unknown hypervisor', async () => {
     await expect(bench.cloud.agents('hv99.nowhere')).rejects.toMatchObject({
       name: 'OpenStackError',
@@ -64,9 +74,12 @@ export function lostAgentContract(open: () => Bench): void {
 
     const atFirst = await look();
     const down = await becomes({ alive: false });
-    await downIs([`${binary} on ${bench.hostOf(name)}`]);
+    const faults = { errors: [], down: [`${binary} on ${bench.hostOf(name)}`] };
+    await downIs(faults.down);
+    expect(await bench.cloud.remainingFaults(faults)).toEqual(faults);
     await systemctl('start');
     const back = await becomes({ alive: true });
+    expect((await bench.cloud.remainingFaults(faults)).down).toEqual([]);
 
     expect(atFirst.alive).toBe(true);
     expect(back.heardAt > down.heardAt).toBe(true);

@@ -30,9 +30,13 @@ export function healthContract(open: () => CloudBench, api?: () => Bench): void 
     await bench.side.backdateHeartbeat?.(name);
     await bench.until(async () => expect((await bench.cloud.health()).down).toEqual(down()));
 
+    const suspects = { errors: [], down: [`nova-compute on ${bench.hostOf(bench.hv[0])}`, ...down()] };
+    expect((await bench.cloud.remainingFaults(suspects)).down).toEqual(down());
+
     await bench.cloud.cordon(name, 'looking into it');
 
     expect((await bench.cloud.health()).down).toEqual([]);
+    expect((await bench.cloud.remainingFaults(suspects)).down).toEqual([]);
   });
 
   if (api === undefined) return;
@@ -42,11 +46,25 @@ export function healthContract(open: () => CloudBench, api?: () => Bench): void 
 
     const { status } = await api().act(id, { 'os-resetState': { state: 'error' } });
     const broken = await bench.cloud.health();
+    const stillBroken = await bench.cloud.remainingFaults(broken);
     await api().act(id, { 'os-resetState': { state: 'active' } });
 
     expect(status).toBe(202);
     expect(broken.errors).toEqual([{ id, name: 'broken', hypervisor: name }]);
     expect((await bench.cloud.health()).errors).toEqual([]);
+    expect(stillBroken).toEqual(broken);
+    expect((await bench.cloud.remainingFaults(broken)).errors).toEqual([]);
+  });
+
+  it('no longer counts a server in the ERROR state as a fault once it is deleted', async () => {
+    const id = await bench.create('written-off', { on: name });
+    await api().act(id, { 'os-resetState': { state: 'error' } });
+    const broken = await bench.cloud.health();
+
+    await bench.cloud.deleteServer(id);
+
+    expect(broken.errors).toHaveLength(1);
+    await bench.until(async () => expect((await bench.cloud.remainingFaults(broken)).errors).toEqual([]));
   });
 
   it("reports the cloud's health as unknown while a cell is unreachable, because its servers cannot be listed", async () => {

@@ -125,6 +125,7 @@ export function lostCellContract(open: () => Bench): void {
       const calls = [
         () => impatient.fleet(),
         () => impatient.trackedFleet(),
+        () => impatient.trackedServers(),
         () => impatient.hypervisors(),
         () => impatient.hypervisorNames(),
         () => impatient.allServers(),

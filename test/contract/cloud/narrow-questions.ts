@@ -1,6 +1,7 @@
 /** Contract of the narrow questions: each must agree with a complete reading of the cloud. */
 import { randomUUID } from 'node:crypto';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { shortName } from '../../../src/common/names.ts';
 import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
 import { type HypervisorResources, readResources } from '../../../src/modules/openstack/api/placement.ts';
 import { listServerRows } from '../../../src/modules/openstack/api/servers.ts';
@@ -111,6 +112,9 @@ export function narrowQuestionsContract(open: () => Bench): void {
     expect(byName(tracked.servers)).toEqual(byName(whole.servers));
     expect(await cloud.allServers()).toEqual(whole.servers);
     expect((await cloud.hypervisorNames()).toSorted()).toEqual(hv);
+    expect(await cloud.hypervisorNames('nowhere')).toEqual([]);
+    for (const name of hv) expect(await cloud.hypervisorNames(shortName(name))).toEqual([name]);
+    expect(byName(await cloud.trackedServers())).toEqual(byName(whole.servers));
     for (const name of hv)
       expect(await cloud.serversOn(name)).toEqual(
         whole.servers.filter(({ hypervisor }) => hypervisor === name),
@@ -156,6 +160,7 @@ export function narrowQuestionsContract(open: () => Bench): void {
     await cloud.deleteServer(ids.doomed);
     await bench.until(async () => expect(await cloud.server(ids.doomed)).toBeUndefined());
 
+    const onlyServers = byName(await follower.trackedServers());
     const tracked = byName((await follower.trackedFleet()).servers);
     expect(tracked.map(({ name, hypervisor, status, locked }) => [name, hypervisor, status, locked])).toEqual(
       [
@@ -167,6 +172,7 @@ export function narrowQuestionsContract(open: () => Bench): void {
     );
     const fleet = await newClient().fleet();
     expect(tracked).toEqual(byName(fleet.servers));
+    expect(onlyServers).toEqual(tracked);
     expect(await follower.serversOn(hv[0])).toEqual([]);
     expect((await follower.serverGroups()).flatMap(({ members }) => members)).toEqual([ids.sleepy]);
     expect(await follower.allServers()).toEqual(fleet.servers);

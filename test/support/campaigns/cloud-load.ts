@@ -5,6 +5,7 @@ import type { CallScript } from '../../../src/core/engine/redis/scripts.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { countRows } from '../../../src/simulation/cloud/api/http.ts';
 import { openFleetSimulator } from '../../../src/simulation/cloud/simulator.ts';
+import type { World } from '../../../src/simulation/cloud/world.ts';
 import { openEnvironment } from '../../../src/simulation/rehearse/environment.ts';
 import { REHEARSED_PACE } from '../../../src/simulation/rehearse/rehearse.ts';
 import { readSite, withCampaignOptions } from '../../../src/simulation/rehearse/site.ts';
@@ -19,6 +20,8 @@ export interface LoadedNight {
   readonly rowMs?: number;
   /** Serialising every response takes a while. */
   readonly countBytes?: boolean;
+  /** Changes the cloud behind Nightshift's back. Called before each request. */
+  readonly meddle?: (world: World) => void;
 }
 
 /** A Tuesday, half an hour before the campaign of the example configuration. */
@@ -30,6 +33,7 @@ export async function countLoad({
   options,
   rowMs = 3,
   countBytes = false,
+  meddle,
 }: LoadedNight) {
   const site = withCampaignOptions(await readSite(undefined, ['reboot-hypervisors']), options);
   const pace = { ...REHEARSED_PACE, rowMs };
@@ -38,14 +42,18 @@ export async function countLoad({
     at: EVENING,
     pace,
   });
-  const load = { requests: 0, servers: 0, rows: 0, bytes: 0, completeLists: 0, serviceLists: 0, replayed: 0 };
+  const load = { requests: 0, servers: 0, rows: 0, bytes: 0, completeLists: 0, replayed: 0 };
+  /** How often a response had more than one row, by the last part of its path. */
+  const lists: Record<string, number> = {};
   const exchange: typeof simulator.inProcess.exchange = async (request) => {
+    meddle?.(simulator.world);
     const response = await simulator.inProcess.exchange(request);
     const rows = countRows({ body: response.body as object | undefined });
     const isServerList = request.url.pathname.endsWith('/servers/detail');
     load.requests += 1;
     load.rows += rows;
-    if (request.url.pathname.endsWith('/os-services') && rows > 1) load.serviceLists += 1;
+    const what = request.url.pathname.replace(/\/detail$/, '').replace(/.*\//, '');
+    if (rows > 1) lists[what] = (lists[what] ?? 0) + 1;
     if (isServerList) load.servers += rows;
     if (isServerList && request.url.searchParams.size === 1) load.completeLists += 1;
     if (countBytes) load.bytes += response.text.length;
@@ -75,7 +83,7 @@ export async function countLoad({
     await environment.play({ upTo: EVENING + 12 * HOUR_MS });
     const reboots = simulator.world.log.filter(({ what }) => what === 'booted');
     const runs = await environment.engine.runs.list({ job: 'reboot-hypervisor', limit: 10_000 });
-    return { ...load, rebooted: reboots.length, started: runs.length, lastBootAt: reboots.at(-1)?.at };
+    return { ...load, lists, rebooted: reboots.length, started: runs.length, lastBootAt: reboots.at(-1)?.at };
   } finally {
     await environment.close();
     await testBed.close();

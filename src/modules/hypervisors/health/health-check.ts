@@ -42,7 +42,13 @@ export interface Readings {
   readonly alerts?: readonly OpenAlert[] | Unanswered;
 }
 
-export type Signal = { readonly name: string; readonly green: boolean; readonly says: string };
+export type Signal = {
+  readonly name: string;
+  readonly green: boolean;
+  readonly says: string;
+  /** Enough of the servers or services that have turned it red to show that it still is. Absent in older journals. */
+  readonly faults?: Partial<CloudHealth>;
+};
 
 const SHOWN = 3;
 
@@ -72,6 +78,14 @@ export function formatFailedSignal(signals: readonly Signal[]): string | undefin
   return red.length === 0 ? undefined : red.join('; ');
 }
 
+/** The faults that a wait has to watch. */
+export function faultsIn(signals: readonly Signal[]): CloudHealth {
+  return {
+    errors: signals.flatMap(({ faults }) => faults?.errors ?? []),
+    down: signals.flatMap(({ faults }) => faults?.down ?? []),
+  };
+}
+
 function evaluateCloud(
   cloud: NonNullable<Readings['cloud']>,
   { errorServers, services, apiSeconds }: CloudLimits,
@@ -80,13 +94,23 @@ function evaluateCloud(
   if ('trouble' in cloud) return [{ name: 'OpenStack', green: false, says: cloud.trouble }];
   const { health, tookMs } = cloud;
   const known = new Set(baseline.errorServers);
-  const broken = health.errors.filter(({ id }) => !known.has(id)).map(formatError);
+  const broken = health.errors.filter(({ id }) => !known.has(id));
   const down = health.down.filter((service) => !baseline.downServices.includes(service));
   const signals: Signal[] = [];
-  if (errorServers !== false) signals.push(evaluateNewFaults('ERROR servers', broken, errorServers));
-  if (services !== false) signals.push(evaluateNewFaults('down services and agents', down, services));
+  if (errorServers !== false) {
+    const signal = evaluateNewFaults('ERROR servers', broken.map(formatError), errorServers);
+    signals.push(withFaults(signal, { errors: broken.slice(0, errorServers + SHOWN) }));
+  }
+  if (services !== false) {
+    const signal = evaluateNewFaults('down services and agents', down, services);
+    signals.push(withFaults(signal, { down: down.slice(0, services + SHOWN) }));
+  }
   if (apiSeconds !== false) signals.push(evaluateLatency(tookMs, apiSeconds));
   return signals;
+}
+
+function withFaults(signal: Signal, faults: Partial<CloudHealth>): Signal {
+  return signal.green ? signal : { ...signal, faults };
 }
 
 function evaluateNewFaults(name: string, now: readonly string[], allowed: number): Signal {

@@ -7,7 +7,7 @@ import { readPages } from './pages.ts';
 import type { ServiceCall, Session } from './session.ts';
 import { utc } from './time.ts';
 
-interface HostAgent extends NetworkAgent {
+export interface HostAgent extends NetworkAgent {
   /** The same name as in Nova's compute service; otherwise no port could be bound there. */
   readonly host: string;
   /** Neutron's admin state. */
@@ -66,6 +66,11 @@ export async function listAgents(
 /** `neutron-dhcp-agent on cmp3` */
 export function formatOnHost({ binary, host }: { readonly binary: string; readonly host: string }): string {
   return `${binary} on ${host}`;
+}
+
+/** The host in an identifier that `formatOnHost` has made. Host names contain no spaces. */
+export function hostIn(identifier: string): string {
+  return identifier.slice(identifier.lastIndexOf(' ') + 1);
 }
 
 const ADVICE: Readonly<Record<number, string>> = {

@@ -10,13 +10,14 @@ import { listDevices } from './devices.ts';
 import { OpenStackError } from './error.ts';
 import { openFleetReader } from './fleet.ts';
 import { listServerGroups } from './groups.ts';
-import { readHealth } from './health.ts';
+import { readHealth, readRemainingFaults } from './health.ts';
 import {
-  listNodes,
+  listAllNodes,
   needNode,
   needService,
   needServices,
   readDisableReasons,
+  searchNodes,
   serviceHostOf,
   setService,
   toComputeService,
@@ -34,6 +35,7 @@ import {
   listExternalRouters,
   listRoutersOn,
   listRoutingAgents,
+  listRoutingAgentsOn,
   removeRouter,
 } from './routers.ts';
 import {
@@ -75,11 +77,9 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     hypervisors: async () => (await readNodes(session, await needServices(session))).hypervisors,
     serverGroups: () => listServerGroups(session),
 
-    async hypervisorNames() {
-      const hosts = (await needServices(session)).map(({ host }) => host);
-      return (await listNodes(session, hosts)).flatMap(({ name, isBareMetal }) =>
-        isBareMetal ? [] : [name],
-      );
+    async hypervisorNames(part) {
+      const nodes = await (part === undefined ? listAllNodes(session) : searchNodes(session, part));
+      return nodes.flatMap(({ name, isBareMetal }) => (isBareMetal ? [] : [name]));
     },
 
     async allServers() {
@@ -154,8 +154,10 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     disableReasons: () => readDisableReasons(session),
     occupancy: (hypervisor) => readOccupancy(session, hypervisor),
     health: () => readHealth(session),
+    remainingFaults: (faults) => readRemainingFaults(session, faults),
 
-    routingAgents: () => listRoutingAgents(session),
+    routingAgents: (host) =>
+      host === undefined ? listRoutingAgents(session) : listRoutingAgentsOn(session, host),
     routersOn: (agentId) => listRoutersOn(session, agentId),
     externalRouters: () => listExternalRouters(session),
     agentsOfRouter: (routerId) => listAgentsOfRouter(session, routerId),

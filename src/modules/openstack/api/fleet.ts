@@ -5,7 +5,7 @@ import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { Cloud, Fleet, Server } from '../fleet/cloud.ts';
 import type { ReadAttachments } from './attachments.ts';
 import { listServerGroups } from './groups.ts';
-import { needServices } from './hypervisors.ts';
+import { assertCellsRespond, needServices } from './hypervisors.ts';
 import { type Nodes, readNodes } from './nodes.ts';
 import { listAllocatedCpus } from './placement.ts';
 import { HYPERVISOR, listServerRows, type ServerRow, toServer } from './servers.ts';
@@ -28,38 +28,45 @@ interface KnownServers {
   readonly listedAt: number;
   /** Every change before this time is included. */
   readonly asOf: number;
+  /** Any hypervisor, by which to ask whether all cells respond. */
+  readonly sample: string | undefined;
 }
 
 export function openFleetReader(
   session: Session,
   readAttachments: ReadAttachments,
-): Pick<Cloud, 'fleet' | 'trackedFleet'> {
+): Pick<Cloud, 'fleet' | 'trackedFleet' | 'trackedServers'> {
   let known: KnownServers | undefined;
-  return { fleet: () => read('all'), trackedFleet: (fresh = []) => read(fresh) };
+  return { fleet: () => read('all'), trackedFleet: (fresh = []) => read(fresh), trackedServers };
+
+  async function trackedServers(): Promise<readonly Server[]> {
+    const base = known;
+    if (base !== undefined) await assertCellsRespond(session, base.sample);
+    if (base === undefined || !isUsable(base, session.novaTime())) return (await read([])).servers;
+    const rows = await listServerRows(session, changesSince(base));
+    await assertCellsRespond(session, base.sample);
+    const present = rows.filter(exists).map((row) => toServer(row));
+    return mergeServers(base.servers, { rows, present, relisted: [] });
+  }
 
   async function read(fresh: 'all' | readonly string[]): Promise<Fleet> {
     const takenAt = new Date().toISOString();
     const before = known;
     const services = await needServices(session);
     const asOf = session.novaTime();
-    const isUsable =
-      before !== undefined && asOf > before.asOf - OVERLAP_MS && asOf - before.listedAt < LIST_AGAIN_MS;
-    const base = fresh !== 'all' && isUsable ? before : undefined;
-    const since = base && { 'changes-since': new Date(base.asOf - OVERLAP_MS).toISOString() };
+    const base = fresh !== 'all' && before !== undefined && isUsable(before, asOf) ? before : undefined;
     const [nodes, changed, groups] = await Promise.all([
       readNodes(session, services),
-      listServerRows(session, since),
+      listServerRows(session, base && changesSince(base)),
       listServerGroups(session),
     ]);
     const relisted = fresh === 'all' || base === undefined ? [] : fresh;
     const rows = [...changed, ...(await listRowsOn(session, nodes, relisted))];
+    const sample = nodes.hypervisors.at(-1)?.name;
     // A filtered list skips a silent cell without a word. Its changes would then be missed until the next complete list.
-    if (base !== undefined) await needServices(session);
+    if (base !== undefined) await assertCellsRespond(session, sample);
 
-    const present = await toServers(
-      rows.filter(({ status }) => !DELETED.has(status)),
-      nodes,
-    );
+    const present = await toServers(rows.filter(exists), nodes);
     const merged = mergeServers(base?.servers, { rows, present, relisted });
     const servers = await correctCpus(session, nodes, merged);
     const isComplete = rows.every(({ status }) => status !== 'UNKNOWN');
@@ -68,6 +75,7 @@ export function openFleetReader(
         servers: new Map(servers.map((one) => [one.id, one])),
         listedAt: base?.listedAt ?? asOf,
         asOf,
+        sample,
       };
     return { takenAt, hypervisors: nodes.hypervisors, servers, groups };
   }
@@ -80,6 +88,19 @@ export function openFleetReader(
       return records.get(server.hypervisor)?.isBareMetal ? { ...server, bareMetal: true } : server;
     });
   }
+}
+
+/** `now` is by Nova's clock, which may have been set back. */
+function isUsable({ asOf, listedAt }: KnownServers, now: number): boolean {
+  return now > asOf - OVERLAP_MS && now - listedAt < LIST_AGAIN_MS;
+}
+
+function changesSince({ asOf }: KnownServers): Record<string, string> {
+  return { 'changes-since': new Date(asOf - OVERLAP_MS).toISOString() };
+}
+
+function exists({ status }: ServerRow): boolean {
+  return !DELETED.has(status);
 }
 
 async function listRowsOn(

@@ -83,10 +83,18 @@ export async function listNodes(session: Session, hosts: readonly string[]): Pro
   return [...nodes.values()];
 }
 
+/** Throws like `needServices`. */
+export async function listAllNodes(session: Session): Promise<Node[]> {
+  return listNodes(
+    session,
+    (await needServices(session)).map(({ host }) => host),
+  );
+}
+
 const NodeList = z.object({ hypervisors: z.array(Row) });
 
 /** Nodes whose name contains `part`. Nova does not page this list. */
-async function searchNodes(session: Session, part: string): Promise<Node[]> {
+export async function searchNodes(session: Session, part: string): Promise<Node[]> {
   const call = { ...details, query: { hypervisor_hostname_pattern: part } };
   const answer = await unlessGone(session(call, NodeList));
   const nodes = answer?.hypervisors ?? [];
@@ -129,7 +137,7 @@ export async function readAlone(
   session: Session,
   name: string,
 ): Promise<{ readonly service: KnownService; readonly node: Node } | undefined> {
-  const host = serviceHosts.get(session)?.get(name);
+  const host = knownHostOf(session, name);
   if (host === undefined) return undefined;
   const askedAt = Date.now();
   const [service] = await listServices(session, { host });
@@ -140,9 +148,20 @@ export async function readAlone(
   return node?.serviceHost === service.host ? { service, node } : undefined;
 }
 
+/** Throws like `needServices`, but lists the services only if a question about one hypervisor shows that something is wrong. */
+export async function assertCellsRespond(session: Session, hypervisor: string | undefined): Promise<void> {
+  if (hypervisor === undefined || (await readAlone(session, hypervisor)) === undefined)
+    await needServices(session);
+}
+
+/** The host of the compute service of a hypervisor that Nova has listed before. */
+export function knownHostOf(session: Session, name: string): string | undefined {
+  return serviceHosts.get(session)?.get(name);
+}
+
 /** The host by which Nova's actions name a hypervisor. Asks only about a new name, because Nova checks the host itself. */
 export async function serviceHostOf(session: Session, name: string): Promise<string> {
-  return serviceHosts.get(session)?.get(name) ?? (await needService(session, name)).host;
+  return knownHostOf(session, name) ?? (await needService(session, name)).host;
 }
 
 /** Before 2.75 Nova leaves the list out when it is empty. */

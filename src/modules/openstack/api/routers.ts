@@ -4,7 +4,7 @@ import { z } from 'zod';
 import type { Router, RoutingAgent } from '../fleet/host-services.ts';
 import { assertSeesAllProjects } from './agents.ts';
 import { OpenStackError, unlessGone } from './error.ts';
-import { hypervisorsByHost } from './hypervisors.ts';
+import { hypervisorsByHost, knownHostOf } from './hypervisors.ts';
 import { readPages } from './pages.ts';
 import type { ServiceCall, Session } from './session.ts';
 
@@ -49,6 +49,15 @@ export async function listRoutingAgents(session: Session): Promise<RoutingAgent[
     agents.map(({ host }) => host),
   );
   return agents.map((agent) => ({ ...agent, host: hypervisors.get(agent.host) ?? agent.host }));
+}
+
+/** An empty answer may only mean that Neutron has another name for the host, so the complete list decides then. */
+export async function listRoutingAgentsOn(session: Session, name: string): Promise<RoutingAgent[]> {
+  if (!(await session.hasNetwork())) return [];
+  const call = { ...get('/agents'), query: { host: knownHostOf(session, name) ?? name } };
+  const rows = await readPages(session, call, { key: 'agents', row: AgentRow });
+  if (rows.length === 0) return (await listRoutingAgents(session)).filter(({ host }) => host === name);
+  return rows.flatMap(toRoutingAgent).map((agent) => ({ ...agent, host: name }));
 }
 
 function toRoutingAgent(row: z.output<typeof AgentRow>): RoutingAgent[] {

@@ -273,10 +273,12 @@ export interface Cloud extends HostServices {
    * on the hypervisors in `fresh`.
    */
   trackedFleet(fresh?: readonly string[]): Promise<Fleet>;
+  /** The servers of `trackedFleet`, as `allServers` has them. Lists nothing else, so the cost is that of the changes. */
+  trackedServers(): Promise<readonly ListedServer[]>;
   /** All hypervisors with their capacity. Lists no servers. Errors as for `fleet`. */
   hypervisors(): Promise<readonly Hypervisor[]>;
-  /** The names of all hypervisors. Asks only Nova. Errors as for `fleet`. */
-  hypervisorNames(): Promise<readonly string[]>;
+  /** The names of all hypervisors, or of those whose name contains `part`. Asks only Nova. Errors as for `fleet`. */
+  hypervisorNames(part?: string): Promise<readonly string[]>;
   /** All servers as Nova lists them. Asks no other service, so it cannot tell which can be migrated. Errors as for `fleet`. */
   allServers(): Promise<readonly ListedServer[]>;
   /** The servers on one hypervisor, never cached. Errors as for `service`. */
@@ -370,10 +372,15 @@ export interface Cloud extends HostServices {
   occupancy(hypervisor: string): Promise<Occupancy>;
   /** Current faults. Retryable error while a cell does not respond, because its servers are invisible. */
   health(): Promise<CloudHealth>;
+  /**
+   * Those of these faults that still exist. Asks about each by itself, so that a wait can repeat it. Only `health` shows
+   * that a cloud is healthy.
+   */
+  remainingFaults(faults: CloudHealth): Promise<CloudHealth>;
 }
 
-/** Health as reported by Nova and Neutron. Uses only calls that are cheap on large clouds. */
-export interface CloudHealth {
+/** Health as reported by Nova and Neutron. */
+export type CloudHealth = {
   /** Servers in ERROR on a hypervisor. Those that were never scheduled concern only their owners. */
   readonly errors: readonly Pick<Server, 'id' | 'name' | 'hypervisor'>[];
   /**
@@ -381,7 +388,7 @@ export interface CloudHealth {
    * disabled hypervisors.
    */
   readonly down: readonly string[];
-}
+};
 
 /** Nova's statuses for existing servers that are not running. */
 export const AT_REST: ReadonlySet<string> = new Set([

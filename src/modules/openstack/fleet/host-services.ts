@@ -35,8 +35,8 @@ export type FailoverHost = {
 };
 
 export interface HostServices {
-  /** The routing agents of all hosts, never cached; none on a cloud without Neutron. */
-  routingAgents(): Promise<readonly RoutingAgent[]>;
+  /** The routing agents of all hosts or of one, never cached; none on a cloud without Neutron. */
+  routingAgents(host?: RoutingAgent['host']): Promise<readonly RoutingAgent[]>;
   /** The enabled routers of an L3 agent. */
   routersOn(agentId: string): Promise<readonly Router[]>;
   /** The enabled routers of all projects that have an external gateway. */

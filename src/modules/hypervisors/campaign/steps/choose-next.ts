@@ -17,8 +17,8 @@ import { MAINTENANCES } from '../../tables/maintenances.ts';
 import { WAITS } from '../../tables/waits.ts';
 import { stillPending, stillUnprotected } from '../campaign-progress.ts';
 import { admissionOf, parallelRulesOf } from '../campaign-rules.ts';
-import { type NextDrain, nextDrain } from '../parallel/parallel-scheduler.ts';
-import type { AssignedDrain } from '../parallel/parallel-state.ts';
+import { type NextDrain, nextDrain, whyTooManyOut } from '../parallel/parallel-scheduler.ts';
+import type { AssignedDrain, ParallelRules } from '../parallel/parallel-state.ts';
 import { type CampaignNight, stopRequested } from './campaign-night.ts';
 
 export interface RunningHypervisor {
@@ -74,6 +74,10 @@ export async function chooseNext(
   const broken = whyAllStopped(holds);
   if (broken !== undefined) return { is: 'stop', why: broken };
 
+  const rules = parallelRulesOf(ctx, night.plan.stubborn);
+  const tooMany = whyAllDomainsFull(inTime, { night, running, rules });
+  if (tooMany !== undefined) return { is: 'wait', why: `${first} is next, but ${tooMany}` };
+
   const fleet = await ctx.cloud.trackedFleet();
   const alone = (why: string): NextDrain =>
     running.length === 0 ? { is: 'alone', name: first, why } : { is: 'wait', why };
@@ -99,10 +103,20 @@ export async function chooseNext(
     pending: new Set(pending),
     lastResorts: await readLastResorts(scope, pending),
   };
-  const rules = parallelRulesOf(ctx, night.plan.stubborn);
   return chooseWithCandidates(ctx, fleet, (known) =>
     nextDrain([head, ...rest], { ...state, fleet: known }, rules),
   );
+}
+
+/** Why the limits for zones and racks let none of these start. The plan knows that without asking the cloud. */
+function whyAllDomainsFull(
+  names: readonly string[],
+  { night, running, rules }: Omit<Choice, 'queue'> & { readonly rules: ParallelRules },
+): string | undefined {
+  const domains = new Map(night.plan.order.map((one) => [one.name, one.domains]));
+  const out = running.map(({ name }) => domains.get(name) ?? []);
+  const whys = names.map((name) => whyTooManyOut(domains.get(name) ?? [], out, rules));
+  return running.length === 0 || whys.includes(undefined) ? undefined : whys[0];
 }
 
 /** Asks Placement only about the servers of the chosen hypervisor, and chooses again if the answer rules out targets. */

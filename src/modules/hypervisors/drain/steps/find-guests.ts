@@ -5,6 +5,7 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { usualSpeed } from '../../../openstack/fleet/bandwidth.ts';
 import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
+import type { ColdTargets } from '../../../openstack/fleet/free-devices.ts';
 import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { askGuests } from '../../probe/steps/ask-host.ts';
@@ -63,9 +64,15 @@ export async function findGuests(
     const measured = (await table(BANDWIDTH).get(name)) ?? [];
     const mbPerSecond = usualSpeed(measured, settings.mbPerSecond);
     let blocked: readonly string[] = [];
+    let knownPlaces: ColdTargets | undefined;
     const settled = await poll(
       async () => {
-        const { running, held, waits } = await readGuests(ctx, name, { mbPerSecond, settings });
+        let seen = await readGuests(ctx, name, { mbPerSecond, settings, knownPlaces });
+        // Free devices take lists of the whole cloud to find, so they are looked for again only when the wait is over.
+        if (knownPlaces !== undefined && (seen.held.length > 0 || seen.waits.length === 0))
+          seen = await readGuests(ctx, name, { mbPerSecond, settings });
+        const { running, held, waits } = seen;
+        knownPlaces = seen.coldPlaces;
         blocked = held.length > 0 ? held : waits;
         return held.length > 0 || waits.length === 0 ? running : undefined;
       },
@@ -119,14 +126,18 @@ export async function whyDrainIsInVain(
 async function readGuests(
   ctx: Context<unknown>,
   name: string,
-  { mbPerSecond, settings }: { readonly mbPerSecond: number; readonly settings: DrainStepSettings },
+  {
+    mbPerSecond,
+    settings,
+    knownPlaces,
+  }: { mbPerSecond: number; settings: DrainStepSettings; knownPlaces?: ColdTargets | undefined },
 ) {
   const running: Guest[] = [];
   const held: string[] = [];
   const waits: string[] = [];
   const rows = await readRows(ctx.cloud, name);
   const servers = rows.flatMap(({ server }) => server ?? []);
-  const coldPlaces = await coldPlacesOf(ctx, name, servers, settings);
+  const coldPlaces = knownPlaces ?? (await coldPlacesOf(ctx, name, servers, settings));
   for (const { row, server } of rows) {
     const decision = server === undefined ? decideRow(row) : decideDrain(server, { ...settings, coldPlaces });
     if (
@@ -142,7 +153,7 @@ async function readGuests(
         `${row.name} ${describeServerCause(decision.cause).problem}`,
       );
   }
-  return { running, held, waits };
+  return { running, held, waits, coldPlaces };
 }
 
 type OccupyingServer = Awaited<ReturnType<Cloud['occupancy']>>['servers'][number];

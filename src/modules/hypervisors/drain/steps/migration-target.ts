@@ -154,7 +154,7 @@ export function turnOf(
       const members = await Promise.all(wait.ids.map((member) => cloud.server(member)));
       wait = waitAmong(members.filter((member) => member !== undefined));
     }
-    wait ??= waitAmong((await cloud.trackedFleet()).servers);
+    wait ??= waitAmong(await cloud.trackedServers());
     return wait?.why;
   };
 }

@@ -1,6 +1,7 @@
 /** The servers that a wait for a hypervisor is about, with the drain decision for each. */
-import type { Context } from '../../../../core/context.ts';
-import type { Server } from '../../../openstack/fleet/cloud.ts';
+import { hash } from 'node:crypto';
+import type { Context, StepScope } from '../../../../core/context.ts';
+import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
 import { findGroupTies, type GroupTies, isHardGroup } from '../../../openstack/fleet/group-ties.ts';
 import type { ServerCause } from '../../names/server-cause.ts';
 import { type DrainDecision, type DrainPolicy, decideDrain, findTie, isAwaited } from '../drain-policy.ts';
@@ -17,10 +18,35 @@ export interface Pinned {
   readonly isAskable: boolean;
 }
 
+/** Free devices and the members of server groups, which take lists of the whole cloud to find. */
+type Elsewhere = Pick<DrainPolicy, 'coldPlaces' | 'tied'>;
+
+interface Reading {
+  /** The run and the servers that it was read for. */
+  readonly about: string;
+  readonly atMs: number;
+  readonly elsewhere: Elsewhere;
+}
+
+/** The latest reading for each hypervisor. A process that has none reads again. */
+const readings = new WeakMap<Cloud, Map<string, Reading>>();
+/** While the servers of a hypervisor do not change, a wait looks at the rest of the cloud once in this many checks. */
+const CHECKS_PER_READING = 12;
+
+/** For the checks of a wait. See `pinnedServers`. */
+export function pollPinnedServers(
+  ctx: Context<TargetSettings & { readonly waitPollSeconds: number }>,
+  name: string,
+  { now }: Pick<StepScope, 'now'>,
+): Promise<readonly Pinned[] | undefined> {
+  return pinnedServers(ctx, name, { now, maxAgeMs: CHECKS_PER_READING * ctx.options.waitPollSeconds * 1000 });
+}
+
 /** Undefined while a cell is down: servers are then invisible, but have not ended. */
 export async function pinnedServers(
   ctx: Context<TargetSettings>,
   name: string,
+  { now, maxAgeMs = 0 }: Pick<StepScope, 'now'> & { readonly maxAgeMs?: number },
 ): Promise<readonly Pinned[] | undefined> {
   const servers: Server[] = [];
   for (const { id, status } of (await ctx.cloud.occupancy(name)).servers) {
@@ -28,14 +54,32 @@ export async function pinnedServers(
     const server = await ctx.cloud.server(id);
     if (server !== undefined) servers.push(server);
   }
-  const coldPlaces = await coldPlacesOf(ctx, name, servers, ctx.options);
-  const policy = { ...ctx.options, coldPlaces, tied: await readGroupTies(ctx, servers) };
+  const policy = {
+    ...ctx.options,
+    ...(await readElsewhere(ctx, name, { servers, atMs: now().getTime(), maxAgeMs })),
+  };
   return servers.flatMap((server) => {
     const cause = findCause(server, policy);
     if (cause === undefined) return [];
     const decision = decideDrain(server, policy);
     return [{ server, decision, cause, isAskable: decision.does === 'stop' || isAwaited(server, policy) }];
   });
+}
+
+async function readElsewhere(
+  ctx: Context<TargetSettings>,
+  name: string,
+  { servers, atMs, maxAgeMs }: { servers: readonly Server[]; atMs: number; maxAgeMs: number },
+): Promise<Elsewhere> {
+  const known = readings.get(ctx.cloud) ?? new Map<string, Reading>();
+  readings.set(ctx.cloud, known);
+  const about = hash('sha256', JSON.stringify([ctx.runId, servers]));
+  const last = known.get(name);
+  if (last?.about === about && Math.abs(atMs - last.atMs) < maxAgeMs) return last.elsewhere;
+  const coldPlaces = await coldPlacesOf(ctx, name, servers, ctx.options);
+  const elsewhere = { coldPlaces, tied: await readGroupTies(ctx, servers) };
+  known.set(name, { about, atMs, elsewhere });
+  return elsewhere;
 }
 
 /** Looks past an operation in progress, so that a snapshot of a locked server does not end the wait. */

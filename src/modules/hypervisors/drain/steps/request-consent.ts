@@ -88,7 +88,7 @@ async function ownQuestions(
   scope: StepScope,
   { asking, known }: { readonly asking: AskingOf; readonly known: ReadonlyMap<string, ConsentRequest> },
 ): Promise<ServerQuestion[]> {
-  const aboard = (await pinnedServers(ctx, asking.hypervisor)) ?? [];
+  const aboard = (await pinnedServers(ctx, asking.hypervisor, scope)) ?? [];
   const refusals = Object.fromEntries(await scope.table(OWNER_REFUSALS).all());
   const lives = Object.fromEntries(await scope.table(LIVES).all());
   const consentOf = await readConsent(ctx, scope);

@@ -79,10 +79,10 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
           throw new PermanentError(
             `${guest.name} was not stopped: ${'cause' in decision ? `it ${describeServerCause(decision.cause).problem}` : 'its drain policy has changed'}`,
           );
-        const waits = await whyItWaits();
-        pending = waits ?? pending;
         // The operation in progress may be the stop that an earlier worker of this run requested.
         if (decision.does === 'waits') return undefined;
+        const waits = await whyItWaits();
+        pending = waits ?? pending;
         const late = tooLate(move, scope);
         if (late !== undefined || waits !== undefined) return late;
         if (first !== undefined) {

@@ -29,7 +29,7 @@ import { earliestAfter, nextMailAt, standingRefusal } from '../owner-notices.ts'
 import { formatNoticePeriod, waitTermsOf } from '../wait-report.ts';
 import { type CheckWaitSettings, whyWaitIsPointless } from './check-wait.ts';
 import { formatLater, formatTold } from './notify-of-maintenance.ts';
-import { type Pinned, pinnedServers } from './pinned-servers.ts';
+import { type Pinned, pollPinnedServers } from './pinned-servers.ts';
 import { readConsent } from './read-consent.ts';
 import { asCourtesy, type InTheWay, recordWait, type Term } from './record-wait.ts';
 import { recordWaitProgress } from './record-wait-progress.ts';
@@ -168,7 +168,7 @@ async function check(
   const { rules, deadline } = asking;
   const pointless = await whyWaitIsPointless(ctx, name, scope);
   if (pointless !== undefined) return { is: 'over', ...pointless };
-  const aboard = await pinnedServers(ctx, name);
+  const aboard = await pollPinnedServers(ctx, name, scope);
   if (aboard === undefined) return undefined;
   const pinned = await readStatus(ctx, scope, { aboard: aboard.filter(isInTheWay), rules });
   const open = pinned.filter(({ standing }) => standing.is !== 'agreed');

@@ -9,7 +9,7 @@ import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { type KnownWait, WAITS } from '../../tables/waits.ts';
 import { waitTermsOf } from '../wait-report.ts';
 import { type CheckWaitSettings, whyWaitIsPointless } from './check-wait.ts';
-import { pinnedServers } from './pinned-servers.ts';
+import { pollPinnedServers } from './pinned-servers.ts';
 import { asCourtesy, recordWait, type Term } from './record-wait.ts';
 import { recordWaitProgress } from './record-wait-progress.ts';
 import type { ConsentSettings } from './request-consent.ts';
@@ -80,7 +80,7 @@ async function checkEnds(
 ): Promise<true | 'changed' | Obstacle | undefined> {
   const pointless = await whyWaitIsPointless(ctx, name, scope);
   if (pointless !== undefined) return pointless;
-  const pinned = await pinnedServers(ctx, name);
+  const pinned = await pollPinnedServers(ctx, name, scope);
   if (pinned === undefined) return undefined;
   const servers = pinned.flatMap(({ server, decision, cause, isAskable }) =>
     decision.does === 'blocks' && isAskable ? [{ server, why: describeServerCause(cause).label }] : [],

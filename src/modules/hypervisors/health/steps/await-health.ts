@@ -3,8 +3,9 @@
 import type { z } from 'zod';
 import { messageOf } from '../../../../common/errors.ts';
 import { formatDuration } from '../../../../common/format.ts';
-import type { Context, StepScope } from '../../../../core/context.ts';
+import type { Context } from '../../../../core/context.ts';
 import { within } from '../../../../core/engine/within.ts';
+import type { CloudHealth } from '../../../openstack/fleet/cloud.ts';
 import { placeholdersFor } from '../../names/placeholders.ts';
 import type { gateSettings } from '../../options/health-options.ts';
 import { fillCommand } from '../../options/site-command.ts';
@@ -13,6 +14,7 @@ import {
   type Baseline,
   baselineOf,
   evaluateGate,
+  faultsIn,
   formatFailedSignal,
   NOTHING_WRONG,
   type Readings,
@@ -28,6 +30,7 @@ export interface GateSettings {
 const NOVA_MS = 90_000;
 const MONITORING_MS = 30_000;
 const AGAIN_MS = 30_000;
+const LONGEST_PAUSE_MS = 8 * 60_000;
 
 /** Faults that exist now, so that they do not turn the gate red later. Runs as step `key`. */
 export async function takeBaseline(ctx: Context<GateSettings>, key: string): Promise<Baseline> {
@@ -48,14 +51,15 @@ export async function whyUnhealthy(
 ): Promise<{ readonly red: string | null; readonly waited: boolean }> {
   if (!asksAnything(ctx)) return { red: null, waited: false };
   const options = { effect: 'read', timeoutMs: 10 * 60_000 } as const;
-  const first = formatFailedSignal(
-    await ctx.step(key, options, async (scope) => readSignals(ctx, name, { baseline, scope })),
+  const signals = await ctx.step(key, options, async ({ signal }) =>
+    evaluateGate(await readSignals(ctx, name, { signal }), ctx.options.gate, baseline),
   );
+  const first = formatFailedSignal(signals);
   if (first === undefined) return { red: null, waited: false };
 
   ctx.note({ subject: key, verdict: 'red', why: first });
   const since = ctx.now().getTime();
-  const last = formatFailedSignal(await waitForGreen(ctx, name, { baseline, first, key }));
+  const last = formatFailedSignal(await waitForGreen(ctx, name, { baseline, signals, key }));
   if (last !== undefined) {
     ctx.note({ subject: key, verdict: 'red', why: last });
     return { red: last, waited: true };
@@ -65,39 +69,64 @@ export async function whyUnhealthy(
   return { red: null, waited: true };
 }
 
-/** The signals once all of them are green, or as they are when `patienceMinutes` are over. */
+/** A complete check has failed, although the faults that the wait was watching are gone. */
+type StillRed = { readonly signals: readonly Signal[]; readonly untilMs: number };
+
+/**
+ * The signals once all of them are green, or as they are when `patienceMinutes` are over. Each round watches only the
+ * faults that it knows, and ends with one complete check. A slow or silent API is no fault that could be watched, so the
+ * rounds get longer.
+ */
 async function waitForGreen(
   ctx: Context<GateSettings>,
   name: string,
-  { baseline, first, key }: { baseline: Baseline; first: string; key: string },
-): Promise<readonly Signal[]> {
-  const patienceMs = ctx.options.gate.patienceMinutes * 60_000;
-  const everyMs = Math.max(1, Math.min(AGAIN_MS, patienceMs));
-  // The check itself ends the wait, so that it can return what it saw last.
-  const wait = { why: `the cloud to become healthy: ${first}`, withinMs: patienceMs + 60 * 60_000, everyMs };
-  return ctx.waitUntil(`${key}, again`, wait, async (scope) => {
-    const signals = await readSignals(ctx, name, { baseline, scope });
-    const isOver = scope.now().getTime() - scope.since.getTime() >= patienceMs;
-    return isOver || formatFailedSignal(signals) === undefined ? signals : undefined;
-  });
-}
-
-interface HealthCheckContext {
-  readonly baseline: Baseline;
-  readonly scope: StepScope;
-}
-
-async function readSignals(
-  ctx: Context<GateSettings>,
-  name: string,
-  { baseline, scope }: HealthCheckContext,
+  { baseline, signals, key }: { baseline: Baseline; signals: readonly Signal[]; key: string },
 ): Promise<readonly Signal[]> {
   const { gate } = ctx.options;
+  const patienceMs = gate.patienceMinutes * 60_000;
+  const everyMs = Math.max(1, Math.min(AGAIN_MS, patienceMs));
+  let last: StillRed | undefined;
+  for (let round = 1; ; round += 1) {
+    const red = last?.signals ?? signals;
+    const pauseMs = round === 1 ? 0 : Math.min(everyMs * 2 ** (round - 2), LONGEST_PAUSE_MS);
+    const why = `the cloud to become healthy: ${formatFailedSignal(red)}`;
+    // The check itself ends the wait, so that it can return what it saw last.
+    const wait = { why, withinMs: patienceMs + 60 * 60_000, everyMs };
+    const seen = await ctx.waitUntil<readonly Signal[] | StillRed>(
+      `${key}, again${round === 1 ? '' : `, look ${round}`}`,
+      wait,
+      async ({ signal, now, since }) => {
+        const untilMs = last?.untilMs ?? since.getTime() + patienceMs;
+        const isOver = now().getTime() >= untilMs;
+        if (!isOver && now().getTime() < since.getTime() + pauseMs) return undefined;
+        const watched = await readSignals(ctx, name, { signal, only: faultsIn(red) });
+        if (!isOver && !isGreen(evaluateGate(watched, gate, baseline))) return undefined;
+        const complete = evaluateGate({ ...watched, ...(await askCloud(ctx, { signal })) }, gate, baseline);
+        return isOver || isGreen(complete) ? complete : { signals: complete, untilMs };
+      },
+    );
+    if (!('untilMs' in seen)) return seen;
+    last = seen;
+  }
+}
+
+function isGreen(signals: readonly Signal[]): boolean {
+  return signals.every(({ green }) => green);
+}
+
+interface Asking {
+  readonly signal: AbortSignal;
+  /** OpenStack is asked only about these faults. */
+  readonly only?: CloudHealth;
+}
+
+async function readSignals(ctx: Context<GateSettings>, name: string, asking: Asking): Promise<Readings> {
+  const { gate } = ctx.options;
   const [cloud, queries, commands, alerts] = await Promise.all([
-    asksHealth(ctx) ? askCloud(ctx, scope.signal) : undefined,
+    askCloud(ctx, asking),
     Promise.all(
       gate.prometheus.map(async ({ name, query, ...bounds }) => {
-        const answer = await askWithin(MONITORING_MS, scope.signal, () =>
+        const answer = await askWithin(MONITORING_MS, asking.signal, () =>
           configured(ctx.prometheus, 'prometheus').query(query),
         );
         return { name, bounds, answer };
@@ -106,29 +135,28 @@ async function readSignals(
     Promise.all(
       gate.commands.map(async (command) => {
         const timeoutMs = command.withinSeconds * 1000;
-        const answer = await askWithin(timeoutMs, scope.signal, (signal) =>
+        const answer = await askWithin(timeoutMs, asking.signal, (signal) =>
           runSiteCommand(ctx, fillCommand(command, placeholdersFor(name)), { timeoutMs, signal }),
         );
         return { name: command.name, answer };
       }),
     ),
-    askAlerts(ctx, scope.signal),
+    askAlerts(ctx, asking.signal),
   ]);
-  const readings: Readings = {
-    ...(cloud === undefined ? {} : { cloud }),
-    queries,
-    commands,
-    ...(alerts === undefined ? {} : { alerts }),
-  };
-  return evaluateGate(readings, gate, baseline);
+  return { ...cloud, queries, commands, ...(alerts === undefined ? {} : { alerts }) };
 }
 
-function askCloud({ cloud }: Context<GateSettings>, signal: AbortSignal) {
+async function askCloud(
+  ctx: Context<GateSettings>,
+  { signal, only }: Asking,
+): Promise<Pick<Readings, 'cloud'>> {
+  if (!asksHealth(ctx)) return {};
   const began = performance.now();
-  return askWithin(NOVA_MS, signal, async () => {
-    const health = await cloud.health();
-    return { health, tookMs: performance.now() - began };
+  const cloud = await askWithin(NOVA_MS, signal, async () => {
+    if (only !== undefined) return { health: await ctx.cloud.remainingFaults(only), tookMs: 0 };
+    return { health: await ctx.cloud.health(), tookMs: performance.now() - began };
   });
+  return { cloud };
 }
 
 async function askAlerts({ options, alertmanager }: Context<GateSettings>, signal: AbortSignal) {

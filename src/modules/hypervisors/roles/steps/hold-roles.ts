@@ -22,6 +22,8 @@ const LEASE = 'host roles';
 const POLLS_PER_QUESTION = 5;
 /** A refusal must last this long, so that a moment of peering or an election does not waste a drain. */
 const POLLS_BEFORE_REFUSAL = 15;
+/** While another host reboots, the roles are asked again when it is back, and otherwise after this many polls. */
+const POLLS_DURING_REBOOT = 150;
 const STEP_MARGIN_MS = 15 * MINUTE_MS;
 
 /** A host without roles gets no steps. Neither does one in a run of an earlier release, which detected none. */
@@ -138,8 +140,12 @@ export class RoleHolds {
     const options = { effect: 'read', disruptive: true, timeoutMs: withinMs + STEP_MARGIN_MS } as const;
     const why = await this.#ctx.step(`wait until ${this.#name} may go down`, options, async (scope) => {
       let answer: RoleAnswer | undefined;
+      let asked: { readonly away: string; readonly againAt: number } | undefined;
       const look = async () => {
+        const away = JSON.stringify(await this.#othersAway(scope));
+        if (away === asked?.away && scope.now().getTime() < asked.againAt) return undefined;
         answer = await this.#askWithRetries(scope);
+        asked = { away, againAt: scope.now().getTime() + POLLS_DURING_REBOOT * this.#ctx.options.pollMs };
         return answer?.awaitsReboot ? undefined : true;
       };
       const signal = AbortSignal.any([scope.signal, scope.revoked]);
@@ -149,6 +155,12 @@ export class RoleHolds {
     });
     this.#isAway = why === null;
     return why;
+  }
+
+  #othersAway(scope: StepScope) {
+    const awayIn = async (role: RoleName) =>
+      (await callFor(this.#ctx, scope, { name: this.#name, role })).away;
+    return Promise.all(this.#row.roles.map(awayIn));
   }
 
   async #prepareEach(): Promise<undefined> {

@@ -43,7 +43,7 @@ export const routers: HostRole<readonly RouterMove[]> = {
   },
 
   async whyNotRecovered(call) {
-    const { own } = await readAgents(call);
+    const own = await call.ctx.cloud.routingAgents(call.name);
     // The checks after the reboot have required every agent that was alive before.
     const working = own.filter(({ kind, isWorking }) => kind !== 'gateway' && isWorking);
     return [...(await findUnready(call, working)).values()][0];
@@ -170,10 +170,16 @@ async function findTargets(
 
 /** Until they report the moved routers, the targets would not count as stand-ins for the routers that stay. */
 async function waitForTargets(call: RoleCall, moves: readonly RouterMove[]): Promise<void> {
+  const { cloud } = call.ctx;
+  const isTarget = ({ id }: RoutingAgent) => moves.some(({ to }) => to === id);
+  const hosts = new Set((await cloud.routingAgents()).filter(isTarget).map(({ host }) => host));
   const areReady = async () => {
-    const agents = await call.ctx.cloud.routingAgents();
-    const targets = agents.filter(({ id }) => moves.some(({ to }) => to === id));
-    return (await findUnready(call, targets)).size === 0 || undefined;
+    for (const host of hosts) {
+      const unready = await findUnready(call, (await cloud.routingAgents(host)).filter(isTarget));
+      if (unready.size > 0) return undefined;
+      hosts.delete(host);
+    }
+    return true;
   };
   await poll(areReady, { ...call.scope, ...SET_UP });
 }

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';
 import { OpenStackError } from './error.ts';
-import { openImageProperties } from './image-properties.ts';
+import { type EarlierAnswers, openImageProperties } from './image-properties.ts';
 import { type Attachments, classesOf } from './migration-obstacles.ts';
 import { isOnChildProvider } from './placement.ts';
 import type { ServerRow } from './servers.ts';
@@ -12,6 +12,7 @@ import type { Session } from './session.ts';
 export type ReadAttachments = (
   rows: readonly ServerRow[],
   traitsOf?: (row: ServerRow) => readonly string[],
+  earlier?: EarlierAnswers,
 ) => Promise<ReadonlyMap<string, Attachments>>;
 
 /** Number of servers to look up at once. */
@@ -26,9 +27,9 @@ export function openAttachments(session: Session): ReadAttachments {
   const devices = new Map<string, boolean>();
   const shares = new Map<string, { readonly updated: string; readonly hasShares: boolean }>();
 
-  return async (rows, traitsOf) => {
+  return async (rows, traitsOf, earlier) => {
     const found = new Map<string, Attachments>();
-    for (const [id, image] of await readImages(rows)) found.set(id, { image });
+    for (const [id, image] of await readImages(rows, earlier)) found.set(id, { image });
     for (const { id, flavor } of rows) {
       const deviceClasses: string[] = [];
       for (const name of flavor ? classesOf(flavor) : [])

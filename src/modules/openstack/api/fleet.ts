@@ -6,9 +6,10 @@ import type { Cloud, Fleet, Server } from '../fleet/cloud.ts';
 import type { ReadAttachments } from './attachments.ts';
 import { listServerGroups } from './groups.ts';
 import { assertCellsRespond, needServices } from './hypervisors.ts';
+import type { EarlierAnswers } from './image-properties.ts';
 import { type Nodes, readNodes } from './nodes.ts';
 import { listAllocatedCpus } from './placement.ts';
-import { HYPERVISOR, listServerRows, type ServerRow, toServer } from './servers.ts';
+import { eachServerBatch, HYPERVISOR, listServerRows, type ServerRow, toServer } from './servers.ts';
 import type { Session } from './session.ts';
 
 /** Longer than a night, so that one complete list serves a whole campaign. */
@@ -45,8 +46,8 @@ export function openFleetReader(
     if (base === undefined || !isUsable(base, session.novaTime())) return (await read([])).servers;
     const rows = await listServerRows(session, changesSince(base));
     await assertCellsRespond(session, base.sample);
-    const present = rows.filter(exists).map((row) => toServer(row));
-    return mergeServers(base.servers, { rows, present, relisted: [] });
+    const listed = new Map(rows.map((row) => [row.id, exists(row) ? toServer(row) : undefined]));
+    return mergeServers(base.servers, { listed, relisted: [] });
   }
 
   async function read(fresh: 'all' | readonly string[]): Promise<Fleet> {
@@ -55,21 +56,23 @@ export function openFleetReader(
     const services = await needServices(session);
     const asOf = session.novaTime();
     const base = fresh !== 'all' && before !== undefined && isUsable(before, asOf) ? before : undefined;
-    const [nodes, changed, groups] = await Promise.all([
-      readNodes(session, services),
-      listServerRows(session, base && changesSince(base)),
-      listServerGroups(session),
-    ]);
+    const readingNodes = readNodes(session, services);
+    const listed: Listed = new Map();
+    // A row takes several times the memory of a server, so each batch is converted as it arrives.
+    const readChanges = async () => {
+      const earlier = { images: new Map() };
+      for await (const rows of eachServerBatch(session, base && changesSince(base)))
+        await addRows(listed, rows, await readingNodes, earlier);
+    };
+    const [nodes, , groups] = await Promise.all([readingNodes, readChanges(), listServerGroups(session)]);
     const relisted = fresh === 'all' || base === undefined ? [] : fresh;
-    const rows = [...changed, ...(await listRowsOn(session, nodes, relisted))];
+    await addRows(listed, await listRowsOn(session, nodes, relisted), nodes);
     const sample = nodes.hypervisors.at(-1)?.name;
     // A filtered list skips a silent cell without a word. Its changes would then be missed until the next complete list.
     if (base !== undefined) await assertCellsRespond(session, sample);
 
-    const present = await toServers(rows.filter(exists), nodes);
-    const merged = mergeServers(base?.servers, { rows, present, relisted });
-    const servers = await correctCpus(session, nodes, merged);
-    const isComplete = rows.every(({ status }) => status !== 'UNKNOWN');
+    const servers = await correctCpus(session, nodes, mergeServers(base?.servers, { listed, relisted }));
+    const isComplete = listed.values().every((server) => server?.status !== 'UNKNOWN');
     if (isComplete && (known === before || asOf >= known!.asOf))
       known = {
         servers: new Map(servers.map((one) => [one.id, one])),
@@ -80,14 +83,43 @@ export function openFleetReader(
     return { takenAt, hypervisors: nodes.hypervisors, servers, groups };
   }
 
-  async function toServers(rows: readonly ServerRow[], { hypervisors, records }: Nodes): Promise<Server[]> {
+  async function addRows(
+    listed: Listed,
+    rows: readonly ServerRow[],
+    { hypervisors, records }: Nodes,
+    earlier?: EarlierAnswers,
+  ): Promise<void> {
     const traits = new Map(hypervisors.map((one) => [one.name, one.traits]));
-    const attachments = await readAttachments(rows, (row) => traits.get(row[HYPERVISOR] ?? '') ?? []);
-    return rows.map((row) => {
-      const server = toServer(row, attachments.get(row.id));
-      return records.get(server.hypervisor)?.isBareMetal ? { ...server, bareMetal: true } : server;
-    });
+    const attachments = await readAttachments(
+      rows.filter(exists),
+      (row) => traits.get(row[HYPERVISOR] ?? '') ?? [],
+      earlier,
+    );
+    const share = openSharing();
+    for (const row of rows) {
+      const server = exists(row) ? share(toServer(row, attachments.get(row.id))) : undefined;
+      const isBareMetal = server !== undefined && records.get(server.hypervisor)?.isBareMetal;
+      listed.set(row.id, isBareMetal ? { ...server, bareMetal: true } : server);
+    }
   }
+}
+
+/** Returns a function that lets servers share the values that many have in common. */
+function openSharing(): (server: Server) => Server {
+  const values = new Map<string, unknown>();
+  const shared = <T>(value: T): T => {
+    const key = JSON.stringify(value);
+    if (!values.has(key)) values.set(key, value);
+    return values.get(key) as T;
+  };
+  return (server) => ({
+    ...server,
+    projectId: shared(server.projectId),
+    userId: shared(server.userId),
+    size: shared(server.size),
+    metadata: shared(server.metadata),
+    ...(server.image && { image: shared(server.image) }),
+  });
 }
 
 /** `now` is by Nova's clock, which may have been set back. */
@@ -112,11 +144,11 @@ async function listRowsOn(
   return (await mapWithLimit(hosts, PARALLEL, (host) => listServerRows(session, { host }))).flat();
 }
 
+/** What Nova has just listed, by id. Undefined for a deleted server. */
+type Listed = Map<string, Server | undefined>;
+
 interface Changes {
-  /** Everything that Nova has just listed, including deleted servers. */
-  readonly rows: readonly ServerRow[];
-  /** Those of the rows that still exist. Of two with the same id, the later one counts. */
-  readonly present: readonly Server[];
+  readonly listed: Listed;
   /** The hypervisors whose servers are all among the rows. */
   readonly relisted: readonly string[];
 }
@@ -124,13 +156,13 @@ interface Changes {
 /** Keeps Nova's order, in which new servers come first. */
 function mergeServers(
   before: ReadonlyMap<string, Server> = new Map(),
-  { rows, present, relisted }: Changes,
+  { listed, relisted }: Changes,
 ): Server[] {
-  const current = new Map(present.map((server) => [server.id, server]));
-  const listed = new Set(rows.map(({ id }) => id));
-  const servers = [...current.values()].filter(({ id }) => !before.has(id));
+  const servers = [...listed.values()]
+    .filter((server) => server !== undefined)
+    .filter(({ id }) => !before.has(id));
   for (const old of before.values()) {
-    const server = listed.has(old.id) || relisted.includes(old.hypervisor) ? current.get(old.id) : old;
+    const server = listed.has(old.id) || relisted.includes(old.hypervisor) ? listed.get(old.id) : old;
     if (server !== undefined) servers.push(server);
   }
   return servers;

@@ -22,6 +22,12 @@ const Volume = z.object({
 });
 type Volume = z.infer<typeof Volume>;
 
+/** What Glance and Cinder have answered for earlier batches of the same list of servers. */
+export interface EarlierAnswers {
+  readonly images: Map<string, ImageProperties>;
+  allVolumes?: readonly Volume[];
+}
+
 const VOLUMES = 'os-extended-volumes:volumes_attached';
 const PARALLEL = 8;
 /** For more volumes than this, the list of all volumes is read instead. */
@@ -35,14 +41,16 @@ const SOURCES = [
 ] as const;
 
 /** Each server is looked up once per launch, because Nova keeps the properties that it was launched with. */
-export function openImageProperties(session: Session): (rows: Rows) => Promise<ByServer> {
+export function openImageProperties(
+  session: Session,
+): (rows: Rows, earlier?: EarlierAnswers) => Promise<ByServer> {
   const cache = new Map<string, { readonly launch: string; readonly properties: ImageProperties }>();
   const retryAt = new Map<string, number>();
 
-  return async (rows) => {
+  return async (rows, earlier = { images: new Map() }) => {
     for (const source of SOURCES) {
       const unknown = rows.filter((row) => source.isFor(row) && row.status !== 'UNKNOWN' && !cached(row));
-      if (unknown.length > 0) await lookUp(source, unknown);
+      if (unknown.length > 0) await lookUp(source, unknown, earlier);
     }
     return new Map(
       rows.flatMap((row) => {
@@ -57,10 +65,14 @@ export function openImageProperties(session: Session): (rows: Rows) => Promise<B
     return entry && entry.launch === launchOf(row) ? entry.properties : undefined;
   }
 
-  async function lookUp({ service, read }: (typeof SOURCES)[number], rows: Rows): Promise<void> {
+  async function lookUp(
+    { service, read }: (typeof SOURCES)[number],
+    rows: Rows,
+    earlier: EarlierAnswers,
+  ): Promise<void> {
     if (performance.now() < (retryAt.get(service) ?? 0) || !(await session.has(service))) return;
     try {
-      const found = await read(session, rows);
+      const found = await read(session, rows, earlier);
       for (const row of rows)
         cache.set(row.id, { launch: launchOf(row), properties: found.get(row.id) ?? {} });
     } catch (error) {
@@ -74,19 +86,20 @@ function launchOf(row: ServerRow): string {
   return JSON.stringify([row.image, row['OS-SRV-USG:launched_at']]);
 }
 
-async function readImages(session: Session, rows: Rows): Promise<ByServer> {
+async function readImages(session: Session, rows: Rows, { images }: EarlierAnswers): Promise<ByServer> {
   const byImage = [...Map.groupBy(rows, ({ image }) => (image ? image.id : ''))];
   const found = await mapWithLimit(byImage, PARALLEL, async ([id, servers]) => {
     const call = { service: 'image', method: 'GET', path: `/images/${id}` } as const;
-    const properties = await ifVisible(session(call, ImageProperties));
-    return servers.map((server) => [server.id, properties ?? {}] as const);
+    const properties = images.get(id) ?? (await ifVisible(session(call, ImageProperties))) ?? {};
+    images.set(id, properties);
+    return servers.map((server) => [server.id, properties] as const);
   });
   return new Map(found.flat());
 }
 
-async function readBootVolumes(session: Session, rows: Rows): Promise<ByServer> {
+async function readBootVolumes(session: Session, rows: Rows, earlier: EarlierAnswers): Promise<ByServer> {
   const ids = rows.flatMap((row) => row[VOLUMES].map(({ id }) => id));
-  const volumes = new Map((await readVolumes(session, ids)).map((volume) => [volume.id, volume]));
+  const volumes = new Map((await readVolumes(session, ids, earlier)).map((volume) => [volume.id, volume]));
   return new Map(
     rows.map((row) => {
       const attached = row[VOLUMES].flatMap(({ id }) => volumes.get(id) ?? []);
@@ -105,11 +118,16 @@ function bootVolumeOf(row: ServerRow, attached: readonly Volume[]): Volume | und
 
 const OneVolume = z.object({ volume: Volume });
 
-async function readVolumes(session: Session, ids: readonly string[]): Promise<Volume[]> {
+async function readVolumes(
+  session: Session,
+  ids: readonly string[],
+  earlier: EarlierAnswers,
+): Promise<readonly Volume[]> {
   const get = { service: 'block_storage', method: 'GET' } as const;
-  if (ids.length > MAX_SINGLE_VOLUMES) {
+  if (ids.length > MAX_SINGLE_VOLUMES || earlier.allVolumes !== undefined) {
     const all = { ...get, path: '/volumes/detail', query: { all_tenants: '1' } };
-    return readPages(session, all, { key: 'volumes', row: Volume });
+    earlier.allVolumes ??= await readPages(session, all, { key: 'volumes', row: Volume });
+    return earlier.allVolumes;
   }
   const found = await mapWithLimit(ids, PARALLEL, (id) =>
     ifVisible(session({ ...get, path: `/volumes/${id}` }, OneVolume)),

@@ -26,17 +26,25 @@ function pageSchema(key: string, row: z.ZodType): PageSchema {
  * All rows. Adds no limit, because Nova returns the servers of a silent cell only if there is neither a limit nor a
  * filter.
  */
-export async function readPages<T>(session: Session, call: ServiceCall, { key, row }: List<T>): Promise<T[]> {
+export async function readPages<T>(session: Session, call: ServiceCall, list: List<T>): Promise<T[]> {
+  return (await Array.fromAsync(eachPage(session, call, list))).flat();
+}
+
+/** Like `readPages`, for lists that are too long to keep. */
+export async function* eachPage<T>(
+  session: Session,
+  call: ServiceCall,
+  { key, row }: List<T>,
+): AsyncGenerator<T[]> {
   const Page = pageSchema(key, row);
-  const rows: T[] = [];
   const seen = new Set<string>();
   let query = call.query;
   for (;;) {
     const page = await session({ ...call, ...(query && { query }) }, Page);
-    rows.push(...(page[key] as T[]));
+    yield page[key] as T[];
     const links = page[`${key}_links`] as z.infer<typeof Link>[] | undefined;
     const next = links?.find((link) => link.rel === 'next');
-    if (next === undefined) return rows;
+    if (next === undefined) return;
     // Use only the marker: the link's host may not be reachable from here.
     const marker = URL.parse(next.href, 'http://service')?.searchParams.get('marker');
     if (!marker || seen.has(marker))

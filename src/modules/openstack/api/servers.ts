@@ -4,7 +4,7 @@ import type { NewServer, Server } from '../fleet/cloud.ts';
 import { unlessGone } from './error.ts';
 import { extraRequestOf, Flavor, ImageProperties, sizeOf, traitsRequiredBy } from './flavor.ts';
 import { type Attachments, obstaclesOf } from './migration-obstacles.ts';
-import { readPages } from './pages.ts';
+import { eachPage } from './pages.ts';
 import type { ServiceCall, Session } from './session.ts';
 
 export const HYPERVISOR = 'OS-EXT-SRV-ATTR:hypervisor_hostname';
@@ -97,10 +97,26 @@ export async function listServerRows(
   session: Session,
   filter: Readonly<Record<string, string>> = {},
 ): Promise<ServerRow[]> {
-  const call = { ...everyServer, query: { ...everyServer.query, ...filter } };
-  const rows = await readPages(session, call, { key: 'servers', row: Row });
+  const rows = (await Array.fromAsync(eachServerBatch(session, filter))).flat();
   // Servers created between two pages shift the rows, so that some occur twice.
   return [...new Map(rows.map((row) => [row.id, row])).values()];
+}
+
+/** Nova's usual page. Smaller pages are joined, because callers look up the images and volumes of many rows at once. */
+const BATCH = 1000;
+
+/** Like `listServerRows`, but one batch at a time. A server may occur twice. */
+export async function* eachServerBatch(
+  session: Session,
+  filter: Readonly<Record<string, string>> = {},
+): AsyncGenerator<ServerRow[]> {
+  const call = { ...everyServer, query: { ...everyServer.query, ...filter } };
+  const rows: ServerRow[] = [];
+  for await (const page of eachPage(session, call, { key: 'servers', row: Row })) {
+    rows.push(...page);
+    if (rows.length >= BATCH) yield rows.splice(0);
+  }
+  yield rows;
 }
 
 /** The servers on the host of a compute service. Also empty if its cell is silent. */

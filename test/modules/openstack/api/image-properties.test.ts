@@ -1,6 +1,8 @@
 /** Image properties from Glance and Cinder, behind a Nova that is too old to show them. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openStackCloud } from '../../../../src/modules/openstack/api/cloud.ts';
+import { readOpenStackSettings } from '../../../../src/modules/openstack/api/settings/settings.ts';
+import { openInProcessSimulator } from '../../../../src/simulation/cloud/simulator.ts';
 import type { SimulatedServer } from '../../../../src/simulation/cloud/state.ts';
 import { openTestSimulator, type TestSimulator } from '../../../support/simulator.ts';
 
@@ -20,15 +22,19 @@ afterAll(() => site.close());
 function bootAll(kind: 'image' | 'volume', properties: Record<string, string>) {
   for (const server of servers)
     server.source = { kind, id: kind === 'image' ? 'windows' : `root-${server.id}`, properties };
+  return { ...openClient(site.settings, site.simulator.inProcess), id: servers[0]!.id };
+}
+
+function openClient(settings: TestSimulator['settings'], inProcess: TestSimulator['simulator']['inProcess']) {
   const calls: string[] = [];
-  const cloud = openStackCloud(site.settings, (request) => {
+  const cloud = openStackCloud(settings, (request) => {
     if (/^\/(image|volume)\//.test(request.url.pathname)) calls.push(request.url.pathname);
     const headers = { ...request.headers };
     if (headers['openstack-api-version'] === 'compute 2.98')
       headers['openstack-api-version'] = 'compute 2.93';
-    return site.simulator.inProcess.exchange({ ...request, headers });
+    return inProcess.exchange({ ...request, headers });
   });
-  return { cloud, calls, id: servers[0]!.id };
+  return { cloud, calls };
 }
 
 it.for([
@@ -59,6 +65,29 @@ it.each([
     await cloud.server(id);
 
     expect(fleet.servers.filter(({ pinned }) => pinned === 'vTPM')).toHaveLength(60);
+    expect(calls).toHaveLength(count);
+  },
+);
+
+it.each([
+  ['image', 1],
+  ['volume', 2],
+] as const)(
+  'asks about each boot %s once, although it reads 1,100 servers in batches',
+  async (kind, count) => {
+    const { world, inProcess, env } = openInProcessSimulator({
+      hypervisors: 60,
+      servers: 1100,
+      seed: 7,
+      at: Date.now(),
+    });
+    for (const server of Object.values(world.state.servers))
+      server.source = { kind, id: kind === 'image' ? 'windows' : `root-${server.id}`, properties: TPM };
+    const { cloud, calls } = openClient(readOpenStackSettings({ env, cwd: '/', home: '/' }), inProcess);
+
+    const fleet = await cloud.fleet();
+
+    expect(fleet.servers.filter(({ pinned }) => pinned?.includes('vTPM'))).toHaveLength(1100);
     expect(calls).toHaveLength(count);
   },
 );

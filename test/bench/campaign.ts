@@ -3,7 +3,7 @@
  * time, of whole patch rounds and their rehearsal, of 30 nights on untidy fleets, and of the start time of a large simulated cloud.
  *
  *   node test/bench/campaign.ts [--json]
- *     [--only simulator | sequential | parallel | load | memory | rounds | rehearsal | recommend | agree | no-owners | silent]
+ *     [--only simulator | sequential | parallel | load | memory | planning | rounds | rehearsal | recommend | agree | no-owners | silent]
  *     [--hypervisors 200] [--servers 2000] [--large] [--rounds 10] [--seed 5001] [--settings JSON]
  *
  * `--large` adds a cloud of 10,000 hypervisors. Rounds use the seeds from `--seed` on, and the recommended options unless
@@ -16,6 +16,7 @@ import { measureCloudLoad } from './cloud-load.ts';
 import { measureDaemonMemory } from './daemon-memory.ts';
 import { type Figure, machineWith, renderMeasured } from './figures.ts';
 import { measureRounds } from './patch-rounds.ts';
+import { measurePlanning } from './planning-time.ts';
 import { measureRecommending, measureRehearsals } from './rehearsal-cost.ts';
 import { measureSimulator } from './simulator-size.ts';
 import { exitCodeOf, sized } from './size.ts';
@@ -56,6 +57,7 @@ const parts: Readonly<Record<string, () => Promise<Figure[]>>> = {
     }),
   load: measureCloudLoad,
   memory: measureDaemonMemory,
+  planning: measurePlanning,
   rounds: () => measureRounds(sized({ full: 60, tiny: 6 }), seeds, settings),
   agree: () => measureAgreeingOwners(untidy),
   'no-owners': () => measureWithoutOwners(untidy),

@@ -5,14 +5,14 @@ import { eventually } from '../support/engine.ts';
 import { openSite } from '../support/nightshift.ts';
 import type { Figure } from './figures.ts';
 import { sized } from './size.ts';
+import { recommendedOptions } from './untidy-round.ts';
 
-const { hypervisors, limit } = sized({
-  full: { hypervisors: 2000, limit: 8 },
-  tiny: { hypervisors: 6, limit: 1 },
+/** An operator stops the campaign after `reboots`, so that its review and its report are measured too. */
+const { hypervisors, reboots } = sized({
+  full: { hypervisors: 2000, reboots: 4 },
+  tiny: { hypervisors: 6, reboots: 1 },
 });
 const SERVERS_EACH = sized({ full: 20, tiny: 1 });
-/** The daemon reads the whole cloud, but logs in to only this many hypervisors, because logins take most of the time. */
-const SURVEYED = 200;
 const MOST_MB = 500;
 const PATIENCE_MS = 3_600_000;
 /** Only memory is measured, so migrations and reboots take next to no time. */
@@ -25,20 +25,19 @@ const PACE = {
   lookMs: 100,
   heartbeatMs: 1000,
 };
-const OPTIONS = {
-  limit,
-  pollMs: sized({ full: 1000, tiny: 100 }),
-  parallel: { hypervisors: 4, perZone: 2, perRack: 2, moveOnce: true },
-};
+const { owners: _, ...STARTER_OPTIONS } = recommendedOptions();
+const OPTIONS = { ...STARTER_OPTIONS, pollMs: sized({ full: 1000, tiny: 100 }) };
 
 export async function measureDaemonMemory(): Promise<Figure[]> {
   const servers = SERVERS_EACH * hypervisors;
   const simulator = await openSimulator({ seed: 7, hypervisors, servers, clock: Date, pace: PACE });
+  const hosts = Object.values(simulator.world.state.hypervisors);
+  const newest = hosts[0]!.kernels;
+  for (const host of hosts) host.kernels = [...newest];
   const { user, key, knownHosts, addresses } = simulator.ssh;
-  const options = { ...OPTIONS, hosts: Object.keys(addresses).slice(0, SURVEYED) };
   const site = await openSite({
     env: simulator.env,
-    settings: `  reboot-hypervisors: { armed: true, options: ${JSON.stringify(options)} }
+    settings: `  reboot-hypervisors: { armed: true, options: ${JSON.stringify(OPTIONS)} }
 ssh: ${JSON.stringify({ user, key: 'file:ssh-key', knownHosts: 'known-hosts', addresses })}
 mail: { folder: mail }
 operators: { mail: [ops@example.org] }
@@ -51,18 +50,18 @@ engine: { leaseMs: 120000 }
     const daemon = site.start('daemon');
     await daemon.says(/ready|listen/i);
     const { id } = await site.json<{ id: string }>('run', 'reboot-hypervisors', '--go');
-    const state = await eventually(
-      'the end of the campaign',
-      async () => {
-        const [found, endedAt] = await site.redis.hmget(`{nightshift}:run:${id}`, 'state', 'endedAt');
-        return endedAt !== null && found;
-      },
-      PATIENCE_MS,
-    );
+    const countReboots = () => simulator.world.log.filter(({ what }) => what === 'booted').length;
+    const finalState = async () => {
+      const [found, endedAt] = await site.redis.hmget(`{nightshift}:run:${id}`, 'state', 'endedAt');
+      return endedAt !== null && found;
+    };
+    await eventually('the reboots', async () => countReboots() >= reboots || finalState(), PATIENCE_MS);
+    await site.nightshift('stop', id, '--why', 'enough for the benchmark');
+    const state = await eventually('the end of the campaign', finalState, PATIENCE_MS);
     const [, kib] =
       /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${daemon.child.pid}/status`, 'utf8')) ?? [];
     const mb = (Number(kib) * 1024) / 1e6;
-    const rebooted = simulator.world.log.filter(({ what }) => what === 'booted').length;
+    const rebooted = countReboots();
     if (rebooted === 0)
       throw new Error(`the campaign rebooted nothing:\n${(await site.nightshift('show', id)).out}`);
     return [

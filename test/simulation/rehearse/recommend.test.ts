@@ -110,6 +110,16 @@ describe('a recommendation', () => {
     expect(text).not.toContain('Keep');
   });
 
+  it('tolerates a failed hypervisor if one would cost a night, and asks for the workers that the drains need', async () => {
+    const fleet = smallFleet({ hypervisors: 20, each: 0 });
+    const own = { limit: 20, parallel: { hypervisors: 4, perZone: 4, perRack: 4 } };
+
+    const { chosen, text } = await recommendFor(fleet, own, { ...usual, concurrency: 4 });
+
+    expect(chosen.changes).toEqual({ maxFailed: 1 });
+    expect(text).toContain('engine.concurrency from 4 to at least 5');
+  });
+
   /** The large server fits nowhere until two small ones share a hypervisor. */
   const inPieces = fleetFile({
     hypervisors: { hv1: { ramMb: 65_536 }, hv2: { ramMb: 65_536 }, hv3: { ramMb: 65_536 } },

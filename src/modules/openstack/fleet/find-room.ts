@@ -196,15 +196,29 @@ function placeAll(guests: readonly ServerToPlace[], search: Search): boolean {
   return false;
 }
 
-/** By rank, and then the fullest first, to keep large gaps for large guests. */
-function legalPlaces(guest: ServerToPlace, { free, zones, from, rankOf }: Search): string[] {
-  return [...free]
-    .filter(([name, left]) => isLegal(guest, name, { left, zone: zones.get(name), from }))
-    .toSorted(
-      ([a, x], [b, y]) =>
-        rankOf(a) - rankOf(b) || x.ramMb - y.ramMb || x.vcpus - y.vcpus || compareText(a, b),
-    )
-    .map(([name]) => name);
+/**
+ * By rank, and then the fullest first, to keep large gaps for large guests. The first usually works, so the others are
+ * sorted only when they are needed.
+ */
+function* legalPlaces(guest: ServerToPlace, { free, zones, from, rankOf }: Search): Generator<string> {
+  const places: Place[] = [];
+  for (const [name, left] of free)
+    if (isLegal(guest, name, { left, zone: zones.get(name), from }))
+      places.push({ name, left, rank: rankOf(name) });
+  if (places.length === 0) return;
+  yield places.reduce((best, place) => (bestFirst(place, best) < 0 ? place : best)).name;
+  for (const { name } of places.toSorted(bestFirst).slice(1)) yield name;
+}
+
+type Place = { readonly name: string; readonly left: Resources; readonly rank: number };
+
+function bestFirst(a: Place, b: Place): number {
+  return (
+    a.rank - b.rank ||
+    a.left.ramMb - b.left.ramMb ||
+    a.left.vcpus - b.left.vcpus ||
+    compareText(a.name, b.name)
+  );
 }
 
 function hasPlace(guest: ServerToPlace, { free, zones, from }: Search): boolean {
@@ -255,22 +269,18 @@ function withGroups(fleet: Fleet, guests: readonly Omit<ServerToPlace, 'groups'>
     (group) => group.policy === 'affinity' || group.policy === 'anti-affinity',
   );
   const mine = new Set(guests.map(({ server }) => server.id));
-  const groups = hard
-    .filter((group) => group.members.some((id) => mine.has(id)))
-    .map((group) => ({ group, counts: countBy(group.members.map((id) => homes(fleet).get(id))) }));
+  const ours = hard.filter((group) => group.members.some((id) => mine.has(id)));
+  const homes = homesOf(fleet, new Set(ours.flatMap(({ members }) => members)));
+  const groups = ours.map((group) => ({ group, counts: countBy(group.members.map((id) => homes.get(id))) }));
   return guests.map((guest) => ({
     ...guest,
     groups: groups.filter(({ group }) => group.members.includes(guest.server.id)),
   }));
 }
 
-/** Cached, because a plan asks about every hypervisor of the same fleet. */
-const homesByFleet = new WeakMap<Fleet['servers'], ReadonlyMap<string, string>>();
-
-function homes({ servers }: Fleet): ReadonlyMap<string, string> {
-  const home = homesByFleet.get(servers) ?? new Map(servers.map(({ id, hypervisor }) => [id, hypervisor]));
-  homesByFleet.set(servers, home);
-  return home;
+function homesOf({ servers }: Fleet, ids: ReadonlySet<string>): ReadonlyMap<string, string> {
+  const found = ids.size === 0 ? [] : servers.filter(({ id }) => ids.has(id));
+  return new Map(found.map(({ id, hypervisor }) => [id, hypervisor]));
 }
 
 function countBy(names: readonly (string | undefined)[]): Map<string, number> {

@@ -71,12 +71,17 @@ class DrainArrangement implements Arrangement<Server, string> {
     const { most, mayUse, rankOf = () => 0 } = this.#question;
     const isOther = !this.#isGuest(server);
     if (isOther && this.#othersMoved() >= most) return undefined;
-    const ramOn = (name: string): number => this.#draft.freeOn(name).ramMb;
     let best: string | undefined;
+    let [bestRank, bestMb] = [Infinity, Infinity];
     for (const host of this.#draft.hosts) {
       const { name } = host;
-      if (!this.fits(server, name) || (isOther && !mayUse(host))) continue;
-      if (best === undefined || (rankOf(name) - rankOf(best) || ramOn(name) - ramOn(best)) < 0) best = name;
+      const free = this.#draft.freeOn(name);
+      if (!fits(server.size, free)) continue;
+      const rank = rankOf(name);
+      // The rules cost most, so they are checked last.
+      if ((rank - bestRank || free.ramMb - bestMb) >= 0) continue;
+      if (this.#allows(server, host) && (!isOther || mayUse(host)))
+        [best, bestRank, bestMb] = [name, rank, free.ramMb];
     }
     return best;
   }

@@ -111,6 +111,16 @@ export function missingTraits(
   return requiredTraits.filter((trait) => from.traits.includes(trait) && !to.traits.includes(trait));
 }
 
+/** The cells and isolated aggregates of a hypervisor, which its servers cannot leave. */
+export function enclosuresOf(
+  { aggregates }: HostTraits,
+  { cellPrefixes, isolatedAggregates = [] }: MigrationRules,
+): string[] {
+  return aggregates.filter(
+    (name) => isolatedAggregates.includes(name) || cellPrefixes.some((prefix) => name.startsWith(prefix)),
+  );
+}
+
 function sharesCell(from: HostTraits, to: HostTraits, prefixes: readonly string[]): boolean {
   const cells = cellsOf(from, prefixes);
   return cells.length === 0 || cellsOf(to, prefixes).some((cell) => cells.includes(cell));

@@ -2,7 +2,7 @@
 
 import type { Fleet, Hypervisor, Resources, Server } from './cloud.ts';
 import type { RoomQuestion } from './find-room.ts';
-import { canMigrateTo, cpuOf, requiredZone, whenCold } from './migration-compatibility.ts';
+import { canMigrateTo, cpuOf, enclosuresOf, requiredZone, whenCold } from './migration-compatibility.ts';
 import { dedicated, fits, freeOn, minus, NOTHING, plus } from './resources.ts';
 
 /** The amounts that are missing, and the kind of hypervisor on which more capacity would help. */
@@ -26,12 +26,10 @@ export function findShortage(
   guests: readonly Server[],
   question: RoomQuestion,
 ): Shortage | undefined {
-  const { cold = [], cellPrefixes, isolatedAggregates = [] } = question;
+  const { cold = [], isolatedAggregates = [] } = question;
   const others = fleet.hypervisors.filter(({ name }) => name !== from.name);
   const bound = guests.filter((guest) => requiredZone(guest, from, question) !== undefined);
-  const aggregates = from.aggregates.filter(
-    (name) => isolatedAggregates.includes(name) || cellPrefixes.some((prefix) => name.startsWith(prefix)),
-  );
+  const aggregates = enclosuresOf(from, question);
   const areas = [
     { zone: from.zone, servers: bound, hosts: others.filter(({ zone }) => zone === from.zone) },
     { zone: undefined, servers: guests, hosts: others },

@@ -8,7 +8,7 @@ import { findRoom } from '../../../openstack/fleet/find-room.ts';
 import { type DraftMove, FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
 import { whyNoHeadroom } from '../../../openstack/fleet/headroom.ts';
 import { makeRoom } from '../../../openstack/fleet/make-room.ts';
-import { whenCold } from '../../../openstack/fleet/migration-compatibility.ts';
+import { cpuOf, enclosuresOf, whenCold } from '../../../openstack/fleet/migration-compatibility.ts';
 import { fits } from '../../../openstack/fleet/resources.ts';
 import { findShortage } from '../../../openstack/fleet/shortage.ts';
 import { whyMustWait } from '../../drain/cluster-members.ts';
@@ -38,6 +38,11 @@ export interface PlannedDrain {
 
 /** The largest value of `makeRoom` that a report suggests. */
 const MOST_SUGGESTED = 50;
+/**
+ * A search for room looks at the whole zone, so searching in vain for thousands of hypervisors would take hours. After
+ * this many failures, similar drains are not searched until a reboot has changed their zone.
+ */
+const MOST_FAILED_SEARCHES = 25;
 
 export class PlannedFleet {
   readonly #input: RoomInput;
@@ -45,6 +50,8 @@ export class PlannedFleet {
   readonly #pending: Set<string>;
   /** The only servers for which a member of a cluster may have to wait. */
   readonly #unwell: readonly Server[];
+  /** The hypervisors for which no room could be made, by zone and by the kind of drain. */
+  readonly #failedSearches = new Map<string | undefined, Map<string, Set<string>>>();
 
   constructor(input: RoomInput) {
     const { fleet, needs, avoid = [] } = input;
@@ -74,6 +81,7 @@ export class PlannedFleet {
     for (const { server, to } of first) this.#draft.move(server, to);
     for (const [id, to] of places) this.#draft.move({ id }, to);
     this.#pending.delete(name);
+    this.#failedSearches.delete(this.#draft.host(name).zone);
   }
 
   /** Reboots the hypervisor if `findDrain` finds a way, and returns that. */
@@ -141,15 +149,30 @@ export class PlannedFleet {
 
   #makeRoom(name: string, most: number): DraftMove[] | undefined {
     const { from, guests, question } = this.#drainOf(name);
+    const failed = this.#failedSearchesLike(from, guests, most);
+    if (failed.size >= MOST_FAILED_SEARCHES && !failed.has(name)) return undefined;
     const { fleet } = this.#draft;
     if (findShortage(fleet, from, guests, question) !== undefined) return undefined;
-    return makeRoom(this.#draft, from, guests, {
+    const moves = makeRoom(this.#draft, from, guests, {
       ...question,
       most,
       rankOf: rankTargets(fleet, from, question),
       mayMove: (server) => this.#mayMove(server),
       mayUse: (host) => this.#mayUse(host),
     });
+    if (moves === undefined) failed.add(name);
+    return moves;
+  }
+
+  /** Drains are similar if they start from the same kind of hypervisor, and their largest guests are equally large. */
+  #failedSearchesLike(from: Hypervisor, guests: readonly Server[], most: number): Set<string> {
+    const enclosures = enclosuresOf(from, (this.#input.room ?? ANY_ROOM).reach);
+    const largestMb = Math.max(...guests.map(({ size }) => size.ramMb));
+    const kind = JSON.stringify([[...cpuOf(from)], enclosures, largestMb, most]);
+    const inZone = this.#failedSearches.get(from.zone) ?? new Map<string, Set<string>>();
+    const failed = inZone.get(kind) ?? new Set<string>();
+    this.#failedSearches.set(from.zone, inZone.set(kind, failed));
+    return failed;
   }
 
   /** A server that is not on the drained hypervisor moves only if nothing at all speaks against it. */

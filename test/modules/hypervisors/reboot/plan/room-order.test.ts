@@ -62,6 +62,21 @@ it('does not give the only empty hypervisor of a zone to one whose stopped serve
   expect(order.map(({ name }) => name)).toEqual(['empty', 'hv2', 'hv3', 'hv4', 'hv1']);
 });
 
+it('still makes room for a smaller server after giving up on many hypervisors with larger ones', () => {
+  const hopeless = Array.from({ length: 30 }, (_, i) => `hv${i}`);
+  const load = {
+    ...Object.fromEntries(hopeless.map((name) => [name, { [`${name}-large`]: 100 }])),
+    source: { medium: 50, stopped: 70 },
+    target: { small: 20, staying: 70 },
+  };
+  const planned = new PlannedFleet(
+    question(load, { makeRoom: 10, servers: { stopped: { status: 'SHUTOFF' } } }),
+  );
+
+  expect(hopeless.filter((name) => planned.findDrain(name) !== undefined)).toEqual([]);
+  expect(planned.findDrain('source')?.first.map(({ server }) => server.name)).toEqual(['small', 'medium']);
+});
+
 describe('a hypervisor whose servers fit nowhere yet', () => {
   // The drain of hv2 is the quickest, but its server fits only on an empty hypervisor.
   const LOAD = { hv1: { a: 32, b: 32, c: 32 }, hv2: { big: 80 }, hv3: { d: 64 } };

@@ -166,7 +166,10 @@ export function hashedName(name: string, salt: Buffer): string {
 }
 
 function linesAbout(lines: readonly KnownHost[], names: LookupNames): KnownHost[] {
-  return lines.filter((line) => [...names.exact, ...names.portless].some((name) => lists(line, name)));
+  const all = [...names.exact, ...names.portless];
+  // Most lines of a large file name another host outright, which is much quicker to see than to match.
+  const mayList = (hosts: string) => /[|*?]/.test(hosts) || all.some((name) => hosts.includes(name));
+  return lines.filter((line) => mayList(line.hosts.toLowerCase()) && all.some((name) => lists(line, name)));
 }
 
 function lists(line: KnownHost, name: string): boolean {

@@ -202,10 +202,16 @@ function nameOf({ name, host, port }: SshEndpoint): string {
   return name === host ? place : `${name} (${place})`;
 }
 
+/** Parsing thousands of lines takes longer than a login, so each file is parsed again only when its text has changed. */
+const parsedFiles = new Map<string, { readonly text: string; readonly lines: readonly KnownHost[] }>();
+
 async function readKnownHosts(files: readonly string[]): Promise<KnownHost[]> {
   const texts = files.map(async (file) => {
     try {
-      return parseKnownHosts(await readFile(file, 'utf8'), file);
+      const text = await readFile(file, 'utf8');
+      if (parsedFiles.get(file)?.text !== text)
+        parsedFiles.set(file, { text, lines: parseKnownHosts(text, file) });
+      return parsedFiles.get(file)!.lines;
     } catch (cause) {
       // A missing file counts as empty. The error for the unknown key then says how to create it.
       if (isCoded(cause) && cause.code === 'ENOENT') return [];

@@ -107,7 +107,9 @@ it('lists the server groups once an hour while it waits for an owner', async () 
   const meddle = ({ state }: World) => {
     const [server] = Object.values(state.servers);
     const { projectId, userId } = Object.assign(server!, { locked: true });
-    state.groups = ['a', 'b'].map((id) => ({ id, name: id, policy: 'anti-affinity', projectId, userId }));
+    if (state.groups.length === 0)
+      for (const id of ['a', 'b'])
+        state.groups.push({ id, name: id, policy: 'anti-affinity', projectId, userId });
   };
   const options = { hosts: ['hv0000'], owners: { ask: true } };
 

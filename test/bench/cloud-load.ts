@@ -40,7 +40,7 @@ export async function measureCloudLoad(): Promise<Figure[]> {
           requests <= MOST_GROWTH * smallest.requests &&
           servers <= smallest.servers &&
           many.completeLists <= 2,
-        how: `${further('rows')} rows, ${megabytes(further('bytes'))}; the night of ${many.rebooted} reboots: ${many.requests} requests, ${many.completeLists} complete lists, ${megabytes(many.bytes)}`,
+        how: `${further('rows')} rows, ${megabytes(further('bytes'))} (${largestLists(few, many)}); the night of ${many.rebooted} reboots: ${many.requests} requests, ${many.completeLists} complete lists, ${megabytes(many.bytes)}`,
       });
     }
   }
@@ -60,6 +60,19 @@ async function measureReplays(): Promise<Figure> {
     met: long.replayed <= short.replayed,
     how: `${short.replayed} in the shorter night`,
   };
+}
+
+type Load = Awaited<ReturnType<typeof countLoad>>;
+
+/** The lists that make up the bytes of each further reboot. */
+function largestLists(few: Load, many: Load): string {
+  const further = (of: 'lists' | 'bytesOf', list: string) =>
+    ((many[of][list] ?? 0) - (few[of][list] ?? 0)) / (many.rebooted - few.rebooted);
+  return Object.keys(many.bytesOf)
+    .toSorted((a, b) => further('bytesOf', b) - further('bytesOf', a))
+    .slice(0, 6)
+    .map((list) => `${further('lists', list)} × ${list}: ${megabytes(further('bytesOf', list))}`)
+    .join(', ');
 }
 
 function megabytes(bytes: number): string {

@@ -45,6 +45,7 @@ export async function countLoad({
   const load = { requests: 0, servers: 0, rows: 0, bytes: 0, completeLists: 0, replayed: 0 };
   /** How often a response had more than one row, by the last part of its path. */
   const lists: Record<string, number> = {};
+  const bytesOf: Record<string, number> = {};
   const exchange: typeof simulator.inProcess.exchange = async (request) => {
     meddle?.(simulator.world);
     const response = await simulator.inProcess.exchange(request);
@@ -56,7 +57,11 @@ export async function countLoad({
     if (rows > 1) lists[what] = (lists[what] ?? 0) + 1;
     if (isServerList) load.servers += rows;
     if (isServerList && request.url.searchParams.size === 1) load.completeLists += 1;
-    if (countBytes) load.bytes += response.text.length;
+    if (countBytes) {
+      const { length } = response.text;
+      load.bytes += length;
+      if (rows > 1) bytesOf[what] = (bytesOf[what] ?? 0) + length;
+    }
     return response;
   };
   /** Counts the steps that runs fetch from Redis when they wake up. */
@@ -83,7 +88,14 @@ export async function countLoad({
     await environment.play({ upTo: EVENING + 12 * HOUR_MS });
     const reboots = simulator.world.log.filter(({ what }) => what === 'booted');
     const runs = await environment.engine.runs.list({ job: 'reboot-hypervisor', limit: 10_000 });
-    return { ...load, lists, rebooted: reboots.length, started: runs.length, lastBootAt: reboots.at(-1)?.at };
+    return {
+      ...load,
+      lists,
+      bytesOf,
+      rebooted: reboots.length,
+      started: runs.length,
+      lastBootAt: reboots.at(-1)?.at,
+    };
   } finally {
     await environment.close();
     await testBed.close();

@@ -1,5 +1,5 @@
 /** The servers that a wait for a hypervisor is about, with the drain decision for each. */
-import { hash } from 'node:crypto';
+import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
 import { findGroupTies, type GroupTies, isHardGroup } from '../../../openstack/fleet/group-ties.ts';
@@ -73,11 +73,12 @@ async function readElsewhere(
 ): Promise<Elsewhere> {
   const known = readings.get(ctx.cloud) ?? new Map<string, Reading>();
   readings.set(ctx.cloud, known);
-  const about = hash('sha256', JSON.stringify([ctx.runId, servers]));
+  const about = JSON.stringify([ctx.runId, servers]);
   const last = known.get(name);
   if (last?.about === about && Math.abs(atMs - last.atMs) < maxAgeMs) return last.elsewhere;
   const coldPlaces = await coldPlacesOf(ctx, name, servers, ctx.options);
   const elsewhere = { coldPlaces, tied: await readGroupTies(ctx, servers) };
+  for (const [other, reading] of known) if (atMs - reading.atMs > DAY_MS) known.delete(other);
   known.set(name, { about, atMs, elsewhere });
   return elsewhere;
 }

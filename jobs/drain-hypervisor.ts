@@ -1,6 +1,7 @@
 /** Maintenance of one hypervisor on demand. Started by `nightshift drain`, the API or the YAML step `drain`. */
 
 import { PermanentError } from '../src/common/errors.ts';
+import { joinClauses } from '../src/common/text/sentence.ts';
 import { defineJob } from '../src/context.ts';
 import { toSentences } from '../src/core/reports/text.ts';
 import { REFUSED } from '../src/core/steps/refused.ts';
@@ -36,7 +37,7 @@ export default defineJob({
     if (verdict === 'done' ? maintenance.until !== null : verdict !== 'held')
       await notifyOperators(ctx, 'result', report, { reportsFailure: verdict !== 'done' });
     if (error !== undefined) throw error;
-    if (verdict !== 'done') throw new PermanentError(`${headline}: ${why}`);
+    if (verdict !== 'done') throw new PermanentError(joinClauses(headline, why));
     return { name, verdict, why };
   },
 });

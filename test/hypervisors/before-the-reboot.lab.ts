@@ -64,7 +64,7 @@ it('does not reboot into a kernel that was half installed during the drain', asy
   await during('kv1', 'echo image >/boot/vmlinuz-99.0', 'rm /boot/vmlinuz-99.0');
   await setSpeed(guest, 'kv1', 100);
 
-  expect((await night).out).toContain('the next kernel, 99.0, is missing its initramfs');
+  expect((await night).out).toMatch(/[Tt]he next kernel, 99\.0, is missing its initramfs/);
   expect(await bootIdOf('kv1')).toBe(boot);
   expect(await disabled()).toEqual({});
 });

@@ -61,7 +61,7 @@ it('a reboot campaign starts nothing during a freeze, aborts its migration when 
 
   const asked = ['run', 'reboot-hypervisors', '--go', '--option', `hosts=${HV03}`];
   const started = await site.nightshift('--json', ...asked);
-  expect(started.err).toMatch(/^Frozen since .* \(.*: storage is slow\)/);
+  expect(started.err).toMatch(/^Frozen since .* by .*: storage is slow\. /);
   const { id: run } = JSON.parse(started.out) as { id: string };
   const { waiting } = await site.reached(run, 'waiting');
   expect(waiting?.for).toContain('storage is slow');

@@ -2,10 +2,16 @@
 
 /** Reasons often begin with the name of a host or a program, which must keep its case. These words are not names. */
 const FIRST_WORD =
-  /^(?:all|an?|ask|cancelled|check|claimed|declined|disabled|drained|exit|failed:?|find|fix|in|its?|kernel|killed|left|network|no|none|not|nothing|only|rebooted|ring|somebody|the|there|this|update|waiting) /;
+  /^(?:all|an?|ask|cancelled|check|claimed|declined|disabled|drained|exit|failed:?|find|fix|in|its?|kernel|killed|left|moving|network|no|none|not|nothing|only|outside|rebooted|ring|somebody|stopped|the|there|this|update|waiting) /;
 
 export function asSentence(text: string): string {
   return beginSentence(endSentence(text));
+}
+
+/** One sentence for each clause. Like a single clause, the result has no capital of its own and no final full stop. */
+export function joinClauses(...clauses: readonly (string | undefined)[]): string {
+  const [first = '', ...rest] = clauses.filter((clause) => clause !== undefined && clause !== '');
+  return rest.reduce<string>((all, clause = '') => `${endSentence(all)} ${beginSentence(clause)}`, first);
 }
 
 export function beginSentence(text: string): string {

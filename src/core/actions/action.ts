@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import type { RecordOf } from '../../common/record-type.ts';
+import { NO_REASON } from '../../common/text/no-reason.ts';
 import { DEADLINE_FORMATS, deadlineFrom } from '../../common/time/parse-deadline.ts';
 import { UserError } from '../../common/user-error.ts';
 import type { Requester } from '../config/access.ts';
@@ -115,6 +116,8 @@ export interface FlagSettings {
   readonly name?: string;
   /** The name of the value in the help. Default: the name of the field. */
   readonly placeholder?: string;
+  /** `resolve` reports a missing value itself, because it can say more than the parser. */
+  readonly isCheckedByResolve?: true;
   /** Throws an error that says what is expected. */
   readonly parse?: (text: string) => unknown;
 }
@@ -142,7 +145,6 @@ export class InvalidField extends UserError {
   }
 }
 
-export const NO_REASON = 'no reason given';
 export const Why = z.string().min(1).max(1000);
 export const OptionalWhy = z
   .string()

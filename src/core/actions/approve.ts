@@ -1,12 +1,17 @@
 /** The operator action that answers a question of a run. The first answer counts. */
+
 import { z } from 'zod';
+import { shortRunName } from '../../common/run-names.ts';
+import { asTyped } from '../../common/text/shell-quote.ts';
 import { UserError } from '../../common/user-error.ts';
+import { RefusedError } from '../engine/errors.ts';
 import { type Answered, AnsweredSchema, type RunRecord } from '../engine/runs/records.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { defineRedisAction, OptionalWhy, type RedisActionContext } from './action.ts';
 import { questionsOf } from './describe-runs.ts';
 import { awaitReception } from './format-reception.ts';
-import { findRun, isValidRunId } from './run-names.ts';
+import { findRun, isValidRunId, listOpenQuestions } from './run-names.ts';
+import { shortenCommands } from './shorten-commands.ts';
 
 const ApprovalBody = z.strictObject({
   key: z
@@ -66,18 +71,20 @@ export const APPROVE_RUN = defineRedisAction({
       ? undefined
       : `${first.by} has already answered ${formatAnswer(first)} (${first.why}), and the first answer counts`,
   description:
-    'Answers a question that a run has asked. The key of the question is in the mail and in the output of `nightshift status`. To record the answer of an owner, give the name of the server. ' +
+    'Answers a question that a run has asked. The key of the question is in the mail and in the output of `nightshift status`. To record the answer of an owner, give the name of the server. If only one question is open, you can leave it out. ' +
     'You can answer in advance, even for a scheduled run that does not exist yet. Only the first answer counts.',
-  flags: { key: false },
-  async resolve([run = '', key = ''], body, context) {
+  flags: { key: false, answer: { isCheckedByResolve: true } },
+  async resolve([run = '', key], body, context) {
     const isScheduled = SCHEDULED_RUN.test(run) && (await isOfKnownJob(run, context));
-    return { ...body, key, id: isScheduled ? run : await findRun(context.engine, run, 'answer', key) };
+    const id = isScheduled ? run : await findRun(context.engine, run, 'answer', key);
+    return { ...body, id, key: await chooseQuestion(context.engine, id, { ...body, key }) };
   },
   print({ stillOpen, question, ...first }, { by }, { id, ...given }) {
+    const name = shortRunName(id);
     const said =
       first.by === by && isSameAnswer(first, given)
-        ? `${id}: answered "${question}" with ${formatAnswer(first)}.`
-        : `${id}: ${first.by} had already answered "${question}" with ${formatAnswer(first)}; that answer counts.`;
+        ? `${name}: answered "${question}" with ${formatAnswer(first)}.`
+        : `${name}: ${first.by} had already answered "${question}" with ${formatAnswer(first)}; that answer counts.`;
     return [
       stillOpen === undefined ? said : `${said} The run is still waiting for an answer to "${stillOpen}".`,
     ];
@@ -91,6 +98,34 @@ export const APPROVE_RUN = defineRedisAction({
     };
   },
 });
+
+/** The question that was named, or else the only open one. Throws `RefusedError` with the complete commands. */
+async function chooseQuestion(
+  engine: RedisActionContext['engine'],
+  id: string,
+  { key, answer }: { readonly key: string | undefined; readonly answer?: string },
+): Promise<string> {
+  const run = key === undefined ? await engine.runs.get(id) : undefined;
+  const open = run === undefined ? [] : await listOpenQuestions(engine, run);
+  const candidates = key === undefined ? open : [key];
+  const [first] = candidates;
+  const name = shortRunName(id);
+  if (first === undefined)
+    throw new RefusedError(
+      `Nothing was changed, because ${name} has no open question. To answer one in advance, give its name.`,
+    );
+  if (candidates.length === 1 && answer !== undefined) return first;
+  const problem =
+    candidates.length === 1
+      ? 'the option --answer is missing. It is yes or no:'
+      : `${name} has ${candidates.length} open questions. Choose one:`;
+  const commands = candidates.map(
+    (one) => `\n  nightshift approve ${id} ${asTyped([one])} --answer ${answer ?? 'yes'}`,
+  );
+  throw new RefusedError(
+    await shortenCommands(engine, `Nothing was changed, because ${problem}${commands.join('')}`),
+  );
+}
 
 /** A module may know the question by another name, such as that of a server. */
 async function findQuestion(engine: RedisActionContext['engine'], run: RunRecord | undefined, typed: string) {

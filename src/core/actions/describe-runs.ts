@@ -4,7 +4,7 @@
 
 import { formatCount, formatDuration, formatInstant } from '../../common/format.ts';
 import { shortRunName } from '../../common/run-names.ts';
-import { asSentence } from '../../common/text/sentence.ts';
+import { asSentence, endSentence } from '../../common/text/sentence.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import type { JobHealth } from '../engine/alerts.ts';
 import type { Mode } from '../engine/runs/run-control.ts';
@@ -66,7 +66,7 @@ export function formatMode({ mode, why, since }: Mode, zone: string): string {
   const [word, migrations] =
     mode === 'freeze' ? ['Frozen', ''] : ['Halted', 'migrations in progress are aborted, '];
   return toSingleLine(
-    `${word}${from} (${why}): disruptive work is paused, ${migrations}and cleanup continues. To resume: nightshift thaw`,
+    `${word}${from} by ${endSentence(why)} Disruptive work is paused, ${migrations}and cleanup continues. To resume: nightshift thaw`,
   );
 }
 

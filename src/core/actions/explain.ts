@@ -29,6 +29,15 @@ export type Explain = (
   context: ExplainContext,
 ) => Promise<SubjectNote | undefined>;
 
+/** Subjects that a module can explain, each as a noun and a name. */
+export type ListSubjects = (engine: ExplainEngine) => Promise<string[]>;
+
+/** The subjects of notes, and those that the modules know. */
+export async function listSubjects(engine: ExplainEngine): Promise<string[]> {
+  const ofModules = await Promise.all((await contributions('subjects')).map((list) => list(engine)));
+  return [...new Set([...(await engine.runs.subjects()), ...ofModules.flat()])];
+}
+
 /**
  * Undefined for subjects that only runs know about. A module is asked before those that it builds on, which may add the
  * present state and the history of the same subject.
@@ -78,5 +87,7 @@ declare module '../module-api/define-module.ts' {
   interface Contributions {
     /** Answers `why` for the subjects of the module. */
     readonly explain: Explain;
+    /** Lists the subjects of the module, for suggestions and for tab completion. */
+    readonly subjects: ListSubjects;
   }
 }

@@ -31,7 +31,7 @@ const actions: ActionList = {
     },
     RESUME,
     {
-      usage: 'approve <run> <question>',
+      usage: 'approve <run> [question]',
       summary: 'answer a question that a run has asked',
       load: async () => (await import('./approve.ts')).APPROVE_RUN,
     },

@@ -1,11 +1,13 @@
 /** Looks up a run by its id, and the subject of a note by its name. */
 
 import { formatList } from '../../common/format.ts';
+import { plainName } from '../../common/names.ts';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
 import { UserError } from '../../common/user-error.ts';
 import type { Engine } from '../engine/engine.ts';
 import { RefusedError } from '../engine/errors.ts';
 import type { RunRecord } from '../engine/runs/runs.ts';
+import { type ExplainEngine, listSubjects } from './explain.ts';
 import { isValidRunId } from './run-names.ts';
 
 const MAX_MATCHES = 5;
@@ -21,8 +23,8 @@ export async function getRun(
 }
 
 /** Finds the subject of a note by its full name, its last word, or a prefix of either. */
-export async function findSubject({ runs }: Pick<Engine, 'runs'>, words: string): Promise<string> {
-  const subjects = await runs.subjects();
+export async function findSubject(engine: ExplainEngine, words: string): Promise<string> {
+  const subjects = await engine.runs.subjects();
   const exact = subjects.filter((subject) => subject === words || nameIn(subject) === words);
   const matches =
     exact.length > 0
@@ -32,9 +34,14 @@ export async function findSubject({ runs }: Pick<Engine, 'runs'>, words: string)
   if (only !== undefined && matches.length === 1) return only;
   if (matches.length > 1)
     throw new RefusedError(`"${words}" is ambiguous: ${formatList(matches, MAX_MATCHES)}`);
-  const near = didYouMean(words, subjects) ?? didYouMean(words, subjects.map(nameIn));
+  const known = await listSubjects(engine);
+  const names = known.map(nameIn);
+  const near =
+    didYouMean(words, known) ??
+    didYouMean(words, names) ??
+    names.find((name) => name.toLowerCase().startsWith(words.toLowerCase()));
   throw new RefusedError(
-    `no run has recorded anything about "${words}"${near === undefined ? '' : `; did you mean "${near}"?`}`,
+    `no run has recorded anything about "${words}"${near === undefined ? '' : `; did you mean "${plainName(near)}"?`}`,
   );
 }
 

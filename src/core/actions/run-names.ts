@@ -8,9 +8,9 @@ import { shortRunName } from '../../common/run-names.ts';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
 import type { Engine } from '../engine/engine.ts';
 import { RefusedError } from '../engine/errors.ts';
-import { canResume, isOver, type RunBrief } from '../engine/runs/runs.ts';
+import { canResume, isOver, type RunBrief, type RunRecord } from '../engine/runs/runs.ts';
 import { contributions } from '../module-api/contributions.ts';
-import { needsAttention, runStateName } from './describe-runs.ts';
+import { needsAttention, questionsOf, runStateName } from './describe-runs.ts';
 
 export type RunFinder = Pick<Engine, 'runs' | 'control' | 'describeMissingRun' | 'daemonLives'>;
 
@@ -21,6 +21,8 @@ export type RunUse = 'read' | 'resume' | 'cancel' | 'decide' | 'answer' | 'retry
 export interface RunNames {
   /** By job, the option that names what a run works on. A child run is known by its key. */
   readonly subjectOptions: Readonly<Record<string, string>>;
+  /** The names of the questions of a run that nobody has answered yet. */
+  openQuestions(engine: Pick<Engine, 'control'>, run: RunBrief): Promise<string[]>;
   /** The question that `typed` stands for. Undefined if the module has none for this run. Throws `RefusedError`. */
   findQuestion(
     engine: Pick<Engine, 'control'>,
@@ -83,13 +85,27 @@ export async function runNamer(engine: RunFinder): Promise<(id: string, use: Run
   };
 }
 
+/** The names that stand for runs, each with the id of its latest run. */
+export async function listRunNames(engine: Pick<Engine, 'runs'>): Promise<Map<string, string>> {
+  const latest = new Map<string, string>();
+  for (const run of await listNamedRuns(engine))
+    if (!latest.has(nameOf(run))) latest.set(nameOf(run), run.id);
+  return latest;
+}
+
+/** What `approve` accepts for each question of the run that is still open. */
+export async function listOpenQuestions(engine: Pick<Engine, 'control'>, run: RunRecord): Promise<string[]> {
+  const ofModules = (await contributions('runNames')).map((names) => names.openQuestions(engine, run));
+  return [...questionsOf(run), ...(await Promise.all(ofModules)).flat()];
+}
+
 /** Whether the id has a valid form. Other strings could reach other Redis keys, or files that are not logs. */
 export function isValidRunId(id: string): boolean {
   return /^[\w.~@+-]{1,300}$/.test(id);
 }
 
 /** Newest first. */
-async function listNamedRuns({ runs }: RunFinder): Promise<NamedRun[]> {
+async function listNamedRuns({ runs }: Pick<Engine, 'runs'>): Promise<NamedRun[]> {
   const optionOf = new Map(
     (await contributions('runNames')).flatMap(({ subjectOptions }) => Object.entries(subjectOptions)),
   );

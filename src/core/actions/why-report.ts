@@ -40,12 +40,17 @@ function noteDetails({ note: { sheet, lines = [], evidence, since, until } }: Su
     since && { text: reportText`This began on ${{ at: since }}.` },
     until && { text: reportText`It lasts until ${{ at: until }} at the latest.` },
   ].filter((item) => typeof item === 'object');
-  const findings = evidence?.trim().split(/; |\n/) ?? [];
   return [
     { key: 'details', ...(sheet && { sheet }) },
     { key: 'remarks', items: [...lines.map((text) => ({ text })), ...period] },
-    { key: 'evidence', title: 'Evidence', items: findings.map((text) => ({ text })) },
+    evidenceSection(evidence),
   ];
+}
+
+/** The evidence of a note is a list, whose items are separated by semicolons or line breaks. */
+export function evidenceSection(evidence: string | undefined): ReportSection {
+  const findings = evidence?.trim().split(/; |\n/) ?? [];
+  return { key: 'evidence', title: 'Evidence', items: findings.map((text) => ({ text })) };
 }
 
 /** The run that wrote the note is worth mentioning only if others are waiting for it. */

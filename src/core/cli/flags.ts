@@ -44,7 +44,8 @@ function flagsOf({ body, query, flags = {} }: ActionInput): Map<string, Option> 
   );
 }
 
-function flagOf(field: ActionField, { name = field.name, placeholder, parse }: FlagSettings): Option {
+function flagOf(field: ActionField, settings: FlagSettings): Option {
+  const { name = field.name, placeholder, parse, isCheckedByResolve } = settings;
   const { type, description = '', choices } = field;
   const flag = `--${name === 'why' ? 'reason' : name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}`;
   const help = description.replace(/^[A-Z](?![A-Z])/, (first) => first.toLowerCase());
@@ -52,7 +53,7 @@ function flagOf(field: ActionField, { name = field.name, placeholder, parse }: F
   const value = placeholder ?? PLACEHOLDERS[name] ?? (type === 'integer' ? 'n' : name);
   const option = new Option(`${flag} <${value}>`, type === 'list' ? `${help}; repeatable` : help)
     .default(field.default)
-    .makeOptionMandatory(field.required);
+    .makeOptionMandatory(field.required && !isCheckedByResolve);
   if (choices !== undefined) return withChoices(option, choices);
   if (type === 'list')
     return option.argParser<string[] | undefined>((text, earlier = []) => [...earlier, text]);

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { formatDay, formatInstant, withTimesIn } from '../../common/format.ts';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
+import { withoutNoReason } from '../../common/text/no-reason.ts';
 import { beginSentence, endSentence } from '../../common/text/sentence.ts';
 
 const PartSchema = z.union([
@@ -63,7 +64,7 @@ export function formatText(text: ReportText, zone: string): string {
 }
 
 export function formatPart(part: TextPart, zone: string): string {
-  if (typeof part === 'string') return withTimesIn(part, zone);
+  if (typeof part === 'string') return withTimesIn(withoutNoReason(part), zone);
   if ('at' in part) return formatInstant(new Date(part.at), zone);
   if ('day' in part) return formatDay(new Date(part.day), zone);
   return part.label;

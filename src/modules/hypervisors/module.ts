@@ -23,6 +23,7 @@ export default defineModule({
   commands: () => import('./commands/index.ts'),
   forms: () => import('./pages/hypervisor-forms.ts'),
   explain: () => import('./actions/explain.ts'),
+  subjects: () => import('./actions/subjects.ts'),
   runNames: () => import('./actions/run-names.ts'),
   stepLabels: () => import('./history/step-labels.ts'),
   auditPhrases: () => import('./actions/audit-phrases.ts'),

@@ -109,6 +109,8 @@ function describeLeft(
   const isOne = names.length === 1;
   if (state === 'postponed') return [`${subject} ${isOne ? 'is' : 'are'} left for the next nights.`];
   if (state === 'skipped') return [`${subject} ${isOne ? 'was' : 'were'} skipped. ${asSentence(why)}`];
+  if (state === 'disabled')
+    return [`${subject} ${isOne ? 'is' : 'are'} disabled in Nova, and therefore left alone.`];
   if (state === 'failed' && staysOpen && spoilt.includes(name))
     return [
       `${name} failed, and the demo has since repaired it. To return it to service, run:`,

@@ -1,5 +1,7 @@
 /** Formats the forecast of a campaign for people. */
+
 import { formatCount, formatDateRange, formatDay, formatList } from '../../common/format.ts';
+import { compareText } from '../../common/text/compare-text.ts';
 import type { Forecast, RehearsalOutcome, Spread } from './forecast.ts';
 import { finishedAt, spreadOf } from './forecast.ts';
 
@@ -54,17 +56,17 @@ function headlineOf(forecast: Forecast, zone: string): string {
         : `The rehearsal rebooted ${only.done} in ${formatCount(only.nights, 'night')}`;
     const rest = only.unfinished.length;
     if (isCutShort(only))
-      return `${head} ${done}, which leaves ${rest - only.blocked} to do. At this pace, the campaign ${finish}.${formatCannot(only.blocked)}`;
-    return `${head} ${done}. The campaign ${finish}.${formatCannot(rest)}`;
+      return `${head} ${done}, which leaves ${rest - only.blocked} to do. At this pace, the campaign ${finish}.${formatStuck(only.blocked, courses)}`;
+    return `${head} ${done}. The campaign ${finish}.${formatStuck(rest, courses)}`;
   }
   const basis = `The figures are the median and the 90th percentile of ${courses.length} rehearsals.`;
   const within = `${formatRange(nights)} ${nights.p90 === 1 ? 'night' : 'nights'}`;
   if (courses.some(isCutShort)) {
     const toDo = spreadOf(courses.map(({ unfinished, blocked }) => unfinished.length - blocked));
     const blocked = spreadOf(courses.map((course) => course.blocked)).p90;
-    return `${head} After ${within}, the campaign still has ${formatRange(toDo)} to do. At this pace, it ${finish}.${formatCannot(blocked)} ${basis}`;
+    return `${head} After ${within}, the campaign still has ${formatRange(toDo)} to do. At this pace, it ${finish}.${formatStuck(blocked, courses)} ${basis}`;
   }
-  return `${head} The campaign runs for ${within} and ${finish}.${formatCannot(left.p90)} ${basis}`;
+  return `${head} The campaign runs for ${within} and ${finish}.${formatStuck(left.p90, courses)} ${basis}`;
 }
 
 /** Whether the nights ran out while there were hypervisors that the campaign would still have reached. */
@@ -85,8 +87,12 @@ function formatFinish({ finished, courses }: Forecast, zone: string): string {
   return `finishes ${formatDateRange(new Date(p50), new Date(p90), zone)}`;
 }
 
-function formatCannot(count: number): string {
-  return count === 0 ? '' : ` ${formatCount(count, 'hypervisor')} cannot be rebooted.`;
+/** Names the states as the other views do. */
+function formatStuck(count: number, courses: readonly RehearsalOutcome[]): string {
+  if (count === 0) return '';
+  const states = new Set(courses.flatMap(({ unfinished }) => unfinished.flatMap(({ state }) => state ?? [])));
+  const state = states.size === 0 ? 'unpatched' : [...states].toSorted(compareText).join(' or ');
+  return ` ${formatCount(count, 'hypervisor remains', 'hypervisors remain')} ${state}.`;
 }
 
 function sheetOf(forecast: Forecast, zone: string, several: boolean): ForecastTable {

@@ -12,6 +12,8 @@ export interface LowestHeadroom {
 export interface Unfinished {
   readonly hypervisor: string;
   readonly why: string;
+  /** The state that `nightshift hypervisors` shows for it, if it has an obstacle. */
+  readonly state?: string;
 }
 
 /** The outcome of one rehearsal. Times are ISO 8601 in UTC. */

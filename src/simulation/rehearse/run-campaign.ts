@@ -113,7 +113,7 @@ async function unfinishedOn({ engine, simulator }: Environment, zone: string): P
     const status = statuses.find(({ name }) => name === hypervisor);
     if (status !== undefined && status.obstacles.length > 0) {
       const obstacles = formatText(joinSentences(describeObstacles(status.obstacles)), zone);
-      return { hypervisor, why: `${stateName(status)}: ${obstacles}` };
+      return { hypervisor, why: `${stateName(status)}: ${obstacles}`, state: stateName(status) };
     }
     const latest = await engine.runs.why(`hypervisor ${hypervisor}`);
     if (latest?.run.split('~')[0] !== REBOOTS) return { hypervisor, why: noTurn };

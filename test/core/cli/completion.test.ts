@@ -24,7 +24,8 @@ it.each([
   ['runs --state=f', ['--state=failed']],
   ['completion ', ['bash', 'zsh', 'fish']],
   ['-c ', [':files']],
-  ['show ', [expect.stringMatching(/^send-ping~/)]],
+  ['show ', ['send-ping']],
+  ['show send-ping~', [expect.stringMatching(/^send-ping~\d/)]],
   ['-c missing.yaml show ', []],
 ])('offers shell completions for the input "%s"', async (line, values) => {
   const { exit, out, err } = await site.nightshift('__complete', '--', ...line.split(' '));

@@ -1,7 +1,9 @@
 /** Runs that wait for other runs or for an approval continue, both with and without a daemon. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { shortRunName } from '../../../src/common/run-names.ts';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { eventually } from '../../support/engine.ts';
 import { openSite, type Running, type Site } from '../../support/nightshift.ts';
@@ -160,7 +162,7 @@ jobs:
     const late = await site.nightshift('approve', run, 'go on', '--answer', 'yes');
 
     expect(other.out).toContain(
-      `${run}: answered "go in" with no. The run is still waiting for an answer to "go on".\n`,
+      `${shortRunName(run)}: answered "go in" with no. The run is still waiting for an answer to "go on".\n`,
     );
     expect(first.exit).toBe(0);
     expect(first.out).toMatch(

@@ -295,14 +295,14 @@ describe('freeze, halt and thaw', () => {
     const [id = ''] = held.out.split(':');
 
     expect(frozen.out).toMatch(
-      /^Frozen since .* UTC \(kim: network works\): disruptive work is paused, .*thaw\nNo daemon is connected to this Redis \(/,
+      /^Frozen since .* UTC by kim: network works\. Disruptive work is paused, .*thaw\nNo daemon is connected to this Redis \(/,
     );
     expect(held.out).toContain('is waiting for the end of the freeze: kim: network works.');
     expect(held.exit).toBe(3);
     expect(existsSync(join(site.dir, 'pings'))).toBe(false);
 
     expect((await site.nightshift('halt')).out).toMatch(
-      /^Halted since .* \(kim: no reason given\): .* migrations in progress are aborted, /,
+      /^Halted since .* by kim\. .* migrations in progress are aborted, /,
     );
     expect((await site.nightshift('thaw')).out).toBe(`The freeze is lifted.\n${nobody()}.\n`);
     expect((await site.nightshift('resume', id)).exit).toBe(0);
@@ -316,7 +316,7 @@ it('warns about an active freeze when a run is passed to a daemon', async () => 
 
   const { err } = await site.nightshift('run', 'send-ping', '--go');
 
-  expect(err).toMatch(/^Frozen since .* \(kim: network works\): /);
+  expect(err).toMatch(/^Frozen since .* by kim: network works\. /);
 });
 
 describe('stored data', () => {

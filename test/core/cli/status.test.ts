@@ -31,7 +31,7 @@ it('nightshift status says that nothing is running in a new installation', async
 it('shows a freeze at the top of the status, and warns about it in lists and dry runs', async () => {
   await site.nightshift('freeze', '--reason', 'Ceph is degraded');
   await site.ping();
-  const frozen = /^Frozen since .* \(kim: Ceph is degraded\).* nightshift thaw\n/;
+  const frozen = /^Frozen since .* by kim: Ceph is degraded\..* nightshift thaw\n/;
 
   const { out, err } = await site.nightshift('status');
 

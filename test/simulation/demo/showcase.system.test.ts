@@ -70,12 +70,20 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     expect(new Set(ages.filter((days) => days < 14).map(Math.round))).toEqual(new Set([0, 1, 8]));
   });
 
+  it('lists the servers that each hypervisor has after the night', async () => {
+    const listed = JSON.parse((await nightshift('--json', 'hypervisors')).out) as { servers?: number }[];
+
+    const { servers } = loadState(join(home, 'demo/cloud.json'))!.state;
+    expect(listed.filter((one) => one.servers === undefined)).toEqual([]);
+    expect(listed.reduce((sum, one) => sum + one.servers!, 0)).toBe(Object.keys(servers).length);
+  });
+
   it('everyday commands fit 80 and 120 columns, break no word, and show times in the zone of the site', async () => {
     const status = await onTerminal('status');
     const [, zone] = /^Window .* \d\d:\d\d (\S+)\.$/m.exec(status) ?? [];
     const [failed] = /(?<=nightshift resume )\S+/.exec(status) ?? [];
     const [, blocked, server] = /nightshift approve (hv\d+) (\S+)/.exec(status) ?? [];
-    const about = [failed, blocked, server, 'CVE-2026-1234'].map((name) => `why ${name}`);
+    const about = [failed, blocked, server, 'CVE-2026-1234', 'check-services'].map((name) => `why ${name}`);
     const [night] = JSON.parse((await nightshift('--json', 'runs', '--job', 'reboot-hypervisors')).out) as [
       { id: string },
     ];
@@ -108,11 +116,19 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
 
     expect(await onTerminal('why CVE-2026-1234')).toMatch(new RegExp(`^Needs update.*\n[^]*${blocked}`, 'm'));
     expect(await onTerminal(`why ${blocked}`)).toContain(server);
-    expect(await onTerminal(command)).toContain(`May ${server} be restarted?`);
+    expect(await onTerminal(`__complete -- approve ${blocked} gpu`)).toContain(server);
+    expect((await nightshift('why', 'CVE-2026-1243')).err).toContain('did you mean "CVE-2026-1234"?');
+    expect(await nightshift('approve', blocked!)).toMatchObject({
+      exit: 2,
+      err: expect.stringContaining(command),
+    });
+    // The other owner has answered, so only one question is open.
+    expect(await onTerminal(command.replace(` ${server}`, ''))).toContain(`May ${server} be restarted?`);
 
     await expect
       .poll(() => onTerminal(`why ${blocked}`, 200), { interval: 1000 })
       .toMatch(new RegExp(`^${server} .* agrees`, 'm'));
+    expect(await onTerminal(`why ${server}`, 200)).toMatch(/has agreed to a restart[^]*Answer: \S+ recorded/);
     expect(status).not.toMatch(/~\d{8}T|[\da-f]{8}-[\da-f]{4}/);
   });
 

@@ -106,7 +106,7 @@ describe('the report', () => {
       what: 'a campaign that cannot reboot some hypervisors',
       courses: [{ end: 'nothing changes', done: 8, unfinished: left('a', 'b') }],
       headline:
-        '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026. 2 hypervisors cannot be rebooted.',
+        '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026. 2 hypervisors remain unpatched.',
     },
     {
       what: 'a rehearsal with too few nights',
@@ -126,7 +126,7 @@ describe('the report', () => {
       what: 'a rehearsal whose nights ran out when only blocked hypervisors were left',
       courses: [{ end: 'no more nights', done: 8, unfinished: left('a', 'b'), blocked: 2 }],
       headline:
-        '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026. 2 hypervisors cannot be rebooted.',
+        '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026. 2 hypervisors remain unpatched.',
     },
     {
       what: 'several rehearsals',

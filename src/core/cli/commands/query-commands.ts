@@ -6,7 +6,7 @@ import { findJob } from '../../actions/find-job.ts';
 import { parseLine } from '../../actions/format-log.ts';
 import { answerWhy, listJobs } from '../../actions/queries.ts';
 import { findSubject } from '../../actions/resolve-name.ts';
-import { findRun } from '../../actions/run-names.ts';
+import { findRun, isValidRunId } from '../../actions/run-names.ts';
 import { stepLabeller } from '../../actions/step-labels.ts';
 import { whyReport } from '../../actions/why-report.ts';
 import { optionsIn } from '../../config/control-settings.ts';
@@ -54,7 +54,7 @@ export function defineLog(command: Command): void {
 export function defineWhy(command: Command): void {
   command
     .description(
-      'Explains the current state of a hypervisor, server, owner or release, followed by its history. The name alone ("hv19") or a unique prefix is enough. For an owner ("owner alice@example.org") or a server ("server ID"), it shows patch findings with their due dates, the notices that were sent, and the next step. For a release ("release 2.4.0"), it shows the announcement, whether the bundle is verified, and the update plan.',
+      'Explains the current state of a hypervisor, server, owner or release, followed by its history. For a job or a run, it does the same as `nightshift show`. The name alone ("hv19") or a unique prefix is enough. For an owner ("owner alice@example.org") or a server ("server ID"), it shows patch findings with their due dates, the notices that were sent, and the next step. For a release ("release 2.4.0"), it shows the announcement, whether the bundle is verified, and the update plan.',
     )
     .addHelpText('after', '\nExample: nightshift why hypervisor hv19')
     .action(withRedis('reads', why));
@@ -133,10 +133,8 @@ const rawLog: RunObserver = {
   update: () => {},
 };
 
-async function why(
-  { settings, engine, terminal, view }: RedisContext,
-  words: readonly string[],
-): Promise<number> {
+async function why(opened: RedisContext, words: readonly string[]): Promise<number> {
+  const { settings, engine, terminal, view } = opened;
   const subject = words.join(' ');
   const read = Object.entries(await loadJobsOf(settings)).map(([job, { options }]) => ({
     job,
@@ -149,11 +147,18 @@ async function why(
     invalidJobs: read.filter(({ options }) => options === undefined).map(({ job }) => job),
     warn: (text: string) => terminal.warn(text),
   };
-  const known =
-    (await explainSubject(engine, subject, context)) ??
-    (await answerWhy(engine, await findSubject(engine, subject), context));
+  const explained = await explainSubject(engine, subject, context);
+  if (explained === undefined && (await isJobOrRun(engine, subject))) return showRun(opened, subject, {});
+  const known = explained ?? (await answerWhy(engine, await findSubject(engine, subject), context));
   if (known === undefined) return EXIT.badInput;
   await show({ engine, terminal, view }, whyReport(known));
   terminal.json(known);
   return EXIT.done;
+}
+
+/** Whether it is the id of a run or the name of a job that has run, and no note is about it. */
+async function isJobOrRun({ runs }: RedisContext['engine'], word: string): Promise<boolean> {
+  if (!isValidRunId(word) || (await runs.subjects()).some((subject) => subject.endsWith(` ${word}`)))
+    return false;
+  return (await runs.state(word)) !== undefined || (await runs.ids(word)).length > 0;
 }

@@ -11,9 +11,10 @@ const PATH = /^(file|dir|folder|path)$/;
 export async function complete(program: Command, words: readonly string[]): Promise<string[]> {
   const position = positionIn(program, words);
   if (PATH.test(position.placeholder ?? '')) return [':files'];
+  const typed = words.at(-1) ?? '';
   // An error message would garble the line that is being typed.
-  const names = await namesAt(position).catch(() => []);
+  const names = await namesAt(position, typed).catch(() => []);
   return [...position.candidates, ...names]
     .map(({ value, about }) => `${position.prefix}${value}${about ? `\t${about}` : ''}`)
-    .filter((line) => line.startsWith(words.at(-1) ?? ''));
+    .filter((line) => line.startsWith(typed));
 }

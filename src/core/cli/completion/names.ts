@@ -14,12 +14,11 @@ import type { Completion, Position } from './position.ts';
 
 const NEWEST_RUNS = 200;
 
-/** Rejects if the installation cannot be read. */
-export async function namesAt({
-  placeholder = '',
-  config,
-  args: [first = ''],
-}: Position): Promise<Completion[]> {
+/** `typed` is the beginning of the name. Rejects if the installation cannot be read. */
+export async function namesAt(
+  { placeholder = '', config, args: [first = ''] }: Position,
+  typed: string,
+): Promise<Completion[]> {
   // Shells pass the words as they were typed.
   const path = config?.replace(/^~(?=\/)/, process.env.HOME ?? '~');
   switch (placeholder) {
@@ -31,21 +30,51 @@ export async function namesAt({
       const job = (await availableJobs(await jobsDirIn(path)))[first];
       return job === undefined ? [] : optionsOf(job.options).map(({ name }) => ({ value: `${name}=` }));
     }
-    case 'run': {
-      const runs = await fromRedis(path, ({ runs }) => runs.list({ limit: NEWEST_RUNS }));
-      return runs.map(({ id, state }) => ({ value: id, about: state }));
-    }
+    case 'run':
+      return fromRedis(path, (engine) => (typed.includes('~') ? runIds(engine) : runNames(engine)));
+    case 'question':
+      return plainNames(await fromRedis(path, (engine) => openQuestions(engine, first)));
     case 'hypervisor':
     case 'subject': {
-      const subjects = await fromRedis(path, ({ runs }) => runs.subjects());
-      // Only plain names: bash inserts them without quotes.
-      return subjects
-        .flatMap((subject) => /^hypervisor ([\w.-]+)$/.exec(subject)?.[1] ?? [])
-        .map((value) => ({ value }));
+      const { listSubjects } = await import('../../actions/explain.ts');
+      const subjects = (await fromRedis(path, listSubjects)).map((subject) => subject.split(' '));
+      // A cloud has too many servers to offer them before the first letter.
+      const nouns =
+        placeholder === 'hypervisor' ? ['hypervisor'] : ['hypervisor', 'vulnerability', typed && 'server'];
+      return plainNames(
+        subjects.flatMap(([noun = '', ...name]) => (nouns.includes(noun) ? name.join(' ') : [])),
+      );
     }
     default:
       return [];
   }
+}
+
+type Engine = Controls['engine'];
+
+async function runIds({ runs }: Engine): Promise<Completion[]> {
+  return (await runs.list({ limit: NEWEST_RUNS })).map(({ id, state }) => ({ value: id, about: state }));
+}
+
+/** The names of jobs and hypervisors, each with the state of its latest run. */
+async function runNames(engine: Engine): Promise<Completion[]> {
+  const { listRunNames } = await import('../../actions/run-names.ts');
+  const latest = await listRunNames(engine);
+  const states = new Map(
+    (await engine.runs.briefs([...latest.values()])).map(({ id, state }) => [id, state]),
+  );
+  return [...latest].map(([value, id]) => ({ value, about: states.get(id) }));
+}
+
+async function openQuestions(engine: Engine, name: string): Promise<string[]> {
+  const { findRun, listOpenQuestions } = await import('../../actions/run-names.ts');
+  const run = await engine.runs.get(await findRun(engine, name, 'answer'));
+  return run === undefined ? [] : listOpenQuestions(engine, run);
+}
+
+/** Bash inserts a name without quotes. */
+function plainNames(names: readonly string[]): Completion[] {
+  return names.filter((name) => /^\w[\w.-]*$/.test(name)).map((value) => ({ value }));
 }
 
 /** Reads only this key, without the schema of the configuration. Undefined if that fails. */
@@ -59,10 +88,7 @@ async function jobsDirIn(path: string | undefined): Promise<string | undefined> 
   return typeof jobsDir === 'string' ? choosePath(jobsDir, basesOf(file, cwd), existsSync).path : undefined;
 }
 
-async function fromRedis<T>(
-  path: string | undefined,
-  read: (engine: Controls['engine']) => Promise<T>,
-): Promise<T> {
+async function fromRedis<T>(path: string | undefined, read: (engine: Engine) => Promise<T>): Promise<T> {
   const { openControls } = await import('../../installation/controls.ts');
   const controls = await openControls({ path, access: 'reads', logTo: { write: () => {} } });
   try {

@@ -1,7 +1,9 @@
 /** Output of a command: text for people, which is fitted to their terminal, or JSON for programs. */
+
 import { withTimesIn } from '../../../common/format.ts';
 import { withProgram } from '../../../common/suggested-commands.ts';
 import { mapStrings } from '../../../common/text/map-strings.ts';
+import { withoutNoReason } from '../../../common/text/no-reason.ts';
 import { fitLine } from '../../reports/fit-text.ts';
 
 export interface Terminal {
@@ -36,7 +38,7 @@ export function terminalOn(
   { json, program, zone = 'UTC' }: { json: boolean; program?: string; zone?: string },
 ): Terminal {
   const interactive = out.isTTY && !json;
-  const forReader = (text: string) => withTimesIn(withProgram(text, program), zone);
+  const forReader = (text: string) => withTimesIn(withProgram(withoutNoReason(text), program), zone);
   const begun = new Set<NodeJS.WriteStream>();
   let overwritable = false;
   const clear = (): void => {

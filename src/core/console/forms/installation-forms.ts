@@ -1,8 +1,8 @@
 /** Forms that concern the whole installation: freeze, thaw, breakers, and a Redis that lost data. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
+import { NO_REASON } from '../../../common/text/no-reason.ts';
 import { describeLostChanges } from '../../actions/accept-redis.ts';
-import { NO_REASON } from '../../actions/action.ts';
 import { listBreakers, RESET_BREAKER } from '../../actions/breakers.ts';
 import { FREEZE, HALT, THAW } from '../../actions/mode.ts';
 import { describeWork } from '../console-module.ts';

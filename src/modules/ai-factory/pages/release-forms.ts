@@ -1,6 +1,6 @@
 /** The form that confirms the checksum of a release. It offers no checksum to pick: that must come from another source. */
 
-import { NO_REASON } from '../../../core/actions/action.ts';
+import { NO_REASON } from '../../../common/text/no-reason.ts';
 import { actionFields } from '../../../core/console/forms/action-fields.ts';
 import { type ConsoleForms, perform, subjectOf } from '../../../core/console/forms/form.ts';
 import { CONFIRM_RELEASE } from '../actions/releases.ts';

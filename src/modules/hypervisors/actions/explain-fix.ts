@@ -1,15 +1,21 @@
 /** Answers `why` for a required fix, such as `why CVE-2026-1234`. */
+
+import { formatCount } from '../../../common/format.ts';
 import { type Explain, noteOf, withReport } from '../../../core/actions/explain.ts';
+import { joinSentences } from '../../../core/reports/text.ts';
+import { countStates } from '../campaign/report-parts.ts';
 import { isMet } from '../state/fixes/fix-evidence.ts';
 import { describeFix } from '../state/fixes/fix-report.ts';
 import { readFixes } from '../state/fixes/read-fixes.ts';
+import { countObstructed, groupObstructed, type Obstructed } from '../state/obstructed.ts';
+import { listHypervisors } from './hypervisors.ts';
 
-export const whyFix: Explain = async ({ control }, words, { now, config: { timezone: zone } }) => {
+export const whyFix: Explain = async (engine, words, { now, config: { timezone: zone } }) => {
   const typed = words
     .trim()
     .replace(/^vulnerability\s+/, '')
     .toLowerCase();
-  const fix = (await readFixes(control, now)).find(({ id }) => id.toLowerCase() === typed);
+  const fix = (await readFixes(engine.control, now)).find(({ id }) => id.toLowerCase() === typed);
   if (fix === undefined) return undefined;
   const { headline, sections } = describeFix(fix, { now, zone });
   const at =
@@ -19,6 +25,18 @@ export const whyFix: Explain = async ({ control }, words, { now, config: { timez
       .at(-1) ?? now.toISOString();
   const note = { subject: `vulnerability ${fix.id}`, verdict: isMet(fix) ? 'done' : 'open', why: headline };
   const forecast = isMet(fix) ? undefined : fix.watch?.forecast;
-  const report = { headline, sections: [{ key: 'forecast', text: forecast ?? '' }, ...sections] };
+  const open = new Set(fix.open.map(({ name }) => name));
+  const obstructed = groupObstructed(
+    (await listHypervisors(engine, now)).filter(({ name }) => open.has(name)),
+  );
+  const outlook = joinSentences([forecast ?? '', describeOpen(open.size, obstructed)]);
+  const report = { headline, sections: [{ key: 'forecast', text: outlook }, ...sections] };
   return withReport(noteOf({ run: fix.watch?.run ?? '', at }, note), report, zone);
 };
+
+/** Counts the unprotected hypervisors by what keeps campaigns from them. Empty if nothing does. */
+function describeOpen(open: number, obstructed: readonly Obstructed[]): string {
+  if (obstructed.length === 0) return '';
+  const counts = countStates(countObstructed(obstructed));
+  return `Of ${formatCount(open, 'unprotected hypervisor')}, ${counts}. To see what to do: nightshift status`;
+}

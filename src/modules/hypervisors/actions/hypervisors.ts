@@ -1,8 +1,9 @@
 /** The list of all hypervisors as jobs last saw them. It asks neither the cloud nor the hosts. */
 
 import { z } from 'zod';
-import { formatInstant } from '../../../common/format.ts';
+import { formatInstant, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { defineRedisAction } from '../../../core/actions/action.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
@@ -15,6 +16,8 @@ import {
 } from '../state/hypervisor-status.ts';
 import { readStoredFacts } from '../state/stored-facts.ts';
 import { listMaintenances } from './maintenance.ts';
+
+const NAMED = 8;
 
 export const LIST_HYPERVISORS = defineRedisAction({
   id: 'hypervisors',
@@ -44,17 +47,32 @@ export const LIST_HYPERVISORS = defineRedisAction({
     const refresh = 'To refresh the list with a dry run: nightshift run reboot-hypervisors';
     const [first] = hypervisors;
     if (first === undefined) return [`No matching hypervisors were found. ${refresh}`];
-    // The reason would only repeat the state and the kernel.
+    const shared = sharedNeeds(hypervisors);
+    // The reason would only repeat the state and the kernel, or stand in many rows.
+    const isSaid = ({ label, why }: HypervisorStatus) =>
+      label === 'up-to-date' || label === 'rebooted' || (label === 'needs-reboot' && shared.has(why));
     const rows = hypervisors
-      .map((one) => (one.label === 'up-to-date' || one.label === 'rebooted' ? { ...one, why: '' } : one))
+      .map((one) => (isSaid(one) ? { ...one, why: '' } : one))
       .map((one) => Object.values(HYPERVISOR_COLUMNS).map((valueOf) => valueOf(one) ?? null));
     return [
       { columns: Object.keys(HYPERVISOR_COLUMNS), rows },
       '',
+      ...[...shared].map(([why, names]) => `${formatList(names, NAMED)} need a reboot. ${asSentence(why)}`),
       `Read from the cloud on ${formatInstant(new Date(first.seenAt), zone)}. ${refresh}`,
     ];
   },
 });
+
+/** The reasons for a reboot that several hypervisors have, with their names. */
+function sharedNeeds(hypervisors: readonly HypervisorStatus[]): Map<string, string[]> {
+  const alike = Map.groupBy(
+    hypervisors.filter(({ label }) => label === 'needs-reboot'),
+    ({ why }) => why,
+  );
+  return new Map(
+    [...alike].flatMap(([why, some]) => (some.length > 1 ? [[why, some.map(({ name }) => name)]] : [])),
+  );
+}
 
 /** Problems first, then by name. */
 export async function listHypervisors(

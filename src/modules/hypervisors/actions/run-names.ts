@@ -1,4 +1,5 @@
 /** Lets people name a run by its hypervisor, and the question to an owner by the name of the server. */
+
 import { formatList } from '../../../common/format.ts';
 import { byName, plainName } from '../../../common/names.ts';
 import { shortRunName } from '../../../common/run-names.ts';
@@ -6,8 +7,10 @@ import type { RunNames } from '../../../core/actions/run-names.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
+import { isPlainName } from '../names/consent-command.ts';
 import { DRAIN_JOB, REBOOT_JOB, RETURN_JOB } from '../names/jobs.ts';
 import { SERVER_LISTS } from '../tables/servers.ts';
+import { WAITS } from '../tables/waits.ts';
 
 const MAX_SERVERS = 10;
 /** The key of the question whether a server may be restarted is this word and the id of the server. */
@@ -17,6 +20,18 @@ export default {
   subjectOptions: Object.fromEntries(
     [REBOOT_JOB, DRAIN_JOB, RETURN_JOB, 'reset-hypervisor'].map((job) => [job, 'hypervisor']),
   ),
+  async openQuestions({ control }, { id: run, job }) {
+    if (job !== REBOOT_JOB) return [];
+    const { asked, listed, hypervisor } = await serversOf(control, run);
+    const agreed = (await control.row(WAITS, hypervisor))?.agreed ?? {};
+    const isUnique = ({ id, name }: NamedServer) =>
+      isPlainName(name) &&
+      [...asked, ...listed].every((one) => one.id === id || (one.name !== name && one.id !== name));
+    return asked
+      .filter(({ id }) => !(id in agreed))
+      .map((server) => (isUnique(server) ? server.name : server.id))
+      .toSorted(byName);
+  },
   async findQuestion({ control }, { id: run, job }, typed) {
     if (job !== REBOOT_JOB) return undefined;
     const given = typed.startsWith(STOP) ? typed.slice(STOP.length) : typed;
@@ -55,7 +70,7 @@ async function serversOf(control: RunControl, run: string) {
     id,
     name: name ?? listed.find((server) => server.id === id)?.name ?? id,
   }));
-  return { asked, listed };
+  return { asked, listed, hypervisor };
 }
 
 function describeUnknown(typed: string, asked: readonly NamedServer[]): string {

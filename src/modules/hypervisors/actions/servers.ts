@@ -2,8 +2,10 @@
 
 import { byName, plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
-import { type Explain, noteOf, withReport } from '../../../core/actions/explain.ts';
+import { endSentence } from '../../../common/text/sentence.ts';
+import { type Explain, type ExplainEngine, noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
+import { readColumn } from '../../../core/reports/sheet.ts';
 import { joinSentences, reportText } from '../../../core/reports/text.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import {
@@ -16,6 +18,7 @@ import {
   type StoredServer,
   whereIs,
 } from '../tables/servers.ts';
+import { listHypervisors } from './hypervisors.ts';
 
 export interface KnownServer extends StoredServer {
   readonly hypervisor: string;
@@ -65,7 +68,7 @@ async function withMoves(
 }
 
 /** Answers `why` for the name, the id or the short id of a server. Several servers can have the same name. */
-export const whyServer: Explain = async ({ control, runs }, words, { config }) => {
+export const whyServer: Explain = async ({ control, runs }, words, { config, now }) => {
   const given = words.trim().replace(/^server\s+/, '');
   const isIt = ({ id, name }: StoredServer): boolean => id === given || name === given;
   const exact = await findServers(control, isIt, MAX_NAMESAKES);
@@ -86,20 +89,47 @@ export const whyServer: Explain = async ({ control, runs }, words, { config }) =
     );
     return { ...noteOf(source, { subject, verdict: 'ambiguous', why }), present: [why, ...each] };
   }
-  const why = `${name} was last seen on ${hypervisor}.`;
   const noted = await runs.why(`server ${server.name}`);
   const history = [
     ...moves.map((move) => ({ at: move.endedAt, text: describeMove(move), run: move.run })),
     ...(noted ? [{ at: noted.at, text: describeVerdict(noted.note), run: noted.run }] : []),
   ];
+  const status = (await listHypervisors({ control, runs }, now)).find((one) => one.name === hypervisor);
+  const obstacles = status?.obstacles.filter((one) => one.server?.id === server.id) ?? [];
+  const blocks = obstacles.map(({ code, cause, nextStep, actions }) => ({
+    code,
+    text: joinSentences([cause, nextStep]),
+    actions,
+  }));
   const remarks = joinSentences([
-    pinned === undefined ? '' : `It cannot be live-migrated (${pinned}).`,
+    await describeAnswer(runs, server, blocks.length > 0 ? status?.run : undefined),
+    pinned === undefined || blocks.length > 0 ? '' : `It cannot be live-migrated (${pinned}).`,
     moves.length === 0 ? 'Nightshift has no record of moving or stopping this server.' : '',
-    at === '' ? '' : reportText`Its hypervisor is known as of ${{ at }}.`,
+    at === '' ? '' : reportText`Its place was last checked on ${{ at }}.`,
   ]);
+  const why = `${name} was last seen on ${hypervisor}${blocks.length > 0 ? ', where it is in the way of a reboot' : ''}.`;
+  const sections = [
+    { key: 'obstacles', items: blocks },
+    { key: 'place', text: remarks },
+  ];
   const known = noted ?? noteOf(source, { subject, verdict: 'found', why });
   return {
-    ...withReport(known, { headline: why, sections: [{ key: 'place', text: remarks }] }, config.timezone),
+    ...withReport(known, { headline: why, sections }, config.timezone),
     history: history.toSorted((a, b) => compareText(b.at, a.at)),
   };
 };
+
+/** What the run that is waiting for the server has noted about the answer of its owner. */
+async function describeAnswer(
+  runs: ExplainEngine['runs'],
+  { name, hypervisor }: KnownServer,
+  waiting: string | undefined,
+): Promise<string> {
+  const run = waiting === undefined ? undefined : await runs.getWithoutChildren(waiting);
+  const sheet = run?.notes.find(({ subject }) => subject === `hypervisor ${hypervisor}`)?.sheet;
+  if (sheet === undefined) return '';
+  const row = readColumn(sheet, 'server').indexOf(name);
+  const isOnlyOne = row === readColumn(sheet, 'server').lastIndexOf(name);
+  const answer = readColumn(sheet, 'answer')[row];
+  return isOnlyOne && typeof answer === 'string' ? `Answer: ${endSentence(answer)}` : '';
+}

@@ -2,6 +2,7 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { byName, serverName } from '../../../common/names.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { findExcess, formatExcess, formatHowToRaise } from '../../openstack/fleet/above-capacity.ts';
 import type { Fleet, Hypervisor, Server } from '../../openstack/fleet/cloud.ts';
@@ -232,7 +233,10 @@ function untouchable(fleet: Fleet): AuditFinding[] {
     const guests = (serversOn.get(name) ?? []).filter((server) => decideDrain(server).does === 'live');
     const room = guests.length === 0 ? undefined : findRoom(whole, hypervisor, guests);
     if (room === undefined || room.found) return [];
-    const why = `its servers would not fit even if every other hypervisor were up and enabled: ${room.why}`;
+    const why = joinClauses(
+      'its servers would not fit even if every other hypervisor were up and enabled',
+      room.why,
+    );
     return [{ kind: 'untouchable', id: name, subject: name, why }];
   });
 }

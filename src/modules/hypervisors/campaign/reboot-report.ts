@@ -4,10 +4,11 @@ import { formatCount, formatDuration, formatEstimate, formatList } from '../../.
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { ReportItem, StructuredReport } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
+import { formatChanges } from '../names/package-changes.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
+import { withRoles } from '../roles/host-roles.ts';
 import { countObstructed, namesIn, type Obstructed, obstructedSections } from '../state/obstructed.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
-import { formatChanges } from '../update/package-changes.ts';
 import {
   type CampaignResult,
   type NightTally,
@@ -55,11 +56,11 @@ export function describePlan(
     ...countChecked(obstructed),
     [later.length, `is over the limit of ${limit}`, `are over the limit of ${limit}`],
   ]);
-  const rows = order.map(({ name, guests, why, drainSeconds, ramMb, diskGb }, index) => [
+  const rows = order.map(({ name, guests, why, givenBackAt, drainSeconds, ramMb, diskGb }, index) => [
     index + 1,
     name,
     guests,
-    shortenReason(why, plan.needs?.[name]),
+    (givenBackAt === undefined ? shortReason(plan.needs?.[name]) : undefined) ?? why,
     guests === 0 ? null : formatEstimate(drainSeconds * 1000),
     guests === 0 ? null : Math.round(ramMb / 1024 + diskGb),
   ]);
@@ -73,12 +74,12 @@ export function describePlan(
 }
 
 /** The usual reason, a kernel that is yet to be installed, fits into one line of the table. `why` has the details. */
-function shortenReason(why: string, need: RebootNeed | undefined): string {
-  if (need?.need !== 'yes' || need.kernelAfterUpdate === undefined) return why;
+function shortReason(need: RebootNeed | undefined): string | undefined {
+  if (need?.need !== 'yes' || need.kernelAfterUpdate === undefined) return undefined;
   const isOnlyKernel = need.signs?.every(
     (sign) => sign === `install:${need.kernelAfterUpdate}` || sign.startsWith('fix:'),
   );
-  return isOnlyKernel ? why.replace(need.why, `new kernel ${need.kernelAfterUpdate}`) : why;
+  return isOnlyKernel ? withRoles({ ...need, why: `new kernel ${need.kernelAfterUpdate}` }) : undefined;
 }
 
 /** The result of the night. Every hypervisor of the plan is counted once. */
@@ -126,12 +127,12 @@ export function hasNews(night: CampaignResult): boolean {
 /** The subject of the mail about the night of `date` (`2026-11-24`). */
 export function nightSubject(night: CampaignResult, date: string): string {
   const { rebooted, failed, returned, obstructed } = tallyNight(night);
-  const { failedEarlier, others } = splitOffFailed(countObstructed(obstructed));
+  const { failedEarlier, others } = splitOffFailed(countObstructed(obstructed, 'brief'));
   const counts: StateCount[] = [
     [rebooted.length, 'rebooted'],
     [failed.length + failedEarlier, 'needs attention', 'need attention'],
     [returned.length, 'could not be drained'],
-    ...others.map(([count, is]): StateCount => [count, is.replace(/^is /, '')]),
+    ...others,
   ];
   const parts = [
     ...(night.cancelled ? ['Campaign cancelled'] : []),
@@ -176,7 +177,7 @@ function countOutcomes(tally: NightTally, isUnderWay: boolean): string {
   ]);
 }
 
-/** It is unknown whether a hypervisor that could not be checked needs a reboot, so those are counted apart. */
+/** Hypervisors that could not be checked, or that failed with their new kernel running, are counted apart. */
 function countHypervisors(
   tense: 'need' | 'needed',
   obstructed: readonly Obstructed[],
@@ -185,19 +186,26 @@ function countHypervisors(
   const needs = tense === 'need' ? 'needs' : 'needed';
   const all = states.reduce((sum, [count]) => sum + count, 0);
   const unchecked = namesIn(obstructed.filter(isUnchecked)).length;
-  const rest = unchecked === 0 ? '' : ` ${unchecked} could not be checked.`;
+  const failed = namesIn(obstructed.filter(hasFailedWhilePatched)).length;
+  const rest = [
+    failed > 0 &&
+      ` ${formatCount(failed, 'hypervisor')} failed earlier and still ${failed === 1 ? 'needs' : 'need'} attention.`,
+    unchecked > 0 && ` ${unchecked} could not be checked.`,
+  ]
+    .filter((sentence) => sentence !== false)
+    .join('');
   if (all === 0)
     return `No hypervisor ${unchecked === 0 ? '' : 'that could be checked '}${needs} a reboot.${rest}`;
   return `${formatCount(all, `hypervisor ${needs}`, `hypervisors ${tense}`)} a reboot. ${countStates(states)}.${rest}`;
 }
 
-/** A hypervisor that a run has left disabled may be up to date all the same. */
 function countChecked(obstructed: readonly Obstructed[]): StateCount[] {
-  return countObstructed(
-    obstructed.filter(
-      (group) => !isUnchecked(group) && (group.label !== 'failed' || group.unpatchedSince !== undefined),
-    ),
-  );
+  return countObstructed(obstructed.filter((group) => !isUnchecked(group) && !hasFailedWhilePatched(group)));
+}
+
+/** A hypervisor that a run has left disabled may be up to date all the same. */
+function hasFailedWhilePatched({ label, unpatchedSince }: Obstructed): boolean {
+  return label === 'failed' && unpatchedSince === undefined;
 }
 
 function isUnchecked({ label, obstacles, unpatchedSince }: Obstructed): boolean {

@@ -119,7 +119,7 @@ export function overLimitItems(hypervisors: readonly string[], limit: number): R
 export function postponedItems(hypervisors: readonly string[], code: string, why: string): ReportItem[] {
   if (hypervisors.length === 0) return [];
   const have = hypervisors.length === 1 ? 'has' : 'have';
-  const text = toSentences(`${formatList(hypervisors, SHOWN)} ${have} to wait for a later run: ${why}`);
+  const text = toSentences(`${formatList(hypervisors, SHOWN)} ${have} to wait for a later run`, why);
   return [{ code, facts: { hypervisors, why }, text }];
 }
 

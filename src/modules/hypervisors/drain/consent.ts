@@ -1,11 +1,10 @@
 /** Consent of owners to have a server stopped: who is asked or reminded now, in one mail per owner, and what they answered. */
 
-import { formatInstant } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import type { ConsentRequest } from '../../openstack/owners/linked-mail.ts';
-import { formatReply, type OwnerReply } from '../../openstack/owners/replies.ts';
+import type { OwnerReply } from '../../openstack/owners/replies.ts';
 import type { LastMail, MaintenanceNotice, OwnerRefusal } from '../tables/owner-notices.ts';
 import { hasVeto, ownPreferenceOf } from './drain-preference.ts';
 import { earliestAfter, formatNotice, nextMailAt } from './owner-notices.ts';
@@ -38,9 +37,10 @@ export function answerOf(
 ): Answer | undefined {
   const own = ownPreferenceOf(server);
   if (reply?.time !== undefined && noted === undefined) {
-    const why = `its owner replied "${formatReply(reply, 'UTC')}"`;
-    if (reply.answer === 'more-time') return { is: 'no', by: 'link', why, until: reply.time };
-    if (!hasVeto(own)) return { is: 'yes', by: 'link', why, from: reply.time };
+    if (reply.answer === 'more-time')
+      return { is: 'no', by: 'link', why: 'its owner replied that it must keep running', until: reply.time };
+    if (!hasVeto(own))
+      return { is: 'yes', by: 'link', why: 'its owner replied that it may be restarted', from: reply.time };
   }
   if (own?.preference === 'stop')
     return { is: 'yes', by: 'owner', why: `its owner agrees to a restart (${own.says})` };
@@ -189,16 +189,10 @@ export function standingOf(
 export function formatAnswer(
   standing: ConsentStatus,
   { answer, notice }: { readonly answer: Answer | undefined; readonly notice: MaintenanceNotice | undefined },
-  noticeHours: number,
 ): string {
   if (standing.is === 'refused') return standing.why;
-  if (answer !== undefined)
-    return standing.is === 'agreed' || standing.why === answer.why || notice === undefined
-      ? answer.why
-      : `${answer.why}; the notice period ends on ${formatInstant(earliestAfter(notice, noticeHours), 'UTC')}`;
+  if (answer !== undefined) return answer.why;
   if (notice === undefined) return 'not asked yet';
   if (notice.email === null) return 'no owner is known';
-  const reminded =
-    notice.remindedAt === undefined ? '' : `, reminded ${formatInstant(new Date(notice.remindedAt), 'UTC')}`;
-  return `no answer yet${reminded}`;
+  return notice.remindedAt === undefined ? 'no answer yet' : 'no answer yet, despite a reminder';
 }

@@ -1,8 +1,9 @@
 /** Notices to owners before a server is stopped or migrated cold, and the notice periods that follow from them. */
 
-import { formatInstant, formatList } from '../../../common/format.ts';
+import { formatList } from '../../../common/format.ts';
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
+import { type Reason } from '../names/reason.ts';
 import type { LastMail, MaintenanceNotice, OwnerRefusal } from '../tables/owner-notices.ts';
 
 /** By server id. */
@@ -47,15 +48,13 @@ export function earliestAfter({ at }: Pick<MaintenanceNotice, 'at'>, noticeHours
   return new Date(Date.parse(at) + noticeHours * HOUR_MS);
 }
 
-/** `alice@alpha.example was notified Tue 24 Nov 2026 23:00 UTC`, or that no owner is known. */
-export function formatNotice({ email, at }: MaintenanceNotice): string {
-  return email === null
-    ? 'no owner is known who could be notified'
-    : `${email} was notified ${formatInstant(new Date(at), 'UTC')}`;
+/** `alice@alpha.example was notified`, or that no owner is known. */
+export function formatNotice({ email }: MaintenanceNotice): string {
+  return email === null ? 'no owner is known who could be notified' : `${email} was notified`;
 }
 
 export interface TooEarly {
-  readonly why: string;
+  readonly reason: Extract<Reason, { code: 'notice-period' }>;
   /** Ids of the servers whose owners still have to be notified. */
   readonly tell: readonly string[];
 }
@@ -69,19 +68,16 @@ export function whyTooEarly(
   { notices, noticeHours, now }: { notices: MaintenanceNotices; noticeHours: number; now: Date },
 ): TooEarly | undefined {
   if (noticeHours === 0) return undefined;
-  const early = servers.flatMap((server) => {
+  const early = servers.flatMap((server): { server: Server; why: string; from?: Date }[] => {
     const notice = standingNotice(notices, server.id, { now });
-    if (notice === undefined)
-      return [{ server, why: 'its owner must be notified first', isUnnotified: true }];
+    if (notice === undefined) return [{ server, why: 'its owner must be notified first' }];
     const from = earliestAfter(notice, noticeHours);
-    if (notice.email === null || from <= now) return [];
-    const why = `${formatNotice(notice)}, so not before ${formatInstant(from, 'UTC')}`;
-    return [{ server, why, isUnnotified: false }];
+    return notice.email === null || from <= now ? [] : [{ server, why: formatNotice(notice), from }];
   });
   if (early.length === 0) return undefined;
   const said = early.map(({ server, why }) => `${server.name} (${why})`);
-  return {
-    why: `it is too early to shut down or cold-migrate ${formatList(said, 3)}`,
-    tell: early.filter(({ isUnnotified }) => isUnnotified).map(({ server }) => server.id),
-  };
+  const finding = `it is too early to shut down or cold-migrate ${formatList(said, 3)}`;
+  const tell = early.filter(({ from }) => from === undefined).map(({ server }) => server.id);
+  const until = new Date(Math.max(...early.map(({ from = now }) => from.getTime()))).toISOString();
+  return { reason: { code: 'notice-period', facts: { finding, ...(tell.length === 0 && { until }) } }, tell };
 }

@@ -1,6 +1,6 @@
 /** Report on a hypervisor that waits for servers to end: start and deadline, and owner, expected lifetime and answer per server. */
 
-import { formatCount, formatDuration, formatInstant, formatList } from '../../../common/format.ts';
+import { formatCount, formatDuration, formatList } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
@@ -25,8 +25,8 @@ export interface Awaited {
   readonly asked: string | undefined;
   /** An answer can still be recorded for its owner. */
   readonly isOpen: boolean;
-  /** Set if its owner has agreed to a restart. The end of the notice period is unknown until the owner is notified. */
-  readonly agreed?: { readonly noticeEnds: Date | undefined } | undefined;
+  /** Set if its owner has agreed to a restart. The earliest time for it is unknown until the owner is notified. */
+  readonly agreed?: { readonly from: string | undefined } | undefined;
   /** Why its owner has not been notified yet. */
   readonly delay?: string | undefined;
 }
@@ -70,6 +70,7 @@ export function describeWait({ run, since, until, servers, disabled }: WaitQuest
     one.told === undefined ? null : { at: one.told },
     one.asked ?? null,
     whys.length > 1 ? one.why : null,
+    one.agreed?.from === undefined ? null : { at: one.agreed.from },
   ]);
   const [they, owners] = servers.length === 1 ? ['that server', 'its owner'] : ['they', 'their owners'];
   const agree = isAsked ? `, or for ${owners} to agree to a restart` : '';
@@ -87,6 +88,7 @@ export function describeWait({ run, since, until, servers, disabled }: WaitQuest
         notified: 'notified',
         answer: 'answer',
         reason: 'reason',
+        from: 'restart from',
       },
       rows,
     ),
@@ -99,13 +101,12 @@ export function describeWait({ run, since, until, servers, disabled }: WaitQuest
   };
 }
 
-/** Undefined unless all owners have agreed. Gives a time and no state, because it is shown until the next check. */
+/** Undefined unless all owners have agreed. It is shown until the next check, so it does not say that the period is still running. */
 export function formatNoticePeriod(servers: readonly Pick<Awaited, 'agreed'>[]): string | undefined {
   if (servers.length === 0 || servers.some(({ agreed }) => agreed === undefined)) return undefined;
-  const ends = servers.flatMap(({ agreed }) => agreed?.noticeEnds?.getTime() ?? []);
-  return ends.length < servers.length
+  return servers.some(({ agreed }) => agreed?.from === undefined)
     ? 'the notice period starts when the notice is sent'
-    : `the notice period ends on ${formatInstant(new Date(Math.max(...ends)), 'UTC')}`;
+    : 'the reboot follows the notice period';
 }
 
 function formatAllAgreed(servers: readonly Awaited[]): string | undefined {

@@ -1,16 +1,19 @@
 /** The answer to `why` for a hypervisor: its present state first, then what has happened to it, with dates. */
 
+import { plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { withReport } from '../../../core/actions/explain.ts';
+import { evidenceSection } from '../../../core/actions/why-report.ts';
 import type { Note } from '../../../core/engine/job.ts';
 import type { EarlierNote, SubjectNote } from '../../../core/engine/runs/runs.ts';
 import type { ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { withoutColumn } from '../../../core/reports/sheet.ts';
 import { joinSentences, reportText } from '../../../core/reports/text.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
-import { rolesSuffix } from '../roles/host-roles.ts';
+import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { explainOutcome } from '../state/describe-outcome.ts';
 import { type HypervisorStatus, stateName } from '../state/hypervisor-status.ts';
 import { describeAge } from '../state/obstructed.ts';
 import type { SeenHypervisor } from '../tables/last-seen.ts';
@@ -84,22 +87,24 @@ function describePresent(
       label !== 'disabled' &&
       label !== 'failed' &&
       'It is disabled in Nova, so no new servers are placed on it.',
-    expectedBy !== undefined && reportText`The campaign should have rebooted it by ${{ day: expectedBy }}.`,
+    expectedBy !== undefined && reportText`The campaign is expected to reboot it by ${{ day: expectedBy }}.`,
     roles !== undefined && `Host roles: ${roles}.`,
   ].filter((text) => text !== false);
   const isExplained = obstacles.length > 0 && obstacles.every(({ code }) => code !== 'in-maintenance');
   const isOnlyNoted = isWait && obstacles.every(({ code }) => code === 'unexplained');
-  const evidence = note?.evidence?.trim().split(/; |\n/) ?? [];
+  // The obstacles say when each owner was notified, and from when each server may be restarted.
+  const sheet =
+    note?.sheet && (isOnlyNoted ? ['notified'] : ['notified', 'from']).reduce(withoutColumn, note.sheet);
   return {
-    headline: isExplained ? state : `${state} ${asSentence(withoutRoles(why, status))}`,
+    headline: isExplained ? state : `${state} ${asSentence(why)}`,
     sections: [
       ...(isOnlyNoted
         ? [{ key: 'wait', text: `It is waiting ${note.why}.` }]
         : obstacleSections(isWait ? withoutActions(status) : status, now)),
       { key: 'remarks', text: joinSentences(remarks) },
-      { key: 'servers', ...(note?.sheet && { sheet: withoutColumn(note.sheet, 'notified') }) },
+      { key: 'servers', ...(sheet && { sheet }) },
       { key: 'details', items: (note?.lines ?? []).map((text) => ({ text })) },
-      { key: 'evidence', title: 'Evidence', items: evidence.map((text) => ({ text })) },
+      evidenceSection(note?.evidence),
     ],
   };
 }
@@ -113,10 +118,11 @@ export function obstacleSections(
   { name, obstacles, unpatchedSince }: HypervisorStatus,
   now: Date,
 ): ReportSection[] {
-  const items = obstacles.map(({ code, cause, since, nextStep, actions }) => {
+  const items = obstacles.map(({ code, server, cause, since, nextStep, actions }) => {
     const isNew = now.getTime() - Date.parse(since) < DAY_MS / 2;
     const age = isNew ? '' : reportText`This has been so since ${{ day: since }}.`;
-    return { code, text: joinSentences([cause, age, nextStep]), actions };
+    const subject = obstacles.length > 1 && server && { subject: plainName(server.name) };
+    return { ...subject, code, text: joinSentences([cause, age, nextStep]), actions };
   });
   const age = describeAge({ names: [name], ...(unpatchedSince && { unpatchedSince }) }, now);
   return [
@@ -140,7 +146,6 @@ function describesPresent({ run, note }: SubjectNote, status: HypervisorStatus):
 
 /** Newest first. */
 function historyOf({
-  status,
   seen: { answer },
   reboot,
   noted,
@@ -149,26 +154,26 @@ function historyOf({
   const checked = answer?.need === 'unclear' ? 'It could not be checked.' : 'It was checked.';
   // A reboot is in the list already, and so is a check.
   const notes = [...(noted ? [{ ...noted.note, run: noted.run, at: noted.at }] : []), ...earlier].filter(
-    ({ verdict, why }) => !(reboot && why.includes(reboot.why)) && verdict !== 'not checked',
+    (note) => !(reboot && repeats(reboot, note)) && note.verdict !== 'not checked',
   );
-  const reasonOf = (why: string) => withoutRoles(why, status);
   const events = [
     answer && { at: answer.at, text: `${checked} ${asSentence(answer.why)}` },
     reboot && {
       at: reboot.at,
-      text: `${REBOOT_ENDS[reboot.verdict]} ${asSentence(reasonOf(reboot.why))}`,
+      text: `${REBOOT_ENDS[reboot.verdict]} ${asSentence(explainOutcome(reboot))}`,
       run: reboot.run,
     },
     ...notes.map(({ at, run, verdict, why }) => ({
       at,
-      text: describeVerdict({ verdict, why: reasonOf(why) }),
+      text: describeVerdict({ verdict, why }),
       run,
     })),
   ];
   return events.filter((event) => event !== undefined).toSorted((a, b) => compareText(b.at, a.at));
 }
 
-/** The result of a reboot names the host roles, which have their own line here. */
-function withoutRoles(text: string, { roles }: HypervisorStatus): string {
-  return roles === undefined ? text : text.replace(rolesSuffix(roles), '');
+/** The run of a reboot notes its end, and campaigns repeat that for as long as the record is the latest. */
+function repeats(reboot: RebootRecord, { run, at, verdict }: EarlierNote): boolean {
+  if (verdict !== (reboot.verdict === 'failed' ? 'needs you' : reboot.verdict)) return false;
+  return `${reboot.run}~`.startsWith(`${run}~`) || (run.startsWith(`${CAMPAIGN_JOB}~`) && at >= reboot.at);
 }

@@ -19,6 +19,7 @@ export const NOT_REBOOTED_WORDS: Readonly<Record<NotRebooted['state'], string>> 
   returned: 'Returned to service',
   blocked: 'Blocked',
   unknown: 'Unknown',
+  disabled: 'Disabled',
   skipped: 'Skipped',
   postponed: 'Needs reboot',
 };
@@ -93,7 +94,7 @@ export function nightFigures({ rebooted, inProgress, notRebooted, moves }: Night
       label: 'Hypervisors rebooted',
       value: String(rebooted.length),
       ...(left > 0 && { of: `of ${rebooted.length + inProgress.length + left}` }),
-      note: formatList(rebooted, 3).replace(/^none$/, ''),
+      note: rebooted.length === 0 ? '' : formatList(rebooted, 3),
     },
     {
       label: 'Live migrations',

@@ -1,6 +1,7 @@
 /** The hypervisors that a campaign did not reboot, with the reasons, for the record of its night. */
 
 import { formatCount } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { formatText, joinSentences } from '../../../core/reports/text.ts';
 import { type CampaignResult, tallyNight } from '../campaign/night-tally.ts';
 import type { Obstructed } from '../state/obstructed.ts';
@@ -9,6 +10,7 @@ import type { NotRebooted } from '../tables/nights.ts';
 const STATES: Readonly<Partial<Record<Obstructed['label'], NotRebooted['state']>>> = {
   failed: 'failed',
   blocked: 'blocked',
+  disabled: 'disabled',
   unknown: 'unknown',
 };
 
@@ -17,7 +19,7 @@ export function notRebootedIn(night: CampaignResult): NotRebooted[] {
   const { failed, returned, refused, obstructed, unreached, later } = tallyNight(night);
   const { stopped, limit, zone } = night;
   const whyUnreached =
-    stopped === undefined ? 'The campaign did not reach it' : `The campaign stopped: ${stopped}`;
+    stopped === undefined ? 'The campaign did not reach it' : joinClauses('The campaign stopped', stopped);
   const groups: NotRebooted[] = [
     ...byReason('failed', failed),
     ...byReason('returned', returned),

@@ -10,6 +10,11 @@ export function consentCommand(
 ): string {
   // The job's name would also stand for the runs of other hypervisors.
   const where = run.split('~').length > 2 ? shortRunName(run) : run;
-  const server = PLAIN_NAME.test(name) ? name : `'stop ${id}'`;
+  const server = isPlainName(name) ? name : `'stop ${id}'`;
   return `nightshift approve ${where} ${server} --answer yes`;
+}
+
+/** Whether the name of a server can stand for it in a command. */
+export function isPlainName(name: string): boolean {
+  return PLAIN_NAME.test(name);
 }

@@ -49,6 +49,8 @@ type Facts = {
     /** How many may move. */
     readonly makeRoom: number;
   };
+  /** `until` is absent while an owner has yet to be notified. */
+  readonly 'notice-period': { readonly finding: string; readonly until?: string };
   readonly 'awaiting-turn': Record<string, never>;
   readonly 'too-many-waits': { readonly waiting: number; readonly maxWaiting: number };
 } & Record<FindingCode, { readonly finding: string }>;
@@ -60,7 +62,6 @@ export type FindingCode =
   | 'host-role'
   | 'no-room'
   | 'room-later'
-  | 'notice-period'
   | 'ring'
   | 'window'
   | 'budget'

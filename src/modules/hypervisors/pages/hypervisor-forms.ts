@@ -1,6 +1,6 @@
 /** Forms that claim a hypervisor, end a claim and end a maintenance, together with those of campaigns. */
 
-import { NO_REASON } from '../../../core/actions/action.ts';
+import { NO_REASON } from '../../../common/text/no-reason.ts';
 import { actionFields } from '../../../core/console/forms/action-fields.ts';
 import { type ConsoleForms, nothingChanged, perform, subjectOf } from '../../../core/console/forms/form.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';

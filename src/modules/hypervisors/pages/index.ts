@@ -63,7 +63,7 @@ export default {
     const { control, now } = context;
     const text = describeFleet(hypervisors, await latestForecast(control), now);
     const waiting = groupObstructed(hypervisors).filter(
-      (group) => needsSomebody(group) && !needsAttention(group, now),
+      (group) => (group.label === 'blocked' || needsSomebody(group)) && !needsAttention(group, now),
     );
     const items = [
       { subject: 'Hypervisors', text },

@@ -44,6 +44,7 @@ const TONES: Readonly<Record<NotRebooted['state'], Tone>> = {
   returned: 'held',
   blocked: 'blocked',
   unknown: 'held',
+  disabled: 'held',
   skipped: 'skipped',
   postponed: 'next',
 };

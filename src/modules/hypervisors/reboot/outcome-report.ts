@@ -1,7 +1,10 @@
 /** The report of the run that has worked on one hypervisor. */
+
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { StructuredReport } from '../../../core/reports/report.ts';
 import { resumeAction } from '../../../core/reports/run-actions.ts';
+import { CHECKS_FAILED } from '../names/outcome-reason.ts';
+import { explainOutcome } from '../state/describe-outcome.ts';
 import type { RebootOutcome } from './reboot-outcome.ts';
 
 const ENDS = {
@@ -12,12 +15,14 @@ const ENDS = {
 } as const;
 
 /** Lists of runs show only the headline, so it has the reason too. */
-export function describeOutcome({ name, verdict, why, run, cancelled }: RebootOutcome): StructuredReport {
+export function describeOutcome(outcome: RebootOutcome): StructuredReport {
+  const { name, verdict, reason, run, cancelled } = outcome;
+  const why = asSentence(explainOutcome(outcome));
   if (verdict !== 'failed')
-    return { headline: `${name} ${ENDS[verdict]}. ${asSentence(why)}`, code: verdict, sections: [] };
+    return { headline: `${name} ${ENDS[verdict]}. ${why}`, code: verdict, sections: [] };
   const resume = { text: '', actions: [resumeAction(run, 'Resume it after the fix')] };
   return {
-    headline: `${asSentence(why)} ${why.startsWith(name) ? 'It' : name} is still disabled.`,
+    headline: `${why} ${reason?.code === CHECKS_FAILED ? 'It' : name} is still disabled.`,
     code: verdict,
     sections: [{ key: 'next', items: cancelled ? [] : [resume] }],
   };

@@ -73,9 +73,5 @@ export function withRoles({
   readonly why: string;
   readonly roles?: readonly DetectedRole[] | undefined;
 }): string {
-  return roles.length === 0 ? why : why + rolesSuffix(formatRoles(roles));
-}
-
-export function rolesSuffix(roles: string): string {
-  return `; host roles: ${roles}`;
+  return roles.length === 0 ? why : `${why}; host roles: ${formatRoles(roles)}`;
 }

@@ -1,6 +1,7 @@
 /** Puts the reasons against a reboot into words. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
+import { beginSentence } from '../../../common/text/sentence.ts';
 import { describeOpenBreaker, resetCommand } from '../../../core/breakers/breakers.ts';
 import { formatText, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { formatExcess } from '../../openstack/fleet/above-capacity.ts';
@@ -32,9 +33,9 @@ export function describeReason({ code, facts }: Reason): ReportText {
     case 'breaker-open':
       return describeOpenBreaker(facts.name, facts);
     case 'futile-reboot':
-      return reportText`the hypervisor was rebooted on ${{ day: facts.at }} but still reports that it needs a reboot: ${facts.why}`;
+      return reportText`the hypervisor was rebooted on ${{ day: facts.at }} but still reports that it needs a reboot. ${beginSentence(facts.why)}`;
     case 'drain-failed':
-      return reportText`its drain failed on ${{ day: facts.at }}, so it goes last: ${facts.why.replace(/\.$/, '')}`;
+      return reportText`its drain failed on ${{ day: facts.at }}, so it goes last. ${beginSentence(facts.why)}`;
     case 'reboot-failed':
       return facts.why;
     case 'in-maintenance':
@@ -65,12 +66,15 @@ export function describeReason({ code, facts }: Reason): ReportText {
       return 'no server blocks it any more, and it is waiting for its turn';
     case 'too-many-waits':
       return `${describeOtherWaits(facts.waiting)} (maxWaiting=${facts.maxWaiting})`;
+    case 'notice-period':
+      return facts.until === undefined
+        ? facts.finding
+        : reportText`${facts.finding}. The notice period ends on ${{ at: facts.until }}`;
     case 'not-armed':
     case 'need-unclear':
     case 'host-role':
     case 'no-room':
     case 'room-later':
-    case 'notice-period':
     case 'ring':
     case 'window':
     case 'budget':

@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import { type RecordOf, Strings, Timestamp } from '../../../common/record-type.ts';
-import { asSentence } from '../../../common/text/sentence.ts';
+import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { describeCordon, rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
 import type { Reason } from '../names/reason.ts';
@@ -14,6 +14,7 @@ import type { SeenHypervisor } from '../tables/last-seen.ts';
 import type { Maintenance } from '../tables/maintenances.ts';
 import type { RebootRecord } from '../tables/reboots.ts';
 import type { UpdateStatus } from '../tables/updates.ts';
+import { explainOutcome } from './describe-outcome.ts';
 import { withWhy } from './describe-reason.ts';
 import { describeUpdates } from './fixes/describe-updates.ts';
 import {
@@ -80,7 +81,7 @@ export const HypervisorStatusSchema = z
       .int()
       .optional()
       .describe(
-        'The number of servers on the hypervisor when a job last read it (`seenAt`). Absent if the hypervisor has been drained since then',
+        'The number of servers on the hypervisor when a job last counted them. Absent if servers have been moved from or to it since then',
       ),
     kernel: z
       .string()
@@ -105,10 +106,9 @@ export function hypervisorStatus(
   facts: StoredFacts,
   firstSeen = facts.seen.at,
 ): HypervisorStatus {
-  const { seen, reboot } = facts;
+  const { seen } = facts;
   const state = stateOf(facts);
-  const isCountCurrent =
-    !facts.maintenance && !seen.drainedSince && (reboot === undefined || reboot.at < seen.at);
+  const servers = countServers(facts);
   const reasons = reasonsOf(state, facts);
   const unpatchedSince = laterReboot(facts)?.verdict === 'done' ? undefined : seen.unpatched?.since;
   return {
@@ -120,17 +120,27 @@ export function hypervisorStatus(
     ...(seen.zone !== undefined && { zone: seen.zone }),
     aggregates: seen.aggregates,
     ...(seen.roles !== undefined && { roles: formatRoles(seen.roles) }),
-    ...(isCountCurrent && { servers: seen.servers }),
+    ...(servers !== undefined && { servers }),
     ...bootOf(facts),
     seenAt: seen.at,
   };
+}
+
+/** The newest count, unless servers have been moved since. */
+function countServers({ seen, load, lastMove = '', reboot, maintenance }: StoredFacts): number | undefined {
+  const isRecounted = load !== undefined && load.at > seen.at;
+  const { at, servers } = isRecounted ? load : seen;
+  const isDrained = !isRecounted && (seen.drainedSince || (reboot !== undefined && reboot.at >= at));
+  return maintenance || isDrained || lastMove > at ? undefined : servers;
 }
 
 /** Only a hypervisor that is not known to be up to date has obstacles, or one that a reboot has left disabled. */
 function reasonsOf({ state }: State, facts: StoredFacts): Reason[] {
   const { seen, reboot, holder, wait, maintenance } = facts;
   if (state === 'failed' && maintenance === undefined && reboot !== undefined)
-    return [{ code: 'reboot-failed', facts: { at: reboot.at, why: reboot.why, run: reboot.run } }];
+    return [
+      { code: 'reboot-failed', facts: { at: reboot.at, why: explainOutcome(reboot), run: reboot.run } },
+    ];
   const isUnpatched =
     seen.answer !== undefined && seen.answer.need !== 'no' && laterReboot(facts) === undefined;
   const isBeingRebooted = holder !== undefined && wait === undefined && maintenance === undefined;
@@ -202,12 +212,12 @@ function stateOf(facts: StoredFacts): State {
   if (facts.maintenance !== undefined) return stateIn(facts.maintenance);
   const later = laterReboot(facts);
   if (reboot?.verdict === 'failed' && (later !== undefined || runOf(disabled ?? '') === reboot.run))
-    return { state: 'failed', why: reboot.why, run: reboot.run };
+    return { state: 'failed', why: explainOutcome(reboot), run: reboot.run };
   if (claim !== undefined) return { state: 'claimed', why: `${claim.by}: ${claim.reason}` };
   if (disabled !== undefined) return { state: 'disabled', why: describeCordon(disabled) };
   if (!up && (later === undefined || later.at < facts.seen.at))
     return { state: 'down', why: 'its compute service does not report to Nova' };
-  if (later !== undefined) return { state: 'up-to-date', why: later.why, run: later.run };
+  if (later !== undefined) return { state: 'up-to-date', why: explainOutcome(later), run: later.run };
   if (answer === undefined) return { state: 'unknown', why: 'no job has checked it yet' };
   if (answer.need === 'unclear') return { state: answer.unfit ? 'needs-reboot' : 'unknown', why: answer.why };
   return { state: answer.need === 'yes' ? 'needs-reboot' : 'up-to-date', why: answer.why };
@@ -217,7 +227,7 @@ function stateIn({ by, reason, problem, run }: Maintenance): State {
   const why = `in maintenance (${by}: ${reason})`;
   return problem === null
     ? { state: 'disabled', why, run }
-    : { state: 'failed', why: `${why}: ${problem}`, run };
+    : { state: 'failed', why: joinClauses(why, problem), run };
 }
 
 function bootOf(facts: StoredFacts): Pick<HypervisorStatus, 'kernel' | 'bootedAt'> {

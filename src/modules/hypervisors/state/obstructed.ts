@@ -5,6 +5,7 @@ import { byName } from '../../../common/names.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { joinSentences, type ReportText } from '../../../core/reports/text.ts';
+import { verdictName } from '../../../core/reports/verdicts.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 import type { HypervisorObstacle } from './obstacles.ts';
 
@@ -81,13 +82,16 @@ export function namesIn(groups: readonly Obstructed[]): string[] {
   return groups.flatMap(({ names }) => names);
 }
 
-/** For each state, how many hypervisors are in it, and what is said about one and about several. */
-export function countObstructed(groups: readonly Obstructed[]): (readonly [number, string, string])[] {
-  return LABELS.map((label) => [
-    namesIn(withLabel(groups, label)).length,
-    SECTIONS[label].is,
-    SECTIONS[label].are,
-  ]);
+/** For each state, how many hypervisors are in it, and what is said about one and about several. `brief` has no verbs. */
+export function countObstructed(
+  groups: readonly Obstructed[],
+  style?: 'brief',
+): (readonly [number, string, string])[] {
+  return LABELS.map((label) => {
+    const count = namesIn(withLabel(groups, label)).length;
+    const { state, is, are } = SECTIONS[label];
+    return style === 'brief' ? [count, verdictName(state), verdictName(state)] : [count, is, are];
+  });
 }
 
 /** `hv07 and hv09 are blocked`. */

@@ -2,6 +2,7 @@
 
 import { formatCount, formatDuration, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Breaker, Breakers } from '../../../core/breakers/breakers.ts';
 import type { RebootRecord, RebootRecords } from '../tables/reboots.ts';
@@ -41,7 +42,7 @@ export function openBreakers(
   for (const [name, { kernel, why, at }] of rule.perKernel ? failed : []) {
     const breaker = kernelBreaker(kernel);
     if (open.has(breaker) || !countsFor(breaker, at)) continue;
-    open.set(breaker, { state: 'open', since: at, why: `${name} failed with this kernel: ${why}` });
+    open.set(breaker, { state: 'open', since: at, why: joinClauses(`${name} failed with this kernel`, why) });
   }
   return Object.fromEntries(open);
 }

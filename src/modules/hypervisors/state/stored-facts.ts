@@ -22,11 +22,16 @@ import {
 } from '../tables/plan-obstacles.ts';
 import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
 import { isReserved, RESERVED } from '../tables/reservations.ts';
+import { type HypervisorLoad, LAST_MOVES, LOADS } from '../tables/servers.ts';
 import { type KnownWait, WAITS } from '../tables/waits.ts';
 
 export interface StoredFacts {
   readonly seen: SeenHypervisor;
   readonly reboot?: RebootRecord | undefined;
+  /** It is read again at the end of a night, so it can be newer than `seen`. */
+  readonly load?: Pick<HypervisorLoad, 'at' | 'servers'> | undefined;
+  /** When a server was last moved from or to it. */
+  readonly lastMove?: string | undefined;
   readonly claim?: Claim | undefined;
   readonly maintenance?: Maintenance | undefined;
   /** The run that is working on it, or waiting for its servers. */
@@ -75,6 +80,7 @@ export async function readStoredFacts(source: FactSource, now: Date): Promise<Ma
       source.rows(BREAKERS),
       source.maintenances(),
     ]);
+  const [loads, lastMoves] = await Promise.all([source.rows(LOADS), source.rows(LAST_MOVES)]);
   // Sorting by code units first spares callers most of the slow comparisons of the natural order.
   const hypervisors = [...seen].toSorted((a, b) => (a[0] < b[0] ? -1 : 1));
   const holders = await source.holders(hypervisors);
@@ -90,6 +96,8 @@ export async function readStoredFacts(source: FactSource, now: Date): Promise<Ma
       const facts: StoredFacts = {
         seen: one,
         reboot: reboots.get(name),
+        load: loads.get(name),
+        lastMove: lastMoves.get(name),
         claim: claimRows.size === 0 ? undefined : currentClaim(claims, name, now),
         maintenance: maintenances.find(({ hypervisor }) => hypervisor === name),
         holder,

@@ -41,7 +41,7 @@ export type RebootEntry = {
 export type NotRebooted = {
   readonly names: readonly string[];
   /** postponed: there was no time or place for them in this night. */
-  readonly state: 'failed' | 'returned' | 'blocked' | 'skipped' | 'postponed' | 'unknown';
+  readonly state: 'failed' | 'returned' | 'blocked' | 'disabled' | 'skipped' | 'postponed' | 'unknown';
   readonly why: string;
 };
 

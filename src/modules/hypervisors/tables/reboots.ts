@@ -1,6 +1,7 @@
 /** Record of the latest reboot of each hypervisor, read by later campaigns. */
 
 import { defineTable } from '../../../core/engine/table-name.ts';
+import { type OutcomeReason } from '../names/outcome-reason.ts';
 import type { RebootNeed } from './reboot-need.ts';
 
 /** Records, by hypervisor. */
@@ -15,6 +16,8 @@ export type RebootRecord = {
    */
   readonly verdict: 'done' | 'given back' | 'failed';
   readonly why: string;
+  /** The facts behind `why`. Absent if it was given back, and in records of earlier releases. */
+  readonly reason?: OutcomeReason;
   /** The kernel that was expected to boot. */
   readonly kernel: string;
   readonly run: string;

@@ -11,6 +11,9 @@ export const SERVER_LISTS = defineTable<readonly StoredServer[]>('hypervisor-ser
 /** The table: id of a server → its latest `ServerMove`s, oldest first. The row is deleted with the server. */
 export const SERVER_MOVES = defineTable<readonly ServerMove[]>('server-moves');
 
+/** The table: hypervisor → when Nightshift last moved a server from or to it. Counts that are older are out of date. */
+export const LAST_MOVES = defineTable<string>('hypervisor-last-moves');
+
 const KEPT_MOVES = 10;
 
 export type HypervisorLoad = {

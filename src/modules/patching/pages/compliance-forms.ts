@@ -1,6 +1,6 @@
 /** Forms about patch notices: exemptions, replies of owners, undeliverable addresses, and erasing a person. */
 
-import { NO_REASON } from '../../../core/actions/action.ts';
+import { NO_REASON } from '../../../common/text/no-reason.ts';
 import { actionFields } from '../../../core/console/forms/action-fields.ts';
 import {
   type ConsoleForms,

@@ -117,7 +117,7 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
       },
     },
     'hv1',
-    /its servers would not fit even if every other hypervisor were up and enabled: no other hypervisor has /,
+    /its servers would not fit even if every other hypervisor were up and enabled\. No other hypervisor has /,
   ],
   [
     'untouchable',

@@ -82,6 +82,20 @@ it('does not speak of the longest drain if only one hypervisor was rebooted', ()
 });
 
 describe('describePlan', () => {
+  it('counts a hypervisor that failed with its new kernel, although it needs no reboot', () => {
+    const record = { at: '2026-11-23T23:00:00Z', why: '', kernel: 'new', run: 'r', errors: 0, took: [] };
+    const seen = { at: '2026-11-23T22:00:00Z', up: true, aggregates: [], servers: 0 };
+    const obstructed = groupObstructed([
+      hypervisorStatus('hv09', { seen, reboot: { ...record, verdict: 'failed' } }),
+    ]);
+
+    const { headline } = describePlan({ order: [], waits: [], held: [], later: [], obstructed }, DRY_RUN);
+
+    expect(headline).toBe(
+      'No hypervisor needs a reboot. 1 hypervisor failed earlier and still needs attention.',
+    );
+  });
+
   it('shows which hypervisors are rebooted tonight, which are blocked and why, and which are postponed', () => {
     expect(withLines(describePlan(plan, DRY_RUN), 'UTC')).toMatchObject({
       headline:
@@ -100,7 +114,7 @@ describe('describePlan', () => {
         '  hv11  Disabled by somebody else: "disk swap, ask Kim".',
         '',
         'Postponed',
-        '  hv04 and hv05 have to wait for a later run: the limit is 2 hypervisors per run.',
+        '  hv04 and hv05 have to wait for a later run. The limit is 2 hypervisors per run.',
       ],
     });
   });
@@ -172,7 +186,7 @@ describe('nightMail', () => {
         '  hv11  Disabled by somebody else: "disk swap, ask Kim".',
         '',
         'Postponed',
-        '  hv04 and hv05 have to wait for a later run: the limit is 2 hypervisors per run.',
+        '  hv04 and hv05 have to wait for a later run. The limit is 2 hypervisors per run.',
         '',
       ].join('\n'),
     });
@@ -197,7 +211,7 @@ describe('nightMail', () => {
       '        After fixing it, run:   nightshift resume hv03',
       '        Or enable it yourself:  openstack compute service set --enable "$(openstack hypervisor show hv03 -f value -c service_host)" nova-compute',
     ]);
-    expect(mail?.text).toContain('hv07 has to wait for a later run: the campaign stopped after hv03');
+    expect(mail?.text).toContain('hv07 has to wait for a later run. The campaign stopped after hv03');
   });
 
   it('reports that a night was cancelled, and what to do about a run that cannot be resumed', () => {
@@ -216,7 +230,7 @@ describe('nightMail', () => {
       'Then try again:        nightshift run reboot-hypervisors --hosts hv03 --go\n',
     );
     expect(mail?.text).not.toContain('nightshift resume');
-    expect(mail?.text).toContain('hv07 has to wait for a later run: cancelled by kim: wrong night');
+    expect(mail?.text).toContain('hv07 has to wait for a later run. Cancelled by kim: wrong night');
   });
 
   it('counts the migrations, and links to the timeline and to the page that resumes a failed hypervisor', () => {

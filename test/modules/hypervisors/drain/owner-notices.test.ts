@@ -24,7 +24,13 @@ function early(at: string, notices: Readonly<Record<string, MaintenanceNotice>> 
 
 it('does not act on a server before the notice period has passed', () => {
   expect(early('2026-11-26T22:59:59Z')).toEqual({
-    why: 'it is too early to shut down or cold-migrate db (a@alpha.example was notified Tue 24 Nov 2026 23:00 UTC, so not before Thu 26 Nov 2026 23:00 UTC)',
+    reason: {
+      code: 'notice-period',
+      facts: {
+        finding: 'it is too early to shut down or cold-migrate db (a@alpha.example was notified)',
+        until: '2026-11-26T23:00:00.000Z',
+      },
+    },
     tell: [],
   });
   expect(early('2026-11-26T23:00:00Z')).toBeUndefined();

@@ -1,5 +1,7 @@
 /** The report on a hypervisor that is waiting for its servers to be deleted or stopped. */
+
 import { expect, it } from 'vitest';
+import { readColumn } from '../../../../src/core/reports/sheet.ts';
 import { type Awaited, describeWait } from '../../../../src/modules/hypervisors/drain/wait-report.ts';
 
 const GPU_A: Awaited = {
@@ -36,11 +38,11 @@ it("lists the owner, the kind and the owner's answer for each server that blocks
     since: '2026-11-24T22:58:00.000Z',
     until: '2026-12-08T22:58:00.000Z',
     sheet: {
-      columns: ['server', 'project', 'owner', 'notified', 'answer', 'reason'],
-      keys: ['server', 'project', 'owner', 'notified', 'answer', 'reason'],
+      columns: ['server', 'project', 'owner', 'notified', 'answer', 'reason', 'restart from'],
+      keys: ['server', 'project', 'owner', 'notified', 'answer', 'reason', 'from'],
       rows: [
-        ['gpu-a', 'alpha', 'alice@alpha.example', { at: GPU_A.told }, 'no answer yet', null],
-        ['gpu-b', 'p2', null, null, 'its owner agrees', null],
+        ['gpu-a', 'alpha', 'alice@alpha.example', { at: GPU_A.told }, 'no answer yet', null, null],
+        ['gpu-b', 'p2', null, null, 'its owner agrees', null, null],
       ],
     },
     lines: [
@@ -59,8 +61,7 @@ it('the report on a waiting hypervisor has no column for answers if owners are n
   expect(why).toBe(
     'for 2 servers to be deleted or shut down, because they cannot be live-migrated (PCI device of class gpu and virtual GPU)',
   );
-  expect(sheet.columns.at(-1)).toBe('reason');
-  expect(sheet.rows.map((row) => row.at(-1))).toEqual(['PCI device of class gpu', 'virtual GPU']);
+  expect(readColumn(sheet, 'reason')).toEqual(['PCI device of class gpu', 'virtual GPU']);
   expect(lines).toHaveLength(2);
 });
 
@@ -75,7 +76,7 @@ it.each([
 });
 
 it('says why an owner who has already agreed has not been notified yet', () => {
-  const servers = [{ ...GPU_B, agreed: { noticeEnds: undefined }, delay: 'bob already received a mail' }];
+  const servers = [{ ...GPU_B, agreed: { from: undefined }, delay: 'bob already received a mail' }];
 
   const { why, lines } = describeWait({ ...QUESTION, servers });
 
@@ -85,4 +86,13 @@ it('says why an owner who has already agreed has not been notified yet', () => {
   expect(lines).toContain(
     'The owner of gpu-b has not been notified yet, because bob already received a mail.',
   );
+});
+
+it('keeps the earliest time of a restart as an instant, and out of the stored sentences', () => {
+  const from = '2026-11-26T23:00:00.000Z';
+
+  const { why, lines, sheet } = describeWait({ ...QUESTION, servers: [{ ...GPU_B, agreed: { from } }] });
+
+  expect(readColumn(sheet, 'from')).toEqual([{ at: from }]);
+  expect([why, ...lines].join(' ')).not.toMatch(/\d\d:\d\d/);
 });

@@ -136,6 +136,11 @@ it('lists the additional roles of a rebooted hypervisor only once', () => {
     verdict: 'done',
     at: at('22:30'),
     why: result,
+    reason: {
+      code: 'rebooted',
+      facts: { kernel: '2', bootMs: 41_000, checks: 12, wasReset: false, updated: [] },
+      remarks: [],
+    },
     kernel: '2',
     run: 'r1',
     errors: 0,
@@ -145,4 +150,25 @@ it('lists the additional roles of a rebooted hypervisor only once', () => {
   const { lines } = why({ seen: { ...seen, roles }, reboot });
 
   expect(lines.filter((line) => line.includes('Ceph'))).toEqual(['Host roles: Ceph OSDs.']);
+});
+
+it.each([
+  ['its own run', 'reboot-hypervisors~1~hv02', 'done', 0],
+  ['its campaign', 'reboot-hypervisors~1', 'done', 0],
+  ['its own run, before it was resumed', 'reboot-hypervisors~1~hv02', 'needs you', 1],
+  ['a later maintenance', 'drain-hypervisor~2', 'done', 1],
+])('lists a reboot once in the history, next to a note of %s', (_, run, verdict, count) => {
+  const reboot = {
+    verdict: 'done',
+    at: at('22:30'),
+    why: 'the record',
+    kernel: '2',
+    run: 'reboot-hypervisors~1~hv02',
+    errors: 0,
+    took: [],
+  } as const;
+
+  const { history = [] } = why({ seen, reboot }, noteBy(run, '22:40', { verdict, why: 'the note' })).known;
+
+  expect(history.filter((event) => event.at === at('22:40'))).toHaveLength(count);
 });

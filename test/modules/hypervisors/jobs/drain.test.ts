@@ -351,7 +351,7 @@ describe('a guest that prefers to be stopped', () => {
     const worked = await reboot(ALLOWED);
 
     expect(worked.outcome).toBe('failed');
-    expect(said(worked)).toMatch(/^needs you: it rebooted into kernel .*; a is in ERROR$/);
+    expect(said(worked)).toMatch(/^needs you: it rebooted into kernel .*\. a is in ERROR$/i);
     expect(cloud.calls).not.toContain('uncordon hv1');
     expect([...world.handback.keys()].toSorted()).toEqual(['hypervisor hv1', 'server a a']);
   });
@@ -374,7 +374,7 @@ describe('a guest that prefers to be stopped', () => {
     await process.engine.control.resume(id, { by: 'kim', why: 'repaired' });
     const repaired = await work(process, id);
 
-    expect(said(failed)).toMatch(/^needs you: 1 server is stopped because of the drain: a; /);
+    expect(said(failed)).toMatch(/^needs you: 1 server is stopped because of the drain: a\. /);
     expect(said(repaired)).toMatch(/^done: /);
     expect(cloud.calls).toEqual(['cordon hv1', 'stop a', 'reboot hv1', 'start a', 'uncordon hv1']);
   });

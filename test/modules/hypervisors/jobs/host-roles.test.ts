@@ -179,7 +179,7 @@ describe('hypervisors with Ceph OSDs', () => {
     const { id, control, finish } = await createReboot();
 
     expect(said(await finish())).toMatch(
-      /^needs you: rebooted and verified; Ceph has not recovered .*: osd.0 is down$/,
+      /^needs you: it was rebooted and passed its checks\. Ceph has not recovered .*: osd.0 is down$/,
     );
     expect([...ceph.noout, ...site.handback.keys()]).toEqual(['hypervisor hv1']);
 

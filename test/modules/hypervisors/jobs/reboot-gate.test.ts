@@ -1,5 +1,7 @@
 /** The health check that a campaign runs before each hypervisor. */
+
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { beginSentence } from '../../../../src/common/text/sentence.ts';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
@@ -105,13 +107,13 @@ describe('the health check before each hypervisor', () => {
     expect(worked.run.report?.headline).toBe(
       '2 hypervisors needed a reboot. 1 was rebooted and 1 was postponed.',
     );
-    expect(worked.run.report?.lines).toContain(`  hv2 has to wait for a later run: ${why}.`);
+    expect(worked.run.report?.lines).toContain(`  hv2 has to wait for a later run. ${beginSentence(why)}.`);
     expect(note(worked, 'gate before hv2')).toBe(`red: ${why}`);
     const mails = testBed.sent.slice(before);
     expect(mails.map(({ subject }) => subject)).toEqual([
       expect.stringMatching(/] Campaign stopped by a health check, 1 hypervisor rebooted \(/),
     ]);
-    expect(mails[0]?.text).toContain(why);
+    expect(mails[0]?.text).toContain(beginSentence(why));
   });
 
   it('emails operators even if the first health check fails and nothing was started', async () => {
@@ -125,7 +127,7 @@ describe('the health check before each hypervisor', () => {
 
     expect(cloud.calls).toEqual([]);
     expect(run.report?.lines).toContain(
-      '  hv1 and hv2 have to wait for a later run: the health check "ok-to-stop" failed: is well (exit 1).',
+      '  hv1 and hv2 have to wait for a later run. The health check "ok-to-stop" failed: is well (exit 1).',
     );
     expect(testBed.sent.slice(before).map(({ subject }) => subject)).toEqual([
       expect.stringMatching(/] Campaign stopped by a health check \(/),

@@ -232,7 +232,7 @@ describe('alert silences and holdOff commands', () => {
     const resumed = await work(process, id);
 
     const why =
-      'rebooted and verified; the holdOff command "noout" could not be undone: `flag unset noout-hv1` on ceph1 failed with exit code 1: mon is down';
+      'it was rebooted and passed its checks. The holdOff command "noout" could not be undone: `flag unset noout-hv1` on ceph1 failed with exit code 1: mon is down';
     expect(failed.outcome).toBe('failed');
     expect(said(failed)).toBe(`needs you: ${why}`);
     expect(heldThen).toEqual(['noout-hv1', 'hypervisor hv1', 'noout for hv1']);
@@ -254,7 +254,7 @@ describe('alert silences and holdOff commands', () => {
     const resumed = await work(process, id);
 
     expect(said(failed)).toMatch(
-      /^needs you: rebooted and verified; the holdOff command "noout" could not be undone/,
+      /^needs you: it was rebooted and passed its checks\. The holdOff command "noout" could not be undone/,
     );
     expect(cloud.calls.filter((call) => call.endsWith(' b'))).toEqual(['stop b', 'start b']);
     expect(runsThen).toBe('ACTIVE on hv1');

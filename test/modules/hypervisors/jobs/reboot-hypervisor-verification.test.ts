@@ -1,5 +1,7 @@
 /** Checks of a hypervisor before its drain, before its reboot, and before it is enabled again. */
+
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { beginSentence } from '../../../../src/common/text/sentence.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
@@ -193,7 +195,7 @@ describe('the checks after a reboot', () => {
   it('enables a rebooted hypervisor that has no network agents', async () => {
     hv1().agents = [];
 
-    expect(outcomeOf(await reboot())).toMatch(/, and all 11 checks passed$/);
+    expect(outcomeOf(await reboot())).toMatch(/, and passed all 11 checks within /);
   });
 
   it('reports the result of each post-reboot check', async () => {
@@ -205,7 +207,7 @@ describe('the checks after a reboot', () => {
     );
     expect(note?.evidence).toContain('; PCI devices: 1 as before; failed units: none; clock: synchronised; ');
     expect(note?.evidence).toContain('; check ceph: exit 0');
-    expect(outcomeOf({ outcome: 'succeeded', run })).toMatch(/, and all 13 checks passed$/);
+    expect(outcomeOf({ outcome: 'succeeded', run })).toMatch(/, and passed all 13 checks within /);
   });
 
   it('keeps a rebooted hypervisor disabled if a custom check fails', async () => {
@@ -238,7 +240,7 @@ describe('an update', () => {
 
     const worked = await reboot({ ...options, kernels: ['6.1.0-30'] });
 
-    expect(outcomeOf(worked)).toMatch(/^done: it rebooted into kernel 6\.1\.0-30 in /);
+    expect(outcomeOf(worked)).toMatch(/^done: it rebooted into kernel 6\.1\.0-30, /);
     expect(cloud.calls).toEqual(['cordon hv1', 'migrate a', 'update hv1', 'reboot hv1', 'uncordon hv1']);
     expect(hv1().kernel).toBe('6.1.0-30');
   });
@@ -283,7 +285,7 @@ describe('an update', () => {
 
     const worked = await reboot({ ...options, kernels: '6.1.0-*' });
 
-    expect(outcomeOf(worked)).toBe(`given back: updated but not rebooted: ${why}`);
+    expect(outcomeOf(worked)).toBe(`given back: it was updated but not rebooted. ${beginSentence(why)}`);
     expect(hv1()).toMatchObject({ reboots: 0, disabled: undefined });
   });
 
@@ -346,8 +348,8 @@ describe('a canary server', () => {
       const worked = await reboot({ canary: { ...canary, timeoutSeconds } });
 
       expect(worked.outcome).toBe('failed');
-      expect(outcomeOf(worked)).toMatch(/^needs you: it rebooted into kernel .*; the canary server /);
-      expect(outcomeOf(worked)).toContain(`; the canary server ${called} failed: ${why}`);
+      expect(outcomeOf(worked)).toMatch(/^needs you: it rebooted into kernel .*\. The canary server /);
+      expect(outcomeOf(worked)).toContain(`. The canary server ${called} failed. ${beginSentence(why)}`);
       expect(cloud.calls.slice(-4)).toEqual([
         'uncordon hv1',
         `create ${called} on hv1`,
@@ -365,7 +367,7 @@ describe('a canary server', () => {
 
     const worked = await reboot({ canary: { ...canary, timeoutSeconds: 0.05 } });
 
-    expect(outcomeOf(worked)).toContain(`; ${called} still exists 50 ms after it was deleted`);
+    expect(outcomeOf(worked)).toContain(`. ${called} still exists 50 ms after it was deleted`);
     expect(hv1().disabled).toBe(`nightshift ${ID}: reboot for a new kernel`);
     expect(cloud.calls.at(-1)).toBe('cordon hv1');
   });
@@ -433,7 +435,7 @@ describe('the observation period after a reboot (soakMinutes)', () => {
     const worked = await workToEnd(process);
 
     expect(outcomeOf(worked)).toMatch(
-      /^done: .*; the observation period \(soakMinutes\) was cut short: cancelled by kim/,
+      /^done: .*\. The observation period \(soakMinutes\) was cut short\. Cancelled by kim/,
     );
     expect(hv1().disabled).toBeUndefined();
   });
@@ -446,7 +448,7 @@ describe('the observation period after a reboot (soakMinutes)', () => {
 
     const worked = await workToEnd(process);
 
-    expect(outcomeOf(worked)).toMatch(/^done: .*; disabled by somebody else: "disk swap, ask Kim"$/);
+    expect(outcomeOf(worked)).toMatch(/^done: .*\. Disabled by somebody else: "disk swap, ask Kim"$/);
     expect(hv1().disabled).toBe('disk swap, ask Kim');
   });
 
@@ -475,7 +477,9 @@ describe('the observation period after a reboot (soakMinutes)', () => {
       const worked = await workToEnd(process);
 
       expect(outcomeOf(worked)).toMatch(/^needs you: it rebooted into kernel /);
-      expect(outcomeOf(worked)).toContain(`; the hypervisor became unhealthy after its reboot: ${why}`);
+      expect(outcomeOf(worked)).toContain(
+        `. The hypervisor became unhealthy after its reboot. ${beginSentence(why)}`,
+      );
       expect(hv1().disabled).toBe(`nightshift ${ID}: reboot for a new kernel`);
       expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
     },

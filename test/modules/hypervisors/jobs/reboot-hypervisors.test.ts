@@ -383,7 +383,7 @@ describe('reboot-hypervisors', () => {
 
     expect(cloud.calls).toEqual(['cordon hv2', 'migrate c to hv3', 'migrate c', 'uncordon hv2']);
     expect(worked.run.report?.lines).toContain(
-      '  hv1 has to wait for a later run: 1 drain failed in a row, and the option maxGivenBack allows 0.',
+      '  hv1 has to wait for a later run. 1 drain failed in a row, and the option maxGivenBack allows 0.',
     );
   });
 
@@ -395,7 +395,7 @@ describe('reboot-hypervisors', () => {
 
     expect(worked.outcome).toBe('failed');
     expect(whyOf(worked, 'hv1')).toBe(
-      'needs you: a did not leave hv1: its migration 1 to hv3 ended as failed; look for the cause in the logs of nova-compute and libvirt on hv1 and hv3; the drain left 1 server broken: a is in ERROR',
+      'needs you: a did not leave hv1: its migration 1 to hv3 ended as failed; look for the cause in the logs of nova-compute and libvirt on hv1 and hv3. The drain left 1 server broken: a is in ERROR',
     );
     expect(hostOf('hv1').disabled).toContain('nightshift');
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
@@ -671,7 +671,7 @@ describe('reboot-hypervisors', () => {
     const worked = await work(process, id);
 
     expect(cloud.calls.slice(-3)).toEqual(['migrate b', 'abort b', 'uncordon hv1']);
-    expect(whyOf(worked, 'hv1')).toMatch(/^given back: the drain was stopped: outside the window/);
+    expect(whyOf(worked, 'hv1')).toMatch(/^given back: the drain was stopped\. Outside the window/);
   });
 
   it('does nothing when the campaign runs a second time', async () => {

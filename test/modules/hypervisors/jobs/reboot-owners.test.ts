@@ -101,7 +101,7 @@ describe('servers that cannot be moved', () => {
       expect.stringContaining('bob@beta.example: May we restart 1 of your servers?'),
     ]);
     expect(noteOf(waiting, 'server gpu-a')).toMatch(
-      /^told: alice@alpha.example was notified .*asked to agree/,
+      /^told: Nightshift wrote to alice@alpha.example, and asked for consent/,
     );
     expect(cloud.calls).toEqual(['cordon hv1']);
 
@@ -138,7 +138,7 @@ describe('servers that cannot be moved', () => {
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
     const why = noteOf({ notes }, 'hypervisor hv1');
     expect(why).toMatch(
-      /^given back: the wait ended on .*, with 2 servers still running and no consent to a restart: /,
+      /^given back: the wait ended with 2 servers still running and no consent to a restart: /,
     );
     expect(why).toContain('(it has an owner who does not want it touched (nightshift:drain = never))');
     expect(why).toContain('(bob@beta.example was notified');
@@ -151,7 +151,7 @@ describe('servers that cannot be moved', () => {
 
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
     expect(noteOf({ notes }, 'hypervisor hv1')).toContain('the notice period is not over');
-    expect(noteOf({ notes }, 'server gpu-a')).toMatch(/, and had already agreed to a restart$/);
+    expect(noteOf({ notes }, 'server gpu-a')).toMatch(/, who had already agreed to a restart$/);
   });
 
   it('asks an operator to decide if the owner of an unmovable server is unknown', async () => {
@@ -260,9 +260,9 @@ describe('the report on a waiting hypervisor', () => {
     expect(Date.parse(note.until ?? '') - Date.parse(note.since ?? '')).toBe(14 * 86_400_000);
     const told = { at: expect.stringMatching(/^\d{4}-.*Z$/) };
     expect(note.sheet?.rows).toEqual([
-      ['gpu-a', 'alpha', 'alice@alpha.example', told, 'no answer yet', null],
-      ['gpu-b', 'alpha', 'alice@alpha.example', told, 'no answer yet', null],
-      ['gpu-c', 'Project Beta', 'bob@beta.example', told, NOTED, null],
+      ['gpu-a', 'alpha', 'alice@alpha.example', told, 'no answer yet', null, null],
+      ['gpu-b', 'alpha', 'alice@alpha.example', told, 'no answer yet', null, null],
+      ['gpu-c', 'Project Beta', 'bob@beta.example', told, NOTED, null, told],
     ]);
     expect(note.lines).toEqual([
       expect.stringContaining('disabled in Nova'),
@@ -401,7 +401,9 @@ describe('servers that prefer a stop or a cold migration', () => {
     ]);
 
     const second = await campaign({ allow, owners: { noticeHours: 48 } }, NEXT);
-    expect(noteOf(second, 'hypervisor hv1')).toMatch(/alice@alpha.example was notified .*, so not before /);
+    expect(noteOf(second, 'hypervisor hv1')).toMatch(
+      /alice@alpha.example was notified\)\. The notice period ends on \w+ \d+ /,
+    );
     expect(await mails()).toHaveLength(1);
     expect(cloud.calls).toEqual([]);
 

@@ -2,7 +2,9 @@
  * Incidents during nights: interference by people and machines while a hypervisor is drained and rebooted, on the
  * simulated cloud in virtual time. See also `failures.test.ts` and `safeguards.test.ts`.
  */
+
 import { afterEach, expect, it } from 'vitest';
+import { beginSentence } from '../../../../src/common/text/sentence.ts';
 import { type SiteWindow, WEEKDAYS } from '../../../../src/common/time/window.ts';
 import { NEED_PROBE } from '../../../../src/modules/hypervisors/probe/reboot-need.ts';
 import {
@@ -107,7 +109,7 @@ it.each<{ how: string; rules: FaultRule[]; why: string }>([
 
     expect(report?.headline).toBe('1 hypervisor needed a reboot. 1 needs attention.');
     expect(report?.lines?.[2]).toContain(
-      `; ${why}, so servers that ran on it may be down. It is still disabled`,
+      `. ${beginSentence(why)}, so servers that ran on it may be down. It is still disabled`,
     );
     expect(hv(rehearsal.simulator.world, 'hv01').disabled).toBe(true);
   },
@@ -154,7 +156,9 @@ it('a hypervisor that was left disabled is reported every night, even if it no l
   const second = await again();
   const [, mail] = await mails();
 
-  expect(second.run.report?.headline).toBe('No hypervisor needed a reboot.');
+  expect(second.run.report?.headline).toBe(
+    'No hypervisor needed a reboot. 1 hypervisor failed earlier and still needs attention.',
+  );
   expect(second.says('hv01')).toMatch(
     /^needs you: it failed on Tue 24 Nov 2026\. hv\S+ failed its checks\. The unit \S+ has failed/,
   );
@@ -200,7 +204,7 @@ it('a hypervisor is not rebooted a second time if it still reports that it needs
   const second = await again();
 
   expect(says('hv01')).toMatch(
-    /^done: .*; the host still reports that it needs a reboot: needs-restarting reports/,
+    /^done: .*\. The host still reports that it needs a reboot\. needs-restarting reports/,
   );
   expect(second.says('hv01')).toMatch(
     /^held: the hypervisor was rebooted on Tue 24 Nov 2026 but still reports that it needs a reboot/,
@@ -248,7 +252,7 @@ it('a drain that takes all night is not followed by a reboot in the morning', as
   });
 
   expect(says('hv01')).toBe(
-    'given back: the drain was stopped: it takes ~30 min and would not be finished by 05:00 (window nightly)',
+    'given back: the drain was stopped. It takes ~30 min and would not be finished by 05:00 (window nightly)',
   );
   expect(all('reboot asked')).toEqual([]);
   expect(guestsOn(world, 'hv01')).toHaveLength(1);

@@ -102,7 +102,7 @@ describe('a drain for maintenance', () => {
       const value = { state: 'open', since: '2026-11-24T20:00:00Z', why: 'a server was lost' } as const;
       if (limit === 'breaker') await control.setRow({ table: BREAKERS, key: ALL_REBOOTS, value }, LEE);
 
-      expect((await show(await drain())).error).toMatch(RegExp(`the ${limit}.*--ignore-limits`));
+      expect((await show(await drain())).error).toMatch(RegExp(`The ${limit}.*--ignore-limits`));
       expect((await show(await drain({ ignoreLimits: true }))).state).toBe('waiting');
     },
   );
@@ -139,7 +139,7 @@ describe('a drain for maintenance', () => {
       );
 
     await claimBy('lee');
-    expect((await show(await drain())).error).toContain('claimed by lee');
+    expect((await show(await drain())).error).toContain('Claimed by lee');
     await claimBy('kim');
     expect((await show(await drain())).state).toBe('waiting');
   });
@@ -295,7 +295,7 @@ describe('a drain for maintenance', () => {
     await wait(90);
 
     expect((await show(run)).error).toMatch(
-      /^hv01 was not drained: .*was scheduled to end on Wed 25 Nov 2026 02:00/,
+      /^hv01 was not drained\. .*was scheduled to end on Wed 25 Nov 2026 02:00/,
     );
     expect([hv01.disabled, all('reboot asked')]).toEqual([false, []]);
   });

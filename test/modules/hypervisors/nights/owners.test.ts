@@ -48,10 +48,10 @@ it('gives the owner five days to answer, then enables the hypervisor without a r
   const { whys, booted, uncordoned } = await wait({});
 
   expect(whys[`server ${SERVER}`]).toMatch(
-    /^told: bob@beta\.example was notified .*, and was asked to agree/,
+    /^told: Nightshift wrote to bob@beta\.example, and asked for consent/,
   );
   expect(whys[`hypervisor ${HV}`]).toMatch(
-    /^given back: the wait ended on .*, with 1 server still running and no consent to a restart: /,
+    /^given back: the wait ended with 1 server still running and no consent to a restart: /,
   );
   expect(booted).toEqual([]);
   expect(uncordoned).toEqual([5]);

@@ -240,9 +240,11 @@ describe('the wait for a GPU node', () => {
     expect((await site.mails()).filter(({ to }) => to.includes(OPERATOR))).toMatchObject([
       { text: expect.stringContaining('gpu1 is now disabled in Nova') },
     ]);
-    expect(await site.why('gpu1')).toMatch(/has agreed to a restart, and the notice period ends on \w+ \d+/);
+    expect(await site.why('gpu1')).toMatch(
+      /has agreed to a restart, and the reboot follows the notice period/,
+    );
     const [run] = await site.engine.runs.list({ state: 'waiting', limit: 10 });
-    expect(run?.waiting?.for).toContain('the owners have agreed, and the notice period ends on');
+    expect(run?.waiting?.for).toContain('the owners have agreed, and the reboot follows the notice period');
   });
 
   it('starts waiting for a GPU node even if the night is too short for all drains', async () => {

@@ -116,7 +116,7 @@ describe('a stopped server', () => {
     server.locked = true;
 
     expect((await show(await drain({ moveStopped: true }))).error).toMatch(
-      /not all stopped servers can be moved: .* is locked/,
+      /Not all stopped servers can be moved: .* is locked/,
     );
     expect(all('cordoned')).toEqual([]);
   });

@@ -65,7 +65,7 @@ describe('a freeze that is lifted on the next day', () => {
 
       expect(afterWindow()).toEqual([...(preference === 'stop' ? ['guest started'] : []), 'uncordoned']);
       expect(run.report?.headline).toMatch(
-        /^hv01 was returned to service .*drain was stopped: outside the window nightly/,
+        /^hv01 was returned to service .*drain was stopped\. Outside the window nightly/,
       );
       expect(hv(world, 'hv01').disabled).toBe(false);
     },

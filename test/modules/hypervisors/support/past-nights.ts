@@ -75,7 +75,7 @@ export function pastNights(size: number, date: string): Record<string, Record<st
       window: { opensAt: at(0), startBy: at(360), backBy: at(420) },
       notRebooted: [
         { names: later!.slice(0, 1), state: 'blocked', why: '2 servers cannot be moved (PCI passthrough)' },
-        { names: later!.slice(1), state: 'postponed', why: 'The campaign stopped: the window has closed' },
+        { names: later!.slice(1), state: 'postponed', why: 'The campaign stopped. The window has closed' },
       ],
     },
     {

@@ -1,4 +1,5 @@
 /** Notices what operators do to a hypervisor while a run waits for its servers. */
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
@@ -21,5 +22,7 @@ export async function whyWaitIsPointless(
   if (notOurs !== undefined) return { code: 'taken-over', ...notOurs };
   if (scope.now().getTime() % HOUR_MS >= ctx.options.waitPollSeconds * 1000) return undefined;
   const { need, why } = await findNeed(ctx, name, scope, { settings: ctx.options });
-  return need === 'no' ? { code: 'no-reboot-needed', why: `it no longer needs a reboot: ${why}` } : undefined;
+  return need === 'no'
+    ? { code: 'no-reboot-needed', why: joinClauses('it no longer needs a reboot', why) }
+    : undefined;
 }

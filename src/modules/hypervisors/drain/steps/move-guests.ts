@@ -1,4 +1,5 @@
 /** The order in which guests leave a hypervisor: one after the other, or several at once where the site allows it. */
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import type { Obstacle } from '../../names/obstacle.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
@@ -18,7 +19,7 @@ interface Mover {
 }
 
 export function formatLate(why: string): string {
-  return `the drain was stopped: ${why}`;
+  return joinClauses('the drain was stopped', why);
 }
 
 /**

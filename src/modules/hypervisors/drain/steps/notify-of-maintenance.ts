@@ -1,7 +1,7 @@
 /** Notifies owners by mail of maintenance on their servers: one mail per owner, and never two within a day. */
 
-import { formatInstant } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
+import { type Note } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Owner } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
@@ -85,15 +85,18 @@ export async function noticesOf(
   return { noticeHours: owners.noticeHours, notices, refusals };
 }
 
-export function formatTold(notice: MaintenanceNotice): { verdict: string; why: string } {
-  return { verdict: notice.email === null ? 'needs you' : 'told', why: formatNotice(notice) };
+export function formatTold(notice: MaintenanceNotice): Omit<Note, 'subject'> {
+  const { email, at: since } = notice;
+  return email === null
+    ? { verdict: 'needs you', why: formatNotice(notice), since }
+    : { verdict: 'told', why: `Nightshift wrote to ${email}`, since };
 }
 
-export function formatLater(email: string, notBefore: Date): { verdict: string; why: string } {
-  const after = formatInstant(notBefore, 'UTC');
+export function formatLater(email: string, notBefore: Date): Omit<Note, 'subject'> {
   return {
     verdict: 'told later',
-    why: `${email} already received a mail in the last 24 hours, and will get the next one after ${after}`,
+    why: `${email} already received a mail in the last 24 hours`,
+    until: notBefore.toISOString(),
   };
 }
 

@@ -1,7 +1,7 @@
 /** Adds each move or stop of a server to its history. */
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { StepOptions } from '../../../../core/engine/job.ts';
-import { SERVER_MOVES, type ServerMove, withMove } from '../../tables/servers.ts';
+import { LAST_MOVES, SERVER_MOVES, type ServerMove, withMove } from '../../tables/servers.ts';
 import type { MoveDetails } from '../story-moves.ts';
 import type { GuestMove } from './guest.ts';
 
@@ -43,6 +43,8 @@ export async function recordMove(
   result: Pick<ServerMove, 'how' | 'to'>,
 ): Promise<void> {
   const times = { startedAt: since.toISOString(), endedAt: now().toISOString() };
+  if (result.to !== undefined)
+    for (const host of [from, result.to]) table(LAST_MOVES).set(host, times.endedAt);
   const earlier = (await table(SERVER_MOVES).get(id)) ?? [];
   table(SERVER_MOVES).set(
     id,

@@ -1,9 +1,10 @@
 /** Waits until every server that cannot be moved has ended, or its owner has agreed to a stop and restart. */
 
-import { formatCount, formatInstant, formatList } from '../../../../common/format.ts';
+import { formatCount, formatList } from '../../../../common/format.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
+import { type Note } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
@@ -137,7 +138,8 @@ async function rememberRefused(ctx: Consenting, key: string, refused: readonly R
       table(OWNER_QUESTIONS).delete(id);
     }
   });
-  for (const { name, why } of refused) ctx.note({ subject: `server ${name}`, verdict: 'refused', why });
+  for (const { name, why, until } of refused)
+    ctx.note({ subject: `server ${name}`, verdict: 'refused', why, ...(until && { until }) });
 }
 
 interface ConsentCheckContext {
@@ -165,7 +167,7 @@ async function check(
   at: ConsentCheckContext,
 ): Promise<WaitResult | undefined> {
   const { scope, asking, again, term } = at;
-  const { rules, deadline } = asking;
+  const { rules } = asking;
   const pointless = await whyWaitIsPointless(ctx, name, scope);
   if (pointless !== undefined) return { is: 'over', ...pointless };
   const aboard = await pollPinnedServers(ctx, name, scope);
@@ -188,8 +190,7 @@ async function check(
       why: `${formatCount(refused.length, 'server')} must not be stopped: ${listed(pinned, 'refused')}`,
     };
   if (scope.now() >= term.until) {
-    const by = formatInstant(rules.otherwise === 'wait' ? term.until : deadline, 'UTC');
-    const why = `the wait ended on ${by}, with ${formatCount(open.length, 'server')} still running and no consent to a restart: ${listed(pinned)}`;
+    const why = `the wait ended with ${formatCount(open.length, 'server')} still running and no consent to a restart: ${listed(pinned)}`;
     return { is: 'over', why, code: 'waited-in-vain' };
   }
   if (scope.now() >= again && (await isSomebodyToBeAsked(ctx, scope, { pinned, rules })))
@@ -247,16 +248,19 @@ function consentsIn(
   pinned: readonly PinnedServer[],
   { noticeHours }: OwnerRules,
 ): NonNullable<KnownWait['agreed']> {
-  const consents = pinned.flatMap(({ server, answer, notice }) => {
-    if (answer?.is !== 'yes') return [];
-    const noticeEnds = notice?.email ? earliestAfter(notice, noticeHours).toISOString() : undefined;
-    const from = [answer.from, noticeEnds]
-      .filter((time) => time !== undefined)
-      .toSorted(compareText)
-      .at(-1);
-    return [[server.id, { from }] as const];
-  });
+  const consents = pinned
+    .filter(({ answer }) => answer?.is === 'yes')
+    .map((one) => [one.server.id, { from: restartFrom(one, noticeHours) }] as const);
   return Object.fromEntries(consents.toSorted(([a], [b]) => compareText(a, b)));
+}
+
+/** The time that the owner has chosen or the end of the notice period, whichever is later. */
+function restartFrom({ answer, notice }: PinnedServer, noticeHours: number): string | undefined {
+  const noticeEnds = notice?.email ? earliestAfter(notice, noticeHours).toISOString() : undefined;
+  return [answer?.is === 'yes' ? answer.from : undefined, noticeEnds]
+    .filter((time) => time !== undefined)
+    .toSorted(compareText)
+    .at(-1);
 }
 
 function asAgreed({ server: { id, name }, standing, askedIn }: PinnedServer): Agreed[] {
@@ -307,17 +311,16 @@ function asInTheWay(
   whyLater: string | undefined,
 ): InTheWay {
   const { server, why, isHeld, notice, answer, standing } = pinned;
-  const asked =
-    isHeld && standing.is === 'open' ? standing.why : formatAnswer(standing, { answer, notice }, noticeHours);
+  const asked = isHeld && standing.is === 'open' ? standing.why : formatAnswer(standing, { answer, notice });
   const gathering = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
-  const noticeEnds = notice && earliestAfter(notice, notice.email === null ? 0 : noticeHours);
   return {
     server,
     why,
     notice,
     asked,
     isOpen: !isHeld && standing.is === 'open' && answer === undefined,
-    agreed: answer?.is === 'yes' ? { noticeEnds } : undefined,
+    agreed:
+      answer?.is === 'yes' ? { from: notice && (restartFrom(pinned, noticeHours) ?? notice.at) } : undefined,
     delay: whyLater ?? (isUntold(pinned) && gatherMinutes > 0 ? gathering : undefined),
   };
 }
@@ -358,13 +361,13 @@ function noteServers(ctx: Consenting, pinned: readonly PinnedServer[], later: La
   }
 }
 
-function formatAsked(notice: MaintenanceNotice, command: string): { verdict: string; why: string } {
-  const { verdict, why } = formatTold(notice);
+function formatAsked(notice: MaintenanceNotice, command: string): Omit<Note, 'subject'> {
+  const told = formatTold(notice);
   const how = `; to agree to a restart on behalf of the owner: ${command}`;
   const asked = notice.hadAgreed
-    ? ', and had already agreed to a restart'
-    : ', and was asked to agree to a restart';
-  return { verdict, why: why + (notice.email === null ? how : asked) };
+    ? ', who had already agreed to a restart'
+    : ', and asked for consent to a restart';
+  return { ...told, why: told.why + (notice.email === null ? how : asked) };
 }
 
 /** `agreed` has the remaining servers that may be stopped. */

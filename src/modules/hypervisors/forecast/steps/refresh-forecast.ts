@@ -1,5 +1,6 @@
 /** Brings the stored forecast up to date after work that has changed it. A failure here never fails that work. */
 
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { type CampaignResult, needsLeft } from '../../campaign/night-tally.ts';
@@ -27,7 +28,7 @@ export async function forecastAfterRun(ctx: Campaign, night: CampaignResult): Pr
       return isWatched || forecast.remaining === 0 ? null : forecast.headline;
     }),
   );
-  return made.ok ? made.value : `No forecast: ${made.error.message}`;
+  return made.ok ? made.value : joinClauses('There is no forecast', made.error.message);
 }
 
 /**

@@ -2,10 +2,12 @@
  * The drain of a hypervisor that leaves the cloud, by the site's rules for reboots but with live migration only. Unlike
  * before a reboot, stopped servers may not stay.
  */
+
 import { whyNotArmed } from '../../../../common/dry-run.ts';
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { serverName } from '../../../../common/names.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { type WindowSettings, whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { isCancelled } from '../../../../core/steps/try-step.ts';
@@ -48,7 +50,7 @@ export async function drainForRemoval(ctx: Ctx, name: string): Promise<void> {
   if (obstacle !== undefined)
     return ctx.step(`check ${name}`, { effect: 'read' }, async (scope) => {
       const why = (await whyNotRemovable(ctx, name, scope)) ?? (await whyNotVacant(ctx, name));
-      if (why !== undefined) throw new PermanentError(`${name} cannot be removed: ${why}`);
+      if (why !== undefined) throw new PermanentError(joinClauses(`${name} cannot be removed`, why));
     });
 
   const settings = settingsOf(ctx);
@@ -63,7 +65,10 @@ export async function drainForRemoval(ctx: Ctx, name: string): Promise<void> {
   if (stuck === undefined) return;
   const back = await enable();
   throw new PermanentError(
-    `${name} was not removed, and is ${back.to === 'service' ? 'enabled again' : back.why}: ${stuck.why}`,
+    joinClauses(
+      `${name} was not removed, and is ${back.to === 'service' ? 'enabled again' : back.why}`,
+      stuck.why,
+    ),
   );
 }
 

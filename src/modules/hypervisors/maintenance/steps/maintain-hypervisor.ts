@@ -6,6 +6,7 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatInstant, formatList } from '../../../../common/format.ts';
 import { serverName } from '../../../../common/names.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { asTyped } from '../../../../common/text/shell-quote.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { CLEANUP, isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
@@ -164,13 +165,12 @@ async function drainAndHold(
   const moved = [...touched.values()];
   const stuck = await releaseHolds(ctx, name, held);
   if ('error' in end) {
-    const left = [formatStopped(touched), stuck?.message].filter(Boolean).join('; ');
-    return failed(name, end.error, left || undefined);
+    return failed(name, end.error, joinClauses(formatStopped(touched), stuck?.message));
   }
   // Not the error of the step: resuming the run must not repeat a command on an enabled hypervisor.
   const error = failure && { error: new PermanentError(failure.message) };
   if ('takenOver' in end) {
-    const why = `the checks were skipped: ${end.takenOver}`;
+    const why = joinClauses('the checks were skipped', end.takenOver);
     const ended = await leaveToOthers(ctx, name, { why, touched });
     return stuck === undefined ? { ...error, ...ended } : failed(name, stuck, ended.why);
   }

@@ -1,7 +1,7 @@
 /** Checks an orphaned hypervisor, undoes what its lost run had changed, and enables it. None of this waits for a thaw. */
 
 import { PermanentError } from '../../../../common/errors.ts';
-import { asSentence } from '../../../../common/text/sentence.ts';
+import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { ORPHANS } from '../../../../core/engine/runs/orphan.ts';
 import { whatIsHeld } from '../../../../core/orphans/describe-orphans.ts';
@@ -65,7 +65,10 @@ export async function returnOrphan(given: Context<unknown>, name: string): Promi
   });
   if (back.to !== 'service')
     throw new PermanentError(
-      `${name} was not enabled, because somebody changed it in Nova during the checks: ${back.why}`,
+      joinClauses(
+        `${name} was not enabled, because somebody changed it in Nova during the checks`,
+        `it is ${back.why}`,
+      ),
     );
   const why = `all ${checks.length} checks passed`;
   ctx.note({ subject: `hypervisor ${name}`, verdict: 'given back', why });

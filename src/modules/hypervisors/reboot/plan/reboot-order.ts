@@ -11,7 +11,7 @@ import { type ColdTargets, findColdTargets } from '../../../openstack/fleet/free
 import { cpuOf } from '../../../openstack/fleet/migration-compatibility.ts';
 import { rebootRunOf } from '../../compute-service/disable-reason.ts';
 import { decideDrain, needsDeviceElsewhere, withGroupTies } from '../../drain/drain-policy.ts';
-import { asReason, type Reason } from '../../names/reason.ts';
+import type { Reason } from '../../names/reason.ts';
 import { withRoles } from '../../roles/host-roles.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { NO_HOLDS } from '../../state/exclusions.ts';
@@ -126,7 +126,7 @@ function holdBack(
   const reason =
     whyHeld(question, hypervisor, servers) ??
     whyNoSecondWait(question, hypervisor) ??
-    asReason('notice-period', early?.why) ??
+    early?.reason ??
     whyRefused(question, servers);
   if (reason === undefined) return undefined;
   // Servers take longest to clear, so people should not learn of them only when the first reason is gone.

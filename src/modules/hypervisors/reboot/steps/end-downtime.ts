@@ -1,10 +1,12 @@
 /** The three ways in which the downtime of a hypervisor ends. Each undoes what was paused for it. */
 
-import { formatDuration } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { formatStopped } from '../../drain/steps/stop-guest.ts';
 import type { Obstacle } from '../../names/obstacle.ts';
+import { type OutcomeReason } from '../../names/outcome-reason.ts';
+import { formatChanges } from '../../names/package-changes.ts';
 import { withRoles } from '../../roles/host-roles.ts';
-import { formatChanges } from '../../update/package-changes.ts';
+import { describeOutcomeReason } from '../../state/describe-outcome.ts';
 import type { Downtime } from './downtime.ts';
 import { releaseHolds } from './hold-off.ts';
 import { recordFutileReboot } from './record-futile-reboot.ts';
@@ -37,7 +39,7 @@ export async function keepDisabled(
 ): Promise<HypervisorResult> {
   const stillPaused = await releaseHolds(ctx, name, held);
   const reset = wasReset ? 'the host hung and was reset through its BMC' : undefined;
-  return failed(name, error, joinRemarks(reset, formatStopped(touched), stillPaused?.message));
+  return failed(name, error, joinClauses(reset, formatStopped(touched), stillPaused?.message));
 }
 
 /** Enables the verified hypervisor once its roles have recovered and everything that was paused is running again. */
@@ -53,13 +55,14 @@ export async function returnAfterReboot(
   if (notRecovered !== undefined)
     return restartServers(
       ctx,
-      failed(name, notRecovered, joinRemarks(VERIFIED, stillPaused?.message)),
+      failed(name, notRecovered, joinClauses(VERIFIED, stillPaused?.message)),
       moved,
     );
   if (stillPaused !== undefined) return restartServers(ctx, failed(name, stillPaused, VERIFIED), moved);
 
-  const why = withRoles({ why: describeReboot(reboot), roles: before.roles });
-  const result = await returnToService(ctx, name, { why, moved }, () =>
+  const reason = reasonOf(reboot);
+  const why = withRoles({ why: describeOutcomeReason(reason), roles: before.roles });
+  const result = await returnToService(ctx, name, { why, reason, moved }, () =>
     recordFutileReboot(ctx, name, reboot.requestedAt),
   );
   const drainMs = moved.length === 0 ? 0 : drainedAt.getTime() - startedAt.getTime();
@@ -70,14 +73,12 @@ export async function returnAfterReboot(
   return { ...result, ...updated, drainMs, bootMs, kernel: reboot.kernel, evidence };
 }
 
-const VERIFIED = 'rebooted and verified';
+const VERIFIED = 'it was rebooted and passed its checks';
 
-function describeReboot({ kernel, bootMs, wasReset, checks, changes }: VerifiedReboot): string {
-  const reset = wasReset ? ' after a reset through its BMC' : '';
-  const updated = changes.length > 0 ? `; updated ${formatChanges(changes, 3)}` : '';
-  return `it rebooted into kernel ${kernel} in ${formatDuration(bootMs)}${reset}, and all ${checks.length} checks passed${updated}`;
-}
-
-function joinRemarks(...remarks: (string | undefined)[]): string | undefined {
-  return remarks.filter((remark) => remark !== undefined).join('; ') || undefined;
+function reasonOf({ kernel, bootMs, wasReset, checks, changes }: VerifiedReboot): OutcomeReason {
+  return {
+    code: 'rebooted',
+    facts: { kernel, bootMs, checks: checks.length, wasReset, updated: changes },
+    remarks: [],
+  };
 }

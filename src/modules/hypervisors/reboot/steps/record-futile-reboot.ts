@@ -1,5 +1,6 @@
 /** Records hypervisors that still report a need for a reboot right after one, so that campaigns do not reboot them every night. */
 
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
@@ -7,12 +8,12 @@ import { findNeed } from '../../state/steps/find-need.ts';
 import { FUTILE_REBOOTS, isFutile } from '../../tables/futile-reboots.ts';
 import { recordChange } from '../../tables/steps/record-seen.ts';
 
-/** Kept until its next boot, or until the need changes. Returns a remark for the report, empty if there is no such need. */
+/** Kept until its next boot, or until the need changes. Returns a remark for the report if there is such a need. */
 export async function recordFutileReboot(
   ctx: Context<NeedSettings>,
   name: string,
   rebootedAt: Date,
-): Promise<string> {
+): Promise<string | undefined> {
   const noted = await tryStep(() =>
     ctx.step(`need of ${name} afterwards`, { effect: 'read' }, async (scope) => {
       const { table, now } = scope;
@@ -27,6 +28,6 @@ export async function recordFutileReboot(
     }),
   );
   return noted.ok && noted.value !== null
-    ? `; the host still reports that it needs a reboot: ${noted.value}`
-    : '';
+    ? joinClauses('the host still reports that it needs a reboot', noted.value)
+    : undefined;
 }

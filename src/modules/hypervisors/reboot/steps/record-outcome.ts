@@ -1,6 +1,7 @@
 /** Records the outcome of a hypervisor's reboot for later campaigns. */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
+import { type OutcomeReason } from '../../names/outcome-reason.ts';
 import { recordNoAnswer } from '../../state/steps/check-packages.ts';
 import { nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
 import { REBOOTS, type RebootRecord, recordOf, type Took } from '../../tables/reboots.ts';
@@ -11,6 +12,7 @@ import { rebootEntry, rebootStory } from '../reboot-story.ts';
 export interface NewRebootRecord {
   readonly verdict: RebootRecord['verdict'];
   readonly why: string;
+  readonly reason?: OutcomeReason;
   readonly kernel: string;
   readonly errors: number;
   readonly took?: Took;
@@ -23,6 +25,7 @@ export function toRebootRecord(
   ended: {
     readonly verdict: string;
     readonly why: string;
+    readonly reason?: OutcomeReason;
     readonly drainMs?: number;
     readonly bootMs?: number;
     readonly error?: Error;
@@ -34,7 +37,7 @@ export function toRebootRecord(
     readonly bootId: string;
   },
 ): NewRebootRecord {
-  const { verdict, why, drainMs, bootMs, error } = ended;
+  const { verdict, why, reason, drainMs, bootMs, error } = ended;
   const { next, errors, drainSeconds = 0, bootId } = before;
   const took =
     drainMs === undefined || bootMs === undefined
@@ -42,7 +45,15 @@ export function toRebootRecord(
       : { took: { drainSeconds: drainMs / 1000, plannedSeconds: drainSeconds, bootSeconds: bootMs / 1000 } };
   const known = verdict === 'done' || verdict === 'given back' ? verdict : 'failed';
   const isItsOwn = known === 'given back' && error === undefined;
-  return { verdict: known, why, kernel: next, errors, ...took, ...(isItsOwn && { givenBackIn: bootId }) };
+  return {
+    verdict: known,
+    why,
+    ...(reason && { reason }),
+    kernel: next,
+    errors,
+    ...took,
+    ...(isItsOwn && { givenBackIn: bootId }),
+  };
 }
 
 /** Once per run. A resumed run overwrites its earlier record. */

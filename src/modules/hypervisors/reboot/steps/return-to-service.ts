@@ -1,5 +1,7 @@
 /** The ways in which a run ends its work on a disabled hypervisor. None enables it while one of its servers is broken. */
-import { messageOf } from '../../../../common/errors.ts';
+
+import { codeOf, messageOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { Context } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
@@ -8,7 +10,9 @@ import type { MigrateSettings } from '../../drain/migrate-settings.ts';
 import { startAllAgain } from '../../drain/steps/stop-guest.ts';
 import type { HypervisorWork } from '../../names/hypervisor-work.ts';
 import type { Obstacle } from '../../names/obstacle.ts';
+import { CHECKS_FAILED, type OutcomeReason } from '../../names/outcome-reason.ts';
 import { assertNotRebooted } from '../../probe/steps/assert-not-rebooted.ts';
+import { describeOutcomeReason } from '../../state/describe-outcome.ts';
 import { ALL_REBOOTS } from '../../state/reboot-breakers.ts';
 import { type CanarySettings, runCanary } from '../boot-checks/steps/canary.ts';
 import { type SoakSettings, soak } from '../boot-checks/steps/soak.ts';
@@ -34,22 +38,34 @@ interface Work {
   readonly moved: readonly Moved[];
 }
 
-/** Enables a hypervisor that has passed its checks, and tests it in service. `remark` runs in between. */
+/**
+ * Enables a hypervisor that has passed its checks, and tests it in service. `observe` runs in between, and may return a
+ * remark. `reason` has the facts behind `why`.
+ */
 export async function returnToService(
   ctx: Ctx,
   name: string,
-  { why, moved }: Work,
-  remark?: () => Promise<string>,
+  { why, reason, moved }: Work & Pick<HypervisorResult, 'reason'>,
+  observe?: () => Promise<string | undefined>,
 ): Promise<HypervisorResult> {
   const stopped = await startAllAgain(ctx, name, moved);
   if (stopped !== undefined) return failed(name, stopped, why);
   const back = await tryStep(() => putInService(ctx, name));
   if (!back.ok) return failed(name, back.error, why);
-  const last = (await remark?.()) ?? '';
+  const observed = await observe?.();
   const watched = await tryStep(() => watch(ctx, name));
-  return watched.ok
-    ? { name, verdict: 'done', why: why + watched.value + last }
-    : failed(name, watched.error, why);
+  if (!watched.ok) return failed(name, watched.error, why);
+  return withRemarks({ name, verdict: 'done', why, ...(reason && { reason }) }, watched.value, observed);
+}
+
+function withRemarks(result: HypervisorResult, ...given: (string | undefined)[]): HypervisorResult {
+  const { why, reason } = result;
+  const remarks = given.filter((remark) => remark !== undefined);
+  return {
+    ...result,
+    why: joinClauses(why, ...remarks),
+    ...(reason && { reason: { ...reason, remarks: [...reason.remarks, ...remarks] } }),
+  };
 }
 
 /** Undoes an unfinished drain. The hypervisor is enabled only if it is still in the boot `bootId`. */
@@ -87,18 +103,18 @@ export async function restartServers(
   moved: readonly Moved[],
 ): Promise<HypervisorResult> {
   const stopped = await startAllAgain(ctx, ended.name, moved);
-  return stopped === undefined ? ended : { ...ended, why: `${ended.why}; ${messageOf(stopped)}` };
+  return withRemarks(ended, stopped?.message);
 }
 
 /** Tests an enabled hypervisor with a canary and a soak. Returns a remark for the report. Disabled again on failure. */
-async function watch(ctx: Ctx, name: string): Promise<string> {
+async function watch(ctx: Ctx, name: string): Promise<string | undefined> {
   await runCanary(ctx, name);
   try {
-    const said = await soak(ctx, name);
-    return said === undefined ? '' : `; ${said}`;
+    return await soak(ctx, name);
   } catch (error) {
     // It is already in service, so a cancelled run has nothing to undo.
-    if (isCancelled(error)) return `; the observation period (soakMinutes) was cut short: ${error.message}`;
+    if (isCancelled(error))
+      return joinClauses('the observation period (soakMinutes) was cut short', error.message);
     throw error;
   }
 }
@@ -116,9 +132,14 @@ export async function abortAndEnable(
   return { name, verdict: 'given back', why };
 }
 
+/** `before` is what had happened until the error. */
 export function failed(name: string, error: Error, before?: string): HypervisorResult {
-  const why = before === undefined ? messageOf(error) : `${before}; ${messageOf(error)}`;
-  return { name, verdict: 'failed', why, error };
+  const reason: OutcomeReason = {
+    code: codeOf(error) === CHECKS_FAILED ? CHECKS_FAILED : 'step-failed',
+    facts: { finding: messageOf(error), ...(before && { before }) },
+    remarks: [],
+  };
+  return { name, verdict: 'failed', why: describeOutcomeReason(reason), reason, error };
 }
 
 /** The result for a hypervisor that was not touched. */

@@ -1,5 +1,7 @@
 /** Queues the runs that drain or reboot a hypervisor, and runs the health check when a run reaches the front. */
+
 import { messageOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import type { AssignedSettings } from '../../drain/steps/migration-target.ts';
@@ -27,7 +29,7 @@ export async function takeTurn(
     return undefined;
   }
   const baseline = await tryStep(() => takeBaseline(ctx, `baseline for ${name}`));
-  if (!baseline.ok) return { why: `nothing was started: ${messageOf(baseline.error)}` };
+  if (!baseline.ok) return { why: joinClauses('nothing was started', messageOf(baseline.error)) };
   await queueFor(ctx, guests);
   const { red: why } = await whyUnhealthy(ctx, name, baseline.value);
   return why === null ? undefined : { why };

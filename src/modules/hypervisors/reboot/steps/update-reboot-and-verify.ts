@@ -1,13 +1,14 @@
 /** Updates an empty hypervisor, reboots it and verifies it. */
 
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Obstacle } from '../../names/obstacle.ts';
+import type { PackageChange } from '../../names/package-changes.ts';
 import { bootTimeoutOf } from '../../options/boot-timeout.ts';
 import type { Check } from '../../probe/check.ts';
 import { whyKernelChanged } from '../../probe/steps/ask-host.ts';
 import { noteState, type StateBeforeReboot } from '../../probe/steps/ask-state.ts';
-import type { PackageChange } from '../../update/package-changes.ts';
 import { verifyFixes } from '../../update/steps/meet-fixes.ts';
 import { type Updated, updateHost } from '../../update/steps/update-host.ts';
 import { type ExpectedHost, verifyHost } from '../boot-checks/steps/verify-host.ts';
@@ -55,7 +56,7 @@ export async function updateRebootAndVerify(
   const updated = await tryStep(() => updateHost(ctx, { name, bootId: before.bootId, next: before.next }));
   if (!updated.ok) return { kind: 'failed', error: updated.error };
   if ('unfit' in updated.value)
-    return { kind: 'not-rebooted', why: `updated but not rebooted: ${updated.value.unfit}` };
+    return { kind: 'not-rebooted', why: joinClauses('it was updated but not rebooted', updated.value.unfit) };
 
   const backWithinMinutes = bootTimeoutOf(ctx.options, recorded.value.state.model);
   const boot = { ...before, ...recorded.value, ...updated.value, backWithinMinutes };

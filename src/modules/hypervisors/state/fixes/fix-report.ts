@@ -1,7 +1,7 @@
 /** The report on a required fix, and its table of evidence. `why`, `status`, the console and the mails all show these. */
 
 import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
-import { asSentence } from '../../../../common/text/sentence.ts';
+import { asSentence, capitalised } from '../../../../common/text/sentence.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
 import { type VerdictCode, verdictTitle } from '../../../../core/reports/verdicts.ts';
 import { FIX_STATES, type FixState, isProtected } from '../../tables/fix-verdict.ts';
@@ -58,12 +58,12 @@ export function describeFix(fix: FixStatus, view: LocalNow): StructuredReport {
   const spared = fix.hosts.filter(
     ({ state, isOutOfService }) => isOutOfService && !isProtected(state),
   ).length;
-  const stuck = needingAction(fix).length;
+  const stuck = needingAction(fix).map(({ name }) => name);
   const headline = [
-    `${countProtected(fix).replace(/^a/, 'A')} against ${fix.id}.`,
+    `${capitalised(countProtected(fix))} against ${fix.id}.`,
     spared > 0 && `${formatCount(spared, 'other is', 'others are')} disabled and empty.`,
     describeDeadline(fix, view),
-    stuck > 0 && `A reboot by a campaign would not protect ${stuck} of the others.`,
+    stuck.length > 0 && `A reboot by a campaign would not protect ${formatList(stuck, NAMED)}.`,
   ];
   const byState = Map.groupBy(fix.hosts, ({ state }) => state);
   return {
@@ -121,7 +121,7 @@ export function groupAlike(hosts: readonly HostFix[]) {
 function nextStepFor({ state, findings, remedy, obstacle, isOutOfService }: HostFix): string | undefined {
   if (isOutOfService && !isProtected(state)) return 'Keep the host disabled.';
   if (remedy !== undefined && obstacle !== undefined)
-    return `The latest campaign could not drain the host. ${asSentence(obstacle)}`;
+    return `The latest campaign had to leave the host out. ${asSentence(obstacle)}`;
   return describeNextStep(findings[0], remedy);
 }
 

@@ -1,7 +1,14 @@
 /** Stores which servers are where, and each move of a server. */
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud, Fleet, Server } from '../../../openstack/fleet/cloud.ts';
-import { type HypervisorLoad, LOADS, SERVER_LISTS, SERVER_MOVES, type StoredServer } from '../servers.ts';
+import {
+  type HypervisorLoad,
+  LAST_MOVES,
+  LOADS,
+  SERVER_LISTS,
+  SERVER_MOVES,
+  type StoredServer,
+} from '../servers.ts';
 
 const MAX_NEW_PROJECTS = 500;
 
@@ -26,7 +33,8 @@ export async function recordServers(
     if (JSON.stringify(list) !== JSON.stringify(before.get(name))) lists.set(name, list);
     before.delete(name);
   }
-  for (const removed of before.keys()) for (const rows of [loads, lists]) rows.delete(removed);
+  for (const removed of before.keys())
+    for (const rows of [loads, lists, table(LAST_MOVES)]) rows.delete(removed);
 }
 
 /** Each name costs a request, so a large cloud learns them over several runs. No job fails for lack of them. */

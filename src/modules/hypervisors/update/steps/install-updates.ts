@@ -1,6 +1,8 @@
 /** The option `install`: downloads updates before the drain, and installs them on the drained host with apt or dnf. */
+
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context } from '../../../../core/context.ts';
 import { type RemoteCommand, runRemotely } from '../../../../core/steps/remote-command.ts';
@@ -65,7 +67,7 @@ export async function downloadUpdates(
     }),
   );
   const why = failure.ok ? failure.value : failure.error.message;
-  return why === null ? undefined : { why: `its updates could not be prepared: ${why}` };
+  return why === null ? undefined : { why: joinClauses('its updates could not be prepared', why) };
 }
 
 function whyNoRoomForKernel({ bootSpace }: JudgedHost, reserveMb: number): string | undefined {

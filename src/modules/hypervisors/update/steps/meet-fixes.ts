@@ -4,6 +4,7 @@ import { CallError, PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { runRemotely } from '../../../../core/steps/remote-command.ts';
+import type { PackageChange } from '../../names/package-changes.ts';
 import type { Check } from '../../probe/check.ts';
 import { PACKAGE_MANAGERS } from '../../probe/packages/package-managers.ts';
 import { PACKAGE_PROBE_MS } from '../../probe/steps/ask-host.ts';
@@ -13,7 +14,6 @@ import type { JudgedHost } from '../../state/fixes/judge-fix.ts';
 import { checkPackages, whyUnfinished } from '../../state/steps/check-packages.ts';
 import { isProtected } from '../../tables/fix-verdict.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
-import type { PackageChange } from '../package-changes.ts';
 import { assertInstalled, type Installation, type InstallSettings, POLL_MS } from './install-updates.ts';
 
 type Ctx = Context<InstallSettings>;

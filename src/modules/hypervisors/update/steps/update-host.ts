@@ -1,12 +1,13 @@
 /** Updates an empty hypervisor before its reboot, with its package manager or with the site's own command. */
 
 import { PermanentError } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { remoteStep, timeFor } from '../../../../core/steps/remote-command.ts';
+import type { PackageChange } from '../../names/package-changes.ts';
 import { askFirmware } from '../../probe/steps/ask-host.ts';
 import { askNextKernel } from '../../probe/steps/check-kernel.ts';
 import { KERNEL_UPDATES, UPDATED_HOSTS } from '../../tables/updates.ts';
-import type { PackageChange } from '../package-changes.ts';
 import { type InstallSettings, installUpdates, POLL_MS } from './install-updates.ts';
 import { type DrainedHost, finishUpdate, setUpdateGoal } from './meet-fixes.ts';
 import { offerPackages } from './offer-packages.ts';
@@ -51,7 +52,7 @@ export async function updateHost(ctx: Ctx, host: DrainedHost): Promise<Updated> 
     async (scope) => {
       const found = await askNext(ctx, name, scope);
       if ('unfit' in found && hasUpdates)
-        throw new PermanentError(`${name} was updated, but must not be rebooted: ${found.unfit}`);
+        throw new PermanentError(joinClauses(`${name} was updated, but must not be rebooted`, found.unfit));
       recordUpdate(ctx, scope, host, 'next' in found ? found.next : undefined);
       return found;
     },

@@ -2,6 +2,7 @@
 
 import { isRetryable, messageOf, PermanentError } from '../../../../../common/errors.ts';
 import { formatDuration } from '../../../../../common/format.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { poll } from '../../../../../core/steps/pause.ts';
 import { disableAgain, enableAgain } from '../../steps/re-disable.ts';
@@ -86,15 +87,12 @@ async function cleanUpFailed(
   { name, canary, error }: { name: string; canary: Canary; error: unknown },
   { signal, timers, log }: StepScope,
 ): Promise<Error> {
-  const why = `the canary server ${canaryName(ctx.runId)} failed: ${messageOf(error)}`;
+  const why = joinClauses(`the canary server ${canaryName(ctx.runId)} failed`, messageOf(error));
   log.warn(why, { hypervisor: name });
   await disableAgain(ctx, name);
-  const left = await deleteCanary(ctx, canary, { signal, timers }).then(
-    () => '',
-    (fault: unknown) => `; ${messageOf(fault)}`,
-  );
+  const left = await deleteCanary(ctx, canary, { signal, timers }).then(() => undefined, messageOf);
   signal.throwIfAborted();
-  return isRetryable(error) ? new Error(why, { cause: error }) : new PermanentError(why + left);
+  return isRetryable(error) ? new Error(why, { cause: error }) : new PermanentError(joinClauses(why, left));
 }
 
 /** Deletes every server with the canary's name and waits until they are gone. */

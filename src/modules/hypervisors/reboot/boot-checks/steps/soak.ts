@@ -3,6 +3,7 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import { formatCount, formatDuration, formatList } from '../../../../../common/format.ts';
 import { serverName } from '../../../../../common/names.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context } from '../../../../../core/context.ts';
 import { describeCordon, ownReason } from '../../../compute-service/disable-reason.ts';
 import { disableAgain, enableAgain } from '../../steps/re-disable.ts';
@@ -62,7 +63,7 @@ async function disableUnhealthy(
       return;
     }
     await disableAgain(ctx, name);
-    throw new PermanentError(`the hypervisor became unhealthy after its reboot: ${health.why}`);
+    throw new PermanentError(joinClauses('the hypervisor became unhealthy after its reboot', health.why));
   });
   return undefined;
 }

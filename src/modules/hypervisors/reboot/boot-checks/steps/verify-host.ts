@@ -5,6 +5,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
 import { poll } from '../../../../../core/steps/pause.ts';
 import { handBackDisabled, ownReason } from '../../../compute-service/disable-reason.ts';
+import { CHECKS_FAILED } from '../../../names/outcome-reason.ts';
 import type { Check } from '../../../probe/check.ts';
 import { checkLibvirt } from '../../../probe/host-capacity.ts';
 import { checkState, type HostState } from '../../../probe/host-state.ts';
@@ -89,13 +90,14 @@ export async function verifyHost(
     const judged = checks.filter(({ ok, saw }) => ok || ended === undefined || saw === ended);
     scope.describe({ answeredAt, checks: judged } satisfies VerificationDetails);
     if (ended === 'well') {
-      scope.log.info(`All ${checks.length} checks passed.`);
+      const kernel = expected.next === undefined ? '' : `Running kernel ${expected.next}. `;
+      scope.log.info(`${kernel}The checks of the host passed.`);
       return checks;
     }
     const faults = new Set(checks.flatMap(({ ok, saw }) => (ok ? [] : [saw])));
     if (boots.size > 1) faults.add(`the host has booted ${boots.size} times during the checks`);
     const why = ended ?? [...faults].join('; ') + howToAccept(name, expected, checks);
-    throw new PermanentError(describeFailedChecks(name, expected, look, why));
+    throw new PermanentError(describeFailedChecks(name, expected, look, why), { code: CHECKS_FAILED });
   });
 }
 

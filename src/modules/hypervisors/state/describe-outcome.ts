@@ -1,0 +1,31 @@
+/** Puts the end of a hypervisor's reboot into words. */
+
+import { formatDuration } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
+import type { OutcomeReason } from '../names/outcome-reason.ts';
+import { formatChanges } from '../names/package-changes.ts';
+
+const CHANGES_SHOWN = 3;
+
+export function describeOutcomeReason({ code, facts, remarks }: OutcomeReason): string {
+  if (code !== 'rebooted') return joinClauses(facts.before, facts.finding, ...remarks);
+  const { kernel, bootMs, wasReset, checks, updated } = facts;
+  const reset = wasReset ? ' after a reset through its BMC' : '';
+  // In a resumed run, the time includes the repair.
+  return joinClauses(
+    `it rebooted into kernel ${kernel}${reset}, and passed all ${checks} checks within ${formatDuration(bootMs)}`,
+    updated.length > 0 ? `Nightshift updated ${formatChanges(updated, CHANGES_SHOWN)}` : undefined,
+    ...remarks,
+  );
+}
+
+/** Outcomes of earlier releases have only their text, and so have those of a hypervisor that was not rebooted. */
+export function explainOutcome({
+  reason,
+  why,
+}: {
+  readonly reason?: OutcomeReason | undefined;
+  readonly why: string;
+}): string {
+  return reason === undefined ? why : describeOutcomeReason(reason);
+}

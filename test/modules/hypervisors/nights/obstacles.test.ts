@@ -203,3 +203,22 @@ it('reports the lack of room that the waits of the same night cause', async () =
   expect(afterNight).toEqual(['no-room', 'locked']);
   expect(await codes()).toEqual(afterNight);
 });
+
+it('sends servers to a patched hypervisor after a wait, although an unpatched one is emptier', async () => {
+  const fleet = smallFleet({ hypervisors: 3, each: 2 });
+  const site = await open(
+    { ...fleet, servers: fleet.servers.slice(0, 5) },
+    { owners: { ask: true, noticeHours: 1 } },
+  );
+  const { world } = site;
+  const patched = world.named('hv2');
+  patched.boot = { ...patched.boot, kernel: patched.kernels.at(-1)! };
+  world.server('hv3-s1')!.metadata['nightshift:drain'] = 'never';
+  world.server('hv1-s1')!.locked = true;
+
+  await site.passDays(1);
+  world.server('hv1-s1')!.metadata['nightshift:drain'] = 'stop';
+  await site.passDays(1);
+
+  expect(site.moves()).toMatchObject([{ server: 'hv1-s2', to: 'hv2' }]);
+});

@@ -14,7 +14,7 @@ export function childFor(
   { wait = false, drain }: { wait?: boolean; drain?: AssignedDrain | undefined } = {},
 ) {
   const settings = Object.fromEntries(Object.entries(options).filter(([key]) => key in rebootSettings));
-  // A wait ends days later, when others have been rebooted.
+  // A wait ends days later, and finds out then.
   const pending = wait ? [] : stillPending(night).filter((name) => name !== hypervisor);
   const avoid = [...new Set([...options.avoid, ...pending, ...stillUnprotected(night)])];
   const assigned = drain && {

@@ -21,9 +21,9 @@ import { roomRules } from '../../options/capacity-options.ts';
 import type { RebootQuestion } from '../../reboot/plan/reboot-plan.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
-import { LAST_SEEN, stillNeedsReboot } from '../../tables/last-seen.ts';
-import { givenBackOf, REBOOTS } from '../../tables/reboots.ts';
+import { givenBackOf } from '../../tables/reboots.ts';
 import { LIVES } from '../../tables/servers.ts';
+import { readPendingReboots } from '../../tables/steps/read-pending.ts';
 import { type KnownWait, WAITS } from '../../tables/waits.ts';
 import { admissionOf, ruleOf } from '../campaign-rules.ts';
 import type { CampaignResult } from '../night-tally.ts';
@@ -123,12 +123,9 @@ async function readWaits(
 /** The hypervisors that the option `hosts` leaves out, and that needed a reboot when they were last asked. */
 async function readUnlistedPending(
   { options }: CampaignSite,
-  { table }: StepScope,
+  scope: StepScope,
   needs: RebootQuestion['needs'],
 ): Promise<string[]> {
   if (options.hosts.length === 0) return [];
-  const reboots = await table(REBOOTS).all();
-  return [...(await table(LAST_SEEN).all())]
-    .filter(([name, seen]) => needs[name] === undefined && stillNeedsReboot(seen, reboots.get(name)))
-    .map(([name]) => name);
+  return (await readPendingReboots(scope)).filter((name) => needs[name] === undefined);
 }

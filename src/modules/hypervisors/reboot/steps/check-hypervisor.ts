@@ -25,6 +25,7 @@ import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { Reservations } from '../../tables/reservations.ts';
+import { readPendingReboots } from '../../tables/steps/read-pending.ts';
 import { predictSeconds } from '../plan/prediction.ts';
 import { planReboots } from '../plan/reboot-order.ts';
 import type { RebootPlan, RebootQuestion } from '../plan/reboot-plan.ts';
@@ -67,6 +68,8 @@ export interface ReadyToDrain {
   readonly checkedAt: Date;
   readonly before: Before;
   readonly agreed: Agreements | undefined;
+  /** The hypervisors that are still to be drained. */
+  readonly avoid: readonly string[];
 }
 
 /** Servers that cannot be moved must end first, or their owners must agree to a stop. */
@@ -91,7 +94,12 @@ type WaitFacts = {
 
 /** The result of the step. Journals store it, so its shape must not change. */
 type StoredCheck =
-  | { readonly go: true; readonly before: Before; readonly agreed?: Agreements }
+  | {
+      readonly go: true;
+      readonly before: Before;
+      readonly agreed?: Agreements;
+      readonly avoid?: readonly string[];
+    }
   | {
       readonly go: false;
       readonly verdict: 'held' | 'skipped';
@@ -129,8 +137,10 @@ export async function checkHypervisor(
     return { kind: 'obstructed', why: `the hypervisor could not be checked: ${step.error.message}` };
 
   const stored = step.value;
-  if (stored.go === true)
-    return { kind: 'ready', checkedAt: ctx.now(), before: stored.before, agreed: stored.agreed ?? agreed };
+  if (stored.go === true) {
+    const { before, avoid = ctx.options.avoid } = stored;
+    return { kind: 'ready', checkedAt: ctx.now(), before, agreed: stored.agreed ?? agreed, avoid };
+  }
   if (stored.go === 'waits' && ctx.options.wait)
     return { ...stored, kind: 'must-wait', checkedAt: ctx.now() };
   if (stored.go === false && stored.verdict === 'skipped')
@@ -175,7 +185,10 @@ async function examineHypervisor(work: Work, scope: StepScope, given?: Agreement
   if (allStopped !== undefined) return { go: false, verdict: 'held', why: allStopped };
 
   const agreed = given && withoutMovable(given, fleet, ctx.options);
-  const { assigned, makeRoom, avoid, self = ctx.ownServer } = ctx.options;
+  const { assigned, makeRoom, wait: mayWait, self = ctx.ownServer } = ctx.options;
+  // A wait ends days after its campaign, which therefore cannot say what will still be pending.
+  const pending = mayWait ? (await readPendingReboots(scope)).filter((one) => one !== name) : [];
+  const avoid = [...new Set([...ctx.options.avoid, ...pending])];
   // A drain beside others moves only the servers that its campaign has checked.
   const room = { makeRoom: assigned === undefined ? makeRoom : 0, avoid, self };
   const plan = await planOne(ctx, { name, need, fleet, holds, armed: ctx.armed, agreed, ...room }, scope);
@@ -214,6 +227,7 @@ async function examineHypervisor(work: Work, scope: StepScope, given?: Agreement
     go: true,
     before: { ...before, ...(firmware && { firmware }), ...(roles && { roles }) },
     ...(agreed && { agreed }),
+    ...(mayWait && { avoid }),
   };
 }
 

@@ -41,6 +41,7 @@ export interface Downtime extends RebootWork {
   readonly before: Before;
   /** The servers whose owners have agreed to a stop. */
   readonly agreed: ReadyToDrain['agreed'];
+  readonly avoid: ReadyToDrain['avoid'];
   readonly drain: Drain;
   /** The servers that the drain has tried to move or stop, by id. */
   readonly touched: Map<string, Moved>;
@@ -53,13 +54,13 @@ export interface Downtime extends RebootWork {
   drainedAt: Date;
 }
 
-export function beginDowntime({ ctx, name }: RebootWork, { before, agreed }: ReadyToDrain): Downtime {
+export function beginDowntime({ ctx, name }: RebootWork, { before, agreed, avoid }: ReadyToDrain): Downtime {
   expectBackInWindow(ctx, name);
   const held = { roles: new RoleHolds(ctx, name, before), silenced: false, commands: [] };
   const touched = new Map<string, Moved>();
   const drain = new Drain(ctx, name, {
     touched,
-    settings: { ...ctx.options, agreed },
+    settings: { ...ctx.options, agreed, avoid },
     whyLate: (now, takesMs) => whyTooLateToReboot({ ctx, before }, now, takesMs),
     onProgress: (done, total) => ctx.progress(done, total, 'servers moved'),
   });
@@ -69,6 +70,7 @@ export function beginDowntime({ ctx, name }: RebootWork, { before, agreed }: Rea
     name,
     before,
     agreed,
+    avoid,
     drain,
     touched,
     movedForRoom: [],

@@ -66,7 +66,7 @@ async function planRoom(
   scope: StepScope,
   { round, staying }: { readonly round: number; readonly staying: readonly string[] },
 ): Promise<RoomPlan> {
-  const { ctx, name, agreed, movedForRoom } = downtime;
+  const { ctx, name, agreed, avoid, movedForRoom } = downtime;
   const { options, cloud } = ctx;
   const notOurs = await whyNotOurs(ctx, name);
   if (notOurs !== undefined) return { kind: 'obstructed', obstacle: notOurs };
@@ -89,13 +89,13 @@ async function planRoom(
     fleet,
     needs: {},
     armed: ctx.armed,
-    avoid: options.avoid,
+    avoid,
     holds,
     makeRoom: options.makeRoom - movedForRoom.length,
     policy,
     room: roomRules(options),
     self: options.self ?? ctx.ownServer,
-    lastResorts: await readLastResorts(scope, options.avoid),
+    lastResorts: await readLastResorts(scope, avoid),
     staying,
   });
   const reason = planned.whyNoRoom(name);

@@ -202,6 +202,6 @@ export default defineJob({
     ctx.report(describeUpgrades(hops, { minutes: ctx.options, sessions, python, takesBack, forecast }));
     if (!ctx.acting) return;
     const found = { published, parts, forecast, wasFrozen, python, takesBack };
-    ctx.report({ headline: await upgradeThroughReleases(ctx, hops, found) });
+    ctx.report(await upgradeThroughReleases(ctx, hops, found));
   },
 });

@@ -78,14 +78,18 @@ function decisionsOf(run: RunRecord, labelOf: LabelOf): ReportItem[] {
 }
 
 function questionItems(id: string, question: RunQuestion): ReportItem[] {
-  const { about, value, notBy } = question;
+  const { headline = question.question, details = [], about, value, notBy } = question;
   const lines = [
-    question.question,
     ...about,
     ...(value === undefined ? [] : [`Value: ${describeValueWithDefault(value)}`]),
     ...(notBy === undefined ? [] : [`Someone other than ${notBy} must approve.`]),
   ];
-  return [...lines.map((text) => ({ text })), { text: '', actions: answerActions(id, question) }];
+  return [
+    { text: headline },
+    ...details,
+    ...lines.map((text) => ({ text })),
+    { text: '', actions: answerActions(id, question) },
+  ];
 }
 
 function decisionOn(id: string, { key, why }: StepView, labelOf: LabelOf): ReportItem {

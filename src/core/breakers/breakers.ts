@@ -24,7 +24,7 @@ export type Breakers = Readonly<Record<string, Breaker>>;
 export function whyBroken(breakers: Breakers, name: string, zone: string): string | undefined {
   const breaker = breakers[name];
   if (breaker?.state !== 'open') return undefined;
-  return `${formatText(describeOpenBreaker(name, breaker), zone)}; to reset it: ${resetCommand(name)}`;
+  return `${formatText(describeOpenBreaker(name, breaker), zone)}. To reset it, run: ${resetCommand(name)}`;
 }
 
 export function describeOpenBreaker(

@@ -424,9 +424,10 @@ export class Engine<Clients extends object = object> {
     if (!isOver((await this.runs.state(id)) ?? 'queued')) return undefined;
     const run = await this.runs.getWithoutChildren(id);
     if (run === undefined || !isOver(run.state)) return undefined;
-    const { state, error, result, notes } = run;
+    const { job, state, error, result, notes } = run;
     return {
       id,
+      job,
       state,
       notes,
       ...(result === undefined ? {} : { result }),

@@ -9,7 +9,7 @@
 import type { z } from 'zod';
 import type { Layout } from '../../common/settings-layout.ts';
 import type { ValueSpec } from '../../common/value-spec.ts';
-import type { Report } from '../reports/report.ts';
+import type { Report, ReportItem } from '../reports/report.ts';
 import type { Timers } from './clock.ts';
 import type { JournalEntry } from './execution/journal.ts';
 import type { Compute } from './execution/worker-thread.ts';
@@ -145,7 +145,11 @@ export interface Mail {
   readonly to: readonly string[];
   readonly subject: string;
   readonly text: string;
+  /** The text part for mail programs, if it differs from `text`, which webhooks and templates get. */
+  readonly wrappedText?: string;
   readonly html?: string;
+  /** The page of the console to which a mail to operators links at its end. Default: that of the run. */
+  readonly path?: string;
   /** A shorter text for Slack, Teams and Matrix. Default: `text`. */
   readonly chat?: string;
   /** Text files. Channels do not get them. */
@@ -285,6 +289,8 @@ export interface Wait {
 
 export interface Question {
   readonly question: string;
+  /** What somebody has to know in order to answer. */
+  readonly details?: readonly ReportItem[];
   readonly withinMs: number;
   /** The answer if nobody responds in time. */
   readonly otherwise: 'yes' | 'no';
@@ -299,6 +305,8 @@ export interface Question {
 /** How a child run ended: with its return value, or the reason why it failed. */
 export type ChildEnd = {
   readonly id: string;
+  /** Absent if an earlier release recorded the end. */
+  readonly job?: string;
   readonly state: string;
   readonly result?: Json;
   readonly error?: string;

@@ -47,7 +47,18 @@ interface OperatorQuestion extends Question, MailSite {
 
 /** Undefined if no operators are configured. */
 export function questionMail(asked: OperatorQuestion): Mail | undefined {
-  const { operators, run, key, question, withinMs, otherwise, about = [], value, secondPerson } = asked;
+  const {
+    operators,
+    run,
+    key,
+    question,
+    withinMs,
+    otherwise,
+    details = [],
+    about = [],
+    value,
+    secondPerson,
+  } = asked;
   if (operators.length === 0) return undefined;
   const approve = `nightshift approve ${run} ${shellQuote(key)} --answer`;
   const form = (answer: string): string => withQuery('/do/answer', { run, key, answer });
@@ -64,12 +75,13 @@ export function questionMail(asked: OperatorQuestion): Mail | undefined {
     },
     { label: 'Answer no', command: `${approve} no`, path: form('no') },
   ];
-  // A question may be followed by its explanation.
+  // The jobs of a site may write an explanation behind their question, which is too long for a subject.
   const headline = question.replace(/(?<=\?)\s.*/s, '');
   return operatorMail({ ...asked, runId: run }, `${nameOfRun(run)} asks: ${headline}`, {
     headline,
     sections: [
       { key: 'summary', text: question.slice(headline.length).trim() },
+      { key: 'details', items: details },
       decideSection({ text: terms.filter(Boolean).join(' '), actions }),
       { key: 'about', title: 'This affects', items: about.map((text) => ({ text })) },
     ],

@@ -29,7 +29,7 @@ const Fact = z.union([
   z.object({ at: Timestamp }),
 ]);
 
-const ItemSchema = z
+export const ItemSchema = z
   .object({
     subject: z.string().optional().describe('The name of what the item is about, such as a hypervisor'),
     path: Path.optional(),

@@ -90,7 +90,7 @@ export function verdictTitle(verdict: string): string {
   return capitalised(verdictName(verdict));
 }
 
-/** A verdict and its reason as sentences. The reason for a wait may continue the word "waiting". */
+/** A verdict and its reason as sentences. */
 export function describeVerdict({
   verdict,
   why,
@@ -98,8 +98,10 @@ export function describeVerdict({
   readonly verdict: string;
   readonly why: string;
 }): string {
-  const continues = verdict === 'waits' && why.startsWith('for ');
-  return continues
-    ? endSentence(`${verdictTitle(verdict)} ${why}`)
-    : `${verdictTitle(verdict)}. ${asSentence(why)}`;
+  return describeEarlierWait(verdict, why) ?? `${verdictTitle(verdict)}. ${asSentence(why)}`;
+}
+
+/** Only for the stored notes of earlier releases, in which the reason for a wait continues the word "waiting". */
+function describeEarlierWait(verdict: string, why: string): string | undefined {
+  return verdict === 'waits' && why.startsWith('for ') ? endSentence(`Waiting ${why}`) : undefined;
 }

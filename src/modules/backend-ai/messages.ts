@@ -1,10 +1,12 @@
 /** Texts of a Backend.AI upgrade for people: the plan, the questions, the manual steps, and the mails to users. */
 
 import { formatCount, formatEstimate, formatList } from '../../common/format.ts';
-import { capitalised } from '../../common/text/sentence.ts';
-import { type StructuredReport, textItems } from '../../core/reports/report.ts';
+import { capitalised, endSentence } from '../../common/text/sentence.ts';
+import type { Answered, Question } from '../../core/engine/job.ts';
+import { describeRefusal } from '../../core/reports/refusal.ts';
+import { type ReportItem, type StructuredReport, textItems } from '../../core/reports/report.ts';
 import { createSheet } from '../../core/reports/sheet.ts';
-import { type ComputeSession, formatSessions } from './backend-ai.ts';
+import { type ComputeSession, formatParts, formatSessions, type InstalledComponent } from './backend-ai.ts';
 import { REQUIRED_DOWNGRADES } from './entries.ts';
 import { formatRevisions, type PathForecast } from './forecast.ts';
 import { formatHealthFault } from './health.ts';
@@ -17,10 +19,12 @@ export interface UpgradeDurations {
   readonly majorMinutes: number;
 }
 
+type UpgradeQuestion = Required<Pick<Question, 'question' | 'details'>>;
+
 const SOURCES = 'https://github.com/lablup/backend.ai/blob/main';
 
 export const SET_WATCHER_TOKEN =
-  'set a token for the agent watchers, unless one is already set: backend.ai mgr etcd put config/watcher/token "$(openssl rand -hex 32)"';
+  'set a token for the agent watchers, unless one is already set: `backend.ai mgr etcd put config/watcher/token "$(openssl rand -hex 32)"`';
 
 /**
  * Manual steps by the line that is entered. They are done in this order while everything is stopped and the old release
@@ -30,7 +34,7 @@ export const SET_WATCHER_TOKEN =
 const MANUAL_STEPS: Readonly<Record<string, readonly string[]>> = {
   '23.03': [
     'remove all compute session containers, because none may be running when a 23.03 agent starts',
-    'migrate virtual folders to the v3 structure, now or soon after the upgrade: python -m ai.backend.storage.migration -h',
+    'migrate virtual folders to the v3 structure, now or soon after the upgrade: `python -m ai.backend.storage.migration -h`',
   ],
   '23.09': [
     'add the sections [webserver], [logging] and [debug] to webserver.conf, and replace session.redis.host and session.redis.port with session.redis.addr',
@@ -59,7 +63,7 @@ export function manualStepsFor(
   const back = takesBack.includes(to) ? REQUIRED_DOWNGRADES[lineOf(to)] : undefined;
   const taking =
     back &&
-    `downgrade the database while ${from} is still installed, by running this in the manager's folder: alembic downgrade ${back.to}. ${back.harm}. Before you start, make sure that the backup can be restored`;
+    `downgrade the database while ${from} is still installed, by running this in the manager's folder: \`alembic downgrade ${back.to}\`. ${back.harm}. Before you start, make sure that the backup can be restored`;
   const ofLine = major
     ? [...(taking === undefined ? [] : [taking]), ...(MANUAL_STEPS[lineOf(to)] ?? [])]
     : [];
@@ -143,10 +147,7 @@ export function describeUpgrades(
       {
         key: 'manual',
         title: 'Manual steps',
-        // Some steps end in a command, so none gets a full stop.
-        items: hops.flatMap(({ to }, i) =>
-          byHand[i]!.map((what) => ({ subject: to, text: capitalised(what) })),
-        ),
+        items: hops.flatMap((hop, i) => manualItems(hop, byHand[i]!)),
       },
       {
         key: 'before',
@@ -181,28 +182,65 @@ export function approvalQuestion(
     readonly minutes: UpgradeDurations;
     readonly forecast?: PathForecast | undefined;
   },
-): string {
+): UpgradeQuestion {
   const { from, to, major } = hops[0]!;
   const asked = approvedTogether(hops);
   const next = hops[asked.length];
-  const later = asked.slice(1).flatMap((hop) => {
-    const steps = manualStepsFor(hop, forecast?.hops[hop.to]?.python ?? null, [], forecast);
-    return steps.length === 0 ? [] : `For ${hop.to}, you will need to ${steps.join('; to ')}.`;
-  });
+  const later = asked
+    .slice(1)
+    .flatMap((hop) =>
+      manualItems(hop, manualStepsFor(hop, forecast?.hops[hop.to]?.python ?? null, [], forecast)),
+    );
+  const manual = [...manualItems(hops[0]!, byHand), ...later];
   const through = asked.slice(1).map((hop) => hop.to);
-  return [
-    `Upgrade Backend.AI from ${from} to ${to}${through.length === 0 ? '' : `, and then to ${formatList(through, 3)}`}?`,
-    `${major ? 'This is a major upgrade. ' : ''}The whole cluster will be down for ${formatEstimate(allDownMs(asked, minutes))} in total.`,
-    isAtLeast(from, '26.4.0')
-      ? 'The upgrade first waits for all compute sessions to end. The manager will be frozen, but its v2 API still accepts new sessions, so ask the users not to start any.'
-      : 'The upgrade first stops the manager from accepting new compute sessions, and waits for running sessions to end. Notify the users who own them.',
-    byHand.length > 0 && `While the cluster is down, you will need to ${byHand.join('; to ')}.`,
-    ...later,
-    next !== undefined && `You will be asked again before the upgrade to ${next.to}.`,
-    `Read the changelog: ${changelogsOf(asked)}`,
-  ]
-    .filter(Boolean)
-    .join(' ');
+  return {
+    question: `Upgrade Backend.AI from ${from} to ${to}${through.length === 0 ? '' : `, and then to ${formatList(through, 3)}`}?`,
+    details: [
+      ...textItems([
+        `${major ? 'This is a major upgrade. ' : ''}The whole cluster will be down for ${formatEstimate(allDownMs(asked, minutes))} in total.`,
+        isAtLeast(from, '26.4.0')
+          ? 'The upgrade first waits for all compute sessions to end. The manager will be frozen, but its v2 API still accepts new sessions, so ask the users not to start any.'
+          : 'The upgrade first stops the manager from accepting new compute sessions, and waits for running sessions to end. Notify the users who own them.',
+        ...(manual.length === 0 ? [] : ['While the cluster is down, you will need to do these steps:']),
+      ]),
+      ...manual,
+      ...textItems([
+        ...(next === undefined ? [] : [`You will be asked again before the upgrade to ${next.to}.`]),
+        `Read the changelog: ${changelogsOf(asked)}`,
+      ]),
+    ],
+  };
+}
+
+export function describeNotApproved({ from, to }: Hop, answered: Answered): StructuredReport {
+  return {
+    headline: `Backend.AI remains at ${from}, because the upgrade to ${to} was not approved.`,
+    code: 'not-approved',
+    sections: [{ key: 'answer', text: describeRefusal(answered) }],
+  };
+}
+
+/** `unasked`: the components whose health checks could not be reached. */
+export function describeUpgraded(
+  release: string,
+  { unasked, wasFrozen }: { readonly unasked: readonly InstalledComponent[]; readonly wasFrozen: boolean },
+): StructuredReport {
+  const health = unasked.length === 0 ? 'passed their health checks' : 'are running';
+  return {
+    headline: `Backend.AI has been upgraded to ${release}, and all components ${health}.`,
+    sections: [
+      {
+        key: 'unchecked',
+        text: unasked.length === 0 ? '' : `Only the systemd state was checked for ${formatParts(unasked)}.`,
+      },
+      {
+        key: 'frozen',
+        text: wasFrozen
+          ? 'The manager is still refusing new compute sessions, as it was before the upgrade.'
+          : '',
+      },
+    ],
+  };
 }
 
 /** Sent once the first of these upgrades is approved. */
@@ -225,7 +263,23 @@ export function availableAgainMail(release: string) {
 }
 
 /** Asked once everything is stopped. */
-export function manualStepsQuestion({ from, to }: Hop, byHand: readonly string[]): string {
-  const tasks = byHand.map((what, i) => `(${i + 1}) ${what}`).join('; ');
-  return `Have you completed the manual steps for ${to}? Backend.AI is down, and its database has been backed up. Do these steps in order: ${tasks}. Answer yes to install ${to}. To restart ${from} instead, first undo your changes, then answer no.`;
+export function manualStepsQuestion({ from, to }: Hop, byHand: readonly string[]): UpgradeQuestion {
+  return {
+    question: `Have you completed the manual steps for ${to}?`,
+    details: [
+      { text: 'Backend.AI is down, and its database has been backed up. Do these steps in order:' },
+      ...byHand.map((what, i) => ({ subject: `Step ${i + 1}`, text: toManualSentence(what) })),
+      {
+        text: `Answer yes to install ${to}. To restart ${from} instead, first undo your changes, then answer no.`,
+      },
+    ],
+  };
+}
+
+function manualItems({ to }: Hop, byHand: readonly string[]): ReportItem[] {
+  return byHand.map((what) => ({ subject: to, text: toManualSentence(what) }));
+}
+
+function toManualSentence(what: string): string {
+  return capitalised(endSentence(what));
 }

@@ -1,9 +1,11 @@
 /** Execution of YAML jobs: dry runs, skipped targets, waits, child jobs and HTTP steps. */
+
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
+import { describeEnd } from '../../../src/core/yaml-jobs/steps/job.ts';
 import { server } from '../../support/builders.ts';
 import { eventually } from '../../support/engine.ts';
 import { FakeCloud } from '../../support/fake-cloud.ts';
@@ -165,7 +167,9 @@ describe('a run of a YAML job', () => {
       headline: '1 hypervisor succeeded and 2 were skipped.',
     });
     expect(subjectsOf(run).skipped).toEqual(['hv1 and hv2']);
-    expect(notesOf(run)['hypervisor hv1']).toBe('held: job: not armed (outside aggregate canary)');
+    expect(notesOf(run)['hypervisor hv1']).toBe(
+      'held: job changed nothing. Not armed (outside aggregate canary)',
+    );
   });
 
   it("leaves a target host unchanged if the step's `unless` check matches", async () => {
@@ -210,8 +214,9 @@ finally:
       ],
     });
     expect(notesOf(run)).toMatchObject({
-      'hypervisor hv2': 'needs you: job: exit code 3: no hv2',
-      'hypervisor hv10': 'held: job: not started: 2 failed, which is more than maxFailed (1) allows',
+      'hypervisor hv2': 'needs you: job failed. Exit code 3: no hv2',
+      'hypervisor hv10':
+        'held: job changed nothing. Not started: 2 failed, which is more than maxFailed (1) allows',
     });
   });
 
@@ -242,7 +247,7 @@ finally:
     expect(run.state).toBe('succeeded');
     expect(world.lines('goes-on')).toEqual(['hv1', 'hv2', 'hv3']);
     expect(notesOf(run)['hypervisor hv1']).toBe(
-      'done: job: try hv1 failed, but the run continued because the step has `onError: continue`: exit code 1: no output',
+      'done: job has finished. try hv1 failed, but the run continued because the step has `onError: continue`: exit code 1: no output',
     );
   });
 
@@ -460,7 +465,13 @@ finally:\n  - mail: { to: operators, template: report }`),
     });
 
     expect(subjectsOf(run)).toEqual({ failed: ['hv2'], succeeded: [], skipped: ['hv3'] });
-    expect(notesOf(run)['hypervisor hv2']).toContain(`${id}~child-hv2`);
+    expect(notesOf(run)['hypervisor hv2']).toContain('job failed. The job child failed. Exit code 1');
+  });
+
+  it('repeats the words of an earlier release for a child whose end that release recorded', () => {
+    const end = { id: 'job~1~child', state: 'failed', error: 'exit code 1', notes: [] };
+
+    expect(describeEnd(end)).toBe('job~1~child has failed: exit code 1');
   });
 
   it('retries a step that runs another job if that child run has failed', async () => {
@@ -692,7 +703,7 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
       if (act === 'cancel') {
         expect(run.report?.headline).toBe('2 hypervisors were skipped and 1 was interrupted.');
         expect(notesOf(run)['hypervisor hv3']).toBe(
-          `held: job: not started: cancelled by kim: looked at it; the run was waiting for "test -e ${world.dir}/cancel-go" on hv1 to return the expected result`,
+          `held: job changed nothing. Not started: cancelled by kim: looked at it; the run was waiting for "test -e ${world.dir}/cancel-go" on hv1 to return the expected result`,
         );
       }
     },

@@ -1,6 +1,7 @@
 /** Plans, questions and manual steps of a Backend.AI upgrade as operators read them. */
 
 import { expect, it } from 'vitest';
+import { renderSections } from '../../../src/core/reports/render-text.ts';
 import {
   approvalQuestion,
   describeUpgrades,
@@ -45,23 +46,49 @@ it('the plan describes every upgrade and the total downtime', () => {
   ]);
 });
 
+function detailsOf({ details }: ReturnType<typeof approvalQuestion>): string[] {
+  return renderSections([{ key: 'details', items: details }], { zone: 'UTC' }).slice(1);
+}
+
 it('asks for approval once for all minor upgrades, and again before a major upgrade', () => {
-  expect(approvalQuestion(HOPS, { byHand: [], minutes: MINUTES })).toMatch(
-    /^Upgrade Backend\.AI from 24\.03\.9 to 24\.03\.10, and then to 24\.03\.11\? The whole cluster will be down for ~40 min in total\. .* You will be asked again before the upgrade to 24\.09\.0\. Read the changelog: https:\S+$/,
-  );
-  expect(approvalQuestion([MAJOR], { byHand: ['do this', 'do that'], minutes: MINUTES })).toMatch(
-    /^Upgrade Backend\.AI from 24\.03\.11 to 24\.09\.0\? This is a major upgrade\. The whole cluster will be down for ~1 h 30 min in total\. .* to do this; to do that\. Read the changelog: https:\S+$/,
-  );
+  const minor = approvalQuestion(HOPS, { byHand: [], minutes: MINUTES });
+  const major = approvalQuestion([MAJOR], { byHand: ['do this', 'do that'], minutes: MINUTES });
+
+  expect(minor.question).toBe('Upgrade Backend.AI from 24.03.9 to 24.03.10, and then to 24.03.11?');
+  expect(detailsOf(minor)).toEqual([
+    'The whole cluster will be down for ~40 min in total.',
+    expect.stringContaining('sessions'),
+    'You will be asked again before the upgrade to 24.09.0.',
+    expect.stringMatching(/^Read the changelog: https:\S+$/),
+  ]);
+  expect(major.question).toBe('Upgrade Backend.AI from 24.03.11 to 24.09.0?');
+  expect(detailsOf(major)).toEqual([
+    'This is a major upgrade. The whole cluster will be down for ~1 h 30 min in total.',
+    expect.stringContaining('sessions'),
+    'While the cluster is down, you will need to do these steps:',
+    '24.09.0  Do this.',
+    '24.09.0  Do that.',
+    expect.stringMatching(/^Read the changelog: https:\S+$/),
+  ]);
 });
 
 it('for Backend.AI 26.4 and later, links to the changelog of the release series and warns that new sessions can still start', () => {
-  expect(
-    approvalQuestion([{ from: '26.4.9', to: '26.4.10', major: false }], { byHand: [], minutes: MINUTES }),
-  ).toMatch(/v2 API still accepts new sessions.*\/CHANGELOG\/26\.4\.md$/);
+  const asked = approvalQuestion([{ from: '26.4.9', to: '26.4.10', major: false }], {
+    byHand: [],
+    minutes: MINUTES,
+  });
+
+  expect(detailsOf(asked).join(' ')).toMatch(/v2 API still accepts new sessions.*\/CHANGELOG\/26\.4\.md$/);
 });
 
 it('the question about manual steps lists them in order and explains what each answer does', () => {
-  expect(manualStepsQuestion(MAJOR, ['do this', 'do that'])).toBe(
-    'Have you completed the manual steps for 24.09.0? Backend.AI is down, and its database has been backed up. Do these steps in order: (1) do this; (2) do that. Answer yes to install 24.09.0. To restart 24.03.11 instead, first undo your changes, then answer no.',
-  );
+  const asked = manualStepsQuestion(MAJOR, ['do this', 'do that']);
+
+  expect(asked.question).toBe('Have you completed the manual steps for 24.09.0?');
+  expect(detailsOf(asked)).toEqual([
+    'Backend.AI is down, and its database has been backed up. Do these steps in order:',
+    'Step 1  Do this.',
+    'Step 2  Do that.',
+    'Answer yes to install 24.09.0. To restart 24.03.11 instead, first undo your changes, then answer no.',
+  ]);
 });

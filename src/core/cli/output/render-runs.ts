@@ -85,7 +85,7 @@ function formatResult({
   error,
   headline,
 }: ListedRun): string {
-  const asked = questions?.map(({ question }) => question).join(' ');
+  const asked = questions?.map(({ question, headline = question }) => headline).join(' ');
   const now = asked ?? (waiting && `Waiting for ${waiting.for.replaceAll(`${id}~`, '')}`);
   const sentences = [
     !acting && 'Dry run',

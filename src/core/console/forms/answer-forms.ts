@@ -9,6 +9,7 @@ import { findRunDetails } from '../../http/find-run.ts';
 import { type FormField, WHY_FIELD } from '../parts/fields.ts';
 import type { FormValues } from '../parts/form-values.ts';
 import type { FormOutcome } from '../parts/frame.ts';
+import { reportDetails } from '../parts/report.ts';
 import { openQuestions, runTitle } from '../parts/run-labels.ts';
 import type { Visit } from '../visit.ts';
 import { type ConsoleForms, nothingChanged, perform, subjectOf } from './form.ts';
@@ -30,7 +31,8 @@ export const ANSWER_FORMS: ConsoleForms = {
       if (answer === 'yes' && asked.notBy?.toLowerCase() === visit.by.toLowerCase())
         return nothingChanged('You started this run, so somebody else has to answer yes.');
       return {
-        title: asked.question,
+        title: asked.headline ?? asked.question,
+        explanation: reportDetails(visit, { sections: [{ key: 'details', items: asked.details ?? [] }] }),
         facts: asked.about ?? [],
         details: `The run "${runTitle(visit.engine, run)}" is asking this question. Only the first answer counts, and it cannot be changed.`,
         fields: answer === 'yes' && asked.value ? [valueField(asked.value), WHY_FIELD] : [WHY_FIELD],

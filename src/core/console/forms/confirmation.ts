@@ -23,7 +23,7 @@ export function confirmationPage(
   confirmation: FormConfirmation,
   rejected?: RejectedInput,
 ): ConsolePage {
-  const { title, facts = [], details, button } = confirmation;
+  const { title, explanation, facts = [], details, button } = confirmation;
   const isNew = (fact: string): boolean =>
     rejected !== undefined && !rejected.values.seen?.includes(digestOfFacts([fact]));
   const items = facts.map((fact) =>
@@ -39,6 +39,7 @@ export function confirmationPage(
   const body = html`<section class="card ask"><div class="body">
     <h1 id="question" tabindex="-1" autofocus>${title}</h1>
     ${rejected && html`<div role="alert">${notice('needs', rejected.why)}</div>`}
+    ${explanation}
     ${facts.length > 0 && html`<ul class="checks">${items}</ul>`}
     ${details && html`<div class="section quiet">${details}</div>`}
     ${postForm(visit, withQuery(visit.path, visit.query), controls)}

@@ -14,6 +14,8 @@ import type { Visit } from '../visit.ts';
 
 export interface FormConfirmation {
   readonly title: string;
+  /** Continues the title, above the facts. */
+  readonly explanation?: HtmlContent;
   /** What the change affects. If any of this differs when the form is submitted, it is shown again instead. */
   readonly facts?: readonly string[];
   /** Explanations, and facts that may change without making the decision a different one. */

@@ -2,6 +2,7 @@ import { asSentence } from '../../../common/text/sentence.ts';
 import { answerWhy } from '../../actions/queries.ts';
 import type { SubjectNote } from '../../engine/runs/runs.ts';
 import { Problem } from '../../http/problem.ts';
+import type { StructuredReport } from '../../reports/report.ts';
 import { badge, capitalised, card, heading, link, shortened, verdictBadge } from '../parts/blocks.ts';
 import { eventList } from '../parts/events.ts';
 import { type Html, html } from '../parts/html.ts';
@@ -27,18 +28,23 @@ export const whyPage: PageHandler = async (visit) => {
     title,
     body: [
       heading(title, { aside: view.buttons?.(visit, name), trail: view.trail }),
-      await noteCard(visit, known),
+      await noteCard(visit, known, known.report),
       events.length > 0 && card('History', eventList(visit, events)),
       view.details?.(name),
     ],
   };
 };
 
-export async function noteCard(visit: Visit, { note, run, at }: SubjectNote): Promise<Html> {
+/** `report` takes the place of the note's table and lines. */
+export async function noteCard(
+  visit: Visit,
+  { note, run, at }: SubjectNote,
+  report?: StructuredReport,
+): Promise<Html> {
   const { verdict, why, until, evidence } = note;
   const content = [
     html`<p class="body">${badge(verdictBadge(verdict))} ${richText(asSentence(why))}${until && ` This applies until ${when(until, visit)}.`}</p>`,
-    reportDetails(visit, note),
+    reportDetails(visit, report ?? note),
     evidence && html`<p class="body lines">${shortened(evidence, 8000)}</p>`,
   ];
   const isKept = (await visit.engine.runs.state(run)) !== undefined;

@@ -178,7 +178,11 @@ export class Attempts {
     });
     if (verdict === 'CANCELLED') throw new Cancelled(`cancelled by ${String(rest[0])}`);
     if (verdict === 'FROZEN') {
-      throw new Blocked({ state: 'waiting', why: `the end of the freeze: ${String(rest[0])}`, frozen: true });
+      throw new Blocked({
+        state: 'waiting',
+        why: `the end of the freeze (${String(rest[0])})`,
+        frozen: true,
+      });
     }
     this.#deps.journal.set(key, record);
     // A handover during the call found nothing to stop. A `once` step has begun, so it is completed.

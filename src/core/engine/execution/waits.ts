@@ -4,7 +4,9 @@
  */
 
 import { isRetryable, messageOf, PermanentError } from '../../../common/errors.ts';
+import { toSingleLine } from '../../../common/text/strip-control-chars.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
+import { renderReport } from '../../reports/render-text.ts';
 import type { Clock } from '../clock.ts';
 import { Blocked, Cancelled, describeCancellation, MisuseError } from '../errors.ts';
 import type { Answered, ChildEnd, Json, Mail, Question, StepScope, Wait } from '../job.ts';
@@ -72,7 +74,7 @@ export class Waits {
     const about = shortened(question.about ?? []);
     const asked = {
       key,
-      question: question.question,
+      ...wordsOf(question),
       about,
       otherwise,
       ...(value && { value }),
@@ -174,4 +176,17 @@ export class Waits {
 function shortened(lines: readonly string[]): readonly string[] {
   if (lines.length <= MAX_ABOUT) return lines;
   return [...lines.slice(0, MAX_ABOUT - 1), `and ${lines.length - MAX_ABOUT + 1} more`];
+}
+
+/** Programs that read only `question` get the details, too. */
+function wordsOf({
+  question,
+  details = [],
+}: Question): Pick<RunQuestion, 'question' | 'headline' | 'details'> {
+  if (details.length === 0) return { question };
+  const lines = renderReport(
+    { headline: question, sections: [{ key: 'details', items: details }] },
+    { zone: 'UTC' },
+  );
+  return { question: toSingleLine(lines.join(' ')), headline: question, details };
 }

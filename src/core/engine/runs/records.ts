@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { type RecordOf, Strings, Timestamp } from '../../../common/record-type.ts';
 import { ScalarSchema, ValueSpecSchema } from '../../../common/value-spec.ts';
-import { ReportSchema, SectionSchema } from '../../reports/report.ts';
+import { ItemSchema, ReportSchema, SectionSchema } from '../../reports/report.ts';
 import { SheetSchema } from '../../reports/sheet.ts';
 
 export type Json =
@@ -44,7 +44,9 @@ export type Trigger = RecordOf<typeof TriggerSchema>;
 const QuestionSchema = z
   .object({
     key: z.string().describe('The key to use when answering the question'),
-    question: z.string(),
+    question: z.string().describe('The question as plain text, including its details'),
+    headline: z.string().optional().describe('The question without its details, if it has any'),
+    details: z.array(ItemSchema).optional().describe('What somebody has to know in order to answer'),
     about: Strings.describe('A list of what the answer to the question will affect, with one item per line'),
     until: Timestamp.optional(),
     otherwise: z

@@ -22,6 +22,6 @@ function faultAt(path: readonly string[], parse: () => unknown): Fault[] {
     parse();
     return [];
   } catch (error) {
-    return [{ path: ['ssh', ...path], message: messageOf(error).replace(/^ssh: /, '') }];
+    return [{ path: ['ssh', ...path], message: messageOf(error) }];
   }
 }

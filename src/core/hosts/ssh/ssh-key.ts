@@ -23,7 +23,7 @@ function unreadable(why: string): SshError {
   const advice = /unsupported/i.test(why)
     ? '; use an Ed25519, ECDSA or RSA key that needs no security token (ssh-keygen -t ed25519)'
     : '';
-  return new SshError(`ssh: cannot read the private key: ${why}${advice}`, { retryable: false });
+  return new SshError(`cannot read the private key: ${why}${advice}`, { retryable: false });
 }
 
 /** OpenSSL 3 writes PKCS #8, which ssh2 does not read. */

@@ -67,7 +67,7 @@ function endpointOf(text: string, defaultUser: string, defaultPort: number): Ssh
   const host = isIPv6(place) ? place : (bracketed ?? plain);
   const port = Number(written ?? defaultPort);
   if (host === undefined || port < 1 || port > 65_535) {
-    throw new SshError(`ssh: "${text}" is not a valid address; write host, host:port or [IPv6]:port`, {
+    throw new SshError(`"${text}" is not a valid address; write host, host:port or [IPv6]:port`, {
       retryable: false,
     });
   }

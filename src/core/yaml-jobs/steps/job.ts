@@ -1,7 +1,8 @@
 /** Step type `job`: starts a run of another job and waits for its end. */
 
 import { z } from 'zod';
-import type { Json } from '../../engine/job.ts';
+import { beginSentence } from '../../../common/text/sentence.ts';
+import type { ChildEnd, Json } from '../../engine/job.ts';
 import { ForEach, Retries } from '../schemas.ts';
 import { fill } from '../template.ts';
 import { DONE, FallibleStepKeys, stepType, YamlStepFailure } from './step-type.ts';
@@ -39,17 +40,23 @@ export const job = stepType({
     async work({ ctx, key, values }) {
       for (let attempt = 1; ; attempt += 1) {
         const child = attempt === 1 ? key : `${key} try ${attempt}`;
-        const { id, state, error, result } = await ctx.call(child, name, fill(options as Json, values));
-        const held = HeldBack.safeParse(result).data;
+        const end = await ctx.call(child, name, fill(options as Json, values));
+        const held = HeldBack.safeParse(end.result).data;
         if (held !== undefined)
           return { verdict: 'held', why: `the job ${name} did not complete its work (${held.heldBack})` };
-        if (state === 'succeeded') return DONE;
-        if (state !== 'failed' || retry === undefined || attempt >= retry.tries)
-          throw new YamlStepFailure(
-            `${id} ${state === 'failed' ? 'has' : 'was'} ${state}${error === undefined ? '' : `: ${error}`}`,
-          );
+        if (end.state === 'succeeded') return DONE;
+        if (end.state !== 'failed' || retry === undefined || attempt >= retry.tries)
+          throw new YamlStepFailure(describeEnd(end));
         await ctx.sleep(`pause after ${child}`, retry.pause);
       }
     },
   }),
 });
+
+export function describeEnd({ id, job, state, error }: ChildEnd): string {
+  // An earlier release recorded this end. Its words may be the input of a later step, so a replay has to repeat them.
+  if (job === undefined)
+    return `${id} ${state === 'failed' ? 'has' : 'was'} ${state}${error === undefined ? '' : `: ${error}`}`;
+  const outcome = `the job ${job} ${state === 'failed' ? state : `was ${state}`}`;
+  return error === undefined ? outcome : `${outcome}. ${beginSentence(error)}`;
+}

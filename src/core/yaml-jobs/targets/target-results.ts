@@ -2,6 +2,7 @@
 
 import { formatCount } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
+import { beginSentence } from '../../../common/text/sentence.ts';
 import type { Note } from '../../engine/job.ts';
 
 /**
@@ -60,11 +61,21 @@ export function formatHostsToRetry(run: { readonly notes: readonly Note[] }): st
   return formatCount(targetsToRetry(run).length, `${kind} host`);
 }
 
+/** A note is also read apart from its run, so it names the job. */
+const OUTCOMES: Readonly<Record<TargetEnd['verdict'], string>> = {
+  done: 'has finished',
+  skipped: 'had nothing to change',
+  held: 'changed nothing',
+  interrupted: 'was interrupted',
+  failed: 'failed',
+  undecided: 'is waiting for a decision',
+};
+
 export function noteOf({ name, verdict, why }: TargetEnd, noun: string, job: string): Note {
   return {
     subject: `${noun} ${name}`,
     verdict: NEED_ATTENTION.includes(verdict) ? 'needs you' : verdict,
     code: codeOfTarget(verdict),
-    why: `${job}: ${why}`,
+    why: `${job} ${OUTCOMES[verdict]}. ${beginSentence(why)}`,
   };
 }

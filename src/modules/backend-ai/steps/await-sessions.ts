@@ -55,7 +55,7 @@ function haveEnded(ctx: Ctx, key: string, { hop, consent }: SessionDrain): Promi
     ctx.note({
       subject: SUBJECT,
       verdict: 'waits',
-      why: `for ${formatSessions(sessions)} to end. To upgrade without waiting, which may kill the running sessions, run: ${approve}`,
+      why: `the upgrade needs ${formatSessions(sessions)} to end. To upgrade without waiting, which may kill the running sessions, run: ${approve}`,
       since: scope.since.toISOString(),
     });
     return undefined;

@@ -2,8 +2,10 @@
 
 import { isPermanent, messageOf, PermanentError } from '../../../common/errors.ts';
 import { formatList } from '../../../common/format.ts';
+import { beginSentence, endSentence } from '../../../common/text/sentence.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { asRoot } from '../../../core/hosts/as-root.ts';
+import { describeRefusal } from '../../../core/reports/refusal.ts';
 import { isCancelled, tryStep } from '../../../core/steps/try-step.ts';
 import {
   formatParts,
@@ -173,7 +175,9 @@ async function restartOnFailure<T>(
     await whileDown(hop, () => start(ctx, `${to}: start ${from} again`, { release: from, unasked }));
     const why = `nothing was installed, and all components are running ${from} again`;
     ctx.note({ subject: SUBJECT, verdict: 'given back', why });
-    throw isCancelled(error) ? error : new PermanentError(`${messageOf(error)}; ${why}`);
+    throw isCancelled(error)
+      ? error
+      : new PermanentError(`${endSentence(messageOf(error))} ${beginSentence(why)}`);
   }
 }
 
@@ -185,8 +189,9 @@ async function awaitManualSteps(
   const withinMs = downMs(hop, ctx.options);
   const key = `${hop.to}: by hand`;
   const about = parts.map(({ component, host }) => `${component} on ${host}`);
-  const { answer, by, why } = await ctx.approval(key, { question, about, withinMs, otherwise: 'no' });
-  if (answer === 'no') throw new PermanentError(`the manual steps were not confirmed (${by}: ${why})`);
+  const answered = await ctx.approval(key, { ...question, about, withinMs, otherwise: 'no' });
+  if (answered.answer === 'no')
+    throw new PermanentError(`the manual steps were not confirmed. ${describeRefusal(answered)}`);
   // The person, or a reboot of a host, may have started something.
   await ctx.step(`${hop.to}: stop again`, UNITS, async (scope) => {
     await systemctl(ctx, 'stop', hop.from, scope);

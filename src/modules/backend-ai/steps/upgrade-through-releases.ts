@@ -4,10 +4,19 @@ import { isPermanent } from '../../../common/errors.ts';
 import { formatInstant } from '../../../common/format.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { firstStart } from '../../../common/time/window.ts';
+import type { StructuredReport } from '../../../core/reports/report.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
 import { sendServiceNotice } from '../../openstack/owners/steps/owner-mail.ts';
-import { formatParts, type InstalledComponent } from '../backend-ai.ts';
-import { approvalQuestion, availableAgainMail, downMs, downtimeMail, manualStepsFor } from '../messages.ts';
+import { type InstalledComponent } from '../backend-ai.ts';
+import {
+  approvalQuestion,
+  availableAgainMail,
+  describeNotApproved,
+  describeUpgraded,
+  downMs,
+  downtimeMail,
+  manualStepsFor,
+} from '../messages.ts';
 import type { Hop } from '../upgrade-path.ts';
 import type { Ctx } from './ask-backend-ai.ts';
 import { acceptSessions } from './await-sessions.ts';
@@ -25,12 +34,12 @@ interface InitialState extends Pick<Upgrade, 'published' | 'parts' | 'forecast' 
 /** A weekend. */
 const ANSWER_MS = 72 * HOUR_MS;
 
-/** Returns the result as a sentence. Permanent error if an upgrade fails: see `upgradeOnce`. */
+/** Permanent error if an upgrade fails: see `upgradeOnce`. */
 export async function upgradeThroughReleases(
   ctx: Ctx,
   hops: readonly Hop[],
   found: InitialState,
-): Promise<string> {
+): Promise<StructuredReport> {
   try {
     return await upgradeEach(ctx, hops, found);
   } catch (error) {
@@ -44,7 +53,7 @@ async function upgradeEach(
   ctx: Ctx,
   hops: readonly Hop[],
   { python: first, takesBack, ...found }: InitialState,
-): Promise<string> {
+): Promise<StructuredReport> {
   const { forecast } = found;
   let consent = '';
   let unasked: readonly InstalledComponent[] = [];
@@ -55,10 +64,9 @@ async function upgradeEach(
       if (i > 0) await reopen(ctx, hop.from, found);
       const question = approvalQuestion(hops.slice(i), { byHand, minutes: ctx.options, forecast });
       const about = found.parts.map(({ component, host }) => `${component} on ${host}`);
-      const asked = { question, about, withinMs: ANSWER_MS, otherwise: 'no' } as const;
-      const { answer, by, why } = await ctx.approval(`upgrade to ${hop.to}`, asked);
-      if (answer === 'no')
-        return `Backend.AI remains at ${hop.from}, because the upgrade was not approved (${by}: ${why}).`;
+      const asked = { ...question, about, withinMs: ANSWER_MS, otherwise: 'no' } as const;
+      const answered = await ctx.approval(`upgrade to ${hop.to}`, asked);
+      if (answered.answer === 'no') return describeNotApproved(hop, answered);
       await announce(ctx, hops.slice(i));
       consent = `${hop.to}: do not wait for sessions`;
     }
@@ -68,14 +76,7 @@ async function upgradeEach(
   }
   const { to } = hops.at(-1)!;
   await reopen(ctx, to, found);
-  const still = found.wasFrozen
-    ? ' The manager is still refusing new compute sessions, as it was before the upgrade.'
-    : '';
-  const health =
-    unasked.length === 0
-      ? 'passed their health checks.'
-      : `are running. Only the systemd state was checked for ${formatParts(unasked)}.`;
-  return `Backend.AI has been upgraded to ${to}, and all components ${health}${still}`;
+  return describeUpgraded(to, { unasked, wasFrozen: found.wasFrozen });
 }
 
 /** Tells users the earliest start, and waits for the end of their notice period. */

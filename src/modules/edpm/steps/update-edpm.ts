@@ -105,7 +105,12 @@ function awaitAction(ctx: Ctx, { stage, version, next }: Stage): Promise<EdpmAct
     if (act.blocker !== undefined && idleMs >= blockedAfterMinutes * 60_000)
       stop(`the update to ${version} is blocked: ${act.blocker}`);
     waitsFor = [formatWait(act), ...permissionWarnings(edpm)].join('; ');
-    ctx.note({ subject, verdict: 'waits', why: `for ${waitsFor}`, since: scope.since.toISOString() });
+    ctx.note({
+      subject,
+      verdict: 'waits',
+      why: `the run needs ${waitsFor}`,
+      since: scope.since.toISOString(),
+    });
     return undefined;
   });
 }

@@ -59,7 +59,7 @@ export function waitTermsOf({ waitDays, owners }: WaitOptions): WaitTerms {
   return { days: otherwise === 'wait' ? Math.max(deadlineDays, waitDays) : deadlineDays, asksOwners: true };
 }
 
-/** The content of the note about the wait. `why` continues the words "is waiting". */
+/** The content of the note about the wait. */
 export function describeWait({ run, since, until, servers, disabled }: WaitQuestion) {
   const whys = [...new Set(servers.map(({ why }) => why))];
   const isAsked = servers.some(({ asked }) => asked !== undefined);
@@ -72,12 +72,13 @@ export function describeWait({ run, since, until, servers, disabled }: WaitQuest
     whys.length > 1 ? one.why : null,
     one.agreed?.from === undefined ? null : { at: one.agreed.from },
   ]);
-  const [they, owners] = servers.length === 1 ? ['that server', 'its owner'] : ['they', 'their owners'];
-  const agree = isAsked ? `, or for ${owners} to agree to a restart` : '';
+  const [they, owners] =
+    servers.length === 1 ? ['it has', 'its owner has'] : ['they have', 'their owners have'];
+  const agree = isAsked ? `, or ${owners} to agree to a restart` : '';
   return {
     why:
       formatAllAgreed(servers) ??
-      `for ${formatCount(servers.length, 'server')} to be deleted or shut down${agree}, because ${they} cannot be live-migrated (${formatList(whys, 3)})`,
+      `${formatCount(servers.length, 'server')} cannot be live-migrated (${formatList(whys, 3)}), so ${they} to be deleted or shut down${agree}`,
     since: since.toISOString(),
     until: until.toISOString(),
     sheet: createSheet(
@@ -111,7 +112,7 @@ export function formatNoticePeriod(servers: readonly Pick<Awaited, 'agreed'>[]):
 
 function formatAllAgreed(servers: readonly Awaited[]): string | undefined {
   const period = formatNoticePeriod(servers);
-  return period && `for its reboot. ${ownersHave(servers)} agreed to a restart, and ${period}`;
+  return period && `${ownersHave(servers)} agreed to a restart, and ${period}`;
 }
 
 function formatDelays(servers: readonly Awaited[]): string[] {

@@ -99,7 +99,7 @@ function describePresent(
     headline: isExplained ? state : `${state} ${asSentence(why)}`,
     sections: [
       ...(isOnlyNoted
-        ? [{ key: 'wait', text: `It is waiting ${note.why}.` }]
+        ? [{ key: 'wait', text: describeVerdict(note) }]
         : obstacleSections(isWait ? withoutActions(status) : status, now)),
       { key: 'remarks', text: joinSentences(remarks) },
       { key: 'servers', ...(sheet && { sheet }) },

@@ -9,7 +9,7 @@ import { cloudChoiceOf } from '../api/settings/cloud-choice.ts';
 
 /** Returns notes about settings without effect. Throws `ConfigError` with all errors. */
 export default async function checkClouds({ file, clouds, ssh }: Config): Promise<string[]> {
-  const { readOpenStackSettings } = await import('../api/settings/settings.ts');
+  const { readOpenStackSettings, SettingsError } = await import('../api/settings/settings.ts');
   const faults: Fault[] = ssh ? (await import('../../../core/hosts/ssh/ssh-faults.ts')).sshFaults(ssh) : [];
   const notes: string[] = [];
   for (const [key, cloud] of Object.entries(clouds)) {
@@ -17,10 +17,8 @@ export default async function checkClouds({ file, clouds, ssh }: Config): Promis
       const { name, unused } = readOpenStackSettings(cloudChoiceOf(cloud));
       if (unused) notes.push(`These settings of ${name} have no effect on Nightshift: ${unused.join(', ')}`);
     } catch (error) {
-      // The message is a headline, followed by one line per error.
-      const [headline = '', ...lines] = messageOf(error).split('\n');
-      for (const line of lines.length === 0 ? [headline] : lines)
-        faults.push({ path: ['clouds', key, 'cloud'], message: line.trim() });
+      const messages = error instanceof SettingsError ? error.details : [messageOf(error)];
+      for (const message of messages) faults.push({ path: ['clouds', key, 'cloud'], message });
     }
   }
   if (file === undefined || faults.length === 0) return notes;

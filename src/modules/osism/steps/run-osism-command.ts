@@ -94,7 +94,7 @@ function runningPlay(ctx: Ctx, manager: string, role: string): NonNullable<Remot
       exit === 0
         ? `another play of the role ${role} to finish (task ${formatList(plays)})`
         : `OSISM to list its running plays (\`osism get tasks\` failed with exit code ${exit})`;
-    ctx.note({ subject, verdict: 'waits', why: `for ${why}` });
+    ctx.note({ subject, verdict: 'waits', why: `the run needs ${why}` });
     return why;
   };
 }

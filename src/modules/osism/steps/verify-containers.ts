@@ -1,8 +1,10 @@
 /** Compares the services that a run was to update with the containers that its plays have replaced. */
+
 import { PermanentError } from '../../../common/errors.ts';
 import { formatList } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Context } from '../../../core/context.ts';
+import { describeRefusal } from '../../../core/reports/refusal.ts';
 import type { OsismCommand, OsismPlan } from '../osism.ts';
 import { judgeEffects, PLAY_EFFECTS, type ServiceEffect } from '../play-effect.ts';
 import { keyOfCommand } from './osism-plan.ts';
@@ -45,14 +47,17 @@ export async function verifyContainers(
       `${services} was not updated, because Ansible matched no host. Check the option \`limit\` and the inventory, and start a new run`,
     );
   await releaseTurn(ctx);
-  const { answer, by, why } = await ctx.approval('already installed', {
-    question: `The commands succeeded, but no container of ${services} was replaced. Have you checked that they already run the new images?`,
+  const answered = await ctx.approval('already installed', {
+    question: `Do the containers of ${services} already run the new images?`,
+    details: [
+      { text: 'The commands succeeded, but replaced none of them. Check the images before you answer.' },
+    ],
     about: verdict.services.map((service) => `${service} counts as updated`),
     withinMs: ANSWER_MS,
     otherwise: 'no',
   });
-  if (answer === 'yes') return effects;
+  if (answered.answer === 'yes') return effects;
   throw new PermanentError(
-    `no container of ${services} was replaced, and nobody confirmed that they are up to date (${by}: ${why}). Check the image tags in images.yml and the registry, and start a new run`,
+    `no container of ${services} was replaced, and nobody confirmed that they are up to date. ${describeRefusal(answered)} Check the image tags in images.yml and the registry, and start a new run`,
   );
 }

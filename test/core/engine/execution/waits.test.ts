@@ -176,6 +176,18 @@ describe('an approval', () => {
     expect(did.at(-1)).toBe('yes by kim');
   });
 
+  it('keeps the details of a question as data, and repeats them in its plain text', async () => {
+    const details = [{ subject: 'Step 1', text: 'Make a backup.' }];
+    const question = { question: 'Continue?', details, withinMs: 60_000, otherwise: 'no' } as const;
+    const engine = await daemonFor({ try: async (ctx) => void (await ctx.approval('go', question)) });
+
+    const run = await inState(engine, await engine.create({ job: 'try', ...CLI }), 'waiting');
+
+    expect(run.questions).toMatchObject([
+      { question: 'Continue? Step 1 Make a backup.', headline: 'Continue?', details },
+    ]);
+  });
+
   it('an approval can be given in advance, even before the run exists', async () => {
     const engine = await daemonFor({ try: asks });
 

@@ -117,7 +117,8 @@ describe('upgrading Backend.AI', () => {
     expect(run).toMatchObject({
       state: 'succeeded',
       report: {
-        headline: 'Backend.AI remains at 24.03.9, because the upgrade was not approved (kim: read it all).',
+        code: 'not-approved',
+        sections: [{ key: 'answer', text: 'kim answered no: "read it all".' }],
       },
     });
     expect(cluster.read('acts')).toEqual([]);
@@ -200,7 +201,7 @@ describe('restarting the old release', () => {
     ).end();
 
     expect(run.error).toMatch(
-      /no space left.*; nothing was installed, and all components are running 24\.03\.9 again$/,
+      /no space left.*\. Nothing was installed, and all components are running 24\.03\.9 again$/,
     );
     expect(cluster.state).toEqual(allOf('24.3.9', 'runs'));
   });
@@ -212,7 +213,7 @@ describe('restarting the old release', () => {
     const run = await (await playUpgrade(testBed, cluster, { release: '24.09.0', answers })).end();
 
     expect(run.error).toMatch(
-      /^the manual steps were not confirmed .* all components are running 24\.03\.11 again$/,
+      /^the manual steps were not confirmed\. .* all components are running 24\.03\.11 again$/,
     );
     expect(cluster.state).toEqual(allOf('24.3.11', 'runs'));
     expect(cluster.read('status')).toEqual(['running']);
@@ -327,9 +328,9 @@ describe('failures after the installation has started', () => {
       /unhealthy after starting 24\.03\.11: manager on m1 \(\S+ HTTP 503\)\. For details/,
     );
     cluster.remove('m1/http.8081');
-    expect((await run.resume()).report?.headline).toMatch(
-      /Only the systemd state was checked for agent on a1\.$/,
-    );
+    expect((await run.resume()).report?.sections).toMatchObject([
+      { key: 'unchecked', text: expect.stringContaining('agent on a1') },
+    ]);
   });
 
   it('leaves the cluster stopped if the database changed after the last check, and warns that the downgrade destroys data', async () => {
@@ -481,7 +482,7 @@ describe('compute sessions during an upgrade', () => {
     const { notes } = await run.waits('compute sessions');
 
     expect(notes.map(({ why }) => why)).toEqual([
-      `for 2 compute sessions on a1 to end. To upgrade without waiting, which may kill the running sessions, run: nightshift approve ${run.id} '24.03.11: do not wait for sessions' --answer yes --reason '…'`,
+      `the upgrade needs 2 compute sessions on a1 to end. To upgrade without waiting, which may kill the running sessions, run: nightshift approve ${run.id} '24.03.11: do not wait for sessions' --answer yes --reason '…'`,
     ]);
     expect(cluster.read('acts')).toEqual(['sessions frozen']);
     cluster.compute();
@@ -533,7 +534,7 @@ describe('compute sessions during an upgrade', () => {
     await run.setMode('');
 
     expect((await run.end()).error).toMatch(
-      /^Backend\.AI was not stopped, because the upgrade would not finish within the maintenance window: outside the window nightly.*; nothing was installed, and all components are running 24\.03\.9 again$/,
+      /^Backend\.AI was not stopped, because the upgrade would not finish within the maintenance window: outside the window nightly.*\. Nothing was installed, and all components are running 24\.03\.9 again$/,
     );
     expect(cluster.read('acts').filter((act) => act.startsWith('stop '))).toEqual([]);
     expect(cluster.read('status')).toEqual(['running']);
@@ -560,9 +561,7 @@ describe('compute sessions during an upgrade', () => {
 
     const run = await playUpgrade(testBed, cluster, { answers: { 'upgrade to 24.03.11': 'yes' } });
 
-    expect((await run.end()).report?.headline).toMatch(
-      /still refusing new compute sessions, as it was before the upgrade\.$/,
-    );
+    expect((await run.end()).report?.sections).toMatchObject([{ key: 'frozen' }]);
     expect(cluster.read('status')).toEqual(['frozen']);
   });
 });

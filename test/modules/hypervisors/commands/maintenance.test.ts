@@ -57,7 +57,7 @@ it('an operator can preview a drain, wait until the hypervisor is empty, and ena
   expect((await site.nightshift('drains')).out).toMatch(/hv01.* empty +kim .* disk swap/);
 
   const { run } = await site.json<{ run: string }>('undrain', 'hv01');
-  expect((await site.nightshift('resume', run)).out).toContain('ended by kim');
+  expect((await site.nightshift('resume', run)).out).toMatch(/ended by kim/i);
   expect(world.hypervisor('hv01').disabled).toBe(false);
 });
 

@@ -34,7 +34,7 @@ const QUESTION = {
 
 it("lists the owner, the kind and the owner's answer for each server that blocks a hypervisor", () => {
   expect(describeWait(QUESTION)).toEqual({
-    why: 'for 2 servers to be deleted or shut down, or for their owners to agree to a restart, because they cannot be live-migrated (PCI device of class gpu)',
+    why: '2 servers cannot be live-migrated (PCI device of class gpu), so they have to be deleted or shut down, or their owners have to agree to a restart',
     since: '2026-11-24T22:58:00.000Z',
     until: '2026-12-08T22:58:00.000Z',
     sheet: {
@@ -59,7 +59,7 @@ it('the report on a waiting hypervisor has no column for answers if owners are n
   const { why, sheet, lines } = describeWait({ ...QUESTION, servers });
 
   expect(why).toBe(
-    'for 2 servers to be deleted or shut down, because they cannot be live-migrated (PCI device of class gpu and virtual GPU)',
+    '2 servers cannot be live-migrated (PCI device of class gpu and virtual GPU), so they have to be deleted or shut down',
   );
   expect(readColumn(sheet, 'reason')).toEqual(['PCI device of class gpu', 'virtual GPU']);
   expect(lines).toHaveLength(2);
@@ -81,7 +81,7 @@ it('says why an owner who has already agreed has not been notified yet', () => {
   const { why, lines } = describeWait({ ...QUESTION, servers });
 
   expect(why).toBe(
-    'for its reboot. The owner of gpu-b has agreed to a restart, and the notice period starts when the notice is sent',
+    'The owner of gpu-b has agreed to a restart, and the notice period starts when the notice is sent',
   );
   expect(lines).toContain(
     'The owner of gpu-b has not been notified yet, because bob already received a mail.',

@@ -124,7 +124,7 @@ it('explains in a sentence why a hypervisor is waiting, and mentions only once t
   );
 
   expect(lines[1]).toBe(
-    'It is waiting for 1 server to be deleted or shut down, because that server cannot be live-migrated (GPU).',
+    'Waiting. 1 server cannot be live-migrated (GPU), so it has to be deleted or shut down.',
   );
   expect(lines.filter((line) => line.includes('disabled'))).toHaveLength(1);
 });

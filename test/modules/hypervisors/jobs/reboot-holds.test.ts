@@ -119,7 +119,7 @@ describe('the circuit breaker', () => {
     expect(second.outcome).toBe('succeeded');
     expect(second.run.children).toEqual([]);
     expect(whyOf(second, 'breaker reboot-hypervisors')).toMatch(
-      /^open: the breaker "reboot-hypervisors" has been open since .* \(hv1 was left disabled, and the option maxFailed allows 0\); to reset it: nightshift reset-breaker reboot-hypervisors --reason '…'$/,
+      /^open: the breaker "reboot-hypervisors" has been open since .* \(hv1 was left disabled, and the option maxFailed allows 0\)\. To reset it, run: nightshift reset-breaker reboot-hypervisors --reason '…'$/,
     );
     expect(second.run.report?.sections).toContainEqual(
       expect.objectContaining({ key: 'skipped', items: [expect.objectContaining({ code: 'breaker-open' })] }),

@@ -255,7 +255,7 @@ describe('the report on a waiting hypervisor', () => {
     const { note, held, queue } = known;
     expect(note.verdict).toBe('waits');
     expect(note.why).toBe(
-      'for 3 servers to be deleted or shut down, or for their owners to agree to a restart, because they cannot be live-migrated (PCI device of class gpu)',
+      '3 servers cannot be live-migrated (PCI device of class gpu), so they have to be deleted or shut down, or their owners have to agree to a restart',
     );
     expect(Date.parse(note.until ?? '') - Date.parse(note.since ?? '')).toBe(14 * 86_400_000);
     const told = { at: expect.stringMatching(/^\d{4}-.*Z$/) };

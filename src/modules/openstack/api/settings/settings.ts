@@ -1,4 +1,5 @@
 /** Reads endpoint and credentials of a cloud from clouds.yaml or the OS_* environment variables. */
+import { formatCount } from '../../../../common/format.ts';
 import type { TlsSettings } from '../../../../core/http-client/tls.ts';
 import { type EndpointQuery, type Interface, identityV3, SERVICES, type ServiceType } from '../catalog.ts';
 import { OpenStackError } from '../error.ts';
@@ -43,11 +44,20 @@ export function readOpenStackSettings(choice: CloudChoice): OpenStackSettings {
   const settings = source && build(source, choice, faults);
   const { lines } = faults;
   if (settings !== undefined && lines.length === 0) return settings;
-  const where = source?.name ?? 'OpenStack';
-  const count = lines.length === 1 ? '1 error' : `${lines.length} errors`;
-  throw new OpenStackError([`${where}: ${count} in its settings`, ...lines, ...faults.hints].join('\n  '), {
-    retryable: false,
-  });
+  throw new SettingsError(source?.name ?? 'OpenStack', lines, faults.hints);
+}
+
+export class SettingsError extends OpenStackError {
+  /** One line for each error, and then for each hint. */
+  readonly details: readonly string[];
+
+  constructor(where: string, errors: readonly string[], hints: Iterable<string>) {
+    const details = [...errors, ...hints];
+    super([`${where}: ${formatCount(errors.length, 'error')} in its settings`, ...details].join('\n  '), {
+      retryable: false,
+    });
+    this.details = details;
+  }
 }
 
 function build(

@@ -6,7 +6,7 @@ import { simpleParser } from 'mailparser';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { cloud, openstack } from './support/cloud.ts';
 import { labDir, resetLab } from './support/lab.ts';
-import { Site } from './support/site.ts';
+import { Site, unwrapped } from './support/site.ts';
 
 const OPERATORS = 'ops@example.org';
 const EVERY_DAY = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
@@ -71,8 +71,12 @@ it("tells a server's creator, its project's contact or the operators only about 
   expect(namesIn(textTo('lead@gamma.example'))).toEqual(['vm03', 'vm06']);
   expect(textTo('alice@alpha.example')).toContain('in your project alpha need attention');
   expect(textTo('alice@alpha.example')).toContain(idOf('vm01'));
-  expect(textTo(OPERATORS)).toMatch(/vm02 .*neither its creator nor its project has a mail address/);
-  expect(textTo(OPERATORS)).toMatch(/vm05 .*neither its creator nor its project has a mail address/);
+  expect(unwrapped(textTo(OPERATORS))).toMatch(
+    /vm02 .*neither its creator nor its project has a mail address/,
+  );
+  expect(unwrapped(textTo(OPERATORS))).toMatch(
+    /vm05 .*neither its creator nor its project has a mail address/,
+  );
 
   const why = await site.nightshift('why', 'owner', 'alice@alpha.example');
   expect(why.out).toMatch(/^alice@alpha.example has \d+ open finding[^]*was last sent a first notice/);

@@ -15,7 +15,7 @@ import {
   setMigrations,
   until,
 } from './support/lab.ts';
-import { commandsAfter, type Daemon, runOf, Site } from './support/site.ts';
+import { commandsAfter, type Daemon, runOf, Site, unwrapped } from './support/site.ts';
 import { type Watch, watch } from './support/watch.ts';
 
 const [HV01, HV02, HV03, HV04] = HYPERVISORS;
@@ -118,7 +118,7 @@ it('asks an operator if the daemon was killed during the reboot step and the hos
 it('a run whose reboot has an unknown outcome continues after an operator runs the command from the mail', async () => {
   const mail = await until(() => {
     const [found] = site.mails().filter(({ subject }) => subject.includes('needs attention: did'));
-    expect(found?.text).toContain('old boot');
+    expect(unwrapped(found?.text)).toContain('old boot');
     return found;
   });
   const [command] = commandsAfter('Run it again:', mail?.text ?? '');

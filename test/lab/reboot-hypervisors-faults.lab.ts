@@ -25,7 +25,7 @@ import {
   setMigrations,
   until,
 } from './support/lab.ts';
-import { commandsAfter, runOf, Site } from './support/site.ts';
+import { commandsAfter, runOf, Site, unwrapped } from './support/site.ts';
 import { watch } from './support/watch.ts';
 
 const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
@@ -55,8 +55,8 @@ it('keeps hypervisors disabled if they boot the old kernel or do not come back, 
 
   await site.reached(run, 'failed');
   const text = await mailed('2 hypervisors need attention');
-  expect(text).toMatch(new RegExp(`^ +${HV01} .*came back with kernel \\S+ instead of \\S+`, 'm'));
-  expect(text).toMatch(new RegExp(`^ +${HV02} .*host is not responding`, 'm'));
+  expect(unwrapped(text)).toMatch(new RegExp(` ${HV01} .*came back with kernel \\S+ instead of \\S+`, 'm'));
+  expect(unwrapped(text)).toMatch(new RegExp(` ${HV02} .*host is not responding`, 'm'));
   expect(await disabled()).toEqual({
     hv01: expect.stringContaining(runOf(run, HV01)),
     hv02: expect.stringContaining(runOf(run, HV02)),

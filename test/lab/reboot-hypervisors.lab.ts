@@ -17,7 +17,7 @@ import {
   serviceHost,
   setMigrations,
 } from './support/lab.ts';
-import { type Said, Site } from './support/site.ts';
+import { type Said, Site, unwrapped } from './support/site.ts';
 import { type Seen, watch } from './support/watch.ts';
 
 const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
@@ -114,11 +114,11 @@ describe('five hypervisors that need a new kernel', () => {
 
     expect(others).toEqual([]);
     expect(mail?.subject).toMatch(/^\[nightshift\] 5 hypervisors rebooted \(night of \d+ \w+\)$/);
-    expect(countsIn(mail?.text ?? '')).toEqual({ all: 5, parts: { 'were rebooted': 5 } });
+    expect(countsIn(unwrapped(mail?.text))).toEqual({ all: 5, parts: { 'were rebooted': 5 } });
     for (const name of ALL) expect(mail?.text).toContain(name);
-    const [headline, migrations, ...sections] = (mail?.text ?? '').trim().split('\n\n');
+    const [headline, migrations, ...sections] = unwrapped(mail?.text).split('\n');
     expect(migrations).toMatch(/^\d+ live migrations succeeded\..* No server was shut down\.$/);
-    expect(night.out).toContain([headline, ...sections.slice(0, -1)].join('\n\n'));
+    expect(unwrapped(night.out)).toContain([headline, ...sections.slice(0, -1)].join('\n'));
   });
 
   it('a second campaign reboots nothing if all hypervisors are up to date', async () => {
@@ -201,7 +201,7 @@ describe('a night with many failures', () => {
     expect(mail?.subject.replaceAll(/\s+/g, ' ')).toMatch(
       /] 1 hypervisor rebooted, 2 could not be drained, 1 disabled, 1 could not be checked \(/,
     );
-    expect(countsIn(mail?.text ?? '')).toEqual({
+    expect(countsIn(unwrapped(mail?.text))).toEqual({
       all: 4,
       parts: {
         'was rebooted': 1,
@@ -210,16 +210,16 @@ describe('a night with many failures', () => {
         'could not be checked': 1,
       },
     });
-    expect(mail?.text).toMatch(
-      new RegExp(`^Returned to service.*\\n(?: .*\\n)* +${HV01} .*stubborn .*ended as failed`, 'm'),
+    expect(unwrapped(mail?.text)).toMatch(
+      new RegExp(`^Returned to service.* ${HV01} .*stubborn .*ended as failed`, 'm'),
     );
-    expect(mail?.text).toMatch(
-      new RegExp(`^Returned to service.*\\n(?: .*\\n)* +${HV04} .*refusing .*ended as error`, 'm'),
+    expect(unwrapped(mail?.text)).toMatch(
+      new RegExp(`^Returned to service.* ${HV04} .*refusing .*ended as error`, 'm'),
     );
-    expect(mail?.text).toMatch(
-      new RegExp(`^Disabled\\n +${HV02} +Disabled by somebody else: "${THEIRS}"`, 'm'),
+    expect(unwrapped(mail?.text)).toMatch(
+      new RegExp(`^Disabled ${HV02} Disabled by somebody else: "${THEIRS}"`, 'm'),
     );
-    expect(mail?.text).toMatch(new RegExp(`^Not checked\\n +${HV03} .*host key`, 'm'));
+    expect(unwrapped(mail?.text)).toMatch(new RegExp(`^Not checked ${HV03} .*host key`, 'm'));
   });
 
   it.each([

@@ -1,4 +1,4 @@
-/** Delivers outbox entries to mail addresses and channels. Messages to operators get a link to their run. */
+/** Delivers outbox entries to mail addresses and channels. Messages to operators get a link to the console. */
 
 import { readFile } from 'node:fs/promises';
 import { PermanentError } from '../../common/errors.ts';
@@ -20,12 +20,15 @@ type Entry = Omit<NotificationSettings, 'on' | 'jobs'>;
 /** `signal` aborts requests to channels. */
 export function deliveryOf(config: Config, sendMail: Deliver, signal: AbortSignal): Deliver {
   return async (mail, done) => {
-    const message = messageOf(mail, config.http.publicUrl);
+    const { publicUrl } = config.http;
+    const message = messageOf(mail, publicUrl);
+    const wrapped = { ...mail, text: mail.wrappedText ?? mail.text };
+    const link = publicUrl && mail.path ? publicUrl + mail.path : message.url;
     const [recipient = ''] = mail.to;
     const [, name] = /^(?:mail|channel|webhook):([\w-]+)$/.exec(recipient) ?? [];
     if (name === undefined) {
       const isForOperators = mail.to.some((address) => config.operators.mail.includes(address));
-      return sendMail(isForOperators ? withLink(mail, message.url) : mail, done);
+      return sendMail(isForOperators ? withLink(wrapped, link) : wrapped, done);
     }
     const { entry, caKey } = entryOf(config, recipient, name);
     const cause = mail.cause ?? { event: 'report', job: rootJobOf(message.run ?? '') };
@@ -33,9 +36,9 @@ export function deliveryOf(config: Config, sendMail: Deliver, signal: AbortSigna
     const ownText = await fill(entry.text, message, cause);
     const text = ownText || message.text;
     if (entry.mail !== undefined) {
-      const { html: _, ...plain } = mail;
+      const { html: _, ...plain } = { ...mail, text };
       const to = destinationsOf(config, cause).get(name) ?? entry.mail;
-      return sendMail(withLink({ ...(entry.text ? plain : mail), to, subject, text }, message.url), done);
+      return sendMail(withLink({ ...(entry.text ? plain : wrapped), to, subject }, link), done);
     }
     await Promise.all(secretsIn(entry).map((secret) => secret.refresh()));
     const { callWebhook } = await import('./webhook.ts');

@@ -4,6 +4,7 @@ import { formatList } from '../../common/format.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
 import { mailHostOf, openMail } from '../installation/clients.ts';
 import { redactor } from '../installation/redact.ts';
+import { operatorMail } from '../reports/operator-mail.ts';
 import { type Connection, runCheck } from './check.ts';
 
 /** Never rejects. The result contains no secrets. */
@@ -18,9 +19,10 @@ export async function sendTestMail(config: Config, by: string): Promise<Connecti
   const result = await runCheck(target, async () => {
     const transport = await openMail(config);
     const mail = {
-      to,
-      subject: '[nightshift] Test mail',
-      text: `${by} sent this mail from the web console to test delivery. No action is needed.\n`,
+      ...operatorMail({ operators: to }, 'Test mail', {
+        headline: 'This is a test mail. No action is needed.',
+        sections: [{ key: 'sender', text: `${by} sent it from the web console.` }],
+      }),
       messageId: `<test.${randomUUID()}@${mailHostOf(config)}>`,
       headers: { Date: new Date().toUTCString() },
     };

@@ -168,10 +168,11 @@ function longWaitsOf({ jobs }: Config): Record<string, number> {
 
 /** Rewrites the commands that a mail suggests, in each of its forms. */
 function withSiteProgram(mail: OutgoingMail, program: string | undefined): OutgoingMail {
-  const { text, html, chat } = mail;
+  const { text, wrappedText, html, chat } = mail;
   return {
     ...mail,
     text: withProgram(text, program),
+    ...(wrappedText && { wrappedText: withProgram(wrappedText, program) }),
     ...(html && { html: withProgram(html, program && escapeHtml(program)) }),
     ...(chat && { chat: withProgram(chat, program) }),
   };

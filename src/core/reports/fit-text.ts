@@ -3,6 +3,7 @@ import { findCommand } from '../../common/suggested-commands.ts';
 import { widthOf, wrap } from './text-width.ts';
 
 const INDENT = '  ';
+const NO_BREAK = '\u00a0';
 /** Spaces at which a line would split something that is read or copied as one. */
 const INSIDE = [
   /(?<=^[^`]*(?:`[^`]*`[^`]*)*`[^`]{0,60}) (?=[^`]*`)/,
@@ -38,6 +39,15 @@ export function fitSentences(lead: string, text: string, width: number, hang = w
   return widthOf(last) <= width
     ? [...lines.slice(0, -1), last]
     : [...lines, ...fitCommand(indent + INDENT, command, width)];
+}
+
+/** For a mail, whose lines may be longer than `width`: a command, and anything between backticks, stays on one line. */
+export function fitProse(lead: string, text: string, width: number): string[] {
+  const start = findCommand(text);
+  const end = start < 0 ? text.length : start;
+  const join = (words: string): string => words.replaceAll(' ', NO_BREAK);
+  const joined = text.slice(0, end).replaceAll(/`[^`]*`/g, join) + join(text.slice(end));
+  return fitSentences(lead, joined, width).map((line) => line.replaceAll(NO_BREAK, ' '));
 }
 
 /** A command that is too long continues after a backslash, so that its lines can be pasted together. */

@@ -1,6 +1,6 @@
 /** Turns a report into a mail to operators. Every such mail is made here, so that all of them are read the same way. */
 import { type ReportMail, renderMail } from './render-mail.ts';
-import type { ReportSection, StructuredReport } from './report.ts';
+import type { ReportAction, ReportSection, StructuredReport } from './report.ts';
 import { showAction } from './run-actions.ts';
 import { verdictTone } from './verdicts.ts';
 
@@ -14,18 +14,21 @@ export interface MailSite {
   readonly runId?: string | undefined;
 }
 
-/** Use it as `ctx.mail(key, operatorMail(ctx, subject, report))`. The subject gets its prefix here. */
+/**
+ * Use it as `ctx.mail(key, operatorMail(ctx, subject, report))`. The subject gets its prefix here. The mail ends with
+ * `details`, which by default leads to the run.
+ */
 export function operatorMail(
   site: MailSite,
   subject: string,
   report: StructuredReport,
-): ReportMail & { readonly to: readonly string[] } {
-  const { operators, runId } = site;
-  const actions = runId === undefined ? [] : [showAction(runId)];
-  const link = { key: 'link', items: actions.length === 0 ? [] : [{ text: '', actions }] };
+  details: ReportAction | undefined = site.runId === undefined ? undefined : showAction(site.runId),
+): ReportMail & { readonly to: readonly string[]; readonly path?: string } {
+  const link = { key: 'link', items: details === undefined ? [] : [{ text: '', actions: [details] }] };
   const sections = [...withDecisionsFirst(report), link];
   return {
-    to: operators,
+    to: site.operators,
+    ...(details?.path && { path: details.path }),
     ...renderMail(`[nightshift] ${subject}`, { headline: report.headline, sections }, site),
   };
 }

@@ -1,5 +1,6 @@
 /** Renders a report as a message to operators. The HTML part uses tables and inline styles, as mail programs need. */
 
+import { findCommand } from '../../common/suggested-commands.ts';
 import { escapeHtml } from '../../common/text/escape-html.ts';
 import { capitalised } from '../../common/text/sentence.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
@@ -26,6 +27,7 @@ interface Site {
 export interface ReportMail {
   readonly subject: string;
   readonly text: string;
+  readonly wrappedText: string;
   readonly html: string;
   readonly chat: string;
 }
@@ -40,6 +42,7 @@ const QUOTE = 'margin:6px 0;padding-left:12px;border-left:3px solid #c9ced8;whit
 const MARKS: Partial<Record<Tone, string>> = { failed: '#b8232a', needs: '#b45309' };
 /** Gmail cuts off a mail of more than about 100 KB. The text part is always complete. */
 const MAX_ROWS = 50;
+const TEXT_WIDTH = 72;
 
 export function renderMail(subject: string, report: StructuredReport, site: Site): ReportMail {
   const view = { zone: site.zone ?? 'UTC', consoleUrl: site.consoleUrl };
@@ -57,6 +60,7 @@ export function renderMail(subject: string, report: StructuredReport, site: Site
   return {
     subject,
     text: `${renderReport(report, view).join('\n')}\n`,
+    wrappedText: `${renderReport(report, { ...view, width: TEXT_WIDTH, isMail: true }).join('\n')}\n`,
     html: html.join('\n'),
     chat: renderChat(report, view),
   };
@@ -106,7 +110,7 @@ function renderActions(actions: readonly ReportAction[], view: View): string[] {
   const commands = actions.flatMap((action) =>
     isLink(action) || action.command === undefined
       ? []
-      : `<span style="${QUIET}">${plain(action.label)}:</span> <code style="${COMMAND}">${escapeHtml(action.command)}</code>`,
+      : `<span style="${QUIET}">${plain(action.label)}:</span> ${code(escapeHtml(action.command))}`,
   );
   return [links.join(' &nbsp;·&nbsp; '), ...commands];
 }
@@ -142,9 +146,23 @@ function renderText(text: ReportText, view: View): string {
     .map((part) =>
       typeof part === 'object' && 'path' in part
         ? link(part.label, part.path, view)
-        : escapeHtml(formatPart(part, view.zone)),
+        : withCode(formatPart(part, view.zone)),
     )
     .join('');
+}
+
+/** Marks what people copy: text between backticks, and a command at the end. */
+function withCode(text: string): string {
+  const start = findCommand(text);
+  const prose = escapeHtml(start < 0 ? text : text.slice(0, start)).replaceAll(
+    /`([^`]+)`/g,
+    (_, inner: string) => code(inner),
+  );
+  return start < 0 ? prose : prose + code(escapeHtml(text.slice(start)));
+}
+
+function code(html: string): string {
+  return `<code style="${COMMAND}">${html}</code>`;
 }
 
 function link(label: string, path: string | null | undefined, { consoleUrl }: View): string {

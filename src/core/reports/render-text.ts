@@ -2,7 +2,7 @@
 
 import { stripControlChars, toSingleLine } from '../../common/text/strip-control-chars.ts';
 import { paintCommand, paintTitle } from './colours.ts';
-import { fitCommand, fitLine, fitSentences } from './fit-text.ts';
+import { fitCommand, fitLine, fitProse, fitSentences } from './fit-text.ts';
 import {
   type Report,
   type ReportAction,
@@ -21,6 +21,8 @@ export interface TextView {
   readonly zone: string;
   /** Columns of the terminal. Without a limit, each item stays on one line, which is easy to search. */
   readonly width?: number;
+  /** Only prose is wrapped. Commands and links stay whole, however long they are. */
+  readonly isMail?: boolean;
   readonly colour?: boolean;
   /** The address of the console. Without it, an action that is only a page is left out. */
   readonly consoleUrl?: string | undefined;
@@ -78,7 +80,7 @@ function renderSection(section: ReportSection, view: TextView): string[] {
 }
 
 /** Marks each line, so that nothing in it reads as Nightshift's own advice. */
-export function quoteLines(text: string): string[] {
+function quoteLines(text: string): string[] {
   return text.split('\n').map((line) => `> ${stripControlChars(line.replaceAll('\t', '    '))}`.trimEnd());
 }
 
@@ -108,17 +110,20 @@ function renderItem(
 
 /** People copy commands and links. If one does not fit beside its label, it goes below. */
 function renderActions(indent: string, actions: readonly ReportAction[], view: TextView): string[] {
-  const { consoleUrl, width = Number.POSITIVE_INFINITY } = view;
+  const { consoleUrl, isMail, width = Number.POSITIVE_INFINITY } = view;
   const shown = actions.flatMap(({ label, command, path }) => {
     const target = command ?? (consoleUrl && path?.startsWith('/') && consoleUrl + path);
     return target ? [{ label: `${toSingleLine(label)}:`, target: stripControlChars(target) }] : [];
   });
   const paint = view.colour ? paintCommand : (line: string) => line;
   const labelWidth = alignedWidth(shown.map(({ label }) => label));
-  return shown.flatMap(({ label, target }) => {
-    const lead = indent + pad(label, labelWidth) + GAP;
-    if (widthOf(lead + target) <= width) return [paint(lead + target, lead.length)];
-    const below = fitCommand(indent + GAP, target, width).map((line) =>
+  const leadOf = (label: string): string => indent + pad(label, labelWidth) + GAP;
+  const fits = ({ label, target }: (typeof shown)[number]) => widthOf(leadOf(label) + target) <= width;
+  return shown.flatMap((action) => {
+    const { label, target } = action;
+    const lead = leadOf(label);
+    if (isMail ? shown.every(fits) : fits(action)) return [paint(lead + target, lead.length)];
+    const below = fitCommand(indent + GAP, target, isMail ? Number.POSITIVE_INFINITY : width).map((line) =>
       paint(line, indent.length + GAP.length),
     );
     return [...renderParagraph(indent, label, view), ...below];
@@ -129,9 +134,9 @@ function renderActions(indent: string, actions: readonly ReportAction[], view: T
 function renderParagraph(
   lead: string,
   text: string,
-  { width = Number.POSITIVE_INFINITY }: TextView,
+  { width = Number.POSITIVE_INFINITY, isMail }: TextView,
 ): string[] {
-  return fitSentences(lead, toSingleLine(text), width);
+  return (isMail ? fitProse : fitSentences)(lead, toSingleLine(text), width);
 }
 
 function alignedWidth(texts: readonly string[]): number {

@@ -59,11 +59,20 @@ export function runOf(campaign: string, hypervisor: string): string {
 
 /** The commands that a mail prints after this label. Fails if there is none. */
 export function commandsAfter(label: string, text: string): [string, ...string[]] {
-  const [first, ...others] = [...text.matchAll(new RegExp(`${label} +(\\S.*)`, 'g'))].map(
+  const [first, ...others] = [...text.matchAll(new RegExp(`${label}\\s+(\\S.*)`, 'g'))].map(
     ([, command = '']) => command,
   );
   if (first === undefined) throw new Error(`no command follows "${label}" in:\n${text}`);
   return [first, ...others];
+}
+
+/** The text of a mail without its line breaks and indentation. Paragraphs become lines. */
+export function unwrapped(text = ''): string {
+  return text
+    .split(/\n{2,}/)
+    .map((paragraph) => paragraph.trim().replaceAll(/\s+/g, ' '))
+    .filter(Boolean)
+    .join('\n');
 }
 
 export class Site {

@@ -9,6 +9,7 @@ import { recipientFor } from '../../channels/notification-routing.ts';
 import { secretsIn } from '../../config/read-config.ts';
 import { checkConfig } from '../../installation/check-config.ts';
 import { mailHostOf, openClients } from '../../installation/clients.ts';
+import { operatorMail } from '../../reports/operator-mail.ts';
 import { type GlobalOptions, terminalFor } from '../command-context.ts';
 import { describeArgument } from '../describe-argument.ts';
 
@@ -28,9 +29,10 @@ async function send(name: string, common: GlobalOptions): Promise<void> {
     throw new UserError(`${name}: ${didYouMeanMessage('notification', name, names)}`);
   const clients = await openClients(config, secretsIn(config));
   const mail = {
-    to: [recipientFor(config, name)],
-    subject: '[nightshift] Test message',
-    text: `This is a test of notifications.${name}. Nothing needs to be done.\n`,
+    ...operatorMail({ operators: [recipientFor(config, name)] }, 'Test message', {
+      headline: `This is a test of notifications.${name}. Nothing needs to be done.`,
+      sections: [],
+    }),
     messageId: `<test.${randomUUID()}@${mailHostOf(config)}>`,
     headers: { Date: new Date().toUTCString().replace('GMT', '+0000') },
     cause: { event: 'test', job: 'test' },

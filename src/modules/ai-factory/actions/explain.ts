@@ -1,9 +1,15 @@
 /** Answers `why` for a release. */
-import type { ExplainContext, ExplainEngine } from '../../../core/actions/explain.ts';
+import {
+  type ExplainContext,
+  type ExplainEngine,
+  noteOf,
+  withReport,
+} from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
 import { VENDOR_MAILS } from '../announcements/vendor-mails.ts';
 import { RELEASE_PLANS, RELEASES, releaseKey } from '../releases/release-record.ts';
-import { explainRelease, findRelease } from '../releases/release-report.ts';
+import { findRelease } from '../releases/release-report.ts';
+import { describeRelease, releaseNote } from '../releases/release-story.ts';
 import { RELEASE_UPDATES } from '../update/update-progress.ts';
 
 /** The job that maintains the tables. */
@@ -24,6 +30,7 @@ export default async function whyRelease(
   const update = (await control.rows(RELEASE_UPDATES)).get(releaseKey(release));
   const [latest] = await runs.list({ job: WATCH_JOB, limit: 1 });
   const mails = await control.rows(VENDOR_MAILS);
-  const note = explainRelease(release, { cases, plan, update, mails, zone: timezone });
-  return { run: latest?.id ?? WATCH_JOB, at: latest?.createdAt ?? release.since, note, queue: [] };
+  const report = describeRelease(release, { cases, plan, update, mails });
+  const source = { run: latest?.id ?? WATCH_JOB, at: latest?.createdAt ?? release.since };
+  return withReport(noteOf(source, releaseNote(release, report, timezone)), report, timezone);
 }

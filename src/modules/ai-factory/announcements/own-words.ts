@@ -1,5 +1,5 @@
 /** The text of an announcement as operators see it. No rule understands every wording, so they always get the original. */
-import { quoteLines } from '../../../core/reports/render-text.ts';
+import type { ReportSection } from '../../../core/reports/report.ts';
 import type { ReleaseRecord } from '../releases/release-record.ts';
 import { redactLink } from './links.ts';
 
@@ -17,9 +17,9 @@ export function ownWords(body: string): string {
 }
 
 /** The texts of the announcements of a release: withdrawals and corrections first. */
-export function formatOwnWords({ announcements }: Pick<ReleaseRecord, 'announcements'>): string[] {
+export function ownWordsSections({ announcements }: Pick<ReleaseRecord, 'announcements'>): ReportSection[] {
   const texts = new Set(announcements.flatMap(({ text }) => text ?? []));
   return [...texts]
     .slice(0, MOST_QUOTED)
-    .flatMap((text) => ['', 'The announcement says:', ...quoteLines(text)]);
+    .map((quote) => ({ key: 'announcement', title: 'The announcement says', quote }));
 }

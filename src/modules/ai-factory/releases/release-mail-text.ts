@@ -5,7 +5,6 @@ import { plainName } from '../../../common/names.ts';
 import { asSentence, capitalised, endSentence } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import {
-  addSections,
   type ReportAction,
   type ReportItem,
   type ReportSection,
@@ -31,6 +30,7 @@ import {
 } from './format-release.ts';
 import { type AnnouncementFacts, type ReleaseRecord, redactUrl, releaseKey } from './release-record.ts';
 import { disputedSums } from './release-state.ts';
+import { labelledItems } from './release-story.ts';
 import { lineOf } from './version-lines.ts';
 
 /** Reason for a mail. */
@@ -46,6 +46,8 @@ export type Occasion =
 export interface ReleaseMail {
   readonly subject: string;
   readonly report: StructuredReport;
+  /** Leads to the release, which says more than the run that sends the mail. */
+  readonly details: ReportAction;
 }
 
 export interface ReleaseMailData {
@@ -75,10 +77,8 @@ export function releaseMail(occasion: Occasion, facts: ReleaseMailData): Release
   };
   return {
     subject: subjectOf(occasion, facts),
-    report: addSections(REPORTS[occasion](facts), {
-      key: 'details',
-      items: [{ text: '', actions: [details] }],
-    }),
+    report: REPORTS[occasion](facts),
+    details,
   };
 }
 
@@ -316,11 +316,18 @@ function planSections({ release, plan }: ReleaseMailData): ReportSection[] {
   ];
 }
 
-function manualStepsOf({ steps }: UpdatePlan, release: ReleaseRecord): ReportSection[] {
+function manualStepsOf({ steps, hasLaterMails }: UpdatePlan, release: ReleaseRecord): ReportSection[] {
   const conditions = conditionsOf([release]).map(
     (one) => `The announcement sets an upgrade condition: "${one}".`,
   );
   return [
+    {
+      key: 'later-mails',
+      state: 'needs you',
+      text: hasLaterMails
+        ? 'The vendor has written again since the announcement. Read that mail before you update.'
+        : '',
+    },
     { key: 'conditions', items: textItems(conditions) },
     ...steps.map(manualSection),
     toDoSection(release),
@@ -362,8 +369,4 @@ function checksumItem({ announcements, bundle }: ReleaseRecord, sum: string): Re
 function describeSource({ messageId, date, author }: AnnouncementFacts): ReportText {
   const when = date === undefined ? '' : reportText` of ${{ at: date }}`;
   return reportText`The message ${plainName(messageId, 120)}${when} says so. ${asSentence(plainName(author.why, 200))}`;
-}
-
-function labelledItems(values: Readonly<Record<string, string | undefined>>): ReportItem[] {
-  return Object.entries(values).flatMap(([subject, text]) => (text === undefined ? [] : [{ subject, text }]));
 }

@@ -3,11 +3,13 @@
 import { PermanentError } from '../../../common/errors.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
+import { describeRefusal } from '../../../core/reports/refusal.ts';
 import { formatLaterMails, type LaterMail, laterMails } from '../announcements/vendor-mails.ts';
 import { nameOf } from '../releases/format-release.ts';
 import { installedFor } from '../releases/needed-releases.ts';
 import { releaseKey } from '../releases/release-record.ts';
 import { isStepDone } from '../update/update-progress.ts';
+import { findingItems } from '../update/update-report.ts';
 import { whyNotUpdate, whyOutdated } from '../update/update-steps.ts';
 import { type Delivered, type Update, type UpdateSettings, viewOf } from './preview-update.ts';
 
@@ -21,8 +23,9 @@ const UNANSWERED = { withinMs: 14 * DAY_MS, otherwise: 'no' } as const;
 /** Why the update must not start; undefined if it is approved or needs no approval. */
 export async function whyDeclined(ctx: Ctx, { plan, course, before }: Update): Promise<string | undefined> {
   if (course.agree.length === 0) return undefined;
-  const { answer, by, why } = await ctx.approval('update', {
-    question: `Update from ${plan.installed ?? 'the installed version'} to ${nameOf(plan)}? Approval is needed because ${course.agree.join('; ')}.`,
+  const answered = await ctx.approval('update', {
+    question: `Update from ${plan.installed ?? 'the installed version'} to ${nameOf(plan)}?`,
+    details: findingItems(course.agree),
     about: [
       ...course.parts
         .filter((part) => !isStepDone(before, part))
@@ -32,8 +35,7 @@ export async function whyDeclined(ctx: Ctx, { plan, course, before }: Update): P
     ],
     ...UNANSWERED,
   });
-  if (answer === 'yes') return undefined;
-  return by === 'nobody' ? why : `${by} declined the update with the reason "${why}"`;
+  return answered.answer === 'yes' ? undefined : describeRefusal(answered);
 }
 
 /** Returns the later mails about the release. Fails unless the release may still be installed as it was planned. */
@@ -80,14 +82,15 @@ export async function awaitApprovedTurn(ctx: Ctx, update: Approved, turn: Turn):
     if (unread.length === 0) return;
     await turn.leave?.();
     for (const { id } of unread) approvedMails.add(id);
-    const { answer, by, why } = await ctx.approval(`update after mail ${approvedMails.size}`, {
-      question: `Continue the update to ${nameOf(plan)}? A new approval is needed because ${formatLaterMails(unread)}.`,
+    const answered = await ctx.approval(`update after mail ${approvedMails.size}`, {
+      question: `Continue the update to ${nameOf(plan)}?`,
+      details: findingItems([formatLaterMails(unread)]),
       about: unread.map(({ subject }) => `Read the mail "${subject}"`),
       ...UNANSWERED,
     });
-    if (answer === 'no')
+    if (answered.answer === 'no')
       throw new PermanentError(
-        `the update was stopped before ${turn.subject}, because it was not approved after a new mail from the vendor (${by}: ${why}). To continue later, start a new run`,
+        `the update was stopped before ${turn.subject}, because it was not approved after a new mail from the vendor. ${describeRefusal(answered)} To continue later, start a new run`,
       );
   }
 }

@@ -49,7 +49,6 @@ async function notifyOfRelease(
   const { release, plan } = await planRelease(scope, known, facts);
   if (isUnwantedPreRelease(release, facts)) return { release };
   const installed = installedFor(release, facts);
-  const { zone, operators, consoleUrl } = ctx;
   const now = scope.now();
   const due = notificationDue({
     release,
@@ -60,11 +59,10 @@ async function notifyOfRelease(
     now,
     remindAt: site.remindAt,
   });
-  if (due === undefined || operators.length === 0 || isManualDryRun(ctx)) return { release };
+  if (due === undefined || ctx.operators.length === 0 || isManualDryRun(ctx)) return { release };
   const { what } = due;
   const report = addSections(due.report, ...(isReminder(due) ? [] : await takeQuotation(scope, release)));
-  // The mail links to its release, which says more than this run.
-  const mail = operatorMail({ operators, zone, consoleUrl }, due.subject, report);
+  const mail = operatorMail(ctx, due.subject, report, due.details);
   const before = release.told.map((one) => idOf(release, one.what));
   scope.mail(idOf(release, what), {
     ...mail,

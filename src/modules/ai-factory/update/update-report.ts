@@ -84,7 +84,7 @@ export function previewReport(
   };
 }
 
-function findingItems(findings: readonly string[]): ReportItem[] {
+export function findingItems(findings: readonly string[]): ReportItem[] {
   return textItems(findings.map((one) => asSentence(plainName(one, 300))));
 }
 
@@ -113,7 +113,7 @@ export function manualSection(step: PlanStep): ReportSection & { readonly items:
     key: 'manual',
     title: 'Manual steps',
     text: introduceManualSteps(step),
-    items: textItems(listManualSteps(step)),
+    items: listManualSteps(step),
   };
 }
 
@@ -123,13 +123,11 @@ function introduceManualSteps({ name, nodes }: PlanStep): string {
   return `Update ${name} on ${which}, ${nodes.atOnce} at a time:`;
 }
 
-function listManualSteps({ before, gates, commands, verify, after }: PlanStep): readonly string[] {
+function listManualSteps({ before, gates, commands, verify, after }: PlanStep): ReportItem[] {
   return [
-    ...before,
-    ...gates.map((gate) => `continue only if ${gate}`),
-    ...commands.map(asTyped),
-    ...verify.map((check) => `check: ${check}`),
-    ...after,
+    ...textItems([...before, ...gates.map((gate) => `continue only if ${gate}`)]),
+    ...commands.map((argv) => ({ text: '', actions: [{ label: 'Run', command: asTyped(argv) }] })),
+    ...textItems([...verify.map((check) => `check: ${check}`), ...after]),
   ];
 }
 

@@ -146,6 +146,7 @@ function describeKind({ findings }: Audit, kind: AuditKind, shown: number): Repo
   return {
     key: `found-${kind}`,
     title: capitalised(nounOf(kind, found.length)),
+    ...(found.some(({ isNew }) => isNew) && { state: 'needs you' }),
     items: [...found.slice(0, shown).map(describeFinding), ...(hidden > 0 ? [more] : [])],
   };
 }

@@ -28,7 +28,7 @@ export function failingDrainsMail(site: MailSite, { hypervisor, why, asksOwners 
   });
 }
 
-function choicesFor(hypervisor: string): ReportItem[] {
+export function choicesFor(hypervisor: string): ReportItem[] {
   const fix = [
     'If Nova found no valid host, the log of nova-scheduler names the filter that removed the last one.',
     'Make room on a hypervisor that can take the server.',
@@ -38,7 +38,7 @@ function choicesFor(hypervisor: string): ReportItem[] {
   const retry = `nightshift run reboot-hypervisor --option hypervisor=${hypervisor} --go`;
   const claim = {
     label: 'Claim it',
-    command: 'nightshift claim --help',
+    command: `nightshift claim ${hypervisor} --until 30d --reason '…'`,
     path: withQuery('/do/claim', { hypervisor }),
   };
   return [

@@ -108,7 +108,7 @@ function headlineOf({ ends, blocked, latest }: CampaignForecast, facts: ReportFa
   if (deadline < now) return `${date} has passed. ${sentences}`;
   const late = ends.filter((end) => end > deadline).length;
   if (late > 0)
-    return `${date} will be missed, with ${formatCount(late + blocked.length, 'hypervisor')} left. ${sentences}`;
+    return `${date} will be missed for ${formatCount(late + blocked.length, 'hypervisor')}. ${sentences}`;
   return `${date} ${blocked.length > 0 ? 'will be missed unless somebody acts' : 'should be met'}. ${sentences}`;
 }
 

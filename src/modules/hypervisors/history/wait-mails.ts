@@ -1,6 +1,7 @@
 /** The mails at the end of a wait: a report for the operators, and a notice for each owner concerned. */
 import { formatCount, formatInstant } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
+import { withQuery } from '../../../core/console/parts/links.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import type { PlainMail } from '../../openstack/owners/service-notice.ts';
@@ -35,7 +36,12 @@ export function describeEndOfWait(wait: EndedWait): StructuredReport & { readonl
     sections: [
       { key: 'wait', text: waited },
       hypervisorSection(wait),
-      { key: 'choices', title: 'What you can do', items: listChoices(wait) },
+      {
+        key: 'choices',
+        title: 'What you can do',
+        ...(isInVain(outcome) && { state: 'needs you' }),
+        items: listChoices(wait),
+      },
       { key: 'servers', title: 'Servers', items },
     ],
   };
@@ -49,9 +55,13 @@ function summarise({ verdict, code, cancelled }: RebootOutcome): readonly [strin
     return ['needs attention after its wait', 'needs attention and is still disabled'];
   if (cancelled)
     return ['was not rebooted: its run was cancelled', 'was not rebooted, because its run was cancelled'];
-  if (code === 'waited-in-vain' || code === 'drain-keeps-failing')
+  if (isInVain({ code }))
     return ['is still blocked after its wait', 'is still blocked, and needs your decision'];
   return ['was not rebooted after its wait', 'was not rebooted, and is no longer waiting'];
+}
+
+function isInVain({ code }: { readonly code?: RebootOutcome['code'] | undefined }): boolean {
+  return code === 'waited-in-vain' || code === 'drain-keeps-failing';
 }
 
 function hypervisorSection({ outcome }: EndedWait): ReportSection {
@@ -70,9 +80,15 @@ function listChoices({ outcome, asksOwners }: EndedWait): ReportItem[] {
   const claim = `nightshift claim ${outcome.name} --until 30d --reason '…'`;
   const byDefault = {
     text: 'If you do nothing, a later campaign tries again.',
-    actions: [{ label: 'To make campaigns skip the hypervisor', command: claim }],
+    actions: [
+      {
+        label: 'Make campaigns skip the hypervisor',
+        command: claim,
+        path: withQuery('/do/claim', { hypervisor: outcome.name }),
+      },
+    ],
   };
-  if (outcome.code !== 'waited-in-vain' && outcome.code !== 'drain-keeps-failing') return [byDefault];
+  if (!isInVain(outcome)) return [byDefault];
   const ask =
     'Let Nightshift ask the owners to agree to a restart (option owners: { ask: true }), or let it wait longer (option waitDays).';
   return [

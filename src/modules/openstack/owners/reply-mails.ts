@@ -44,19 +44,23 @@ export function newRepliesMail(site: MailSite, replies: readonly OwnerReply[], n
   const count = formatCount(groups.length, 'new reply', 'new replies');
   const all = { label: 'List all replies', command: 'nightshift replies', path: REPLIES_PATH };
   const waiting = ` ${formatCount(open.length, 'is', 'are')} waiting for your decision.`;
-  return operatorMail({ ...site, runId: undefined }, `${count} from owners${toDecide}`, {
-    headline: `Owners have sent ${count}.${open.length === 0 ? '' : waiting}`,
-    sections: [
-      {
-        key: 'decide',
-        title: 'Decide',
-        state: 'needs you',
-        items: open.slice(0, MAX_LISTED).map(decisionOf),
-      },
-      { key: 'other', title: 'For your information', items: other.slice(0, MAX_LISTED).map(itemOf) },
-      { key: 'all', items: [{ text: '', actions: [all] }] },
-    ],
-  });
+  return operatorMail(
+    site,
+    `${count} from owners${toDecide}`,
+    {
+      headline: `Owners have sent ${count}.${open.length === 0 ? '' : waiting}`,
+      sections: [
+        {
+          key: 'decide',
+          title: 'Decide',
+          state: 'needs you',
+          items: open.slice(0, MAX_LISTED).map(decisionOf),
+        },
+        { key: 'other', title: 'For your information', items: other.slice(0, MAX_LISTED).map(itemOf) },
+      ],
+    },
+    all,
+  );
 }
 
 /** The two ways to decide on a group of replies. */

@@ -107,29 +107,36 @@ export function describeMarkingResult({ marked, mails, ignored }: MarkingResult)
 
 /** The mail to operators about newly marked addresses. */
 export function addressMail(site: MailSite, marked: readonly MarkedAddress[]): Mail {
+  const all = { label: 'List all addresses', command: 'nightshift addresses', path: '/compliance/addresses' };
   const groups = Object.entries(STATES).map(([state, what]): ReportSection => {
     const group = marked.filter((mark) => mark.state === state);
-    const all = { label: 'List all addresses', command: 'nightshift addresses' };
-    const rest = { text: `There are ${group.length - SHOWN} more.`, actions: [all] };
+    const rest = { text: `There are ${group.length - SHOWN} more.` };
     const items = [...group.slice(0, SHOWN).map(addressItem), ...(group.length > SHOWN ? [rest] : [])];
     return { key: state, title: `Addresses that ${what}`, items };
   });
   const subject = `${formatCount(marked.length, 'mail address has', 'mail addresses have')} delivery problems`;
   const text =
     'Notices that cannot be delivered appear in your reports instead. When an address works again, resume its mail.';
-  return operatorMail({ ...site, runId: undefined }, subject, {
-    headline: `${subject}.`,
-    sections: [{ key: 'summary', text }, ...groups],
-  });
+  return operatorMail(
+    site,
+    subject,
+    {
+      headline: `${subject}.`,
+      sections: [{ key: 'summary', text }, ...groups],
+    },
+    all,
+  );
 }
 
-function addressItem({ address, since, why, mail }: MarkedAddress): ReportItem {
+function addressItem({ address, state, since, why, mail }: MarkedAddress): ReportItem {
   const about = mail === undefined ? '' : ` (mail ${mail})`;
   const path = withQuery('/do/clear-address', { address });
   return {
     subject: address,
     text: toSentences(why, reportText`This was on ${{ at: since }}${about}`),
-    actions: [{ label: 'Resume mail', command: clearCommand(address), path }],
+    actions: [
+      { label: state === 'bounced' ? 'Resume mail' : 'Clear the mark', command: clearCommand(address), path },
+    ],
   };
 }
 

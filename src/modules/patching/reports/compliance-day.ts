@@ -1,6 +1,7 @@
 /** What a run of `patch-compliance` knows when it reports to operators, and what it stores for the next report. */
 
 import { DAY_MS } from '../../../common/time/duration.ts';
+import type { Breaker } from '../../../core/breakers/breakers.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { HypervisorFindings } from '../../openstack/fleet/hypervisor-findings.ts';
@@ -41,8 +42,8 @@ export interface ComplianceDay {
   /** The time of the latest scan, if the feed has times. */
   readonly scannedAt?: string | undefined;
   readonly riskWarnings: readonly string[];
-  /** Why nothing counts as resolved although the list is complete, and what an operator can do. */
-  readonly doubted?: string;
+  /** The open breaker because of which nothing counts as resolved, although the list is complete. */
+  readonly doubted?: Breaker & { readonly name: string };
   readonly evaluation: Pick<PollEvaluation, 'servers' | 'counts' | 'ambiguous' | 'nobody'>;
   readonly onHypervisors?: HypervisorFindings;
   /** By id. */

@@ -3,9 +3,11 @@ import { formatCount, formatDay, formatList } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import { capitalised } from '../../../common/text/sentence.ts';
 import { shortHash } from '../../../common/text/short-hash.ts';
+import { resetCommand } from '../../../core/breakers/breakers.ts';
+import { withQuery } from '../../../core/console/parts/links.ts';
 import { renderSections } from '../../../core/reports/render-text.ts';
 import { type ReportItem, type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
-import { type ReportText, reportText } from '../../../core/reports/text.ts';
+import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import { NOTICE_KINDS } from '../notices/notice-log.ts';
 import type { Hold, NoticeDecision } from '../notices/notice-types.ts';
 import {
@@ -73,7 +75,7 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
   const asks = capitalised(requests.length > 0 ? formatList(requests) : describeCalm(day));
   const sections = withoutEmptySections([
     { key: 'summary', text: summarize(day) },
-    { key: 'doubted', title: 'No findings are being closed', text: capitalised(day.doubted ?? '') },
+    { key: 'doubted', title: 'No findings are being closed', state: 'needs you', items: doubtItems(day) },
     shortSection({ key: 'decide', title: 'Decide', state: 'needs you' }, decisions),
     shortSection({ key: 'hypervisors', title: 'Hypervisors with findings' }, hypervisors),
     overdueSection(day),
@@ -101,6 +103,18 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
     conditions: shortHash(JSON.stringify(conditions)),
     needsAttention: requests.length > 0 || unexamined.some(({ code }) => code !== 'not-listed'),
   };
+}
+
+function doubtItems({ doubted }: ComplianceDay): ReportItem[] {
+  if (doubted === undefined) return [];
+  const { name, since, why } = doubted;
+  const reset = {
+    label: 'If the scan is correct, reset the breaker',
+    command: resetCommand(name),
+    path: withQuery('/do/reset-breaker', { name }),
+  };
+  const text = toSentences(why, reportText`The breaker "${name}" has been open since ${{ at: since }}`);
+  return [{ code: 'breaker-open', text, actions: [reset] }];
 }
 
 /** The clauses of the headline. */

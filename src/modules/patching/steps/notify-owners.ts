@@ -1,7 +1,6 @@
 /** Sends patch notices to owners and project contacts. A notice is queued and recorded in one step, so it is never repeated. */
 
 import { compareText } from '../../../common/text/compare-text.ts';
-import { whyBroken } from '../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import type { RenderedMail } from '../../../core/mail/owner-mail.ts';
 import { unmailedReplies } from '../../openstack/owners/steps/mail-replies.ts';
@@ -16,13 +15,7 @@ import { type ComplianceReport, describeCompliance } from '../reports/compliance
 import { changedOwnerStatuses, type OwnerStatus, ownerStatusAfter } from '../reports/owner-status.ts';
 import { PATCH_MAILED, PATCH_NOTICES, PATCH_OWNERS, PATCH_RECEIPTS, PATCH_TRENDS } from '../tables.ts';
 import { createDecisionCache, type DecidedNotices, type NoticeToSend, whyNoMails } from './decide-notices.ts';
-import {
-  exemptionsIn,
-  type PollCache,
-  type PollSnapshot,
-  type PollSummary,
-  writeRows,
-} from './evaluate-servers.ts';
+import { exemptionsIn, type PollCache, type PollSummary, writeRows } from './evaluate-servers.ts';
 import { followUpReplies, renderNotice } from './notice-links.ts';
 import type { PatchSettings } from './patch-options.ts';
 
@@ -112,7 +105,7 @@ async function summarizeDecisions(
     ...snapshot,
     run: ctx.runId,
     acting: ctx.acting,
-    ...(snapshot.breaker && { doubted: formatDoubt(snapshot) }),
+    ...(snapshot.breaker && { doubted: { ...snapshot.breaker, name: feedBreaker(snapshot.poll.feed) } }),
     projects: recipients.projects,
     round,
     notices,
@@ -135,11 +128,6 @@ async function summarizeDecisions(
       counts.opened + counts.resolved > 0 ||
       JSON.stringify({ ...before, at: '' }) !== JSON.stringify({ ...trend, at: '' }),
   };
-}
-
-function formatDoubt({ poll: { feed }, breaker, zone }: PollSnapshot): string {
-  const name = feedBreaker(feed);
-  return whyBroken(breaker ? { [name]: breaker } : {}, name, zone) ?? '';
 }
 
 async function post(

@@ -43,34 +43,45 @@ it('nightshift why release shows the history of a release and how it was verifie
   const { out, exit } = await site.nightshift('why', 'release', '2.4.0');
 
   expect(exit).toBe(0);
-  expect(out).toBe(
-    [
-      'Release AI Factory 2.4.0: Verified. Its checksums are signed by a pinned key.',
-      '',
-      '#  component                           downtime     reason                              commands',
-      '1  PaaS (iaas-console, observability)  no downtime  named in the announcement of 2.4.0  platform-setup.sh --tags management-provision',
-      '2  Guest images                        no downtime  updated in every minor release      platform-setup.sh --tags provision',
-      '',
-      'Announced on Tue 3 Nov 2026 09:01 UTC in message <2.4.0@ai-factory.example> (announcements, not signed, SHA-256 aaaaaaaaaaaa…): it announces a release; it came over the list.',
-      'Links: bundle https://downloads.ai-factory.example/releases/2.4.0/ai-factory-2.4.0.tar.gz, release notes https://downloads.ai-factory.example/docs/release-notes-2.4.0.html.',
-      'Bundle: verified on Tue 3 Nov 2026 09:05 UTC (its checksums are signed by a pinned key); it is stored in /srv/bundles/2.4.0/ai-factory-2.4.0.',
-      `Bundle: 3.2 MiB, 5 files, SHA-256 ${'a'.repeat(64)}, signed by PGP C43D…A941.`,
-      'Plan: update from 2.3.9 (no downtime).',
-      'Approval is needed because no upgrade guide is known for 2.4.0, so manual steps may be required.',
-      'Check after updating PaaS (iaas-console, observability): kubectl get pods -A: each is Running or Completed.',
-      'Check after updating PaaS (iaas-console, observability): kubectl get pods -n iaas-console.',
-      'Check after updating PaaS (iaas-console, observability): kubectl get pods -n phoenix-observability.',
-      'Check after updating Guest images: openstack image list --public --status active.',
-      'To roll back PaaS (iaas-console, observability): run the same command from the folder of the previous bundle, or run helm rollback <release> <revision> -n <namespace>.',
-      '2.4 is a new release series, but no announcement mentions OpenStack. The plan assumes that OpenStack does not change.',
-      'Notified operators on Tue 3 Nov 2026 09:05 UTC: verified aaaaaaaaaaaa.',
-      'What to do: read the announcement, then start the update: nightshift run update-ai-factory --option release=2.4.0.',
-      'This began on Tue 3 Nov 2026 09:05 UTC.',
-      '',
-      'watch-announcements reported this on Tue 3 Nov 2026 09:05 UTC.',
-      '',
-    ].join('\n'),
-  );
+  expect(out).toMatchInlineSnapshot(`
+    "AI Factory 2.4.0 is verified. Its checksums are signed by a pinned key.
+
+    What to do
+      Read the announcement, then start the update: nightshift run update-ai-factory --option release=2.4.0
+
+    Plan
+      The update starts from 2.3.9 (no downtime).
+      #  component                           downtime     reason                              commands
+      1  PaaS (iaas-console, observability)  no downtime  named in the announcement of 2.4.0  platform-setup.sh --tags management-provision
+      2  Guest images                        no downtime  updated in every minor release      platform-setup.sh --tags provision
+      2.4 is a new release series, but no announcement mentions OpenStack. The plan assumes that OpenStack does not change.
+
+    Why an operator must approve this update
+      No upgrade guide is known for 2.4.0, so manual steps may be required.
+
+    Checks after the update
+      PaaS (iaas-console, observability)  kubectl get pods -A: each is Running or Completed; kubectl get pods -n iaas-console; kubectl get pods -n phoenix-observability
+      Guest images  openstack image list --public --status active
+
+    How to roll back
+      PaaS (iaas-console, observability)  run the same command from the folder of the previous bundle, or run helm rollback <release> <revision> -n <namespace>
+
+    Bundle
+      Folder     /srv/bundles/2.4.0/ai-factory-2.4.0
+      Size       5 files, 3.2 MiB
+      SHA-256    aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa
+      Signed by  PGP C43D…A941
+
+    Links
+      Bundle         https://downloads.ai-factory.example/releases/2.4.0/ai-factory-2.4.0.tar.gz
+      Release notes  https://downloads.ai-factory.example/docs/release-notes-2.4.0.html
+
+    History
+      Tue 3 Nov 2026 09:01 UTC: The message <2.4.0@ai-factory.example> announced the release (announcements, not signed, SHA-256 aaaaaaaaaaaa…). It announces a release. It came over the list.
+      Tue 3 Nov 2026 09:05 UTC: The bundle was checked, and is verified. Its checksums are signed by a pinned key.
+      Tue 3 Nov 2026 09:05 UTC: Operators were notified (verified aaaaaaaaaaaa).
+    "
+  `);
 });
 
 it('nightshift why release reports an unknown release', async () => {
@@ -94,7 +105,7 @@ it('nightshift release confirm records who confirmed a checksum, and rejects an 
   expect(made.out).toBe(
     `AI Factory 2.6.0: SHA-256 ${sum} confirmed (asked on the phone). The release is now announced: the bundle has not been downloaded yet.\n`,
   );
-  expect(story.out).toMatch(new RegExp(`confirmed SHA-256 ${sum} on .*: asked on the phone\\.`));
+  expect(story.out).toMatch(new RegExp(`confirmed SHA-256 ${sum}: "asked on the phone"`));
   expect(verified.err).toContain(
     'cannot be confirmed: its bundle is already verified with the checksum aaaa',
   );

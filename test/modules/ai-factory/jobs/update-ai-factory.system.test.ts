@@ -173,7 +173,7 @@ describe('updating AI Factory', () => {
     const id = await site.begin({}, 'no');
 
     expect((await site.finish(id)).report?.headline).toBe(
-      'AI Factory 2.4.0 was not installed. kim declined the update with the reason "looked at it".',
+      'AI Factory 2.4.0 was not installed. kim answered no: "looked at it".',
     );
     expect(site.machine.commands()).toEqual([]);
   });

@@ -63,7 +63,7 @@ function due(
     now: new Date(now),
     remindAt: (last) => new Date(last.getTime() + 3 * DAY_MS),
   });
-  return mail && { ...mail, ...operatorMail({ operators: [] }, mail.subject, mail.report) };
+  return mail && { ...mail, ...operatorMail({ operators: [] }, mail.subject, mail.report, mail.details) };
 }
 
 function told(release: ReleaseRecord, mail: DueMail | undefined, at = AT): ReleaseRecord {

@@ -1,11 +1,13 @@
 /** The list of releases and the details of one give the same advice. */
 import { expect, it } from 'vitest';
+import { renderReport } from '../../../../src/core/reports/render-text.ts';
 import {
   mergeBundle,
   mergeInstalled,
 } from '../../../../src/modules/ai-factory/announcements/merge-announcements.ts';
 import type { ReleaseRecord } from '../../../../src/modules/ai-factory/releases/release-record.ts';
-import { explainRelease, releaseViews } from '../../../../src/modules/ai-factory/releases/release-report.ts';
+import { releaseViews } from '../../../../src/modules/ai-factory/releases/release-report.ts';
+import { describeRelease } from '../../../../src/modules/ai-factory/releases/release-story.ts';
 import { AT, announced, caseOf, obtained } from '../support/releases.ts';
 
 const verified = mergeBundle(caseOf(announced()), obtained(), AT);
@@ -32,9 +34,10 @@ it.each<[string, ReleaseRecord, readonly ReleaseRecord[], string]>([
     const cases = [release, ...others];
 
     expect(releaseViews(cases).at(-1)?.toDo).toBe(toDo);
-    expect(explainRelease(release, { cases, plan: undefined, zone: 'UTC' }).lines.at(-1)).toBe(
-      `What to do: ${toDo}.`,
-    );
+    expect(describeRelease(release, { cases, plan: undefined }).sections[0]).toMatchObject({
+      key: 'to-do',
+      text: expect.stringContaining(toDo.slice(1)),
+    });
   },
 );
 
@@ -47,13 +50,13 @@ it('the release details show the progress of an update', () => {
     done: [{ component: 'openstack', name: 'OpenStack', at: '2026-11-11T00:10:00.000Z' }],
   };
 
-  const { lines } = explainRelease(verified, { cases: [verified], plan: undefined, update, zone: 'UTC' });
+  const report = describeRelease(verified, { cases: [verified], plan: undefined, update });
 
-  expect(lines).toEqual(
+  expect(renderReport(report, { zone: 'Europe/Berlin' }).map((line) => line.trim())).toEqual(
     expect.arrayContaining([
-      'Notified tenants on Tue 3 Nov 2026 09:05 UTC that the update will not start before Tue 10 Nov 2026 22:00 UTC.',
-      'OpenStack was updated to 2.4.0 on Wed 11 Nov 2026 00:10 UTC.',
-      'What to do: check the progress of the update: nightshift show update-ai-factory~1.',
+      'Check the progress of the update: nightshift show update-ai-factory~1',
+      'Tue 3 Nov 2026 10:05 CET: Nightshift told tenants that the update will not start before Tue 10 Nov 2026 23:00 CET.',
+      'Wed 11 Nov 2026 01:10 CET: OpenStack was updated to 2.4.0.',
     ]),
   );
 });

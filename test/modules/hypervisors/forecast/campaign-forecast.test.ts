@@ -153,7 +153,7 @@ describe('the forecast', () => {
 
     expect([headline, ...lines]).toMatchInlineSnapshot(`
       [
-        "The deadline of Wed 25 Nov 2026 12:00 UTC will be missed, with 4 hypervisors left. 8 hypervisors should be done by Wed 25 Nov 2026 22:40 UTC, 10 h 40 min late.",
+        "The deadline of Wed 25 Nov 2026 12:00 UTC will be missed for 4 hypervisors. 8 hypervisors should be done by Wed 25 Nov 2026 22:40 UTC, 10 h 40 min late.",
         "",
         "Any one of these changes is enough to meet the deadline:",
         "  extend window nightly by 1 hour (startBy: "23:40", backBy: "00:30"): done by Tue 24 Nov 2026 23:20 UTC, 12 h 40 min early",
@@ -172,7 +172,7 @@ describe('the forecast', () => {
 
     expect([headline, ...lines]).toMatchInlineSnapshot(`
       [
-        "The deadline of Wed 25 Nov 2026 12:00 UTC will be missed, with 4 hypervisors left. 7 hypervisors should be done by Wed 25 Nov 2026 22:30 UTC, 10 h 30 min late. 1 other needs somebody to act.",
+        "The deadline of Wed 25 Nov 2026 12:00 UTC will be missed for 4 hypervisors. 7 hypervisors should be done by Wed 25 Nov 2026 22:30 UTC, 10 h 30 min late. 1 other needs somebody to act.",
         "",
         "No date",
         "  hv0  1 server cannot be live-migrated: gpu (virtual GPU).",

@@ -97,7 +97,7 @@ describe('a server whose live migration always fails', () => {
 
 describe('a drain for which Nova finds no valid host', () => {
   const requestsIn = async (site: Awaited<ReturnType<typeof open>>) =>
-    (await site.mails()).filter(({ subject }) => subject.includes('your decision'));
+    (await site.mails()).filter(({ subject }) => /your decision/i.test(subject));
 
   it('gives up a drain after Nova finds no valid host three times, and asks operators once for a decision', async () => {
     const site = await open(smallFleet(), { hosts: ['hv1'], waitDays: 0.2 });
@@ -113,8 +113,9 @@ describe('a drain for which Nova finds no valid host', () => {
     expect(site.world.state.migrations).toHaveLength(migrations);
     expect(await site.forecast()).toMatchObject({ remaining: 1, blocked: 1, finishAt: null });
     expect(await requestsIn(site)).toMatchObject([
-      { to: [OPERATOR], text: expect.stringMatching(/isolatedAggregates.*hv1-s2.*No valid host/s) },
+      { to: [OPERATOR], text: expect.stringMatching(/hv1-s2.*No valid host.*isolatedAggregates/s) },
     ]);
+    expect((await requestsIn(site))[0]?.subject).toContain('(night of ');
   });
 
   it('stops moving servers back and forth if the free room is in an aggregate that they cannot enter', async () => {
@@ -127,7 +128,7 @@ describe('a drain for which Nova finds no valid host', () => {
 
     expect(site.world.state.migrations).toHaveLength(migrations);
     expect(await site.forecast()).toMatchObject({ remaining: 5, blocked: 5 });
-    expect(await requestsIn(site)).toHaveLength(3);
+    expect((await requestsIn(site)).flatMap(({ text }) => text.match(/^Decide about /gm))).toHaveLength(3);
   });
 });
 

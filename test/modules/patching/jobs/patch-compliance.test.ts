@@ -163,9 +163,18 @@ describe('a run of patch-compliance', () => {
     site.feed = [host('web', ['CVE-1'])];
     const doubted = await ask(1);
     const again = await ask(2);
-    expect(doubted.report?.lines?.join('\n')).toMatch(
-      /No findings are being closed\s+The breaker "feed pakiti" has been open since .*pakiti lists 1 of the 3 servers that it listed before.*nightshift reset-breaker 'feed pakiti'/,
-    );
+    expect(doubted.report?.sections?.find(({ key }) => key === 'doubted')?.items).toMatchObject([
+      {
+        code: 'breaker-open',
+        text: expect.arrayContaining([expect.stringContaining('pakiti lists 1 of the 3 servers')]),
+        actions: [
+          {
+            command: "nightshift reset-breaker 'feed pakiti' --reason '…'",
+            path: '/do/reset-breaker?name=feed+pakiti',
+          },
+        ],
+      },
+    ]);
     expect(again.result).toMatchObject({ open: 3 });
     expect(reports()).toHaveLength(2);
     expect(reports()[1]).toMatch(/scan is not trusted/);

@@ -11,10 +11,10 @@ const DECISION_REQUESTS = defineTable<string>('vain-waits');
 
 /**
  * Does nothing unless the obstacle needs a decision. Sends one mail until the hypervisor has booted again. A run that
- * waits sends its own report instead.
+ * waits sends its own report instead, and so does a campaign for the runs that it has started.
  */
 export async function requestDecision(
-  ctx: Context<OwnerSettings & { readonly wait: boolean }>,
+  ctx: Context<OwnerSettings & { readonly wait: boolean; readonly gated?: boolean }>,
   name: string,
   { why, code, bootId }: Obstacle & { readonly bootId: string },
 ): Promise<void> {
@@ -22,6 +22,7 @@ export async function requestDecision(
   const options = { effect: 'idempotent', added: true } as const;
   await tryStep(() =>
     ctx.step(`tell operators about the drains of ${name}`, options, async (scope) => {
+      if (ctx.options.gated) return scope.skipped("the campaign's report asks for the decision");
       const told = scope.table(DECISION_REQUESTS);
       if (ctx.operators.length === 0) return scope.skipped('no operators are configured');
       if ((await told.get(name)) === bootId) return scope.skipped('the operators have already been notified');

@@ -1,5 +1,5 @@
 /** Benchmark of the load that a campaign puts on OpenStack, in clouds of several sizes. */
-import { countLoad, type LoadedNight } from '../support/campaigns/cloud-load.ts';
+import { countLoad, hypervisorName, type LoadedNight } from '../support/campaigns/cloud-load.ts';
 import type { Figure } from './figures.ts';
 import { sized } from './size.ts';
 
@@ -8,6 +8,8 @@ const SERVERS_EACH = sized({ full: 20, tiny: 2 });
 /** Two nights with these limits differ by the further reboots. */
 const [FEW, MANY] = sized<[number, number]>({ full: [4, 8], tiny: [1, 2] });
 const MOST_GROWTH = 1.2;
+/** The same hypervisors in every cloud, from six racks. A survey of the others would only cost time. */
+const HOSTS = Array.from({ length: sized({ full: 16, tiny: 2 }) }, (_, i) => hypervisorName(3 * i));
 
 const CAMPAIGNS: Readonly<Record<string, LoadedNight['options']>> = {
   'one at a time': {},
@@ -24,7 +26,7 @@ export async function measureCloudLoad(): Promise<Figure[]> {
         countLoad({
           hypervisors,
           serversEach: SERVERS_EACH,
-          options: { ...settings, limit },
+          options: { ...settings, limit, hosts: HOSTS },
           countBytes: true,
         });
       const [few, many] = [await play(FEW), await play(MANY)];
@@ -49,7 +51,7 @@ export async function measureCloudLoad(): Promise<Figure[]> {
 
 /** Long nights on a small cloud, because the journal of a campaign grows with its reboots. */
 async function measureReplays(): Promise<Figure> {
-  const [few, many] = sized<[number, number]>({ full: [20, 80], tiny: [1, 2] });
+  const [few, many] = sized<[number, number]>({ full: [20, 40], tiny: [1, 2] });
   const play = (limit: number) =>
     countLoad({ hypervisors: many + 4, serversEach: 1, options: { ...CAMPAIGNS['in parallel'], limit } });
   const [short, long] = [await play(few), await play(many)];
@@ -70,7 +72,7 @@ function largestLists(few: Load, many: Load): string {
     ((many[of][list] ?? 0) - (few[of][list] ?? 0)) / (many.rebooted - few.rebooted);
   return Object.keys(many.bytesOf)
     .toSorted((a, b) => further('bytesOf', b) - further('bytesOf', a))
-    .slice(0, 6)
+    .slice(0, 4)
     .map((list) => `${further('lists', list)} × ${list}: ${megabytes(further('bytesOf', list))}`)
     .join(', ');
 }

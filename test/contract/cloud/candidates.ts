@@ -1,5 +1,6 @@
 /** Contract of Placement's allocation candidates. */
 import { expect, it } from 'vitest';
+import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
 import type { Resources } from '../../../src/modules/openstack/fleet/cloud.ts';
 import type { Bench } from './bench.ts';
 
@@ -15,13 +16,16 @@ export function candidatesContract(open: () => Bench): void {
     ['a required trait', {}, ['CUSTOM_GPU_A100'], [3, 4]],
     ['a forbidden trait', {}, ['!CUSTOM_GPU_A100'], [0, 1, 2]],
   ])('lists the hypervisors that have room for %s', async (_, size, traits, expected) => {
-    const { cloud, hv } = open();
+    const { side, hv } = open();
+    const cloud = openStackCloud(side.settings, side.inProcess?.exchange);
+    const shapes = [{ size: { ...SMALL, ...size }, extraRequest: { resources: {}, traits } }];
 
-    const [names] = await cloud.candidates([
-      { size: { ...SMALL, ...size }, extraRequest: { resources: {}, traits } },
-    ]);
+    const [byPlacementsNames] = await cloud.candidates(shapes);
+    await cloud.hypervisorNames();
+    const [byNovasNames] = await cloud.candidates(shapes);
 
-    expect(names?.toSorted()).toEqual(expected.map((index) => hv[index]));
+    for (const names of [byPlacementsNames, byNovasNames])
+      expect(names?.toSorted()).toEqual(expected.map((index) => hv[index]));
   });
 
   it('Placement lists a disabled hypervisor as an allocation candidate, but not a full hypervisor', async () => {

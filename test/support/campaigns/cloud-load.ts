@@ -102,10 +102,14 @@ export async function countLoad({
   }
 }
 
+export function hypervisorName(index: number): string {
+  return `hv${String(index).padStart(4, '0')}`;
+}
+
 /** Hypervisors of 256 GiB with servers of 8 GiB, in two zones. Each rack has ten hypervisors of one zone. */
 function uniformFleet(size: number, serversEach: number) {
   const hypervisors = Array.from({ length: size }, (_, i) => ({
-    name: `hv${String(i).padStart(4, '0')}`,
+    name: hypervisorName(i),
     vcpus: 128,
     ramMb: 262_144,
     diskGb: 2000,

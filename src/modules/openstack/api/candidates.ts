@@ -4,6 +4,7 @@ import { mapWithLimit } from '../../../common/concurrency-limit.ts';
 import type { RequestShape } from '../fleet/cloud.ts';
 import { PCPU } from '../fleet/resources.ts';
 import { OpenStackError } from './error.ts';
+import { knownNodeNames } from './hypervisors.ts';
 import { Trees } from './placement.ts';
 import type { Session } from './session.ts';
 
@@ -23,14 +24,20 @@ export async function listCandidates(
 ): Promise<(string[] | undefined)[]> {
   if (!(await session.speaks('placement', WITH_PROVIDER_TREES))) return shapes.map(() => undefined);
   const answers = await mapWithLimit(shapes, PARALLEL, (shape) => listProvidersFor(session, shape));
-  if (answers.every((answer) => answer === undefined)) return answers;
+  const nodes = knownNodeNames(session);
+  const areAllNodes = answers.every((uuids = []) => uuids.every((uuid) => nodes.has(uuid)));
+  const rootNames = areAllNodes ? nodes : await readRootNames(session);
+  return answers.map((uuids) => uuids && [...new Set(uuids.flatMap((uuid) => rootNames.get(uuid) ?? []))]);
+}
+
+/** For each provider, the name of the root of its tree. */
+async function readRootNames(session: Session): Promise<ReadonlyMap<string, string | undefined>> {
   const { resource_providers: all } = await session(
     { service: 'placement', method: 'GET', path: '/resource_providers' },
     Trees,
   );
   const names = new Map(all.map(({ uuid, name }) => [uuid, name]));
-  const rootNames = new Map(all.map(({ uuid, root_provider_uuid: root }) => [uuid, names.get(root)]));
-  return answers.map((uuids) => uuids && [...new Set(uuids.flatMap((uuid) => rootNames.get(uuid) ?? []))]);
+  return new Map(all.map(({ uuid, root_provider_uuid: root }) => [uuid, names.get(root)]));
 }
 
 /** Undefined if the policy forbids the call, or if Placement does not know a trait or a class of the request. */

@@ -41,10 +41,22 @@ const Row = z
 /** For each session, the service hosts of the hypervisors that Nova has listed, by name. */
 const serviceHosts = new WeakMap<Session, Map<string, string>>();
 
-function rememberHosts(session: Session, nodes: Iterable<Node>): void {
+/** For each session, the names of the nodes that Nova has listed, by id. Nova does not let a node change its name. */
+const nodeNames = new WeakMap<Session, Map<string, string>>();
+
+function rememberNodes(session: Session, nodes: Iterable<Node>): void {
+  const names = nodeNames.get(session) ?? new Map<string, string>();
+  nodeNames.set(session, names);
   const hosts = serviceHosts.get(session) ?? new Map<string, string>();
   serviceHosts.set(session, hosts);
-  for (const { name, serviceHost, isBareMetal } of nodes) if (!isBareMetal) hosts.set(name, serviceHost);
+  for (const { id, name, serviceHost, isBareMetal } of nodes) {
+    names.set(id, name);
+    if (!isBareMetal) hosts.set(name, serviceHost);
+  }
+}
+
+export function knownNodeNames(session: Session): ReadonlyMap<string, string> {
+  return nodeNames.get(session) ?? new Map();
 }
 
 const details: ServiceCall = {
@@ -79,7 +91,7 @@ export async function listNodes(session: Session, hosts: readonly string[]): Pro
     last = add(await readPages(session, { ...details, query: { marker: last.id } }, list));
   // Either name may have a domain that the other lacks.
   for (const host of missing) add(await searchNodes(session, /[\w-]+/.exec(host)?.[0] ?? host));
-  rememberHosts(session, nodes.values());
+  rememberNodes(session, nodes.values());
   return [...nodes.values()];
 }
 
@@ -98,7 +110,7 @@ export async function searchNodes(session: Session, part: string): Promise<Node[
   const call = { ...details, query: { hypervisor_hostname_pattern: part } };
   const answer = await unlessGone(session(call, NodeList));
   const nodes = answer?.hypervisors ?? [];
-  rememberHosts(session, nodes);
+  rememberNodes(session, nodes);
   return nodes;
 }
 

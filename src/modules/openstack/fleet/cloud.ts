@@ -353,8 +353,8 @@ export interface Cloud extends HostServices {
   /** Hypervisors on which this consumer has allocations in Placement. */
   allocatedOn(consumer: string): Promise<readonly string[]>;
   /**
-   * The hypervisors on which Placement could allocate each shape now, including disabled ones. Takes one call, and one
-   * more per shape. An entry is undefined if Placement refuses the question or is too old for it.
+   * The hypervisors on which Placement could allocate each shape now, including disabled ones. Takes one call per
+   * shape. An entry is undefined if Placement refuses the question or is too old for it.
    */
   candidates(shapes: readonly RequestShape[]): Promise<readonly (readonly string[] | undefined)[]>;
   /**

@@ -17,6 +17,7 @@ it.each([
   const large = await countLoad({ ...night, hypervisors: 80 });
 
   expect([small.rebooted, large.rebooted]).toEqual([4, 4]);
+  expect(large.lists['resource_providers']).toBeUndefined();
   expect(large.completeLists).toBeLessThanOrEqual(2);
   expect(large.requests).toBeLessThanOrEqual(1.2 * small.requests);
   expect(large.servers - large.completeLists * 240).toBeLessThanOrEqual(

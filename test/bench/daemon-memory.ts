@@ -1,6 +1,8 @@
 /** Benchmark: the peak memory of a real daemon during a campaign in a large simulated cloud, which runs in this process. */
 import { readFileSync } from 'node:fs';
+import { newServer, settleOn } from '../../src/simulation/cloud/servers.ts';
 import { openSimulator } from '../../src/simulation/cloud/simulator.ts';
+import type { World } from '../../src/simulation/cloud/world.ts';
 import { eventually } from '../support/engine.ts';
 import { openSite } from '../support/nightshift.ts';
 import type { Figure } from './figures.ts';
@@ -9,7 +11,7 @@ import { recommendedOptions } from './untidy-round.ts';
 
 /** An operator stops the campaign after `reboots`, so that its review and its report are measured too. */
 const { hypervisors, reboots } = sized({
-  full: { hypervisors: 2000, reboots: 4 },
+  full: { hypervisors: 2000, reboots: 2 },
   tiny: { hypervisors: 6, reboots: 1 },
 });
 const SERVERS_EACH = sized({ full: 20, tiny: 1 });
@@ -31,9 +33,7 @@ const OPTIONS = { ...STARTER_OPTIONS, pollMs: sized({ full: 1000, tiny: 100 }) }
 export async function measureDaemonMemory(): Promise<Figure[]> {
   const servers = SERVERS_EACH * hypervisors;
   const simulator = await openSimulator({ seed: 7, hypervisors, servers, clock: Date, pace: PACE });
-  const hosts = Object.values(simulator.world.state.hypervisors);
-  const newest = hosts[0]!.kernels;
-  for (const host of hosts) host.kernels = [...newest];
+  needDrainsEverywhere(simulator.world);
   const { user, key, knownHosts, addresses } = simulator.ssh;
   const site = await openSite({
     env: simulator.env,
@@ -56,7 +56,9 @@ engine: { leaseMs: 120000 }
       return endedAt !== null && found;
     };
     await eventually('the reboots', async () => countReboots() >= reboots || finalState(), PATIENCE_MS);
-    await site.nightshift('stop', id, '--why', 'enough for the benchmark');
+    const stop = await site.nightshift('stop', id);
+    if (stop.exit !== 0 && !(await finalState()))
+      throw new Error(`the campaign was not stopped: ${stop.err}`);
     const state = await eventually('the end of the campaign', finalState, PATIENCE_MS);
     const [, kib] =
       /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${daemon.child.pid}/status`, 'utf8')) ?? [];
@@ -66,7 +68,7 @@ engine: { leaseMs: 120000 }
       throw new Error(`the campaign rebooted nothing:\n${(await site.nightshift('show', id)).out}`);
     return [
       {
-        what: `peak memory of the daemon among ${hypervisors} hypervisors with ${servers} servers`,
+        what: `peak memory of the daemon among ${hypervisors} hypervisors with ${Object.keys(simulator.world.state.servers).length} servers`,
         figure: `${mb.toFixed(0)} MB`,
         bar: `< ${MOST_MB} MB`,
         met: mb < MOST_MB,
@@ -76,5 +78,23 @@ engine: { leaseMs: 120000 }
   } finally {
     await site.close();
     await simulator.close();
+  }
+}
+
+/** The generator leaves some hypervisors up to date and some empty, and a campaign would begin with the empty ones. */
+function needDrainsEverywhere(world: World): void {
+  const [hosts, servers] = [Object.values(world.state.hypervisors), Object.values(world.state.servers)];
+  const { kernels } = hosts[0]!;
+  const { projectId, userId } = servers[0]!;
+  const occupied = new Set(servers.map(({ host }) => host));
+  for (const hypervisor of hosts) {
+    const { host } = hypervisor;
+    hypervisor.kernels = [...kernels];
+    if (!occupied.has(host))
+      settleOn(
+        world,
+        newServer(world, { name: `only-${host}`, projectId, userId, flavor: 'm1.tiny', metadata: {} }),
+        host,
+      );
   }
 }

@@ -144,13 +144,15 @@ function search(
   fleet: Fleet,
   from: Hypervisor,
   guests: readonly ServerToPlace[],
-  rankOf: Search['rankOf'] = () => 0,
+  rank: Search['rankOf'] = () => 0,
 ): Room {
   const targets = fleet.hypervisors.filter(
     (hv) => hv.name !== from.name && hv.up && hv.disabled === undefined && isOpenTo(guests, hv),
   );
   const free = new Map(targets.map((hv) => [hv.name, freeOn(hv)]));
   const zones = new Map(targets.map((hv) => [hv.name, hv.zone]));
+  const ranks = new Map(targets.map((hv) => [hv.name, rank(hv.name)]));
+  const rankOf = (name: string): number => ranks.get(name)!;
   const candidates = guests.toSorted(hardestFirst);
   const places = new Map<string, string>();
   const seek = { free, zones, places, from: from.name, rankOf, triesLeft: TRIES };
@@ -201,13 +203,16 @@ function placeAll(guests: readonly ServerToPlace[], search: Search): boolean {
  * sorted only when they are needed.
  */
 function* legalPlaces(guest: ServerToPlace, { free, zones, from, rankOf }: Search): Generator<string> {
-  const places: Place[] = [];
-  for (const [name, left] of free)
-    if (isLegal(guest, name, { left, zone: zones.get(name), from }))
-      places.push({ name, left, rank: rankOf(name) });
-  if (places.length === 0) return;
-  yield places.reduce((best, place) => (bestFirst(place, best) < 0 ? place : best)).name;
-  for (const { name } of places.toSorted(bestFirst).slice(1)) yield name;
+  const isOpen = ({ name, left }: Place) => isLegal(guest, name, { left, zone: zones.get(name), from });
+  let best: Place | undefined;
+  for (const [name, left] of free) {
+    const place = { name, left, rank: rankOf(name) };
+    if ((best === undefined || bestFirst(place, best) < 0) && isOpen(place)) best = place;
+  }
+  if (best === undefined) return;
+  yield best.name;
+  const all = [...free].map(([name, left]) => ({ name, left, rank: rankOf(name) }));
+  for (const { name } of all.filter(isOpen).toSorted(bestFirst).slice(1)) yield name;
 }
 
 type Place = { readonly name: string; readonly left: Resources; readonly rank: number };

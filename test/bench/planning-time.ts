@@ -31,7 +31,7 @@ export async function measurePlanning(): Promise<Figure[]> {
 }
 
 /** The worst case: there is enough memory in total, but no moves open a gap for a large server. */
-export function hopelessFleet(size: number): FleetFile {
+function hopelessFleet(size: number): FleetFile {
   const names = Array.from({ length: size }, (_, i) => `hv${i}`);
   const host = (i: number) => ({ vcpus: 128, ramMb: 512 * 1024, reservedRamMb: 0, az: `az${i % 2}` });
   const guests = names.flatMap((hypervisor) =>
@@ -64,7 +64,7 @@ function measurePlan(name: string, question: RebootQuestion): Figure {
 }
 
 /** With the options that `init` writes. */
-export async function questionFor(file: FleetFile): Promise<RebootQuestion> {
+async function questionFor(file: FleetFile): Promise<RebootQuestion> {
   const { env, inProcess } = openFleetSimulator(file, { seed: 1, at: Date.now() });
   const settings = readOpenStackSettings({ env, cwd: tmpdir(), home: tmpdir() });
   const fleet = await openStackCloud(settings, inProcess.exchange).fleet();

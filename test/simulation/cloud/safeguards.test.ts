@@ -318,6 +318,6 @@ describe('a campaign in a cloud with other services', () => {
 
     expect(says('hv01')).toMatch(/^done/);
     expect(all('cordoned')).toEqual(['hv01']);
-    expect(run.report?.lines?.join('\n')).toMatch(/the health check "storage" failed/);
+    expect(run.report?.lines?.join('\n')).toMatch(/The health check "storage" failed/);
   });
 });

@@ -1,6 +1,5 @@
 /** The answer to `why` for a hypervisor: its present state first, then what has happened to it, with dates. */
 
-import { plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
@@ -15,7 +14,7 @@ import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { explainOutcome } from '../state/describe-outcome.ts';
 import { type HypervisorStatus, stateName } from '../state/hypervisor-status.ts';
-import { describeAge } from '../state/obstructed.ts';
+import { describeAge, mergeAlike } from '../state/obstructed.ts';
 import type { SeenHypervisor } from '../tables/last-seen.ts';
 import type { RebootRecord } from '../tables/reboots.ts';
 
@@ -118,11 +117,10 @@ export function obstacleSections(
   { name, obstacles, unpatchedSince }: HypervisorStatus,
   now: Date,
 ): ReportSection[] {
-  const items = obstacles.map(({ code, server, cause, since, nextStep, actions }) => {
+  const items = mergeAlike(obstacles).map(({ code, cause, since, nextStep, actions }) => {
     const isNew = now.getTime() - Date.parse(since) < DAY_MS / 2;
     const age = isNew ? '' : reportText`This has been so since ${{ day: since }}.`;
-    const subject = obstacles.length > 1 && server && { subject: plainName(server.name) };
-    return { ...subject, code, text: joinSentences([cause, age, nextStep]), actions };
+    return { code, text: joinSentences([cause, age, nextStep]), actions };
   });
   const age = describeAge({ names: [name], ...(unpatchedSince && { unpatchedSince }) }, now);
   return [

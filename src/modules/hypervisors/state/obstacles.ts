@@ -20,6 +20,10 @@ export const ObstacleSchema = z
       .optional()
       .describe('The server that is in the way, if the obstacle is a server'),
     cause: ReportTextSchema,
+    sharedProblem: z
+      .string()
+      .optional()
+      .describe('The cause without the name of the server, if the same words fit several servers'),
     sharedCause: z
       .string()
       .optional()

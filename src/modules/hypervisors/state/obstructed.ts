@@ -149,10 +149,27 @@ export function obstructedItem(group: Obstructed, now: Date): ReportItem {
 
 /** Obstacles that follow each other with the same next step share it. */
 export function describeObstacles(obstacles: readonly HypervisorObstacle[]): ReportText[] {
-  const steps = obstacles.map(({ nextStep }) => JSON.stringify(nextStep));
-  return obstacles.flatMap(({ cause, nextStep }, i) =>
+  const merged = mergeAlike(obstacles);
+  const steps = merged.map(({ nextStep }) => JSON.stringify(nextStep));
+  return merged.flatMap(({ cause, nextStep }, i) =>
     steps[i] === steps[i + 1] ? [cause] : [cause, nextStep],
   );
+}
+
+/** Servers with the same problem become one obstacle, which is as old as the oldest. It is only for display. */
+export function mergeAlike(obstacles: readonly HypervisorObstacle[]): HypervisorObstacle[] {
+  return [...Map.groupBy(obstacles, (one) => one.sharedProblem ?? one).values()].map((alike) => {
+    const [oldest] = alike.toSorted((a, b) => byAge(a.since, b.since));
+    if (alike.length === 1) return oldest!;
+    const names = formatList(alike.map(({ server }) => server?.name ?? ''));
+    const steps = new Map(alike.map(({ nextStep }) => [JSON.stringify(nextStep), nextStep]));
+    return {
+      ...oldest!,
+      cause: `The servers ${names} ${oldest!.sharedProblem}.`,
+      nextStep: joinSentences([...steps.values()]),
+      actions: alike.flatMap(({ actions }) => actions),
+    };
+  });
 }
 
 export function daysUnpatched({ unpatchedSince }: Pick<Obstructed, 'unpatchedSince'>, now: Date): number {

@@ -20,10 +20,12 @@ export function serverObstacles(reasons: readonly Reason[], facts: ObstacleFacts
   return planned.map((server) => {
     const { id, name, cause } = server;
     const refusal = refusals.find((one) => one.id === id);
+    const { problem } = describeServerCause(cause);
     return {
       code: cause.code,
       server: { id, name },
-      cause: `The server ${name} ${describeServerCause(cause).problem}.`,
+      cause: `The server ${name} ${problem}.`,
+      ...(cause.code === 'device' && { sharedProblem: problem }),
       ...remedyForServer(server, refusal, facts),
     };
   });
@@ -60,7 +62,8 @@ function remedyForServer(server: BlockingServer, refusal: Refusal | undefined, f
   const label = who === 'owner' ? `The owner of ${server.name} can run` : `For ${server.name}`;
   const actions = command === undefined ? [] : [{ label, command: `${command} ${server.id}` }];
   const consent = facts.wait?.agreed?.[server.id] ?? (server.hasAgreed && { from: undefined });
-  if (consent !== undefined) return { who: 'nobody', nextStep: describeConsent(consent.from), actions: [] };
+  if (consent !== undefined)
+    return { who: 'nobody', nextStep: describeConsent(server.name, consent.from), actions: [] };
   if (refusal !== undefined) return { who, nextStep: describeRefusal(refusal), actions };
   const notice = facts.notices?.get(server.id);
   if (facts.wait !== undefined && notice?.run === facts.wait.run && server.canAsk) {
@@ -68,10 +71,10 @@ function remedyForServer(server: BlockingServer, refusal: Refusal | undefined, f
     if (notice.email === null)
       return {
         who: 'operator',
-        nextStep: 'No owner is known, so find somebody who can agree to a restart.',
+        nextStep: `No owner of ${server.name} is known, so find somebody who can agree to a restart.`,
         actions: record,
       };
-    const asked = reportText`The owner was asked on ${{ day: notice.at }} to agree to a restart, and has not agreed yet.`;
+    const asked = reportText`The owner of ${server.name} was asked on ${{ day: notice.at }} to agree to a restart, and has not agreed yet.`;
     return { who, nextStep: asked, actions: record };
   }
   if (server.canAsk && facts.waitTerms?.asksOwners && who === 'owner')
@@ -80,18 +83,18 @@ function remedyForServer(server: BlockingServer, refusal: Refusal | undefined, f
   return { who, nextStep: reportText`${advice}${describeWait(facts)}`, actions };
 }
 
-function describeConsent(from: string | undefined): ReportText {
+function describeConsent(server: string, from: string | undefined): ReportText {
   return from
-    ? reportText`The owner has agreed to a restart, which can happen from ${{ at: from }}.`
-    : 'The owner has agreed to a restart.';
+    ? reportText`The owner of ${server} has agreed to a restart, which can happen from ${{ at: from }}.`
+    : `The owner of ${server} has agreed to a restart.`;
 }
 
 function describeQuestion(days: number): string {
   return `Nightshift disables the hypervisor, asks the owner to agree to a restart, and waits up to ${formatCount(days, 'day')}.`;
 }
 
-function describeRefusal({ why, askAgainAt }: Refusal): ReportText {
-  return reportText`${toSentences(why)} The owner will be asked again after ${{ day: askAgainAt }}.`;
+function describeRefusal({ name, why, askAgainAt }: Refusal): ReportText {
+  return reportText`${toSentences(why)} The owner of ${name} will be asked again after ${{ day: askAgainAt }}.`;
 }
 
 /** What Nightshift does in the meantime. Empty, or a sentence with a space in front. */

@@ -229,7 +229,7 @@ describe('defragment-hypervisors', () => {
     expect(worked.outcome).toBe('succeeded');
     expect(emptyOnes()).toEqual(['hv1', 'hv2']);
     expect(whyOf(worked, 'server c1')).toMatch(
-      /^stays: c1 did not leave hv3: its migration \d+ to hv\d ended as failed/,
+      /^stays: c1 did not leave hv3\. Its migration \d+ to hv\d ended as failed/,
     );
     expect(cloud.hosts.get('hv3')?.disabled).toBeUndefined();
     expect(cloud.calls.filter((call) => call.startsWith('migrate c1'))).toHaveLength(1);
@@ -249,13 +249,13 @@ describe('defragment-hypervisors', () => {
       /^2 hypervisors were emptied, .*\. 1 server could not be moved\.$/,
     );
     expect(whyOf(worked, 'server a1')).toBe(
-      'stays: Nova refused to move it to hv4; Nova says: No valid host was found. There are not enough hosts available',
+      'stays: Nova refused to move it to hv4. Nova says: No valid host was found. There are not enough hosts available',
     );
 
     const again = await work(process, await start(process, options, { id: `${ID}-again` }));
 
     expect(whyOf(again, 'hypervisor hv1')).toMatch(
-      /^held: 1 of its servers cannot move \(Nova refused to move it to hv4; /,
+      /^held: 1 of its servers cannot move \(Nova refused to move it to hv4\. /,
     );
     expect(cloud.calls.filter((call) => call.startsWith('migrate a1'))).toEqual(['migrate a1 to hv4']);
 

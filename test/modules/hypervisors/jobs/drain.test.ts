@@ -86,7 +86,7 @@ describe('a stuck live migration', () => {
 
     expect(worked.outcome).toBe('succeeded');
     expect(said(worked)).toMatch(
-      /^given back: a did not leave hv1: no progress for \d+ ms, with 8\.0 GiB of its memory left to copy; its migration to hv3 was aborted, after an earlier attempt to move it to hv2$/,
+      /^given back: a did not leave hv1 \(no progress for \d+ ms, with 8\.0 GiB of its memory left to copy\)\. Its migration to hv3 was aborted, after an earlier attempt to move it to hv2$/,
     );
     expect(cloud.calls).toEqual([
       'cordon hv1',
@@ -146,7 +146,7 @@ describe('a stuck live migration', () => {
     const worked = await reboot();
 
     expect(said(worked)).toMatch(
-      /times, and .* still remain to be copied: .* its migration to hv2 was aborted$/,
+      /times, and .* still remain to be copied: .*\)\. Its migration to hv2 was aborted$/,
     );
     expect(cloud.calls).toEqual(['cordon hv1', 'migrate a', 'abort a', 'uncordon hv1']);
   });
@@ -254,7 +254,7 @@ describe('a guest with a preference for cold migration', () => {
     const worked = await reboot({ allow: { cold: true } });
 
     expect(said(worked)).toBe(
-      'given back: a did not leave hv1: its migration 1 ended as error; Nova says: No valid host was found. There are not enough hosts available',
+      'given back: a did not leave hv1. Its migration 1 ended as error. Nova says: No valid host was found. There are not enough hosts available',
     );
     expect(cloud.state.servers).toEqual({ a: 'ACTIVE on hv1' });
   });
@@ -440,7 +440,7 @@ describe('a member of a cluster', () => {
     const worked = await reboot({ migrateAtLeastSeconds: 1, mbPerSecond: 1e6 });
 
     expect(said(worked)).toBe(
-      'given back: a did not leave hv1: not moved within 1 s; it must wait for the other members of cluster quorum of project alpha: b is ERROR',
+      'given back: a did not leave hv1 (not moved within 1 s). It must wait for the other members of cluster quorum of project alpha: b is ERROR',
     );
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
   });

@@ -266,28 +266,28 @@ describe('reboot-hypervisors', () => {
       [
         {
           fault: 'refused',
-          why: /^given back: a did not leave hv1: its migration \d+ ended as error; Nova says: No valid host was found\. There are not enough hosts available \(second try\)$/,
+          why: /^given back: a did not leave hv1\. Its migration \d+ ended as error\. Nova says: No valid host was found\. There are not enough hosts available\. This was the second try$/,
           tries: 2,
         },
         {
           fault: 'rolled back',
-          why: /^given back: a did not leave hv1: its migration \d+ to hv\d ended as failed, after an earlier attempt to move it to hv\d; look for the cause in the logs of nova-compute and libvirt on hv1 and hv\d; this is not the first failed drain of hv1/,
+          why: /^given back: a did not leave hv1\. Its migration \d+ to hv\d ended as failed, after an earlier attempt to move it to hv\d\. Look for the cause in the logs of nova-compute and libvirt on hv1 and hv\d\. This is not the first failed drain of hv1/,
           tries: 2,
         },
         {
           fault: 'stuck',
-          why: /^given back: a did not leave hv1: not moved within 1 s; its migration to hv\d was aborted, after an earlier attempt to move it to hv\d; this is not the first failed drain of hv1/,
+          why: /^given back: a did not leave hv1 \(not moved within 1 s\)\. Its migration to hv\d was aborted, after an earlier attempt to move it to hv\d\. This is not the first failed drain of hv1/,
           tries: 2,
           settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
         },
         {
           fault: 'never begun',
-          why: 'a did not leave hv1: not moved within 1 s; Nova accepted the request, but no migration started',
+          why: 'a did not leave hv1 (not moved within 1 s). Nova accepted the request, but no migration started',
           settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
         },
         {
           fault: 'booked for ever',
-          why: 'a did not leave hv1: not moved within 1 s; it is on hv2, but Placement still has an allocation for it on hv1',
+          why: 'a did not leave hv1 (not moved within 1 s). It is on hv2, but Placement still has an allocation for it on hv1',
           settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
         },
       ],
@@ -395,7 +395,7 @@ describe('reboot-hypervisors', () => {
 
     expect(worked.outcome).toBe('failed');
     expect(whyOf(worked, 'hv1')).toBe(
-      'needs you: a did not leave hv1: its migration 1 to hv3 ended as failed; look for the cause in the logs of nova-compute and libvirt on hv1 and hv3. The drain left 1 server broken: a is in ERROR',
+      'needs you: a did not leave hv1. Its migration 1 to hv3 ended as failed. Look for the cause in the logs of nova-compute and libvirt on hv1 and hv3. The drain left 1 server broken: a is in ERROR',
     );
     expect(hostOf('hv1').disabled).toContain('nightshift');
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);

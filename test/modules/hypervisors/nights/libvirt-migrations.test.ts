@@ -60,7 +60,7 @@ describe('a guest with a thin local disk on a link that is much slower than conf
     const { says } = await night({ prepare, options: { ...options, ...limits } });
 
     expect(says('hv01')).toMatch(
-      /^given back: .* not moved within 2 min; its migration to hv0\d was aborted/,
+      /^given back: .* \(not moved within 2 min\)\. Its migration to hv0\d was aborted/,
     );
   });
 
@@ -132,7 +132,7 @@ describe('a target whose libvirt cannot be reached', () => {
     const { says, world, again } = await night({ ...brokenTarget(), prepare: (w) => takeOut(w, 'hv02') });
 
     expect(says('hv01')).toMatch(
-      /did not leave hv01: its migration \d+ to hv03 ended as failed; look for the cause in the logs of nova-compute and libvirt on hv01 and hv03 \(second try\)$/,
+      /did not leave hv01\. Its migration \d+ to hv03 ended as failed\. Look for the cause in the logs of nova-compute and libvirt on hv01 and hv03\. This was the second try$/,
     );
     expect([...(await rehearsal.control.rows('failed-arrivals')).keys()]).toEqual(['hv03']);
 
@@ -148,7 +148,7 @@ describe('a target whose libvirt cannot be reached', () => {
     expect(world.state.migrations).toHaveLength(4);
     expect(second).not.toBe(first);
     expect(says('hv01')).toContain(
-      `to ${second} ended as failed, after an earlier attempt to move it to ${first};`,
+      `to ${second} ended as failed, after an earlier attempt to move it to ${first}.`,
     );
   });
 });

@@ -28,7 +28,7 @@ describe('a server whose live migration always fails', () => {
 
       expect(site.rebootNights()).toEqual({ hv2: 1, hv3: 1, hv4: 1, hv5: 1 });
       expect(await site.why('hv1')).toMatch(
-        /campaigns now treat hv1-s3.* as a server that cannot be moved \(second try\)$/,
+        /campaigns now treat hv1-s3.* as a server that cannot be moved\. This was the second try$/,
       );
       expect(site.moves().filter(({ to }) => to === 'hv1')).toEqual([]);
       expect(await site.forecast()).toMatchObject({ remaining: 1, blocked: 1, finishAt: null });

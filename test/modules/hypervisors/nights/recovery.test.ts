@@ -224,7 +224,7 @@ describe('the monitoring of a server during its migration', () => {
     [
       'is unresponsive only while it migrates',
       ({ task }) => Number(task !== null),
-      /2 were returned to service.*did not respond at .* for 10 s; its migration to hv\d+ was aborted/s,
+      /2 were returned to service.*did not respond at .* for 10 s\)\. Its migration to hv\d+ was aborted/s,
     ],
     ['cannot be probed', () => 127, /2 were returned to service.*cannot run on net/s],
   ])('does not count a migrated server as lost if it %s', async ([, ping, outcome]) => {

@@ -12,7 +12,7 @@ import {
   needsAttention,
 } from '../../../../src/modules/hypervisors/state/fleet-outlook.ts';
 import { hypervisorStatus } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
-import { groupObstructed } from '../../../../src/modules/hypervisors/state/obstructed.ts';
+import { groupObstructed, obstructedItem } from '../../../../src/modules/hypervisors/state/obstructed.ts';
 import type { StoredFacts } from '../../../../src/modules/hypervisors/state/stored-facts.ts';
 import { seenHypervisors } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { recordOf } from '../../../../src/modules/hypervisors/tables/reboots.ts';
@@ -240,4 +240,23 @@ it('reminds operators of a stuck hypervisor within a week, and never sooner than
     }),
     { numRuns: 25 },
   );
+});
+
+it('names the servers that have the same device in one sentence, and says what each owner has answered', () => {
+  const cause = { code: 'device', devices: ['PCI device'] } as const;
+  const outlook = { endings: 0, medianDays: undefined, ninetyDays: undefined };
+  const server = { projectId: 'p', cause, canAsk: true, isAwaited: true, ...outlook };
+  const servers = [
+    { ...server, id: 's1', name: 'gpu-a' },
+    { ...server, id: 's2', name: 'gpu-b', hasAgreed: true as const },
+  ];
+  const obstacle = planned({ code: 'servers-block', facts: { servers } });
+  const status = statusOf({ ...waitingFor('ann@example.org'), obstacle });
+
+  const { text, actions } = obstructedItem({ ...status, names: ['hv1'] }, new Date(day(-3)));
+
+  expect(formatText(text, 'UTC')).toMatch(
+    /^The servers gpu-a and gpu-b cannot be moved \(PCI device\)\. The owner of gpu-a was asked [^.]+\. The owner of gpu-b has agreed to a restart\.$/,
+  );
+  expect(actions?.map(({ command }) => command)).toEqual(['nightshift approve w gpu-a --answer yes']);
 });

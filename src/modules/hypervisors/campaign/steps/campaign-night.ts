@@ -1,6 +1,7 @@
 /** The progress of one run of a campaign: outcomes of its hypervisors, and what stops it. */
 
 import { formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { ChildEnd, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { rebootReason } from '../../compute-service/disable-reason.ts';
@@ -53,7 +54,7 @@ export async function addOutcome(
   const first = outcomes.findIndex((one) => one.name === name);
   if (first >= 0 && verdict === 'held') return null;
   if (first >= 0) outcomes.splice(first, 1);
-  const why = first >= 0 ? `${outcome.why} (second try)` : outcome.why;
+  const why = first >= 0 ? joinClauses(outcome.why, 'this was the second try') : outcome.why;
   outcomes.push({ ...outcome, why });
   ctx.note({
     subject: `hypervisor ${name}`,

@@ -2,6 +2,7 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatDuration } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import type { Migration } from '../../../openstack/fleet/cloud.ts';
@@ -70,7 +71,7 @@ async function moveCold(
         const cause = standing.migration
           ? await causeOf(ctx, standing.migration, { signal, timers, pollMs })
           : '';
-        throw new PermanentError(`${stuck}: ${standing.why}${cause}`);
+        throw new PermanentError(joinClauses(stuck, standing.why, cause));
       }
       case 'pending':
         pending = standing.why;
@@ -107,7 +108,9 @@ async function moveCold(
     if (server?.status !== 'VERIFY_RESIZE' || server.task !== undefined) return;
     const last = (await cloud.actions(guest.id)).find(({ action }) => action === 'migrate');
     if (last?.ours !== true)
-      throw new PermanentError(`${stuck}: somebody else has cold-migrated it and must confirm the migration`);
+      throw new PermanentError(
+        `${stuck}, because somebody else has cold-migrated it and must confirm the migration`,
+      );
     await cloud.confirmResize(guest.id);
     confirmed = true;
     scope.log.info(`Confirmed the migration of ${guest.name}.`, { server: guest.name, to: migration.to });
@@ -115,9 +118,7 @@ async function moveCold(
 
   const ended = await poll(look, { everyMs: pollMs, withinMs: withinMs + SETTLE_MS, signal, timers });
   if (ended === undefined)
-    throw new PermanentError(
-      `${stuck}: not moved within ${formatDuration(withinMs + SETTLE_MS)}; ${pending}`,
-    );
+    throw new PermanentError(joinClauses(`${stuck} within ${formatDuration(withinMs + SETTLE_MS)}`, pending));
   if (ended.how === 'moved') logArrival(scope, guest, { to: ended.to, startedAt });
   else scope.skipped('why' in ended ? ended.why : `it was ${ended.how} in the meantime`);
   return ended;

@@ -164,7 +164,7 @@ async function markAborts(cloud: Cloud, migrations: readonly Migration[]): Promi
 }
 
 /**
- * Continues a sentence about a migration that ended without success: Nova's own explanation, which may appear shortly
+ * A clause about a migration that ended without success: Nova's own explanation, which may appear shortly
  * after the end, or else where to find one. Nova records none when libvirt fails.
  */
 export async function causeOf(
@@ -179,9 +179,9 @@ export async function causeOf(
     timers,
   });
   const said = await looking.catch(() => undefined);
-  if (said !== undefined) return `; Nova says: ${said.replace(/\.$/, '')}`;
+  if (said !== undefined) return `Nova says: ${said.replace(/\.$/, '')}`;
   if (!failedOnTheWay(migration)) return '';
-  return `; look for the cause in the logs of nova-compute and libvirt on ${migration.from} and ${migration.to}`;
+  return `look for the cause in the logs of nova-compute and libvirt on ${migration.from} and ${migration.to}`;
 }
 
 async function holds(cloud: Cloud, hypervisor: string, consumers: readonly string[]): Promise<boolean> {

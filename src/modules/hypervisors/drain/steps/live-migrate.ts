@@ -5,6 +5,7 @@
  */
 
 import { isRetryable, PermanentError } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
@@ -249,13 +250,13 @@ class LiveMigration {
         })
       : '';
     if (migration && isRefusal(migration) && onlyThere)
-      return { how: 'refused', why: `Nova refused to move it to ${guest.target}${cause}` };
+      return { how: 'refused', why: joinClauses(`Nova refused to move it to ${guest.target}`, cause) };
     const earlier = this.#attempts.earlierAttempts;
     const hasBegun = migration && (!isRefusal(migration) || this.#attempts.hasBegunBefore);
     // An abort by somebody else says nothing about the server.
     const isOwnFault = migration !== undefined && migration.status !== 'cancelled';
     const code: ObstacleCode = hasBegun ? 'migration-failed' : 'migration-refused';
-    const message = `${guest.name} did not leave ${from}: ${why}${earlier}${cause}`;
+    const message = joinClauses(`${guest.name} did not leave ${from}`, why + earlier, cause);
     throw new PermanentError(message, isOwnFault ? { code } : {});
   }
 
@@ -317,7 +318,7 @@ class LiveMigration {
     const late = ended.aborted
       ? `its migration${to} was aborted${this.#attempts.earlierAttempts}`
       : this.#pending;
-    throw new PermanentError(`${guest.name} did not leave ${from}: ${trouble}; ${late}`, { code });
+    throw new PermanentError(joinClauses(`${guest.name} did not leave ${from} (${trouble})`, late), { code });
   }
 
   /** `aborted`: the migration that was running, if there was one. */

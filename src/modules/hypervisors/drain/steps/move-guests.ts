@@ -70,5 +70,5 @@ export async function moveGuests(
   const obstacles = (await Promise.all(working)).filter((obstacle) => obstacle !== undefined);
   if (obstacles.length === 0) return undefined;
   const whys = new Set(obstacles.map(({ why }) => why));
-  return { why: [...whys].join('; '), code: obstacles.find(({ code }) => code !== undefined)?.code };
+  return { why: joinClauses(...whys), code: obstacles.find(({ code }) => code !== undefined)?.code };
 }

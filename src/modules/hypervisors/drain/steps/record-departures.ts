@@ -1,6 +1,7 @@
 /** Remembers between runs which servers a drain could not live-migrate. */
 
 import { compareText } from '../../../../common/text/compare-text.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { defineTable } from '../../../../core/engine/table-name.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -67,7 +68,7 @@ export async function recordFailedDeparture(
   // Without a code, the campaign does not try again tonight.
   if (stubborn.value === 'source') return { why };
   const consequence = `this is not the first failed drain of ${from}, so campaigns now treat ${guest.name} as a server that cannot be moved`;
-  return { why: `${why}; ${consequence}`, code: stubborn.value };
+  return { why: joinClauses(why, consequence), code: stubborn.value };
 }
 
 /**

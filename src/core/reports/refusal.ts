@@ -1,7 +1,8 @@
 /** Words the answer no to a question of a run. */
-import { endSentence } from '../../common/text/sentence.ts';
+import { NO_REASON } from '../../common/text/no-reason.ts';
 
 /** A sentence of its own, which follows the one that says what was not done. */
 export function describeRefusal({ by, why }: { readonly by: string; readonly why: string }): string {
-  return by === 'nobody' ? 'Nobody answered in time.' : endSentence(`${by} answered no: "${why}"`);
+  if (by === 'nobody') return 'Nobody answered in time.';
+  return why === NO_REASON ? `${by} answered no.` : `${by} answered no: "${why}".`;
 }

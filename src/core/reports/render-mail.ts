@@ -36,7 +36,7 @@ const FONT = 'font:15px/1.45 -apple-system,Segoe UI,Roboto,sans-serif;color:#1b1
 const QUIET = 'color:#5a6272';
 const RULE = 'border-top:1px solid #e3e6ec';
 const COMMAND =
-  'font:13px/1.45 ui-monospace,Menlo,Consolas,monospace;color:#1b1f27;background:#f2f4f7;display:inline-block';
+  'font:13px/1.45 ui-monospace,Menlo,Consolas,monospace;color:#1b1f27;background:#f2f4f7;display:inline-block;max-width:100%';
 const QUOTE = 'margin:6px 0;padding-left:12px;border-left:3px solid #c9ced8;white-space:pre-wrap';
 /** Only what somebody has to look at is marked with a colour. */
 const MARKS: Partial<Record<Tone, string>> = { failed: '#b8232a', needs: '#b45309' };

@@ -1,7 +1,7 @@
 /** Step type `job`: starts a run of another job and waits for its end. */
 
 import { z } from 'zod';
-import { beginSentence } from '../../../common/text/sentence.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { ChildEnd, Json } from '../../engine/job.ts';
 import { ForEach, Retries } from '../schemas.ts';
 import { fill } from '../template.ts';
@@ -57,6 +57,5 @@ export function describeEnd({ id, job, state, error }: ChildEnd): string {
   // An earlier release recorded this end. Its words may be the input of a later step, so a replay has to repeat them.
   if (job === undefined)
     return `${id} ${state === 'failed' ? 'has' : 'was'} ${state}${error === undefined ? '' : `: ${error}`}`;
-  const outcome = `the job ${job} ${state === 'failed' ? state : `was ${state}`}`;
-  return error === undefined ? outcome : `${outcome}. ${beginSentence(error)}`;
+  return joinClauses(`the job ${job} ${state === 'failed' ? state : `was ${state}`}`, error);
 }

@@ -2,7 +2,7 @@
 
 import { formatCount } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
-import { beginSentence } from '../../../common/text/sentence.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Note } from '../../engine/job.ts';
 
 /**
@@ -76,6 +76,6 @@ export function noteOf({ name, verdict, why }: TargetEnd, noun: string, job: str
     subject: `${noun} ${name}`,
     verdict: NEED_ATTENTION.includes(verdict) ? 'needs you' : verdict,
     code: codeOfTarget(verdict),
-    why: `${job} ${OUTCOMES[verdict]}. ${beginSentence(why)}`,
+    why: joinClauses(`${job} ${OUTCOMES[verdict]}`, why),
   };
 }

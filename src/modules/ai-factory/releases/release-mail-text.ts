@@ -1,9 +1,10 @@
 /** Texts of the mails to operators about a release. */
 
-import { formatDuration } from '../../../common/format.ts';
+import { formatDuration, formatList } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import { asSentence, capitalised, endSentence } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import { withQuery } from '../../../core/console/parts/links.ts';
 import {
   type ReportAction,
   type ReportItem,
@@ -28,7 +29,13 @@ import {
   nameOf,
   whatToDo,
 } from './format-release.ts';
-import { type AnnouncementFacts, type ReleaseRecord, redactUrl, releaseKey } from './release-record.ts';
+import {
+  type AnnouncementFacts,
+  type ReleaseRecord,
+  type ReleaseState,
+  redactUrl,
+  releaseKey,
+} from './release-record.ts';
 import { disputedSums } from './release-state.ts';
 import { labelledItems } from './release-story.ts';
 import { lineOf } from './version-lines.ts';
@@ -63,6 +70,10 @@ const STATES = {
   unverified: 'not verified',
   refused: 'its bundle was refused',
 } as const;
+const DOUBTS: Partial<Record<ReleaseState, string>> = {
+  unverified: ', but its bundle is not verified',
+  refused: ', but its bundle was refused',
+};
 /** The occasions whose subjects invite operators to update. */
 const OFFERS: ReadonlySet<Occasion> = new Set(['here', 'corrected', 'reminder']);
 const MAX_SHOWN_REASONS = 12;
@@ -73,7 +84,7 @@ export function releaseMail(occasion: Occasion, facts: ReleaseMailData): Release
   const details = {
     label: 'See the details',
     command: `nightshift why release ${argumentOf(release)}`,
-    path: `/why?${new URLSearchParams({ subject: `release ${releaseKey(release)}` }).toString()}`,
+    path: withQuery('/why', { subject: `release ${releaseKey(release)}` }),
   };
   return {
     subject: subjectOf(occasion, facts),
@@ -84,7 +95,7 @@ export function releaseMail(occasion: Occasion, facts: ReleaseMailData): Release
 
 const REPORTS: Readonly<Record<Occasion, (facts: ReleaseMailData) => StructuredReport>> = {
   here: (facts) => ({
-    headline: `${nameOf(facts.release)} is ${formatLevel(facts.release)}.`,
+    headline: `${nameOf(facts.release)} is ${formatLevel(facts.release)}${DOUBTS[facts.release.state] ?? ''}.`,
     sections: [opening(facts), ...provenance(facts.release), ...planSections(facts)],
   }),
   corrected: (facts) => ({
@@ -186,7 +197,7 @@ const REPORTS: Readonly<Record<Occasion, (facts: ReleaseMailData) => StructuredR
           key: 'open',
           state: 'needs you',
           title: 'Still open',
-          items: [...textItems(open.map(({ name }) => name)), { text: '', actions }],
+          items: [{ text: `${formatList(open.map(({ name }) => name))}.`, actions }],
         },
         { key: 'reminders', text: 'You will get reminders until every step is done.' },
       ],
@@ -254,7 +265,8 @@ function toDoSection(release: ReleaseRecord, ...actions: readonly ReportAction[]
 
 function confirmAction({ version }: ReleaseRecord, sum: string): ReportAction {
   return {
-    label: 'When you know that the checksum is correct, run',
+    label: 'Confirm the checksum when you know that it is correct',
+    path: withQuery('/do/confirm-release', { version }),
     command: `nightshift release confirm ${version} --sha256 ${sum} --reason '…'`,
   };
 }

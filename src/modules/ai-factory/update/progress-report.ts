@@ -125,5 +125,5 @@ function openManualSection({ version }: UpdatePlan, step: PlanStep): ReportSecti
   const actions = [{ label: 'Confirm it', command: confirmCommand(version, itemsOf([step])) }];
   const section = manualSection(step);
   const last = { text: 'The release counts as installed only when this is done.', actions };
-  return { ...section, items: [...section.items, last] };
+  return { ...section, state: 'needs you', items: [...section.items, last] };
 }

@@ -2,7 +2,7 @@
 
 import { isPermanent, messageOf, PermanentError } from '../../../common/errors.ts';
 import { formatList } from '../../../common/format.ts';
-import { beginSentence, endSentence } from '../../../common/text/sentence.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { asRoot } from '../../../core/hosts/as-root.ts';
 import { describeRefusal } from '../../../core/reports/refusal.ts';
@@ -175,9 +175,7 @@ async function restartOnFailure<T>(
     await whileDown(hop, () => start(ctx, `${to}: start ${from} again`, { release: from, unasked }));
     const why = `nothing was installed, and all components are running ${from} again`;
     ctx.note({ subject: SUBJECT, verdict: 'given back', why });
-    throw isCancelled(error)
-      ? error
-      : new PermanentError(`${endSentence(messageOf(error))} ${beginSentence(why)}`);
+    throw isCancelled(error) ? error : new PermanentError(joinClauses(messageOf(error), why));
   }
 }
 

@@ -1,56 +1,73 @@
-/** The mail that asks operators to decide about a hypervisor whose drains keep failing. */
+/** Asks operators to decide about hypervisors whose drains keep failing, in the night's report or in a mail of its own. */
 import { pathTo, withQuery } from '../../../core/console/parts/links.ts';
 import type { Mail } from '../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
-import type { ReportItem } from '../../../core/reports/report.ts';
+import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { toSentences } from '../../../core/reports/text.ts';
 import { MOST_DRAINS } from './failed-departures.ts';
 
-interface BlockedHypervisor {
-  readonly hypervisor: string;
+interface FailingDrains {
+  readonly name: string;
   /** How the latest drain ended. */
   readonly why: string;
-  readonly asksOwners: boolean;
 }
 
-/** The cause is not one particular server. */
-export function failingDrainsMail(site: MailSite, { hypervisor, why, asksOwners }: BlockedHypervisor): Mail {
+const CHOICES: readonly ReportItem[] = [
+  {
+    subject: 'Fix the cause',
+    text: [
+      'If Nova found no valid host, the log of nova-scheduler names the filter that removed the last one.',
+      'Make room on a hypervisor that can take the server.',
+      'If the free room is in an aggregate or a cell that the server cannot use, set the option isolatedAggregates or cellPrefixes.',
+      'Then cancel the run that is waiting for the hypervisor, if there is one, and try again.',
+    ].join(' '),
+  },
+  {
+    subject: 'Clear the way',
+    text: 'Shut the server down or migrate it yourself. The next campaign then drains the hypervisor.',
+  },
+  { subject: 'Leave it out', text: 'Campaigns skip a hypervisor that you have claimed.' },
+];
+
+/** For a run that no campaign has started. The cause is not one particular server. */
+export function failingDrainsMail(site: MailSite, failing: FailingDrains, asksOwners: boolean): Mail {
+  const { name } = failing;
   const ask = asksOwners ? ', or for its owner to agree to a restart' : '';
-  const otherwise = `If you do nothing, campaigns may disable ${hypervisor} and wait for the server to be deleted${ask}. You will not get this mail again until it has been rebooted.`;
-  return operatorMail(site, `${hypervisor} is blocked and needs your decision`, {
-    headline: `${hypervisor} still needs a reboot, but ${MOST_DRAINS} attempts to drain it have failed.`,
-    sections: [
-      { key: 'summary', text: 'Campaigns have stopped trying, to avoid moving more servers unnecessarily.' },
-      { key: 'decide', title: 'Choose one of these', state: 'needs you', items: choicesFor(hypervisor) },
-      { key: 'cause', title: 'Why the last attempt failed', text: toSentences(why) },
-      { key: 'otherwise', text: otherwise },
-    ],
+  const otherwise = `If you do nothing, campaigns may disable ${name} and wait for the server to be deleted${ask}. You will not get this mail again until it has been rebooted.`;
+  return operatorMail(site, `${name} is blocked and needs your decision`, {
+    headline: `${name} still needs a reboot, but ${MOST_DRAINS} attempts to drain it have failed.`,
+    sections: [...failingDrainsSections([failing]), { key: 'otherwise', text: otherwise }],
   });
 }
 
-export function choicesFor(hypervisor: string): ReportItem[] {
-  const fix = [
-    'If Nova found no valid host, the log of nova-scheduler names the filter that removed the last one.',
-    'Make room on a hypervisor that can take the server.',
-    'If the free room is in an aggregate or a cell that the server cannot use, set the option isolatedAggregates or cellPrefixes.',
-    `Then cancel the run that is waiting for ${hypervisor}, if there is one.`,
-  ];
-  const retry = `nightshift run reboot-hypervisor --option hypervisor=${hypervisor} --go`;
-  const claim = {
-    label: 'Claim it',
-    command: `nightshift claim ${hypervisor} --until 30d --reason '…'`,
-    path: withQuery('/do/claim', { hypervisor }),
-  };
+export function failingDrainsSections(hypervisors: readonly FailingDrains[]): ReportSection[] {
+  if (hypervisors.length === 0) return [];
   return [
     {
-      subject: 'Fix the cause',
-      text: fix.join(' '),
-      actions: [{ label: 'Try again', command: retry, path: pathTo('hypervisors', hypervisor) }],
+      key: 'decide',
+      title: 'Drains that keep failing',
+      state: 'needs you',
+      items: hypervisors.map(failingItem),
     },
-    {
-      subject: 'Clear the way',
-      text: 'Shut the server down or migrate it yourself. The next campaign then drains the hypervisor.',
-    },
-    { subject: 'Leave it out', text: 'Campaigns skip a hypervisor that you have claimed.', actions: [claim] },
+    { key: 'choices', title: 'Choose one of these', state: 'needs you', items: CHOICES },
   ];
+}
+
+function failingItem({ name, why }: FailingDrains): ReportItem {
+  return {
+    subject: name,
+    path: pathTo('hypervisors', name),
+    text: toSentences(why),
+    actions: [
+      {
+        label: 'After fixing the cause, run',
+        command: `nightshift run reboot-hypervisor --option hypervisor=${name} --go`,
+      },
+      {
+        label: 'Claim it',
+        command: `nightshift claim ${name} --until 30d --reason '…'`,
+        path: withQuery('/do/claim', { hypervisor: name }),
+      },
+    ],
+  };
 }

@@ -3,12 +3,11 @@ import { formatCount } from '../../../common/format.ts';
 import type { Mail } from '../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
 import type { ReportSection } from '../../../core/reports/report.ts';
-import { toSentences } from '../../../core/reports/text.ts';
+import { showAction } from '../../../core/reports/run-actions.ts';
 import type { CampaignResult } from '../campaign/night-tally.ts';
 import { describeNight, hasNews, nightSubject } from '../campaign/reboot-report.ts';
 import { countStates } from '../campaign/report-parts.ts';
-import { choicesFor } from '../drain/decision-mails.ts';
-import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
+import { failingDrainsSections } from '../drain/decision-mails.ts';
 import { needsSomebody } from '../state/obstacles.ts';
 import { daysUnpatched } from '../state/obstructed.ts';
 import type { NightSummary } from './night-summary.ts';
@@ -31,30 +30,21 @@ export function nightMail(
   if (due === undefined && !hasNews(result)) return undefined;
   const isReminder = due === 'reminder' && !hasNews(result);
   const summary = isReminder ? reminderSubject(result) : nightSubject(result, date);
-  const decisions = result.outcomes.filter(({ code }) => code === 'drain-keeps-failing').map(decisionSection);
+  const decisions = failingDrainsSections(
+    result.outcomes.filter(({ code }) => code === 'drain-keeps-failing'),
+  );
   const subject = decisions.length === 0 ? summary : `Your decision is needed: ${summary}`;
   const { headline, sections } = describeNight(result);
-  const timeline = { label: 'See the timeline of this night', path: `/nights/${date}` };
-  const hasPage = moves !== undefined && site.consoleUrl !== undefined;
+  const run = site.runId === undefined ? undefined : showAction(site.runId);
+  const details = moves && { label: 'See the details', ...run, path: `/nights/${date}` };
   const all: ReportSection[] = [
     { key: 'migrations', text: describeMoves(moves ?? {}) },
     ...sections,
     ...decisions,
-    { key: 'timeline', items: hasPage ? [{ text: '', actions: [timeline] }] : [] },
   ];
   return {
-    ...operatorMail({ ...site, zone: result.zone }, subject, { headline, sections: all }),
+    ...operatorMail({ ...site, zone: result.zone }, subject, { headline, sections: all }, details),
     reportsFailure: result.outcomes.some(({ verdict }) => verdict === 'failed'),
-  };
-}
-
-function decisionSection({ name, why }: RebootOutcome): ReportSection {
-  return {
-    key: 'decide',
-    title: `Decide about ${name}, whose drains keep failing`,
-    state: 'needs you',
-    text: toSentences(why, 'Campaigns have stopped trying. Choose one of these:'),
-    items: choicesFor(name),
   };
 }
 

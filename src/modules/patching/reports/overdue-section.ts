@@ -54,7 +54,11 @@ export function overdueSection(day: ComplianceDay): ReportSection {
   const more = left === 0 ? '' : `The table leaves out ${formatCount(left, 'less urgent server')}.`;
   const actions = [
     { label: 'List the findings', command: 'nightshift findings --state overdue', path: OVERDUE_PATH },
-    { label: 'Grant more time', command: "nightshift exempt SERVER --until 1w --reason '…'" },
+    {
+      label: 'Grant more time',
+      command: "nightshift exempt SERVER --until 1w --reason '…'",
+      path: '/do/exempt',
+    },
   ];
   return {
     key: 'overdue',

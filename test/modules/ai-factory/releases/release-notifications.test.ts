@@ -210,7 +210,7 @@ describe('the text of a release notification', () => {
       subject: '[nightshift] AI Factory 2.4.0: its bundle was refused',
     });
     expect(mail?.text).toMatchInlineSnapshot(`
-      "AI Factory 2.4.0 is a minor release.
+      "AI Factory 2.4.0 is a minor release, but its bundle was refused.
 
       It was announced on Tue 3 Nov 2026 09:01 UTC. The installed version is 2.3.9.
 
@@ -279,7 +279,7 @@ describe('the text of a release notification', () => {
 
       What to do
         Contact the vendor through a channel that you trust and ask which checksum is correct; do not reply to either mail.
-          When you know that the checksum is correct, run:  nightshift release confirm 2.4.0 --sha256 SHA-256 --reason '…'
+          Confirm the checksum when you know that it is correct:  nightshift release confirm 2.4.0 --sha256 SHA-256 --reason '…'
 
       The checksums
         aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa  The message <2.4.0@ai-factory.example> of Tue 3 Nov 2026 09:01 UTC says so. It came over the list.

@@ -247,9 +247,7 @@ describe('nightMail', () => {
     expect(mail?.text).toContain(
       '11 live migrations succeeded. 1 of them needed a retry. 2 servers were stopped for a reboot.',
     );
-    expect(mail?.text).toMatch(
-      /\n\nSee the timeline of this night: +https:\/\/ns.example\/nights\/2026-11-24\n$/,
-    );
+    expect(mail?.text).toMatch(/\n\nSee the details: +https:\/\/ns.example\/nights\/2026-11-24\n$/);
     expect(mail?.html).toContain('href="https://ns.example/do/resume?run=r~hv03"');
   });
 

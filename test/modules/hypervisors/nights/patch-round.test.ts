@@ -128,7 +128,9 @@ describe('a drain for which Nova finds no valid host', () => {
 
     expect(site.world.state.migrations).toHaveLength(migrations);
     expect(await site.forecast()).toMatchObject({ remaining: 5, blocked: 5 });
-    expect((await requestsIn(site)).flatMap(({ text }) => text.match(/^Decide about /gm))).toHaveLength(3);
+    expect((await requestsIn(site)).flatMap(({ text }) => text.match(/nightshift claim hv/g))).toHaveLength(
+      3,
+    );
   });
 });
 

@@ -27,8 +27,8 @@ export async function requestDecision(
       if (ctx.operators.length === 0) return scope.skipped('no operators are configured');
       if ((await told.get(name)) === bootId) return scope.skipped('the operators have already been notified');
       told.set(name, bootId);
-      const facts = { hypervisor: name, why, asksOwners: ctx.options.owners?.ask === true };
-      scope.mail(`decision about ${name}`, failingDrainsMail(ctx, facts));
+      const asksOwners = ctx.options.owners?.ask === true;
+      scope.mail(`decision about ${name}`, failingDrainsMail(ctx, { name, why }, asksOwners));
     }),
   );
 }

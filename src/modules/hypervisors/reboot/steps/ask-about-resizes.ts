@@ -85,8 +85,10 @@ function resizeRequest(servers: readonly Server[]): PlainMail {
   const choices = servers.map(({ id }, i) =>
     [
       `${names[i]} (ID ${id})`,
-      `To keep the server as it is now:  ${confirmResizeCommand(id)}`,
-      `To undo the resize, which restarts the server:  openstack server resize revert ${id}`,
+      'To keep the server as it is now, run:',
+      `    ${confirmResizeCommand(id)}`,
+      'To undo the resize, which restarts the server, run:',
+      `    openstack server resize revert ${id}`,
     ].join('\n'),
   );
   const text = [

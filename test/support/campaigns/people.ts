@@ -1,8 +1,10 @@
 /** What the people of a simulated site do in the morning: owners who agree, and an operator who follows the reports. */
 
 import { listHypervisors } from '../../../src/modules/hypervisors/actions/hypervisors.ts';
+import type { HypervisorStatus } from '../../../src/modules/hypervisors/state/hypervisor-status.ts';
 import { OWNER_NOTICES, RESIZE_REQUESTS } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { confirm } from '../../../src/simulation/cloud/cold-migration.ts';
+import { powerStateOf } from '../../../src/simulation/cloud/servers.ts';
 import type { SimulatedHypervisor } from '../../../src/simulation/cloud/state.ts';
 import type { World } from '../../../src/simulation/cloud/world.ts';
 import type { Environment } from '../../../src/simulation/rehearse/environment.ts';
@@ -32,6 +34,7 @@ export async function followReports({ engine, world }: Site): Promise<void> {
     const hypervisor = world.named(name);
     if (label === 'failed' && run !== undefined) {
       repair(world, hypervisor);
+      repairServers(world, obstacles);
       await engine.control.resume(run, { by: 'operator', why: 'repaired' });
     }
     if (obstacles.some(({ code }) => code === 'above-capacity')) raiseInventory(world, hypervisor);
@@ -45,6 +48,17 @@ export async function followReports({ engine, world }: Site): Promise<void> {
 function confirmResize(world: World, server: string): void {
   const resize = world.migrationsOf(server).find(({ status }) => status === 'finished');
   if (resize !== undefined && world.server(server) !== undefined) confirm(world, resize);
+}
+
+/** Restarts the servers in ERROR that the report of a failure names. */
+function repairServers(world: World, obstacles: HypervisorStatus['obstacles']): void {
+  const causes = JSON.stringify(obstacles.map(({ cause }) => cause));
+  for (const server of Object.values(world.state.servers)) {
+    if (server.vmState !== 'error' || server.host === null || !causes.includes(server.name)) continue;
+    world.run(server, { host: server.host, running: true });
+    Object.assign(server, { vmState: 'active', power: powerStateOf(server), updatedAt: world.now });
+    world.changed();
+  }
 }
 
 function repair(world: World, hypervisor: SimulatedHypervisor): void {

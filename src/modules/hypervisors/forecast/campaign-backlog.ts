@@ -66,14 +66,22 @@ export function withMaintenancesAsClaims<Question extends CampaignQuestion>(
   return { ...question, fleet: { ...fleet, hypervisors }, holds: { ...holds, claims } };
 }
 
-/** Campaigns keep trying a hypervisor whose drain fails or whose server is busy every night, but it gets no date. */
-export function withRepeatedFailures(
+/**
+ * Takes the date from hypervisors that need somebody although the forecast's own plan would reboot them: those whose drain
+ * fails or whose server is busy every night, and those whose owners have agreed but that an operator has to make drainable.
+ */
+export function withoutFalseDates(
   needs: RebootQuestion['needs'],
   obstructed: readonly Obstructed[],
 ): RebootQuestion['needs'] {
-  const failing = obstructed.filter(({ obstacles }) =>
-    obstacles.some(({ code, who }) => (code === 'drain-failed' || code === 'busy') && who !== 'nobody'),
-  );
+  const failing = obstructed.filter(({ obstacles }) => {
+    const open = obstacles.filter(({ who }) => who !== 'nobody');
+    const hasConsent = obstacles.some(({ server, who }) => server !== undefined && who === 'nobody');
+    const isUpToOperators = open.length > 0 && open.every(({ server }) => server === undefined);
+    return (
+      open.some(({ code }) => code === 'drain-failed' || code === 'busy') || (hasConsent && isUpToOperators)
+    );
+  });
   const unfit = { need: 'unclear', why: 'it has not been possible to drain it', unfit: true } as const;
   return { ...needs, ...Object.fromEntries(namesIn(failing).map((name) => [name, unfit])) };
 }

@@ -14,11 +14,7 @@ import type { CampaignSite } from '../../options/campaign-options.ts';
 import { keepObstructed, type Obstructed } from '../../state/obstructed.ts';
 import type { ForecastRecord } from '../../tables/forecasts.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
-import {
-  type CampaignQuestion,
-  withMaintenancesAsClaims,
-  withRepeatedFailures,
-} from '../campaign-backlog.ts';
+import { type CampaignQuestion, withMaintenancesAsClaims, withoutFalseDates } from '../campaign-backlog.ts';
 import { type ForecastInput, forecastCampaign } from '../campaign-forecast.ts';
 import { HORIZON_DAYS } from '../campaign-projection.ts';
 import { dailyStarts } from '../campaign-speedups.ts';
@@ -64,7 +60,7 @@ export async function makeForecast(
   const question = {
     ...read,
     policy: { ...read.policy, agreed: await readAgreements(ctx, scope, read) },
-    needs: withRepeatedFailures({ ...needs, ...Object.fromEntries(booting) }, obstructed),
+    needs: withoutFalseDates({ ...needs, ...Object.fromEntries(booting) }, obstructed),
   };
   const { limit, budgets, ringDays, parallel, parallelEmpty } = site.options;
   const [now, zone] = [scope.now().getTime(), ctx.zone ?? site.window?.zone ?? 'UTC'];

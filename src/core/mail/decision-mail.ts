@@ -81,7 +81,7 @@ export function questionMail(asked: OperatorQuestion): Mail | undefined {
     headline,
     sections: [
       { key: 'summary', text: question.slice(headline.length).trim() },
-      { key: 'details', items: details },
+      { key: 'details', title: 'Before you answer', state: 'needs you', items: details },
       decideSection({ text: terms.filter(Boolean).join(' '), actions }),
       { key: 'about', title: 'This affects', items: about.map((text) => ({ text })) },
     ],

@@ -35,8 +35,7 @@ export interface ReportMail {
 const FONT = 'font:15px/1.45 -apple-system,Segoe UI,Roboto,sans-serif;color:#1b1f27';
 const QUIET = 'color:#5a6272';
 const RULE = 'border-top:1px solid #e3e6ec';
-const COMMAND =
-  'font:13px/1.45 ui-monospace,Menlo,Consolas,monospace;color:#1b1f27;background:#f2f4f7;display:inline-block;max-width:100%';
+const COMMAND = 'font:13px/1.45 ui-monospace,Menlo,Consolas,monospace;color:#1b1f27;background:#f2f4f7';
 const QUOTE = 'margin:6px 0;padding-left:12px;border-left:3px solid #c9ced8;white-space:pre-wrap';
 /** Only what somebody has to look at is marked with a colour. */
 const MARKS: Partial<Record<Tone, string>> = { failed: '#b8232a', needs: '#b45309' };
@@ -156,13 +155,13 @@ function withCode(text: string): string {
   const start = findCommand(text);
   const prose = escapeHtml(start < 0 ? text : text.slice(0, start)).replaceAll(
     /`([^`]+)`/g,
-    (_, inner: string) => code(inner),
+    (_, inner: string) => code(inner, COMMAND),
   );
   return start < 0 ? prose : prose + code(escapeHtml(text.slice(start)));
 }
 
-function code(html: string): string {
-  return `<code style="${COMMAND}">${html}</code>`;
+function code(html: string, style = `${COMMAND};display:inline-block;max-width:100%`): string {
+  return `<code style="${style}">${html}</code>`;
 }
 
 function link(label: string, path: string | null | undefined, { consoleUrl }: View): string {

@@ -73,3 +73,18 @@ it('says what is known about a step whose outcome is unknown, and links to each 
     ['/do/stop', { run }],
   ]);
 });
+
+it('puts the details of a question in front of its answers', () => {
+  const details = [{ subject: 'Step 1', text: 'Make a backup.' }];
+  const mail = questionMail({
+    ...SITE,
+    run,
+    key: 'go',
+    question: 'Done?',
+    details,
+    withinMs: 1,
+    otherwise: 'no',
+  });
+
+  expect(mail?.text).toMatch(/Make a backup.*--answer yes/s);
+});

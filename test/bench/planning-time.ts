@@ -67,7 +67,7 @@ function measurePlan(name: string, question: RebootQuestion): Figure {
 async function questionFor(file: FleetFile): Promise<RebootQuestion> {
   const { env, inProcess } = openFleetSimulator(file, { seed: 1, at: Date.now() });
   const settings = readOpenStackSettings({ env, cwd: tmpdir(), home: tmpdir() });
-  const fleet = await openStackCloud(settings, inProcess.exchange).fleet();
+  const fleet = await openStackCloud(settings, (request) => inProcess.exchange(request)).fleet();
   const need = { need: 'yes', why: 'new kernel', bootId: '', running: '', next: '' } as const;
   return {
     fleet,

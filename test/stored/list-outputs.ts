@@ -77,6 +77,8 @@ const SECOND_SESSION = [
   'activity',
   'findings',
   'owners',
+  // The sample's own exemption is too old for the default period.
+  'exempt cve:CVE-2026-1 --until 2w --reason test',
   'patch-report',
   'replies',
   'sessions',

@@ -72,10 +72,10 @@ it("tells a server's creator, its project's contact or the operators only about 
   expect(textTo('alice@alpha.example')).toContain('in your project alpha need attention');
   expect(textTo('alice@alpha.example')).toContain(idOf('vm01'));
   expect(unwrapped(textTo(OPERATORS))).toMatch(
-    /vm02 .*neither its creator nor its project has a mail address/,
+    /vm02 .*Keystone shows Nightshift no mail address for its creator or its project/,
   );
   expect(unwrapped(textTo(OPERATORS))).toMatch(
-    /vm05 .*neither its creator nor its project has a mail address/,
+    /vm05 .*Keystone shows Nightshift no mail address for its creator or its project/,
   );
 
   const why = await site.nightshift('why', 'owner', 'alice@alpha.example');

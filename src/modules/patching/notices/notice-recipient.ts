@@ -32,7 +32,8 @@ export function recipientFor(
   services: Policy['services'],
 ): Recipient {
   const found = owners[server.id];
-  if (found === undefined) return { nobody: 'neither its creator nor its project has a mail address' };
+  if (found === undefined)
+    return { nobody: 'Keystone shows Nightshift no mail address for its creator or its project' };
   const disowns = (one: Owner | undefined) => isDisowned(repliesOf(server.id, one));
   const bounces = ({ email }: Owner) => unreachable.has(mailKey(email));
   const contact = contacts[server.projectId];

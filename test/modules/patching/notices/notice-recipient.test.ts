@@ -51,7 +51,7 @@ describe('recipientFor', () => {
   });
 
   it.each([
-    { known: {}, why: 'neither its creator nor its project has a mail address' },
+    { known: {}, why: 'Keystone shows Nightshift no mail address for its creator or its project' },
     {
       known: { owners: { web: octavia } },
       why: 'it was created by a service (octavia) for an unknown user',

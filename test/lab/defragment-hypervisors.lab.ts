@@ -83,7 +83,8 @@ describe('five hypervisors with one server each', () => {
 
     expect(rehearsed.emptied.length).toBeGreaterThanOrEqual(2);
     const forecast = await site.nightshift('rehearse', '--fleet', file, '--nights', '1', '--faults', 'none');
-    expect(forecast).toMatchObject({ exit: 0, err: '' });
+    // The site has no schedule, so the only warning names the example whose settings are used.
+    expect(forecast).toMatchObject({ exit: 0, err: expect.stringMatching(/^.*example\.yaml\.\n$/) });
     expect(forecast.out).toContain('5 hypervisors need a reboot');
   });
 
@@ -124,7 +125,7 @@ describe('five hypervisors with one server each', () => {
     expect(others['batch']).toBe(`ACTIVE on ${HV03}`);
     expect((await cloud.migrations(servers.batch)).map(({ status }) => status)).toEqual(['failed']);
     expect(await cloud.migrations(servers.gpu)).toEqual([]);
-    expect(night.out).toMatch(/^ +batch did not leave /m);
+    expect(night.out).toMatch(/^Could not be moved\n +batch .*ended as failed/m);
   });
 
   it('a defragmentation keeps the empty hypervisors disabled, with a reason that says why and until when', async () => {

@@ -53,6 +53,7 @@ let owned: string;
 /** The newest server, also on hv01. It has a port if Neutron is real. */
 let server: string;
 let network: string | undefined;
+let project: string;
 let defaultRights: Rights[];
 beforeAll(async () => {
   resetLab();
@@ -66,7 +67,7 @@ beforeAll(async () => {
   owned = (await cloud.occupancy(HV01)).servers[0]!.id;
   network = HAS_NEUTRON ? await createNetwork() : undefined;
   ({ web: server } = await createServers({ web: { on: HV01, ...(network && { network }) } }));
-  const project = await ensureInKeystone('project', { name: 'nightshift' });
+  project = await ensureInKeystone('project', { name: 'nightshift' });
   for (const name of [READER, DRAINER]) {
     const role = await ensureInKeystone('role', { name });
     const user = await ensureInKeystone('user', { name, password: 'lab' });
@@ -85,6 +86,8 @@ afterAll(async () => {
   resetLab();
   if (network !== undefined)
     await session({ service: 'network', method: 'DELETE', path: `/networks/${network}` }, z.unknown());
+  // Later tests need an admin who has the default rights again.
+  expect(await cloud.projectNames([project])).toEqual({ [project]: 'nightshift' });
 });
 
 /** Returns its id. A lab that stays up may have it from an earlier test. */

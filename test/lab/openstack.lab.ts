@@ -58,12 +58,13 @@ describe('the fleet', () => {
     expect(fleet.hypervisors.map(({ name }) => name)).toEqual(
       nodes.map((node) => String(node['Hypervisor Hostname'])).toSorted(),
     );
-    expect(fleet.hypervisors.map(({ used }) => [used.vcpus, used.ramMb])).toEqual(
-      nodes
-        .toSorted((a, b) => String(a['Hypervisor Hostname']).localeCompare(String(b['Hypervisor Hostname'])))
-        // Nova counts what the hypervisor keeps for itself as used memory; Placement does not.
-        .map((node) => [node['vCPUs Used'], Number(node['Memory MB Used']) - 4096]),
-    );
+    // Nova's own figures lag behind the migrations of earlier tests, until its periodic task corrects them.
+    for (const { name, used } of fleet.hypervisors) {
+      const node = nodes.find((one) => one['Hypervisor Hostname'] === name);
+      const rows = await openstack('resource', 'provider', 'usage', 'show', String(node?.['ID']));
+      const usage = Object.fromEntries(rows.map((row) => [row['resource_class'], row['usage']]));
+      expect(usage).toMatchObject({ VCPU: used.vcpus, MEMORY_MB: used.ramMb });
+    }
     expect(new Set(fleet.hypervisors.map(({ name, zone }) => `${name.split('.')[0]} ${zone}`))).toEqual(
       new Set(services.map((service) => `${String(service['Host'])} ${String(service['Zone'])}`)),
     );

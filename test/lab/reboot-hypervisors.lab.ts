@@ -199,7 +199,7 @@ describe('a night with many failures', () => {
 
     // A long header is folded.
     expect(mail?.subject.replaceAll(/\s+/g, ' ')).toMatch(
-      /] 1 hypervisor rebooted, 2 could not be drained, 1 disabled, 1 could not be checked \(/,
+      /] 1 hypervisor rebooted, 2 could not be drained, 1 disabled, 1 not checked \(/,
     );
     expect(countsIn(unwrapped(mail?.text))).toEqual({
       all: 4,

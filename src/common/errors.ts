@@ -95,7 +95,8 @@ export function messageOf(error: unknown): string {
   let message = ownMessageOf(error);
   for (let { cause } = error; cause !== undefined; cause = cause instanceof Error ? cause.cause : undefined) {
     const part = cause instanceof Error ? ownMessageOf(cause) : messageOf(cause);
-    if (!message.includes(part)) message += `: ${part}`;
+    // A message that repeats its cause may have made a sentence of it.
+    if (!message.toLowerCase().includes(part.toLowerCase())) message += `: ${part}`;
   }
   return message;
 }

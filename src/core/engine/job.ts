@@ -104,8 +104,8 @@ export interface StepOptions<T> {
   readonly command?: StepCommand;
   /** The step is part of the cleanup, so it gets its whole time limit even after the run has exceeded its own. */
   readonly cleanup?: boolean;
-  /** The key or effect that this step had in earlier versions of the job. Runs that began it then keep its record. */
-  readonly formerly?: { readonly key?: string; readonly effect?: Effect };
+  /** The key, effect or inputs that this step had in earlier versions of the job. Runs that began it then keep its record. */
+  readonly formerly?: { readonly key?: string; readonly effect?: Effect; readonly inputs?: Json };
   /** Earlier versions of the job lacked this step, and runs that are already past it catch up on it. */
   readonly added?: boolean;
   /** Called when the step stops to ask a person whether it happened, so that other branches of the job can go on. */

@@ -7,6 +7,7 @@
 
 import { CallError, isRetryable, messageOf, PermanentError } from '../../common/errors.ts';
 import { fingerprint } from '../../common/fingerprint.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { asTyped, shellQuote } from '../../common/text/shell-quote.ts';
 import type { Context, StepScope } from '../context.ts';
 import type { CommandOptions, CommandResult } from '../hosts/host.ts';
@@ -81,7 +82,7 @@ export class NotStarted extends Error {
   override readonly name = 'NotBegun';
   readonly retryable: boolean;
   constructor(cause: ConnectionError) {
-    super(`the command was not started: ${whyOf(cause)}`, { cause });
+    super(joinClauses('the command was not started', whyOf(cause)), { cause });
     this.retryable = cause.retryable;
   }
 }

@@ -5,6 +5,7 @@
  */
 
 import { isRetryable, messageOf, PermanentError } from '../../common/errors.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import type { Context, StepScope, Verdict } from '../context.ts';
 import type { StepCommand, StoppedCommand } from '../engine/job.ts';
 import {
@@ -138,7 +139,7 @@ export function remoteStep(ctx: Context<unknown>, command: RemoteCommand): Remot
       const refusal = await command.whyNot?.(scope);
       if (refusal !== undefined) {
         await command.notStarted?.(scope);
-        throw new PermanentError(`${formatCommandOn(command)} was not started: ${refusal}`);
+        throw new PermanentError(joinClauses(`${formatCommandOn(command)} was not started`, refusal));
       }
       const seen = await follow(ctx, command, { scope, begin: true });
       if (seen.exit === 0) return seen.lastLines.slice(-KEPT_LINES);
@@ -198,7 +199,7 @@ async function awaitOthers(command: RemoteCommand, scope: StepScope): Promise<vo
     } catch (error) {
       signal.throwIfAborted();
       if (!isRetryable(error)) throw error;
-      now = `a response: ${messageOf(error)}`;
+      now = joinClauses('a response', messageOf(error));
     }
     if (now !== undefined && now !== why) log.info(`waiting for ${now}`);
     why = now;
@@ -207,7 +208,7 @@ async function awaitOthers(command: RemoteCommand, scope: StepScope): Promise<vo
   await poll(look, { everyMs: pollMs, withinMs: withinMinutes * 60_000, signal, timers });
   if (why !== undefined)
     throw new PermanentError(
-      `${formatCommandOn(command)} was not started: the step timed out after waiting ${withinMinutes} min for ${why}`,
+      `${formatCommandOn(command)} was not started. The step timed out after waiting ${withinMinutes} min for ${why}`,
     );
 }
 

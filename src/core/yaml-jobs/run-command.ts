@@ -1,6 +1,7 @@
 /** Runs the commands and probes of steps on a host. */
 
 import { messageOf, PermanentError, wasNotSent } from '../../common/errors.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { shellQuote } from '../../common/text/shell-quote.ts';
 import type { Context } from '../context.ts';
 import type { StepScope } from '../engine/job.ts';
@@ -45,7 +46,9 @@ export async function runCommand(
       scope.signal.throwIfAborted();
       if (!once || !wasNotSent(error)) throw error;
       if (pauseMs === undefined || !error.retryable)
-        throw new PermanentError(`the command was not started: ${messageOf(error)}`, { cause: error });
+        throw new PermanentError(joinClauses('the command was not started', messageOf(error)), {
+          cause: error,
+        });
       await scope.timers.pause(pauseMs, signal);
     }
   }

@@ -6,6 +6,7 @@ import type { Context } from '../context.ts';
 import { isCancelled } from '../steps/try-step.ts';
 import type { Definition, YamlStep } from './definition.ts';
 import { dryRun } from './dry-run.ts';
+import { type FailureText, joinFailures, stepFailure } from './failure-texts.ts';
 import { checkGrants, inWorkDir } from './grants.ts';
 import { phasesOf } from './phases.ts';
 import {
@@ -61,7 +62,7 @@ class JobExecution {
   readonly #ends = new Map<string, TargetResult>();
   readonly #remarks: string[] = [];
   /** Failures of steps that run once, after which the job keeps going. */
-  readonly #failures: string[] = [];
+  readonly #failures: FailureText[] = [];
   readonly #where: string | undefined;
   /** Why the window or a person kept the job from doing its work. */
   #heldBack: string | undefined;
@@ -98,10 +99,10 @@ class JobExecution {
     const error = this.#finalIfRolledBack(await this.#runSteps(refusal));
     this.#ctx.report(describeTargets(this.#results));
     const faults = await this.#cleanUp(error);
-    this.#remarks.push(...faults);
+    this.#remarks.push(...faults.map(({ why }) => why));
     this.#ctx.report(describeTargets(this.#results));
     if (error !== undefined) throw error;
-    if (faults.length > 0) throw new PermanentError(faults.join('; '));
+    if (faults.length > 0) throw new PermanentError(joinFailures(faults).why);
     return this.#heldBack === undefined ? undefined : { heldBack: this.#heldBack };
   }
 
@@ -113,7 +114,7 @@ class JobExecution {
       total: held.length + order.length,
       where: this.#where,
       heldBack: this.#heldBack,
-      remarks: [...warnings, ...this.#failures, ...this.#remarks],
+      remarks: [...warnings, ...this.#failures.map(({ why }) => why), ...this.#remarks],
     };
   }
 
@@ -175,11 +176,11 @@ class JobExecution {
         continue;
       }
       try {
-        const end = await runStep(step, this.#environment, (words) => void this.#remarks.push(words));
+        const end = await runStep(step, this.#environment, ({ why }) => void this.#remarks.push(why));
         if (end.verdict === 'held') return end.why;
       } catch (error) {
         if (!this.#definition.keepGoing || !isFailure(error)) throw error;
-        this.#failures.push(`${step.label} failed: ${messageOf(error)}`);
+        this.#failures.push(stepFailure(step.label, error));
       }
     }
     return undefined;
@@ -222,13 +223,15 @@ class JobExecution {
     return this.#errorForFailures() ?? new PermanentError(error.message);
   }
 
-  async #cleanUp(error: unknown): Promise<string[]> {
+  async #cleanUp(error: unknown): Promise<FailureText[]> {
     const { onError, finally: last } = this.#definition;
     const hasFailed = error !== undefined && !isCancelled(error);
-    const why = error instanceof RunFailures ? error.forCleanup : messageOf(error);
-    if (hasFailed) this.#environment.values.set('run.error', why);
+    const failure = {
+      why: messageOf(error),
+      ...(error instanceof RunFailures && { earlier: error.earlier }),
+    };
     const steps = [...(hasFailed ? onError : []), ...last].filter(({ each }) => !each);
-    return runCleanupSteps(steps, { ...this.#environment, isCleanup: true });
+    return runCleanupSteps(steps, this.#environment, hasFailed ? failure : undefined);
   }
 
   #record(result: TargetResult): void {

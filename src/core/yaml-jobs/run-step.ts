@@ -1,9 +1,11 @@
 /** Runs a single step: checks whether it is needed, executes it, and handles its failure. */
+
 import { messageOf } from '../../common/errors.ts';
 import type { Json } from '../engine/job.ts';
 import { isCancelled } from '../steps/try-step.ts';
 import type { YamlStep } from './definition.ts';
 import { whyUnmet } from './expectation.ts';
+import { type FailureText, handlerFailure, stepFailure, toleratedFailure } from './failure-texts.ts';
 import type { StepOutputs } from './outputs.ts';
 import { PROBE_TIMEOUT_MS, runProbe } from './run-command.ts';
 import { stepKey } from './step-key.ts';
@@ -64,7 +66,7 @@ export async function whyNotNeeded(
 export async function runStep(
   step: YamlStep,
   environment: StepEnvironment,
-  remark: (words: string) => void,
+  remark: (text: FailureText) => void,
 ): Promise<StepEnd> {
   const key = keyOf(step, environment);
   const publish = (outputs: StepOutputs): void => {
@@ -80,9 +82,7 @@ export async function runStep(
     publish({ outcome: 'failed', error: messageOf(error) });
     const isHandled = await runHandler(step, environment, remark);
     if (!isHandled || !step.continueOnError) throw error;
-    remark(
-      `${key} failed, but the run continued because the step has \`onError: continue\`: ${messageOf(error)}`,
-    );
+    remark(toleratedFailure(key, error));
     return { verdict: 'done', why: '' };
   }
 }
@@ -137,14 +137,14 @@ function forCleanup(ctx: StepContext['ctx']): StepContext['ctx'] {
 async function runHandler(
   { label, handler }: YamlStep,
   environment: StepEnvironment,
-  remark: (words: string) => void,
+  remark: (text: FailureText) => void,
 ): Promise<boolean> {
   try {
     for (const step of handler) await runStep(step, { ...environment, isCleanup: true }, remark);
     return true;
   } catch (error) {
     if (!isFailure(error)) throw error;
-    remark(`the error handler of ${label} failed: ${messageOf(error)}`);
+    remark(handlerFailure(label, error));
     return false;
   }
 }
@@ -220,18 +220,21 @@ async function withoutLease<T>(environment: StepEnvironment, work: () => Promise
   return result;
 }
 
-/** Runs every cleanup step, even if earlier ones fail. Resolves with descriptions of the failures. */
+/** Runs every cleanup step, even if earlier ones fail. Resolves with their failures. `failure` becomes `run.error`. */
 export async function runCleanupSteps(
   steps: readonly YamlStep[],
-  environment: StepEnvironment,
-): Promise<string[]> {
-  const failed: string[] = [];
+  given: StepEnvironment,
+  failure: FailureText | undefined,
+): Promise<FailureText[]> {
+  if (failure !== undefined) given.values.set('run.error', failure.why);
+  const environment = { ...given, isCleanup: true, earlierError: failure?.earlier };
+  const failed: FailureText[] = [];
   for (const step of steps) {
     try {
-      await runStep(step, environment, (words) => void failed.push(words));
+      await runStep(step, environment, (text) => void failed.push(text));
     } catch (error) {
       if (!isFailure(error) && !isCancelled(error)) throw error;
-      failed.push(`${keyOf(step, environment)} failed: ${messageOf(error)}`);
+      failed.push(stepFailure(keyOf(step, environment), error));
     }
   }
   return failed;

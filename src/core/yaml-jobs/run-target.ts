@@ -1,8 +1,11 @@
 /** Runs the steps of a job on a single target, phase by phase, and then runs the target's cleanup steps. */
+
 import { messageOf } from '../../common/errors.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { Interrupted } from '../engine/errors.ts';
 import { isCancelled } from '../steps/try-step.ts';
 import type { Definition, YamlStep } from './definition.ts';
+import { type FailureText, joinFailures, targetStepFailure, unfinishedSteps } from './failure-texts.ts';
 import { changes, hasBegun, runCleanupSteps, runStep, type StepEnvironment } from './run-step.ts';
 import { isFailure } from './steps/step-type.ts';
 import type { TargetEnd } from './targets/target-results.ts';
@@ -17,11 +20,11 @@ export class TargetRun {
   readonly environment: StepEnvironment & { readonly target: Target };
   readonly #definition: Definition;
   readonly #skips: string[] = [];
-  readonly #remarks: string[] = [];
+  readonly #remarks: FailureText[] = [];
   /** Failures after which the job keeps going. */
-  readonly #failures: string[] = [];
+  readonly #failures: FailureText[] = [];
   #hasStarted = false;
-  /** The last step that has changed the target, or that was broken off. */
+  /** Names the last step that has changed the target, or that was broken off. */
   #leftAt: string | undefined;
 
   constructor(definition: Definition, environment: TargetRun['environment']) {
@@ -42,62 +45,65 @@ export class TargetRun {
     this.#hasStarted = true;
     for (const step of steps) {
       try {
-        const end = await runStep(step, environment, (words) => void this.#remarks.push(words));
-        if (end.verdict === 'held') return this.unfinished(end.why);
+        const end = await runStep(step, environment, (text) => void this.#remarks.push(text));
+        if (end.verdict === 'held') return this.unfinished(end);
         if (end.verdict === 'skipped') this.#skips.push(end.why);
-        else if (changes(step)) this.#leftAt = `after ${step.label}`;
+        else if (changes(step)) this.#leftAt = `the work stopped after the step ${step.label}`;
       } catch (error) {
         if (isCancelled(error)) {
           if (error instanceof Interrupted || (changes(step) && hasBegun(step, environment)))
-            this.#leftAt = `during ${step.label}`;
-          return { ...this.unfinished(messageOf(error)), error };
+            this.#leftAt = `the work stopped during the step ${step.label}`;
+          return { ...this.unfinished({ why: messageOf(error) }), error };
         }
         if (!isFailure(error)) throw error;
         if (!this.#definition.keepGoing)
-          return { name, verdict: 'failed', why: [messageOf(error), ...this.#remarks].join('; '), error };
-        this.#failures.push(`${step.label}: ${messageOf(error)}`);
+          return {
+            name,
+            verdict: 'failed',
+            ...joinFailures([{ why: messageOf(error) }, ...this.#remarks]),
+            error,
+          };
+        this.#failures.push(targetStepFailure(step.label, error));
       }
     }
     return undefined;
   }
 
   /** The result if the remaining steps are not run. */
-  unfinished(why: string): TargetResult {
+  unfinished(cause: FailureText): TargetResult {
+    const { why } = cause;
     const { name } = this.environment.target;
     if (this.#failures.length > 0)
-      return { name, verdict: 'failed', why: [...this.#failures, why].join('; ') };
+      return { name, verdict: 'failed', ...joinFailures([...this.#failures, cause]) };
     if (this.#leftAt === undefined) return { name, verdict: 'held', why };
-    return { name, verdict: 'interrupted', why: `${this.#leftAt}: ${why}` };
+    return { name, verdict: 'interrupted', why: joinClauses(this.#leftAt, why) };
   }
 
   /** The result if the run ends while the target waits for its next phase. */
   leftWaiting(why: string): TargetResult {
-    if (!this.#hasStarted) return this.unfinished(`not started: ${why}`);
-    const result = this.unfinished(why);
-    // The text of a failure can be the input of a cleanup step, so rewording it would break the replay of stored runs.
-    return result.verdict === 'interrupted' ? result : this.unfinished(`not finished: ${why}`);
+    if (!this.#hasStarted) return this.unfinished({ why: joinClauses('no step was run', why) });
+    const result = this.unfinished({ why });
+    return result.verdict === 'interrupted' ? result : this.unfinished(unfinishedSteps(why));
   }
 
   /** The result after the last phase. */
   completed(): TargetResult {
     const { name } = this.environment.target;
     if (this.#failures.length > 0)
-      return { name, verdict: 'failed', why: [...this.#failures, ...this.#remarks].join('; ') };
+      return { name, verdict: 'failed', ...joinFailures([...this.#failures, ...this.#remarks]) };
     const verdict = this.#leftAt !== undefined || this.#skips.length === 0 ? 'done' : 'skipped';
-    const reasons = [...(verdict === 'skipped' ? this.#skips : []), ...this.#remarks];
-    return { name, verdict, why: reasons.length === 0 ? 'all steps succeeded' : reasons.join('; ') };
+    const reasons = [...(verdict === 'skipped' ? this.#skips : []), ...this.#remarks.map(({ why }) => why)];
+    return { name, verdict, why: reasons.length === 0 ? 'all steps succeeded' : joinClauses(...reasons) };
   }
 
   /** Runs `onError` if the target has failed, then `finally`. Their failures become part of the result. */
   async cleanUp(result: TargetResult, environment: StepEnvironment): Promise<TargetResult> {
     const { onError, finally: last } = this.#definition;
     const hasFailed = result.verdict === 'failed';
-    if (hasFailed) environment.values.set('run.error', result.why);
     const steps = [...(hasFailed ? onError : []), ...last].filter(({ each }) => each);
-    const faults = await runCleanupSteps(steps, { ...environment, isCleanup: true });
+    const faults = await runCleanupSteps(steps, environment, hasFailed ? result : undefined);
     if (faults.length === 0) return result;
     const isComplete = result.verdict === 'done' || result.verdict === 'skipped';
-    const why = [...(isComplete ? [] : [result.why]), ...faults];
-    return { ...result, verdict: 'failed', why: why.join('; ') };
+    return { ...result, verdict: 'failed', ...joinFailures(isComplete ? faults : [result, ...faults]) };
   }
 }

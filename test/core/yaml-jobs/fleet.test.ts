@@ -150,7 +150,7 @@ describe('the result of a run', () => {
       onError: [step('{{ run.error }}')],
     });
 
-    expect(traced()).toEqual(['start', 'dump: exit code 3: no output']);
+    expect(traced()).toEqual(['start', 'the step dump failed. Exit code 3: no output']);
     expect(ended.state).toBe('failed');
   });
 

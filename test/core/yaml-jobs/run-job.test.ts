@@ -3,7 +3,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { digestOf } from '../../../src/core/engine/execution/journal.ts';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { describeEnd } from '../../../src/core/yaml-jobs/steps/job.ts';
 import { server } from '../../support/builders.ts';
@@ -210,13 +211,13 @@ finally:
         '  hv2  Exit code 3: no hv2.',
         '',
         'Skipped',
-        '  hv3 and hv10  Not started: 2 failed, which is more than maxFailed (1) allows.',
+        '  hv3 and hv10  No step was run. 2 failed, which is more than maxFailed (1) allows.',
       ],
     });
     expect(notesOf(run)).toMatchObject({
       'hypervisor hv2': 'needs you: job failed. Exit code 3: no hv2',
       'hypervisor hv10':
-        'held: job changed nothing. Not started: 2 failed, which is more than maxFailed (1) allows',
+        'held: job changed nothing. No step was run. 2 failed, which is more than maxFailed (1) allows',
     });
   });
 
@@ -231,7 +232,7 @@ finally:
 
     expect(run).toMatchObject({
       state: 'failed',
-      error: 'job failed on hv1 with "exit code 1: no output".',
+      error: 'job failed on hv1. Exit code 1: no output.',
       report: { headline: '2 hypervisors succeeded and 1 failed.' },
     });
   });
@@ -247,7 +248,7 @@ finally:
     expect(run.state).toBe('succeeded');
     expect(world.lines('goes-on')).toEqual(['hv1', 'hv2', 'hv3']);
     expect(notesOf(run)['hypervisor hv1']).toBe(
-      'done: job has finished. try hv1 failed, but the run continued because the step has `onError: continue`: exit code 1: no output',
+      'done: job has finished. try hv1 failed, but the run continued because the step has `onError: continue`. Exit code 1: no output',
     );
   });
 
@@ -322,7 +323,7 @@ finally:
     const run = await world.run(job('  - ssh: ["true"]\n    on: elsewhere.invalid', ''), { place: place() });
 
     expect(run.state).toBe('failed');
-    expect(run.error).toMatch(/^the command was not started: elsewhere\.invalid/);
+    expect(run.error).toMatch(/^the command was not started\. elsewhere\.invalid/);
     expect(run.error?.match(/does not resolve/g)).toHaveLength(1);
   });
 
@@ -474,6 +475,36 @@ finally:\n  - mail: { to: operators, template: report }`),
     expect(describeEnd(end)).toBe('job~1~child has failed: exit code 1');
   });
 
+  it.each([
+    ['the words of an earlier release', 'check: exit code 1: no output', 'failed'],
+    ['other words', 'something else', 'needs-decision'],
+  ])('replays a cleanup step that got %s as run.error', async (_, words, state) => {
+    const prefix = place();
+    const text = job(
+      `  - { name: check, ssh: ["false"] }\n  - approval: { question: "Go on?", within: 1h }
+onError:\n  - { name: tell, ssh: [echo, "{{ target.name }}", "{{ run.error }}"] }`,
+      'targets: { from: hypervisors, limit: 1, maxFailed: 1 }\nkeepGoing: true',
+    );
+    const { engine } = await world.process({ job: text }, { place: prefix });
+    const id = await engine.create({
+      job: 'job',
+      options: { dir: world.dir },
+      trigger: { kind: 'cli' },
+      acting: true,
+    });
+    expect(await engine.work(id)).toBe('waiting');
+    const redis = world.testBed.redis.connect();
+    onTestFinished(() => redis.disconnect());
+    const journal = `{${prefix}}:run:${id}:journal`;
+    const record = JSON.parse((await redis.hget(journal, 'tell hv1'))!) as object;
+    const inputs = digestOf({ host: 'hv1', argv: ['echo', 'hv1', words] });
+    await redis.hset(journal, 'tell hv1', JSON.stringify({ ...record, inputs }));
+
+    await engine.control.approve(id, { key: 'approval-2', answer: 'yes', ...KIM });
+
+    expect((await workToEnd(engine, id)).state).toBe(state);
+  });
+
   it('retries a step that runs another job if that child run has failed', async () => {
     const child = `summary: Child\nsteps: [{ script: 'case $1 in *try-2) ;; *) exit 1 ;; esac', args: ["{{ run.id }}"], on: hv1 }]`;
     const parent = 'summary: Parent\nsteps: [{ job: { name: child }, retry: { tries: 3, pause: 1s } }]';
@@ -559,7 +590,7 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
         expect(run.report?.sections).toMatchObject([
           {
             key: 'skipped',
-            items: [{ facts: { count: 3 }, text: expect.stringContaining('outside the window never') }],
+            items: [{ facts: { count: 3 }, text: expect.stringContaining('Outside the window never') }],
           },
         ]);
     },
@@ -619,7 +650,7 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
         '{ method: POST, url: "http://127.0.0.1:CLOSED/x" }',
         '',
         'failed',
-        'the request was not sent: POST to 127.0.0.1:CLOSED got no response: connect ECONNREFUSED 127.0.0.1:CLOSED',
+        'the request was not sent. POST to 127.0.0.1:CLOSED got no response: connect ECONNREFUSED 127.0.0.1:CLOSED',
       ],
       ['{ method: POST, url: URL/silent }', 'timeout: 1s', 'needs-decision', undefined],
     ])(
@@ -657,7 +688,7 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
       const steps = `  - http: { method: POST, url: "${url}/", headers: { X-Note: "{{ options.word }}" } }`;
       const run = await world.run(job(steps, ''), { place: place(), options: { word: '😀' } });
 
-      expect(run.error).toContain('the request was not sent: the header X-Note');
+      expect(run.error).toContain('the request was not sent. The header X-Note');
     });
 
     it('encodes values in URLs and JSON bodies', async () => {
@@ -703,7 +734,7 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
       if (act === 'cancel') {
         expect(run.report?.headline).toBe('2 hypervisors were skipped and 1 was interrupted.');
         expect(notesOf(run)['hypervisor hv3']).toBe(
-          `held: job changed nothing. Not started: cancelled by kim: looked at it; the run was waiting for "test -e ${world.dir}/cancel-go" on hv1 to return the expected result`,
+          `held: job changed nothing. No step was run. Cancelled by kim: looked at it; the run was waiting for "test -e ${world.dir}/cancel-go" on hv1 to return the expected result`,
         );
       }
     },
@@ -735,7 +766,7 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
   });
 
   it.each([
-    ['idempotent', { error: 'job failed on hv1 with "exit code 1: no output".', failedStep: undefined }],
+    ['idempotent', { error: 'job failed on hv1. Exit code 1: no output.', failedStep: undefined }],
     ['read', { error: 'exit code 1: no output', failedStep: 'check hv1' }],
   ])(
     'a failed run can be resumed only if its error handler cannot have undone a step (handler effect: %s)',

@@ -2,7 +2,9 @@
  * Executes one step. A finished step returns its result from the journal, an interrupted step is handled according
  * to its declared effect, and a failed step is retried if the error is retryable.
  */
+
 import { codeOf, isPermanent, isRetryable, messageOf } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import {
   Blocked,
   Cancelled,
@@ -134,7 +136,10 @@ export class Steps {
     if (this.#deps.hasEnded && hasWork) throw new Blocked({ state: 'waiting', why: 'nothing' });
     if (record === undefined || record.again) return this.#try(attempt);
     const isElsewhere = record.machine !== undefined && record.machine !== options.machine;
-    if ((record.effect !== effect && record.effect !== formerly.effect) || record.inputs !== inputs)
+    const hasSameInputs =
+      record.inputs === inputs ||
+      (formerly.inputs !== undefined && record.inputs === digestOf(formerly.inputs));
+    if ((record.effect !== effect && record.effect !== formerly.effect) || !hasSameInputs)
       throw blockedBy({ key, effect, inputs, earlier: key });
     switch (record.state) {
       case 'done':
@@ -189,7 +194,10 @@ export class Steps {
     if (result.error instanceof Blocked) throw result.error;
     return {
       kind: 'may-run',
-      text: `\`${text}\` on ${host} may still be running, because stopping it failed: ${messageOf(result.error)}`,
+      text: joinClauses(
+        `\`${text}\` on ${host} may still be running, because stopping it failed`,
+        messageOf(result.error),
+      ),
     };
   }
 
@@ -314,7 +322,7 @@ export class Steps {
       if (!isRetryable(result.error) || tries >= retry.tries) {
         return {
           happened: 'unclear',
-          evidence: `${known}; checking whether the step took effect also failed: ${why}`,
+          evidence: joinClauses(known, 'Checking whether the step took effect also failed', why),
         };
       }
       await this.#attempts.backOff(retry, tries, { effect: 'read' });

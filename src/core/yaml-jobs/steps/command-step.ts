@@ -25,6 +25,7 @@ import {
   ActingStepKeys,
   checkActing,
   DONE,
+  formerInputs,
   type StepAction,
   type StepContext,
   type StepEnd,
@@ -132,6 +133,7 @@ async function work(step: CommandStep, at: StepContext): Promise<StepEnd> {
     {
       effect,
       inputs: { host, argv: words },
+      ...formerInputs(at, (earlier) => ({ host, argv: wordsOf(step.words, earlier) })),
       ...(step.isLocal && ctx.local && { machine: ctx.local.machine }),
       disruptive: effect !== 'read' && !isCleanup,
       command: {

@@ -4,6 +4,7 @@ import { isIPv6 } from 'node:net';
 import { z } from 'zod';
 import { messageOf, PermanentError, wasNotSent } from '../../../common/errors.ts';
 import { formatInstant } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { quoteValue } from '../../../common/validation-messages.ts';
 import { webFault } from '../../config/forms.ts';
 import type { Effect, Verdict } from '../../engine/job.ts';
@@ -25,6 +26,7 @@ import {
   DONE,
   EffectWord,
   FallibleStepKeys,
+  formerInputs,
   type StepContext,
   type StepEnd,
   stepType,
@@ -155,6 +157,7 @@ async function work(step: Http, at: StepContext): Promise<StepEnd> {
     {
       effect,
       inputs: { ...call },
+      ...formerInputs(at, (values) => ({ ...callOf(step.http, { ...at, values }) })),
       disruptive: effect !== 'read' && !isCleanup,
       timeoutMs: timeoutMs + MARGIN_MS,
       retry:
@@ -169,7 +172,9 @@ async function work(step: Http, at: StepContext): Promise<StepEnd> {
         .http(request, { timeoutMs, signal: AbortSignal.any([signal, revoked]), ca: step.http.ca })
         .catch((error: unknown) => {
           if (effect === 'once' && wasNotSent(error))
-            throw new PermanentError(`the request was not sent: ${messageOf(error)}`, { cause: error });
+            throw new PermanentError(joinClauses('the request was not sent', messageOf(error)), {
+              cause: error,
+            });
           throw error;
         });
       log.info('response received', { status: answer.status });
@@ -233,7 +238,7 @@ function requestOf(http: Http['http'], { values }: Pick<StepContext, 'values'>) 
   const [unfit] = headers.find(([, value]) => /[^\t\x20-\x7e\x80-\xff]/.test(value)) ?? [];
   if (unfit !== undefined)
     throw new PermanentError(
-      `the request was not sent: the header ${unfit} contains a character that is not allowed in HTTP headers; send the value in the body instead`,
+      `the request was not sent. The header ${unfit} contains a character that is not allowed in HTTP headers; send the value in the body instead`,
     );
   const isJson = headers.some(([name, value]) => /^content-type$/i.test(name) && /json/i.test(value));
   return isJson && typeof http.body === 'string' && withoutTemplates(http.body) !== ''

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { ChildEnd, Json } from '../../engine/job.ts';
+import { heldBackChild } from '../failure-texts.ts';
 import { ForEach, Retries } from '../schemas.ts';
 import { fill } from '../template.ts';
 import { DONE, FallibleStepKeys, stepType, YamlStepFailure } from './step-type.ts';
@@ -42,8 +43,7 @@ export const job = stepType({
         const child = attempt === 1 ? key : `${key} try ${attempt}`;
         const end = await ctx.call(child, name, fill(options as Json, values));
         const held = HeldBack.safeParse(end.result).data;
-        if (held !== undefined)
-          return { verdict: 'held', why: `the job ${name} did not complete its work (${held.heldBack})` };
+        if (held !== undefined) return { verdict: 'held', ...heldBackChild(name, held.heldBack) };
         if (end.state === 'succeeded') return DONE;
         if (end.state !== 'failed' || retry === undefined || attempt >= retry.tries)
           throw new YamlStepFailure(describeEnd(end));

@@ -1,4 +1,5 @@
 /** The machine on which the commands and probes of a step run: its target, the host in `on`, or the daemon's own. */
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context } from '../../context.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { YamlStep } from '../definition.ts';
@@ -27,7 +28,7 @@ function namedHost(ctx: Context<unknown>, name: string): Host {
     async run(argv, options) {
       const listed = (await ctx.inventory?.())?.find((host) => host.name === name);
       if (listed?.unusable !== undefined)
-        throw new YamlStepFailure(`${name} cannot be used: ${listed.unusable}`);
+        throw new YamlStepFailure(joinClauses(`${name} cannot be used`, listed.unusable));
       return ctx.host(name, listed?.access).run(argv, options);
     },
   };

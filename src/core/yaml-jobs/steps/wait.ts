@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { messageOf, PermanentError } from '../../../common/errors.ts';
 import { formatDuration } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { notADuration } from '../../../common/time/duration.ts';
 import { poll } from '../../steps/pause.ts';
 import { formatCommand, PROBE_TIMEOUT_MS, runProbe, wordsOf } from '../run-command.ts';
@@ -121,7 +122,9 @@ async function waitHere(wait: Until, at: StepContext): Promise<StepEnd> {
       { everyMs: wait.every, withinMs: wait.within, signal, timers },
     );
     if (seen === undefined)
-      throw new PermanentError(`timed out after ${formatDuration(wait.within)} waiting for ${what}: ${last}`);
+      throw new PermanentError(
+        joinClauses(`timed out after ${formatDuration(wait.within)} waiting for ${what}`, last),
+      );
   });
   return DONE;
 }

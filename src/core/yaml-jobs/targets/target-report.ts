@@ -3,8 +3,9 @@
 import { PermanentError } from '../../../common/errors.ts';
 import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
-import { asSentence } from '../../../common/text/sentence.ts';
+import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../reports/report.ts';
+import { earlierWords, type FailureText } from '../failure-texts.ts';
 import type { TargetEnd, TargetResults } from './target-results.ts';
 
 type Verdict = TargetEnd['verdict'];
@@ -86,7 +87,9 @@ function endsWith(ends: readonly TargetEnd[], verdict: Verdict): TargetEnd[] {
 export function whyNoTarget({ ends, noun, where, remarks }: TargetResults): string {
   const reasons = [...new Set(ends.map(({ why }) => why))].slice(0, MAX_REASONS);
   const what =
-    ends.length === 0 ? `No ${noun} is ${where}.` : `Every ${noun} was skipped: ${reasons.join('; ')}.`;
+    ends.length === 0
+      ? `No ${noun} is ${where}.`
+      : asSentence(joinClauses(`Every ${noun} was skipped`, ...reasons));
   return [
     `The run had no ${noun} to run on.`,
     what,
@@ -97,25 +100,29 @@ export function whyNoTarget({ ends, noun, where, remarks }: TargetResults): stri
 
 /** Ends a run that has kept going after failures. It cannot be resumed, because later steps are already done. */
 export class RunFailures extends PermanentError {
-  /** The value of `run.error`. It is the input of cleanup steps, so rewording it would break the replay of stored runs. */
-  readonly forCleanup: string;
+  /** See `FailureText`. */
+  readonly earlier: string;
 
   /** `ofSteps`: the failures of steps that ran once. */
-  constructor(job: string, ends: readonly TargetEnd[], ofSteps: readonly string[] = []) {
+  constructor(job: string, ends: readonly TargetEnd[], ofSteps: readonly FailureText[] = []) {
     const failed = endsWith(ends, 'failed');
     const all = namesByReason(failed);
-    const shown = all
-      .slice(0, MAX_REASONS)
-      .map(([why, names]) => ({ why, hosts: formatList(names, MAX_NAMES) }));
-    const isCut = all.length > shown.length;
-    const sentences = [
-      ...ofSteps.map(asSentence),
-      ...shown.map(({ why, hosts }, i) => `${i === 0 ? job : 'It'} failed on ${hosts} with "${why}".`),
-      ...(isCut ? [`In total, ${failed.length} failed.`] : []),
+    const clauses = [
+      ...ofSteps.map(({ why }) => why),
+      ...all
+        .slice(0, MAX_REASONS)
+        .flatMap(([why, names]) => [`${job} failed on ${formatList(names, MAX_NAMES)}`, why]),
+      ...(all.length > MAX_REASONS ? [`In total, ${failed.length} failed`] : []),
     ];
-    super(sentences.join(' '));
-    const list = shown.map(({ why, hosts }) => `${hosts} (${why})`).join('; ');
-    const ofTargets = `failed: ${list}${isCut ? `; ${failed.length} in total` : ''}`;
-    this.forCleanup = [...ofSteps, ...(failed.length > 0 ? [ofTargets] : [])].join('; ');
+    super(asSentence(joinClauses(...clauses)));
+    this.earlier = [...ofSteps.map(earlierWords), ...earlierList(failed)].join('; ');
   }
+}
+
+/** Only for stored runs, so never reword it. See `FailureText`. */
+function earlierList(failed: readonly TargetEnd[]): string[] {
+  const all = namesByReason(failed.map((end) => ({ name: end.name, why: earlierWords(end) })));
+  const shown = all.slice(0, MAX_REASONS).map(([why, names]) => `${formatList(names, MAX_NAMES)} (${why})`);
+  const total = all.length > shown.length ? `; ${failed.length} in total` : '';
+  return failed.length === 0 ? [] : [`failed: ${shown.join('; ')}${total}`];
 }

@@ -4,16 +4,16 @@ import { formatCount } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Note } from '../../engine/job.ts';
+import { type FailureText } from '../failure-texts.ts';
 
 /**
  * The verdicts are stored, so some differ from their names in reports. `skipped` means that there was nothing to do, and is
  * shown as "no change". `held` means that the target was left untouched, and is shown as "skipped". `interrupted` means that
  * work on it has begun and was not finished.
  */
-export interface TargetEnd {
+export interface TargetEnd extends FailureText {
   readonly name: string;
   readonly verdict: 'done' | 'skipped' | 'held' | 'interrupted' | 'failed' | 'undecided';
-  readonly why: string;
 }
 
 export interface TargetResults {

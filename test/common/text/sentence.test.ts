@@ -1,0 +1,20 @@
+/** Reasons are joined as sentences of their own, and never wrapped in each other. */
+import { expect, it } from 'vitest';
+import { messageOf } from '../../../src/common/errors.ts';
+import { joinClauses } from '../../../src/common/text/sentence.ts';
+
+it.each([
+  [['it failed', 'the disk is full'], 'it failed. The disk is full'],
+  [['it failed.', undefined, 'cannot read the key'], 'it failed. Cannot read the key'],
+  [['it failed', 'hv01 is down'], 'it failed. hv01 is down'],
+])('joins the clauses %j without changing the case of a name', (clauses, text) => {
+  expect(joinClauses(...clauses)).toBe(text);
+});
+
+it('does not repeat the cause of an error whose message has it as a sentence', () => {
+  const cause = new Error('the disk is full');
+
+  expect(messageOf(new Error(joinClauses('it failed', cause.message), { cause }))).toBe(
+    'it failed. The disk is full',
+  );
+});

@@ -1,6 +1,7 @@
 /** Audit of the cloud: each problem with its age and the command that fixes it. Changes nothing, armed or not. */
 
 import { z } from 'zod';
+import { joinClauses } from '../src/common/text/sentence.ts';
 import { type Context, defineJob } from '../src/context.ts';
 import { defineTable } from '../src/core/engine/table-name.ts';
 import { operatorMail } from '../src/core/reports/operator-mail.ts';
@@ -76,7 +77,7 @@ async function askNeeds(ctx: Ctx) {
   // A cause that all hosts share is reported once, not for each host.
   if (first === undefined || others.length === 0 || Object.values(asked.value).some(isClear))
     return asked.value;
-  return { none: `the next kernel could not be determined on any host: ${first.why}` };
+  return { none: joinClauses('the next kernel could not be determined on any host', first.why) };
 }
 
 /** The hosts are judged as campaigns judge them, unless the audit has been given other settings. */

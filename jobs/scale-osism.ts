@@ -8,6 +8,7 @@ import { whyNotArmed } from '../src/common/dry-run.ts';
 import { PermanentError } from '../src/common/errors.ts';
 import { formatCount } from '../src/common/format.ts';
 import { isSameHost, shortName } from '../src/common/names.ts';
+import { joinClauses } from '../src/common/text/sentence.ts';
 import { type Context, defineJob, type StepScope } from '../src/context.ts';
 import { subjectOf } from '../src/modules/hypervisors/compute-service/steps/cordon.ts';
 import {
@@ -166,7 +167,7 @@ async function planRemoval(
   const why = (await queryOf(ctx, scope).hosts('control,network')).includes(node)
     ? 'it is also a control or network node'
     : ((await whyNotCompute(ctx, node, scope)) ?? (await whyNotRemovable(ctx, name, scope)));
-  if (why !== undefined) throw new PermanentError(`${node} cannot be removed: ${why}`);
+  if (why !== undefined) throw new PermanentError(joinClauses(`${node} cannot be removed`, why));
   const { cloud } = ctx;
   const [service, agents, { servers }] = await Promise.all([
     cloud.service(name),

@@ -24,6 +24,7 @@ import {
   updateEdpm,
 } from '../src/modules/edpm/steps/update-edpm.ts';
 import {
+  awaitedDeployments,
   defaultVersion,
   formatNextAction,
   nextAction,
@@ -224,9 +225,10 @@ async function preview(ctx: Ctx, what: string, next: Next, remarks: Remarks): Pr
   const lines = await ctx.step('in its way', { effect: 'read' }, async (scope) => {
     const edpm = await readEdpmState(ctx, scope);
     const names = selectNodeSets(edpm, ctx.options.nodeSets).map(({ name }) => name);
-    const open = openOn(edpm, names).map(formatOpen);
+    const awaited = awaitedDeployments(next(edpm));
+    const others = openOn(edpm, names).filter(({ name }) => !awaited.includes(name));
     return [
-      ...open.filter((one) => !says.includes(one)).map((one) => `The update will also wait for ${one}.`),
+      ...others.map((one) => `The update will also wait for ${formatOpen(one)}.`),
       ...remarks(edpm),
       ...(edpm.activeNodeSets === undefined ? [`Warning: ${MISSING_PERMISSION}.`] : []),
     ];

@@ -2,8 +2,10 @@
  * Upgrade of a Backend.AI cluster, release by release: none may be skipped, and a line may be left only from its last
  * release. A person has to agree before it begins and before each major upgrade.
  */
+
 import { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
+import { joinClauses } from '../src/common/text/sentence.ts';
 import { defineJob } from '../src/context.ts';
 import {
   type BackendAiComponent,
@@ -181,10 +183,14 @@ export default defineJob({
     const now = releaseOf(parts);
     if ('refused' in now)
       throw new PermanentError(
-        `the upgrade was not started: ${now.refused}. If an earlier upgrade failed, resume its run. To find that run: nightshift runs --job upgrade-backend-ai`,
+        joinClauses(
+          'the upgrade was not started',
+          now.refused,
+          'If an earlier upgrade failed, resume its run. To find that run: nightshift runs --job upgrade-backend-ai',
+        ),
       );
     const path = planUpgradePath({ from: now.release, to: ctx.options.release }, published, ctx.options);
-    if ('refused' in path) throw new PermanentError(`the upgrade was not started: ${path.refused}`);
+    if ('refused' in path) throw new PermanentError(joinClauses('the upgrade was not started', path.refused));
     if (path.hops[0] === undefined)
       return ctx.report({ headline: `Backend.AI ${now.release} is already installed.` });
 

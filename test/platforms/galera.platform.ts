@@ -133,6 +133,6 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
 
     expect(state).toBe('failed');
     expect(error).toMatch(/^some cluster members are unhealthy: ctl1 \(database: mariadb is .*ctl2 .*ctl3 /);
-    expect(await daemon.mail('some cluster members are unhealthy')).toContain('To: ops@example.org');
+    expect(await daemon.mail('cluster members are unhealthy')).toContain('To: ops@example.org');
   });
 });

@@ -123,6 +123,7 @@ export async function describeEntries(entries: readonly AuditEntry[]): Promise<A
   return entries.map((entry) => describeEntry(entry, phrases));
 }
 
+/** The stored audit trail has the question and the answer of an approval in one text, so that form cannot change. */
 function describeEntry({ act, why, ...entry }: AuditEntry, phrases: readonly [string, string][]): Activity {
   const [, question, json] = (act === 'approve' && /^(.*): (\{"answer":.*\})$/s.exec(why)) || [];
   if (json !== undefined) {

@@ -49,7 +49,8 @@ export function formatLogMessage(line: ParsedLogLine, labelOf: LabelOf = (key) =
 
 /** The label of the step, and the message with its fields. */
 export function formatLogParts(line: ParsedLogLine, labelOf: LabelOf): { step: string; text: string } {
-  // A step that waits is entered again each time that it wakes up, although nothing has failed.
+  // A step that waits is entered again each time that it wakes up, although nothing has failed. Stored logs mark the end of
+  // a step only by this word.
   const isUneventful = line.level === 'info' && line.message === 'done';
   const again = (line.try ?? 1) > 1 && !isUneventful ? ` (attempt ${line.try})` : '';
   const text = [

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { formatInstant } from '../../common/format.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { RefusedError } from '../engine/errors.ts';
 import {
   HeldSchedulesSchema,
@@ -69,9 +70,12 @@ export const LIST_SCHEDULE = defineAction({
   print({ ahead, past, held, paused = [], scheduleFaults = [] }, { zone }) {
     if (ahead.length === 0 && scheduleFaults.length === 0) return ['No job has a schedule.'];
     const problems = [
-      ...held.map(
-        ({ daemon, why }) =>
-          `Daemon ${daemon} has paused its schedules: ${why}. Correct the clocks of the daemon and the Redis server; the schedules then resume automatically.`,
+      ...held.map(({ daemon, why }) =>
+        joinClauses(
+          `Daemon ${daemon} has paused its schedules`,
+          why,
+          'Correct the clocks of the daemon and the Redis server; the schedules then resume automatically.',
+        ),
       ),
       ...scheduleFaults.map(
         ({ job, why }) => `${job} will not start automatically, because its schedule is not valid: ${why}.`,

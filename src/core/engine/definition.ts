@@ -2,9 +2,11 @@
  * Chooses the job definition with which a run continues: the stored definition that the run started with, or the
  * current definition if it is compatible with the run.
  */
+
 import type { Redis } from 'ioredis';
 import type { z } from 'zod';
 import { messageOf } from '../../common/errors.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import type { AcquiredRun } from './execution/acquired-run.ts';
 import { unknownPartOf } from './execution/journal.ts';
 import type { Job, Json } from './job.ts';
@@ -76,7 +78,10 @@ async function resolveJob<Clients>(
     if (source !== null && from.revive !== undefined) return { job: from.revive(source), definition };
   } catch (error) {
     return {
-      lacks: `a version of Nightshift that can read the job definition that the run started with: ${messageOf(error)}`,
+      lacks: joinClauses(
+        'a version of Nightshift that can read the job definition that the run started with',
+        messageOf(error),
+      ),
     };
   }
   if (registered === undefined) return { lacks: `a daemon that has the job "${name}"` };

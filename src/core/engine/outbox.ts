@@ -312,6 +312,7 @@ async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promis
   return { ...settlement, receipt: { table, key, value: JSON.stringify(row) } };
 }
 
+/** The stored state of a mail is a code and its reason, as in `refused: …`. Earlier releases read it too. */
 function outcomeOf({ state, retryMs, closedMs }: Settlement): Pick<MailReceipt, 'state' | 'why'> {
   if (state === 'sent') return { state: 'accepted' };
   const isFinal = (retryMs ?? closedMs) === undefined;

@@ -1,5 +1,7 @@
 /** The secrets that the configuration grants to jobs. Every value is known to the redactor before a job receives it. */
+
 import { messageOf, PermanentError } from '../../common/errors.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { didYouMeanMessage } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
 import { Secret } from '../config/secret.ts';
@@ -47,7 +49,7 @@ export class JobSecrets {
 
   async #read(name: string, read: () => Promise<Secret>): Promise<string> {
     const current = await read().catch((error: unknown) => {
-      throw new PermanentError(`the secret ${name} cannot be read: ${messageOf(error)}`);
+      throw new PermanentError(joinClauses(`the secret ${name} cannot be read`, messageOf(error)));
     });
     const value = current.reveal();
     if (value.length < MIN_SECRET_LENGTH)

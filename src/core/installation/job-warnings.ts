@@ -1,5 +1,7 @@
 /** Warnings about the site's YAML jobs for `check-config`: suspicious commands, and filters that do not fit the inventories. */
+
 import { messageOf } from '../../common/errors.ts';
+import { asSentence, joinClauses } from '../../common/text/sentence.ts';
 import { formatPath } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
 import { machinesFor } from '../hosts/machines.ts';
@@ -33,7 +35,10 @@ export async function jobWarnings(config: Config): Promise<string[]> {
     });
     return [...ofCommands, ...ofTargets];
   } catch (error) {
-    return [...ofCommands, `The targets of the jobs were not checked: ${messageOf(error)}.`];
+    return [
+      ...ofCommands,
+      asSentence(joinClauses('The targets of the jobs were not checked', messageOf(error))),
+    ];
   }
 }
 

@@ -6,7 +6,9 @@
  * packages, is independent. All state is in the cluster, so any run can continue the update at any time. Nothing is
  * deployed to nodes on which another deployment is running, whoever created it.
  */
+
 import { formatList } from '../../common/format.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { ovnBlocker, servicesBlocker } from './blockers.ts';
 import { type Condition, type DeploymentInfo, formatOpen, isOver } from './deployments.ts';
 import { type EdpmState, type NodeSetInfo, oc, selectNodeSets, whyUnknownNodeSet } from './edpm.ts';
@@ -34,9 +36,14 @@ export type EdpmAction =
   | { readonly act: 'set target'; readonly version: string }
   /**
    * Wait for openstack-operator. `blocker` is set if nothing is left to deploy, and explains why the stage may be
-   * stuck.
+   * stuck. `deployments` are the unfinished deployments that are in the way.
    */
-  | { readonly act: 'wait'; readonly why: string; readonly blocker?: string }
+  | {
+      readonly act: 'wait';
+      readonly why: string;
+      readonly blocker?: string;
+      readonly deployments?: readonly string[];
+    }
   /** Wait for a deployment that Nightshift created. */
   | { readonly act: 'follow'; readonly deployment: string; readonly phase: Phase }
   | {
@@ -135,7 +142,7 @@ export function formatNextAction(act: EdpmAction): string {
     case 'nothing':
       return `none, because ${act.why}`;
     case 'none':
-      return `none until this problem is fixed: ${act.why}`;
+      return joinClauses('none until a problem is fixed', act.why);
     case 'set target':
       return `set the target version to ${act.version}. The control plane then updates itself and reports when the nodes can be updated`;
     case 'wait':
@@ -147,11 +154,17 @@ export function formatNextAction(act: EdpmAction): string {
   }
 }
 
+/** The names of the deployments for which the action waits. */
+export function awaitedDeployments(act: EdpmAction): readonly string[] {
+  if (act.act === 'follow') return [act.deployment];
+  return (act.act === 'wait' && act.deployments) || [];
+}
+
 /** Returns the text that follows "waiting for". */
 export function formatWait({ why, blocker }: Extract<EdpmAction, { act: 'wait' }>): string {
   return blocker === undefined
     ? why
-    : `${why}. If that takes more than a few minutes, the stage is blocked: ${blocker}`;
+    : joinClauses(`${why}. If that takes more than a few minutes, the stage is blocked`, blocker);
 }
 
 /** How a deployment has ended. */
@@ -254,7 +267,12 @@ function awaitOthers(edpm: EdpmState, sets: readonly NodeSetInfo[]): EdpmAction 
     edpm,
     sets.map(({ name }) => name),
   );
-  return others.length === 0 ? undefined : { act: 'wait', why: formatList(others.map(formatOpen)) };
+  if (others.length === 0) return undefined;
+  return {
+    act: 'wait',
+    why: formatList(others.map(formatOpen)),
+    deployments: others.map(({ name }) => name),
+  };
 }
 
 function setsFor(

@@ -3,6 +3,7 @@
  * has recovered.
  */
 
+import { joinClauses } from '../../common/text/sentence.ts';
 import type {
   ClusteredService,
   MemberState,
@@ -85,7 +86,7 @@ export function planRolling(
     const offer = bootId === undefined ? undefined : offers[name];
     const lacking = offer === undefined ? late.find((one) => one.name === name) : undefined;
     if (lacking !== undefined) {
-      held.push({ name, why: `it has not installed its packages: ${lacking.why}` });
+      held.push({ name, why: joinClauses('it has not installed its packages', lacking.why) });
       continue;
     }
     const first =

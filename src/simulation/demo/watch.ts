@@ -1,5 +1,7 @@
 /** Main loop of the demo: prints its story, plays the people in it, and detects the end of the night. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { stepLabeller } from '../../core/actions/step-labels.ts';
 import type { Engine } from '../../core/engine/engine.ts';
 import { isOver, type RunRecord } from '../../core/engine/runs/runs.ts';
@@ -138,7 +140,7 @@ export class DemoWatcher {
       const answer = decideAsOperator(key, simulator.world.state);
       if (answer === undefined) continue;
       await installation.engine.control.decide(id, { step: key, by: 'the demo', ...answer });
-      const text = `The demo has decided about an interrupted step for you: ${answer.why}`;
+      const text = joinClauses('The demo has decided about an interrupted step for you', answer.why);
       this.#print([{ key: `decided ${id} ${key}`, at: new Date().toISOString(), text }]);
     }
   }

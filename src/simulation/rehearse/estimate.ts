@@ -2,7 +2,9 @@
  * Estimates campaigns without playing them, by the projection that makes the morning's forecast. A dry run reads the
  * simulated cloud for it, so the planner gets the same input as in a rehearsal.
  */
+
 import { z } from 'zod';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { DAY_MS } from '../../common/time/duration.ts';
 import { type Context, defineJob, type StepScope } from '../../core/context.ts';
 import type { CronJob } from '../../core/engine/cron.ts';
@@ -111,7 +113,7 @@ export async function openEstimator(
       const run = await engine.create({ job: JOB, options: {}, trigger: TRIGGER, acting: false });
       await play({ run, ...(signal && { signal }) });
       const { state, error } = (await engine.runs.get(run))!;
-      if (state !== 'succeeded') throw new Error(`the campaign could not be estimated: ${error}`);
+      if (state !== 'succeeded') throw new Error(joinClauses('the campaign could not be estimated', error));
       return latest!;
     },
     close: environment.close,

@@ -240,14 +240,14 @@ describe('a run that needs a decision', () => {
       `"ping 1" is not a step of ${id} with an unknown outcome; steps that need a decision: "ping 2"`,
     );
     expect(await refused('resume', id)).toBe(
-      `${id} cannot be resumed: step "ping 2" needs a decision first: nightshift decide ${id} --step 'ping 2' --happened yes|no`,
+      `${id} cannot be resumed. Step "ping 2" needs a decision first: nightshift decide ${id} --step 'ping 2' --happened yes|no`,
     );
     await site.nightshift('kill', id);
     expect(await refused('kill', id)).toBe(`${id} has already ended (cancelled)`);
     expect(await refused('cancel', id)).toBe(`${id} has already ended (cancelled)`);
     const done = await site.ping();
     expect(await refused('resume', done)).toBe(
-      `${done} cannot be resumed: it has succeeded; start a new run`,
+      `${done} cannot be resumed. It has succeeded; start a new run`,
     );
   });
 

@@ -38,7 +38,7 @@ it('names a daemon whose schedules are paused, and gives the reason', async () =
   const after = await site.nightshift('-c', 'night.yaml', 'schedule');
 
   expect(out.split('\n')[0]).toMatch(
-    /^Daemon \S+ has paused its schedules: its clock is 300 s behind the Redis server's clock\. Correct the clocks of the daemon and the Redis server; the schedules then resume automatically\.$/,
+    /^Daemon \S+ has paused its schedules\. Its clock is 300 s behind the Redis server's clock\. Correct the clocks of the daemon and the Redis server; the schedules then resume automatically\.$/,
   );
   expect(out).toContain('reboot-hypervisors');
   expect(after.out).not.toContain('Daemon');

@@ -92,7 +92,7 @@ it.each([
     revive: () => {
       throw new Error('it speaks of a kind that there is not');
     },
-    says: 'a version of Nightshift that can read the job definition that the run started with: it speaks of a kind that there is not',
+    says: 'a version of Nightshift that can read the job definition that the run started with. It speaks of a kind that there is not',
   },
 ])('a run waits for an operator if its job definition $what', async ({ lose, revive, says }) => {
   const id = await halfDone('old');

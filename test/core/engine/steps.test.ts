@@ -216,7 +216,7 @@ describe('a run', () => {
       await expect(engine.control.decide(id, { step: 'after', happened: 'yes', ...KIM })).rejects.toThrow(
         'steps that need a decision: "reboot"',
       );
-      await expect(engine.control.resume(id, KIM)).rejects.toThrow('step "reboot" needs a decision first');
+      await expect(engine.control.resume(id, KIM)).rejects.toThrow('Step "reboot" needs a decision first');
       expect((await engine.runs.get(id))?.state).toBe('needs-decision');
     });
 
@@ -368,7 +368,7 @@ describe('a run', () => {
       expect(world.effects).toEqual(['first', 'prove', 'repaired', 'prove']);
       expect(testBed.sent.map(({ subject }) => subject)).toEqual(['failed', 'fine']);
       expect(new Set(testBed.sent.map(({ messageId }) => messageId)).size).toBe(2);
-      await expect(engine.control.resume(id, KIM)).rejects.toThrow('it has succeeded');
+      await expect(engine.control.resume(id, KIM)).rejects.toThrow('It has succeeded');
     });
 
     it('after a step fails, the other branches of the run finish their current steps and start no new ones', async () => {

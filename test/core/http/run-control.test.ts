@@ -144,7 +144,7 @@ describe('controlling a run', () => {
     await reaches(id, 'succeeded');
 
     expect(early.status).toBe(409);
-    expect(early.json.detail).toContain('step "reboot" needs a decision first');
+    expect(early.json.detail).toContain('Step "reboot" needs a decision first');
     expect(status).toBe(200);
     expect(decided).toEqual({ boot: 2 });
     expect(asked).toBe(1);
@@ -190,7 +190,7 @@ describe('controlling a run', () => {
   it.each([
     ['cancel', {}, /has already ended \(succeeded\)/],
     ['kill', {}, /has already ended \(succeeded\)/],
-    ['resume', {}, /cannot be resumed: it has succeeded; start a new run/],
+    ['resume', {}, /cannot be resumed\. It has succeeded; start a new run/],
     ['decide', { step: 'plan', happened: 'yes' }, /none of its steps needs a decision/],
   ])('the API refuses the action %s for a run that has ended', async (act, body, detail) => {
     const id = (await testServer.engine.runs.list({ state: 'succeeded', limit: 1 }))[0]?.id;

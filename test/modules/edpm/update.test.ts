@@ -354,7 +354,7 @@ it('a dry run of an EDPM update warns if package exclusions may be overwritten, 
   expect(previewMinorUpdate(edpm, '1.0.1', { excludePackages: ['podman'] }).slice(1)).toEqual([
     expect.stringContaining('replaces any exclusions in the ansibleVarsFrom'),
     expect.stringContaining(
-      'will be blocked at the OVN stage: openstack-operator expects the new OVN image on a',
+      'will be blocked at the OVN stage. openstack-operator expects the new OVN image on a',
     ),
   ]);
 });

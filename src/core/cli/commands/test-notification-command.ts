@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Command } from 'commander';
 import { messageOf } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { UserError } from '../../../common/user-error.ts';
 import { didYouMeanMessage } from '../../../common/validation-messages.ts';
 import { recipientFor } from '../../channels/notification-routing.ts';
@@ -30,8 +31,8 @@ async function send(name: string, common: GlobalOptions): Promise<void> {
   const clients = await openClients(config, secretsIn(config));
   const mail = {
     ...operatorMail({ operators: [recipientFor(config, name)] }, 'Test message', {
-      headline: `This is a test of notifications.${name}. Nothing needs to be done.`,
-      sections: [],
+      headline: 'This is a test message. No action is needed.',
+      sections: [{ key: 'sender', text: `It was sent to check the entry "${name}" under notifications.` }],
     }),
     messageId: `<test.${randomUUID()}@${mailHostOf(config)}>`,
     headers: { Date: new Date().toUTCString().replace('GMT', '+0000') },
@@ -41,9 +42,12 @@ async function send(name: string, common: GlobalOptions): Promise<void> {
     await clients.deliver(mail, []);
   } catch (error) {
     const key = config.notifications[name]?.mail === undefined ? `notifications.${name}` : 'mail';
-    throw new Error(`The test message to ${name} failed: ${messageOf(error)}. Check \`${key}\`.`, {
-      cause: error,
-    });
+    throw new Error(
+      joinClauses(`The test message to ${name} failed`, messageOf(error), `Check \`${key}\`.`),
+      {
+        cause: error,
+      },
+    );
   } finally {
     clients.close();
   }

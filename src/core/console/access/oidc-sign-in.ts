@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises';
 import type { FastifyReply } from 'fastify';
 import { messageOf } from '../../../common/errors.ts';
 import { plainName } from '../../../common/names.ts';
+import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { OidcConfig } from '../../config/access.ts';
 import type { App, ServerContext } from '../../http/context.ts';
@@ -25,7 +26,10 @@ export function addOidcRoutes(app: App, context: ServerContext, oidc: OidcConfig
 
   function refuse(reply: FastifyReply, why: string, next: string | undefined): FastifyReply {
     log.warn('sign-in through OIDC failed', { why, address: reply.request.ip });
-    return sendSignIn(reply, context, { next, fault: `Signing in with ${oidc.label} failed: ${why}.` });
+    return sendSignIn(reply, context, {
+      next,
+      fault: asSentence(joinClauses(`Signing in with ${oidc.label} failed`, why)),
+    });
   }
 
   app.get('/sign-in/oidc', PUBLIC_PAGE, async ({ query }, reply) => {

@@ -2,6 +2,7 @@
 
 import { mayAct } from '../../../common/dry-run.ts';
 import { formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { DISMISSED_FAILURES } from '../../actions/dismissed-failures.ts';
 import { parseValue } from '../../actions/parse-value.ts';
 import { RETRY_RUN, whyNoRetry } from '../../actions/retry-run.ts';
@@ -267,7 +268,7 @@ function decide(visit: Visit, run: RunDetails, step: StepView, label: string): F
   return {
     title: `Did the step "${label}" happen?`,
     facts: [
-      `The outcome of "${label}" is unknown: ${step.why ?? 'nothing was recorded'}`,
+      joinClauses(`The outcome of "${label}" is unknown`, step.why ?? 'nothing was recorded'),
       ...describeWork(visit, run.id),
     ],
     // The links of a mail choose an answer, which the reader then confirms.

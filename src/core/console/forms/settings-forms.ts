@@ -2,6 +2,7 @@
 
 import { messageOf } from '../../../common/errors.ts';
 import { formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { END_SESSIONS } from '../../actions/sessions.ts';
 import type { Config } from '../../config/read-config.ts';
 import type { Connection } from '../../connections/check.ts';
@@ -42,7 +43,7 @@ export const SETTINGS_FORMS: ConsoleForms = {
         const { result, detail, fix } = await sendTestMail(config, by);
         return result === 'ok'
           ? { text: detail }
-          : { tone: 'failed', text: `The test mail failed: ${detail}. ${fix}` };
+          : { tone: 'failed', text: joinClauses('The test mail failed', detail, fix) };
       },
     }),
   },

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatArmed, mayAct } from '../../../common/dry-run.ts';
 import { formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { startRun } from '../../actions/start-run.ts';
 import type { Json, Sheet } from '../../engine/job.ts';
 import type { IdempotentRequest } from '../../engine/runs/idempotency-key.ts';
@@ -76,7 +77,11 @@ export function whyNotStartable(
 ): string | undefined {
   const allowed = mayAct({ job, dryRun: config.dryRun, armed: config.jobs[job]?.armed ?? false, go: true });
   if (!allowed.acting)
-    return `This job cannot make changes: ${allowed.why}. To allow them, set dryRun: false and jobs.${job}.armed in the configuration.`;
+    return joinClauses(
+      'This job cannot make changes',
+      allowed.why,
+      `To allow them, set dryRun: false and jobs.${job}.armed in the configuration.`,
+    );
   if (state !== 'succeeded') return 'A job can be started here only after a successful dry run.';
   return now.getTime() - Date.parse(endedAt) > PREVIEW_VALID_MS
     ? 'This preview is more than 15 minutes old. Preview the job again.'

@@ -34,10 +34,14 @@ export function whenWithDistance(at: string | Date, here: LocalNow): string {
 }
 
 /** `8 s`, `5 min 9 s`, `2 h 10 min`. Undefined unless both times are known. */
-export function timeBetween(from: string | undefined, to: string | undefined): string | undefined {
+export function timeBetween(
+  from: string | undefined,
+  to: string | undefined,
+  instant = 'under 1 s',
+): string | undefined {
   if (from === undefined || to === undefined) return undefined;
   const seconds = Math.round((Date.parse(to) - Date.parse(from)) / 1000);
-  if (seconds < 1) return 'under 1 s';
+  if (seconds < 1) return instant;
   return seconds > 60 && seconds < 600 && seconds % 60 > 0
     ? `${Math.floor(seconds / 60)} min ${seconds % 60} s`
     : formatDuration(seconds * 1000);

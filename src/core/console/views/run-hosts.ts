@@ -71,7 +71,7 @@ function gridCard(
 function cell(step: JournalEntry | undefined): Html {
   if (step === undefined) return html`<span class="result is-idle"><span class="word">Not run</span></span>`;
   const [tone, word] = RESULTS[step.state];
-  const took = tone === 'done' && timeBetween(step.startedAt, step.endedAt)?.replace('under ', '<');
+  const took = tone === 'done' && timeBetween(step.startedAt, step.endedAt, '<1 s');
   return html`<span class="result is-${tone}">${icon(tone)}<span class="word">${took && html`<span class="unseen">${word} in </span>`}${took || word}</span></span>`;
 }
 

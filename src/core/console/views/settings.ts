@@ -1,5 +1,6 @@
 /** The state of the installation: connections, daemons, configuration, breakers and sessions. It edits no configuration. */
 
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { listBreakers } from '../../actions/breakers.ts';
 import { formatOutdated, localDaemons, outdatedDaemons } from '../../installation/daemon-status.ts';
 import { version } from '../../installation/version.ts';
@@ -57,8 +58,8 @@ export async function morePage(visit: Visit): Promise<ConsolePage> {
 async function problems({ engine, stateDir, config }: Visit): Promise<HtmlContent> {
   const texts = [
     await engine.redisProblem(),
-    ...(await engine.heldSchedules()).map(
-      ({ daemon, why }) => `The daemon ${daemon} has paused its schedules: ${why}`,
+    ...(await engine.heldSchedules()).map(({ daemon, why }) =>
+      joinClauses(`The daemon ${daemon} has paused its schedules`, why),
     ),
     ...localDaemons(stateDir).map(
       ({ reload }) => reload?.error && `The last reload was refused:\n${reload.error}`,

@@ -5,6 +5,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { FrontEnd } from '../audit-trail.ts';
 import { type Clock, redisNow } from '../clock.ts';
 import { RefusedError, type StepConflict } from '../errors.ts';
@@ -188,7 +189,7 @@ export class RunControl {
     if (run.outdated) return this.#replace(run, journal, { by, why });
     const undecided = [...journal].find(([, record]) => record.state === 'unknown')?.[0];
     const refusal = whyNotResumable(run, { killed, undecided });
-    if (refusal !== undefined) throw new RefusedError(`${id} cannot be resumed: ${refusal}`);
+    if (refusal !== undefined) throw new RefusedError(joinClauses(`${id} cannot be resumed`, refusal));
     await this.#amend(id, fence, { act: 'resume', by, why, ...rewind(journal, run.failedStep) });
     return id;
   }
@@ -209,7 +210,9 @@ export class RunControl {
       nonce: randomUUID(),
     });
     if (verdict === 'REPLACED')
-      throw new RefusedError(`${id} cannot be resumed: ${String(rest[0])} has already taken its place`);
+      throw new RefusedError(
+        `${id} cannot be resumed, because ${String(rest[0])} has already taken its place`,
+      );
     if (parent !== undefined) return undefined;
     await notify(successor);
     return successor;

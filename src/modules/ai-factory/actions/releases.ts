@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { formatDay, formatList } from '../../../common/format.ts';
+import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { type ActionContext, defineAction, Why } from '../../../core/actions/action.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { Sheet } from '../../../core/engine/job.ts';
@@ -53,7 +54,7 @@ export const CONFIRM_RELEASE = defineAction({
     'Records a bundle checksum that you got from a trusted source. Use this if the bundle is unverified, or if announcements give different checksums. The next run of watch-announcements verifies the bundle against your checksum. You cannot change the checksum of a bundle that is already verified.',
   flags: { sha256: { placeholder: 'sum', parse: parseSum } },
   print: ({ product, version, confirmed, state, why }) => [
-    `${product} ${version}: SHA-256 ${confirmed?.sha256} confirmed (${confirmed?.why}). The release is now ${state}: ${why}.`,
+    `${product} ${version}: SHA-256 ${confirmed?.sha256} confirmed (${confirmed?.why}). The release is now ${state}. ${asSentence(why)}`,
   ],
 });
 
@@ -81,7 +82,7 @@ async function confirmRelease(
   const confirmed = mergeConfirmation(release, { sha256, by, why, at: now.toISOString() });
   if ('refused' in confirmed)
     throw new RefusedError(
-      `the checksum of ${releaseKey(release)} cannot be confirmed: ${confirmed.refused}`,
+      joinClauses(`the checksum of ${releaseKey(release)} cannot be confirmed`, confirmed.refused),
     );
   await control.setRow({ table: RELEASES, key: releaseKey(release), value: confirmed.case }, { by, why });
   const [shown] = releaseViews([confirmed.case]);

@@ -1,5 +1,7 @@
 /** Reasons why a person has to agree before an update starts. */
+
 import { formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { combineOffers } from '../announcements/statements.ts';
 import { formatLaterMails, laterMails } from '../announcements/vendor-mails.ts';
 import type { PlanStep } from '../update/plan-format.ts';
@@ -54,9 +56,9 @@ export function openConditions({
 
 function bundleApprovalReason(release: ReleaseRecord): string | undefined {
   if (release.state === 'verified') return undefined;
-  if (release.state === 'unverified') return `the bundle is not verified: ${clause(release.why)}`;
+  if (release.state === 'unverified') return joinClauses('the bundle is not verified', release.why);
   if (soleComponentOf(release) !== undefined) return undefined;
-  return `the bundle is not available: ${clause(release.why)}`;
+  return joinClauses('the bundle is not available', release.why);
 }
 
 function skippedApprovalReason(skipped: readonly ReleaseRecord[]): string | undefined {
@@ -80,9 +82,4 @@ function unknownComponents(
   return components
     .filter((name) => !ids.has(name))
     .map((name) => `the announcement names the component ${name}, which is not in the downtime matrix`);
-}
-
-/** Removes the full stop that quoted text may end with. */
-function clause(words: string): string {
-  return words.replace(/\.$/, '');
 }

@@ -2,6 +2,7 @@
 
 import { messageOf } from '../../../common/errors.ts';
 import { formatDuration } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
@@ -104,7 +105,7 @@ async function readNotes(ctx: Ctx, { announcements, site }: ReleaseClients, key:
     } catch (error) {
       scope.signal.throwIfAborted();
       if (!hasRetryHint(error)) throw error;
-      scope.skipped(`the release notes cannot be read at the moment: ${messageOf(error)}`);
+      scope.skipped(joinClauses('the release notes cannot be read at the moment', messageOf(error)));
     }
   });
 }

@@ -1,6 +1,8 @@
 /** Provisions one compute node again, inside a maintenance that drains it before and checks it afterwards. */
+
 import { messageOf, PermanentError } from '../../../common/errors.ts';
 import { fillPlaceholders } from '../../../common/text/placeholders.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { waitUntilOpen } from '../../../core/steps/maintenance-window.ts';
@@ -43,7 +45,7 @@ export async function provisionNode(
   });
   if (state !== 'succeeded')
     throw new PermanentError(
-      `${node} was not updated: ${error}. To see what happened, run: nightshift show ${id}`,
+      joinClauses(`${node} was not updated`, error, `To see what happened, run: nightshift show ${id}`),
     );
 }
 

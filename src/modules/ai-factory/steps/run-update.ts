@@ -14,7 +14,7 @@ import { nameOf } from '../releases/format-release.ts';
 import { installedFor } from '../releases/needed-releases.ts';
 import { RELEASES, releaseKey } from '../releases/release-record.ts';
 import { reportUpdate } from '../update/progress-report.ts';
-import { updateNoticeText } from '../update/update-notice-text.ts';
+import { updateNoticeText, updateNoticeToOperators } from '../update/update-notice-text.ts';
 import {
   isStepDone,
   itemsOf,
@@ -109,11 +109,12 @@ async function notifyGroups(
     const times = { ...timesOf(ctx, before.told), now: scope.now() };
     const beginnings = startTimesOf(course, times);
     const due = course.notices.filter(({ who }) => !before.told.some((one) => one.who === who));
-    for (const notice of due)
-      await sendServiceNotice(ctx, scope, `tell ${notice.who}`, {
-        to: notice.to,
-        ...updateNoticeText(notice, { course, beginnings, zone: times.zone }),
-      });
+    const data = { course, beginnings, zone: times.zone };
+    for (const notice of due) {
+      const mail = `tell ${notice.who}`;
+      if (notice.who === 'operators') scope.mail(mail, updateNoticeToOperators(ctx, notice, data));
+      else await sendServiceNotice(ctx, scope, mail, { to: notice.to, ...updateNoticeText(notice, data) });
+    }
     const told = [...before.told, ...due.map((notice) => noticePromise(notice, beginnings, times.now))];
     const { product, version } = plan;
     const known = await scope.table(RELEASE_UPDATES).get(key);

@@ -1,6 +1,7 @@
 /** Records a component as updated only after observing that: its checks pass, and it runs something new. */
 
 import { isRetryable, PermanentError } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { poll } from '../../../core/steps/pause.ts';
@@ -61,7 +62,10 @@ export async function verifyPart(ctx: Ctx, part: PlanStep, update: Delivered): P
     }, wait);
     if (hasPassed === undefined)
       throw new PermanentError(
-        `the update commands for ${name} succeeded, but its checks were still failing after ${settleMinutes} min: ${failure}`,
+        joinClauses(
+          `the update commands for ${name} succeeded, but its checks were still failing after ${settleMinutes} min`,
+          failure,
+        ),
       );
     return recordDone(update, updatedItems(part, effect, update), scope);
   });

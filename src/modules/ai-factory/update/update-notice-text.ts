@@ -1,5 +1,11 @@
 /** Text of the mail that notifies people before an update starts. */
+
 import { formatDay, formatDuration, formatInstant, formatList } from '../../../common/format.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
+import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
+import { type ReportItem } from '../../../core/reports/report.ts';
+import { cancelAction } from '../../../core/reports/run-actions.ts';
+import { reportText } from '../../../core/reports/text.ts';
 import { needsWindow, type UpdateNotice, type UpdateSteps } from './update-steps.ts';
 import { longestMs, type StartTimes } from './update-times.ts';
 
@@ -12,18 +18,12 @@ interface NoticeData {
 /** Plain text for readers who may not know Nightshift or the product. */
 export function updateNoticeText(
   notice: UpdateNotice,
-  { course, beginnings, zone }: NoticeData,
+  data: NoticeData,
 ): { readonly subject: string; readonly text: string } {
-  const told = notice.parts.flatMap(({ component, why }) => {
-    const part = course.parts.find((one) => one.component === component);
-    const begin = beginnings.get(component);
-    return part === undefined || begin === undefined ? [] : [{ part, why, begin }];
-  });
-  const names = formatList(told.map(({ part }) => part.name));
-  const [first] = told;
-  const day = first === undefined ? '' : ` on or after ${formatDay(first.begin, zone)}`;
+  const { zone } = data;
+  const { told, names, subject } = contentOf(notice, data);
   return {
-    subject: `Maintenance of ${names}${day}`,
+    subject,
     text: [
       `We are going to update ${names}.`,
       ...told.flatMap(({ part, why, begin }) => {
@@ -43,4 +43,49 @@ export function updateNoticeText(
       '',
     ].join('\n'),
   };
+}
+
+/** The same for operators, who can follow the run and cancel it. */
+export function updateNoticeToOperators(
+  site: MailSite & { readonly runId: string },
+  notice: UpdateNotice,
+  data: NoticeData,
+) {
+  const { told, names, subject } = contentOf(notice, data);
+  const parts = told.map(({ part, why, begin }): ReportSection => {
+    const longest = longestMs(part);
+    const when = needsWindow(part) ? ', in a maintenance window' : '';
+    const length = longest === 0 ? '' : `, and takes up to ${formatDuration(longest)}`;
+    const effects = [
+      { subject: 'What happens', text: asSentence(why) },
+      { subject: 'Affected', text: part.affected.join(', ') },
+      { subject: 'Not affected', text: part.unaffected.join(', ') },
+    ];
+    return {
+      key: part.component,
+      title: part.name,
+      text: reportText`The update starts on ${{ at: begin.toISOString() }} at the earliest${when}${length}.`,
+      items: effects.filter(({ text }) => text !== ''),
+    };
+  });
+  const choice = {
+    text: 'You do not need to do anything, unless you want to stop the update.',
+    actions: [cancelAction(site.runId, 'Cancel the update')],
+  };
+  return operatorMail({ ...site, operators: notice.to }, subject, {
+    headline: `Nightshift is going to update ${names}.`,
+    sections: [{ key: 'choice', items: [choice] }, ...parts],
+  });
+}
+
+function contentOf(notice: UpdateNotice, { course, beginnings, zone }: NoticeData) {
+  const told = notice.parts.flatMap(({ component, why }) => {
+    const part = course.parts.find((one) => one.component === component);
+    const begin = beginnings.get(component);
+    return part === undefined || begin === undefined ? [] : [{ part, why, begin }];
+  });
+  const names = formatList(told.map(({ part }) => part.name));
+  const [first] = told;
+  const day = first === undefined ? '' : ` on or after ${formatDay(first.begin, zone)}`;
+  return { told, names, subject: `Maintenance of ${names}${day}` };
 }

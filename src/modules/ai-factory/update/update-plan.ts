@@ -1,5 +1,6 @@
 /** Plans the update of a site to a release: components in order, downtime, notices and approvals. */
 
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { combineOffers } from '../announcements/statements.ts';
 import { laterMails } from '../announcements/vendor-mails.ts';
 import { approvalReasons, openConditions } from '../releases/approval-reasons.ts';
@@ -80,7 +81,7 @@ export function whyNoUpdate(
   installed: string | undefined,
 ): string | undefined {
   const unusable = NOT_TO_BE_USED[state];
-  if (unusable !== undefined) return `${unusable}: ${why}`;
+  if (unusable !== undefined) return joinClauses(`${unusable}`, why);
   const order = installed === undefined ? -1 : compareVersions(installed, version);
   if (order === 0) return `${version} is already installed`;
   if (order > 0)

@@ -1,5 +1,7 @@
 /** Execution of an update plan: automatic and manual parts, approvals and notices. */
+
 import { plainName } from '../../../common/names.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { nameOf } from '../releases/format-release.ts';
 import type { ReleaseRecord } from '../releases/release-record.ts';
 import { lineOf } from '../releases/version-lines.ts';
@@ -111,21 +113,24 @@ export function whyNotUpdate(
   installed: string | undefined,
   { parts }: Pick<UpdateSteps, 'parts'>,
 ): string | undefined {
-  const { state, bundle, version } = release;
-  const why = release.why.replace(/\.$/, '');
-  const no = (reason: string): string => `${nameOf(release)} cannot be installed: ${reason}`;
+  const { state, bundle, version, why } = release;
+  const no = (reason: string): string => joinClauses(`${nameOf(release)} cannot be installed`, reason);
   const nothing = whyNoUpdate(release, installed);
   if (nothing !== undefined) return no(nothing);
   if (parts.length === 0) return no('all steps of this update are manual');
   if (state === 'unverified')
     return no(
-      `the bundle is not verified: ${why}. Get its checksum from another source, then run: nightshift release confirm ${version} --sha256 SUM --reason '…'`,
+      joinClauses(
+        'the bundle is not verified',
+        why,
+        `Get its checksum from another source, then run: nightshift release confirm ${version} --sha256 SUM --reason '…'`,
+      ),
     );
   if (state === 'announced' && release.level === 'pre-release')
     return no(
       'the bundle has not been downloaded. To download pre-releases, set `announcements.preReleases: true`',
     );
-  if (state !== 'verified') return no(`the bundle is not available: ${why}`);
+  if (state !== 'verified') return no(joinClauses('the bundle is not available', why));
   if (bundle?.delivered === undefined)
     return no(
       'the bundle is not on the bastion. To have it copied there, set `announcements.bundles.deliver` and arm the job watch-announcements',
@@ -143,7 +148,7 @@ export function whyOutdated(
   },
 ): string | undefined {
   const no = (why: string): string =>
-    `the plan for ${nameOf(release)} is out of date: ${why}. Start a new run`;
+    joinClauses(`the plan for ${nameOf(release)} is out of date`, why, 'Start a new run');
   if (installed !== planned.installed)
     return no(
       `the update was planned from ${planned.installed ?? 'an unknown version'}, but ${installed ?? 'an unknown version'} is now installed`,

@@ -1,4 +1,5 @@
 /** Checks whether the upgrade guide of a release says explicitly that there are no manual steps. */
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { compareVersions, parseVersion } from '../releases/version.ts';
 
 /** The upgrade guide of a release; `text` has no markup. */
@@ -26,7 +27,7 @@ export function whyReadGuide(
 ): string | undefined {
   if (guide.state === 'none')
     return `no upgrade guide is known for ${version}, so manual steps may be required`;
-  if (guide.state === 'unreadable') return `the upgrade guide could not be read: ${guide.why}`;
+  if (guide.state === 'unreadable') return joinClauses('the upgrade guide could not be read', guide.why);
   const text = guide.text.slice(0, MOST_TEXT).replaceAll(/\s+/g, ' ');
   if (SOMETHING_TO_DO.test(text)) return 'the upgrade guide requires manual steps';
   if (!NOTHING_TO_DO.some((sentence) => sentence.test(text)))

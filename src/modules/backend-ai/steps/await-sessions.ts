@@ -1,6 +1,7 @@
 /** Waits for the compute sessions of a Backend.AI cluster to end before it is stopped. */
 
 import { PermanentError } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { asRoot } from '../../../core/hosts/as-root.ts';
@@ -75,7 +76,10 @@ export async function hasNewSessions(
   const late = whyTooLate(ctx, scope.now(), downMs(hop, ctx.options));
   if (late !== undefined)
     throw new PermanentError(
-      `Backend.AI was not stopped, because the upgrade would not finish within the maintenance window: ${late}`,
+      joinClauses(
+        'Backend.AI was not stopped, because the upgrade would not finish within the maintenance window',
+        late,
+      ),
     );
   const sessions = await listBlockingSessions(ctx, scope, consent);
   if (sessions.length === 0) return false;

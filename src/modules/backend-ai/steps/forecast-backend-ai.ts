@@ -1,6 +1,7 @@
 /** A check of every upgrade on the path of a Backend.AI cluster, before the first one begins. Changes nothing. */
 
 import { PermanentError } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { StepScope } from '../../../core/context.ts';
 import type { InstalledPart } from '../backend-ai.ts';
 import { wholeHistory } from '../database.ts';
@@ -36,13 +37,15 @@ export async function forecastUpgrades(
 ): Promise<{ readonly entries: MigrationPlan; readonly forecast: PathForecast }> {
   const { components, appProxyAlembic } = ctx.options;
   const noSuccessor = whyNoSuccessor(components, path.hops);
-  if (noSuccessor !== undefined) throw new PermanentError(`the upgrade was not started: ${noSuccessor}`);
+  if (noSuccessor !== undefined)
+    throw new PermanentError(joinClauses('the upgrade was not started', noSuccessor));
   const unreachable = await findUnreachable(ctx, scope, partsAt(ctx, path.hops[0]!.from));
 
   const had = await readHistory(ctx, scope);
   const shippedBy = packageReader(ctx, scope, 'manager');
   const entries = await planMigrations(path.hops, { had, published: path.published, shippedBy });
-  if ('refused' in entries) throw new PermanentError(`the upgrade was not started: ${entries.refused}`);
+  if ('refused' in entries)
+    throw new PermanentError(joinClauses('the upgrade was not started', entries.refused));
   await assertPublished(ctx, scope, { ...path, hops: entries.hops });
   const appProxy = await forecastAppProxy(ctx, scope, entries.hops);
   const needsToken = await findTokenUpgrade(ctx, scope, entries.hops);
@@ -83,7 +86,7 @@ async function assertPublished(ctx: Ctx, scope: StepScope, { hops, parts, publis
     const lacking = indexes.find(({ name, releases }) => needed.includes(name) && !releases.includes(hop.to));
     if (lacking === undefined) continue;
     throw new PermanentError(
-      `the upgrade was not started: the package index that ${lacking.host} uses does not have ${lacking.name} ${hop.to}. Add the package to the index, or uninstall it if you no longer need it. To upgrade as far as possible, use --option release=${hop.from}`,
+      `the upgrade was not started. The package index that ${lacking.host} uses does not have ${lacking.name} ${hop.to}. Add the package to the index, or uninstall it if you no longer need it. To upgrade as far as possible, use --option release=${hop.from}`,
     );
   }
 }

@@ -98,7 +98,7 @@ export async function assertBackupCommand(ctx: Ctx, scope: StepScope): Promise<v
   });
   if (exit === 0) return;
   throw new PermanentError(
-    `the upgrade was not started: the backup command ${program} was not found on ${host}. Check the \`backup\` option`,
+    `the upgrade was not started. The backup command ${program} was not found on ${host}. Check the \`backup\` option`,
   );
 }
 

@@ -1,6 +1,7 @@
 /** Migration of the app-proxy coordinator's database, which has an Alembic history of its own. It is checked before anything stops. */
 
 import { PermanentError } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { StepScope } from '../../../core/context.ts';
 import type { InstalledComponent } from '../backend-ai.ts';
 import {
@@ -67,7 +68,11 @@ function migrationFor(hop: Hop, shipped: ShippedMigrations, had: readonly string
   const why = whyNotMigratable(hop, method);
   if (why === undefined) return method.by === 'gap' ? { gap: { ...method.gap, current: had[0]! } } : {};
   throw new PermanentError(
-    `Backend.AI was not stopped, because the app proxy database cannot be migrated: ${why}. Try a later release. To upgrade as far as possible, use --option release=${hop.from}`,
+    joinClauses(
+      'Backend.AI was not stopped, because the app proxy database cannot be migrated',
+      why,
+      `Try a later release. To upgrade as far as possible, use --option release=${hop.from}`,
+    ),
   );
 }
 
@@ -78,7 +83,10 @@ async function readHistory(ctx: Ctx, scope: StepScope, release: string): Promise
   if (answer.exit === 0 && had.length > 0) return [...had];
   const why = answer.exit === 0 ? 'the database has no Alembic revision' : formatFailure(answer);
   return new PermanentError(
-    `Backend.AI was not stopped, because the app proxy database needs a migration but cannot be read on ${command.host} with ${ctx.options.appProxyAlembic} (the \`appProxyAlembic\` option): ${why}`,
+    joinClauses(
+      `Backend.AI was not stopped, because the app proxy database needs a migration but cannot be read on ${command.host} with ${ctx.options.appProxyAlembic} (the \`appProxyAlembic\` option)`,
+      why,
+    ),
   );
 }
 

@@ -2,6 +2,7 @@
 
 import { PermanentError } from '../../../common/errors.ts';
 import { formatCount, formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
 import type { StepScope } from '../../../core/context.ts';
 import {
@@ -123,7 +124,11 @@ async function refusal(
   const { host, environment } = managerOf(ctx);
   const history = await outputOf(ctx, { host, argv: asManager(ctx, 'alembic', ['history']), scope });
   const fork = forkOf(had, revisionsOf(history));
-  const what = `the database cannot be migrated to ${to} and has not been changed: ${why}. To go back to ${from}, follow the recovery file in the handback folder of the state directory`;
+  const what = joinClauses(
+    `the database cannot be migrated to ${to} and has not been changed`,
+    why,
+    `To go back to ${from}, follow the recovery file in the handback folder of the state directory`,
+  );
   if (fork === undefined) return new PermanentError(what);
   const lost = had.slice(0, had.indexOf(fork)).map((id) => subjectOf(id, history));
   const install = (release: string) =>

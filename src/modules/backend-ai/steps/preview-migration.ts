@@ -1,6 +1,7 @@
 /** Checks whether the database of a Backend.AI cluster can be migrated, before anything is stopped. Changes nothing. */
 
 import { PermanentError } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { type BackendAiComponent, packageOf } from '../backend-ai.ts';
 import {
@@ -72,7 +73,10 @@ async function askShipped(
       ? `the package ${packageOf(component)} has no Alembic revisions in the expected folder`
       : formatFailure(answer);
   throw new PermanentError(
-    `Backend.AI was not stopped, because Nightshift could not check whether the database can be migrated to ${release}: ${host}: ${why}`,
+    joinClauses(
+      `Backend.AI was not stopped, because Nightshift could not check on ${host} whether the database can be migrated to ${release}`,
+      why,
+    ),
   );
 }
 
@@ -113,5 +117,5 @@ export async function assertMigratable(
   const shipped = await askShipped(ctx, scope, hop.to);
   const way = migrationMethodFor(shipped, had.slice(Math.max(back, 0)), likelyDumps(hop.from, published));
   const why = whyNotMigratable(hop, way);
-  if (why !== undefined) throw new PermanentError(`${hop.to} was not installed: ${why}`);
+  if (why !== undefined) throw new PermanentError(joinClauses(`${hop.to} was not installed`, why));
 }

@@ -134,10 +134,11 @@ function recheckInstallation(
   const { from, to } = hop;
   return ctx.step(key, LONG_READ, async (scope) => {
     const now = releaseOf(await inspectParts(ctx, scope, partsAt(ctx, from)));
-    if ('refused' in now) throw new PermanentError(`the upgrade to ${to} was not started: ${now.refused}`);
+    if ('refused' in now)
+      throw new PermanentError(joinClauses(`the upgrade to ${to} was not started`, now.refused));
     if (now.release !== from)
       throw new PermanentError(
-        `the upgrade to ${to} was not started: it was planned from ${from}, but ${now.release} is now installed`,
+        `the upgrade to ${to} was not started. It was planned from ${from}, but ${now.release} is now installed`,
       );
     const had = await readHistory(ctx, scope);
     await assertMigratable(ctx, scope, { hop, published, had, willDowngrade: takesBack });
@@ -211,7 +212,10 @@ async function whileDown({ from, to }: Hop, act: () => Promise<void>): Promise<v
   } catch (error) {
     // Rethrows the same error, because it names the step at which the run is resumed.
     if (error instanceof Error && isPermanent(error))
-      error.message = `the upgrade from ${from} to ${to} failed, and Backend.AI is completely or partly down (to roll back, see the handback folder of the state directory): ${error.message}`;
+      error.message = joinClauses(
+        `the upgrade from ${from} to ${to} failed, and Backend.AI is completely or partly down (to roll back, see the handback folder of the state directory)`,
+        error.message,
+      );
     throw error;
   }
 }

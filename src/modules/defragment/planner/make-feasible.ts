@@ -2,6 +2,7 @@
  * Reduces a plan to what can be carried out move by move: hypervisors that block it or exceed the budget stay in
  * use.
  */
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { ConcurrencyLimits } from '../move-order.ts';
 import type { CandidatePlan } from './candidate-plan.ts';
 import { keepInUse, returnHome } from './improve.ts';
@@ -27,7 +28,10 @@ export function makeFeasible(
     const stuck = new Map(
       found.dropped.map(({ server, why }) => [
         model.home[server]!,
-        `no valid order of migrations was found to empty it, because ${model.fleet.servers[server]!.id} cannot move: ${why}`,
+        joinClauses(
+          `no valid order of migrations was found to empty it, because ${model.fleet.servers[server]!.id} cannot move`,
+          why,
+        ),
       ]),
     );
     if (stuck.size === 0)

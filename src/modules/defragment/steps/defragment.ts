@@ -4,6 +4,7 @@
 
 import { PermanentError } from '../../../common/errors.ts';
 import { formatCount, formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { type Answered } from '../../../core/engine/job.ts';
 import { isCancelled, tryStep } from '../../../core/steps/try-step.ts';
@@ -90,7 +91,7 @@ async function executeMoves(ctx: DefragmentContext, plan: NightPlan, night: Nigh
       plan.plan.moves === 0 ? NOTHING_WRONG : takeBaseline(ctx, 'baseline'),
     );
     if (!baseline.ok)
-      return { stopped: `the initial health check failed: ${baseline.error.message}`, red: true };
+      return { stopped: joinClauses('the initial health check failed', baseline.error.message), red: true };
     return await executeAndReplan(ctx, plan, { night, baseline: baseline.value });
   } catch (error) {
     if (isCancelled(error)) return { stopped: error.message, error };

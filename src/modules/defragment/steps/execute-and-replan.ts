@@ -2,6 +2,7 @@
  * Carries out a plan, and makes a new plan whenever the current plan becomes invalid, until the run is done or stopped.
  */
 
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
 import { endReservation } from '../../hypervisors/compute-service/steps/reserve.ts';
 import type { Baseline } from '../../hypervisors/health/health-check.ts';
@@ -32,7 +33,7 @@ export async function executeAndReplan(
     futilePlans = night.moved > moved ? 0 : futilePlans + 1;
     if (futilePlans === MAX_FUTILE_PLANS)
       return {
-        stopped: `no server could be moved with ${MAX_FUTILE_PLANS} consecutive plans. The last problem was: ${replan}`,
+        stopped: joinClauses(`no server could be moved with ${MAX_FUTILE_PLANS} consecutive plans`, replan),
       };
     ctx.log.info('making a new plan for the remaining migrations', { why: replan });
     const again = await tryStep(() =>
@@ -45,7 +46,7 @@ export async function executeAndReplan(
       }),
     );
     if (!again.ok)
-      return { stopped: `the remaining migrations could not be planned: ${again.error.message}` };
+      return { stopped: joinClauses('the remaining migrations could not be planned', again.error.message) };
     plan = again.value;
     night.avoided = plan.avoided;
     await releaseUnneeded(ctx, { night, plan, why: replan });

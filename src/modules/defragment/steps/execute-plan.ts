@@ -3,6 +3,7 @@
  */
 
 import { formatCount } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { whyOutside, whyTooLate } from '../../../core/steps/maintenance-window.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
 import { reserve } from '../../hypervisors/compute-service/steps/reserve.ts';
@@ -134,7 +135,8 @@ class PlanExecution {
     const { until } = plan;
     const whole = isDue ? { whole: this.#leftUpTo(wave) } : {};
     const checked = await tryStep(() => checkMoves(ctx, { label, moves, until, ...whole }, night));
-    if (!checked.ok) return { stopped: `the next migrations could not be checked: ${checked.error.message}` };
+    if (!checked.ok)
+      return { stopped: joinClauses('the next migrations could not be checked', checked.error.message) };
     if (isDue) this.#checked = { wave: Math.max(wave, this.#checked.wave), at: Date.parse(checked.value.at) };
     return this.#startValid(moves, checked.value);
   }
@@ -154,7 +156,7 @@ class PlanExecution {
     const dropped = checked.dropped.map(({ id }) => this.#drop(id));
     const [misfit] = checked.misfits;
     if (misfit !== undefined)
-      return { replan: `${misfit.name} can no longer move as planned: ${misfit.why}` };
+      return { replan: joinClauses(`${misfit.name} can no longer move as planned`, misfit.why) };
     const abandoned = await this.#close([...moves, ...dropped]);
     if (abandoned !== undefined) return { replan: abandoned };
     const guests = new Map(checked.guests.map((guest) => [guest.id, guest]));

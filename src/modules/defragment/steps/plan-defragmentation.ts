@@ -2,6 +2,7 @@
 
 import { PermanentError } from '../../../common/errors.ts';
 import { formatCount } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { windowAt } from '../../../common/time/window.ts';
 import type { StepScope } from '../../../core/context.ts';
@@ -226,7 +227,7 @@ function untilOf({ window, options }: DefragmentContext, { now }: Pick<StepScope
 function formatViolations(whys: readonly string[]): string {
   const [first = ''] = whys;
   const more = whys.length > 1 ? ` (and ${formatCount(whys.length - 1, 'more violation')})` : '';
-  return `the plan was not carried out, because it is invalid: ${first}${more}`;
+  return joinClauses('the plan was not carried out, because it is invalid', first + more);
 }
 
 function staysInUse({ held }: DefragmentPlan, name: string): boolean {

@@ -2,6 +2,7 @@
 
 import { formatCount, formatInstant, formatList } from '../../../common/format.ts';
 import { serverName } from '../../../common/names.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
 import { describeCordon } from '../../hypervisors/compute-service/disable-reason.ts';
@@ -58,7 +59,11 @@ export async function reserveEmptied(
       ctx,
       name,
       isEmpty
-        ? { ended, why: `it was emptied, but is not reserved for a reboot: ${why}`, verdict: 'emptied' }
+        ? {
+            ended,
+            why: joinClauses('it was emptied, but is not reserved for a reboot', why),
+            verdict: 'emptied',
+          }
         : { ended, why },
     );
   }

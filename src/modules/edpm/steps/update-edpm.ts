@@ -6,6 +6,7 @@
 
 import { PermanentError } from '../../../common/errors.ts';
 import { formatInstant, formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { whyNotNow } from '../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
@@ -103,7 +104,7 @@ function awaitAction(ctx: Ctx, { stage, version, next }: Stage): Promise<EdpmAct
     }
     const idleMs = scope.now().getTime() - lastProgress(edpm, scope.since);
     if (act.blocker !== undefined && idleMs >= blockedAfterMinutes * 60_000)
-      stop(`the update to ${version} is blocked: ${act.blocker}`);
+      stop(joinClauses(`the update to ${version} is blocked`, act.blocker));
     waitsFor = [formatWait(act), ...permissionWarnings(edpm)].join('; ');
     ctx.note({
       subject,

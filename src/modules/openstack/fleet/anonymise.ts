@@ -23,34 +23,6 @@ const STANDARD_TRAIT = /^(COMPUTE|HW|MISC|OWNER|STORAGE)_[A-Z0-9_]+$/;
 const STANDARD_RESOURCE =
   /^(VCPU|PCPU|MEMORY_MB|DISK_GB|PCI_DEVICE|SRIOV_NET_VF|IPV4_ADDRESS|VGPU|VGPU_DISPLAY_HEAD|PGPU|MEM_ENCRYPTION_CONTEXT|FPGA|NET_BW_[A-Z_]+|NET_PACKET_[A-Z_]+|NUMA_[A-Z_]+)$/;
 
-/** Beginnings of reasons that contain no names. The rest of a reason may, and is cut off. */
-const PLAIN_REASONS = [
-  ...Object.values(STAYS_BY_PREFERENCE),
-  'PCI device',
-  'accelerator',
-  'physical GPU',
-  'virtual GPU',
-  'does not run',
-  'is locked',
-  'is busy',
-  'is only to be migrated cold',
-  'is only to be stopped',
-  'is to be migrated cold',
-  'is to be stopped',
-  'is being built',
-  'is being rebuilt',
-  'is being rebooted',
-  'is being resized back',
-  'is being resized',
-  'is being migrated',
-  'has a resize that nobody has confirmed',
-  'has an owner who wants to be asked first',
-  'has an owner who does not want it touched',
-  'runs its rescue image',
-  'is in ERROR',
-  'its hypervisor is excluded',
-];
-
 /**
  * Uses `hv001`, `s0001`, `p1` … in the order of the names, so that the same fleet always gives the same file. Sizes,
  * states, dates and the traits defined by OpenStack are kept.
@@ -163,7 +135,7 @@ function renamedServer(one: FleetServer, names: Renamers): FleetServer {
     ...one,
     id: names.server(one.id),
     hypervisor: names.hypervisor(one.hypervisor),
-    ...(pinned !== undefined && { pinned: plainReason(pinned) }),
+    ...(pinned !== undefined && { pinned: plainReason(one) }),
     ...(resizedFrom !== undefined && { resizedFrom: names.hypervisor(resizedFrom) }),
     ...(az !== undefined && { az: names.zone(az) }),
     requiredTraits: one.requiredTraits.map(names.trait),
@@ -172,6 +144,11 @@ function renamedServer(one: FleetServer, names: Renamers): FleetServer {
   };
 }
 
-function plainReason(reason: string): string {
-  return PLAIN_REASONS.find((plain) => reason.startsWith(plain)) ?? 'cannot be moved';
+/** The original reason may contain names, so it is worded again from the facts that the file keeps. */
+function plainReason({ hasDevice, locked, status, drain }: FleetServer): string {
+  if (hasDevice) return 'device or other feature that prevents live migration';
+  if (locked) return 'is locked';
+  if (status !== 'ACTIVE') return `has the status ${status}`;
+  if (drain === 'cold' || drain === 'stop') return STAYS_BY_PREFERENCE[drain];
+  return drain === undefined || drain === 'live' ? 'cannot be moved' : `has the drain policy ${drain}`;
 }

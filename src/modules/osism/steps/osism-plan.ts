@@ -2,8 +2,10 @@
  * Checks a plan of OSISM commands against the manager and runs it. The check is repeated after each change to the
  * manager.
  */
+
 import { PermanentError } from '../../../common/errors.ts';
 import { formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { type Comparison, compare, prepare } from '../checks.ts';
 import type { OsismCommand, OsismPlan } from '../osism.ts';
@@ -24,8 +26,11 @@ export function checkPlan({ manager, commands, notes }: OsismPlan, survey: Surve
     commands: prepare(commands, survey),
     notes: [
       ...survey.versions.map((version) => `Installed: ${version}`),
-      ...warnings.map(
-        (why) => `Warning: the run will stop unless one of its earlier commands fixes this problem: ${why}`,
+      ...warnings.map((why) =>
+        joinClauses(
+          'Warning: the run will stop unless one of its earlier commands fixes the following problem',
+          why,
+        ),
       ),
       ...unchecked.map((what) => `Could not check ${what}`),
       ...leftOut,
@@ -78,6 +83,6 @@ export function keyOfCommand(index: number, { name }: OsismCommand): string {
 function assertNoProblems(manager: string, comparison: Comparison): Comparison {
   const { problems } = comparison;
   if (problems.length > 0)
-    throw new PermanentError(`the run cannot continue on ${manager}: ${problems.join('. Also, ')}`);
+    throw new PermanentError(joinClauses(`the run cannot continue on ${manager}`, ...problems));
   return comparison;
 }

@@ -8,8 +8,9 @@ import {
   withRunNote,
 } from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
+import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
-import { explainOwner, explainServer } from '../reports/explain-owner.ts';
+import { explainOwner, explainServer, ownerRemarks, serverRemarks } from '../reports/explain-owner.ts';
 import { ownerReport, serverReport } from '../reports/findings-report.ts';
 import type { OwnerStatus } from '../reports/owner-status.ts';
 import { PATCH_OWNERS } from '../tables.ts';
@@ -44,17 +45,31 @@ export default async function explainPatching(
   const { latest, findingsOf, ownerOf } = await readOwnerRecords(engine, when);
   if (owner !== undefined) {
     const servers = owner.servers.map((server) => ({ ...server, findings: findingsOf(server) }));
-    const note = explainOwner(ownerOf(owner), servers, zone);
-    const report = ownerReport({ email: owner.email, isHeld: owner.held !== undefined, servers }, note, view);
+    const person = ownerOf(owner);
+    const note = explainOwner(person, servers, zone);
+    const report = ownerReport(
+      { email: owner.email, isHeld: owner.held !== undefined, servers },
+      { ...note, remarks: ownerRemarks(person) },
+      view,
+    );
     return withReport(noteOf(owner, note), report, zone);
   }
   const known = found?.server ?? { id: name, name: '', projectId: '' };
   const server = { ...known, findings: findingsOf(known) };
   if (server.findings.length === 0) return undefined;
   const by = found?.standing ?? latest ?? { run: '', at: when.now.toISOString() };
-  const note = noteOf(by, explainServer(server, found && ownerOf(found.standing), zone));
-  const noted = withRunNote(note, await engine.runs.why(`server ${server.name}`));
-  return withReport(noted, serverReport(server, noted.note, view), zone);
+  const person = found && ownerOf(found.standing);
+  const note = explainServer(server, person, zone);
+  const ofRun = await engine.runs.why(`server ${server.name}`);
+  const remarks = [
+    ...serverRemarks(server, person),
+    ...(ofRun ? [{ text: describeVerdict(ofRun.note) }] : []),
+  ];
+  return withReport(
+    withRunNote(noteOf(by, note), ofRun),
+    serverReport(server, { ...note, remarks }, view),
+    zone,
+  );
 }
 
 /** Finds a server by id or unique name. */

@@ -1,6 +1,7 @@
 /** Previews the next notice to an owner from stored data. */
 
 import { formatInstant } from '../../../common/format.ts';
+import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { UserError } from '../../../common/user-error.ts';
 import { didYouMeanMessage } from '../../../common/validation-messages.ts';
 import type { Config } from '../../../core/config/read-config.ts';
@@ -29,7 +30,7 @@ export async function previewNotice(
       `${email}: ${didYouMeanMessage('owner of a server with findings', email, [...standings.keys()])}`,
     );
   const notice = (await readOwnerRecords(engine, when)).nextTo(standing);
-  if ('none' in notice) throw new UserError(`no notice to ${email} is due: ${notice.none}`);
+  if ('none' in notice) throw new UserError(joinClauses(`no notice to ${email} is due`, notice.none));
   return { ...notice, about: aboutOf(notice, standing, { now: when.now, zone: when.config.timezone }) };
 }
 
@@ -40,8 +41,10 @@ function aboutOf(
 ): string[] {
   const when = at > now ? `no earlier than ${formatInstant(at, zone)}` : 'by the next run';
   return [
-    `If nothing changes, this notice will be sent ${when}: ${why}.`,
-    ...(held === undefined ? [] : [`The latest run did not notify this owner: ${held.why}.`]),
+    asSentence(joinClauses(`If nothing changes, this notice will be sent ${when}`, why)),
+    ...(held === undefined
+      ? []
+      : [asSentence(joinClauses('The latest run did not notify this owner', held.why))]),
     'This preview omits packages, operating systems, addresses and project names. They are added when the notice is sent.',
   ];
 }

@@ -1,5 +1,7 @@
 /** The servers that exemptions refer to by a name instead of an id, and warnings about exemptions without effect. */
+
 import { formatCount } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { EvaluationInput } from '../findings/finding-history.ts';
 import { exemptionKey } from './exempting.ts';
@@ -18,7 +20,7 @@ export function resolveExemptNames({ policy, exemptions = [], servers, projectNa
     const fault = faultOf(exemption, found);
     if (fault !== undefined) {
       if (policy.exemptions.includes(exemption))
-        warnings.push(`the exemption of ${exemptionKey(exemption)} has no effect: ${fault}`);
+        warnings.push(joinClauses(`the exemption of ${exemptionKey(exemption)} has no effect`, fault));
       continue;
     }
     for (const { id, projectId } of found) {

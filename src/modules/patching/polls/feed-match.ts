@@ -1,6 +1,7 @@
 /** Matches the machines that a patch feed reports to the servers of the cloud. */
 
 import { formatCount } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { AmbiguousHost, Histories } from '../findings/finding-history.ts';
 import { addressesIn, canonicalAddress } from '../notices/addresses.ts';
@@ -164,7 +165,8 @@ export function matchHosts(
   const nobody: ReportedHost[] = [];
   const askOperators = (host: ReportedHost, candidates: readonly string[], why: string) => {
     ambiguous.push({ host: hostName(host), candidates, why });
-    for (const id of candidates) doubts.set(id, `${feed} lists a host that may be this server: ${why}`);
+    for (const id of candidates)
+      doubts.set(id, joinClauses(`${feed} lists a host that may be this server`, why));
   };
   for (const host of listed) {
     const match = matchOf(host);

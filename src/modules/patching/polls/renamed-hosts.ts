@@ -1,4 +1,5 @@
 /** Detection of servers that may have left a list only because they are listed under a new or garbled name. */
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EvaluationInput, FeedBaseline, Histories } from '../findings/finding-history.ts';
 import { hostName, type MatchedHosts } from './feed-match.ts';
@@ -59,7 +60,7 @@ export function withRenamed(
 ): MatchedHosts {
   const pairs = Object.entries(renamed).flatMap(([id, names]) => names.map((name) => ({ id, name })));
   const byName = Map.groupBy(pairs, ({ name }) => name);
-  const doubt = `${feed} lists a host that may be this server: ${WHY}`;
+  const doubt = joinClauses(`${feed} lists a host that may be this server`, WHY);
   return {
     ...matched,
     doubts: new Map([...matched.doubts, ...pairs.map(({ id }) => [id, doubt] as const)]),

@@ -2,6 +2,7 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
+import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { reportText } from '../../../core/reports/text.ts';
@@ -132,7 +133,7 @@ export function unreachedItems({ notices, round, unowned, evaluation }: Complian
         {
           subject: plainName(to.email),
           code: 'undelivered',
-          text: `This person has not been notified: ${reason(why)}.`,
+          text: asSentence(joinClauses('This person has not been notified', reason(why))),
         },
       ];
     }),
@@ -142,7 +143,7 @@ export function unreachedItems({ notices, round, unowned, evaluation }: Complian
         subject: plainName(name),
         path: serverPath(id),
         code: 'no-owner',
-        text: `No owner can be notified: ${reason(why)}.`,
+        text: asSentence(joinClauses('No owner can be notified', reason(why))),
         actions: [{ label: 'Set the owner', command }],
       };
     }),
@@ -153,7 +154,7 @@ export function unreachedItems({ notices, round, unowned, evaluation }: Complian
         text: `This host could match ${formatList(
           candidates.map((id) => plainName(id)),
           3,
-        )} (${reason(why)}). No owner is notified until you map it to a server ID, or to "none", in policy.hosts.`,
+        )}. ${asSentence(reason(why))} No owner is notified until you map it to a server ID, or to "none", in policy.hosts.`,
       }),
     ),
   ];

@@ -2,9 +2,11 @@
 
 import { formatCount, formatDay, formatInstant, formatList } from '../../../common/format.ts';
 import { plainName, serverName } from '../../../common/names.ts';
+import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
+import { type ReportItem } from '../../../core/reports/report.ts';
 import type { Sheet } from '../../../core/reports/sheet.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
-import { verdictName } from '../../../core/reports/verdicts.ts';
+import { formatText, reportText } from '../../../core/reports/text.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import { type NoticeKind, type NoticeRow, toldTimesOf } from '../notices/notice-log.ts';
 import type { DeliveryProblem } from '../notices/undeliverable-addresses.ts';
@@ -68,7 +70,7 @@ export function explainOwner(
     subject: `owner ${standing.email}`,
     ...verdictOf(owner, servers, zone),
     sheet: createSheet({ server: 'server', ...COLUMNS }, rows.slice(0, MAX_ROWS)),
-    lines: [...formatMore(rows.length), ...linesOf(owner, zone)],
+    lines: [...formatMore(rows.length), ...linesOf(ownerRemarks(owner), zone)],
   };
 }
 
@@ -98,16 +100,7 @@ export function explainServer(
     verdict: open.length + exempt.length > 0 ? unresolved : closed.verdict,
     why: parts.join(', '),
     sheet: createSheet(COLUMNS, rows.slice(0, MAX_ROWS)),
-    lines: [
-      ...formatMore(rows.length),
-      ...exempt.map(
-        ({ id, exempt: by }) =>
-          `${plainName(id)} is exempt: ${by?.reason ?? ''} (approved by ${by?.approvedBy ?? ''})`,
-      ),
-      ...(owner === undefined
-        ? ['No notices are sent about this server, because its owner is unknown.']
-        : [formatOwner(owner, server, zone), ...linesOf(owner, zone)]),
-    ],
+    lines: [...formatMore(rows.length), ...linesOf(serverRemarks(server, owner), zone)],
   };
 }
 
@@ -133,10 +126,32 @@ function verdictOf(
   return since === undefined ? { verdict: 'not told', why } : { verdict: 'told', why, since };
 }
 
-function formatOwner(owner: KnownOwner, server: KnownServer, zone: string): string {
-  const { verdict, why } = verdictOf(owner, [server], zone);
-  const reason = owner.standing.held === undefined ? '' : `: ${why}`;
-  return `Owner: ${owner.standing.email} (${verdictName(verdict)}${reason}).`;
+/** The exemptions of a server, and what its owner has been told. */
+export function serverRemarks(server: KnownServer, owner: KnownOwner | undefined): ReportItem[] {
+  const exemptions = server.findings.flatMap(({ id, standing, exempt: by }): ReportItem[] => {
+    if (standing !== 'exempt') return [];
+    const approval = by === undefined ? '' : ` ${by.approvedBy} approved that: "${by.reason}".`;
+    return [{ code: 'exempt', facts: { finding: id }, text: `${plainName(id)} is exempt.${approval}` }];
+  });
+  const others =
+    owner === undefined
+      ? [{ code: 'no-owner', text: 'No notices are sent about this server, because its owner is unknown.' }]
+      : [ownerItem(owner, server), ...ownerRemarks(owner)];
+  return [...exemptions, ...others];
+}
+
+function ownerItem(
+  { standing: { email, held }, notices }: KnownOwner,
+  { id, findings }: KnownServer,
+): ReportItem {
+  const open = findings.filter(({ standing }) => standing === 'open');
+  const isTold = open.some((finding) => notices && toldTimesOf(notices, id, finding.id));
+  const told = open.length === 0 ? '' : `, who has ${isTold ? '' : 'not '}been notified about this server`;
+  return {
+    code: 'owner',
+    facts: { email },
+    text: asSentence(joinClauses(`The owner is ${email}${told}`, held?.why)),
+  };
 }
 
 function rowsOf({ id, findings }: KnownServer, notices: NoticeRow | undefined) {
@@ -157,7 +172,8 @@ function rowsOf({ id, findings }: KnownServer, notices: NoticeRow | undefined) {
     });
 }
 
-function linesOf({ standing: { by }, next, notices, mark }: KnownOwner, zone: string): string[] {
+/** Where the address of an owner comes from, and the past and future notices. */
+export function ownerRemarks({ standing: { by }, next, notices, mark }: KnownOwner): ReportItem[] {
   const sent = Object.entries(notices?.sent ?? {}).map(
     ([kind, day]) => `${NOTICE_LABELS[kind as NoticeKind]} on ${dayIn(day)}`,
   );
@@ -166,18 +182,23 @@ function linesOf({ standing: { by }, next, notices, mark }: KnownOwner, zone: st
     user: 'the Keystone user who created the server',
     project: 'the contact of the project',
   };
-  return [
-    `The address comes from ${source[by]}.`,
-    sent.length === 0 ? 'No notice has been sent yet.' : `The owner was last sent ${formatList(sent)}.`,
-    ...(mark === undefined || mark.state === 'clear'
-      ? []
-      : [`The address is marked as ${mark.state}: ${mark.why}.`]),
-    ...(next === undefined
-      ? []
-      : [
-          `If nothing changes, the owner will receive ${NOTICE_LABELS[next.kind]} on ${formatInstant(next.at, zone)}.`,
-        ]),
+  const items: ReportItem[] = [
+    { code: 'address', facts: { by }, text: `The address comes from ${source[by]}.` },
+    sent.length === 0
+      ? { code: 'never-notified', text: 'No notice has been sent yet.' }
+      : { code: 'notified', text: `The owner was last sent ${formatList(sent)}.` },
   ];
+  if (mark !== undefined && mark.state !== 'clear')
+    items.push({ code: mark.state, text: `The address is marked as ${mark.state}. ${asSentence(mark.why)}` });
+  if (next === undefined) return items;
+  const at = { at: next.at.toISOString() };
+  const text = reportText`If nothing changes, the owner will receive ${NOTICE_LABELS[next.kind]} on ${at}.`;
+  return [...items, { code: 'next-notice', facts: { kind: next.kind, at }, text }];
+}
+
+/** The released `lines` of a note are one more rendering of the remarks. */
+function linesOf(remarks: readonly ReportItem[], zone: string): string[] {
+  return remarks.map(({ text }) => formatText(text, zone));
 }
 
 /** `Fri 27 Nov 2026` for `20261127`. */

@@ -1,6 +1,8 @@
 /** Summary of how a patch list is read: its hosts, their servers, and the ratings of their findings. */
+
 import { formatCount, formatList } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { severityOf } from '../policy/policy-rules.ts';
 import { SEVERITIES } from '../policy/rule-schema.ts';
 import { hostName, type MatchedHosts } from '../polls/feed-match.ts';
@@ -63,7 +65,7 @@ export function formatPreview(preview: FeedPreview): (string | Sheet)[] {
 }
 
 function formatMatching(matching: FeedPreview['matching']): string {
-  if ('why' in matching) return `The hosts were not matched to servers: ${matching.why}`;
+  if ('why' in matching) return joinClauses('The hosts were not matched to servers', matching.why);
   const { matched, ambiguous, nobody } = matching.matched;
   const unclear = ambiguous.length === 0 ? '' : ` Ambiguous: ${ambiguous.length}.`;
   return `Hosts that match a server: ${matched}. Hosts that match no server: ${nobody.length}.${unclear}`;

@@ -3,7 +3,7 @@
 import { formatCount, formatInstant } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
-import type { StructuredReport } from '../../../core/reports/report.ts';
+import { type ReportItem, type StructuredReport, textItems } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
@@ -15,7 +15,7 @@ interface LocalNow {
   readonly zone: string;
 }
 
-type Noted = Pick<PatchExplanation, 'verdict' | 'why'> & { readonly lines?: readonly string[] | undefined };
+type Noted = Pick<PatchExplanation, 'verdict' | 'why'> & { readonly remarks: readonly ReportItem[] };
 
 const MAX_ROWS = 50;
 
@@ -54,7 +54,7 @@ function describeOpen(open: readonly EvaluatedFinding[], { now, zone }: LocalNow
 }
 
 /** The findings that are not resolved, the earliest deadline first. */
-function detailsOf(servers: readonly KnownServer[], { lines = [] }: Noted, { now }: LocalNow) {
+function detailsOf(servers: readonly KnownServer[], { remarks }: Noted, { now }: LocalNow) {
   const all = servers.flatMap(({ name, findings }) => findings.map((finding) => ({ name, finding })));
   const unresolved = all
     .filter(({ finding }) => finding.standing !== 'resolved')
@@ -68,16 +68,15 @@ function detailsOf(servers: readonly KnownServer[], { lines = [] }: Noted, { now
       { at: finding.due },
     ]);
   const [hidden, resolved] = [unresolved.length - rows.length, all.length - unresolved.length];
-  const remarks = [
+  const omissions = [
     hidden > 0 && `${formatCount(hidden, 'more finding is', 'more findings are')} not shown.`,
     resolved > 0 && `${formatCount(resolved, 'earlier finding is', 'earlier findings are')} closed.`,
-    ...lines,
   ].filter((line) => line !== false);
   return [
     {
       key: 'findings',
       sheet: createSheet({ server: 'server', finding: 'finding', state: 'state', due: 'due' }, rows),
     },
-    { key: 'notices', items: remarks.map((text) => ({ text })) },
+    { key: 'notices', items: [...textItems(omissions), ...remarks] },
   ];
 }

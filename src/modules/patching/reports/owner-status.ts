@@ -1,5 +1,6 @@
 /** The stored status of an owner: their servers with findings, and why a due notice is held. */
 
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import type { Hold, NoticeDecision, ServerWithOwner } from '../notices/notice-types.ts';
@@ -64,7 +65,7 @@ function heldBy(decision: NoticeDecision, acting: boolean): OwnerStatus['held'] 
   if (!('hold' in decision))
     return acting
       ? undefined
-      : { verdict: 'not told', why: `a notice is due (${why}), but this was a dry run` };
+      : { verdict: 'not told', why: joinClauses('a notice is due, but this was a dry run', why) };
   const verdict = HOLD_VERDICTS[decision.hold];
   return verdict === undefined ? undefined : { verdict, why };
 }

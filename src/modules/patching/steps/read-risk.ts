@@ -5,6 +5,7 @@
 
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';
 import { messageOf, PermanentError } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import type { EvaluationInput } from '../findings/finding-history.ts';
@@ -142,7 +143,7 @@ async function readExposure(ctx: Ctx, { signal, warn }: Scope): Promise<Exposure
     return topology && computeExposure(topology, ctx.options.policy.exposure);
   } catch (error) {
     if (signal.aborted || isNeeded) throw error;
-    warn(`notices do not say which servers are exposed: ${messageOf(error)}`);
+    warn(joinClauses('notices do not say which servers are exposed', messageOf(error)));
     return undefined;
   }
 }

@@ -4,6 +4,7 @@
  */
 
 import { formatInstant } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { isForOneMachine, type PackageOffer } from '../../hypervisors/options/snapshot-options.ts';
 import { whyOf } from '../../hypervisors/probe/steps/ask-host.ts';
@@ -64,7 +65,10 @@ export async function guardAgain(ctx: Ctx, name: string, key: string): Promise<v
     const why = await guard(ctx, name, scope);
     if (why !== undefined)
       scope.log.warn(
-        `the restart guard could not be set on ${name}, so package updates may restart its services: ${why}`,
+        joinClauses(
+          `the restart guard could not be set on ${name}, so package updates may restart its services`,
+          why,
+        ),
       );
   });
 }

@@ -1,5 +1,7 @@
 /** The option `install`: the updates of a clustered machine, found and installed as on a hypervisor. */
+
 import { PermanentError } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context } from '../../../core/context.ts';
 import type { NeedSettings } from '../../hypervisors/options/need-options.ts';
 import { askPackages, PACKAGE_PROBE_MS } from '../../hypervisors/probe/steps/ask-host.ts';
@@ -66,5 +68,5 @@ export async function updateCommand(
 
 function requireKnown(name: string, found: MachineUpdates): Installation {
   if (found.kind === 'known') return { manager: found.manager, updates: found.updates };
-  throw new PermanentError(`the updates of ${name} are unknown: ${found.why}`);
+  throw new PermanentError(joinClauses(`the updates of ${name} are unknown`, found.why));
 }

@@ -5,6 +5,7 @@
  */
 
 import { PermanentError } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { LATE_MACHINES, type LateMachine } from '../offers.ts';
 import { END_GUARD_COMMAND } from '../restart-guard.ts';
@@ -42,7 +43,8 @@ export async function updateGuards(ctx: Ctx, key: string, { late, caughtUp }: La
     for (const { name } of late) await assertGuarded(ctx, name, scope);
     for (const name of caughtUp) {
       const why = await endGuard(ctx, name, scope);
-      if (why !== undefined) throw new Error(`the restart guard on ${name} could not be removed: ${why}`);
+      if (why !== undefined)
+        throw new Error(joinClauses(`the restart guard on ${name} could not be removed`, why));
       scope.table(LATE_MACHINES).delete(name);
       await ctx.handback.clear(lateHandback(name), { writtenBy: 'any run' });
     }
@@ -53,7 +55,11 @@ async function assertGuarded(ctx: Ctx, name: string, scope: StepScope): Promise<
   const why = await guardLateMachine(ctx, name, scope);
   if (why === undefined) return;
   throw new PermanentError(
-    `the update was stopped, because ${name} has not installed its new packages yet, and they could restart its services at any time. The restart guard could not be set there (${why}). When the packages are installed, start a new run to continue`,
+    joinClauses(
+      `the update was stopped, because ${name} has not installed its new packages yet, and they could restart its services at any time. The restart guard could not be set there`,
+      why,
+      'When the packages are installed, start a new run to continue',
+    ),
   );
 }
 

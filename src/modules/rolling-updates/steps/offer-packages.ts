@@ -4,6 +4,7 @@
  */
 
 import { PermanentError } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { type WindowSettings, whyTooLate } from '../../../core/steps/maintenance-window.ts';
 import { runRemotely } from '../../../core/steps/remote-command.ts';
@@ -88,7 +89,10 @@ async function guardIfIdle(ctx: Ctx, key: string, offered: Offered): Promise<voi
       : 'it may be installing packages';
     if (why === undefined) return scope.table(LATE_MACHINES).set(name, { due, snapshot });
     scope.log.warn(
-      `the other machines have to wait for ${name}, because the restart guard cannot be set there: ${why}`,
+      joinClauses(
+        `the other machines have to wait for ${name}, because the restart guard cannot be set there`,
+        why,
+      ),
     );
     // An earlier attempt may have left a guard.
     if ((await endGuard(ctx, name, scope)) === undefined)

@@ -1,6 +1,7 @@
 /** Updates the machines of clustered services one after another, each only while all other members are healthy. */
 
 import { PermanentError } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { type WindowSettings, whyOutside, whyTooLate } from '../../../core/steps/maintenance-window.ts';
 import { runRemotely } from '../../../core/steps/remote-command.ts';
@@ -131,14 +132,15 @@ async function begin(ctx: Ctx, turn: MachineAction, nth: number): Promise<void> 
     const observed = await inspectClusters(ctx, scope);
     if (whyNotDone(observed, turn) === undefined) return scope.skipped(`the ${act} has already happened`);
     const changed = await whyChanged(ctx, turn, scope, observed);
-    if (changed !== undefined) throw new PermanentError(`the ${act} of ${name} was not started: ${changed}`);
+    if (changed !== undefined)
+      throw new PermanentError(joinClauses(`the ${act} of ${name} was not started`, changed));
     if (act === 'restart') return restart(ctx, name, turn.units, scope);
     const unfit = await whyKernelChanged(ctx, name, turn, scope.signal);
     const asked: Rebooted =
       unfit === undefined ? await requestReboot(ctx, turn, scope) : { asked: false, why: unfit };
     // After an earlier attempt it may already be going down.
     if (!asked.asked && scope.attempt === 1)
-      throw new PermanentError(`${name} was not rebooted: ${asked.why}`);
+      throw new PermanentError(joinClauses(`${name} was not rebooted`, asked.why));
   });
 }
 
@@ -176,7 +178,7 @@ async function awaitBack(ctx: Ctx, turn: MachineAction, nth: number): Promise<vo
     const fault = whyNotBack(ctx.options.clusters, observed, turn);
     if (fault !== undefined)
       return {
-        fault: `${name} has not recovered from its ${actionName(act)}: ${fault}`,
+        fault: joinClauses(`${name} has not recovered from its ${actionName(act)}`, fault),
       };
     const next = act === 'restart' ? restartFor(observed, name) : nextActionFor(observed, name);
     if (next === undefined || !isSameAction(next, turn)) return { seen: false };
@@ -186,6 +188,9 @@ async function awaitBack(ctx: Ctx, turn: MachineAction, nth: number): Promise<vo
   });
   if (hadNoEffect)
     throw new PermanentError(
-      `the ${act} of ${name} had no effect, so the remaining machines were not updated. The reason for the ${act} still applies: ${why}`,
+      joinClauses(
+        `the ${act} of ${name} had no effect, so the remaining machines were not updated. The reason for the ${act} still applies`,
+        why,
+      ),
     );
 }

@@ -1,7 +1,9 @@
 /** Starts a job for a client of Rundeck's API. */
+
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { mayAct } from '../../../common/dry-run.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { InvalidField } from '../../../core/actions/action.ts';
 import { findJob } from '../../../core/actions/find-job.ts';
 import { valuesOf } from '../../../core/actions/job-options.ts';
@@ -47,7 +49,7 @@ export async function startExecution(
   assertMayOperate(request, job);
   // Callers cannot tell a dry run from a real one.
   const allowed = mayAct({ job, dryRun: config.dryRun, armed: config.jobs[job]?.armed ?? false, go: true });
-  if (!allowed.acting) throw new Problem('refused', `Nothing was started: ${allowed.why}`);
+  if (!allowed.acting) throw new Problem('refused', joinClauses('Nothing was started', allowed.why));
 
   const parameters = readParameters(request, StartParameters);
   const hosts = readHosts(parameters);

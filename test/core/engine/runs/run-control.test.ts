@@ -378,7 +378,7 @@ describe('cancelling a run', () => {
 
     expect(await working).toBe('cancelled');
     expect(did).toEqual(['cancelled by kim: looked at it', 'Cancelled', 'uncordoned']);
-    await expect(engine.control.resume(id, KIM)).rejects.toThrow('it was cancelled and has cleaned up');
+    await expect(engine.control.resume(id, KIM)).rejects.toThrow('It was cancelled and has cleaned up');
   });
 
   it('a cancellation is not lost if it arrives just as the run starts waiting', async () => {

@@ -103,11 +103,11 @@ it('nightshift release confirm records who confirmed a checksum, and rejects an 
 
   expect(short.err).toContain('Must be 64 hexadecimal digits.');
   expect(made.out).toBe(
-    `AI Factory 2.6.0: SHA-256 ${sum} confirmed (asked on the phone). The release is now announced: the bundle has not been downloaded yet.\n`,
+    `AI Factory 2.6.0: SHA-256 ${sum} confirmed (asked on the phone). The release is now announced. The bundle has not been downloaded yet.\n`,
   );
   expect(story.out).toMatch(new RegExp(`confirmed SHA-256 ${sum}: "asked on the phone"`));
   expect(verified.err).toContain(
-    'cannot be confirmed: its bundle is already verified with the checksum aaaa',
+    'cannot be confirmed. Its bundle is already verified with the checksum aaaa',
   );
   expect(none.err).toContain(
     'release "9.9.9" has not been announced. Known releases: 2.6.0, 2.4.1 and 2.4.0',

@@ -33,8 +33,8 @@ async function siteWith(place: string, release: Delivered = {}): Promise<Factory
 const MANAGEMENT = ['management-cluster', 'paas'];
 const UPDATED = ['2.4.0 --tags management', '2.4.0 --tags management-provision', '2.4.0 --tags provision'];
 const TOLD = [
-  'Maintenance of Management cluster on or after Wed 25 Nov 2026',
   '[nightshift] AI Factory 2.4.0 is installed',
+  '[nightshift] Maintenance of Management cluster on or after Wed 25 Nov 2026',
 ];
 
 describe('updating AI Factory', () => {
@@ -56,9 +56,9 @@ describe('updating AI Factory', () => {
     // Five working days after the notice, when the window opens.
     expect(site.now).toEqual(new Date('2026-12-01T22:00:00Z'));
     expect(await site.subjects()).toEqual([
-      'Maintenance of Management cluster on or after Tue 1 Dec 2026',
       'Maintenance of OpenStack on or after Tue 1 Dec 2026',
       '[nightshift] AI Factory 3.0.0 is only partly installed',
+      '[nightshift] Maintenance of Management cluster on or after Tue 1 Dec 2026',
     ]);
     expect(await site.remind(1)).toEqual([]);
     expect(await site.remind()).toEqual([expect.stringContaining('3.0.0 is still only partly installed')]);
@@ -319,7 +319,7 @@ describe('an update that stops early', () => {
     await site.know(caseOf(announced(), withdrawal));
 
     expect((await site.finish(id)).error).toBe(
-      'AI Factory 2.4.0 cannot be installed: the release was withdrawn: the withdrawal was announced in message <w>',
+      'AI Factory 2.4.0 cannot be installed. The release was withdrawn. The withdrawal was announced in message <w>',
     );
     expect(site.machine.commands()).toEqual([]);
   });
@@ -343,7 +343,7 @@ describe('an update that stops early', () => {
     site.inventory = { ...INVENTORY, installed: { 'AI Factory': '2.3.10' } };
 
     expect((await site.finish(id)).error).toBe(
-      'the plan for AI Factory 2.4.0 is out of date: the update was planned from 2.3.9, but 2.3.10 is now installed. Start a new run',
+      'the plan for AI Factory 2.4.0 is out of date. The update was planned from 2.3.9, but 2.3.10 is now installed. Start a new run',
     );
     expect(site.machine.commands()).toEqual([]);
   });
@@ -388,7 +388,7 @@ describe('when no daemon is running until after the maintenance window', () => {
     async (step, next, done) => {
       const { site, run } = await deadAfter(step);
 
-      expect(run.error).toContain(`${next}\` on bastion was not started: outside the window nightly`);
+      expect(run.error).toContain(`${next}\` on bastion was not started. Outside the window nightly`);
       expect(site.machine.commands()).toEqual(UPGRADE.slice(0, done));
       expect((await site.resume(run.id)).state).toBe('succeeded');
       expect(site.machine.commands().slice(0, 3)).toEqual([...UPGRADE, '3.0.0 --check']);
@@ -410,7 +410,7 @@ describe('releases that cannot be installed', () => {
     [
       'that is not verified',
       { bundle: unsigned },
-      /not verified: .*nightshift release confirm 2\.4\.0 --sha256/,
+      /not verified\. .*nightshift release confirm 2\.4\.0 --sha256/,
     ],
     ['that is not on the bastion', { isDelivered: false }, /not on the bastion\. To have it copied there/],
     ['that is older than the installed version', { version: '2.3.8' }, /installed version 2\.3\.9 is newer/],

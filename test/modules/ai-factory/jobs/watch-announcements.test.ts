@@ -558,7 +558,7 @@ describe('watch-announcements', () => {
     await watch();
 
     expect(doubted['AI Factory 2.4.0']?.approval).toEqual([
-      'the upgrade guide could not be read: the server returned HTTP 403',
+      'the upgrade guide could not be read. The server returned HTTP 403',
     ]);
     expect((await plans())['AI Factory 2.4.0']?.approval).toEqual([]);
     expect(site.asked).toEqual([guideUrl('2.4.0'), guideUrl('2.4.0')]);

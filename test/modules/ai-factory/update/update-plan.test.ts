@@ -219,7 +219,7 @@ describe('whether an update needs approval', () => {
     [
       'needs approval if the guide cannot be read',
       { state: 'unreadable', url: URL_OF_GUIDE, why: 'answers 503' },
-      /could not be read: answers 503/,
+      /could not be read\. answers 503/,
     ],
     ['needs approval if no guide is known', { state: 'none' }, /no upgrade guide is known for 2\.4\.0/],
   ])(
@@ -236,13 +236,13 @@ describe('whether an update needs approval', () => {
       'the bundle is not verified',
       mergeBundle(caseOf(announced()), obtained({ state: 'unverified', why: 'it is unsigned.' }), AT),
       {},
-      /not verified: it is unsigned$/,
+      /not verified\. It is unsigned\.$/,
     ],
     [
       'the bundle is not available',
       caseOf(announced()),
       {},
-      /not available: the bundle has not been downloaded yet$/,
+      /not available\. The bundle has not been downloaded yet$/,
     ],
     [
       'settings change',
@@ -281,13 +281,13 @@ describe('plans with nothing to do', () => {
       'the release was withdrawn',
       caseOf(announced({ kind: 'withdrawal' })),
       '2.3.9',
-      /^the release was withdrawn: /,
+      /^the release was withdrawn\. /,
     ],
     [
       'the bundle was refused',
       mergeBundle(caseOf(announced()), obtained({ state: 'refused', why: 'it is hostile' }), AT),
       '2.3.9',
-      /refused: it is hostile$/,
+      /refused\. It is hostile$/,
     ],
   ])('the update plan has nothing to do when %s', (_when, release, from, why) => {
     const made = plan(release, { inventory: installed(from) });

@@ -1,12 +1,17 @@
 /** Execution of realistic plans: automatic and manual parts, approvals, notices, and the start of each part. */
+
 import * as fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { capitalised } from '../../../../src/common/text/sentence.ts';
 import { whyNotNow } from '../../../../src/common/time/window.ts';
 import { mergeBundle } from '../../../../src/modules/ai-factory/announcements/merge-announcements.ts';
 import { readDowntimeMatrix } from '../../../../src/modules/ai-factory/clients/read-downtime-matrix.ts';
 import type { ReleaseRecord } from '../../../../src/modules/ai-factory/releases/release-record.ts';
 import type { SiteInventory } from '../../../../src/modules/ai-factory/update/site-inventory.ts';
-import { updateNoticeText } from '../../../../src/modules/ai-factory/update/update-notice-text.ts';
+import {
+  updateNoticeText,
+  updateNoticeToOperators,
+} from '../../../../src/modules/ai-factory/update/update-notice-text.ts';
 import { planUpdate } from '../../../../src/modules/ai-factory/update/update-plan.ts';
 import {
   needsWindow,
@@ -83,13 +88,13 @@ describe('the steps of an update', () => {
 });
 
 it.each<[ReleaseRecord['state'], RegExp]>([
-  ['announced', /the bundle is not available/],
-  ['waiting', /the bundle is not available/],
-  ['unverified', /not verified: .*nightshift release confirm 3\.0\.0 --sha256/],
-  ['refused', /the bundle was refused/],
-  ['disputed', /the release has conflicting checksums/],
-  ['withdrawn', /the release was withdrawn/],
-  ['verified', /the bundle is not on the bastion/],
+  ['announced', /The bundle is not available/],
+  ['waiting', /The bundle is not available/],
+  ['unverified', /not verified\. .*nightshift release confirm 3\.0\.0 --sha256/],
+  ['refused', /The bundle was refused/],
+  ['disputed', /The release has conflicting checksums/],
+  ['withdrawn', /The release was withdrawn/],
+  ['verified', /The bundle is not on the bastion/],
 ])('refuses to install a release in the state %s', (state, why) => {
   const release = { ...caseOf(announced({ version: '3.0.0' })), state };
 
@@ -103,7 +108,7 @@ it.each([
   ['the bundle has changed', { sha256: SHA_B }],
 ])('checks whether an update plan is out of date (expected reason: %s)', (why, planned) => {
   const release = mergeBundle(caseOf(announced()), obtained(), AT);
-  const said = why && `the plan for AI Factory 2.4.0 is out of date: ${why}. Start a new run`;
+  const said = why && `the plan for AI Factory 2.4.0 is out of date. ${capitalised(why)}. Start a new run`;
 
   expect(whyOutdated(release, '2.3.9', { installed: '2.3.9', sha256: SHA_A, ...planned })).toBe(said);
 });
@@ -196,5 +201,23 @@ OpenStack
 You do not need to do anything. We will not send a reminder.
 `,
     });
+  });
+
+  it('the notice to operators has an HTML part, and links to the run and to its cancellation', () => {
+    const planned = stepsOf({ components: ['management-cluster'] });
+    const site = {
+      operators: [],
+      zone: 'Asia/Tokyo',
+      consoleUrl: 'https://nightshift.example.org',
+      runId: 'update~1',
+    };
+    const data = { course: planned, beginnings: startTimesOf(planned, times), zone: site.zone };
+
+    const mail = updateNoticeToOperators(site, planned.notices[0]!, data);
+
+    expect(mail.to).toEqual(planned.notices[0]!.to);
+    expect(mail.html).toContain('https://nightshift.example.org/do/stop?run=update~1');
+    expect(mail.html).toContain('https://nightshift.example.org/runs/update~1');
+    expect(mail.text).toContain('GMT+9');
   });
 });

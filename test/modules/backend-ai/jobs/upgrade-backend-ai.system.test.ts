@@ -102,7 +102,7 @@ describe('upgrading Backend.AI', () => {
     const { error } = await (await playUpgrade(testBed, cluster)).end();
 
     expect(error).toBe(
-      'the upgrade was not started: the components have different releases installed: manager on m1 and webserver on m1 (24.03.9) and agent on a1 (24.03.10). If an earlier upgrade failed, resume its run. To find that run: nightshift runs --job upgrade-backend-ai',
+      'the upgrade was not started. The components have different releases installed: manager on m1 and webserver on m1 (24.03.9) and agent on a1 (24.03.10). If an earlier upgrade failed, resume its run. To find that run: nightshift runs --job upgrade-backend-ai',
     );
     expect(cluster.read('acts')).toEqual([]);
   });
@@ -130,7 +130,7 @@ describe('upgrading Backend.AI', () => {
     const run = await playUpgrade(testBed, cluster, { backup: ['/usr/local/bin/save-database'] });
 
     expect((await run.end()).error).toMatch(
-      /^the upgrade was not started: the backup command \/usr\/local\/bin\/save-database was not found on m1/,
+      /^the upgrade was not started\. The backup command \/usr\/local\/bin\/save-database was not found on m1/,
     );
     expect(cluster.read('acts')).toEqual([]);
   });
@@ -163,7 +163,7 @@ describe('the upgrade plan', () => {
     const { error } = await plan(clusterOf(MINORS[0], MINORS[1], { ...LAST, revisions: ['r1'] }));
 
     expect(error).toMatch(
-      /^the upgrade was not started: the 24\.03\.10 database has 1 Alembic revision that 24\.03\.11 does not recognize/,
+      /^the upgrade was not started\. The 24\.03\.10 database has 1 Alembic revision that 24\.03\.11 does not recognize/,
     );
   });
 
@@ -302,7 +302,7 @@ describe('failures after the installation has started', () => {
 
     const run = await playUpgrade(testBed, cluster, { answers: { 'upgrade to 24.03.11': 'yes' } });
 
-    expect((await run.end()).error).toMatch(/: a1: Job for backendai-agent\.service failed$/);
+    expect((await run.end()).error).toMatch(/\. a1: Job for backendai-agent\.service failed$/);
     expect(cluster.state).toEqual([
       'manager 24.3.11 runs',
       'webserver 24.3.11 runs',
@@ -379,7 +379,7 @@ describe('migrating the database', () => {
       const { error } = await (await playUpgrade(testBed, cluster, { release: '24.09.0', acting })).end();
 
       expect(error).toBe(
-        'the upgrade was not started: the 24.03.11 database is missing 2 Alembic revisions that 24.09.0 cannot apply (r3 and r0). 24.09.4 can migrate the database, and you can upgrade to it directly with --option release=24.09.4',
+        'the upgrade was not started. The 24.03.11 database is missing 2 Alembic revisions that 24.09.0 cannot apply (r3 and r0). 24.09.4 can migrate the database, and you can upgrade to it directly with --option release=24.09.4',
       );
       expect(cluster.read('acts')).toEqual([]);
     },
@@ -420,7 +420,7 @@ describe('migrating the database', () => {
     const run = await (await playUpgrade(testBed, cluster, { release: '24.12.0', answers: YES })).end();
 
     expect(run.error).toMatch(
-      /^24\.12\.0 was not installed: the 24\.09\.14 database has 2 Alembic revisions that 24\.12\.0 does not recognize .* all components are running 24\.09\.14 again$/,
+      /^24\.12\.0 was not installed\. The 24\.09\.14 database has 2 Alembic revisions that 24\.12\.0 does not recognize .* all components are running 24\.09\.14 again$/,
     );
     expect(cluster.state).toEqual(allOf('24.9.14', 'runs'));
   });
@@ -451,7 +451,7 @@ describe('migrating the database', () => {
     const { error } = await (await playUpgrade(testBed, cluster)).end();
 
     expect(error).toMatch(
-      /^Backend\.AI was not stopped, because Nightshift could not check whether the database can be migrated to 24\.03\.11/,
+      /^Backend\.AI was not stopped, because Nightshift could not check on m1 whether the database can be migrated to 24\.03\.11/,
     );
     expect(cluster.state).toEqual(allOf('24.3.10', 'runs'));
   });
@@ -534,7 +534,7 @@ describe('compute sessions during an upgrade', () => {
     await run.setMode('');
 
     expect((await run.end()).error).toMatch(
-      /^Backend\.AI was not stopped, because the upgrade would not finish within the maintenance window: outside the window nightly.*\. Nothing was installed, and all components are running 24\.03\.9 again$/,
+      /^Backend\.AI was not stopped, because the upgrade would not finish within the maintenance window\. Outside the window nightly.*\. Nothing was installed, and all components are running 24\.03\.9 again$/,
     );
     expect(cluster.read('acts').filter((act) => act.startsWith('stop '))).toEqual([]);
     expect(cluster.read('status')).toEqual(['running']);

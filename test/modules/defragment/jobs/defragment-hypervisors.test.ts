@@ -85,7 +85,7 @@ describe('defragment-hypervisors', () => {
     expect(worked.run.progress).toEqual({ done: 6, total: 6, unit: 'moves' });
     expect(names(worked, 'kept')).toEqual(['hypervisor hv1', 'hypervisor hv2']);
     expect(whyOf(worked, 'hypervisor hv3')).toBe(
-      'emptied: it was emptied, but is not reserved for a reboot: no headroom: only 1 hypervisor would be left in nova, and the option keepEmpty requires spare capacity for 1 failure',
+      'emptied: it was emptied, but is not reserved for a reboot. No headroom: only 1 hypervisor would be left in nova, and the option keepEmpty requires spare capacity for 1 failure',
     );
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1', 'hypervisor hv2']);
   });

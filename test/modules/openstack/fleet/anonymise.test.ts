@@ -1,6 +1,7 @@
 /** An anonymised fleet has none of the site's names, keeps its structure, and is independent of input order. */
 
 import { expect, it } from 'vitest';
+import { withObstacles } from '../../../../src/modules/defragment/fleet-obstacles.ts';
 import { snapshotOf } from '../../../../src/modules/defragment/fleet-snapshot.ts';
 import { anonymise } from '../../../../src/modules/openstack/fleet/anonymise.ts';
 import type { Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
@@ -54,34 +55,33 @@ function fleet(): FleetFile {
   };
 }
 
-// Rehearsals tell by this reason whether a server has a device, and the list of safe reasons goes by their first words.
 it.each<[string, Partial<Server>, RegExp]>([
+  ['has a device', { pinned: 'PCI device of class acme-gpu' }, /^device/],
   ['is locked', { locked: true }, /lock/],
-  ['is being built', { status: 'BUILD' }, /buil/],
-  ['may only be migrated cold', { metadata: { 'nightshift:drain': 'cold' } }, /prefer/],
-  ['may only be stopped', { metadata: { 'nightshift:drain': 'stop' } }, /prefer/],
+  ['is being built', { status: 'BUILD' }, /BUILD/],
+  ['may only be migrated cold', { metadata: { 'nightshift:drain': 'cold' } }, /cold.*prefer/],
+  ['may only be stopped', { metadata: { 'nightshift:drain': 'stop' } }, /stopped.*prefer/],
+  ['has an invalid policy', { metadata: { 'nightshift:drain': 'kim says no' } }, /policy never$/],
 ])(
   'an anonymized fleet file keeps the reason why a server cannot be moved (the server %s)',
   (_, traits, reason) => {
-    const { fleet: snapshot } = snapshotOf(
-      {
-        takenAt: '2026-11-24T22:00:00.000Z',
-        hypervisors: [hypervisor('hv1')],
-        servers: [server('a', 'hv1', traits)],
-        groups: [],
-      },
-      'acme',
-      {
-        reach: { cpuDirection: true, cellPrefixes: [], crossAzAttach: true },
-        policy: { projects: {}, classes: [], allow: { cold: true, stop: true } },
-        isolatedAggregates: [],
-        rackPrefixes: [],
-        mbPerSecond: 125,
-        whyLeft: () => undefined,
-      },
-    );
+    const live = {
+      takenAt: '2026-11-24T22:00:00.000Z',
+      hypervisors: [hypervisor('hv1')],
+      servers: [server('a', 'hv1', traits)],
+      groups: [],
+    };
+    const policy = { projects: {}, classes: [], allow: { cold: true, stop: true } };
+    const { fleet: snapshot } = snapshotOf(live, 'acme', {
+      reach: { cpuDirection: true, cellPrefixes: [], crossAzAttach: true },
+      policy,
+      isolatedAggregates: [],
+      rackPrefixes: [],
+      mbPerSecond: 125,
+    });
+    const exported = withObstacles(snapshot, { live, policy, resizedFrom: new Map() });
 
-    expect(anonymise(snapshot).servers[0]?.pinned).toMatch(reason);
+    expect(anonymise(exported).servers[0]?.pinned).toMatch(reason);
   },
 );
 
@@ -120,8 +120,8 @@ it('keeps sizes, states, standard traits and the type of migration obstacle in a
   expect(hypervisors[1]).toMatchObject({ enabled: false, disabledReason: 'disabled' });
   expect(servers.map(({ movable, pinned }) => [movable, pinned])).toEqual([
     [true, undefined],
-    [false, 'PCI device'],
-    [false, 'its hypervisor is excluded'],
+    [false, 'cannot be moved'],
+    [false, 'cannot be moved'],
   ]);
 });
 

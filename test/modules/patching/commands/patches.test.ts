@@ -24,7 +24,7 @@ it('shows findings, dates and notices with `why owner` and `why server`', async 
   expect(owner.out).toMatch(/web\s+CVE-2026-1\s+(open|overdue)\s+Fri 4 Dec 2026/);
   expect(owner.out).toContain('a first notice on Fri 20 Nov 2026 and a reminder on Fri 27 Nov 2026.');
   expect(server.out).toMatch(/^web is not patched. It has 1 open finding/);
-  expect(server.out).toContain('Owner: alice@alpha.example (notified).');
+  expect(server.out).toContain('The owner is alice@alpha.example, who has been notified');
   expect(nobodys.out).toContain('No notices are sent about this server');
   expect(none.exit).toBe(2);
 });
@@ -42,7 +42,7 @@ it('creates, lists and ends an exemption with `exempt`, `exemptions` and `unexem
   expect(made.out).toMatch(/^Exempt until .* server id-of-web cve CVE-2026-1 \(Friday; approved by kim\)/);
   expect(listed.out).toMatch(/server id-of-web cve CVE-2026-1\s.*\skim\s+Friday/);
   expect(why.out).toMatch(/web.*exempt/);
-  expect(why.out).toContain('CVE-2026-1 is exempt: Friday (approved by kim)');
+  expect(why.out).toContain('CVE-2026-1 is exempt. kim approved that: "Friday".');
   expect(ended.out).toContain('No longer exempt: server id-of-web cve CVE-2026-1');
   expect(asTyped.out).toContain('No longer exempt: server id-of-web (a freeze; approved by kim)');
   expect(after.out).toBe('There are no exemptions.\n');

@@ -285,7 +285,7 @@ describe('polls that close no findings', () => {
     expect(found(next)?.standing).toBe('open');
     expect(next.servers.get('web-2')).toMatchObject({
       state: 'unknown',
-      unknown: 'pakiti lists a host that may be this server: 2 servers are named web',
+      unknown: 'pakiti lists a host that may be this server. 2 servers are named web',
     });
     expect(look.ambiguous).toEqual([
       { host: 'web.example.org', candidates: ['web', 'web-2'], why: '2 servers are named web' },

@@ -192,7 +192,7 @@ describe('an exemption in the policy', () => {
   });
 
   it.each([
-    ['no server matches the exemption', {}],
+    ['No server matches the exemption', {}],
     ['2 servers have this name', { web: 'shop', app: 'shop' }],
   ])('ignores an exemption in the policy, and warns about it, if %s', (why, names) => {
     const evaluation = evaluate({ server: 'shop' }, names);

@@ -148,7 +148,7 @@ it.each([
     expect(named('fixed')).toEqual(new Set(['early', 'late']));
     expect(named('escalated')).toContain('slow');
     expect(named('escalated')).not.toContain('refused');
-    expect(reports.at(-1)).toMatch(/refused@alpha\.example .*has not been notified: .*looks like spam/);
+    expect(reports.at(-1)).toMatch(/refused@alpha\.example .*has not been notified\. .*looks like spam/);
     expect(reports.at(-1)).toContain('www.physics.example.org');
     expect(await rowsOf(process, 'refusals')).toEqual({});
   },

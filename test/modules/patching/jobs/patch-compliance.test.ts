@@ -431,7 +431,7 @@ describe('recipients of notices', () => {
 
     expect(owners()).toHaveLength(1);
     expect(run.report?.lines?.join('\n')).toContain(
-      'it was created by a service (octavia) for an unknown user',
+      'It was created by a service (octavia) for an unknown user',
     );
   });
 });

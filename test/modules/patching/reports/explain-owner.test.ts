@@ -78,7 +78,9 @@ describe('the explanation of a server', () => {
           ],
         ],
       },
-      lines: expect.arrayContaining(['Owner: alice@alpha.example (notified).']),
+      lines: expect.arrayContaining([
+        'The owner is alice@alpha.example, who has been notified about this server.',
+      ]),
     });
   });
 

@@ -181,7 +181,7 @@ describe('a rolling update', () => {
 
     expect(run.state).toBe('failed');
     expect(run.error).toMatch(
-      /^ctl2 has not recovered from its reboot: ctl2 \(etcd: connection refused\)\. Nightshift gave up after waiting for /,
+      /^ctl2 has not recovered from its reboot\. ctl2 \(etcd: connection refused\)\. Nightshift gave up after waiting for /,
     );
     expect((await play(machines, { options: { backWithinMinutes: 0.002 } })).error).toMatch(
       /^no more machines can be updated: ctl1 \(etcd is unhealthy on ctl2 \(connection refused\)\), ctl3 /,
@@ -216,7 +216,7 @@ describe('a rolling update', () => {
     const { error } = await play(machines, { options: { bootFiles: true } });
 
     expect(error).toMatch(
-      /^ctl2 was not rebooted: the initramfs of the next kernel, 6.1.0-28, cannot be unpacked/,
+      /^ctl2 was not rebooted\. The initramfs of the next kernel, 6.1.0-28, cannot be unpacked/,
     );
     expect(machines.actions).toEqual([]);
   });
@@ -242,7 +242,7 @@ describe('a rolling update', () => {
     const run = await play(machines, { place });
 
     expect(run.error).toBe(
-      'the restart of ctl3 had no effect, so the remaining machines were not updated. The reason for the restart still applies: etcd was updated',
+      'the restart of ctl3 had no effect, so the remaining machines were not updated. The reason for the restart still applies. etcd was updated',
     );
     expect(sectionItems((await play(machines, { place })).report, 'skipped')).toEqual([
       expect.stringMatching(/^ctl3: .*The last restart did not fix this/),
@@ -445,7 +445,7 @@ describe('a rolling update with packages that restart their own service', () => 
     const run = await play(machines, { options: { ...OFFERED, before: [toAll] } });
 
     expect(run.error).toMatch(
-      /^`aq compile` on aquilon was not started: .* on ctl2 \(its \S+ lets packages stop etcd.service\)\. .* use \{\{ machine \}\}/,
+      /^`aq compile` on aquilon was not started\. .* on ctl2 \(its \S+ lets packages stop etcd.service\)\. .* use \{\{ machine \}\}/,
     );
     expect(machines.actions).toEqual([]);
     expect(guarded(machines)).toEqual([]);

@@ -93,9 +93,18 @@ function reportFailure(
 ): StructuredReport {
   const headline = `The hypervisors could not be checked for ${id} today.`;
   const text = toSentences(error?.message ?? 'the fix has just been configured');
-  const report = { headline, code: 'open', sections: [{ key: 'error', text }] };
+  const actions = [{ label: 'See what was last known', command: `nightshift why ${id}`, path: fixPath(id) }];
+  const next = 'Nightshift does not know which hypervisors are protected now. It checks again every morning.';
+  const sections = [
+    { key: 'error', text },
+    { key: 'next', items: [{ text: next, actions }] },
+  ];
+  const report = { headline, code: 'open', sections };
   if (ctx.acting && ctx.operators.length > 0)
-    scope.mail(`report ${day}`, operatorMail(ctx, `${id}: the check failed`, report));
+    scope.mail(
+      `report ${day}`,
+      operatorMail(ctx, `${id}: the hypervisors could not be checked today`, report),
+    );
   return report;
 }
 

@@ -1,6 +1,7 @@
 /** Patch feed from a Pakiti 3 server. Implements the `PatchFeed` port. */
 
 import { formatCount, formatInstant, formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { quoteValue } from '../../../../common/validation-messages.ts';
 import { HttpError } from '../../../../core/http-client/error.ts';
 import type { PatchFeed, Poll, PollRequest } from '../../polls/patch-feed.ts';
@@ -74,9 +75,13 @@ async function askAll(
     ...(request.open.size > 0 ? exceptions.faults : []),
   ];
   const doubts = [
-    ...advice.faults.map((fault) => `the list may be cut off, and the dates of tags are unknown: ${fault}`),
+    ...advice.faults.map((fault) =>
+      joinClauses('the list may be cut off, and the dates of tags are unknown', fault),
+    ),
     ...cut.got,
-    ...unverified.map((fault) => `no findings are closed, because the list cannot be verified: ${fault}`),
+    ...unverified.map((fault) =>
+      joinClauses('no findings are closed, because the list cannot be verified', fault),
+    ),
   ];
   const checkpoint = checkpointOf(answers, request);
   return { listing, advice, exceptions, packages, doubts, checkpoint, withdrawn: withdrawn.got };
@@ -107,7 +112,7 @@ function pollOf(
       ...stale,
       ...futureFault(newest, takenAt),
       ...formatUnclear(listing),
-      ...exceptions.faults.map((fault) => `the exceptions could not be read from Pakiti: ${fault}`),
+      ...exceptions.faults.map((fault) => joinClauses('the exceptions could not be read from Pakiti', fault)),
       ...formatExceptions(exceptions.got),
       ...packages.faults,
     ],

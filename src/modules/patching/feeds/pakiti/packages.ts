@@ -1,6 +1,8 @@
 /** Looks up the affected package of each CVE and operating system, and the version that fixes it. */
+
 import { mapWithLimit } from '../../../../common/concurrency-limit.ts';
 import { memoize } from '../../../../common/memoize.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { isKernelPackage } from '../../findings/kernel-packages.ts';
 import { bounded } from '../parse-feed-values.ts';
 import { type Listing, marksByCve } from './hosts.ts';
@@ -37,7 +39,7 @@ export async function readPackages(api: PakitiApi, pairs: readonly CveOnSystem[]
     faults.push(...answer.faults);
   });
   const [first] = faults;
-  const said = first === undefined ? [] : [`the packages of some CVEs are unknown: ${first}`];
+  const said = first === undefined ? [] : [joinClauses('the packages of some CVEs are unknown', first)];
   if (pairs.length > asked.length)
     said.push(
       `packages were looked up only for the ${asked.length} most frequent of ${pairs.length} combinations of CVE and operating system`,

@@ -212,12 +212,12 @@ class PlanExecution {
     );
     if (!ended.ok) {
       night.fail(this.#ctx, guest, ended.error.message);
-      return { move, deviation: ended.error.message };
+      return { move, deviation: `${guest.name} could not be moved` };
     }
     const migrated = ended.value;
     night.finish(this.#ctx, guest, migrated);
-    const deviation = deviationOf(migrated, to);
-    return { move, migrated, ...(deviation !== undefined && { deviation: `${guest.name}: ${deviation}` }) };
+    const deviation = deviationOf(guest, migrated, to);
+    return { move, migrated, ...(deviation !== undefined && { deviation }) };
   }
 
   /** Waits until at least one move has ended. Returns why the plan cannot be continued, if it cannot. */
@@ -264,11 +264,11 @@ class PlanExecution {
   }
 }
 
-/** Why the server is not where the plan has it. */
-function deviationOf(migrated: Migrated, to: string): string | undefined {
-  if ('why' in migrated) return migrated.why;
+/** How the server differs from the plan. The cause is recorded for the server, so that a report gives it only once. */
+function deviationOf({ name }: Guest, migrated: Migrated, to: string): string | undefined {
+  if ('why' in migrated) return `${name} could not be moved`;
   return migrated.how === 'moved' && migrated.to !== to
-    ? `the server was migrated to ${migrated.to} instead of ${to}`
+    ? `${name} was migrated to ${migrated.to} instead of ${to}`
     : undefined;
 }
 

@@ -234,6 +234,7 @@ describe('defragment-hypervisors', () => {
     expect(cloud.hosts.get('hv3')?.disabled).toBeUndefined();
     expect(cloud.calls.filter((call) => call.startsWith('migrate c1'))).toHaveLength(1);
     expect(sectionCodes(worked.run.report, 'back')).toContain('hv3');
+    expect(worked.run.report?.lines?.filter((line) => line.includes('ended as failed'))).toHaveLength(1);
   });
 
   it('does not fail if Nova finds no valid host, and does not retry that migration on the same day', async () => {

@@ -3,7 +3,7 @@
 import { formatDay, formatDuration, formatInstant, formatList } from '../../../common/format.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
-import { type ReportItem } from '../../../core/reports/report.ts';
+import type { ReportSection } from '../../../core/reports/report.ts';
 import { cancelAction } from '../../../core/reports/run-actions.ts';
 import { reportText } from '../../../core/reports/text.ts';
 import { needsWindow, type UpdateNotice, type UpdateSteps } from './update-steps.ts';

@@ -81,7 +81,7 @@ export function whyNoUpdate(
   installed: string | undefined,
 ): string | undefined {
   const unusable = NOT_TO_BE_USED[state];
-  if (unusable !== undefined) return joinClauses(`${unusable}`, why);
+  if (unusable !== undefined) return joinClauses(unusable, why);
   const order = installed === undefined ? -1 : compareVersions(installed, version);
   if (order === 0) return `${version} is already installed`;
   if (order > 0)

@@ -311,7 +311,7 @@ describe('failures after the installation has started', () => {
     cluster.remove('a1/refuses.backendai-agent');
     cluster.write('a1/crashes.backendai-agent', '');
     expect((await run.resume()).error).toMatch(
-      /: these components are unhealthy after starting 24\.03\.11: agent on a1\. For details, run journalctl --unit backendai-agent/,
+      /\. These components are unhealthy after starting 24\.03\.11: agent on a1\. For details, run journalctl --unit backendai-agent/,
     );
     cluster.remove('a1/crashes.backendai-agent');
     expect((await run.resume()).error).toBeUndefined();

@@ -136,15 +136,22 @@ function countServers({ seen, load, lastMove = '', reboot, maintenance }: Stored
 
 /** Only a hypervisor that is not known to be up to date has obstacles, or one that a reboot has left disabled. */
 function reasonsOf({ state }: State, facts: StoredFacts): Reason[] {
-  const { seen, reboot, holder, wait, maintenance } = facts;
+  const { seen, reboot, holder, maintenance } = facts;
   if (state === 'failed' && maintenance === undefined && reboot !== undefined)
     return [
       { code: 'reboot-failed', facts: { at: reboot.at, why: explainOutcome(reboot), run: reboot.run } },
     ];
   const isUnpatched =
     seen.answer !== undefined && seen.answer.need !== 'no' && laterReboot(facts) === undefined;
-  const isBeingRebooted = holder !== undefined && wait === undefined && maintenance === undefined;
+  const isBeingRebooted = holder !== undefined && !isWaiting(facts) && maintenance === undefined;
   return (isUnpatched || isLeftDisabled(facts)) && !isBeingRebooted ? presentReasons(facts) : [];
+}
+
+/** A run records its wait when it disables the hypervisor. Until then, the servers that the plan found are in the way. */
+function isWaiting(facts: StoredFacts): boolean {
+  const { seen, holder, wait } = facts;
+  const isUntouched = holder !== undefined && seen.disabled === undefined && !seen.drainedSince;
+  return wait !== undefined || (isUntouched && planOf(facts)?.waitTerms !== undefined);
 }
 
 /** By a run that has ended without a record, as a killed run does. */
@@ -176,7 +183,7 @@ function labelOf(
   reasons: readonly Reason[],
   facts: StoredFacts,
 ): Pick<HypervisorStatus, 'label' | 'why'> {
-  const { maintenance, wait, seen, reboot } = facts;
+  const { maintenance, seen, reboot } = facts;
   if (maintenance !== undefined) {
     const { by, reason, problem } = maintenance;
     return problem === null
@@ -185,7 +192,7 @@ function labelOf(
   }
   if (state === 'claimed') return { label: 'skipped', why: `claimed by ${why}` };
   if (state === 'disabled' && isLeftDisabled(facts)) return { label: 'failed', why };
-  if (state === 'needs-reboot' || wait !== undefined) {
+  if (state === 'needs-reboot' || isWaiting(facts)) {
     const label =
       reasons[0]?.code === 'unexplained' ? (planOf(facts)?.label ?? 'blocked') : labelFor(reasons);
     if (label !== undefined) return { label, why: planOf(facts)?.why ?? withWhy(reasons, 'UTC').why };

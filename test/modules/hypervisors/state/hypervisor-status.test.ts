@@ -55,6 +55,7 @@ it.each([
 });
 
 const blocked = { label: 'blocked', why: 'two GPU servers', bootId: 'a' } as const;
+const awaited = { ...blocked, waitTerms: { days: 14, asksOwners: true } } as const;
 const maintenance = {
   hypervisor: 'hv01',
   run: 'm',
@@ -69,6 +70,17 @@ it.each([
   ['was rebooted', { seen, reboot: reboot('done', AFTER) }, 'rebooted'],
   ['waits for its servers', { seen, holder: 'r', wait: { run: 'r', since: SEEN } }, 'blocked'],
   ['is being drained', { seen, holder: 'r', obstacle: blocked }, 'in-progress'],
+  ['is about to wait for its servers', { seen, holder: 'r', obstacle: awaited }, 'blocked'],
+  [
+    'is being drained after its wait',
+    { seen: { ...seen, disabled: rebootReason('r') }, holder: 'r', obstacle: awaited },
+    'in-progress',
+  ],
+  [
+    'has just been enabled after its wait',
+    { seen: { ...seen, drainedSince: true }, holder: 'r', obstacle: awaited },
+    'in-progress',
+  ],
   ['was left disabled by a killed run', { seen: { ...seen, disabled: rebootReason('r') } }, 'failed'],
   ['could not be drained by the latest plan', { seen, obstacle: blocked }, 'blocked'],
   [

@@ -45,13 +45,14 @@ const SETTLE_MS = 15 * 60_000;
 /**
  * Disables the hypervisor's compute service, unless somebody else has done so under any reason but `takenOver`. A hypervisor reserved for a
  * campaign is taken over, and later enabled like any other. Instructions for undoing it are written first. Safe to
- * repeat: it then finds its own reason. `whyNot` is asked last and can still prevent it.
+ * repeat: it then finds its own reason. `whyNot` is asked last and can still prevent it. The rows that
+ * `record` writes become visible together with the new state.
  */
 export async function disableInNova(
   ctx: Context<unknown> & { readonly takenOver?: string | undefined },
   name: string,
   whyNot: (scope: StepScope) => Promise<string | undefined>,
-  reason = ownReason(ctx),
+  { reason = ownReason(ctx), record }: { reason?: string; record?: (scope: StepScope) => void } = {},
 ): Promise<Obstacle | undefined> {
   const result = await ctx.step<Cordon>(
     `cordon ${name}`,
@@ -72,6 +73,7 @@ export async function disableInNova(
       }
       if (kept !== undefined) scope.table(RESERVED).delete(name);
       await recordChange(scope, name, { disabled: reason });
+      record?.(scope);
       if (isOurs) return { ours: true };
       await handBackDisabled(ctx.handback, name, reason, { takenOver: ctx.takenOver });
       await ctx.cloud.cordon(name, reason);

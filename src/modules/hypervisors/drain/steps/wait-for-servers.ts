@@ -6,7 +6,7 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Obstacle } from '../../names/obstacle.ts';
 import { describeServerCause } from '../../state/describe-server-cause.ts';
-import { type KnownWait, WAITS } from '../../tables/waits.ts';
+import { WAITS } from '../../tables/waits.ts';
 import { waitTermsOf } from '../wait-report.ts';
 import { type CheckWaitSettings, whyWaitIsPointless } from './check-wait.ts';
 import { pollPinnedServers } from './pinned-servers.ts';
@@ -28,10 +28,8 @@ export async function waitForServers(
   { why, need }: { readonly why: string; readonly need: string },
 ): Promise<Waited> {
   const { owners } = ctx.options;
-  await ctx.step(`begin to wait for ${name}`, { effect: 'idempotent' }, async ({ table, since }) => {
-    const until = new Date(since.getTime() + waitTermsOf(ctx.options).days * DAY_MS);
-    const known: KnownWait = { run: ctx.runId, since: since.toISOString(), until: until.toISOString() };
-    table(WAITS).set(name, known);
+  await ctx.step(`begin to wait for ${name}`, { effect: 'idempotent' }, async (scope) => {
+    storeWait(ctx, scope, name);
     // Noted inside the step, so that a replay does not overwrite the more detailed notes written since.
     ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', why });
   });
@@ -44,6 +42,12 @@ export async function waitForServers(
       await dropQuestions(ctx, scope);
     });
   }
+}
+
+/** Lets other runs and all views see that this run is waiting from now on. */
+export function storeWait(ctx: Context<WaitSettings>, { table, since }: StepScope, name: string): void {
+  const until = new Date(since.getTime() + waitTermsOf(ctx.options).days * DAY_MS);
+  table(WAITS).set(name, { run: ctx.runId, since: since.toISOString(), until: until.toISOString() });
 }
 
 async function awaitEnds(ctx: Context<WaitSettings>, name: string, why: string): Promise<Waited> {

@@ -46,7 +46,7 @@ export async function whyNotRemovable(
 export async function drainForRemoval(ctx: Ctx, name: string): Promise<void> {
   await ctx.lease(`hypervisor ${name}`, 'it is removing the hypervisor from the cloud');
   const reason = removalReason(ctx.runId);
-  const obstacle = await disableInNova(ctx, name, (scope) => whyNotRemovable(ctx, name, scope), reason);
+  const obstacle = await disableInNova(ctx, name, (scope) => whyNotRemovable(ctx, name, scope), { reason });
   if (obstacle !== undefined)
     return ctx.step(`check ${name}`, { effect: 'read' }, async (scope) => {
       const why = (await whyNotRemovable(ctx, name, scope)) ?? (await whyNotVacant(ctx, name));

@@ -4,6 +4,7 @@ import type { StepScope } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { disableInNova } from '../../compute-service/steps/cordon.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
+import { storeWait } from '../../drain/steps/wait-for-servers.ts';
 import { downloadUpdates } from '../../update/steps/install-updates.ts';
 import { type MustWait, type ReadyToDrain, whyChangedSince } from './check-hypervisor.ts';
 import { type RebootWork, whyTooLateToReboot } from './downtime.ts';
@@ -30,7 +31,12 @@ export async function takeOutOfService(
   const unhealthy = check.kind === 'ready' ? await takeTurn(work, check.before.guests) : undefined;
   if (unhealthy !== undefined) return skipHypervisor(work, unhealthy);
 
-  const disabled = await tryStep(() => disableInNova(ctx, name, (scope) => whyNotNow(work, check, scope)));
+  // Without its wait, a disabled hypervisor looks as if it were being drained.
+  const also =
+    check.kind === 'must-wait' ? { record: (scope: StepScope) => storeWait(ctx, scope, name) } : {};
+  const disabled = await tryStep(() =>
+    disableInNova(ctx, name, (scope) => whyNotNow(work, check, scope), also),
+  );
   if (!disabled.ok) return undoDisabling(work, check, disabled.error);
   return disabled.value && skipHypervisor(work, disabled.value);
 }

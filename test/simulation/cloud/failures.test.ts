@@ -341,12 +341,12 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(says('hv01')).toMatch(/^given back: .*No valid host was found/);
   });
 
-  it('an allocation that remains in Placement after the drain prevents the reboot and is reported', async () => {
-    const { says, all } = await night({ rules: [{ when: { nth: 1 }, what: 'allocation left' }] });
+  it('an allocation that remains in Placement ends the drain, and is a stale record at the second try', async () => {
+    const { all } = await night({ rules: [{ when: { nth: 1 }, what: 'allocation left' }] });
 
     expect(all('allocation left')).toEqual(['hv01']);
-    expect(says('hv01')).toMatch(/^given back: .*Placement still has an allocation for it on hv01/);
-    expect(all('reboot asked')).toEqual([]);
+    expect(all('cordoned')).toEqual(['hv01', 'hv01']);
+    expect(all('reboot asked')).toEqual(['hv01']);
   });
 
   it('skips the source hypervisor and harms no guest if the destination fails to prepare for a migration', async () => {

@@ -42,7 +42,7 @@ export function putOffForRoom(outcomes: CampaignProgress['outcomes']): string[] 
 
 /**
  * The drains that have failed for the first time, and were not ended by an operator. One that had failed in an earlier run
- * has just had its second try. `byMigration`: a live migration failed, which another try may overcome.
+ * has just had its second try. `byMigration`: a live migration failed or leaked an allocation, which another try may overcome.
  */
 export function failedOnce({
   plan,
@@ -54,7 +54,8 @@ export function failedOnce({
     const planned = plan.order.find((one) => one.name === name);
     if (planned === undefined || planned.givenBackAt !== undefined) return [];
     const isEnabled = (code ?? codeOfEarlierObstacle(why)) === 'enabled-by-others';
-    return isEnabled || isStubbornCode(code) ? [] : [{ planned, byMigration: isMigrationFailure(code) }];
+    const byMigration = isMigrationFailure(code) || code === 'allocation-left';
+    return isEnabled || isStubbornCode(code) ? [] : [{ planned, byMigration }];
   });
 }
 

@@ -10,6 +10,8 @@ export type ObstacleCode =
   | 'migration-failed'
   /** Nova found no target for a live migration. */
   | 'migration-refused'
+  /** A server has left, but Placement has kept its allocation. The next drain finds that to be a stale record. */
+  | 'allocation-left'
   | StubbornCode
   /** Somebody has disabled it under another reason. */
   | 'taken-over'

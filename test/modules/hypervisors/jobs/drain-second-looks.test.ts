@@ -1,6 +1,7 @@
 /** A drain checks each server again before it disturbs it: the tests change the world between the check and the act. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import { WAITS } from '../../../../src/modules/hypervisors/tables/waits.ts';
 import { server, size } from '../../../support/builders.ts';
 import { KIM, StagedRun, verdictOf } from '../support/staged-run.ts';
 import { answerGuests, type Change, GIVEN_BACK, refuse } from '../support/world-changes.ts';
@@ -164,7 +165,27 @@ it('does not count a server as moved while Placement still books it on the hyper
   for (const name of ['a', 'b']) run.cloud.add(server(name, 'hv1'));
   run.cloud.faults.set('a', 'booked for ever');
 
-  expect([await reboot(), run.cloud.state.servers.b]).toEqual(['given back', 'ACTIVE on hv1']);
+  const { result } = await run.start('reboot-hypervisor', { hypervisor: 'hv1', pollMs: 10_000 });
+
+  expect(result).toMatchObject({
+    verdict: 'given back',
+    code: 'allocation-left',
+    why: expect.stringContaining('Placement still has an allocation for it on hv1'),
+  });
+  expect(run.cloud.state.servers.b).toBe('ACTIVE on hv1');
+});
+
+it('records a wait in the step that disables the hypervisor', async () => {
+  run.cloud.add(server('a', 'hv1', { pinned: 'PCI device of class gpu' }));
+  let wait: unknown;
+  run.before('begin to wait for hv1', async () => {
+    wait = await run.control.row(WAITS, 'hv1');
+    change('a', { status: 'SHUTOFF' });
+  });
+
+  await run.start('reboot-hypervisor', { hypervisor: 'hv1', wait: true });
+
+  expect(wait).toMatchObject({ run: run.id });
 });
 
 it('does not force a stuck migration to complete once the window is over', async () => {

@@ -1,7 +1,7 @@
 /** Draining a hypervisor if guests cannot simply be live-migrated. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
-import { hypervisor, server } from '../../../support/builders.ts';
+import { hypervisor, server, size } from '../../../support/builders.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
@@ -43,6 +43,29 @@ function said({ run }: Worked, subject = 'hypervisor hv1'): string | undefined {
   const note = run.notes.find((each) => each.subject === subject);
   return note && `${note.verdict}: ${note.why}`;
 }
+
+it('sends a server to a last resort if the better target is needed for a larger server', async () => {
+  cloud.add(server('stuck', 'hv3', { size: size(96) }));
+  cloud.faults.set('stuck', 'rolled back');
+  await reboot({ hypervisor: 'hv3' }, 'reboot-hypervisor~20261124T220000Z');
+  cloud.add(server('a', 'hv1', { size: size(32) }));
+  for (const [name, host] of [
+    ['b', 'hv1'],
+    ['c', 'hv2'],
+  ] as const)
+    cloud.add(server(name, host, { size: size(64) }));
+  const before = cloud.calls.length;
+
+  await reboot({ avoid: ['hv3'] });
+
+  expect(cloud.calls.slice(before)).toEqual([
+    'cordon hv1',
+    'migrate a to hv3',
+    'migrate b to hv2',
+    'reboot hv1',
+    'uncordon hv1',
+  ]);
+});
 
 describe('a stuck live migration', () => {
   const PATIENT = { stalledAfterSeconds: 0.2 };

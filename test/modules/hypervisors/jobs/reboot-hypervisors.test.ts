@@ -285,11 +285,6 @@ describe('reboot-hypervisors', () => {
           why: 'a did not leave hv1 (not moved within 1 s). Nova accepted the request, but no migration started',
           settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
         },
-        {
-          fault: 'booked for ever',
-          why: 'a did not leave hv1 (not moved within 1 s). It is on hv2, but Placement still has an allocation for it on hv1',
-          settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
-        },
       ],
     )(
       'returns the hypervisor to service and continues if a migration fails (injected fault: $fault)',
@@ -311,6 +306,17 @@ describe('reboot-hypervisors', () => {
         expect(cloud.violations).toEqual([]);
       },
     );
+
+    it('ends a drain that has leaked an allocation, and reboots the hypervisor at the second try', async () => {
+      cloud.faults.set('a', 'booked for ever');
+
+      await night({ migrateAtLeastSeconds: 1, mbPerSecond: 1e6, maxWaiting: 0 });
+
+      expect(cloud.calls.filter((call) => call === 'cordon hv1')).toHaveLength(2);
+      expect(cloud.state.hosts).toMatchObject({ hv1: '6.1.0-28, enabled, 1 reboots' });
+      expect(world.handback).toEqual(new Map());
+      expect(cloud.violations).toEqual([]);
+    });
 
     it('returns the hypervisor to service if it looks empty only because its cell is not responding', async () => {
       cloud.onCall = (call) => {

@@ -222,3 +222,24 @@ it('sends servers to a patched hypervisor after a wait, although an unpatched on
 
   expect(site.moves()).toMatchObject([{ server: 'hv1-s2', to: 'hv2' }]);
 });
+
+it('lists the obstacle of a hypervisor while its wait is starting', async () => {
+  const site = await open(smallFleet({ hypervisors: 2, each: 1 }), { hosts: ['hv1'], owners: { ask: true } });
+  site.world.server('hv1-s1')!.locked = true;
+  await site.dryRun('reboot-hypervisors');
+
+  await site.passCampaign({ upTo: FIRST_DAY + DAY_MS });
+
+  const blocked = { state: 'in-progress', label: 'blocked', obstacles: [{ code: 'locked' }] };
+  expect(await site.statusOf('hv1')).toMatchObject(blocked);
+});
+
+it('repeats a drain in the same night if one of its migrations has leaked an allocation', async () => {
+  const site = await open(smallFleet({ hypervisors: 3, each: 2 }), { limit: 3 });
+  site.faults.rules.push({ what: 'allocation left', when: { nth: 1 } });
+
+  await site.passDays(1);
+
+  expect(site.world.log.filter(({ what }) => what === 'allocation left')).toHaveLength(1);
+  expect(site.rebootNights()).toEqual({ hv1: 1, hv2: 1, hv3: 1 });
+});

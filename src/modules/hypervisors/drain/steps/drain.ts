@@ -91,6 +91,7 @@ export class Drain {
       const migrated = await tryStep(() => WAYS[guest.by](ctx, move));
       if (!migrated.ok) {
         const [why, code] = [migrated.error.message, codeOf(migrated.error)];
+        if (code === 'allocation-left') return { why, code };
         return isMigrationFailure(code) ? recordFailedDeparture(ctx, move, { why, code }) : { why };
       }
       if (migrated.value?.how === 'late') return { why: formatLate(migrated.value.why) };

@@ -33,6 +33,8 @@ export type Guest = {
   readonly queuedMs?: number;
   /** Its target, chosen for all guests together; null: the scheduler chooses. */
   readonly target: string | null;
+  /** Its target was a last resort when it was chosen, because the guests did not all fit elsewhere. */
+  readonly needsLastResort?: true;
   /** Set if an earlier drain could not live-migrate it: the targets that it did not reach. */
   readonly failedTo?: readonly string[];
   /** It goes before those that have failed, to show whether any server can leave the hypervisor. */
@@ -72,8 +74,8 @@ export type Migrated =
 export type MoveStatus =
   | { readonly is: 'over'; readonly value: Migrated }
   | { readonly is: 'running'; readonly migration: Migration }
-  /** Another operation must end first. */
-  | { readonly is: 'pending'; readonly why: string }
+  /** Another operation must end first. `hasLeft`: only the server's allocation is still there. */
+  | { readonly is: 'pending'; readonly why: string; readonly hasLeft?: true }
   /** `migration`: the one that failed, if any. */
   | { readonly is: 'failed'; readonly why: string; readonly migration?: Migration }
   | { readonly is: 'here' };
@@ -122,6 +124,7 @@ export async function standingOf(
       return {
         is: 'pending',
         why: `it is on ${server.hypervisor}, but Placement still has an allocation for it on ${from}`,
+        hasLeft: true,
       };
     const inError = server.status === 'ERROR';
     return { is: 'over', value: { how: 'moved', to: server.hypervisor, ...(inError && { inError }) } };

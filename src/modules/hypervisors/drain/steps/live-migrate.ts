@@ -188,6 +188,10 @@ class LiveMigration {
     }
     const trouble = whyStuck(this.#state, this.#patience);
     if (trouble === undefined) return undefined;
+    if (standing.is === 'pending' && standing.hasLeft) {
+      const message = joinClauses(`${this.#move.guest.name} has been migrated`, standing.why);
+      throw new PermanentError(message, { code: 'allocation-left' satisfies ObstacleCode });
+    }
     return this.#escalate(trouble, standing.is === 'running' ? standing.migration : undefined);
   }
 

@@ -90,7 +90,8 @@ export class MigrationAttempts {
     const planned = guest.target ?? undefined;
     if (onlyThere) return planned;
     if (this.#tried.length > 0) return this.#choose(this.#tried);
-    const failing = await this.#lastResorts();
+    // Any better target has room only because it is meant for the other guests.
+    const failing = guest.needsLastResort ? (guest.failedTo ?? []) : await this.#lastResorts();
     const mayGoWrong = planned === undefined ? failing.length > 0 : failing.includes(planned);
     return mayGoWrong ? ((await this.#choose([])) ?? planned) : planned;
   }

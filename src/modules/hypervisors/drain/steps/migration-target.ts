@@ -53,11 +53,15 @@ export async function withTargets(
   const targets = assigned ? new Map(Object.entries(assigned.moves)) : await chooseTargets(ctx, live, source);
   const isParallel = guests.length > 1 && migrationsAtOnce(source.settings) > 1;
   const groups = isParallel ? groupsByServer({ groups: await ctx.cloud.serverGroups() }) : undefined;
-  return guests.map((guest) => ({
-    ...guest,
-    target: guest.target ?? targets.get(guest.id) ?? null,
-    ...(groups && { groups: groups.get(guest.id) ?? [] }),
-  }));
+  return guests.map((guest) => {
+    const target = guest.target ?? targets.get(guest.id) ?? null;
+    return {
+      ...guest,
+      target,
+      ...(target !== null && source.failing?.includes(target) && { needsLastResort: true }),
+      ...(groups && { groups: groups.get(guest.id) ?? [] }),
+    };
+  });
 }
 
 /**

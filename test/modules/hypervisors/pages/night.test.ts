@@ -76,7 +76,8 @@ describe('the night, after a later dry run', () => {
     await site.engine.sendMails();
     const report = site.testBed.sent.find(({ subject }) => subject.includes('1 hypervisor rebooted'));
 
-    expect(report?.text).toContain(`https://console.example${nightPath}`);
+    // The delivery adds this page to the text part.
+    expect(report?.path).toBe(nightPath);
     expect(report?.html).toContain(`href="https://console.example${nightPath}"`);
     expect(report?.html).toContain('1 was rebooted');
     expect(report?.html).toContain('nightshift resume hv2');

@@ -1,9 +1,11 @@
 /** Turns a plan into the rows that say why it leaves each hypervisor out. */
 
+import type { Reason } from '../names/reason.ts';
 import type { HeldHypervisor, RebootPlan, RebootQuestion } from '../reboot/plan/reboot-plan.ts';
 import { withWhy } from '../state/describe-reason.ts';
 import { NO_HOLDS, openRebootBreaker } from '../state/exclusions.ts';
 import { labelFor } from '../state/obstacles.ts';
+import { isLaterTurn } from '../state/present-reasons.ts';
 import type { Unchecked } from '../state/unchecked.ts';
 import type { PlanObstacle } from '../tables/plan-obstacles.ts';
 
@@ -17,11 +19,18 @@ export function obstaclesIn(
   const awaited = new Set([...waits, ...held.filter(({ isBlocked }) => isBlocked)].map(({ name }) => name));
   const breaker = openRebootBreaker(holds);
   return Object.entries(needs).map(([name, need]) => {
-    const { why, reasons = [] } = found.get(name) ?? withWhy(breaker ? [breaker] : [], holds.zone);
+    const own = found.get(name);
+    // While the breaker is open, no later campaign takes the hypervisor.
+    const isStopped = breaker !== undefined && (own === undefined || own.reasons?.every(endsByItself));
+    const { why = '', reasons = [] } = (isStopped ? withWhy([breaker], holds.zone) : own) ?? {};
     if (need.need !== 'yes' || reasons.length === 0) return [name, undefined];
     const label = labelFor(reasons) ?? 'skipped';
     return [name, { label, why, reasons, bootId: need.bootId, ...(awaited.has(name) && { waitTerms }) }];
   });
+}
+
+function endsByItself(reason: Reason): boolean {
+  return isLaterTurn(reason) || reason.code === 'notice-period';
 }
 
 /** Splits held hypervisors into those that need a reboot and those that could not be checked. */

@@ -22,11 +22,13 @@ const SAME_NIGHT_MS = 12 * HOUR_MS;
 export function presentReasons(facts: StoredFacts): Reason[] {
   const reasons = [...whyOutOfService(facts), ...whyUnclear(facts.seen), ...whyNotPlanned(facts)];
   const fallback = reasons.length === 0 ? whyGivenBack(facts) : undefined;
-  const isOnlyDelayed = reasons.every(
-    ({ code }) => code === 'ring' || code === 'window' || code === 'budget' || code === 'room-later',
-  );
-  const outOfReach = isOnlyDelayed ? asReason('out-of-reach', facts.outOfReach) : undefined;
+  const outOfReach = reasons.every(isLaterTurn) ? asReason('out-of-reach', facts.outOfReach) : undefined;
   return [outOfReach, ...reasons, fallback].filter((one) => one !== undefined);
+}
+
+/** Whether the reason only says that a later campaign takes the hypervisor. */
+export function isLaterTurn({ code }: Reason): boolean {
+  return code === 'ring' || code === 'window' || code === 'budget' || code === 'room-later';
 }
 
 /** The verdict of the latest plan, unless the host has booted or has been enabled since. */

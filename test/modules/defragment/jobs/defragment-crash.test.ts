@@ -117,6 +117,7 @@ function timeless(value: unknown): string {
   return (
     JSON.stringify(value)
       .replaceAll(/\w{3} \d+ \w{3} \d{4} \d\d:\d\d UTC/g, 'then')
+      .replaceAll(/"at":"[^"]+"/g, '"at":"then"')
       // The run may last past midnight.
       .replaceAll(/\w{3} \d+ \w{3} \d{4}/g, 'that day')
       .replaceAll(/ \(attempt \d\)/g, '')

@@ -3,33 +3,41 @@
 import { formatPerZone } from './time/date-formats.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from './time/duration.ts';
 
-/** `Tue 24 Nov 2026`, in the time zone `zone`. */
-export function formatDay(instant: Date, zone: string): string {
+/** Within this distance from today, the day and the month are enough. */
+const NEAR_MS = 120 * DAY_MS;
+
+/** `Tue 24 Nov 2026`, in the time zone `zone`. With `now`, a day that is near has no year. */
+export function formatDay(instant: Date, zone: string, now?: Date): string {
   const { weekday, day, month, year } = partsOf(instant, zone);
-  return `${weekday} ${day} ${month} ${year}`;
+  const isNear = now !== undefined && Math.abs(instant.getTime() - now.getTime()) < NEAR_MS;
+  return isNear ? `${weekday} ${day} ${month}` : `${weekday} ${day} ${month} ${year}`;
 }
 
 /** `Tue 24 Nov 2026 22:58 UTC`. */
-export function formatInstant(instant: Date, zone: string): string {
-  const { hour, minute } = partsOf(instant, zone);
-  return `${formatDay(instant, zone)} ${hour}:${minute} ${zoneName(instant, zone)}`;
+export function formatInstant(instant: Date, zone: string, now?: Date): string {
+  return `${formatDay(instant, zone, now)} ${formatClock(instant, zone)} ${zoneName(instant, zone)}`;
 }
 
 const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 const IN_UTC = new RegExp(
-  `\\b[A-Z][a-z]{2} (\\d\\d?) (${MONTHS.join('|')}) (\\d{4}) (\\d\\d):(\\d\\d) UTC\\b`,
+  `\\b[A-Z][a-z]{2} (\\d\\d?) (${MONTHS.join('|')}) (\\d{4}) (\\d\\d):(\\d\\d) UTC\\b(?![+-]\\d)`,
   'g',
 );
 
-/** Converts the times that `formatInstant` wrote in UTC, as the stored notes, errors and logs of runs contain them. */
+/**
+ * Shows the times in a stored text in the time zone `zone`. Notes, errors, logs and `waiting.for` are plain strings in
+ * the released JSON, so they cannot hold instants as reports do. Their times are written by `formatInstant`, which names
+ * the zone. Only what it would write in UTC, letter for letter, is converted. If a person has typed just that, it
+ * becomes the same instant in the reader's zone; any other text stays as it is.
+ */
 export function withTimesIn(text: string, zone: string): string {
   if (zone === 'UTC' || !text.includes(' UTC')) return text;
-  return text.replaceAll(IN_UTC, (...[, day, month, year, hour, minute]: string[]) =>
-    formatInstant(
-      new Date(Date.UTC(Number(year), MONTHS.indexOf(month!), Number(day), Number(hour), Number(minute))),
-      zone,
-    ),
-  );
+  return text.replaceAll(IN_UTC, (written, ...[day, month, year, hour, minute]: string[]) => {
+    const instant = new Date(
+      Date.UTC(Number(year), MONTHS.indexOf(month!), Number(day), Number(hour), Number(minute)),
+    );
+    return formatInstant(instant, 'UTC') === written ? formatInstant(instant, zone) : written;
+  });
 }
 
 /** `22:58`, for a list in which `formatDayHeading` names the day and the time zone. */

@@ -80,6 +80,8 @@ export interface Recovery {
   readonly command: string;
   /** What the command needs to know. */
   readonly undo: Json;
+  /** A sentence that says what the change is. By default, the comments at the top of the file are shown. */
+  readonly summary?: string;
   /** A sentence that the operator should read before running it. */
   readonly caution?: string;
 }

@@ -1,8 +1,16 @@
 /** What is recorded when a person gives no reason for an action. */
 
+/** The value of a field that holds a reason. Sentences leave it out. */
 export const NO_REASON = 'no reason given';
 
-/** JSON and stored records have it in the place of the reason, as in `cancelled by kim: …`. People need not read it. */
+/** `cancelled by kim: wrong host`, or only `cancelled by kim`. The Lua scripts have the same function. */
+export function withReason(text: string, reason: string): string {
+  return reason === NO_REASON ? text : `${text}: ${reason}`;
+}
+
+const IN_STORED_TEXT = new RegExp(`: ${NO_REASON}(?=$|[.;)])| \\(${NO_REASON}\\)`, 'gm');
+
+/** For the sentences that earlier releases stored, and for the released field `why` of a freeze. */
 export function withoutNoReason(text: string): string {
-  return text.replaceAll(`: ${NO_REASON}`, '').replaceAll(` (${NO_REASON})`, '');
+  return text.replaceAll(IN_STORED_TEXT, '');
 }

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { shortRunName } from '../../common/run-names.ts';
+import { withReason } from '../../common/text/no-reason.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
 import { UserError } from '../../common/user-error.ts';
 import { RefusedError } from '../engine/errors.ts';
@@ -69,7 +70,7 @@ export const APPROVE_RUN = defineRedisAction({
   conflict: (first, given) =>
     isSameAnswer(first, given)
       ? undefined
-      : `${first.by} has already answered ${formatAnswer(first)} (${first.why}), and the first answer counts`,
+      : `${withReason(`${first.by} has already answered ${formatAnswer(first)}`, first.why)}. The first answer counts`,
   description:
     'Answers a question that a run has asked. The key of the question is in the mail and in the output of `nightshift status`. To record the answer of an owner, give the name of the server. If only one question is open, you can leave it out. ' +
     'You can answer in advance, even for a scheduled run that does not exist yet. Only the first answer counts.',

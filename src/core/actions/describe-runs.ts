@@ -4,6 +4,7 @@
 
 import { formatCount, formatDuration, formatInstant } from '../../common/format.ts';
 import { shortRunName } from '../../common/run-names.ts';
+import { withoutNoReason } from '../../common/text/no-reason.ts';
 import { asSentence, endSentence } from '../../common/text/sentence.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import type { JobHealth } from '../engine/alerts.ts';
@@ -60,13 +61,13 @@ export function questionsOf({ state, steps }: Pick<RunRecord, 'state' | 'steps'>
 }
 
 /** Whether disruptive actions are allowed, and why not. */
-export function formatMode({ mode, why, since }: Mode, zone: string): string {
+export function formatMode({ mode, why, since }: Mode, zone: string, now?: Date): string {
   if (mode === '') return 'The freeze is lifted.';
-  const from = since === undefined ? '' : ` since ${formatInstant(new Date(since), zone)}`;
+  const from = since === undefined ? '' : ` since ${formatInstant(new Date(since), zone, now)}`;
   const [word, migrations] =
     mode === 'freeze' ? ['Frozen', ''] : ['Halted', 'migrations in progress are aborted, '];
   return toSingleLine(
-    `${word}${from} by ${endSentence(why)} Disruptive work is paused, ${migrations}and cleanup continues. To resume: nightshift thaw`,
+    `${word}${from} by ${endSentence(withoutNoReason(why))} Disruptive work is paused, ${migrations}and cleanup continues. To resume: nightshift thaw`,
   );
 }
 

@@ -33,7 +33,10 @@ function modeAction(
     route: ['POST', `/${name}`, summary],
     body: z
       .strictObject({
-        why: OptionalWhy.describe('The reason for pausing work, which is shown with every paused run'),
+        why:
+          mode === ''
+            ? OptionalWhy
+            : OptionalWhy.describe('The reason for pausing work, which is shown with every paused run'),
       })
       .prefault({}),
     result: ModeSchema,

@@ -1,7 +1,9 @@
 /** Operator actions on one run: decide, resume, cancel and kill. They need nothing but Redis. */
+
 import { join } from 'node:path';
 import { z } from 'zod';
 import { formatList } from '../../common/format.ts';
+import { withReason } from '../../common/text/no-reason.ts';
 import { AnyJson, type RunRecord, RunSchema } from '../engine/runs/records.ts';
 import { isOver } from '../engine/runs/runs.ts';
 import { notesOnUnfinishedTargets } from '../yaml-jobs/targets/unfinished-targets.ts';
@@ -183,7 +185,11 @@ export const KILL_RUN = runAction({
   body: ReasonBody,
   async change(run, { why }, { control, engine, by, stateDir }) {
     const { id, owner } = run;
-    const notes = notesOnUnfinishedTargets(run, await engine.runs.journal(id), `killed by ${by}: ${why}`);
+    const notes = notesOnUnfinishedTargets(
+      run,
+      await engine.runs.journal(id),
+      withReason(`killed by ${by}`, why),
+    );
     const steps = await control.kill(id, { by, why }, notes);
     const commands = ownCommands(await getRun(engine, id));
     const lockedOut =

@@ -4,12 +4,7 @@ import { z } from 'zod';
 import { formatInstant } from '../../common/format.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import { RefusedError } from '../engine/errors.ts';
-import {
-  HeldSchedulesSchema,
-  type Instant,
-  InstantSchema,
-  ScheduleFaultSchema,
-} from '../engine/runs/records.ts';
+import { HeldSchedulesSchema, type Instant, InstantSchema, ScheduleFaultSchema } from '../engine/runs/records.ts';
 import type { RunControl } from '../engine/runs/run-control.ts';
 import { PAUSED_SCHEDULES, PauseSchema, type SchedulePause } from '../engine/schedule-pauses.ts';
 import type { Sheet } from '../reports/sheet.ts';
@@ -17,6 +12,7 @@ import { defineAction, integerUpTo, OptionalWhy, parseUntil, ReasonBody, timeFie
 import { findJob } from './find-job.ts';
 import { NO_DAEMON, unlessDaemonLives } from './no-daemon.ts';
 import { parseCount } from './parse-value.ts';
+import { withReason } from '../../common/text/no-reason.ts';
 
 export const ScheduleFaults = z
   .array(ScheduleFaultSchema)
@@ -54,7 +50,9 @@ export const LIST_SCHEDULE = defineAction({
     return {
       ahead: engine.cron.forecast(now, next).map((instant) => {
         const pause = paused.find((one) => one.job === instant.job && covers(one, instant.at));
-        return pause === undefined ? instant : { ...instant, leftOut: `paused by ${pause.by}: ${pause.why}` };
+        return pause === undefined
+          ? instant
+          : { ...instant, leftOut: withReason(`paused by ${pause.by}`, pause.why) };
       }),
       past: await engine.cron.history(limit),
       held: await engine.heldSchedules(),
@@ -153,7 +151,7 @@ function covers({ until }: SchedulePause, time: string): boolean {
 
 function formatPause({ job, by, why, until }: SchedulePause, zone: string): string {
   const end = until === undefined ? '' : ` until ${formatInstant(new Date(until), zone)}`;
-  return `The schedule of ${job} is paused${end} (${by}: ${why}). To resume it: nightshift unpause ${job}`;
+  return `The schedule of ${job} is paused${end} (${withReason(by, why)}). To resume it: nightshift unpause ${job}`;
 }
 
 function formatScheduled({ job, schedule }: Instant): string {

@@ -110,8 +110,8 @@ export const SHOW_STATUS = defineAction({
   description:
     'Shows whether work is frozen, whether a daemon is running, when the maintenance window opens, what is running, ' +
     'and everything that needs attention.',
-  print: ({ mode, sections }, { zone }) => [
-    { headline: mode.mode === '' ? '' : formatMode(mode, zone), sections },
+  print: ({ mode, sections }, { zone, now }) => [
+    { headline: mode.mode === '' ? '' : formatMode(mode, zone, now), sections },
   ],
 });
 

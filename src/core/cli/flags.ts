@@ -1,6 +1,8 @@
 /** The flags of an operator action's command, derived from the schema of its input. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { messageOf } from '../../common/errors.ts';
+import { NO_REASON } from '../../common/text/no-reason.ts';
 import type { FlagSettings, OperatorAction } from '../actions/action.ts';
 import { type ActionField, fieldsOf } from '../actions/fields.ts';
 
@@ -27,9 +29,10 @@ export function describeAction(
 
 /** The values of the flags that were given or have a default, by field. */
 export function flagValues(command: Command, action: ActionInput): object {
+  const defaults = new Map(fieldsOf(action.body ?? action.query).map((one) => [one.name, one.default]));
   const values = [...flagsOf(action)].map(([field, flag]) => [
     field,
-    command.getOptionValue(flag.attributeName()),
+    command.getOptionValue(flag.attributeName()) ?? defaults.get(field),
   ]);
   return Object.fromEntries(values.filter(([, value]) => value !== undefined));
 }
@@ -52,7 +55,7 @@ function flagOf(field: ActionField, settings: FlagSettings): Option {
   if (type === 'boolean') return new Option(flag, help);
   const value = placeholder ?? PLACEHOLDERS[name] ?? (type === 'integer' ? 'n' : name);
   const option = new Option(`${flag} <${value}>`, type === 'list' ? `${help}; repeatable` : help)
-    .default(field.default)
+    .default(field.default === NO_REASON ? undefined : field.default)
     .makeOptionMandatory(field.required && !isCheckedByResolve);
   if (choices !== undefined) return withChoices(option, choices);
   if (type === 'list')

@@ -17,6 +17,7 @@ const TrailerSchema = z.object({
   subject: z.string(),
   since: z.string(),
   command: z.string().optional(),
+  summary: z.string().optional(),
   caution: z.string().optional(),
   undo: z.json().optional(),
 });
@@ -96,9 +97,10 @@ async function readOrphan(dir: string, name: string): Promise<Orphan | undefined
     const since = (await unlessMissing(stat(file)))?.mtime.toISOString();
     return since === undefined ? undefined : { ...place, subject: id, run: UNKNOWN_RUN, since };
   }
-  const { run, subject, since, command, caution, undo } = trailer;
+  const { run, subject, since, command, summary, caution, undo } = trailer;
   const recovery = command !== undefined && {
     command,
+    ...(summary && { summary }),
     ...(caution && { caution }),
     undo: JSON.stringify(undo ?? null),
   };

@@ -1,7 +1,8 @@
 /** Describes orphans, in the same words for the command line and for mails. */
 
 import { formatCount, formatList } from '../../common/format.ts';
-import { endSentence } from '../../common/text/sentence.ts';
+import { endSentence, joinClauses } from '../../common/text/sentence.ts';
+import { asTyped } from '../../common/text/shell-quote.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import type { Orphan } from '../engine/runs/orphan.ts';
 import { renderSections } from '../reports/render-text.ts';
@@ -27,10 +28,20 @@ export function describeOrphans(orphans: readonly Orphan[]): string[] {
   return renderSections(orphanSections(orphans), { zone: 'UTC' }).slice(1);
 }
 
-/** What the comments of its hand-back file say about it. */
-export function whatIsHeld({ subject, caution, lines: [first = ''] }: Orphan): string {
-  const held = first.startsWith('# ') ? first.slice(2).replace(/[;,] to [^;,]*:$/, '') : subject;
-  return toSingleLine(caution === undefined ? held : `${held}. ${caution}`);
+/** The change, and what to consider before undoing it. A file without a summary explains itself in its first comments. */
+export function whatIsHeld(orphan: Orphan): string {
+  const { subject, summary, caution } = orphan;
+  return toSingleLine(joinClauses(summary ?? (partsOf(orphan).comments || subject), caution));
+}
+
+/** The comments at the top of its hand-back file, and the lines that follow them. */
+function partsOf({ lines }: Orphan): { readonly comments: string; readonly steps: readonly string[] } {
+  const first = lines.findIndex((line) => !line.startsWith('# '));
+  const comments = first < 0 ? lines : lines.slice(0, first);
+  return {
+    comments: comments.map((line) => line.slice('# '.length)).join(' '),
+    steps: lines.slice(comments.length).filter((line) => line !== ''),
+  };
 }
 
 /** The way to undo them follows the last one. */
@@ -39,13 +50,19 @@ function groupItems(group: readonly Orphan[]): ReportItem[] {
 }
 
 export function orphanItem(orphan: Orphan): ReportItem & { readonly text: string } {
-  const { command, lines, file, machine, subject } = orphan;
+  const { command, file, machine } = orphan;
   const held = whatIsHeld(orphan);
   if (command !== undefined)
     return { text: held, actions: [{ label: 'Check it and return it to service', command, path: '/needs' }] };
-  const steps = lines.slice(held === subject ? 0 : 1).filter((line) => line !== '');
+  const { steps } = partsOf(orphan);
   return {
-    text: `${endSentence(held)} Undo it by hand as follows, then delete ${file} on ${machine}.`,
-    actions: steps.map((line, i) => ({ label: `Step ${i + 1}`, command: toSingleLine(line) })),
+    text: endSentence(held),
+    actions: [
+      ...steps.map((line, i) => ({
+        label: steps.length === 1 ? 'To undo it' : `Step ${i + 1}`,
+        command: toSingleLine(line),
+      })),
+      { label: `Then, on ${machine}, run`, command: asTyped(['rm', file]) },
+    ],
   };
 }

@@ -4,7 +4,7 @@ import { byName } from '../../common/names.ts';
 import { DAY_MS } from '../../common/time/duration.ts';
 import { instantOf, wallClockAt } from '../../common/time/local-time.ts';
 import { formatText, joinSentences } from '../../core/reports/text.ts';
-import { verdictName } from '../../core/reports/verdicts.ts';
+import { describeVerdict } from '../../core/reports/verdicts.ts';
 import { latestForecast } from '../../modules/hypervisors/actions/campaigns.ts';
 import { listHypervisors } from '../../modules/hypervisors/actions/hypervisors.ts';
 import { stateName } from '../../modules/hypervisors/state/hypervisor-status.ts';
@@ -113,11 +113,11 @@ async function unfinishedOn({ engine, simulator }: Environment, zone: string): P
     const status = statuses.find(({ name }) => name === hypervisor);
     if (status !== undefined && status.obstacles.length > 0) {
       const obstacles = formatText(joinSentences(describeObstacles(status.obstacles)), zone);
-      return { hypervisor, why: `${stateName(status)}: ${obstacles}`, state: stateName(status) };
+      return { hypervisor, why: obstacles, state: stateName(status) };
     }
     const latest = await engine.runs.why(`hypervisor ${hypervisor}`);
     if (latest?.run.split('~')[0] !== REBOOTS) return { hypervisor, why: noTurn };
-    return { hypervisor, why: `${verdictName(latest.note.verdict)}: ${latest.note.why}` };
+    return { hypervisor, why: describeVerdict(latest.note) };
   });
   return Promise.all(found);
 }

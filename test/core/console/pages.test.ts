@@ -295,7 +295,7 @@ describe('the forms', () => {
     const form = await (await kim.open(`/runs/${id}`)).follow('Yes…');
     await server.engine.control.approve(id, { key: 'count', answer: 'no', by: 'lee', why: 'too late' });
     expect((await form.press('Answer yes', { value: '1' })).text).toContain(
-      'lee has already answered no (too late)',
+      'lee has already answered no: too late',
     );
   });
 

@@ -111,7 +111,7 @@ describe('controlling a run', () => {
     expect(status).toBe(200);
     expect(json).toMatchObject({
       state: 'cancelled',
-      error: 'killed by kim: no reason given',
+      error: 'killed by kim',
       steps: [{ key: 'work', state: 'begun' }],
     });
     expect(await auditOf(id)).toContainEqual({
@@ -179,9 +179,7 @@ describe('controlling a run', () => {
     expect(first.json).toEqual({ answer: 'no', by: 'kim', why: 'not that night' });
     expect(again.json).toEqual(first.json);
     expect(other.status).toBe(409);
-    expect(other.json.detail).toBe(
-      'kim has already answered no (not that night), and the first answer counts.',
-    );
+    expect(other.json.detail).toBe('kim has already answered no: not that night. The first answer counts.');
     expect(
       (await testServer.post('/api/v1/runs/nothing~1/approve', { key: 'go', answer: 'no' })).status,
     ).toBe(404);
@@ -239,7 +237,7 @@ describe('controlling the installation', () => {
     await reaches(id, 'running');
     await testServer.post(`/api/v1/runs/${id}/cancel`);
 
-    expect(waiting.waiting).toMatchObject({ for: expect.stringContaining('kim: no reason given') });
+    expect(waiting.waiting).toMatchObject({ for: expect.stringContaining('(kim)') });
   });
 
   it.each(['freeze', 'halt', 'thaw', 'runs/x/cancel', 'runs/x/kill', 'jobs/works/runs'])(

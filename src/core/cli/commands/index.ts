@@ -12,7 +12,7 @@ const commands: CommandList = {
     },
     {
       usage: 'why <subject...>',
-      summary: 'explain a hypervisor, server, owner or release',
+      summary: 'explain a hypervisor, CVE, server, owner or release',
       load: async () => (await import('./query-commands.ts')).defineWhy,
     },
     {

@@ -54,9 +54,9 @@ export function defineLog(command: Command): void {
 export function defineWhy(command: Command): void {
   command
     .description(
-      'Explains the current state of a hypervisor, server, owner or release, followed by its history. For a job or a run, it does the same as `nightshift show`. The name alone ("hv19") or a unique prefix is enough. For an owner ("owner alice@example.org") or a server ("server ID"), it shows patch findings with their due dates, the notices that were sent, and the next step. For a release ("release 2.4.0"), it shows the announcement, whether the bundle is verified, and the update plan.',
+      'Explains the current state of a hypervisor, CVE, server, owner or release, followed by its history. For a job or a run, it does the same as `nightshift show`. The name alone ("hv19") or a unique prefix is enough. For a CVE ("CVE-2026-1234"), it shows which hypervisors are protected and which servers are affected. For an owner ("owner alice@example.org") or a server ("server ID"), it shows patch findings with their due dates, the notices that were sent, and the next step. For a release ("release 2.4.0"), it shows the announcement, whether the bundle is verified, and the update plan.',
     )
-    .addHelpText('after', '\nExample: nightshift why hypervisor hv19')
+    .addHelpText('after', '\nExample: nightshift why hv19')
     .action(withRedis('reads', why));
 }
 

@@ -1,7 +1,7 @@
 /** Forms that concern the whole installation: freeze, thaw, breakers, and a Redis that lost data. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
-import { NO_REASON } from '../../../common/text/no-reason.ts';
+import { NO_REASON, withoutNoReason } from '../../../common/text/no-reason.ts';
 import { describeLostChanges } from '../../actions/accept-redis.ts';
 import { listBreakers, RESET_BREAKER } from '../../actions/breakers.ts';
 import { FREEZE, HALT, THAW } from '../../actions/mode.ts';
@@ -55,7 +55,10 @@ export const INSTALLATION_FORMS: ConsoleForms = {
       if (mode === '') return nothingChanged('Jobs are not frozen.');
       return {
         title: 'Lift the freeze?',
-        facts: [`${mode === 'halt' ? 'Halted' : 'Frozen'} by ${why}`, ...workInProgress(visit)],
+        facts: [
+          `${mode === 'halt' ? 'Halted' : 'Frozen'} by ${withoutNoReason(why)}`,
+          ...workInProgress(visit),
+        ],
         details: 'Jobs will continue with their migrations and reboots immediately.',
         fields: actionFields(THAW),
         button: 'Lift the freeze',

@@ -1,6 +1,7 @@
 /** The frame around every page: navigation, search, the freeze button, and notices about the whole installation. */
 
 import { zoneName } from '../../../common/format.ts';
+import { withoutNoReason } from '../../../common/text/no-reason.ts';
 import { formatPermission } from '../../http/permissions.ts';
 import { assetPath } from '../assets.ts';
 import type { Section } from '../console-module.ts';
@@ -102,7 +103,7 @@ function navigation({ overview: { needs } }: Visit, sections: readonly Section[]
 function notices(visit: Visit): HtmlContent {
   const { mode, why, since } = visit.overview.mode;
   const frozen = html`<strong>${mode === 'halt' ? 'Halted' : 'Frozen'}${since && ` since ${when(since, visit)}`}</strong>
-    (${why}). All disruptive work is paused.`;
+    (${withoutNoReason(why)}). All disruptive work is paused.`;
   const demo = html`<strong>This cloud is simulated, so nothing can break.</strong> Open ${link('/hypervisors', 'a hypervisor')},
     preview and start ${link('/jobs', 'a job')}, or press Freeze. The simulated machines are much faster than real ones.`;
   return [

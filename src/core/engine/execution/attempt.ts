@@ -5,6 +5,7 @@
 
 import { isPermanent } from '../../../common/errors.ts';
 import { guarded } from '../../../common/step-guard.ts';
+import { withoutNoReason } from '../../../common/text/no-reason.ts';
 import { backoffMs, withJitter } from '../../../common/time/backoff.ts';
 import { REAL_TIMERS, type Timers } from '../clock.ts';
 import { Blocked, Cancelled, describeCancellation, FenceLost, Halted, TimedOut } from '../errors.ts';
@@ -130,7 +131,7 @@ export class Attempts {
   }
 
   halt(why: string): void {
-    this.#revoke(new Halted(why));
+    this.#revoke(new Halted(withoutNoReason(why)));
   }
 
   handOver(): void {
@@ -180,7 +181,7 @@ export class Attempts {
     if (verdict === 'FROZEN') {
       throw new Blocked({
         state: 'waiting',
-        why: `the end of the freeze (${String(rest[0])})`,
+        why: `the end of the freeze (${withoutNoReason(String(rest[0]))})`,
         frozen: true,
       });
     }

@@ -27,7 +27,7 @@ end
 local pause = cjson.decode(redis.call('HGET', key('table', 'paused schedules'), args.job) or '{}')
 local paused = pause.by and (not pause['until'] or args.instant < pause['until'])
 local why = args.missed and 'missed: ' .. args.missed
-if paused then why = 'paused by ' .. pause.by .. ': ' .. pause.why end
+if paused then why = with_reason('paused by ' .. pause.by, pause.why) end
 local in_the_way = args.overlap == 'skip' and open or overlapped_run(is_of_other_schedule)
 if not why and in_the_way then why = 'skipped: ' .. in_the_way .. ' had not ended' end
 -- The first missed instant of an outage raises one alert for all of them.

@@ -21,6 +21,11 @@ local function distrust()
   return nil
 end
 
+-- The same as withReason in common/text/no-reason.ts.
+local function with_reason(text, why)
+  return why == 'no reason given' and text or text .. ': ' .. why
+end
+
 local function next_seq() return redis.call('HINCRBY', key('meta'), 'seq', 1) end
 
 -- What people did is also kept apart, for a year, so that the events of busy runs cannot displace it.
@@ -533,15 +538,15 @@ function cancel(run, by, why, interrupt)
   local hash = run_key(run)
   local is = redis.call('HMGET', hash, 'state', 'claims')
   if not is[1] or terminal[is[1]] then return end
-  redis.call('HSET', hash, 'cancel', by .. ': ' .. why)
+  redis.call('HSET', hash, 'cancel', with_reason(by, why))
   if interrupt then redis.call(interrupt == '[]' and 'HSETNX' or 'HSET', hash, 'interrupt', interrupt) end
   redis.call('HDEL', hash, 'declinedUntil')
   audit(run, 'cancel', by, why)
   cancel_called(run, by, why, interrupt)
   if is_outdated(run) then
-    close_outdated(run, 'cancelled by ' .. by .. ': ' .. why)
+    close_outdated(run, with_reason('cancelled by ' .. by, why))
   elseif is[2] == '0' then
-    close_run(run, 'cancelled', { 'error', 'cancelled by ' .. by .. ': ' .. why })
+    close_run(run, 'cancelled', { 'error', with_reason('cancelled by ' .. by, why) })
   elseif is[1] == 'waiting' or is[1] == 'needs-decision' then
     requeue(run)
   end

@@ -21,6 +21,7 @@ export const OrphanSchema = z.object({
   file: z.string(),
   lines: z.array(z.string()).describe('Shell commands that undo the change, with comments'),
   command: z.string().optional().describe('The Nightshift command that undoes the change, if there is one'),
+  summary: z.string().optional().describe('What the run has changed, as a sentence'),
   caution: z
     .string()
     .optional()

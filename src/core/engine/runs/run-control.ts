@@ -24,6 +24,7 @@ import { type Reception, waitForReception } from './reception.ts';
 import type { Mode, RunQuestion } from './records.ts';
 import { newRunId } from './run-id-time.ts';
 import { isOver, type RunRecord, type Runs } from './runs.ts';
+import { NO_REASON, withReason } from '../../../common/text/no-reason.ts';
 
 export type { Mode } from './records.ts';
 
@@ -115,7 +116,7 @@ export class RunControl {
    */
   async kill(id: string, { by, why }: Actor, notes: readonly Note[] = []): Promise<string[]> {
     await this.#assertOpen(id);
-    const error = `killed by ${by}: ${why}`;
+    const error = withReason(`killed by ${by}`, why);
     const { verdict, rest } = await this.#options.call('kill', {
       run: id,
       by,
@@ -142,7 +143,7 @@ export class RunControl {
       const decision = {
         happened,
         value,
-        why: `${by} decided: ${happened} (${why})`,
+        why: describeDecision({ by, happened, why }),
         at: new Date().toISOString(),
       };
       const records = serialized(Object.entries(settleConflict(journal, conflict, decision)));
@@ -157,7 +158,7 @@ export class RunControl {
           : `steps that need a decision: ${open.join(', ')}`;
       throw new RefusedError(`"${step}" is not a step of ${id} with an unknown outcome; ${hint}`);
     }
-    const reason = `${record.why ?? ''}; ${by} decided: ${happened} (${why})`;
+    const reason = `${record.why ?? ''}; ${describeDecision({ by, happened, why })}`;
     const { blob: _, ...plain } = asDecided(record);
     const decided: Record<Decision['happened'], StepRecord> = {
       yes: {
@@ -470,4 +471,8 @@ function whyNotResumable(
     return 'its failures were handled within the run, so there is no step to retry; start a new run';
   if (undecided === undefined) return undefined;
   return `step "${undecided}" needs a decision first: nightshift decide ${id} --step '${undecided}' --happened yes|no`;
+}
+
+function describeDecision({ by, happened, why }: Pick<Decision, 'by' | 'happened' | 'why'>): string {
+  return `${by} decided: ${happened}${why === NO_REASON ? '' : ` (${why})`}`;
 }

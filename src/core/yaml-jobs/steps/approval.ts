@@ -1,6 +1,7 @@
 /** Step type `approval`: asks an operator whether to continue, and optionally asks for a value. */
 
 import { z } from 'zod';
+import { withReason } from '../../../common/text/no-reason.ts';
 import { describeValue, type ValueSpec } from '../../../common/value-spec.ts';
 import { parseValue } from '../../engine/runs/answers.ts';
 import { AskedValue } from '../options.ts';
@@ -69,7 +70,7 @@ export const approval = stepType({
       const outputs = { by, ...(value !== undefined && { value }) };
       return answer === 'yes'
         ? { ...DONE, outputs }
-        : { verdict: 'held', why: `${by} answered no: ${why}`, outputs };
+        : { verdict: 'held', why: withReason(`${by} answered no`, why), outputs };
     },
   }),
 });

@@ -1,5 +1,6 @@
 /** Consent of owners to have a server stopped: who is asked or reminded now, in one mail per owner, and what they answered. */
 
+import { withReason } from '../../../common/text/no-reason.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
@@ -47,11 +48,15 @@ export function answerOf(
   if (noted === undefined || hasVeto(own)) return undefined;
   const { answer, by, why } = noted;
   if (answer === 'yes')
-    return { is: 'yes', by: 'operator', why: `${by} recorded that its owner agrees to a restart: ${why}` };
+    return {
+      is: 'yes',
+      by: 'operator',
+      why: withReason(`${by} recorded that its owner agrees to a restart`, why),
+    };
   return {
     is: 'no',
     by: 'operator',
-    why: `${by} recorded that its owner does not agree to a restart: ${why}`,
+    why: withReason(`${by} recorded that its owner does not agree to a restart`, why),
   };
 }
 

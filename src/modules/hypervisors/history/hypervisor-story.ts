@@ -42,7 +42,7 @@ const PRESENT: Readonly<Record<HypervisorStatus['label'], string>> = {
   disabled: 'is disabled',
   'needs-update': 'needs an update',
   'needs-reboot': 'needs a reboot',
-  rebooted: 'was rebooted and is up to date',
+  rebooted: 'is up to date',
   'up-to-date': 'is up to date',
 };
 
@@ -112,14 +112,16 @@ function withoutActions(status: HypervisorStatus): HypervisorStatus {
   return { ...status, obstacles: status.obstacles.map((one) => ({ ...one, actions: [] })) };
 }
 
-/** Every obstacle with its next step, and its age unless it is new. */
+/** Every obstacle with its next step, and its age unless it is new or as old as the need for a reboot. */
 export function obstacleSections(
   { name, obstacles, unpatchedSince }: HypervisorStatus,
   now: Date,
 ): ReportSection[] {
   const items = mergeAlike(obstacles).map(({ code, cause, since, nextStep, actions }) => {
-    const isNew = now.getTime() - Date.parse(since) < DAY_MS / 2;
-    const age = isNew ? '' : reportText`This has been so since ${{ day: since }}.`;
+    const isObvious = [now.toISOString(), unpatchedSince].some(
+      (time) => time !== undefined && Math.abs(Date.parse(time) - Date.parse(since)) < DAY_MS / 2,
+    );
+    const age = isObvious ? '' : reportText`This has been so since ${{ day: since }}.`;
     return { code, text: joinSentences([cause, age, nextStep]), actions };
   });
   const age = describeAge({ names: [name], ...(unpatchedSince && { unpatchedSince }) }, now);
@@ -148,6 +150,7 @@ function historyOf({
   reboot,
   noted,
   earlier = [],
+  status,
 }: StoryFacts): NonNullable<SubjectNote['history']> {
   const checked = answer?.need === 'unclear' ? 'It could not be checked.' : 'It was checked.';
   // A reboot is in the list already, and so is a check.
@@ -156,11 +159,7 @@ function historyOf({
   );
   const events = [
     answer && { at: answer.at, text: `${checked} ${asSentence(answer.why)}` },
-    reboot && {
-      at: reboot.at,
-      text: `${REBOOT_ENDS[reboot.verdict]} ${asSentence(explainOutcome(reboot))}`,
-      run: reboot.run,
-    },
+    reboot && { at: reboot.at, text: describeReboot(reboot, status), run: reboot.run },
     ...notes.map(({ at, run, verdict, why }) => ({
       at,
       text: describeVerdict({ verdict, why }),
@@ -168,6 +167,12 @@ function historyOf({
     })),
   ];
   return events.filter((event) => event !== undefined).toSorted((a, b) => compareText(b.at, a.at));
+}
+
+/** The details are left out if they explain the present state, which is shown above the history. */
+function describeReboot(reboot: RebootRecord, { why }: HypervisorStatus): string {
+  const [end, details] = [REBOOT_ENDS[reboot.verdict], explainOutcome(reboot)];
+  return details === why ? end : `${end} ${asSentence(details)}`;
 }
 
 /** The run of a reboot notes its end, and campaigns repeat that for as long as the record is the latest. */

@@ -20,19 +20,19 @@ interface MailFacts extends MailSite {
   readonly moves?: NightSummary['moves'] | undefined;
   /** Set if hypervisors that stay unpatched are reason enough for a mail. */
   readonly due?: ReportDue | undefined;
+  /** The hypervisors about which operators have to decide, and have not been asked yet. */
+  readonly undecided?: readonly string[];
 }
 
 /** Undefined if there is nothing to tell. */
 export function nightMail(
   result: CampaignResult,
-  { date, moves, due, ...site }: MailFacts,
+  { date, moves, due, undecided = [], ...site }: MailFacts,
 ): Mail | undefined {
   if (due === undefined && !hasNews(result)) return undefined;
   const isReminder = due === 'reminder' && !hasNews(result);
   const summary = isReminder ? reminderSubject(result) : nightSubject(result, date);
-  const decisions = failingDrainsSections(
-    result.outcomes.filter(({ code }) => code === 'drain-keeps-failing'),
-  );
+  const decisions = failingDrainsSections(result.outcomes.filter(({ name }) => undecided.includes(name)));
   const subject = decisions.length === 0 ? summary : `Your decision is needed: ${summary}`;
   const { headline, sections } = describeNight(result);
   const run = site.runId === undefined ? undefined : showAction(site.runId);

@@ -23,8 +23,8 @@ export default function completeOldFiles(files: readonly Orphan[]): Orphan[] {
     if (file.run !== '' || owner === undefined) return file;
     const known = recognize(file.lines);
     if (known === undefined) return { ...file, run: owner.run };
-    const { command, undo } = recoveryOf(owner.hypervisor, known.hold);
-    return { ...file, run: owner.run, subject: known.subject, command, undo: JSON.stringify(undo) };
+    const { undo, ...recovery } = recoveryOf(owner.hypervisor, known.hold);
+    return { ...file, run: owner.run, subject: known.subject, ...recovery, undo: JSON.stringify(undo) };
   });
 }
 

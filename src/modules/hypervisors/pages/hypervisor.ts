@@ -2,6 +2,7 @@
 
 import { byName } from '../../../common/names.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
+import { withReason } from '../../../common/text/no-reason.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { LIST_ACTIVITY } from '../../../core/actions/activity.ts';
 import { confirmButton, jobButton, whoMay } from '../../../core/console/parts/actions.ts';
@@ -95,7 +96,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
     whoMay(visit),
   );
   const facts = definitions('pairs', {
-    Claimed: claim && `by ${claim.by} until ${when(claim.until, visit)}: ${claim.reason}`,
+    Claimed: claim && withReason(`by ${claim.by} until ${when(claim.until, visit)}`, claim.reason),
     Zone: tile.zone,
     Aggregates: tile.aggregates.join(', '),
     'Running kernel': tile.kernel ?? 'Unknown',

@@ -1,3 +1,4 @@
+import { withReason } from '../../../common/text/no-reason.ts';
 import { searchFor } from '../../../core/actions/listing.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ConsoleModule } from '../../../core/console/console-module.ts';
@@ -93,7 +94,8 @@ export default {
       async stopRequest({ control }, { id }) {
         const request = await control.row(STOP_REQUESTS, id);
         return (
-          request && `This campaign will stop after the current hypervisor (${request.by}: ${request.why}).`
+          request &&
+          `This campaign will stop after the current hypervisor (${withReason(request.by, request.why)}).`
         );
       },
     },

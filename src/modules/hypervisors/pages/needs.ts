@@ -1,4 +1,5 @@
 /** The hypervisors that need attention, for the console's start page and for `status`. */
+import { withReason } from '../../../common/text/no-reason.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { type OperatorNeed, resumeLinks } from '../../../core/console/needs.ts';
 import type { ModuleOverview } from '../../../core/console/overview.ts';
@@ -87,11 +88,11 @@ async function hypervisorNeeds(
     const { name, why, run = '' } = status;
     const claim = claimOn(claims, name);
     const item = obstructedItem({ ...status, names: [name] }, clock.now());
-    const claimed = claim ? `${claim.by} has claimed it ("${claim.reason}").` : '';
+    const claimed = claim ? `${withReason(`${claim.by} has claimed it`, claim.reason)}.` : '';
     return {
       tone: 'failed',
       headline: `${name} failed and is out of service`,
-      lines: [why, ...(claim ? [`Claimed by ${claim.by}: ${claim.reason}`] : [])],
+      lines: [why, ...(claim ? [withReason(`Claimed by ${claim.by}`, claim.reason)] : [])],
       cause: `${claim?.by} ${why.replaceAll(name, '').replaceAll(/\d+/g, '')}`,
       otherwise: `${name} will stay disabled, and no new servers will be placed on it.`,
       since: briefs.get(run)?.endedAt,

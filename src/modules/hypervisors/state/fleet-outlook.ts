@@ -1,6 +1,5 @@
 /** What `status` and the console's start page say about the hypervisors that are not patched yet. */
 
-import { formatCount } from '../../../common/format.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import type { ForecastRecord } from '../tables/forecasts.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
@@ -64,7 +63,7 @@ export function describeFleet(
     stuck > 0 && `${stuck} ${stuck === 1 ? 'needs' : 'need'} somebody to act.`,
   ].filter((sentence) => sentence !== false);
   return joinSentences([
-    `${done} of ${formatCount(hypervisors.length, 'hypervisor')} ${done === 1 ? 'is' : 'are'} up to date.`,
+    `${done} of ${hypervisors.length} ${done === 1 ? 'is' : 'are'} up to date.`,
     ...outlook,
   ]);
 }

@@ -5,6 +5,7 @@
 
 import { z } from 'zod';
 import { type RecordOf, Strings, Timestamp } from '../../../common/record-type.ts';
+import { withReason } from '../../../common/text/no-reason.ts';
 import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { describeCordon, rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
@@ -220,7 +221,7 @@ function stateOf(facts: StoredFacts): State {
   const later = laterReboot(facts);
   if (reboot?.verdict === 'failed' && (later !== undefined || runOf(disabled ?? '') === reboot.run))
     return { state: 'failed', why: explainOutcome(reboot), run: reboot.run };
-  if (claim !== undefined) return { state: 'claimed', why: `${claim.by}: ${claim.reason}` };
+  if (claim !== undefined) return { state: 'claimed', why: withReason(claim.by, claim.reason) };
   if (disabled !== undefined) return { state: 'disabled', why: describeCordon(disabled) };
   if (!up && (later === undefined || later.at < facts.seen.at))
     return { state: 'down', why: 'its compute service does not report to Nova' };

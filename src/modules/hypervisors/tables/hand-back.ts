@@ -30,8 +30,34 @@ export function returnCommand(hypervisor: string): string {
   return `nightshift orphan return ${asTyped([hypervisor])}`;
 }
 
-export function recoveryOf(hypervisor: string, hold: Hold): Recovery {
-  return { command: returnCommand(hypervisor), undo: { hypervisor, hold: hold as Json } };
+export function recoveryOf(hypervisor: string, hold: Hold): Required<Omit<Recovery, 'caution'>> {
+  return {
+    command: returnCommand(hypervisor),
+    summary: describeHold(hypervisor, hold),
+    undo: { hypervisor, hold: hold as Json },
+  };
+}
+
+function describeHold(hypervisor: string, hold: Hold): string {
+  switch (hold.kind) {
+    case 'disabled':
+      return `${hypervisor} is disabled in Nova with the reason "${hold.reason}".`;
+    case 'stopped server':
+      return `${hold.name} on ${hypervisor} was stopped for a reboot.`;
+    case 'silences':
+      return `Alerts for ${hypervisor} were silenced.`;
+    case 'role':
+      return describePreparedRole(hypervisor, hold.role);
+    case 'site command':
+      return `The command "${hold.command.name}" was run on ${hold.command.on} for the reboot of ${hypervisor}.`;
+  }
+}
+
+function describePreparedRole(hypervisor: string, role: RoleName): string {
+  if (role === 'ceph') return `Ceph's noout flag is set for ${hypervisor}.`;
+  if (role === 'masakari') return `${hypervisor} is in maintenance in Masakari.`;
+  if (role === 'routers') return `Routers were being moved off ${hypervisor}.`;
+  return `The role ${role} of ${hypervisor} was prepared for a reboot.`;
 }
 
 /** Those of the orphans that belong to a hypervisor. */

@@ -1,4 +1,5 @@
 /** Requests to end a campaign once the hypervisors under way are done. */
+import { withReason } from '../../../common/text/no-reason.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 
 /** Requests, by id of the campaign's run. */
@@ -12,5 +13,5 @@ export type StopRequest = {
 };
 
 export function formatStopRequest({ by, why }: StopRequest): string {
-  return `stopped by ${by}: ${why}`;
+  return withReason(`stopped by ${by}`, why);
 }

@@ -166,7 +166,7 @@ describe('the evidence', () => {
     );
 
     expect(headline).toBe(
-      '0 of 1 hypervisor is protected against fix. The deadline is Tue 1 Dec 2026. A reboot by a campaign would not protect =hv1.',
+      '0 of 1 hypervisor is protected against fix. The deadline is Tue 1 Dec. A reboot by a campaign would not protect =hv1.',
     );
     expect(sections[0]?.items?.[0]?.text).toBe(
       `The repositories do not have qemu ${QEMU}. Update the mirror or select a newer snapshot, or apply a mitigation.`,

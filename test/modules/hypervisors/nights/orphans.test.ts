@@ -96,10 +96,8 @@ describe('changes that a run has not undone yet', () => {
     await kill();
 
     const text = describeOrphans(await list()).join('\n');
-    expect(text).toMatch(/hv01 is disabled: .*disk swap\n(.+\n){3}.*: +nightshift orphan return hv01\n/);
-    expect(text).toMatch(
-      /on db1\. Undo it by hand .*package-locks.txt on .*\n.* ssh db1 apt-mark unhold mariadb$/,
-    );
+    expect(text).toMatch(/hv01 is disabled .*disk swap"\.\n(.+\n){3}.*: +nightshift orphan return hv01\n/);
+    expect(text).toMatch(/on db1\.\n.* ssh db1 apt-mark unhold mariadb\n.* rm \S+package-locks.txt$/);
     expect(JSON.stringify(await show(await start('audit-cloud', {})))).toContain(
       'nightshift orphan return hv01',
     );

@@ -118,6 +118,26 @@ describe('a drain for which Nova finds no valid host', () => {
     expect((await requestsIn(site))[0]?.subject).toContain('(night of ');
   });
 
+  it('does not ask for the decision again if the same drain fails in a later run', async () => {
+    const site = await open(smallFleet(), { hosts: ['hv1'], maxWaiting: 0 });
+    site.faults.migrations['hv1-s2'] = 'no valid host';
+    await site.passDays(2);
+    expect(await requestsIn(site)).toHaveLength(1);
+
+    const id = 'reboot-hypervisor~again';
+    await site.engine.create({
+      job: 'reboot-hypervisor',
+      id,
+      options: { hypervisor: 'hv1', pollMs: 10_000 },
+      trigger: { kind: 'cli', by: 'operator' },
+      acting: true,
+    });
+    await site.passDays(0.2);
+
+    expect((await site.engine.runs.get(id))?.notes).toMatchObject([{ code: 'drain-keeps-failing' }]);
+    expect(await requestsIn(site)).toHaveLength(1);
+  });
+
   it('stops moving servers back and forth if the free room is in an aggregate that they cannot enter', async () => {
     const { servers, ...fleet } = smallFleet({ hypervisors: 3, each: 7, gpus: [1, 1] });
     const site = await open({ ...fleet, servers: servers.slice(1) }, { maxWaiting: 0 });

@@ -190,14 +190,8 @@ describe('the overview', () => {
   });
 
   it.each([
-    [
-      day(2),
-      '1 of 3 hypervisors is up to date. 1 should be done by Thu 26 Nov 2026. 1 needs somebody to act.',
-    ],
-    [
-      day(-1),
-      '1 of 3 hypervisors is up to date. 1 still needs a reboot, and has no date yet. 1 needs somebody to act.',
-    ],
+    [day(2), '1 of 3 is up to date. 1 should be done by Thu 26 Nov 2026. 1 needs somebody to act.'],
+    [day(-1), '1 of 3 is up to date. 1 still needs a reboot, and has no date yet. 1 needs somebody to act.'],
   ])(
     'promises a date only for hypervisors without an obstacle, and only if it is still ahead (%s)',
     (finishAt, text) => {

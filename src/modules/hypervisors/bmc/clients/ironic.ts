@@ -54,7 +54,8 @@ export function openIronic(request: CallIronic, node: string): Bmc {
 }
 
 function whyBusy(node: IronicNode): string | undefined {
-  if (node.maintenance) return `is in maintenance: ${node.maintenance_reason ?? 'no reason given'}`;
+  if (node.maintenance)
+    return `is in maintenance${node.maintenance_reason ? `: ${node.maintenance_reason}` : ''}`;
   if (node.target_power_state !== null) return `is already changing to ${node.target_power_state}`;
   if (!['active', 'manageable'].includes(node.provision_state ?? ''))
     return `is in the state ${node.provision_state}, not active or manageable`;

@@ -8,6 +8,7 @@ import type { CampaignResult } from '../../campaign/night-tally.ts';
 import { publishResult } from '../../campaign/steps/run-campaign.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
+import { recordDecisionRequest } from '../../tables/decision-requests.ts';
 import { FORECASTS } from '../../tables/forecasts.ts';
 import { LAST_SEEN, stillNeedsReboot } from '../../tables/last-seen.ts';
 import { type CampaignEntry, NIGHTS, type NightTotals, nightOf, nightTable } from '../../tables/nights.ts';
@@ -49,10 +50,26 @@ export async function reportNight(
     consoleUrl: ctx.consoleUrl,
     runId: ctx.runId,
     due: due ?? undefined,
+    undecided: await findUndecided(ctx, result),
   });
   if (mail === undefined) return;
   await ctx.mail('report', mail);
   if (stuck.length > 0) await recordReported(ctx, stuck, date);
+}
+
+/** The hypervisors whose drains keep failing, unless an earlier mail has already asked for a decision. */
+async function findUndecided(ctx: Campaign, { outcomes, plan }: CampaignResult): Promise<string[]> {
+  const failing = outcomes.filter(({ code }) => code === 'drain-keeps-failing');
+  if (failing.length === 0) return [];
+  return ctx.step('check for decisions', { effect: 'read', added: true }, async (scope) => {
+    const undecided: string[] = [];
+    for (const { name } of failing) {
+      const need = plan.needs?.[name];
+      if (need?.need !== 'yes' || (await recordDecisionRequest(scope, name, need.bootId)))
+        undecided.push(name);
+    }
+    return undecided;
+  });
 }
 
 /** The next reminder of these hypervisors is due a week from this night. */

@@ -6,6 +6,7 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatInstant, formatList } from '../../../../common/format.ts';
 import { serverName } from '../../../../common/names.ts';
+import { NO_REASON } from '../../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { asTyped } from '../../../../common/text/shell-quote.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
@@ -122,7 +123,7 @@ async function restoreReason(ctx: Ctx, name: string): Promise<void> {
   await ctx.step(`restore the disable reason of ${name}`, CLEANUP, async () => {
     // Nova does not accept an empty reason.
     if ((await cloud.service(name)).disabled === disableReason)
-      await cloud.cordon(name, takenOver || 'no reason given');
+      await cloud.cordon(name, takenOver || NO_REASON);
   });
 }
 

@@ -1,13 +1,11 @@
 /** Tells operators what they can do about a hypervisor that campaigns cannot empty. */
+
 import type { Context } from '../../../../core/context.ts';
-import { defineTable } from '../../../../core/engine/table-name.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { failingDrainsMail } from '../../drain/decision-mails.ts';
 import type { Obstacle } from '../../names/obstacle.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
-
-/** The table: hypervisor → the id of the boot in which operators were told. */
-const DECISION_REQUESTS = defineTable<string>('vain-waits');
+import { recordDecisionRequest } from '../../tables/decision-requests.ts';
 
 /**
  * Does nothing unless the obstacle needs a decision. Sends one mail until the hypervisor has booted again. A run that
@@ -23,10 +21,9 @@ export async function requestDecision(
   await tryStep(() =>
     ctx.step(`tell operators about the drains of ${name}`, options, async (scope) => {
       if (ctx.options.gated) return scope.skipped("the campaign's report asks for the decision");
-      const told = scope.table(DECISION_REQUESTS);
       if (ctx.operators.length === 0) return scope.skipped('no operators are configured');
-      if ((await told.get(name)) === bootId) return scope.skipped('the operators have already been notified');
-      told.set(name, bootId);
+      if (!(await recordDecisionRequest(scope, name, bootId)))
+        return scope.skipped('the operators have already been notified');
       const asksOwners = ctx.options.owners?.ask === true;
       scope.mail(`decision about ${name}`, failingDrainsMail(ctx, { name, why }, asksOwners));
     }),

@@ -40,8 +40,8 @@ export function countProtected({ hosts }: FixStatus): string {
 
 export function describeDeadline(fix: FixStatus, { now, zone }: LocalNow): string {
   const deadline = new Date(fix.deadline);
-  if (deadline >= now) return `The deadline is ${formatDay(deadline, zone)}.`;
-  return `The deadline ${isMet(fix) ? 'was' : 'passed on'} ${formatDay(deadline, zone)}.`;
+  if (deadline >= now) return `The deadline is ${formatDay(deadline, zone, now)}.`;
+  return `The deadline ${isMet(fix) ? 'was' : 'passed on'} ${formatDay(deadline, zone, now)}.`;
 }
 
 /** For a place that already names the fix. */

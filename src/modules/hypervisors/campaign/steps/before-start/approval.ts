@@ -1,5 +1,7 @@
 /** Check before a hypervisor: an operator has approved it. Nothing is disabled while the question is open. */
+
 import { formatCount, formatDuration } from '../../../../../common/format.ts';
+import { withReason } from '../../../../../common/text/no-reason.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { effectsOn } from '../../../drain/drain-effects.ts';
 import type { DrainPolicy } from '../../../drain/drain-policy.ts';
@@ -31,7 +33,7 @@ export const approvalCheck: StartCheck = {
     }
     if (answered.by === 'nobody')
       return { is: 'stopped', why: `nobody approved ${name} within ${formatDuration(withinMs)}` };
-    return { is: 'held', why: `declined by ${answered.by}: ${answered.why}`, waited: true };
+    return { is: 'held', why: withReason(`declined by ${answered.by}`, answered.why), waited: true };
   },
 };
 

@@ -89,7 +89,7 @@ it('reboots a host for which edpm-ansible has requested a reboot', async () => {
   const requests = '/var/lib/openstack/reboot_required';
   await during('kv1', `mkdir -p ${requests}; touch ${requests}/edpm_kernel`, `rm -r ${requests}`);
 
-  expect((await campaign(site, ['kv1'])).out).toContain('requested by edpm_kernel');
+  expect((await campaign(site, ['kv1'])).out).toMatch(/[Rr]equested by edpm_kernel/);
 });
 
 it('does not reboot a host without virsh if it runs a renamed QEMU process that Nova does not know about', async () => {

@@ -107,7 +107,7 @@ it.skipIf(NETWORK_AGENTS.length === 0)(
       '--option',
       `hosts=${HV01}`,
     );
-    expect(out).toContain('the host runs the only working instance of 1 router (edge)');
+    expect(out).toMatch(/[Tt]he host runs the only working instance of 1 router \(edge\)/);
     expect(kernelOf(HV01)).toBe(OLD_KERNEL);
 
     const site = openSite({ routers: { move: true } });

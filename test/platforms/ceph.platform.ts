@@ -198,7 +198,7 @@ engine: { leaseMs: 10000, renewMs: 1000, reconcileMs: 1000 }`,
 
     expect(reboots).toEqual([]);
     expect(
-      report?.lines?.filter((line) => line.includes('Ceph is not fully redundant: osd.1 is down')),
+      report?.lines?.filter((line) => line.includes('Ceph is not fully redundant. osd.1 is down')),
     ).toHaveLength(3);
   });
 });

@@ -2,9 +2,15 @@
 
 import { z } from 'zod';
 import { formatInstant } from '../../common/format.ts';
+import { withReason } from '../../common/text/no-reason.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import { RefusedError } from '../engine/errors.ts';
-import { HeldSchedulesSchema, type Instant, InstantSchema, ScheduleFaultSchema } from '../engine/runs/records.ts';
+import {
+  HeldSchedulesSchema,
+  type Instant,
+  InstantSchema,
+  ScheduleFaultSchema,
+} from '../engine/runs/records.ts';
 import type { RunControl } from '../engine/runs/run-control.ts';
 import { PAUSED_SCHEDULES, PauseSchema, type SchedulePause } from '../engine/schedule-pauses.ts';
 import type { Sheet } from '../reports/sheet.ts';
@@ -12,7 +18,6 @@ import { defineAction, integerUpTo, OptionalWhy, parseUntil, ReasonBody, timeFie
 import { findJob } from './find-job.ts';
 import { NO_DAEMON, unlessDaemonLives } from './no-daemon.ts';
 import { parseCount } from './parse-value.ts';
-import { withReason } from '../../common/text/no-reason.ts';
 
 export const ScheduleFaults = z
   .array(ScheduleFaultSchema)

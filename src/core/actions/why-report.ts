@@ -47,9 +47,9 @@ function noteDetails({ note: { sheet, lines = [], evidence, since, until } }: Su
   ];
 }
 
-/** The evidence of a note is a list, whose items are separated by semicolons or line breaks. */
+/** The evidence of a note has one finding on each line. */
 export function evidenceSection(evidence: string | undefined): ReportSection {
-  const findings = evidence?.trim().split(/; |\n/) ?? [];
+  const findings = evidence?.trim().split('\n') ?? [];
   return { key: 'evidence', title: 'Evidence', items: findings.map((text) => ({ text })) };
 }
 

@@ -1,6 +1,7 @@
 /** Runs a campaign on one simulated cloud, night after night. */
 
 import { byName } from '../../common/names.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { DAY_MS } from '../../common/time/duration.ts';
 import { instantOf, wallClockAt } from '../../common/time/local-time.ts';
 import { formatText, joinSentences } from '../../core/reports/text.ts';
@@ -107,7 +108,7 @@ async function unfinishedOn({ engine, simulator }: Environment, zone: string): P
     ({ disabled, boots, power }) => boots > 0 && (disabled || power === 'off'),
   );
   const names = new Set([...inNeed(simulator.world), ...notBack].map(({ name }) => name));
-  const noTurn = `the campaign had not reached it yet${await whyNoTurn(engine)}`;
+  const noTurn = joinClauses('the campaign had not reached it yet', ...(await whyNoTurn(engine)));
   const statuses = await listHypervisors(engine, new Date(simulator.world.now));
   const found = [...names].toSorted(byName).map(async (hypervisor): Promise<Unfinished> => {
     const status = statuses.find(({ name }) => name === hypervisor);
@@ -122,13 +123,12 @@ async function unfinishedOn({ engine, simulator }: Environment, zone: string): P
   return Promise.all(found);
 }
 
-/** The reasons that the last campaign reported, in parentheses. */
-async function whyNoTurn({ runs }: Environment['engine']): Promise<string> {
+/** The reasons that the last campaign reported. */
+async function whyNoTurn({ runs }: Environment['engine']): Promise<string[]> {
   const [last] = await runs.list({ job: REBOOTS, limit: 1 });
   const report = last === undefined ? undefined : (await runs.get(last.id))?.report;
   const postponed = report?.sections?.find(({ key }) => key === 'postponed')?.items ?? [];
-  const whys = postponed.flatMap(({ facts }) => (typeof facts?.why === 'string' ? [facts.why] : []));
-  return whys.length === 0 ? '' : ` (the last campaign: ${whys.join('; ')})`;
+  return postponed.flatMap(({ facts }) => (typeof facts?.why === 'string' ? [facts.why] : []));
 }
 
 function figuresOf({ moves, movedMb, died, headroom, lastBackAt }: OutcomeCounts) {

@@ -12,7 +12,7 @@ const known = { run: 'send-ping~20261124T225800Z', at: '2026-11-24T22:58:00Z', n
 const turn = (run: string) => ({ run, why: 'tests it', since: '2026-11-24T22:57:00Z' });
 
 it('shows a note with its details and its source, in the time zone of the site', () => {
-  const details = { evidence: 'port 1; port 2', until: '2026-12-04T17:00:00Z', lines: ['Call Kim.'] };
+  const details = { evidence: 'port 1\nport 2', until: '2026-12-04T17:00:00Z', lines: ['Call Kim.'] };
 
   expect(show({ ...known, note: { ...note, ...details } })).toEqual([
     'Link 3: Waiting. The switch is down.',

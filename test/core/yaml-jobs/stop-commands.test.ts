@@ -50,7 +50,7 @@ it('a second cancel says that the run is already being cancelled, and how to sto
   const trial = await start({ effect: 'once' });
   await trial.cancel();
 
-  expect(await trial.cancel()).toMatch(/is already being cancelled \(kim: [^]* --now$/);
+  expect(await trial.cancel()).toMatch(/is already being cancelled \(kim\b[^]* --now$/);
 });
 
 it('cancel and kill name the command that keeps running, and say how to stop it', async () => {

@@ -39,7 +39,7 @@ describe('a package snapshot', () => {
         { name: 'ahead', why: expect.stringMatching(/s3, which is newer than s2\. .*allowOlderSnapshot/) },
         {
           name: 'silent',
-          why: expect.stringMatching(/^the package snapshot of the host is unknown: no answer/),
+          why: expect.stringMatching(/^the package snapshot of the host is unknown\. No answer/),
         },
       ],
     });

@@ -535,7 +535,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     ['no KVM', /^needs you: .*KVM is no longer available \([^)]*\)$/],
     [
       'no huge pages',
-      /^needs you: .*no huge pages of 2048kB instead of 64; .* --difference 'hugepages:2048kB'`/,
+      /^needs you: .*no huge pages of 2048kB instead of 64\. .* --difference 'hugepages:2048kB'`/,
     ],
     ['less memory', /^needs you: .* GiB of memory instead of .* --difference 'memory'`/],
     ['new driver', /^done/],

@@ -63,7 +63,7 @@ describe('a campaign with safeguards', () => {
     });
 
     expect(says('hv01')).toMatch(
-      /^given back: the holdOff command "balancer" failed: .*Unit haproxy not found/,
+      /^given back: the holdOff command "balancer" failed\. .*Unit haproxy not found/,
     );
     expect(all('reboot asked')).toEqual([]);
     expect(hv(world, 'hv01').disabled).toBe(false);

@@ -52,7 +52,7 @@ describe('nightshift rehearse', () => {
         '3 hypervisors need a reboot. The rehearsal rebooted 2 in 1 night. The campaign finishes on Mon 23 Nov 2026. 1 hypervisor remains disabled.\n',
     );
     expect(out).toMatch(/\nGiB moved +\d+\n/);
-    expect(out).toMatch(/\nhv3 +disabled: Disabled by somebody else: "disk swap"/);
+    expect(out).toMatch(/\nhv3 +Disabled by somebody else: "disk swap"/);
     expect(exit).toBe(0);
   });
 

@@ -91,8 +91,8 @@ describe('a rehearsal', () => {
 
     expect(courses[0]).toMatchObject({ needed: 3, done: 1, end: 'nothing changes' });
     expect(unfinished).toEqual([
-      { hypervisor: 'hv1', courses: 1, why: expect.stringContaining('blocked: ') },
-      { hypervisor: 'hv3', courses: 1, why: expect.stringMatching(/^disabled: .*disk swap, ask Kim/) },
+      { hypervisor: 'hv1', courses: 1, why: expect.stringMatching(/^The server a .*drain = never/) },
+      { hypervisor: 'hv3', courses: 1, why: expect.stringMatching(/^Disabled .*disk swap, ask Kim/) },
     ]);
   });
 
@@ -104,7 +104,7 @@ describe('a rehearsal', () => {
     // The breaker is reset before the second night.
     expect(courses[0]).toMatchObject({ needed: 4, done: 3, calls: 1 });
     expect(unfinished).toEqual([
-      { hypervisor: 'hv2', courses: 1, why: expect.stringMatching(/^(failed|skipped): /) },
+      { hypervisor: 'hv2', courses: 1, why: expect.stringMatching(/^hv2 failed /) },
     ]);
   });
 
@@ -149,7 +149,7 @@ describe('a rehearsal', () => {
 
     const { unfinished } = await play(fleetOf([0, 0, 0]), { site: { ...usual, schedules }, nights: 1 });
 
-    const why = 'the campaign had not reached it yet (the last campaign: the limit is 1 hypervisor per run)';
+    const why = 'the campaign had not reached it yet. The limit is 1 hypervisor per run';
     expect(unfinished).toEqual(['hv2', 'hv3'].map((hypervisor) => ({ hypervisor, courses: 1, why })));
   });
 

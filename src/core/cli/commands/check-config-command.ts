@@ -1,7 +1,9 @@
 /** `nightshift check-config`: validates the configuration, says what it will do, and tries its connections. */
+
 import { type Command, Option } from 'commander';
 import { formatArmed } from '../../../common/dry-run.ts';
 import { formatCount, formatInstant, formatList } from '../../../common/format.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { stripControlChars } from '../../../common/text/strip-control-chars.ts';
 import { listSchedules } from '../../config/job-schedules.ts';
 import type { Config } from '../../config/read-config.ts';
@@ -56,7 +58,8 @@ async function check(options: CheckOptions): Promise<number> {
     );
   // Only a warning: the file may be meant for another user or machine.
   const unwritable = stateDirectoryFault(config.stateDir);
-  if (unwritable !== undefined) terminal.warn(`A daemon cannot start on this machine: ${unwritable}.`);
+  if (unwritable !== undefined)
+    terminal.warn(`A daemon cannot start on this machine. ${asSentence(unwritable)}`);
   if (file === null)
     terminal.print(
       'No configuration file was found, so the defaults apply. They allow only dry runs.',

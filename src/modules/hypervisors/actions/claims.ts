@@ -117,7 +117,7 @@ async function whyUnmatched(
     const names = hypervisors.map(({ name }) => name);
     if (idleClaims({ [hypervisor]: claim }, names, new Date(claim.since)).length === 0) return undefined;
     const meant = didYouMean(hypervisor, [...names, ...names.map(shortName)]);
-    return `This claim has no effect: there is no hypervisor named ${hypervisor}${meant === undefined ? '' : `; did you mean ${meant}?`}`;
+    return `This claim has no effect, because there is no hypervisor named ${hypervisor}${meant === undefined ? '' : `; did you mean ${meant}?`}`;
   } catch {
     return undefined;
   }

@@ -6,6 +6,7 @@ import { byName } from '../../../common/names.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { defineRedisAction } from '../../../core/actions/action.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
+import { formatText, joinSentences } from '../../../core/reports/text.ts';
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
 import {
   HYPERVISOR_LABELS,
@@ -14,6 +15,7 @@ import {
   HypervisorStatusSchema,
   hypervisorStatus,
 } from '../state/hypervisor-status.ts';
+import { mergeAlike } from '../state/obstructed.ts';
 import { readStoredFacts } from '../state/stored-facts.ts';
 import { listMaintenances } from './maintenance.ts';
 
@@ -52,7 +54,7 @@ export const LIST_HYPERVISORS = defineRedisAction({
     const isSaid = ({ label, why }: HypervisorStatus) =>
       label === 'up-to-date' || label === 'rebooted' || (label === 'needs-reboot' && shared.has(why));
     const rows = hypervisors
-      .map((one) => (isSaid(one) ? { ...one, why: '' } : one))
+      .map((one) => ({ ...one, why: isSaid(one) ? '' : explainState(one, zone) }))
       .map((one) => Object.values(HYPERVISOR_COLUMNS).map((valueOf) => valueOf(one) ?? null));
     return [
       { columns: Object.keys(HYPERVISOR_COLUMNS), rows },
@@ -62,6 +64,12 @@ export const LIST_HYPERVISORS = defineRedisAction({
     ];
   },
 });
+
+/** What keeps a hypervisor from being rebooted is said as in every other view. */
+function explainState({ label, obstacles, why }: HypervisorStatus, zone: string): string {
+  if (label !== 'blocked' && label !== 'skipped') return why;
+  return formatText(joinSentences(mergeAlike(obstacles).map(({ cause }) => cause)), zone) || why;
+}
 
 /** The reasons for a reboot that several hypervisors have, with their names. */
 function sharedNeeds(hypervisors: readonly HypervisorStatus[]): Map<string, string[]> {

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { formatInstant, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
 import {
   type ActionContext,
@@ -169,7 +170,7 @@ export const LIST_DRAINS = defineRedisAction({
       state,
       by,
       until === null ? null : { at: until },
-      [reason, problem, formatStaying(staying)].filter(Boolean).join('; '),
+      joinClauses(reason, problem ?? undefined, formatStaying(staying)),
     ]);
     return [{ columns: ['hypervisor', 'state', 'by', 'until', 'why'], rows }];
   },

@@ -1,7 +1,9 @@
 /** Operator actions on the reboot of one hypervisor: requesting it, and accepting what it has changed. */
+
 import { z } from 'zod';
 import { formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import {
   type ActionContext,
   defineAction,
@@ -141,5 +143,5 @@ async function whyUnmatched(
       hypervisor,
       hypervisors.map(({ name }) => name),
     );
-  return typeof found === 'object' ? `This request may have no effect: ${found.fault}` : undefined;
+  return typeof found === 'object' ? joinClauses('This request may have no effect', found.fault) : undefined;
 }

@@ -1,6 +1,7 @@
 /** Consent of owners to have a server stopped: who is asked or reminded now, in one mail per owner, and what they answered. */
 
 import { withReason } from '../../../common/text/no-reason.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
@@ -183,7 +184,7 @@ export function standingOf(
     return { is: 'refused', why: refusal?.why ?? answer!.why, fresh: refusal === undefined };
   const told = notice === undefined ? 'its owner has not been notified yet' : formatNotice(notice);
   if (answer === undefined) return { is: 'open', why: told };
-  if (notice === undefined) return { is: 'open', why: `${told}; ${answer.why}` };
+  if (notice === undefined) return { is: 'open', why: joinClauses(told, answer.why) };
   if (notice.email !== null && earliestAfter(notice, noticeHours) > now)
     return { is: 'open', why: `${told}, and the notice period is not over` };
   if (new Date(answer.from ?? 0) > now) return { is: 'open', why: answer.why };

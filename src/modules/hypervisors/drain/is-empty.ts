@@ -5,6 +5,7 @@
  */
 
 import { formatCount, formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { Migration, Occupancy } from '../../openstack/fleet/cloud.ts';
 import { allocationKey, type KnownRows, migrationKey } from '../../openstack/fleet/stale-records.ts';
@@ -85,7 +86,7 @@ export function whyCannotBeEmptied(
       `${formatProcesses(host)} on the host, but Nova lists only ${guests}${formatUnlisted(host)}`,
     );
   }
-  return reasons.length === 0 ? undefined : reasons.join('; ');
+  return reasons.length === 0 ? undefined : joinClauses(...reasons);
 }
 
 /** Whether an open migration will still be open after a drain that begins at the time `at`. */

@@ -1,6 +1,7 @@
 /** The health check before each hypervisor: decides from several signals whether the cloud can spare another hypervisor. Each signal says why. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
 import { lastWords } from '../../../core/hosts/host.ts';
 import type { OpenAlert, Sample } from '../../../core/monitoring/monitoring.ts';
@@ -75,7 +76,7 @@ export function formatFailedSignal(signals: readonly Signal[]): string | undefin
   const red = signals
     .filter(({ green }) => !green)
     .map(({ name, says }) => `the health check "${name}" failed: ${says}`);
-  return red.length === 0 ? undefined : red.join('; ');
+  return red.length === 0 ? undefined : joinClauses(...red);
 }
 
 /** The faults that a wait has to watch. */

@@ -5,6 +5,7 @@
 
 import { formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { fillCommand } from '../options/site-command.ts';
 import {
   isForOneMachine,
@@ -50,7 +51,7 @@ export function parseSnapshot({
 
 /** Undefined if the machine is on the wanted snapshot. */
 export function whyNotOn(locked: LockedSnapshot, wanted: string): string | undefined {
-  if ('unknown' in locked) return `the package snapshot of the host is unknown: ${locked.unknown}`;
+  if ('unknown' in locked) return joinClauses('the package snapshot of the host is unknown', locked.unknown);
   return locked.name === wanted ? undefined : `the host is on snapshot ${locked.name}, not ${wanted}`;
 }
 

@@ -1,5 +1,6 @@
 /** Detects whether a hypervisor needs a reboot, from what the host itself reports, with the evidence. */
 
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import { BOOT_PROBE, parseBoot, parseLines } from './host-boot.ts';
@@ -56,7 +57,7 @@ export function parseNeed(answer: CommandResult, demands?: RebootDemands): Reboo
     ...(services.length > 0 && { services }),
   };
   if (evidence.length > 0) {
-    const why = evidence.map((sign) => sign.why).join('; ');
+    const why = joinClauses(...evidence.map((sign) => sign.why));
     return { need: 'yes', why, signs: evidence.map(({ code }) => code), ...known };
   }
   if (update > LAST_EXIT) return { need: 'unclear', why: `updateProbe failed (exit ${update})` };

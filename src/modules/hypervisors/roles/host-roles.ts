@@ -1,5 +1,7 @@
 /** The roles that a hypervisor can have besides running servers, and the site's settings for them. */
+
 import { z } from 'zod';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { type DetectedRole, formatRoles, ROLE_NAMES } from '../names/roles.ts';
 
 const Word = z.string().min(1);
@@ -73,5 +75,5 @@ export function withRoles({
   readonly why: string;
   readonly roles?: readonly DetectedRole[] | undefined;
 }): string {
-  return roles.length === 0 ? why : `${why}; host roles: ${formatRoles(roles)}`;
+  return roles.length === 0 ? why : joinClauses(why, `Host roles: ${formatRoles(roles)}`);
 }

@@ -1,7 +1,7 @@
 /** Puts the reasons against a reboot into words. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
-import { beginSentence } from '../../../common/text/sentence.ts';
+import { beginSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { describeOpenBreaker, resetCommand } from '../../../core/breakers/breakers.ts';
 import { formatText, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { formatExcess } from '../../openstack/fleet/above-capacity.ts';
@@ -14,13 +14,13 @@ import { describeServerCause } from './describe-server-cause.ts';
 
 const SERVERS_SHOWN = 3;
 
-/** The reasons, together with their text for notes and for the released field `why`. */
+/** The reasons, and a sentence for each in the released field `why`, which notes copy. Nothing takes it apart again. */
 export function withWhy(reasons: readonly Reason[], zone: string) {
-  const parts = reasons.flatMap((reason) => [
-    formatText(describeReason(reason), zone),
-    ...(reason.code === 'breaker-open' ? [`to reset it: ${resetCommand(reason.facts.name)}`] : []),
-  ]);
-  return { why: parts.join('; '), reasons };
+  const clauses = reasons.map((reason) => formatText(describeReason(reason), zone));
+  // A command comes last, because nothing may follow it on its line.
+  const breaker = reasons.find((reason) => reason.code === 'breaker-open');
+  const reset = breaker && `To reset the breaker, run: ${resetCommand(breaker.facts.name)}`;
+  return { why: joinClauses(...clauses, reset), reasons };
 }
 
 /** A clause about the hypervisor. */
@@ -47,17 +47,20 @@ export function describeReason({ code, facts }: Reason): ReportText {
     case 'above-capacity':
       return `${formatExcess(facts.excess)}, so Nova refuses to migrate its servers`;
     case 'occupied':
-      return `it would not be empty after a drain: ${facts.finding}`;
+      return joinClauses('it would not be empty after a drain', facts.finding);
     case 'resized-away':
       return listServers(facts.servers, 'may return to it', ({ to }) => `(unconfirmed resize to ${to})`);
     case 'no-departures':
-      return `several servers have failed to leave it, and none has succeeded, so the cause is probably not a server${facts.why === undefined ? '' : `. The last failure: ${facts.why.replace(/\.$/, '')}`}`;
+      return joinClauses(
+        'several servers have failed to leave it, and none has succeeded, so the cause is probably not a server',
+        facts.why,
+      );
     case 'servers-block':
       return describeBlockingServers(facts.servers);
     case 'stop-refused':
       return listServers(facts.servers, 'must not be stopped', ({ why }) => `(${why})`);
     case 'enabled-during-wait':
-      return `somebody enabled it while the run ${facts.run} was waiting for its servers; that run will end at its next check`;
+      return `somebody enabled it while the run ${facts.run} was waiting for its servers. That run will end at its next check`;
     case 'capacity-missing':
       return describeShortage(facts);
     case 'room-in-pieces':
@@ -91,11 +94,20 @@ function describeBlockingServers(servers: readonly BlockingServer[]): string {
       'cannot be moved right now',
       ({ cause }) => describeServerCause(cause).problem,
     );
-  return listServers(servers, 'cannot be live-migrated', (server) => {
-    const { label } = describeServerCause(server.cause);
-    const outlook = formatExpectedEnd(server);
-    return outlook === undefined ? `(${label})` : `(${label}; ${outlook})`;
-  });
+  const [shared, ...others] = new Set(servers.map(describePinned));
+  if (servers.length === 1 || others.length > 0)
+    return listServers(servers, 'cannot be live-migrated', describePinned);
+  const names = formatList(
+    servers.map(({ name }) => name),
+    SERVERS_SHOWN,
+  );
+  return `the servers ${names} cannot be live-migrated ${shared}`;
+}
+
+function describePinned(server: BlockingServer): string {
+  const { label } = describeServerCause(server.cause);
+  const outlook = formatExpectedEnd(server);
+  return outlook === undefined ? `(${label})` : `(${label}; ${outlook})`;
 }
 
 function listServers<Server extends { readonly name: string }>(

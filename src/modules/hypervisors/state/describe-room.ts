@@ -1,6 +1,7 @@
 /** Puts the two kinds of missing room into words: too little capacity, and capacity in the wrong places. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { amounts } from '../../openstack/fleet/resources.ts';
 import type { Shortage } from '../../openstack/fleet/shortage.ts';
 import type { Reason } from '../names/reason.ts';
@@ -36,5 +37,5 @@ export function describePieces({
     movesNeeded === undefined
       ? 'Nightshift found no other servers whose migration would make room'
       : `moving ${formatCount(movesNeeded, 'other server')} would make room, but the option makeRoom allows ${makeRoom}`;
-  return `the free capacity is enough, but it is in pieces: ${problem}; ${help}`;
+  return joinClauses('the free capacity is enough, but it is in pieces', problem, help);
 }

@@ -5,6 +5,7 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 
 export interface Unchecked {
@@ -43,9 +44,8 @@ export function noneChecked(needs: Readonly<Record<string, RebootNeed>>): readon
 export function formatNoneChecked(unchecked: readonly Unchecked[]): string {
   const causes = byCause(unchecked);
   const [first] = causes;
-  const text =
-    causes.length === 1 && first !== undefined ? formatCause(first) : causes.map(formatGroup).join('; ');
-  return `${formatCount(unchecked.length, 'hypervisor')} could not be checked: ${text}`;
+  const clauses = causes.length === 1 && first !== undefined ? [formatCause(first)] : causes.map(formatGroup);
+  return joinClauses(`${formatCount(unchecked.length, 'hypervisor')} could not be checked`, ...clauses);
 }
 
 /** A note for each hypervisor, with a shared cause worded the same in all of them. */
@@ -70,9 +70,7 @@ function formatGroup(group: readonly Unchecked[]): string {
     group.map(({ name }) => name),
     SHOWN,
   );
-  return group.length === 1
-    ? `${names}  ${formatCause(group)}`
-    : `${group.length}: ${names}  ${formatCause(group)}`;
+  return `${names}: ${formatCause(group)}`;
 }
 
 function formatCause(group: readonly Unchecked[]): string {

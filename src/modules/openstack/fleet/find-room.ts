@@ -2,6 +2,7 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from './cloud.ts';
 import {
   ANYWHERE,
@@ -76,11 +77,14 @@ export function findRoom(
   if (anywhere.found) {
     const used = far.filter(({ name }) => [...anywhere.places.values()].includes(name));
     const why = whyIncompatible(from, used, cold.length === guests.length ? whenCold(reach) : reach);
-    return { found: false, why: `${room.why}; some hypervisors have room, but ${why}` };
+    return { found: false, why: joinClauses(room.why, `Some hypervisors have room, but ${why}`) };
   }
   const inAnyZone = candidates(() => undefined);
   if (!search(near, from, inAnyZone).found) return room;
-  return { found: false, why: `${room.why}; other zones have room, ${whyNotThere(guests, from, reach)}` };
+  return {
+    found: false,
+    why: joinClauses(room.why, `Other zones have room, ${whyNotThere(guests, from, reach)}`),
+  };
 }
 
 /** As `findRoom`, without the further searches that explain a failure. */

@@ -2,6 +2,7 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Fleet, Hypervisor, Resources, Server } from './cloud.ts';
 import { findRoom } from './find-room.ts';
 import { NOTHING, plus } from './resources.ts';
@@ -97,7 +98,7 @@ function whyNotIn(
     failing.map((one) => one.name),
     NAMED,
   );
-  return `no headroom for a failure of ${names}: ${room.why}`;
+  return joinClauses(`no headroom for a failure of ${names}`, room.why);
 }
 
 interface FleetIndex {

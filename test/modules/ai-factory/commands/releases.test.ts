@@ -43,7 +43,8 @@ it('nightshift why release shows the history of a release and how it was verifie
   const { out, exit } = await site.nightshift('why', 'release', '2.4.0');
 
   expect(exit).toBe(0);
-  expect(out).toMatchInlineSnapshot(`
+  // Whether the year is shown depends on today's date.
+  expect(out.replaceAll('Nov 2026', 'Nov')).toMatchInlineSnapshot(`
     "AI Factory 2.4.0 is verified. Its checksums are signed by a pinned key.
 
     What to do
@@ -77,9 +78,9 @@ it('nightshift why release shows the history of a release and how it was verifie
       Release notes  https://downloads.ai-factory.example/docs/release-notes-2.4.0.html
 
     History
-      Tue 3 Nov 2026 09:01 UTC: The message <2.4.0@ai-factory.example> announced the release (announcements, not signed, SHA-256 aaaaaaaaaaaa…). It announces a release. It came over the list.
-      Tue 3 Nov 2026 09:05 UTC: The bundle was checked, and is verified. Its checksums are signed by a pinned key.
-      Tue 3 Nov 2026 09:05 UTC: Operators were notified (verified aaaaaaaaaaaa).
+      Tue 3 Nov 09:01 UTC: The message <2.4.0@ai-factory.example> announced the release (announcements, not signed, SHA-256 aaaaaaaaaaaa…). It announces a release. It came over the list.
+      Tue 3 Nov 09:05: The bundle was checked, and is verified. Its checksums are signed by a pinned key.
+      Tue 3 Nov 09:05: Operators were notified (verified aaaaaaaaaaaa).
     "
   `);
 });

@@ -136,7 +136,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
 
     expect(order.at(-1)).toMatchObject({
       name: 'hv1',
-      why: 'a kernel waits; its drain failed on Tue 24 Nov 2026, so it goes last. No valid host for web-1',
+      why: 'a kernel waits. Its drain failed on Tue 24 Nov 2026, so it goes last. No valid host for web-1',
       givenBackAt: '2026-11-24T23:00:00.000Z',
     });
   });
@@ -153,7 +153,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
       {
         name: 'hv1',
         why: expect.stringMatching(
-          /its drain failed on Tue 24 Nov 2026, so it goes last\. .*; 1 other hypervisor /,
+          /Its drain failed on Tue 24 Nov 2026, so it goes last\. .*\. 1 other hypervisor /,
         ),
         isBlocked: true,
       },

@@ -29,7 +29,7 @@ it('nightshift audit checks only the OpenStack data if SSH is not configured', a
 
   expect(out).toContain('were found on 8 hypervisors with 40 servers');
   expect(out).toMatch(
-    /did not look for hypervisors whose next kernel is unknown or unusable\. \d+ hypervisors could not be checked: .*`ssh` is not configured/,
+    /did not look for hypervisors whose next kernel is unknown or unusable\. \d+ hypervisors could not be checked\. .*`ssh` is not configured/,
   );
   expect(exit).toBe(0);
 });
@@ -38,7 +38,7 @@ it('a dry run prints a one-line error and exits with a non-zero code if it canno
   const { exit, out } = await site.nightshift('run', 'reboot-hypervisors');
 
   expect(out.match(/could not be checked/g)).toHaveLength(1);
-  expect(out).toMatch(/8 hypervisors could not be checked: .*`ssh` is not configured/);
+  expect(out).toMatch(/8 hypervisors could not be checked\. .*`ssh` is not configured/);
   expect(exit).toBe(1);
 });
 

@@ -189,8 +189,8 @@ describe('the health check before each hypervisor', () => {
       }),
     ).toBe(
       ['OpenStack', 'q', 'c', 'open alerts']
-        .map((name) => `the health check "${name}" failed: ${trouble}`)
-        .join('; '),
+        .map((name, i) => `${i === 0 ? 'the' : 'The'} health check "${name}" failed: ${trouble}`)
+        .join('. '),
     );
   });
 });

@@ -540,7 +540,7 @@ describe('stale records in Nova and Placement', () => {
 
     expect(said(worked)).toMatch(/^done: /);
     expect(said(worked, 'books of hv1')).toBe(
-      'known: 1 stale record: Placement has allocated 2 VCPU, 8192 MEMORY_MB, 10 DISK_GB for gone, which is neither a server nor an open migration (openstack resource provider allocation delete gone)',
+      'known: it has 1 stale record. Placement has allocated 2 VCPU, 8192 MEMORY_MB, 10 DISK_GB for gone, which is neither a server nor an open migration (openstack resource provider allocation delete gone)',
     );
   });
 

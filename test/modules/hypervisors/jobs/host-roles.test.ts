@@ -70,7 +70,7 @@ describe('hypervisors with Ceph OSDs', () => {
     const { report } = await campaign({}, false);
 
     expect(report?.sheet?.rows[0]).toContain(
-      'kernel 6.1.0-18 is running, but 6.1.0-28 boots next; host roles: Ceph OSDs',
+      'kernel 6.1.0-18 is running, but 6.1.0-28 boots next. Host roles: Ceph OSDs',
     );
     expect([...ceph.noout, ...site.cloud.calls]).toEqual([]);
   });
@@ -133,7 +133,7 @@ describe('hypervisors with Ceph OSDs', () => {
     const run = await campaign();
 
     expect(HOSTS.map((name) => said(run, name))).toEqual(
-      HOSTS.map(() => 'held: Ceph is not fully redundant: osd.1 is down'),
+      HOSTS.map(() => 'held: Ceph is not fully redundant. osd.1 is down'),
     );
     expect(site.cloud.calls).toEqual([]);
   });
@@ -153,7 +153,7 @@ describe('hypervisors with Ceph OSDs', () => {
 
     const run = await (await createReboot()).finish();
 
-    expect(said(run)).toBe('given back: Ceph is not fully redundant: osd.2 is down');
+    expect(said(run)).toBe('given back: Ceph is not fully redundant. osd.2 is down');
     expect(site.cloud.calls).toEqual([
       'cordon hv1',
       'begin maintenance of hv1',
@@ -179,13 +179,13 @@ describe('hypervisors with Ceph OSDs', () => {
     const { id, control, finish } = await createReboot();
 
     expect(said(await finish())).toMatch(
-      /^needs you: it was rebooted and passed its checks\. Ceph has not recovered .*: osd.0 is down$/,
+      /^needs you: it was rebooted and passed its checks\. Ceph has not recovered .*\. osd.0 is down$/,
     );
     expect([...ceph.noout, ...site.handback.keys()]).toEqual(['hypervisor hv1']);
 
     ceph.broken.clear();
     await control.resume(id, KIM);
-    expect(said(await finish())).toMatch(/^done: .*; host roles: Ceph OSDs$/);
+    expect(said(await finish())).toMatch(/^done: .*\. Host roles: Ceph OSDs$/);
   });
 
   it('clears the noout flag through another hypervisor if the host does not come back', async () => {
@@ -252,7 +252,7 @@ describe('hypervisors with Ceph OSDs', () => {
       await create('drain-hypervisor', { hypervisor: 'hv1', reason: 'new disk', until: '2h' })
     ).finish();
 
-    expect(said(run)).toContain('Ceph is not fully redundant: osd.1 is down');
+    expect(said(run)).toContain('Ceph is not fully redundant. osd.1 is down');
     expect(site.cloud.calls).toEqual([]);
   });
 
@@ -412,7 +412,7 @@ describe('hypervisors with control services', () => {
   });
 
   it.each([
-    ['Synced', /^done: .*host roles: a database$/],
+    ['Synced', /^done: .*Host roles: a database$/],
     ['Donor/Desynced', /^held: the cluster db is unhealthy on hv3 \(Donor\/Desynced\)$/],
   ])(
     "checks the database cluster's quorum before rebooting a member, when another member is in the state %s",

@@ -99,7 +99,7 @@ describe.skipIf(!HAS_ALERTMANAGER || !HAS_PROMETHEUS)(
 
         hosts.close();
         expect(note).toBe(
-          'red: the health check "quorum" failed: 2, must be above 2; the health check "ok-to-stop" failed: no: hv1 (exit 16); the health check "open alerts" failed: 1 alert: OsdDown on osd7',
+          'red: the health check "quorum" failed: 2, must be above 2. The health check "ok-to-stop" failed: no: hv1 (exit 16). The health check "open alerts" failed: 1 alert: OsdDown on osd7',
         );
         expect(cloud.calls).toEqual([]);
       } finally {

@@ -195,7 +195,7 @@ describe('the health check before each hypervisor', () => {
     });
 
     expect(parked.waiting?.for).toContain(
-      'the cloud to become healthy: the health check "ok-to-stop" failed: is ok-hv2 (exit 1)',
+      'the cloud to become healthy. The health check "ok-to-stop" failed: is ok-hv2 (exit 1)',
     );
     expect(note(worked, 'gate before hv2')).toMatch(
       /^green: healthy again after .*; before that, the health check "ok-to-stop" failed/,

@@ -68,7 +68,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
       [
         'hv1',
         expect.stringMatching(
-          /^kernel 6\.1\.0-18 is running, .* next; its drain failed on \w{3} \d+ \w{3} \d{4}, so it goes last\. [aA] did not leave .*$/,
+          /^kernel 6\.1\.0-18 is running, .* next\. Its drain failed on \w{3} \d+ \w{3} \d{4}, so it goes last\. [aA] did not leave .*$/,
         ),
       ],
     ]);

@@ -189,7 +189,7 @@ describe('alert silences and holdOff commands', () => {
     const worked = await go({ silences: SILENCES, holdOff: [NOOUT, MASAKARI] });
 
     expect(said(worked)).toBe(
-      'given back: the holdOff command "masakari" failed: `flag set calm` on ceph1 failed with exit code 3: no quorum',
+      'given back: the holdOff command "masakari" failed. `flag set calm` on ceph1 failed with exit code 3: no quorum',
     );
     expect(worked.outcome).toBe('succeeded');
     expect(seen.at(-1)).toBe('uncordon hv1');
@@ -202,7 +202,7 @@ describe('alert silences and holdOff commands', () => {
 
     const worked = await go({ holdOff: [NOOUT] });
 
-    expect(said(worked)).toBe('given back: the holdOff command "noout" failed: ceph1: connection refused');
+    expect(said(worked)).toBe('given back: the holdOff command "noout" failed. ceph1: connection refused');
     expect(world.handback).toEqual(new Map());
   });
 
@@ -232,7 +232,7 @@ describe('alert silences and holdOff commands', () => {
     const resumed = await work(process, id);
 
     const why =
-      'it was rebooted and passed its checks. The holdOff command "noout" could not be undone: `flag unset noout-hv1` on ceph1 failed with exit code 1: mon is down';
+      'it was rebooted and passed its checks. The holdOff command "noout" could not be undone. `flag unset noout-hv1` on ceph1 failed with exit code 1: mon is down';
     expect(failed.outcome).toBe('failed');
     expect(said(failed)).toBe(`needs you: ${why}`);
     expect(heldThen).toEqual(['noout-hv1', 'hypervisor hv1', 'noout for hv1']);

@@ -210,7 +210,7 @@ describe('rollout rings', () => {
 
     expect(rebooted()).toEqual(['hv1']);
     expect(whyOf(second, 'hypervisor hv2')).toMatch(
-      /^held: the breaker "kernel 6\.1\.0-28" has been open since .* \(hv1 failed with this kernel\. .*\); to reset it: nightshift reset-breaker 'kernel 6\.1\.0-28'/,
+      /^held: the breaker "kernel 6\.1\.0-28" has been open since .* \(hv1 failed with this kernel\. .*\)\. To reset the breaker, run: nightshift reset-breaker 'kernel 6\.1\.0-28'/,
     );
     const name = 'kernel 6.1.0-28';
     await resetBreaker(process.engine.control, { name, by: 'kim', why: 'a DIMM' }, new Date());
@@ -347,7 +347,7 @@ describe('headroom', () => {
 
     expect(rebooted()).toEqual([]);
     expect(whyOf(strict, 'hypervisor hv1')).toBe(
-      'held: no headroom for a failure of hv2: no other hypervisor has 100 GiB of memory, 25 vCPU, 10 GiB of disk free for on-hv2',
+      'held: no headroom for a failure of hv2. No other hypervisor has 100 GiB of memory, 25 vCPU, 10 GiB of disk free for on-hv2',
     );
     await night();
     expect(rebooted()).toEqual(['hv1']);

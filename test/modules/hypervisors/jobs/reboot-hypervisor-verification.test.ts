@@ -151,7 +151,7 @@ describe('the checks after a reboot', () => {
     const worked = await reboot({ backWithin: { 'PowerEdge*': 1 / 60, default: 30 } });
 
     expect(worked.outcome).toBe('failed');
-    expect(outcomeOf(worked)).toContain(`${why.slice(1)}; if that is intended`);
+    expect(outcomeOf(worked)).toContain(`${why.slice(1)}. If that is intended`);
     expect(hv1()).toMatchObject({ reboots: 1, disabled: `nightshift ${ID}: reboot for a new kernel` });
   });
 
@@ -188,7 +188,7 @@ describe('the checks after a reboot', () => {
 
     expect(outcomeOf({ outcome: 'succeeded', run })).toMatch(/^done: /);
     expect(run.notes[0]?.evidence).toContain(
-      '; network agents: neutron-openvswitch-agent sent a new heartbeat; ',
+      '\nnetwork agents: neutron-openvswitch-agent sent a new heartbeat\n',
     );
   });
 
@@ -203,10 +203,10 @@ describe('the checks after a reboot', () => {
 
     const [note] = run.notes;
     expect(note?.evidence).toMatch(
-      /^answers: the host is responding; new boot: boot id hv1-boot-2; kernel: 6\.1\.0-28; /,
+      /^answers: the host is responding\nnew boot: boot id hv1-boot-2\nkernel: 6\.1\.0-28\n/,
     );
-    expect(note?.evidence).toContain('; PCI devices: 1 as before; failed units: none; clock: synchronised; ');
-    expect(note?.evidence).toContain('; check ceph: exit 0');
+    expect(note?.evidence).toContain('\nPCI devices: 1 as before\nfailed units: none\nclock: synchronised\n');
+    expect(note?.evidence).toContain('\ncheck ceph: exit 0');
     expect(outcomeOf({ outcome: 'succeeded', run })).toMatch(/, and passed all 13 checks within /);
   });
 

@@ -168,7 +168,9 @@ describe('reboot-hypervisors', () => {
     const resumed = await work(process, id);
 
     expect(failed.outcome).toBe('failed');
-    expect(failed.run.error).toMatch(/3 hypervisors could not be checked: the host did not respond over SSH/);
+    expect(failed.run.error).toMatch(
+      /3 hypervisors could not be checked\. The host did not respond over SSH/,
+    );
     expect(whyOf(failed, 'hv2')).toMatch(/^not checked: /);
     expect(resumed.run.report?.headline).toMatch(/^2 hypervisors need a reboot\./);
   });
@@ -326,7 +328,7 @@ describe('reboot-hypervisors', () => {
       const worked = await night();
 
       const why = whyOf(worked, 'hv1');
-      expect(why).toMatch(/^given back: 2 domains active on the host: a and b; /);
+      expect(why).toMatch(/^given back: 2 domains active on the host: a and b\. /);
       for (const id of ['a', 'b', 'stopped'])
         expect(why).toContain(
           `Placement holds 2 VCPU, 8192 MEMORY_MB, 10 DISK_GB for ${id}, which is not a server here`,
@@ -421,7 +423,7 @@ describe('reboot-hypervisors', () => {
       },
       {
         fault: 'never comes back',
-        why: /^needs you: hv\S+ failed its checks\. The host is not responding: connection refused; .*has not sent a heartbeat/,
+        why: /^needs you: hv\S+ failed its checks\. The host is not responding: connection refused\. .*has not sent a heartbeat/,
         settings: { backWithinMinutes: 1 / 60 },
       },
       {

@@ -87,7 +87,7 @@ it('a hypervisor in a boot loop does not count as recovered, even if it responds
   const { world } = rehearsal.simulator;
 
   expect(run.notes[0]).toMatchObject({ subject: 'hypervisor hv01', verdict: 'needs you' });
-  expect(run.notes[0]?.why).toMatch(/the host has booted 1\d times during the checks$/);
+  expect(run.notes[0]?.why).toMatch(/The host has booted 1\d times during the checks$/);
   expect(hv(world, 'hv01').disabled).toBe(true);
 });
 
@@ -128,7 +128,7 @@ it('a ten-minute Nova outage fails one drain and leaves no hypervisor disabled',
       }),
   });
 
-  expect(says('hv01')).toMatch(/^given back: its servers cannot be listed: Nova: .* returned 503/);
+  expect(says('hv01')).toMatch(/^given back: its servers cannot be listed\. Nova: .* returned 503/);
   expect(says('hv02')).toMatch(/^done/);
   expect([run.state, hv(world, 'hv01').disabled]).toEqual(['succeeded', false]);
 });

@@ -121,7 +121,8 @@ describe('a drain for which Nova finds no valid host', () => {
   it('does not ask for the decision again if the same drain fails in a later run', async () => {
     const site = await open(smallFleet(), { hosts: ['hv1'], maxWaiting: 0 });
     site.faults.migrations['hv1-s2'] = 'no valid host';
-    await site.passDays(2);
+    // Into the maintenance window of the third night.
+    await site.passDays(2.5);
     expect(await requestsIn(site)).toHaveLength(1);
 
     const id = 'reboot-hypervisor~again';
@@ -134,7 +135,7 @@ describe('a drain for which Nova finds no valid host', () => {
     });
     await site.passDays(0.2);
 
-    expect((await site.engine.runs.get(id))?.notes).toMatchObject([{ code: 'drain-keeps-failing' }]);
+    expect(await site.engine.runs.get(id)).toMatchObject({ result: { code: 'drain-keeps-failing' } });
     expect(await requestsIn(site)).toHaveLength(1);
   });
 

@@ -76,13 +76,13 @@ describe('a hypervisor that hangs during its reboot', () => {
       'same address as the BMC of hv02',
       ({ machine }) => Object.assign(machine, { uuid: '', address: 'node-1' }),
     ],
-    ['disabled by somebody else', ({ world }) => takeOut(world, 'hv01')],
+    ['Disabled by somebody else', ({ world }) => takeOut(world, 'hv01')],
     [
       'Placement holds',
       ({ world }) => world.book('stray', { host: 'hv01', vcpus: 1, ramMb: 512, diskGb: 1 }),
     ],
     [
-      'claimed by lee',
+      'Claimed by lee',
       ({ control }) =>
         claim(
           control,
@@ -91,7 +91,7 @@ describe('a hypervisor that hangs during its reboot', () => {
         ),
     ],
     [
-      'its compute service is up',
+      'Its compute service is up',
       ({ world, hv01 }) => {
         hv01.power = 'on';
         startAgent(world, hv01);

@@ -30,7 +30,7 @@ describe('a hypervisor that an operator has disabled', () => {
     const { world, hv01, drain, show, wait, engine } = await open();
     cordon(world, hv01, 'ECC errors');
 
-    expect((await show(await drain())).error).toContain('"ECC errors"; to drain it anyway, add --take-over');
+    expect((await show(await drain())).error).toContain('"ECC errors". To drain it anyway, add --take-over');
     expect((await engine.health()).get('drain-hypervisor')?.state).not.toBe('failing');
 
     const run = await drain({ takeOver: true });

@@ -81,7 +81,7 @@ describe('a night of failed reboots on the simulated cloud', () => {
 
   it('keeps a hypervisor disabled if it has lost its virtual functions', async () => {
     expect(outcome(SHORN)).toBe(
-      `needs you: ${SHORN} failed its checks. 0000:3b:00.0 has no virtual functions instead of 8; if that is intended, run \`nightshift reboot accept ${SHORN} --difference 'vfs:0000:3b:00.0'\` and resume the run`,
+      `needs you: ${SHORN} failed its checks. 0000:3b:00.0 has no virtual functions instead of 8. If that is intended, run \`nightshift reboot accept ${SHORN} --difference 'vfs:0000:3b:00.0'\` and resume the run`,
     );
     expect(await disabled(SHORN)).toMatch(/^nightshift /);
   });

@@ -29,7 +29,7 @@ describe('parseNeed', () => {
       what: 'both the kernel and packages require a reboot',
       stdout: 'running=6.1.0-18\nboot=b1\nnext=6.1.0-28\nrequired=\n',
       need: 'yes',
-      why: 'kernel 6.1.0-18 is running, but 6.1.0-28 boots next; /run/reboot-required',
+      why: 'kernel 6.1.0-18 is running, but 6.1.0-28 boots next. /run/reboot-required',
     },
     {
       what: 'needs-restarting requires a reboot',

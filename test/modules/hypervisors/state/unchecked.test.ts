@@ -15,22 +15,22 @@ describe('the check of all hypervisors', () => {
     [
       'names a shared cause only once',
       { hv1: away('hv1 is unknown: SHA256:a', 'unknown'), hv2: away('hv2 is unknown: SHA256:b', 'unknown') },
-      '2 hypervisors could not be checked: unknown',
+      '2 hypervisors could not be checked. unknown',
     ],
     [
       'recognises a shared cause even if each message contains the hostname',
       { hv1: away('hv1 timed out'), hv2: away('hv2 timed out') },
-      '2 hypervisors could not be checked: the host timed out',
+      '2 hypervisors could not be checked. The host timed out',
     ],
     [
       'lists different causes separately, the most common first',
       { hv1: away('hv1 is off'), hv2: away('hv2 timed out'), hv3: away('hv3 timed out') },
-      '3 hypervisors could not be checked: 2: hv2 and hv3  the host timed out; hv1  hv1 is off',
+      '3 hypervisors could not be checked. hv2 and hv3: the host timed out. hv1: hv1 is off',
     ],
     [
       'names the hypervisor if there is only one',
       { hv1: away('hv1 is off') },
-      '1 hypervisor could not be checked: hv1 is off',
+      '1 hypervisor could not be checked. hv1 is off',
     ],
   ])('explains in the error why no hypervisor could be checked (%s)', (_, needs, why) => {
     expect(formatNoneChecked(noneChecked(needs) ?? [])).toBe(why);

@@ -29,7 +29,7 @@ function environment(): Record<string, string> {
 it.each([
   ['hv01.lab.example', ''],
   ['hv01', ''],
-  ['hv001', 'This claim has no effect: there is no hypervisor named hv001; did you mean hv01?\n'],
+  ['hv001', 'This claim has no effect, because there is no hypervisor named hv001; did you mean hv01?\n'],
 ])('looks up the hypervisor %s in the cloud when an operator claims it', async (hypervisor, warning) => {
   const { exit, out, err } = await site.nightshift('claim', hypervisor, '--until', '1h', '--reason', 'x');
 

@@ -82,7 +82,7 @@ describe('a hypervisor with an older CPU', () => {
   it('does not allow live migration to a hypervisor with an older CPU', () => {
     expect(roomOn(older)).toMatchObject({
       why: expect.stringContaining(
-        'for live; some hypervisors have room, but the CPU of older lacks AVX512F',
+        'for live. Some hypervisors have room, but the CPU of older lacks AVX512F',
       ),
     });
   });

@@ -71,12 +71,12 @@ describe('findRoom', () => {
     {
       what: 'a server whose pinned zone Nova does not report',
       zone: {},
-      why: `${lacks}; other zones have room, but this version of Nova does not report which servers may leave zone nova`,
+      why: `${lacks}. Other zones have room, but this version of Nova does not report which servers may leave zone nova`,
     },
     {
       what: 'a pinned server',
       zone: { zone: 'nova' },
-      why: `${lacks}; other zones have room, but Nova keeps g in zone nova`,
+      why: `${lacks}. Other zones have room, but Nova keeps g in zone nova`,
     },
   ])(
     'does not move $what out of its availability zone, and gives the zone as the reason',

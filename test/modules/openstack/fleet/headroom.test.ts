@@ -45,7 +45,7 @@ describe('headroom', () => {
   it('includes newly migrated servers in the headroom check, and reports the missing capacity', () => {
     // hv2 takes the 8 of hv1. If it then fails, 28 GiB need room, but hv3 has only 24 left.
     expect(why(fleetOf({ hv1: [8], hv2: [10, 10], hv3: [8] }), {})).toBe(
-      'no headroom for a failure of hv2: the other hypervisors are short of 4 GiB of memory for 3 running servers',
+      'no headroom for a failure of hv2. The other hypervisors are short of 4 GiB of memory for 3 running servers',
     );
   });
 
@@ -54,7 +54,7 @@ describe('headroom', () => {
 
     expect(why(fleet, {})).toBeUndefined();
     expect(why(fleet, { hypervisors: 2 })).toBe(
-      'no headroom for a failure of hv2 and hv3: the other hypervisors are short of 8 GiB of memory for 2 running servers',
+      'no headroom for a failure of hv2 and hv3. The other hypervisors are short of 8 GiB of memory for 2 running servers',
     );
   });
 
@@ -73,7 +73,7 @@ describe('headroom', () => {
 
     expect(why(fleet, {})).toBeUndefined();
     expect(why(fleet, { pools: ['gpu'] })).toBe(
-      'no headroom for a failure of hv2: no other hypervisor has 20 GiB of memory, 5 vCPU, 10 GiB of disk free for hv2-0',
+      'no headroom for a failure of hv2. No other hypervisor has 20 GiB of memory, 5 vCPU, 10 GiB of disk free for hv2-0',
     );
   });
 

@@ -27,7 +27,7 @@ it.each<Case>([
     what: 'to an older CPU',
     from: { traits: NEW },
     to: { traits: OLD },
-    why: `${none}; some hypervisors have room, but the CPU of hv2 lacks AVX512F, which the servers to be migrated may be using`,
+    why: `${none}. Some hypervisors have room, but the CPU of hv2 lacks AVX512F, which the servers to be migrated may be using`,
   },
   {
     what: 'to an older CPU if the configuration allows it',
@@ -52,7 +52,7 @@ it.each<Case>([
     from: { aggregates: ['cell-a'] },
     to: { aggregates: ['cell-b'] },
     reach: { cellPrefixes: ['cell-'] },
-    why: `${none}; some hypervisors have room, but they are not in cell-a, and servers cannot leave their cell`,
+    why: `${none}. Some hypervisors have room, but they are not in cell-a, and servers cannot leave their cell`,
   },
   { what: 'without configured cells', from: { aggregates: ['cell-a'] }, to: { aggregates: ['cell-b'] } },
   { what: 'to another zone if it is not pinned', to: { zone: 'az2' }, guest: { zone: null } },
@@ -61,7 +61,7 @@ it.each<Case>([
     to: { zone: 'az2' },
     guest: { zone: null },
     reach: { crossAzAttach: false },
-    why: `${none}; other zones have room, but no server can use its volumes outside zone nova (crossAzAttach=false)`,
+    why: `${none}. Other zones have room, but no server can use its volumes outside zone nova (crossAzAttach=false)`,
   },
 ])('decides whether a server can migrate $what', ({ from, to, reach, guest, why }) => {
   const hv1 = hypervisor('hv1', from);

@@ -20,9 +20,9 @@ it('shows findings, dates and notices with `why owner` and `why server`', async 
   const nobodys = await site.nightshift('why', 'server', 'id-of-nobodys');
   const none = await site.nightshift('why', 'owner', 'bob@beta.example');
 
-  expect(owner.out).toMatch(/^alice@alpha.example has 1 open finding, which \w+ due on Fri 4 Dec 2026/);
-  expect(owner.out).toMatch(/web\s+CVE-2026-1\s+(open|overdue)\s+Fri 4 Dec 2026/);
-  expect(owner.out).toContain('a first notice on Fri 20 Nov 2026 and a reminder on Fri 27 Nov 2026.');
+  expect(owner.out).toMatch(/^alice@alpha.example has 1 open finding, which \w+ due on Fri 4 Dec\b/);
+  expect(owner.out).toMatch(/web\s+CVE-2026-1\s+(open|overdue)\s+Fri 4 Dec\b/);
+  expect(owner.out).toMatch(/a first notice on Fri 20 Nov( 2026)? and a reminder on Fri 27 Nov( 2026)?\./);
   expect(server.out).toMatch(/^web is not patched. It has 1 open finding/);
   expect(server.out).toContain('The owner is alice@alpha.example, who has been notified');
   expect(nobodys.out).toContain('No notices are sent about this server');

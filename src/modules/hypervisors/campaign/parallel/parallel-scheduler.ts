@@ -1,5 +1,7 @@
 /** The scheduler of parallel drains: chooses the next hypervisor, and starts it only if the checker agrees. */
+
 import { formatCount } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf, type FailureDomain, isOfKind } from '../../../openstack/fleet/failure-domains.ts';
 import { budgetGate } from '../../reboot/plan/budgets.ts';
@@ -45,7 +47,7 @@ export function nextDrain(
     }
     const objections = checkDrain(drain, state, rules);
     if (objections.length === 0) return { is: 'parallel', name, drain };
-    whys.push(`the safety check failed: ${objections.join('; ')}`);
+    whys.push(joinClauses('the safety check failed', ...objections));
   }
   const [[name], [why = '']] = [queue, whys];
   return busy.length === 0 ? { is: 'alone', name, why } : { is: 'wait', why: `${name} is next, but ${why}` };

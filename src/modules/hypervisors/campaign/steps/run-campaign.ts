@@ -2,6 +2,7 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { NOTHING_WRONG } from '../../health/health-check.ts';
 import { takeBaseline } from '../../health/steps/await-health.ts';
@@ -98,7 +99,10 @@ async function runBatches(
       plan.order.length === 0 ? NOTHING_WRONG : takeBaseline(ctx, 'baseline'),
     );
     if (!baseline.ok)
-      return { stopped: `the health of the cloud could not be read: ${baseline.error.message}`, red: true };
+      return {
+        stopped: joinClauses('the health of the cloud could not be read', baseline.error.message),
+        red: true,
+      };
     night.baseline = baseline.value;
     const isParallel = ctx.options.parallel.hypervisors > 1;
     const batches = batchesOf(plan.order, ctx.options.parallelEmpty);

@@ -4,6 +4,7 @@
  */
 
 import { formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { ForkedRun } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -80,7 +81,7 @@ export class ParallelCampaign {
       const round = await tryStep(async () => this.#act(await this.#awaitMove()));
       if (!round.ok)
         this.#stop = {
-          stopped: `the next hypervisor could not be chosen: ${round.error.message}`,
+          stopped: joinClauses('the next hypervisor could not be chosen', round.error.message),
           red: true,
         };
     }
@@ -115,7 +116,7 @@ export class ParallelCampaign {
       let move: CampaignMove | undefined = await interruptionOf(ctx, scope, running);
       if (!isFull) move ??= await chooseNext(ctx, scope, { night: this.#night, running, queue: this.#queue });
       if (move?.is !== 'wait') return move && { ...move, at: scope.now().getTime() };
-      why = `${awaited}; ${move.why}`;
+      why = joinClauses(awaited, move.why);
       return undefined;
     });
   }
@@ -170,7 +171,9 @@ export class ParallelCampaign {
         (await interruptionOf(ctx, scope, running)) ??
         (isFresh ? chosen : await chooseNext(ctx, scope, { night: this.#night, running, queue }));
       if (move.is === 'alone')
-        scope.log.info(`${move.name} cannot be drained in parallel with other hypervisors: ${move.why}`);
+        scope.log.info(
+          joinClauses(`${move.name} cannot be drained in parallel with other hypervisors`, move.why),
+        );
       return move;
     });
   }

@@ -2,6 +2,7 @@
 
 import { whyNotArmed } from '../../../../common/dry-run.ts';
 import { PermanentError } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { markOccupied } from '../../drain/steps/find-occupied.ts';
 import { findHypervisor } from '../../names/find-hypervisor.ts';
@@ -68,6 +69,6 @@ function chosen(all: readonly string[], wanted: readonly string[]): string[] {
   if (wanted.length === 0) return [...all];
   const found = wanted.map((typed) => findHypervisor(typed, all));
   const faults = found.flatMap((one) => (typeof one === 'string' ? [] : [one.fault]));
-  if (faults.length > 0) throw new PermanentError(faults.join('; '));
+  if (faults.length > 0) throw new PermanentError(joinClauses(...faults));
   return [...new Set(found.filter((one) => typeof one === 'string'))];
 }

@@ -1,6 +1,7 @@
 /** Finds the stale records that Nova and Placement have about a hypervisor. They are reported, but are not guests. */
 
 import { formatCount } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
@@ -20,7 +21,8 @@ export async function checkStaleRecords(ctx: Context<unknown>, name: string): Pr
       return { old: await findStaleRecords(ctx, name, scope), fresh: [] };
     }),
   );
-  if (!read.ok) return { why: `its records in Nova and Placement cannot be read: ${read.error.message}` };
+  if (!read.ok)
+    return { why: joinClauses('its records in Nova and Placement cannot be read', read.error.message) };
   noteStaleRecords(ctx, name, read.value.old);
   return undefined;
 }
@@ -47,7 +49,10 @@ export async function readStaleRecords(cloud: Cloud, name: string): Promise<read
 
 export function noteStaleRecords(ctx: Context<unknown>, name: string, records: readonly StaleRecord[]): void {
   if (records.length === 0) return;
-  const why = `${formatCount(records.length, 'stale record')}: ${records.map((record) => record.why).join('; ')}`;
+  const why = joinClauses(
+    `it has ${formatCount(records.length, 'stale record')}`,
+    ...records.map((record) => record.why),
+  );
   ctx.note({ subject: `books of ${name}`, verdict: 'known', why });
 }
 

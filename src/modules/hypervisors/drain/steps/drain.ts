@@ -1,6 +1,7 @@
 /** Drains a hypervisor: moves every running guest off it until two checks in a row find none. */
 
 import { codeOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Moved } from '../../compute-service/steps/cordon.ts';
@@ -65,7 +66,7 @@ export class Drain {
       this.#look += 1;
       const question = { look: this.#look, settings, mayStop, wasEmpty: quiet > 0 };
       const found = await tryStep(() => findGuests(this.#ctx, this.#name, question));
-      if (!found.ok) return { why: `its servers cannot be listed: ${found.error.message}` };
+      if (!found.ok) return { why: joinClauses('its servers cannot be listed', found.error.message) };
       const { running, stuck, code, toStop } = found.value;
       if (stuck !== null) return { why: stuck, code };
       this.#toStop = toStop ?? [];

@@ -5,7 +5,7 @@
  */
 
 import { isRetryable, PermanentError } from '../../../../common/errors.ts';
-import { joinClauses } from '../../../../common/text/sentence.ts';
+import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
@@ -214,7 +214,7 @@ class LiveMigration {
     if (late !== undefined) return late;
     if (waits !== undefined) {
       if (waits !== this.#pending)
-        this.#scope.log.info(`${guest.name} has to wait: ${waits}.`, { server: guest.name });
+        this.#scope.log.info(`${guest.name} has to wait. ${asSentence(waits)}`, { server: guest.name });
       this.#pending = waits;
       return undefined;
     }
@@ -243,7 +243,10 @@ class LiveMigration {
       this.#startOver(migration);
       if (isRefusal(migration))
         log.info(`Nova refused the target for ${guest.name}. Trying another target.`, { server: guest.name });
-      else log.warn(`${guest.name} did not move: ${why}. Trying another target.`, { server: guest.name });
+      else
+        log.warn(`${guest.name} did not move. ${asSentence(why)} Trying another target.`, {
+          server: guest.name,
+        });
       return undefined;
     }
     const cause = migration
@@ -291,10 +294,13 @@ class LiveMigration {
       mayForce: await this.#mayForce(),
     });
     if (action === 'give up') return this.#giveUp(trouble, 'migration-failed');
-    this.#scope.log.warn(`The migration of ${guest.name} is stuck: ${trouble}. ${ACTION_LOG[action]}`, {
-      server: guest.name,
-      to: migration.to,
-    });
+    this.#scope.log.warn(
+      `The migration of ${guest.name} is stuck. ${asSentence(trouble)} ${ACTION_LOG[action]}`,
+      {
+        server: guest.name,
+        to: migration.to,
+      },
+    );
     if (action === 'force-complete') {
       await this.#ctx.cloud.forceComplete(guest.id, migration.id);
       this.#enter('forced');

@@ -80,7 +80,7 @@ export async function fallbackTarget(
   const target = await chooseAnother(ctx, move, { tried: [...tried, guest.target ?? from] });
   if (target !== undefined) return target;
   throw new PermanentError(
-    `${guest.name} did not leave ${from}: ${guest.target} did not accept it, and no other hypervisor on the network links reserved for this drain has room`,
+    `${guest.name} did not leave ${from}. ${guest.target} did not accept it, and no other hypervisor on the network links reserved for this drain has room`,
   );
 }
 

@@ -2,6 +2,7 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatCount, formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { CLEANUP, tryStep } from '../../../../core/steps/try-step.ts';
@@ -77,7 +78,7 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
         if (decision.does === 'waits') pending = `it ${describeServerCause(decision.cause).problem}`;
         else if (decision.does !== 'stop')
           throw new PermanentError(
-            `${guest.name} was not stopped: ${'cause' in decision ? `it ${describeServerCause(decision.cause).problem}` : 'its drain policy has changed'}`,
+            `${guest.name} was not stopped, because ${'cause' in decision ? `it ${describeServerCause(decision.cause).problem}` : 'its drain policy has changed'}`,
           );
         // The operation in progress may be the stop that an earlier worker of this run requested.
         if (decision.does === 'waits') return undefined;
@@ -104,7 +105,8 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
         return undefined;
       };
       const ended = await poll(look, { everyMs: move.settings.pollMs, withinMs, signal, timers });
-      if (ended === undefined) throw new PermanentError(`${guest.name} was not stopped: ${pending}`);
+      if (ended === undefined)
+        throw new PermanentError(joinClauses(`${guest.name} was not stopped`, pending));
       if (ended.how === 'late') scope.skipped(ended.why);
       return ended;
     },

@@ -363,7 +363,7 @@ function noteServers(ctx: Consenting, pinned: readonly PinnedServer[], later: La
 
 function formatAsked(notice: MaintenanceNotice, command: string): Omit<Note, 'subject'> {
   const told = formatTold(notice);
-  const how = `; to agree to a restart on behalf of the owner: ${command}`;
+  const how = `. To agree to a restart on behalf of the owner: ${command}`;
   const asked = notice.hadAgreed
     ? ', who had already agreed to a restart'
     : ', and asked for consent to a restart';

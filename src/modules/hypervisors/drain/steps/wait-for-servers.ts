@@ -1,6 +1,7 @@
 /** Waits, with the hypervisor out of service, until the servers on it that cannot be moved have ended. */
 
 import { formatCount, formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -57,7 +58,7 @@ async function awaitEnds(ctx: Context<WaitSettings>, name: string, why: string):
   for (let round = 1; ; round += 1) {
     const key = `end of the servers pinned to ${name}${round === 1 ? '' : `, round ${round}`}`;
     const wait = {
-      why: `servers to be deleted or shut down: ${why}`,
+      why: joinClauses('servers to be deleted or shut down', why),
       withinMs: term.until.getTime() - ctx.now().getTime(),
       everyMs: waitPollSeconds * 1000,
     };

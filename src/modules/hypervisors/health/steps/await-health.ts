@@ -3,6 +3,7 @@
 import type { z } from 'zod';
 import { messageOf } from '../../../../common/errors.ts';
 import { formatDuration } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { within } from '../../../../core/engine/within.ts';
 import type { CloudHealth } from '../../../openstack/fleet/cloud.ts';
@@ -89,7 +90,7 @@ async function waitForGreen(
   for (let round = 1; ; round += 1) {
     const red = last?.signals ?? signals;
     const pauseMs = round === 1 ? 0 : Math.min(everyMs * 2 ** (round - 2), LONGEST_PAUSE_MS);
-    const why = `the cloud to become healthy: ${formatFailedSignal(red)}`;
+    const why = joinClauses('the cloud to become healthy', formatFailedSignal(red));
     // The check itself ends the wait, so that it can return what it saw last.
     const wait = { why, withinMs: patienceMs + 60 * 60_000, everyMs };
     const seen = await ctx.waitUntil<readonly Signal[] | StillRed>(

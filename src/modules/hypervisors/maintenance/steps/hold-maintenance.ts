@@ -2,9 +2,11 @@
  * The part of a maintenance in which the hypervisor is empty. It ends when the hypervisor passes its checks, which run
  * at the set time or on request. After a failed command or check, only a person's request starts them.
  */
+
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
 import { serverName } from '../../../../common/names.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { enableCommand } from '../../compute-service/disable-reason.ts';
 import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
@@ -127,15 +129,15 @@ class Hold {
     const names = occupancy?.servers.filter(({ status }) => status === 'ACTIVE').map(serverName) ?? [];
     if (names.length === 0) return undefined;
     return {
-      problem: `the hypervisor is no longer empty, so do not switch it off: somebody has started ${formatList(names, 3)}`,
+      problem: `the hypervisor is no longer empty, so do not switch it off. Somebody has started ${formatList(names, 3)}`,
     };
   }
 
   async #cancel(cause: string): Promise<End> {
     const { problem } = this.#maintenance;
     if (problem === null) return this.#check(cause);
-    const next = `once the hypervisor is repaired, enable it with: ${enableCommand(this.#name)}`;
-    return { error: new PermanentError(`${problem}; ${cause}; ${next}`) };
+    const next = `Once the hypervisor is repaired, enable it with: ${enableCommand(this.#name)}`;
+    return { error: new PermanentError(joinClauses(problem, cause, next)) };
   }
 
   async #tryToEnd(cause: string): Promise<End | undefined> {

@@ -193,7 +193,9 @@ async function leaveToOthers(
     if (stopped !== undefined)
       await ctx.step('check that servers may start', { effect: 'read' }, async () => {
         if ((await ctx.cloud.service(name)).disabled === undefined) return;
-        throw new PermanentError(`${stopped}; once ${name} is enabled, run: nightshift resume ${name}`);
+        throw new PermanentError(
+          joinClauses(stopped, `Once ${name} is enabled, run: nightshift resume ${name}`),
+        );
       });
     const error = await startAllAgain(ctx, name, [...touched.values()]);
     if (error !== undefined) throw error;

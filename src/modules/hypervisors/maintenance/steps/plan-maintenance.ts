@@ -3,6 +3,7 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatEstimate, formatList } from '../../../../common/format.ts';
 import { plainName, serverName } from '../../../../common/names.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { deadlineFrom } from '../../../../common/time/parse-deadline.ts';
 import { whyNotNow } from '../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
@@ -132,7 +133,7 @@ function whyUnavailable(
       'powered off, then rebuild each server elsewhere with `openstack server evacuate SERVER`. Evacuation loses local disks'
     );
   if (disabled === undefined || isOwnReason(disabled)) return undefined;
-  return `${describeCordon(disabled)}; to drain it anyway, add --take-over (option takeOver)`;
+  return joinClauses(describeCordon(disabled), 'To drain it anyway, add --take-over (option takeOver)');
 }
 
 function whyNotAllMoved({ options }: MaintenanceContext, servers: readonly Server[]): string | undefined {
@@ -155,7 +156,7 @@ export function whyBusy(ctx: MaintenanceContext, name: string): Promise<string |
 
 /** A campaign waits for servers that cannot be moved, which can take weeks. A maintenance is wanted now. */
 function whyNotPlanned({ held, waits: [wait] }: RebootPlan): string {
-  if (wait !== undefined) return `${wait.why}; arrange a shutdown with the owners, then try again`;
+  if (wait !== undefined) return joinClauses(wait.why, 'Arrange a shutdown with the owners, then try again');
   return held[0]?.why ?? 'Nova no longer lists this hypervisor';
 }
 
@@ -169,7 +170,7 @@ function whyLimited(
   const { budget } = admissionRules({ fleet, needs: {}, holds, admission }, []);
   const domains = fleet.hypervisors.flatMap((one) => (one.name === name ? domainsOf(one, rackPrefixes) : []));
   const why = whyAllStopped(holds) ?? budget.whyNot({ name, domains, needSeconds: 0 });
-  return why && `${why}; to drain it anyway, add --ignore-limits (option ignoreLimits)`;
+  return why && joinClauses(why, 'To drain it anyway, add --ignore-limits (option ignoreLimits)');
 }
 
 /** The host must answer under its own name. Its next kernel does not matter, because nothing reboots it. */
@@ -203,5 +204,5 @@ function whyNoTime(
   if (until !== null && now.getTime() + drainMs >= Date.parse(until))
     return `the maintenance would end before the drain has finished (the drain takes ${formatEstimate(drainMs)})`;
   const why = window === undefined || options.outsideWindow ? undefined : whyNotNow(window, now, drainMs);
-  return why && `${why}; to drain it anyway, add --outside-window (option outsideWindow)`;
+  return why && joinClauses(why, 'To drain it anyway, add --outside-window (option outsideWindow)');
 }

@@ -1,4 +1,5 @@
 /** Whether a hypervisor is on the package snapshot that the campaign selects. */
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Host } from '../../../../core/hosts/host.ts';
 import type { PackageSettings } from '../../options/need-options.ts';
 import { parseSnapshot, selectedSnapshot, whyDowngrade, whyNotOn } from '../package-snapshot.ts';
@@ -17,7 +18,7 @@ export async function askSnapshot(
   const downgrade = allowOlderSnapshot ? undefined : whyDowngrade(locked, wanted);
   if (downgrade !== undefined)
     return {
-      why: `${downgrade}; to select ${wanted} anyway, add --option allowOlderSnapshot=true`,
+      why: joinClauses(downgrade, `To select ${wanted} anyway, add --option allowOlderSnapshot=true`),
       refused: true,
     };
   const why = whyNotOn(locked, wanted);

@@ -1,6 +1,7 @@
 /** Queries a host for its devices, units and clock, and runs the site's own checks on it. */
 
 import { messageOf, PermanentError } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { shellCommand } from '../../options/site-command.ts';
 import type { Check } from '../check.ts';
@@ -48,7 +49,7 @@ export async function askState(
     );
   } catch (error) {
     signal.throwIfAborted();
-    return { unknown: `its state cannot be read: ${messageOf(error)}` };
+    return { unknown: joinClauses('its state cannot be read', messageOf(error)) };
   }
 }
 
@@ -72,7 +73,7 @@ export async function askChecks(
       });
     } catch (error) {
       signal.throwIfAborted();
-      results.push({ name, ok: false, saw: `${name} could not be run: ${messageOf(error)}` });
+      results.push({ name, ok: false, saw: joinClauses(`${name} could not be run`, messageOf(error)) });
     }
   }
   return results;

@@ -1,7 +1,7 @@
 /** Checks that a hypervisor must pass after its reboot before it takes guests again. */
 
 import { formatList } from '../../../../common/format.ts';
-import { beginSentence } from '../../../../common/text/sentence.ts';
+import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import type { ComputeService, NetworkAgent } from '../../../openstack/fleet/cloud.ts';
 import type { Check } from '../../probe/check.ts';
 import type { HostBoot } from '../../probe/host-boot.ts';
@@ -124,7 +124,7 @@ function checkService(
   heard: readonly string[],
 ): Check[] {
   if ('away' in service) {
-    const saw = `its compute service cannot be read: ${service.away}`;
+    const saw = joinClauses('its compute service cannot be read', service.away);
     return ['same service', 'heartbeat', 'service up'].map((name) => ({ name, ok: false, saw }));
   }
   const same = service.id === serviceId;
@@ -171,7 +171,7 @@ function checkAgents(
   const name = 'network agents';
   if (expected.length === 0) return [];
   if ('away' in agents)
-    return [{ name, ok: false, saw: `its network agents cannot be read: ${agents.away}` }];
+    return [{ name, ok: false, saw: joinClauses('its network agents cannot be read', agents.away) }];
   const faults = expected.flatMap((binary) => {
     const agent = agents.find((each) => each.binary === binary);
     if (agent === undefined) return [`${binary} (not listed in Neutron)`];

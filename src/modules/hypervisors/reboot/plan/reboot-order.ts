@@ -2,7 +2,7 @@
 
 import { formatCount, formatDay } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
-import { beginSentence } from '../../../../common/text/sentence.ts';
+import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import { usualSpeed } from '../../../openstack/fleet/bandwidth.ts';
 import { ANY_ROOM } from '../../../openstack/fleet/capacity-rules.ts';
 import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
@@ -175,7 +175,10 @@ function withRoom(question: RebootQuestion, room: RoomOrder, planned: PlannedReb
   if (makesRoom.length === 0) return planned;
   const drainSeconds = planned.drainSeconds + estimateDrain(question, name, makesRoom).drainSeconds;
   const needSeconds = predictSeconds(holds.records, { name, drainSeconds, backSeconds });
-  const why = `${planned.why}; ${formatCount(makesRoom.length, 'server')} of other hypervisors must move first`;
+  const why = joinClauses(
+    planned.why,
+    `${formatCount(makesRoom.length, 'server')} of other hypervisors must move first`,
+  );
   return { ...planned, why, drainSeconds, needSeconds, makesRoom };
 }
 
@@ -259,13 +262,12 @@ function planned(
   const cpuFeatures = room.reach.cpuDirection && guests.length > 0 ? cpuOf(hypervisor).size : 0;
   const stopped = servers.filter((server) => decideDrain(server, policy).does === 'stop').length;
   const back = givenBackOf(holds.records[name], needs[name]);
-  const last = back === undefined ? [] : [withWhy([drainFailed(back)], holds.zone).why];
   return {
     name,
     guests: guests.length + stopped,
     ramMb,
     diskGb,
-    why: [why, ...last].join('; '),
+    why: joinClauses(why, back && withWhy([drainFailed(back)], holds.zone).why),
     drainSeconds,
     needSeconds,
     domains,

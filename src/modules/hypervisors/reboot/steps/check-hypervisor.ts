@@ -1,5 +1,6 @@
 /** Last check of a hypervisor before anything is done to it, to confirm that the plan still holds. */
 
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Clients, Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
@@ -134,7 +135,10 @@ export async function checkHypervisor(
     ctx.step(key, { effect: 'read', timeoutMs: CHECK_MS }, (scope) => examineHypervisor(work, scope, agreed)),
   );
   if (!step.ok)
-    return { kind: 'obstructed', why: `the hypervisor could not be checked: ${step.error.message}` };
+    return {
+      kind: 'obstructed',
+      why: joinClauses('the hypervisor could not be checked', step.error.message),
+    };
 
   const stored = step.value;
   if (stored.go === true) {

@@ -68,7 +68,7 @@ export async function returnAfterReboot(
   const drainMs = moved.length === 0 ? 0 : drainedAt.getTime() - startedAt.getTime();
   if (result.verdict !== 'done') return { ...result, drainMs };
   const updates = reboot.changes.map((change) => `updated: ${formatChanges([change])}`);
-  const evidence = [...reboot.checks.map((check) => `${check.name}: ${check.saw}`), ...updates].join('; ');
+  const evidence = [...reboot.checks.map((check) => `${check.name}: ${check.saw}`), ...updates].join('\n');
   const updated = reboot.changes.length > 0 ? { updated: reboot.changes } : {};
   return { ...result, ...updated, drainMs, bootMs, kernel: reboot.kernel, evidence };
 }

@@ -6,6 +6,7 @@
 import type { z } from 'zod';
 import { messageOf, PermanentError, wasNotSent } from '../../../../common/errors.ts';
 import { formatInstant, formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { defineTable } from '../../../../core/engine/table-name.ts';
@@ -65,12 +66,12 @@ export async function holdOff(
         silence(ctx, name, { held, scope, margin: MARGIN_MINUTES }),
       ),
     );
-    if (!silenced.ok) return { why: `its alerts cannot be silenced: ${messageOf(silenced.error)}` };
+    if (!silenced.ok) return { why: joinClauses('its alerts cannot be silenced', messageOf(silenced.error)) };
   }
   for (const command of ctx.options.holdOff.map((each) => commandFor(each, name))) {
     const begun = await tryStep(() => beginCommand(ctx, name, { command, held }));
     const why = begun.ok ? begun.value : messageOf(begun.error);
-    if (why !== undefined) return { why: `the holdOff command "${command.name}" failed: ${why}` };
+    if (why !== undefined) return { why: joinClauses(`the holdOff command "${command.name}" failed`, why) };
   }
   return undefined;
 }
@@ -89,12 +90,12 @@ export async function stillHeldOff(
     for (const command of held.commands) {
       if ((await scope.table(HELD_OFF).get(rowOf(name, command))) !== undefined) continue;
       const why = await runBefore(ctx, name, { command, held, scope });
-      if (why !== undefined) return `the holdOff command "${command.name}" failed: ${why}`;
+      if (why !== undefined) return joinClauses(`the holdOff command "${command.name}" failed`, why);
     }
     return undefined;
   } catch (error) {
     scope.signal.throwIfAborted();
-    return `the alert silences or holdOff commands could not be renewed: ${messageOf(error)}`;
+    return joinClauses('the alert silences or holdOff commands could not be renewed', messageOf(error));
   }
 }
 
@@ -138,7 +139,10 @@ export async function releaseHolds(
       ctx.note({
         subject: `silences of ${name}`,
         verdict: 'left',
-        why: `the silences could not be ended, but will expire on their own: ${ended.error.message}`,
+        why: joinClauses(
+          'the silences could not be ended, but will expire on their own',
+          ended.error.message,
+        ),
       });
   }
   failures.push(...(await held.roles.release()));
@@ -320,7 +324,7 @@ async function applyOrUndo(
   const result = await runSiteCommand(ctx, { on: command.on, run: argv }, { timeoutMs: COMMAND_MS, signal });
   const why = whyFailed(command.on, argv, result);
   if (why !== undefined)
-    throw new PermanentError(`the holdOff command "${command.name}" could not be undone: ${why}`);
+    throw new PermanentError(joinClauses(`the holdOff command "${command.name}" could not be undone`, why));
 }
 
 /** Other hypervisors that need exactly the same command now. */

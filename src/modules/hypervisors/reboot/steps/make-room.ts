@@ -1,5 +1,6 @@
 /** Moves a few servers of other hypervisors before a drain, so that the servers of the drained hypervisor fit there. */
 
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { usualSpeed } from '../../../openstack/fleet/bandwidth.ts';
@@ -46,7 +47,8 @@ export async function makeRoomForDrain(downtime: Downtime): Promise<Obstacle | u
         planRoom(downtime, scope, { round, staying }),
       ),
     );
-    if (!plan.ok) return { why: `the room for its servers could not be checked: ${plan.error.message}` };
+    if (!plan.ok)
+      return { why: joinClauses('the room for its servers could not be checked', plan.error.message) };
     if (plan.value.kind === 'obstructed') return plan.value.obstacle;
     if (plan.value.moves.length === 0) return undefined;
     if (round > MOST_ROUNDS)
@@ -123,7 +125,7 @@ async function carryOut(
       checkMove(downtime, scope, move),
     ),
   );
-  if (!checked.ok) return { why: `${move.name} could not be checked: ${checked.error.message}` };
+  if (!checked.ok) return { why: joinClauses(`${move.name} could not be checked`, checked.error.message) };
   if (checked.value.kind === 'outdated') return 'failed';
 
   const moved = { id, name: move.name, by: 'live', action: null } as const;

@@ -1,6 +1,7 @@
 /** Reboots an empty hypervisor exactly once. */
 
 import { CallError, codeOf, messageOf, PermanentError } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
@@ -87,7 +88,7 @@ export async function reboot(
       const { why, code } = obstacle;
       // A resumed run repeats a failed step, but not a skipped one.
       if (code === 'records-unreadable') throw new PermanentError(why, { code });
-      scope.skipped(`not rebooted: ${why}`);
+      scope.skipped(joinClauses('not rebooted', why));
       return { asked: false, ...obstacle };
     },
   );
@@ -119,10 +120,10 @@ export async function whyNotEmpty(
     // One slow answer should not waste a drain. It is often the first, for which systemd has to start libvirt.
     if (mayHaveLeaked || seen.tookMs > ONE_MOMENT_MS) seen = await readEvidence(ctx, name, signal);
     const verdict = checkEmpty({ ...seen, known, toStop });
-    return verdict.empty ? seen.notOurs : { why: verdict.reasons.join('; ') };
+    return verdict.empty ? seen.notOurs : { why: joinClauses(...verdict.reasons) };
   } catch (error) {
     signal.throwIfAborted();
-    const why = `its records in Nova and Placement cannot be read: ${messageOf(error)}`;
+    const why = joinClauses('its records in Nova and Placement cannot be read', messageOf(error));
     return { code: 'records-unreadable', why };
   }
 }
@@ -191,7 +192,7 @@ async function didReboot(
     : 'will not start another hypervisor until you decide';
   // True whether or not the request took effect.
   const situation = `the hypervisor is empty and disabled (by nightshift), and the campaign ${others}`;
-  const why = `it is unknown whether the host has rebooted: ${evidence}`;
+  const why = joinClauses('it is unknown whether the host has rebooted', evidence);
   ctx.note({ subject: `hypervisor ${name}`, verdict: 'needs you', code: 'failed', why });
-  return { happened: 'unclear', evidence: `${evidence}; ${situation}` };
+  return { happened: 'unclear', evidence: joinClauses(evidence, situation) };
 }

@@ -1,6 +1,8 @@
 /** The reset of a hung hypervisor through its BMC: at most once per run, and only while nothing can be running on it. */
+
 import { whyNotArmed } from '../../../../common/dry-run.ts';
 import { messageOf, PermanentError } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Clients, Context, StepScope } from '../../../../core/context.ts';
 import { defineTable } from '../../../../core/engine/table-name.ts';
 import { poll } from '../../../../core/steps/pause.ts';
@@ -81,7 +83,7 @@ export async function resetHost(
       const checked =
         (await whyNot?.(scope)) ?? (await checkReset(ctx, name, { run, armed: ctx.armed }, scope));
       if (typeof checked === 'string')
-        throw new PermanentError(`the host is not responding and was not reset: ${checked}`);
+        throw new PermanentError(joinClauses('the host is not responding and was not reset', checked));
       const { bmc, power, isIdentified } = checked;
       scope.log.warn('resetting the host through its BMC', {
         power,
@@ -138,7 +140,7 @@ async function whyUnsafe(
   if (up) return 'its compute service is up, so the machine may be running; check SSH';
   const known = (await scope.table(BOOKS).get(name)) ?? [];
   const occupied = reasonsByRecords(await ctx.cloud.occupancy(name), known);
-  return occupied.length > 0 ? occupied.join('; ') : (await whyNotOurs(ctx, name, reason))?.why;
+  return occupied.length > 0 ? joinClauses(...occupied) : (await whyNotOurs(ctx, name, reason))?.why;
 }
 
 export async function answers(ctx: Ctx, name: string, { signal }: StepScope): Promise<boolean> {

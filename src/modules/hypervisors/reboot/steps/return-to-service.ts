@@ -90,7 +90,7 @@ async function stopCampaignsIfLost(ctx: Ctx, name: string, moved: readonly Moved
     `open the breaker after ${name}`,
     { effect: 'idempotent', added: true },
     async ({ table, now }) => {
-      const why = `a server was lost: ${losses.join('; ')}`;
+      const why = joinClauses('a server was lost', ...losses);
       table(BREAKERS).set(ALL_REBOOTS, { state: 'open', since: now().toISOString(), why });
     },
   );

@@ -1,5 +1,7 @@
 /** Whether a machine can be taken down without costing one of its clusters the quorum. */
+
 import { formatCount, formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 
 export interface ClusterMember {
   /** Its machine, which may host members of other clusters, too. */
@@ -38,5 +40,5 @@ export function whyStays(clusters: readonly Cluster[], name: string): string | u
       `${cluster} has ${formatCount(members.length, 'member')}, and ${keep} must stay up (option keep)`,
     ];
   });
-  return whys.length === 0 ? undefined : whys.join('; ');
+  return whys.length === 0 ? undefined : joinClauses(...whys);
 }

@@ -1,5 +1,7 @@
 /** Asks the roles of a hypervisor whether it may go down, together with the hosts that other runs have taken down. */
+
 import { messageOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Json } from '../../../../core/engine/job.ts';
 import { defineTable } from '../../../../core/engine/table-name.ts';
@@ -49,7 +51,7 @@ export async function askRole(
   const call = await callFor(ctx, scope, subject);
   const refusal = await role.whyNot(call, prepared).catch((error: unknown): RoleRefusal => {
     scope.signal.throwIfAborted();
-    return { why: `${role.title} cannot be queried: ${messageOf(error)}`, isUnhandled: true };
+    return { why: joinClauses(`${role.title} cannot be queried`, messageOf(error)), isUnhandled: true };
   });
   if (refusal === undefined) return undefined;
   // Another host may have gone down while the role was asked.

@@ -1,6 +1,8 @@
 /** Detects the roles of hypervisors, and asks them before anything is changed. For use inside a step. */
+
 import { mapWithLimit } from '../../../../common/concurrency-limit.ts';
 import { messageOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { type DetectedRole, ROLE_NAMES, type RoleAssessment, type RoleName } from '../../names/roles.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
@@ -120,5 +122,5 @@ async function ask(
       );
     else if (isBlocked) reasons.push(answer.why);
   }
-  return { roles, ...(reasons.length > 0 && { blockedByRole: reasons.join('; ') }) };
+  return { roles, ...(reasons.length > 0 && { blockedByRole: joinClauses(...reasons) }) };
 }

@@ -1,6 +1,8 @@
 /** Runs the `ceph` command on a machine that can reach the cluster of a hypervisor. */
+
 import type { z } from 'zod';
 import { messageOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { CommandResult } from '../../../../core/hosts/host.ts';
 import { whyOf } from '../../probe/steps/ask-host.ts';
 import { type CephLayout, complaintOf, daemonsOf, NodeList, OsdTree } from '../ceph-state.ts';
@@ -45,7 +47,7 @@ export async function openCeph(call: RoleCall, machines: readonly string[]): Pro
       faults.push(messageOf(error));
     }
   }
-  throw retryable(faults.join('; '));
+  throw retryable(joinClauses(...faults));
 }
 
 /** The error of a command that has failed. */

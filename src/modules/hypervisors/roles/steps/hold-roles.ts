@@ -2,6 +2,7 @@
 
 import { messageOf, PermanentError } from '../../../../common/errors.ts';
 import { formatDuration } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Json } from '../../../../core/engine/job.ts';
@@ -65,7 +66,9 @@ export class RoleHolds {
     await ctx.lease(LEASE, `it is checking whether ${this.#name} can be taken down`);
     try {
       const prepared = await tryStep(async () => (await this.#awaitTurn()) ?? this.#prepareEach());
-      return prepared.ok ? prepared.value : `the host roles could not be prepared: ${prepared.error.message}`;
+      return prepared.ok
+        ? prepared.value
+        : joinClauses('the host roles could not be prepared', prepared.error.message);
     } finally {
       await ctx.release(LEASE);
     }
@@ -81,7 +84,7 @@ export class RoleHolds {
       }
     } catch (error) {
       scope.signal.throwIfAborted();
-      return `the host roles could not be prepared again: ${messageOf(error)}`;
+      return joinClauses('the host roles could not be prepared again', messageOf(error));
     }
     return (await this.#askWithRetries(scope))?.why;
   }
@@ -103,7 +106,10 @@ export class RoleHolds {
             };
             if (await poll(look, { ...scope, everyMs: this.#everyMs, withinMs })) return;
             throw new PermanentError(
-              `${ROLES[role].title} has not recovered within ${formatDuration(withinMs)} (hostRoles.recoverWithinMinutes): ${why}`,
+              joinClauses(
+                `${ROLES[role].title} has not recovered within ${formatDuration(withinMs)} (hostRoles.recoverWithinMinutes)`,
+                why,
+              ),
             );
           },
         );

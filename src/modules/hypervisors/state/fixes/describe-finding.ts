@@ -48,7 +48,10 @@ const WORDINGS: Readonly<Record<FindingKind, Wording>> = {
     next: CHECK_AGAIN,
   },
   'too-old': { evidence: () => 'The last check was more than 8 days ago.', next: CHECK_AGAIN },
-  'no-answer': { evidence: ({ detail }) => `The last check failed: ${detail}.`, next: CHECK_AGAIN },
+  'no-answer': {
+    evidence: ({ detail = '' }) => `The last check failed. ${asSentence(detail)}`,
+    next: CHECK_AGAIN,
+  },
   'no-packages': { evidence: ({ detail = '' }) => asSentence(detail) },
   'unlisted-system': {
     evidence: ({ detail }) => `No fixed version is configured for ${detail}.`,

@@ -1,5 +1,7 @@
 /** Words for the pending updates of a hypervisor. */
+
 import { formatCount, formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { PackageRole, UpdateStatus } from '../../tables/updates.ts';
 import { FRESH_LISTS, refreshFailed } from './judge-fix.ts';
 
@@ -14,9 +16,9 @@ export function formatRoles(roles: readonly PackageRole[]): string {
   return formatList(roles.map((role) => ROLE_NAMES[role]));
 }
 
-/** `an update of the kernel is pending; 122 security updates are pending` */
+/** `an update of the kernel is pending. 122 security updates are pending` */
 export function describeUpdates(status: UpdateStatus): string {
-  if (status.kind === 'unknown') return `its pending updates are unknown: ${status.why}`;
+  if (status.kind === 'unknown') return joinClauses('its pending updates are unknown', status.why);
   const age = describeAge(status.listsAge);
   if (status.kind === 'none') return `no security update is pending${age}`;
   const { roles = [], held = [], inactive = [], security = 0, unfinished = [], fixes = [], byProbe } = status;
@@ -31,7 +33,7 @@ export function describeUpdates(status: UpdateStatus): string {
     status.refreshFailure !== undefined && refreshFailed(status.refreshFailure),
     byProbe === true && 'updateProbe reports a pending update',
   ];
-  return `${facts.filter((fact) => fact !== false).join('; ')}${age}`;
+  return `${joinClauses(...facts.filter((fact) => fact !== false))}${age}`;
 }
 
 /** Whether "up to date" must be given with the age of the package lists. */

@@ -1,6 +1,7 @@
 /** Asks a host about its packages, and records the evidence for required fixes. For use inside a step. */
 
 import { formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
 import { fixDeadline } from '../../options/required-fixes.ts';
@@ -138,7 +139,7 @@ export async function addUpdates(
     return {
       ...need,
       updates,
-      why: hasOldLists(updates) ? `${need.why}; ${describeUpdates(updates)}` : need.why,
+      why: hasOldLists(updates) ? joinClauses(need.why, describeUpdates(updates)) : need.why,
     };
   if (checked.kind === 'known' && settings.install !== undefined && checked.host.unfinished.length > 0)
     return { need: 'unclear', why: whyUnfinished(checked.host), unfit: true };
@@ -152,7 +153,7 @@ export async function addUpdates(
   return {
     ...need,
     need: 'yes',
-    why: [...(earlier ? [earlier.why] : []), ...signs.map(({ why }) => why)].join('; '),
+    why: joinClauses(earlier?.why, ...signs.map(({ why }) => why)),
     signs: [...(earlier?.signs ?? []), ...signs.map(({ code }) => code)],
     updates,
     ...(kernelAfterUpdate !== undefined && { kernelAfterUpdate }),

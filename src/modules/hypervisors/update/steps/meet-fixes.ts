@@ -2,6 +2,7 @@
 
 import { CallError, PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { runRemotely } from '../../../../core/steps/remote-command.ts';
 import type { PackageChange } from '../../names/package-changes.ts';
@@ -155,7 +156,10 @@ async function checkKnown(
 }
 
 function unknownPackages(name: string, why: string): Error {
-  return new CallError(`the packages of ${name} are unknown: ${why}`, { retryable: true, sent: true });
+  return new CallError(joinClauses(`the packages of ${name} are unknown`, why), {
+    retryable: true,
+    sent: true,
+  });
 }
 
 function newestVersions({ installed, manager }: JudgedHost): Record<string, string> {

@@ -48,7 +48,7 @@ describe('a second drain in parallel', () => {
       { hosts: { room: { used: { ...size(116), vcpus: 0 } } } },
     ],
     ['room is out of service', 'no other hypervisor has', { hosts: { room: { up: false } } }],
-    ['b must stay in zone nova', 'other zones have room', { hosts: { room: { zone: 'far' } } }],
+    ['b must stay in zone nova', 'Other zones have room', { hosts: { room: { zone: 'far' } } }],
     [
       'another cell',
       'not in cell1',

@@ -94,7 +94,7 @@ describe('evaluateChecks', () => {
       what: 'cannot be read from Nova',
       look: { service: { away: '503' } },
       fails: ['same service', 'heartbeat', 'service up'].map(
-        (name) => `${name}: its compute service cannot be read: 503`,
+        (name) => `${name}: its compute service cannot be read. 503`,
       ),
     },
   ])('fails the post-reboot checks of a hypervisor that $what', ({ look, fails }) => {
@@ -143,7 +143,7 @@ describe('evaluateChecks, where network agents were alive before', () => {
       what: 'cannot be listed',
       agents: { away: '503' },
       agentsHeard: heardAgain,
-      saw: 'its network agents cannot be read: 503',
+      saw: 'its network agents cannot be read. 503',
     },
   ])(
     'checks the network agents of a hypervisor after its reboot (the agents $what)',

@@ -197,7 +197,7 @@ describe('planReboots', () => {
       expect(held).toMatchObject([
         {
           name: 'hv2',
-          why: '1 server cannot be live-migrated: gpu2 (PCI device); 1 other hypervisor is already disabled and waiting for such servers (maxWaiting=1)',
+          why: '1 server cannot be live-migrated: gpu2 (PCI device). 1 other hypervisor is already disabled and waiting for such servers (maxWaiting=1)',
           isBlocked: true,
         },
       ]);
@@ -210,7 +210,7 @@ describe('planReboots', () => {
       expect(held).toMatchObject([
         {
           name: 'hv1',
-          why: '1 server cannot be live-migrated: gpu (PCI device); waiting for such servers is turned off (maxWaiting=0)',
+          why: '1 server cannot be live-migrated: gpu (PCI device). Waiting for such servers is turned off (maxWaiting=0)',
           isBlocked: true,
         },
       ]);

@@ -163,7 +163,7 @@ describe('making room', () => {
         reasons: [
           { code: 'room-in-pieces', facts: { servers: [{ name: 'big' }], movesNeeded: 1, makeRoom: 0 } },
         ],
-        why: 'the free capacity is enough, but it is in pieces: no other hypervisor has 64 GiB of memory, 16 vCPU, 10 GiB of disk free for big; moving 1 other server would make room, but the option makeRoom allows 0',
+        why: 'the free capacity is enough, but it is in pieces. No other hypervisor has 64 GiB of memory, 16 vCPU, 10 GiB of disk free for big. Moving 1 other server would make room, but the option makeRoom allows 0',
       },
     ]);
   });

@@ -100,12 +100,12 @@ describe('a reboot request with an unknown outcome', () => {
           subject: 'hypervisor hv1',
           verdict: 'needs you',
           code: 'failed',
-          why: 'it is unknown whether the host has rebooted: hv1 is not responding: connection refused',
+          why: 'it is unknown whether the host has rebooted. hv1 is not responding: connection refused',
         },
       ]);
       expect(verdict).toEqual({
         happened: 'unclear',
-        evidence: `hv1 is not responding: connection refused; the hypervisor is empty and disabled (by nightshift), and the campaign ${others}`,
+        evidence: `hv1 is not responding: connection refused. The hypervisor is empty and disabled (by nightshift), and the campaign ${others}`,
       });
     },
   );

@@ -2,6 +2,7 @@
 
 import { formatCount, formatDuration } from '../../../../../common/format.ts';
 import { withReason } from '../../../../../common/text/no-reason.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { effectsOn } from '../../../drain/drain-effects.ts';
 import type { DrainPolicy } from '../../../drain/drain-policy.ts';
@@ -19,7 +20,11 @@ export const approvalCheck: StartCheck = {
       describeServers(ctx, name, { key, policy: { ...ctx.options, stubborn: night.plan.stubborn } }),
     );
     if (!affected.ok)
-      return { is: 'held', why: `its servers cannot be listed: ${affected.error.message}`, waited: true };
+      return {
+        is: 'held',
+        why: joinClauses('its servers cannot be listed', affected.error.message),
+        waited: true,
+      };
     const withinMs = ctx.options.approveWithinMinutes * 60_000;
     const answered = await ctx.approval(name, {
       question: `Drain and reboot ${name}?`,

@@ -1,6 +1,7 @@
 /** Waits for a hypervisor to come back from its reboot and verifies that it is healthy. */
 
 import { messageOf, PermanentError } from '../../../../../common/errors.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
 import { poll } from '../../../../../core/steps/pause.ts';
@@ -96,7 +97,7 @@ export async function verifyHost(
     }
     const faults = new Set(checks.flatMap(({ ok, saw }) => (ok ? [] : [saw])));
     if (boots.size > 1) faults.add(`the host has booted ${boots.size} times during the checks`);
-    const why = ended ?? [...faults].join('; ') + howToAccept(name, expected, checks);
+    const why = ended ?? joinClauses(...faults, howToAccept(name, expected, checks));
     throw new PermanentError(describeFailedChecks(name, expected, look, why), { code: CHECKS_FAILED });
   });
 }
@@ -121,7 +122,7 @@ function howToAccept(name: string, { bootId }: ExpectedHost, checks: readonly Ch
   const failed = checks.filter(({ ok }) => !ok);
   const ids = failed.flatMap(({ acceptable = [] }) => acceptable);
   if (bootId === undefined || ids.length === 0 || failed.some(({ acceptable }) => !acceptable)) return '';
-  return `; if that is intended, run \`${acceptCommand(name, ids)}\` and resume the run`;
+  return `If that is intended, run \`${acceptCommand(name, ids)}\` and resume the run`;
 }
 
 function allChecks(expected: ExpectedHost, seen: HostObservation): readonly Check[] {

@@ -1,6 +1,8 @@
 /** Ceph OSDs and monitors: asks whether they may stop, sets `noout` for the host, and waits for recovery. */
+
 import { messageOf } from '../../../../../common/errors.ts';
 import { formatList } from '../../../../../common/format.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { asTyped } from '../../../../../common/text/shell-quote.ts';
 import { countProcesses, SERVICE_PROBE } from '../../../probe/service-probe.ts';
 import {
@@ -89,7 +91,7 @@ async function whyCephRefuses(
   const { name, away } = call;
   const status = await read(CephStatus, 'status');
   const weakness = whyNotRedundant(layout, status, daemonsOn(layout, away));
-  if (weakness !== undefined) return { why: `Ceph is not fully redundant: ${weakness}` };
+  if (weakness !== undefined) return { why: joinClauses('Ceph is not fully redundant', weakness) };
 
   const own = daemonsOn(layout, [call]);
   const running = await countDaemons(call);

@@ -1,6 +1,8 @@
 /** Neutron's routers: a host that carries the only working copy of one must stay up, unless the router is moved. */
+
 import { formatCount, formatList } from '../../../../../common/format.ts';
 import { plainName } from '../../../../../common/names.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { poll } from '../../../../../core/steps/pause.ts';
 import type { Router, RoutingAgent } from '../../../../openstack/fleet/host-services.ts';
 import {
@@ -113,7 +115,7 @@ async function whyAgentStays(
   const unready = await findUnready(call, [...new Set(standIns.flat())]);
   const waiting = standIns.find((agents) => agents.every((standIn) => unready.has(standIn)));
   if (waiting !== undefined)
-    return { why: `no other host is ready to take over the routers: ${unready.get(waiting[0]!)}` };
+    return { why: joinClauses('no other host is ready to take over the routers', unready.get(waiting[0]!)) };
 
   if (stranded.length === 0) return undefined;
   const why = `the host runs the only working instance of ${formatRouters(stranded)}`;

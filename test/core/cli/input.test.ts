@@ -171,7 +171,7 @@ describe('jobs', () => {
       'file     text, required  Where each ping leaves a line',
       'times    2               Number of pings',
       'restMs   0               Pause before each ping',
-      'trouble  none            What happens to the last ping',
+      'trouble  none            What happens to one ping',
       '',
     ]);
   });

@@ -4,6 +4,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
+import { eventually } from '../../support/engine.ts';
 import { openSite, type Running, type Site } from '../../support/nightshift.ts';
 
 let site: Site;
@@ -182,6 +183,25 @@ describe('run', () => {
   });
 });
 
+it('continues a run after a decision if a daemon is running', async () => {
+  const id = await site.ping({ trouble: 'first unclear' });
+  const { child } = await daemon();
+  // Otherwise the run could end before the command asks who has received the decision.
+  await site.nightshift('freeze');
+
+  const { out } = await site.nightshift('decide', id, '--step', 'ping 1', '--happened', 'yes');
+  await site.nightshift('thaw');
+
+  expect(out).toBe(
+    `${id}: "ping 1" took effect; the run continues with the next step.\n1 daemon received the request: ${hostname()}:${child.pid}.\n`,
+  );
+  await eventually(
+    'the end of the run',
+    async () => (await site.json<RunRecord>('show', id)).state === 'succeeded',
+  );
+  expect(site.pings()).toEqual(['ping 1', 'ping 2']);
+});
+
 describe('a run that needs a decision', () => {
   let id: string;
   beforeEach(async () => {
@@ -215,18 +235,6 @@ describe('a run that needs a decision', () => {
     expect(stepOf(run, 'ping 2')?.why ?? '').toMatch(
       happened === 'no' ? /^$/ : /kim decided: .*stood beside it/,
     );
-  });
-
-  it('continues the run after a decision if a daemon is running', async () => {
-    const { child } = await daemon();
-
-    const { out } = await site.nightshift('decide', id, '--step', 'ping 2', '--happened', 'yes');
-    const { exit } = await site.nightshift('log', '-f', id);
-
-    expect(out).toBe(
-      `${id}: "ping 2" took effect; the run continues with the next step.\n1 daemon received the request: ${hostname()}:${child.pid}.\n`,
-    );
-    expect(exit).toBe(0);
   });
 
   it('rejects an invalid decision about a run with an error message', async () => {

@@ -12,9 +12,9 @@ export default defineJob({
     file: z.string().describe('Where each ping leaves a line'),
     restMs: z.int().nonnegative().default(0).describe('Pause before each ping'),
     trouble: z
-      .enum(['none', 'unclear', 'for good'])
+      .enum(['none', 'unclear', 'first unclear', 'for good'])
       .default('none')
-      .describe('What happens to the last ping'),
+      .describe('What happens to one ping'),
   }),
 
   async run(ctx) {
@@ -26,10 +26,10 @@ export default defineJob({
         await sleep(restMs, undefined, { signal });
       });
       await ctx.step(`ping ${n}`, { effect: 'once', disruptive: true }, async ({ attempt }) => {
-        const troubled = n === times && attempt === 1;
+        const troubled = n === (trouble === 'first unclear' ? 1 : times) && attempt === 1;
         if (troubled && trouble === 'for good') throw new PermanentError('no route to it');
         appendFileSync(file, `ping ${n}\n`);
-        if (troubled && trouble === 'unclear') throw new Error('the ping got no reply');
+        if (troubled && trouble !== 'none') throw new Error('the ping got no reply');
       });
       ctx.note({ subject: `link ${n}`, verdict: 'sent', why: `it was number ${n} of ${times}` });
       ctx.progress(n, times, 'pings');

@@ -31,7 +31,7 @@ import { watch } from './support/watch.ts';
 const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
 
 let site: Site;
-let servers: Record<'minded' | 'stays' | 'lands' | 'busy', string>;
+let servers: Record<'minded' | 'stays' | 'lands', string>;
 
 beforeAll(async () => {
   resetLab();
@@ -39,7 +39,6 @@ beforeAll(async () => {
     minded: { on: HV03 },
     stays: { on: HV04 },
     lands: { on: HV05 },
-    busy: { on: HV05 },
   });
   site = new Site();
   await site.daemon();
@@ -124,18 +123,24 @@ it('migrates a server that arrives during the drain because it was still being s
 });
 
 it('aborts a migration that is stuck, and moves the server to another hypervisor', async () => {
-  setMigrations({ [servers.busy]: 'stuck once' });
+  // Zed does not say which servers may leave their zone, and only the zone of hv01 has two other hypervisors.
+  await site.close();
+  resetLab();
+  const { busy } = await createServers({ busy: { on: HV01 } });
+  site = new Site();
+  await site.daemon();
+  setMigrations({ [busy]: 'stuck once' });
 
   // The lab's stuck migration still copies a few bytes, so only the upper time limit ends it.
-  const run = await start([HV05], {
+  const run = await start([HV01], {
     mbPerSecond: 10_000,
     migrateAtLeastSeconds: 5,
     migrateAtMostSeconds: 20,
   });
 
-  const { result } = await site.reached(runOf(run, HV05), 'succeeded');
+  const { result } = await site.reached(runOf(run, HV01), 'succeeded');
   expect(result).toMatchObject({ verdict: 'done' });
-  const [second, first, ...others] = await cloud.migrations(servers.busy);
+  const [second, first, ...others] = await cloud.migrations(busy);
   expect(others).toEqual([]);
   expect([first?.status, second?.status]).toEqual(['cancelled', 'completed']);
   expect(second?.to).not.toBe(first?.to);

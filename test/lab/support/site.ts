@@ -115,7 +115,8 @@ export class Site {
   /** Runs a command that must succeed, and parses its JSON output. */
   async ask<T>(...args: string[]): Promise<T> {
     const { exit, out, err } = await this.nightshift('--json', ...args);
-    expect(err).toBe('');
+    // Every command says on one line if work is frozen or halted.
+    expect(err).toMatch(/^(?:(?:Frozen|Halted) since .*\n)?$/);
     expect([0, 3]).toContain(exit);
     return JSON.parse(out) as T;
   }

@@ -54,7 +54,7 @@ export default defineJob({
     const result = await rebootHypervisor({ ctx, name: hypervisor });
     if (ctx.options.wait) await reportEndOfWait(ctx, result);
     const { error, evidence, ...outcome } = result;
-    if (ctx.options.wait && error === undefined) await forecastAfterWait(ctx);
+    if (ctx.options.wait) await forecastAfterWait(ctx, error);
     const verdict = outcome.verdict === 'failed' ? 'needs you' : outcome.verdict;
     const shown = evidence === undefined ? {} : { evidence };
     ctx.note({

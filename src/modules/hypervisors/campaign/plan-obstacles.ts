@@ -1,11 +1,10 @@
 /** Turns a plan into the rows that say why it leaves each hypervisor out. */
 
-import type { Reason } from '../names/reason.ts';
 import type { HeldHypervisor, RebootPlan, RebootQuestion } from '../reboot/plan/reboot-plan.ts';
 import { withWhy } from '../state/describe-reason.ts';
 import { NO_HOLDS, openRebootBreaker } from '../state/exclusions.ts';
 import { labelFor } from '../state/obstacles.ts';
-import { isLaterTurn } from '../state/present-reasons.ts';
+import { endsByItself } from '../state/present-reasons.ts';
 import type { Unchecked } from '../state/unchecked.ts';
 import type { PlanObstacle } from '../tables/plan-obstacles.ts';
 
@@ -15,9 +14,12 @@ export function obstaclesIn(
   { needs, holds = NO_HOLDS }: Pick<RebootQuestion, 'needs' | 'holds'>,
   waitTerms: NonNullable<PlanObstacle['waitTerms']>,
 ): [name: string, obstacle: PlanObstacle | undefined][] {
-  const found = new Map<string, HeldHypervisor>([...held, ...waits].map((one) => [one.name, one]));
-  const awaited = new Set([...waits, ...held.filter(({ isBlocked }) => isBlocked)].map(({ name }) => name));
   const breaker = openRebootBreaker(holds);
+  const stopped = waits.map((wait) =>
+    breaker && wait.hasConsent ? { ...wait, reasons: [...(wait.reasons ?? []), breaker] } : wait,
+  );
+  const found = new Map<string, HeldHypervisor>([...held, ...stopped].map((one) => [one.name, one]));
+  const awaited = new Set([...waits, ...held.filter(({ isBlocked }) => isBlocked)].map(({ name }) => name));
   return Object.entries(needs).map(([name, need]) => {
     const own = found.get(name);
     // While the breaker is open, no later campaign takes the hypervisor.
@@ -27,10 +29,6 @@ export function obstaclesIn(
     const label = labelFor(reasons) ?? 'skipped';
     return [name, { label, why, reasons, bootId: need.bootId, ...(awaited.has(name) && { waitTerms }) }];
   });
-}
-
-function endsByItself(reason: Reason): boolean {
-  return isLaterTurn(reason) || reason.code === 'notice-period';
 }
 
 /** Splits held hypervisors into those that need a reboot and those that could not be checked. */

@@ -27,8 +27,12 @@ export function presentReasons(facts: StoredFacts): Reason[] {
 }
 
 /** Whether the reason only says that a later campaign takes the hypervisor. */
-export function isLaterTurn({ code }: Reason): boolean {
+function isLaterTurn({ code }: Reason): boolean {
   return code === 'ring' || code === 'window' || code === 'budget' || code === 'room-later';
+}
+
+export function endsByItself(reason: Reason): boolean {
+  return isLaterTurn(reason) || reason.code === 'notice-period';
 }
 
 /** The verdict of the latest plan, unless the host has booted or has been enabled since. */

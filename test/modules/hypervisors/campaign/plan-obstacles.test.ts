@@ -22,3 +22,20 @@ it.each([
     expect(rows).toMatchObject([['hv1', { reasons: [{ code: stored }] }]]);
   },
 );
+
+it.each([
+  [{}, ['awaiting-turn']],
+  [{ hasConsent: true }, ['awaiting-turn', 'breaker-open']],
+] as const)('a wait with %j has the obstacles %j while the breaker is open', (consent, codes) => {
+  const waits = [
+    { name: 'hv1', why: 'waiting', reasons: [{ code: 'awaiting-turn', facts: {} }], ...consent },
+  ] as const;
+  const breakers = {
+    [ALL_REBOOTS]: { state: 'open', since: '2026-11-24T23:00:00Z', why: 'hv2 failed' },
+  } as const;
+  const question = { needs: { hv1: needsReboot() }, holds: { ...NO_HOLDS, breakers } };
+
+  const rows = obstaclesIn({ waits, held: [] }, question, { days: 14, asksOwners: true });
+
+  expect(rows).toMatchObject([['hv1', { reasons: codes.map((code) => ({ code })) }]]);
+});

@@ -63,6 +63,17 @@ describe('a server whose live migration always fails', () => {
     expect(site.world.server(STUBBORN)).toMatchObject({ host: 'hv1', vmState: 'active' });
   });
 
+  it('renews the forecast if the reboot fails after the wait', async () => {
+    const site = await openWith({ owners: { ask: true, noticeHours: 24 } });
+    await site.passDays(1);
+    site.world.server(STUBBORN)!.metadata['nightshift:drain'] = 'stop';
+    site.faults.reboots.hv1 = 'old kernel';
+
+    await site.passDays(1);
+
+    expect(await site.forecast()).toMatchObject({ remaining: 1, blocked: 1, finishAt: null });
+  });
+
   it('does not wait for a server that fails to migrate if the maximum number of hypervisors is already waiting', async () => {
     const site = await open(smallFleet({ hypervisors: 5, gpus: [1] }), { isolatedAggregates: ['gpu'] });
     site.faults.migrations[STUBBORN] = 'fail';

@@ -33,8 +33,10 @@ async function dropEndedServers(
   const servers = listed.filter(({ id }) => remaining.some((one) => one.id === id));
   if (row === undefined || servers.length === listed.length) return false;
   const reason: Reason = { code: 'servers-block', facts: { servers } };
-  if (servers.length === 0) table(PLAN_OBSTACLES).delete(name);
-  else table(PLAN_OBSTACLES).set(name, { ...row, ...withWhy([reason], zone) });
+  const others = row.reasons?.filter(({ code }) => code !== 'servers-block') ?? [];
+  const reasons = servers.length === 0 ? others : [reason, ...others];
+  if (reasons.length === 0) table(PLAN_OBSTACLES).delete(name);
+  else table(PLAN_OBSTACLES).set(name, { ...row, ...withWhy(reasons, zone) });
   return true;
 }
 

@@ -2,7 +2,7 @@
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { tryStep } from '../../../../core/steps/try-step.ts';
+import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { type CampaignResult, needsLeft } from '../../campaign/night-tally.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
@@ -33,12 +33,15 @@ export async function forecastAfterRun(ctx: Campaign, night: CampaignResult): Pr
 
 /**
  * A wait ends after its campaign, and frees or fills the room of other hypervisors. This plans them again from their last
- * answers, which also renews their obstacles.
+ * answers, which also renews their obstacles. `error` is the one with which the run is about to end.
  */
-export async function forecastAfterWait(ctx: Context<unknown>): Promise<void> {
-  if (!ctx.acting || ctx.scheduleOf === undefined) return;
+export async function forecastAfterWait(ctx: Context<unknown>, error: unknown): Promise<void> {
+  if (!ctx.acting || ctx.scheduleOf === undefined || isCancelled(error)) return;
+  const key = error === undefined ? 'forecast after the wait' : 'forecast after the failure';
   await tryStep(() =>
-    ctx.step('forecast after the wait', { ...ONE_TRY, added: true }, async (scope) => {
+    ctx.step(key, { ...ONE_TRY, added: true }, async (own) => {
+      // This is the last step, so a hypervisor that the run has left disabled stays disabled.
+      const scope = { ...own, hasEnded: async (run: string) => run === ctx.runId || own.hasEnded(run) };
       if ((await scope.table(FORECASTS).get(CAMPAIGN_JOB)) === undefined)
         return scope.skipped('no scheduled campaign has made a forecast');
       const question = {

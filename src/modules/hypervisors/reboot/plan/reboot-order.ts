@@ -21,6 +21,7 @@ import { givenBackOf } from '../../tables/reboots.ts';
 import { isReserved, type Reservations, withoutReservations } from '../../tables/reservations.ts';
 import { admit } from './admission.ts';
 import { ADMIT_ALL, admissionRules } from './admission-rules.ts';
+import { afterWaits, markConsents, withLaterObstacles } from './after-the-wait.ts';
 import { predictSeconds } from './prediction.ts';
 import {
   asRoomMove,
@@ -101,13 +102,20 @@ export function planReboots(input: RebootQuestion): RebootPlan {
   );
   return {
     order,
-    waits: withEarlyStarts(question, now, order),
+    waits: withEarlyStarts(question, lookPastWaits(input, now), order),
     held: [...held, ...refused, ...tooMany, ...crowded].toSorted((a, b) => byName(a.name, b.name)),
     later: admitted.later.map(({ name }) => name),
     ...(left.length > 0 && { left }),
     ...(tooMany.length > 0 && { unwaited: tooMany.length }),
     ...(stubborn.length > 0 && { stubborn }),
   };
+}
+
+/** Plans once more if waits are about to end, to find what would still stop their drains. */
+function lookPastWaits(question: RebootQuestion, waits: readonly PlannedWait[]): PlannedWait[] {
+  const marked = markConsents(question, waits);
+  const later = afterWaits(question, marked);
+  return later === undefined ? marked : withLaterObstacles(marked, planReboots(later).held);
 }
 
 /** Undefined unless something keeps the campaign from draining it and from waiting for it. */

@@ -76,6 +76,8 @@ export type PlannedWait = {
   readonly run?: string;
   /** Sum of the days for which its devices are likely to be idle; absent if that cannot be estimated. */
   readonly idleDays?: number;
+  /** The owners of all its servers that cannot be moved have agreed to a restart. */
+  readonly hasConsent?: true;
   /** Tonight's drains do not need its room, so the wait starts before them. */
   readonly startsFirst?: true;
   /** Set if its drain has failed since its last boot. Others are then waited for first. */

@@ -1,6 +1,7 @@
 /** Plans on full clouds: hypervisors that get room later, servers that move to make room, and what is missing otherwise. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { rebootReason } from '../../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
 import { ADMIT_ALL } from '../../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
 import { PlannedFleet } from '../../../../../src/modules/hypervisors/reboot/plan/planned-fleet.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
@@ -296,5 +297,55 @@ describe('on random full clouds', () => {
     );
 
     expect(Math.min(seen.makesRoom, seen.after)).toBeGreaterThan(15);
+  });
+});
+
+describe('a hypervisor that is waiting for the owner of a GPU server', () => {
+  const waitFor = (names: readonly string[], hasAgreed: boolean): Site => ({
+    maxWaiting: 2,
+    hosts: Object.fromEntries(names.map((name) => [name, { disabled: rebootReason(`wait~${name}`) }])),
+    servers: Object.fromEntries(names.map((name) => [`${name}-gpu`, { pinned: 'physical GPU' }])),
+    waiting: Object.fromEntries(
+      names.map((name) => [
+        name,
+        {
+          run: `wait~${name}`,
+          since: '2026-11-23T22:00:00Z',
+          agreed: hasAgreed ? { [`${name}-gpu`]: {} } : {},
+        },
+      ]),
+    ),
+    policy: { ...POLICY, allow: { cold: false, stop: false } },
+  });
+  const codesIn = (asked: RebootQuestion) =>
+    Object.fromEntries(
+      planReboots(asked).waits.map(({ name, reasons = [] }) => [name, reasons.map(({ code }) => code)]),
+    );
+
+  it.each([
+    [false, 100, ['servers-block']],
+    [true, 20, ['servers-block']],
+    [true, 100, ['servers-block', 'capacity-missing']],
+  ])(
+    'with consent: %s, and %i GiB in use on the only target, has the obstacles %j',
+    (hasAgreed, used, codes) => {
+      const load = { hv1: { 'hv1-gpu': 8, web: 64 }, target: { other: used } };
+      const asked = question(load, { ...waitFor(['hv1'], hasAgreed), needs: { hv1: needsReboot() } });
+
+      expect(codesIn(asked)).toEqual({ hv1: codes });
+    },
+  );
+
+  it('lacks no room if it gets room from the reboot of another one whose owner has agreed', () => {
+    const load = {
+      hv1: { 'hv1-gpu': 8, small: 16 },
+      hv2: { 'hv2-gpu': 8, large: 112 },
+      target: { other: 100 },
+    };
+    const needs = { hv1: needsReboot(), hv2: needsReboot() };
+
+    const codes = codesIn(question(load, { ...waitFor(['hv1', 'hv2'], true), needs }));
+
+    expect(codes).toEqual({ hv1: ['servers-block'], hv2: ['servers-block'] });
   });
 });

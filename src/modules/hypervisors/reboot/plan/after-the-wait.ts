@@ -1,0 +1,52 @@
+/**
+ * The obstacles of hypervisors whose waits are about to end. Once the owners have agreed, nobody is expected to act any
+ * more, so whatever else would stop the drain has to be named.
+ */
+
+import type { BlockingServer } from '../../names/reason.ts';
+import { endsByItself } from '../../state/present-reasons.ts';
+import type { HeldHypervisor, PlannedWait, RebootQuestion } from './reboot-plan.ts';
+
+/** Marks the waits in which the owners of all servers that cannot be moved have agreed to a restart. */
+export function markConsents({ waiting }: RebootQuestion, waits: readonly PlannedWait[]): PlannedWait[] {
+  return waits.map((wait) => {
+    const agreed = waiting[wait.name]?.agreed ?? {};
+    const hasConsent = serversOf(wait).every(({ id, hasAgreed }) => hasAgreed || id in agreed);
+    return hasConsent ? { ...wait, hasConsent } : wait;
+  });
+}
+
+/** The question as it will be when the waits with consent have ended. Undefined if none is under way. */
+export function afterWaits(
+  question: RebootQuestion,
+  waits: readonly PlannedWait[],
+): RebootQuestion | undefined {
+  const ending = waits.filter(({ run, hasConsent }) => run !== undefined && hasConsent);
+  if (ending.length === 0) return undefined;
+  const names = new Set(ending.map(({ name }) => name));
+  const stopped = new Set(ending.flatMap(serversOf).map(({ id }) => id));
+  const { fleet } = question;
+  const hypervisors = fleet.hypervisors.map((host) => {
+    const { disabled: _, ...enabled } = host;
+    return names.has(host.name) ? enabled : host;
+  });
+  const servers = fleet.servers.map((one) => (stopped.has(one.id) ? { ...one, status: 'SHUTOFF' } : one));
+  const waiting = Object.entries(question.waiting).filter(([name]) => !names.has(name));
+  return { ...question, fleet: { ...fleet, hypervisors, servers }, waiting: Object.fromEntries(waiting) };
+}
+
+/** `held`: the hypervisors that the plan for `afterWaits` leaves out. */
+export function withLaterObstacles(
+  waits: readonly PlannedWait[],
+  held: readonly HeldHypervisor[],
+): PlannedWait[] {
+  return waits.map((wait) => {
+    const later = wait.run === undefined ? undefined : held.find(({ name }) => name === wait.name);
+    const lasting = later?.reasons?.filter((reason) => !endsByItself(reason)) ?? [];
+    return lasting.length === 0 ? wait : { ...wait, reasons: [...(wait.reasons ?? []), ...lasting] };
+  });
+}
+
+function serversOf({ reasons = [] }: PlannedWait): BlockingServer[] {
+  return reasons.flatMap((reason) => (reason.code === 'servers-block' ? reason.facts.servers : []));
+}

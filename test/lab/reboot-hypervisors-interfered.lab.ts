@@ -90,7 +90,8 @@ it('a reboot campaign starts nothing during a freeze, aborts its migration when 
 it('returns the hypervisor to service and starts no further reboots if the campaign is cancelled during a drain', async () => {
   const both = [servers['web-1'], servers['web-2']];
   setMigrations(Object.fromEntries(both.map((id) => [id, 'stuck'])));
-  // The other one was given back earlier, so it goes last.
+  // The longer drain goes last.
+  await createServers({ large: { on: HV01, flavor: 'm1.large' } });
   const run = await site.start('--option', `hosts=${HV04},${HV01}`);
   // Requests the abort as early as possible, because Nova loses aborts of migrations that have not started.
   const { id, serverId } = await until(async () => {

@@ -72,7 +72,7 @@ export const APPROVE_RUN = defineRedisAction({
       ? undefined
       : `${withReason(`${first.by} has already answered ${formatAnswer(first)}`, first.why)}. The first answer counts`,
   description:
-    'Answers a question that a run has asked. The key of the question is in the mail and in the output of `nightshift status`. To record the answer of an owner, give the name of the server. If only one question is open, you can leave it out. ' +
+    'Answers a question that a run has asked. The key of the question is in the mail and in the output of `nightshift status`. To record the answer of an owner, give the name of the hypervisor and then that of the server. If only one question is open, you can leave it out. ' +
     'You can answer in advance, even for a scheduled run that does not exist yet. Only the first answer counts.',
   flags: { key: false, answer: { isCheckedByResolve: true } },
   async resolve([run = '', key], body, context) {
@@ -82,21 +82,23 @@ export const APPROVE_RUN = defineRedisAction({
   },
   print({ stillOpen, question, ...first }, { by }, { id, ...given }) {
     const name = shortRunName(id);
+    const answered = `answered "${question}" with ${formatAnswer(first)}.`;
+    const isSame = isSameAnswer(first, given);
+    const advice = isSame ? '' : ` Only the first answer counts, but you can still cancel ${name}.`;
     const said =
-      first.by === by && isSameAnswer(first, given)
-        ? `${name}: answered "${question}" with ${formatAnswer(first)}.`
-        : `${name}: ${first.by} had already answered "${question}" with ${formatAnswer(first)}; that answer counts.`;
+      isSame && first.by === by
+        ? `${name}: ${answered}`
+        : `Nothing was changed, because ${first.by} had already ${answered}${advice}`;
     return [
       stillOpen === undefined ? said : `${said} The run is still waiting for an answer to "${stillOpen}".`,
     ];
   },
-  async confirm(first, { engine }, { id }) {
+  async confirm(first, { engine }, { id, ...given }) {
     const { lines, ...reception } = await awaitReception(engine, id);
+    const json = { run: id, ...first, ...reception };
+    if (!isSameAnswer(first, given)) return { lines: [], json };
     const state = reception.daemons === undefined ? await engine.runs.state(id) : undefined;
-    return {
-      lines: state === undefined ? lines : [`The run has continued and ended: ${state}.`],
-      json: { run: id, ...first, ...reception },
-    };
+    return { lines: state === undefined ? lines : [`The run has continued and ended: ${state}.`], json };
   },
 });
 

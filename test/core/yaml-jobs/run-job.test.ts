@@ -734,7 +734,7 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
       if (act === 'cancel') {
         expect(run.report?.headline).toBe('2 hypervisors were skipped and 1 was interrupted.');
         expect(notesOf(run)['hypervisor hv3']).toBe(
-          `held: job changed nothing. No step was run. Cancelled by kim: looked at it; the run was waiting for "test -e ${world.dir}/cancel-go" on hv1 to return the expected result`,
+          `held: job changed nothing. No step was run. Cancelled by kim: looked at it. The run was waiting for "test -e ${world.dir}/cancel-go" on hv1 to return the expected result`,
         );
       }
     },

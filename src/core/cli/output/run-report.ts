@@ -45,9 +45,10 @@ export function describeRun(run: RunRecord, view: RunView): (string | Report)[] 
     { key: 'needs', state: 'needs you', items: needs } as const,
     { key: 'particulars', items: particularsOf(run, view) },
   ];
+  const caution = run.state === 'waiting' ? ['It wrote this report before its present wait:'] : [];
   return [
     { headline: formatState(run, view), sections: [] },
-    ...(report === undefined ? [] : ['', report]),
+    ...(report === undefined ? [] : ['', ...caution, report]),
     '',
     { headline: '', sections },
   ];

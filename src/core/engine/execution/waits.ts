@@ -4,6 +4,7 @@
  */
 
 import { isRetryable, messageOf, PermanentError } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { toSingleLine } from '../../../common/text/strip-control-chars.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { renderReport } from '../../reports/render-text.ts';
@@ -146,7 +147,9 @@ export class Waits {
     const why = typeof wait.why === 'function' ? wait.why() : wait.why;
     const { clock, steps } = this.#deps;
     if (steps.cancelled !== undefined && throughCancel === undefined) {
-      throw new Cancelled(`${describeCancellation(steps.cancelled)}; the run was waiting for ${why}`);
+      throw new Cancelled(
+        joinClauses(describeCancellation(steps.cancelled), `the run was waiting for ${why}`),
+      );
     }
     const leftMs = since.getTime() + withinMs - clock.now().getTime();
     if (leftMs <= 0) {

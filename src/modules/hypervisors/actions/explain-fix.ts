@@ -5,7 +5,7 @@ import { type Explain, noteOf, withReport } from '../../../core/actions/explain.
 import { joinSentences } from '../../../core/reports/text.ts';
 import { countStates } from '../campaign/report-parts.ts';
 import { isMet } from '../state/fixes/fix-evidence.ts';
-import { describeFix } from '../state/fixes/fix-report.ts';
+import { describeFix, fixPath } from '../state/fixes/fix-report.ts';
 import { readFixes } from '../state/fixes/read-fixes.ts';
 import { countObstructed, groupObstructed, type Obstructed } from '../state/obstructed.ts';
 import { listHypervisors } from './hypervisors.ts';
@@ -30,7 +30,11 @@ export const whyFix: Explain = async (engine, words, { now, config: { timezone: 
     (await listHypervisors(engine, now)).filter(({ name }) => open.has(name)),
   );
   const outlook = joinSentences([forecast ?? '', describeOpen(open.size, obstructed)]);
-  const report = { headline, sections: [{ key: 'forecast', text: outlook }, ...sections] };
+  const evidence = `The console has the evidence for each hypervisor, and a link to download it, at ${fixPath(fix.id)}.`;
+  const report = {
+    headline,
+    sections: [{ key: 'forecast', text: outlook }, ...sections, { key: 'download', text: evidence }],
+  };
   return withReport(noteOf({ run: fix.watch?.run ?? '', at }, note), report, zone);
 };
 

@@ -35,11 +35,15 @@ jobs:
     armed: false
     window: nightly
     options:
-      limit: 1000   # as many as fit into the window; rehearse --recommend suggests more settings
-      makeRoom: 10   # on a full cloud, moves up to 10 other servers so that a drain has room
-      maxWaiting: 4   # hypervisors that may be disabled at once while they wait for servers that cannot move
-      #install: needed   # installs kernel, QEMU, libvirt and microcode updates after each drain; all installs every update
-    #schedule: "30 22 * * mon-thu"   # runs the job on these nights; once armed, it reboots unattended
+      # For more settings, run: nightshift rehearse --recommend
+      limit: 1000   # as many as fit into the window
+      makeRoom: 10   # other servers that may move so that a drain has room
+      maxWaiting: 4   # hypervisors that may wait for their servers at once
+      # Installs kernel, QEMU, libvirt and microcode updates after each drain.
+      # The value "all" installs every update.
+      #install: needed
+    # Runs the job on these nights. Once it is armed, it reboots unattended.
+    #schedule: "30 22 * * mon-thu"
 `;
 }
 

@@ -90,7 +90,7 @@ function describeConsent(server: string, from: string | undefined): ReportText {
 }
 
 function describeQuestion(days: number): string {
-  return `Nightshift disables the hypervisor, asks the owner to agree to a restart, and waits up to ${formatCount(days, 'day')}.`;
+  return `The owner has not been asked yet. A campaign disables the hypervisor, asks the owner to agree to a restart, and waits up to ${formatCount(days, 'day')}.`;
 }
 
 function describeRefusal({ name, why, askAgainAt }: Refusal): ReportText {

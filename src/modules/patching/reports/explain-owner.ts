@@ -133,10 +133,13 @@ export function serverRemarks(server: KnownServer, owner: KnownOwner | undefined
     const approval = by === undefined ? '' : ` ${by.approvedBy} approved that: "${by.reason}".`;
     return [{ code: 'exempt', facts: { finding: id }, text: `${plainName(id)} is exempt.${approval}` }];
   });
+  // Without an open finding, the next notice is about the other servers of the owner.
+  const isOpen = server.findings.some(({ standing }) => standing === 'open');
+  const isRelevant = ({ code }: ReportItem): boolean => isOpen || code !== 'next-notice';
   const others =
     owner === undefined
       ? [{ code: 'no-owner', text: 'No notices are sent about this server, because its owner is unknown.' }]
-      : [ownerItem(owner, server), ...ownerRemarks(owner)];
+      : [ownerItem(owner, server), ...ownerRemarks(owner).filter(isRelevant)];
   return [...exemptions, ...others];
 }
 

@@ -110,12 +110,18 @@ function hostItems(hosts: readonly HostFix[]): ReportItem[] {
 export function groupAlike(hosts: readonly HostFix[]) {
   const rows = hosts.map((host) => ({
     first: host,
-    evidence: describeEvidence(host).replaceAll(host.name, 'the host'),
+    evidence: withoutName(describeEvidence(host), host.name),
     next: nextStepFor(host),
   }));
   return [
     ...Map.groupBy(rows, ({ first, evidence, next }) => `${first.state} ${evidence} ${next}`).values(),
   ].map((alike) => ({ ...alike[0]!, names: alike.map(({ first }) => first.name) }));
+}
+
+/** A recorded error may name the hypervisor, which would keep it from sharing a line. */
+function withoutName(evidence: string, name: string): string {
+  const [first = '', ...rest] = evidence.split(name);
+  return rest.reduce((text, part) => `${text}${/(?:^|\. )$/.test(text) ? 'The' : 'the'} host${part}`, first);
 }
 
 function nextStepFor({ state, findings, remedy, obstacle, isOutOfService }: HostFix): string | undefined {

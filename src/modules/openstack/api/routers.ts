@@ -31,7 +31,8 @@ const RouterRow = z.object({
   admin_state_up: z.boolean(),
   external_gateway_info: z.object({}).nullish(),
   availability_zone_hints: z.array(z.string()).nullish(),
-  availability_zones: z.array(z.string()).nullish(),
+  // An agent that reports no zone appears here as null.
+  availability_zones: z.array(z.string().nullable()).nullish(),
 });
 const IdRow = z.object({ id: z.string() });
 
@@ -130,7 +131,7 @@ function toRouter(row: z.output<typeof RouterRow>): Router {
   return {
     id: row.id,
     name: row.name || row.id,
-    zones: hints.length > 0 ? hints : (row.availability_zones ?? []),
+    zones: hints.length > 0 ? hints : (row.availability_zones ?? []).filter((zone) => zone !== null),
   };
 }
 

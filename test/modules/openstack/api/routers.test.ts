@@ -52,6 +52,7 @@ it.each([
 it.each([
   [{ availability_zone_hints: ['north'], availability_zones: [] }, ['north']],
   [{ availability_zone_hints: [], availability_zones: ['south'] }, ['south']],
+  [{ availability_zone_hints: [], availability_zones: [null] }, []],
   [{}, []],
 ])('reads the zones of the router %j', async (row, zones) => {
   const routers = [{ id: 'r', admin_state_up: true, external_gateway_info: {}, ...row }];

@@ -31,8 +31,12 @@ export type SeenHypervisor = {
 
 /** By its latest answer, unless it has been rebooted since. */
 export function stillNeedsReboot({ answer }: SeenHypervisor, reboot: RebootRecord | undefined): boolean {
-  if (answer === undefined || (reboot?.verdict === 'done' && reboot.at >= answer.at)) return false;
+  if (answer === undefined || isRebootedSince(answer, reboot)) return false;
   return answer.need === 'unclear' ? answer.unfit === true : answer.need === 'yes';
+}
+
+export function isRebootedSince(answer: SeenHypervisor['answer'], reboot: RebootRecord | undefined): boolean {
+  return answer !== undefined && reboot?.verdict === 'done' && reboot.at >= answer.at;
 }
 
 /** The rows after a survey at the time `at`, which may have asked only some hosts. */

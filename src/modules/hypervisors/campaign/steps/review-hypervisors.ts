@@ -11,8 +11,10 @@ import { type HypervisorStatus, hypervisorStatus } from '../../state/hypervisor-
 import { obstacleKey } from '../../state/obstacles.ts';
 import { groupObstructed, type Obstructed } from '../../state/obstructed.ts';
 import { type FactSource, readStoredFacts } from '../../state/stored-facts.ts';
+import { isRebootedSince, LAST_SEEN } from '../../tables/last-seen.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
 import { OBSTACLE_AGES, type ObstacleAges, PLAN_OBSTACLES } from '../../tables/plan-obstacles.ts';
+import { REBOOTS } from '../../tables/reboots.ts';
 import { type CampaignResult, needsLeft } from '../night-tally.ts';
 import { obstaclesIn } from '../plan-obstacles.ts';
 import { PLANNER, type QuestionSubject, readQuestion } from './read-question.ts';
@@ -24,13 +26,24 @@ import { PLANNER, type QuestionSubject, readQuestion } from './read-question.ts'
 export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, night: Night): Promise<Night> {
   const { plan, outcomes, startedWaits = [], waitRuns } = night;
   if (outcomes.length + startedWaits.length === 0) return { ...night, obstructed: plan.obstructed };
-  const needs = needsLeft(night);
   const reviewed = await tryStep(() =>
-    ctx.step('review the night', { effect: 'read', retry: { tries: 1 } }, (scope) =>
-      reviewHypervisors(ctx, scope, { site: ctx, needs, waitRuns }),
+    ctx.step('review the night', { effect: 'read', retry: { tries: 1 } }, async (scope) =>
+      reviewHypervisors(ctx, scope, { site: ctx, needs: await readNeedsLeft(scope, night), waitRuns }),
     ),
   );
   return { ...night, obstructed: reviewed.ok ? reviewed.value : plan.obstructed };
+}
+
+/** Also leaves out the hypervisors that were rebooted during the night because an earlier wait had ended. */
+export async function readNeedsLeft(
+  { table }: StepScope,
+  night: CampaignResult,
+): Promise<RebootQuestion['needs']> {
+  const [seen, reboots] = await Promise.all([table(LAST_SEEN).all(), table(REBOOTS).all()]);
+  const left = Object.entries(needsLeft(night));
+  return Object.fromEntries(
+    left.filter(([name]) => !isRebootedSince(seen.get(name)?.answer, reboots.get(name))),
+  );
 }
 
 /** Plans these hypervisors as a campaign would now. For use inside a step. */

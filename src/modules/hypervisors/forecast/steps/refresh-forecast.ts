@@ -3,7 +3,8 @@
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
-import { type CampaignResult, needsLeft } from '../../campaign/night-tally.ts';
+import type { CampaignResult } from '../../campaign/night-tally.ts';
+import { readNeedsLeft } from '../../campaign/steps/review-hypervisors.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
@@ -20,10 +21,16 @@ const ONE_TRY = { effect: 'read', retry: { tries: 1 } } as const;
 export async function forecastAfterRun(ctx: Campaign, night: CampaignResult): Promise<string | null> {
   if (ctx.trigger.kind !== 'cron' || ctx.scheduleOf === undefined) return null;
   const { obstructed, waitRuns } = night;
-  const question = { site: ctx, needs: needsLeft(night), obstructed, waitRuns, deadline: undefined };
   const made = await tryStep(() =>
     ctx.step('forecast', ONE_TRY, async (scope) => {
-      const forecast = await makeForecast(ctx, scope, question);
+      const needs = await readNeedsLeft(scope, night);
+      const forecast = await makeForecast(ctx, scope, {
+        site: ctx,
+        needs,
+        obstructed,
+        waitRuns,
+        deadline: undefined,
+      });
       const isWatched = await storeForecast(scope, forecast);
       return isWatched || forecast.remaining === 0 ? null : forecast.headline;
     }),

@@ -3,6 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { reboot } from '../../../../src/simulation/cloud/power.ts';
 import { EVERY_NIGHT, OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
+import { agreeAsOwners } from '../../../support/campaigns/people.ts';
 
 async function open(...settings: Parameters<typeof openPatchSite>) {
   const site = await openPatchSite(...settings);
@@ -72,6 +73,19 @@ describe('a server whose live migration always fails', () => {
     await site.passDays(1);
 
     expect(await site.forecast()).toMatchObject({ remaining: 1, blocked: 1, finishAt: null });
+  });
+
+  it('does not count a hypervisor as unpatched whose wait has ended during a later campaign', async () => {
+    const options = { limit: 6, isolatedAggregates: ['gpu'], owners: { ask: true, noticeHours: 23 } };
+    const site = await open(smallFleet({ hypervisors: 12, gpus: [1] }), options);
+    await site.passDays(1);
+    await agreeAsOwners(site);
+
+    await site.passDays(1);
+
+    expect(site.rebootNights()).toMatchObject({ gpu1: 2 });
+    expect(site.patched().size).toBe(13);
+    expect(await site.forecast()).toMatchObject({ remaining: 0 });
   });
 
   it('does not wait for a server that fails to migrate if the maximum number of hypervisors is already waiting', async () => {

@@ -178,15 +178,18 @@ export async function assertWhole(
     moved.map(async ({ id, name, by, lost, wasInError }) => {
       const server = await cloud.server(id);
       if (server !== undefined && !wasInError && isBroken(server, by))
-        return [`${name} is in ${server.status}`];
+        return [{ text: `${name} is in ${server.status}`, isSeen: server.status !== 'UNKNOWN' }];
       // Whoever resumes the run has dealt with it.
-      return lost === undefined || resumed ? [] : [`${name} was lost`];
+      return lost === undefined || resumed ? [] : [{ text: `${name} was lost`, isSeen: true }];
     }),
   );
   const faults = broken.flat();
   if (faults.length > 0) {
     const count = formatCount(faults.length, 'server');
-    throw new PermanentError(`the drain left ${count} broken: ${formatList(faults)}`);
+    const left = faults.every(({ isSeen }) => isSeen) ? 'left' : 'may have left';
+    throw new PermanentError(
+      `the drain ${left} ${count} broken: ${formatList(faults.map(({ text }) => text))}`,
+    );
   }
 
   async function isMoving(id: string): Promise<boolean> {

@@ -1,6 +1,7 @@
 /** The roles for routers and Masakari, against a real Neutron and a real Masakari API. */
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
+import { REAL_TIMERS } from '../../src/core/engine/clock.ts';
 import { RoleSettingsSchema } from '../../src/modules/hypervisors/roles/host-roles.ts';
 import type { RoleCall } from '../../src/modules/hypervisors/roles/steps/host-role.ts';
 import { masakari } from '../../src/modules/hypervisors/roles/steps/kinds/masakari.ts';
@@ -18,7 +19,10 @@ const Segment = z.object({ segment: z.object({ uuid: z.string() }) });
 /** Has a client of its own, which reads the catalog as it is now. */
 function callWith(hostRoles: object): RoleCall {
   const { signal } = new AbortController();
-  const [ctx, scope] = [{ cloud: openStackCloud(settings) }, { signal, revoked: signal }];
+  const [ctx, scope] = [
+    { cloud: openStackCloud(settings) },
+    { signal, revoked: signal, timers: REAL_TIMERS },
+  ];
   return { ctx, scope, settings: RoleSettingsSchema.parse(hostRoles), name, away: [] } as unknown as RoleCall;
 }
 

@@ -6,6 +6,7 @@ import {
   domainsOn,
   HYPERVISORS,
   kernelOf,
+  NETWORK_AGENTS,
   NEW_KERNEL,
   OLD_KERNEL,
   resetLab,
@@ -152,10 +153,12 @@ it('refuses to reboot a hypervisor that only looks empty because its cell is dow
     out: expect.stringContaining(`${runOf(run, HV05)} resumed.`),
   });
   const { result } = await site.reached(runOf(run, HV05), 'succeeded');
-  expect(result).toMatchObject({
-    verdict: 'given back',
-    why: expect.stringMatching(/^1 domain active on the host: .*asleep .* is ACTIVE/),
-  });
+  // With a real Neutron, the check of the routers is the first to notice that the cell is down.
+  const why =
+    NETWORK_AGENTS.length > 0
+      ? /no response from a cell/
+      : /^1 domain active on the host: .*asleep .*is ACTIVE/;
+  expect(result).toMatchObject({ verdict: 'given back', why: expect.stringMatching(why) });
   expect(await disabled()).toEqual({});
   expect(kernelOf(HV05)).toBe(OLD_KERNEL);
 });

@@ -25,6 +25,7 @@ import {
   kernelOf,
   NEW_KERNEL,
   OLD_KERNEL,
+  RELEASE,
   resetLab,
   setMigrations,
   until,
@@ -106,7 +107,9 @@ it('names an obstacle for every hypervisor before it changes anything', async ()
   const obstacles = (await listHypervisors()).flatMap(({ obstacles }) => obstacles);
   const named = new Set(obstacles.flatMap(({ server }) => server?.name ?? []));
   expect(named).toEqual(new Set(Object.keys(BLOCKING)));
-  expect(obstacles.filter(({ who }) => who === 'operator')).toMatchObject([{ code: 'above-capacity' }]);
+  // Later releases may allow migrations off a hypervisor above its capacity, so one drain is tried first.
+  const certain = RELEASE === 'zed' ? [{ code: 'above-capacity' }] : [];
+  expect(obstacles.filter(({ who }) => who === 'operator')).toMatchObject(certain);
 });
 
 it('reboots every hypervisor once', { timeout: 1_800_000 }, async () => {

@@ -47,6 +47,11 @@ const BLOCKING = {
 } as const;
 const MOST_CAMPAIGNS = 6;
 const [FULL_MEMORY_MB, REDUCED_MEMORY_MB] = [131_072, 16_384];
+/**
+ * Later releases may allow migrations off a hypervisor above its capacity, so Nightshift tries one drain there. The second
+ * wait would then take a day, because nobody is asked twice within a day.
+ */
+const IS_OVERFULL = RELEASE === 'zed';
 
 let site: Site;
 let servers: Record<keyof typeof BLOCKING | 'web' | 'crashed' | 'big' | 'doomed' | 'asleep', string>;
@@ -79,7 +84,7 @@ beforeAll(async () => {
   await editHost(HV02, 'guests.json', ({ guests }) => {
     delete guests[servers.crashed];
   });
-  await setMemory(HV03, REDUCED_MEMORY_MB);
+  if (IS_OVERFULL) await setMemory(HV03, REDUCED_MEMORY_MB);
   await until(async () => expect((await cloud.server(servers.crashed))?.poweredOff).toBe(true));
   setMigrations({ [servers.doomed]: 'stuck' });
 
@@ -107,9 +112,8 @@ it('names an obstacle for every hypervisor before it changes anything', async ()
   const obstacles = (await listHypervisors()).flatMap(({ obstacles }) => obstacles);
   const named = new Set(obstacles.flatMap(({ server }) => server?.name ?? []));
   expect(named).toEqual(new Set(Object.keys(BLOCKING)));
-  // Later releases may allow migrations off a hypervisor above its capacity, so one drain is tried first.
-  const certain = RELEASE === 'zed' ? [{ code: 'above-capacity' }] : [];
-  expect(obstacles.filter(({ who }) => who === 'operator')).toMatchObject(certain);
+  const overfull = IS_OVERFULL ? [{ code: 'above-capacity' }] : [];
+  expect(obstacles.filter(({ who }) => who === 'operator')).toMatchObject(overfull);
 });
 
 it('reboots every hypervisor once', { timeout: 1_800_000 }, async () => {

@@ -509,6 +509,7 @@ describe('a concurrency slot', () => {
         await ctx.step('work', { effect: 'read' }, async () => {
           inside += 1;
           most = Math.max(most, inside);
+          await eventually('a second holder', async () => most > 1);
           await new Promise((resolve) => setTimeout(resolve, 20));
           inside -= 1;
         });

@@ -661,7 +661,9 @@ describe('time limits', () => {
       await putBack(ctx, 1);
       if (state !== 'succeeded') throw new Error(`hv1 is ${state}`);
     }, 3_600_000);
-    const longerThanTheGrace = 600;
+    // The parent must be able to finish its own cleanup within the grace, even on a busy machine.
+    const timings = { renewMs: 75, reconcileMs: 100, graceMs: 3000 };
+    const longerThanTheGrace = timings.graceMs + 400;
     const child = jobOf(async (ctx) => {
       try {
         await ctx.sleep('rest', 3_600_000);
@@ -669,7 +671,7 @@ describe('time limits', () => {
         await putBack(ctx, longerThanTheGrace);
       }
     });
-    const { engine } = await testBed.engine({ calls, child });
+    const { engine } = await testBed.engine({ calls, child }, { timings });
     await engine.start();
 
     const id = await engine.create({ job: 'calls', ...CLI });

@@ -35,7 +35,7 @@ jobs:
     armed: false
     window: nightly
     options:
-      # For more settings, run: nightshift rehearse --recommend
+      # rehearse --recommend suggests more settings.
       limit: 1000   # as many as fit into the window
       makeRoom: 10   # other servers that may move so that a drain has room
       maxWaiting: 4   # hypervisors that may wait for their servers at once

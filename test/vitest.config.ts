@@ -19,6 +19,8 @@ export default defineConfig({
   test: {
     root: new URL('..', import.meta.url).pathname,
     // Until it is clear that something hangs; a busy machine is no fault of the code.
+    // The message of a failure shows the whole texts that were compared.
+    chaiConfig: { truncateThreshold: 0 },
     testTimeout: 600_000,
     hookTimeout: 600_000,
     teardownTimeout: 120_000,

@@ -2,6 +2,7 @@
  * Decides whether a run may change anything. The configuration, the job and the person or schedule that
  * starts it must all allow it.
  */
+import { joinClauses } from './text/sentence.ts';
 
 /** Where a job may act: everywhere, nowhere, or within certain aggregates or projects. */
 export type Armed =
@@ -28,7 +29,7 @@ export function mayAct(request: { job: string; dryRun: boolean; armed: Armed; go
     typeof request.armed === 'boolean'
       ? []
       : [`${request.job} is armed for ${formatArmed(request.armed)} only`];
-  return { acting: false, why: [...missing, ...scope].join('; ') };
+  return { acting: false, why: joinClauses(...missing, ...scope) };
 }
 
 /** `aggregate canary`, `projects alpha and beta`. */

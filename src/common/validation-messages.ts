@@ -85,6 +85,13 @@ export function didYouMeanMessage(noun: string, word: string, known: readonly st
     : `unknown ${noun}; expected one of: ${known.join(', ')}`;
 }
 
+/** The same as sentences, for an error that has no path in a file. */
+export function unknownNameMessage(noun: string, name: string, known: readonly string[]): string {
+  const meant = didYouMean(name, known);
+  const choices = known.length === 0 ? 'None is defined.' : `Choose one of: ${known.join(', ')}`;
+  return `There is no ${noun} "${name}". ${meant === undefined ? choices : `Did you mean ${meant}?`}`;
+}
+
 /** `windows.nightly.except[0]` */
 export function formatPath(path: readonly PropertyKey[]): string {
   return path

@@ -1,6 +1,6 @@
 /** Sentences leave out a reason that nobody gave. */
 import { expect, it } from 'vitest';
-import { NO_REASON, withoutNoReason, withReason } from '../../src/common/text/no-reason.ts';
+import { NO_REASON, quoteReason, withoutNoReason, withReason } from '../../src/common/text/no-reason.ts';
 
 it('adds a reason only if there is one', () => {
   expect(withReason('cancelled by kim', 'wrong host')).toBe('cancelled by kim: wrong host');
@@ -14,4 +14,12 @@ it.each([
   ['kim: no reason given by the vendor', 'kim: no reason given by the vendor'],
 ])('shows the stored text "%s" as "%s"', (stored, shown) => {
   expect(withoutNoReason(stored)).toBe(shown);
+});
+
+it.each([
+  ['disk swap', 'kim has claimed it: "disk swap"'],
+  ['no reason given', 'kim has claimed it'],
+  ['', 'kim has claimed it'],
+])('quotes the reason %j of a person, if there is one', (reason, text) => {
+  expect(quoteReason('kim has claimed it', reason)).toBe(text);
 });

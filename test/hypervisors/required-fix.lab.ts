@@ -81,7 +81,9 @@ it('installs a kernel that a fix requires, boots it and shows the evidence, alth
   expect(await disabled()).toEqual({});
   expect((await site.show(runOf(run, MACHINE))).claims).toBeGreaterThan(1);
   expect(await asRoot(MACHINE, 'grep -c ^Commandline.*only-upgrade /var/log/apt/history.log')).toBe('1');
-  expect(await why()).toMatch(new RegExp(`Fixed: 1\\s+${MACHINE} +Kernel ${fixedVersion} is running`));
+  expect(await why()).toMatch(
+    new RegExp(`Fixed: 1\\s+${MACHINE} +The kernel package ${fixedVersion} is running`),
+  );
   expect(
     site
       .mails()

@@ -64,7 +64,7 @@ describe('five hypervisors with one server each', () => {
     const { exit, out } = await site.nightshift('run', 'defragment-hypervisors', '--option', 'keepEmpty=0');
 
     expect(exit).toBe(0);
-    expect(out).toContain('This is a dry run, so nothing will be changed (add --go to make changes).');
+    expect(out).toContain('This is a dry run, so nothing will be changed. Add --go to make changes.');
     expect(out).toMatch(/The plan empties \d hypervisors? with \d+ migrations?\. No plan within your limits/);
     expect(await standing()).toEqual(before);
     expect(await disabled()).toEqual({});

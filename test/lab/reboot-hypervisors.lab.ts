@@ -70,7 +70,7 @@ describe('five hypervisors that need a new kernel', () => {
     const { exit, out } = await site.nightshift('run', 'reboot-hypervisors');
 
     expect(exit).toBe(0);
-    expect(out).toContain('This is a dry run, so nothing will be changed (add --go to make changes).');
+    expect(out).toContain('This is a dry run, so nothing will be changed. Add --go to make changes.');
     expect(out).toContain('5 hypervisors need a reboot. 5 would be rebooted in this run.');
     expect(out).toContain(`kernel ${OLD_KERNEL} is running, but ${NEW_KERNEL} boots next`);
     expect(await everything()).toEqual(before);

@@ -105,7 +105,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('Backend.AI on a real host', { timeout: PLAT
     await approve(id, 'upgrade to 25.13.1');
 
     expect((await daemon.until(id)).error).toMatch(
-      /unhealthy after starting 25\.13\.1: .*app-proxy-worker on bai \(\S+ curl: \(7\)/,
+      /unhealthy after starting 25\.13\.1: .*app-proxy-worker on bai.* \S+ curl: \(7\)/,
     );
     expect(await sh('systemctl is-active backendai-app-proxy-worker')).toBe('active');
     expect(await sh(listApplied(`${COORDINATOR}/sqlite`))).toBe('p1 p2 p3 p4');

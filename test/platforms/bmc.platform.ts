@@ -46,7 +46,7 @@ describe.skipIf(lacks('pyghmi'))('IPMI (needs the packages ipmitool and python3-
       await bmc.reset();
 
       await expect((await openBmc({ ...entry, password: 'env:WRONG' })).reset()).rejects.toThrow(
-        'cannot log in',
+        'The login failed',
       );
       expect(output()).toMatch(/ready\non\nreset\n$/);
     },

@@ -132,7 +132,9 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     const { state, error } = await daemon.run('--go');
 
     expect(state).toBe('failed');
-    expect(error).toMatch(/^some cluster members are unhealthy: ctl1 \(database: mariadb is .*ctl2 .*ctl3 /);
-    expect(await daemon.mail('cluster members are unhealthy')).toContain('To: ops@example.org');
+    expect(error).toMatch(
+      /^a clustered service is unhealthy on ctl1, ctl2 and ctl3\. .*database: mariadb is /,
+    );
+    expect(await daemon.mail('clustered service is unhealthy')).toContain('To: ops@example.org');
   });
 });

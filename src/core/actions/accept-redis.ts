@@ -1,5 +1,7 @@
 /** Lists the manual changes that were lost, for the operator who is about to accept a Redis that lost data. */
+
 import { formatInstant } from '../../common/format.ts';
+import { quoteReason } from '../../common/text/no-reason.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import type { ManualChange } from '../engine/redis/manual-changes.ts';
 import { describeEntries } from './activity.ts';
@@ -15,7 +17,7 @@ export async function describeLostChanges(lost: readonly ManualChange[], zone: s
   const shown = (await describeEntries(latest)).map(({ at, by, what, why }, i) => {
     const until = latest[i]?.until;
     const end = until === undefined ? '' : `, ending on ${formatInstant(new Date(until), zone)}`;
-    return toSingleLine(`${formatInstant(new Date(at), zone)}: ${by} ${what}${end}${why && ` (${why})`}`);
+    return toSingleLine(`${formatInstant(new Date(at), zone)}  ${quoteReason(`${by} ${what}${end}`, why)}`);
   });
   const older = lost.length - shown.length;
   return [

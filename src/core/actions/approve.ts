@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { shortRunName } from '../../common/run-names.ts';
-import { withReason } from '../../common/text/no-reason.ts';
+import { quoteReason } from '../../common/text/no-reason.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
 import { UserError } from '../../common/user-error.ts';
 import { RefusedError } from '../engine/errors.ts';
@@ -11,7 +11,7 @@ import { contributions } from '../module-api/contributions.ts';
 import { defineRedisAction, OptionalWhy, type RedisActionContext } from './action.ts';
 import { questionsOf } from './describe-runs.ts';
 import { awaitReception } from './format-reception.ts';
-import { findRun, isValidRunId, listOpenQuestions } from './run-names.ts';
+import { findAskingRun, findRun, isValidRunId, listOpenQuestions } from './run-names.ts';
 import { shortenCommands } from './shorten-commands.ts';
 
 const ApprovalBody = z.strictObject({
@@ -70,12 +70,19 @@ export const APPROVE_RUN = defineRedisAction({
   conflict: (first, given) =>
     isSameAnswer(first, given)
       ? undefined
-      : `${withReason(`${first.by} has already answered ${formatAnswer(first)}`, first.why)}. The first answer counts`,
+      : `${quoteReason(`${first.by} has already answered ${formatAnswer(first)}`, first.why)}. The first answer counts`,
   description:
-    'Answers a question that a run has asked. The key of the question is in the mail and in the output of `nightshift status`. To record the answer of an owner, give the name of the hypervisor and then that of the server. If only one question is open, you can leave it out. ' +
+    'Answers a question that a run has asked. The key of the question is in the mail and in the output of `nightshift status`. If only one question is open, you can leave it out. To record the answer of an owner, give the name of the server, and before it that of the hypervisor if the name is not unique. ' +
     'You can answer in advance, even for a scheduled run that does not exist yet. Only the first answer counts.',
   flags: { key: false, answer: { isCheckedByResolve: true } },
   async resolve([run = '', key], body, context) {
+    const asking = key === undefined ? await findAskingRun(context.engine, run) : undefined;
+    if (asking !== undefined)
+      return {
+        ...body,
+        id: asking,
+        key: await chooseQuestion(context.engine, asking, { ...body, key: run }),
+      };
     const isScheduled = SCHEDULED_RUN.test(run) && (await isOfKnownJob(run, context));
     const id = isScheduled ? run : await findRun(context.engine, run, 'answer', key);
     return { ...body, id, key: await chooseQuestion(context.engine, id, { ...body, key }) };

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { byName } from '../../common/names.ts';
 import type { RecordOf } from '../../common/record-type.ts';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
+import { quoteReason } from '../../common/text/no-reason.ts';
 import { BREAKERS, type Breaker, BreakerSchema } from '../breakers/breakers.ts';
 import { RefusedError } from '../engine/errors.ts';
 import type { RunControl } from '../engine/runs/run-control.ts';
@@ -30,7 +31,7 @@ export const LIST_BREAKERS = defineAction({
       name,
       state,
       { at: since },
-      by === undefined ? why : `reset by ${by}: ${why}`,
+      by === undefined ? why : quoteReason(`reset by ${by}`, why),
     ]);
     const table = { columns: ['breaker', 'state', 'since', 'why'], rows };
     const hint = "After fixing the cause, close a breaker with: nightshift reset-breaker NAME --reason '…'";
@@ -50,7 +51,7 @@ export const RESET_BREAKER = defineAction({
   description:
     'Closes an open circuit breaker. Earlier failures no longer count, but new failures can open it again.',
   print: ({ name, why }) => [
-    `The breaker "${name}" is closed: ${why}. The jobs that it blocked will continue with their next run.`,
+    `${quoteReason(`The breaker "${name}" has been reset`, why)}. The jobs that it blocked will continue with their next run.`,
   ],
 });
 

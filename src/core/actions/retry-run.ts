@@ -94,6 +94,8 @@ export const RETRY_RUN = defineAction({
   print: ({ id, hosts, sharedSteps, dryRunBecause }) => [
     `Started ${id} on ${formatList(hosts, 12)}.`,
     ...formatSharedSteps(sharedSteps),
-    ...(dryRunBecause === undefined ? [] : [`It is a dry run, so nothing is changed (${dryRunBecause}).`]),
+    ...(dryRunBecause === undefined
+      ? []
+      : [`It is a dry run, so nothing is changed. ${asSentence(dryRunBecause)}`]),
   ],
 });

@@ -2,10 +2,12 @@
  * Finds the run that a person means by the name of its job, or of what it works on, such as a hypervisor. A command
  * that changes a run never guesses: if several runs fit, it lists them.
  */
+
 import { formatList } from '../../common/format.ts';
 import { isSameHost } from '../../common/names.ts';
 import { shortRunName } from '../../common/run-names.ts';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import type { Engine } from '../engine/engine.ts';
 import { RefusedError } from '../engine/errors.ts';
 import { canResume, isOver, type RunBrief, type RunRecord } from '../engine/runs/runs.ts';
@@ -70,8 +72,8 @@ export async function findRun(
   if (begun.length > 1)
     throw new RefusedError(`several run ids start with ${typed}: ${formatList(begun, MAX_CANDIDATES)}`);
   const meant = didYouMean(typed, [...new Set(all.map(nameOf))]);
-  const hint = meant === undefined ? 'to list all runs: nightshift runs' : `did you mean ${meant}?`;
-  throw new RefusedError(`${engine.describeMissingRun(typed)}; ${hint}`);
+  const hint = meant === undefined ? 'To list all runs, run: nightshift runs' : `Did you mean ${meant}?`;
+  throw new RefusedError(joinClauses(engine.describeMissingRun(typed), hint));
 }
 
 /** Returns a function that gives the name of a run if that name finds the same run now, and its id otherwise. */
@@ -97,6 +99,25 @@ export async function listRunNames(engine: Pick<Engine, 'runs'>): Promise<Map<st
 export async function listOpenQuestions(engine: Pick<Engine, 'control'>, run: RunRecord): Promise<string[]> {
   const ofModules = (await contributions('runNames')).map((names) => names.openQuestions(engine, run));
   return [...questionsOf(run), ...(await Promise.all(ofModules)).flat()];
+}
+
+/** The waiting run that has an open question of this name. Undefined if there is none, or if `typed` names a run. */
+export async function findAskingRun(engine: RunFinder, typed: string): Promise<string | undefined> {
+  const all = await listNamedRuns(engine);
+  if (all.some(({ id }) => id.startsWith(typed)) || (await runsCalled(engine, typed, all)).length > 0)
+    return undefined;
+  const asking: RunBrief[] = [];
+  for (const { id } of await engine.runs.list({ state: 'waiting', limit: all.length })) {
+    const run = await engine.runs.get(id);
+    if (run !== undefined && (await listOpenQuestions(engine, run)).includes(typed)) asking.push(run);
+  }
+  if (asking.length <= 1) return asking[0]?.id;
+  throw new RefusedError(
+    [
+      `Nothing was changed, because ${asking.length} runs are asking about ${typed}. Put one of these IDs before it:`,
+      ...asking.map(({ id }) => `  ${id}`),
+    ].join('\n'),
+  );
 }
 
 /** Whether the id has a valid form. Other strings could reach other Redis keys, or files that are not logs. */

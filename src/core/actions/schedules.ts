@@ -2,8 +2,8 @@
 
 import { z } from 'zod';
 import { formatInstant } from '../../common/format.ts';
-import { withReason } from '../../common/text/no-reason.ts';
-import { joinClauses } from '../../common/text/sentence.ts';
+import { quoteReason, withReason } from '../../common/text/no-reason.ts';
+import { endSentence, joinClauses } from '../../common/text/sentence.ts';
 import { RefusedError } from '../engine/errors.ts';
 import {
   HeldSchedulesSchema,
@@ -80,8 +80,10 @@ export const LIST_SCHEDULE = defineAction({
           'Correct the clocks of the daemon and the Redis server; the schedules then resume automatically.',
         ),
       ),
-      ...scheduleFaults.map(
-        ({ job, why }) => `${job} will not start automatically, because its schedule is not valid: ${why}.`,
+      ...scheduleFaults.map(({ job, why }) =>
+        endSentence(
+          joinClauses(`${job} will not start automatically, because its schedule is not valid`, why),
+        ),
       ),
       ...paused.map((pause) => formatPause(pause, zone)),
     ];
@@ -156,7 +158,7 @@ function covers({ until }: SchedulePause, time: string): boolean {
 
 function formatPause({ job, by, why, until }: SchedulePause, zone: string): string {
   const end = until === undefined ? '' : ` until ${formatInstant(new Date(until), zone)}`;
-  return `The schedule of ${job} is paused${end} (${withReason(by, why)}). To resume it: nightshift unpause ${job}`;
+  return `The schedule of ${job} is paused${end}. ${quoteReason(`${by} paused it`, why)}. To resume it: nightshift unpause ${job}`;
 }
 
 function formatScheduled({ job, schedule }: Instant): string {

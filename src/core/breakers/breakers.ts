@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
+import { beginSentence } from '../../common/text/sentence.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
 import { defineTable } from '../engine/table-name.ts';
 import { formatText, type ReportText, reportText } from '../reports/text.ts';
@@ -31,7 +32,7 @@ export function describeOpenBreaker(
   name: string,
   { since, why }: Pick<Breaker, 'since' | 'why'>,
 ): ReportText {
-  return reportText`the breaker "${name}" has been open since ${{ at: since }} (${why})`;
+  return reportText`the breaker "${name}" has been open since ${{ at: since }}. ${beginSentence(why)}`;
 }
 
 export function resetCommand(name: string): string {

@@ -1,7 +1,9 @@
 /** Reads Ansible inventories with `ansible-inventory`, and writes an inventory and SSH configuration for playbooks. */
+
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { codeOf, PermanentError } from '../../common/errors.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
 import { hostsOfAnsible } from './ansible-inventory.ts';
 import type { InventoryHost } from './host-inventory.ts';
@@ -34,7 +36,9 @@ export async function readAnsibleInventory(
     const { stdout } = await promisify(execFile)('ansible-inventory', ['--list', '-i', source], options);
     return hostsOfAnsible(name, JSON.parse(stdout), new Set(Object.keys(addresses)));
   } catch (error) {
-    throw new PermanentError(`the inventory ${name} (${source}) cannot be read: ${whyFailed(error, source)}`);
+    throw new PermanentError(
+      joinClauses(`the inventory ${name} (${source}) cannot be read`, whyFailed(error, source)),
+    );
   }
 }
 

@@ -3,7 +3,7 @@ import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { messageOf } from '../../common/errors.ts';
 import { UserError } from '../../common/user-error.ts';
-import { didYouMeanMessage, formatPath, issuesOf, zodMessage } from '../../common/validation-messages.ts';
+import { formatPath, issuesOf, unknownNameMessage, zodMessage } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
 import type { Clients } from '../context.ts';
 import type { Job, Json } from '../engine/job.ts';
@@ -76,8 +76,7 @@ async function targetsOfJob(
   name: string,
   { optionsFor }: HostQuery,
 ): Promise<{ targets: Targets; values: Values }> {
-  if (!Object.hasOwn(jobs, name))
-    throw new UserError(`${name}: ${didYouMeanMessage('job', name, Object.keys(jobs))}`);
+  if (!Object.hasOwn(jobs, name)) throw new UserError(unknownNameMessage('job', name, Object.keys(jobs)));
   const source = jobsDir === undefined ? undefined : (await readSiteFolder(jobsDir)).jobs.get(name)?.source;
   const { targets, options = {} } = source === undefined ? {} : restoreDefinition(source);
   if (targets === undefined) throw new UserError(`${name} is not a YAML job with \`targets\`.`);

@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { CallError, codeOf, messageOf } from '../../common/errors.ts';
 import { assertMayAct } from '../../common/step-guard.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import type { Host } from './host.ts';
 import { Output } from './ssh/ssh-output.ts';
 
@@ -34,7 +35,7 @@ export function localHost(place: { readonly cwd: string; readonly env: NodeJS.Pr
         if (codeOf(error) === 'ENOENT') return { exit: 127, stdout: '', stderr: `${program}: not found` };
         const why = timeout.aborted ? `timed out after ${timeoutMs / 1000} s` : messageOf(error);
         const sent = child.pid !== undefined;
-        throw new CallError(`${program} on the daemon's machine: ${why}`, {
+        throw new CallError(joinClauses(`${program} failed on the daemon's machine`, why), {
           retryable: true,
           sent,
           why,

@@ -1,5 +1,7 @@
 /** The error of all HTTP calls. Its message never contains credentials or the query of a URL. */
+
 import { CallError, codeOf, isRetryable, messageOf } from '../../common/errors.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 
 interface Details {
   readonly retryable: boolean;
@@ -34,11 +36,12 @@ export function isTlsError(error: unknown): boolean {
   return /CERT|SIGNATURE|ISSUER|^ERR_(TLS|SSL)/.test(codeOf(error));
 }
 
-/** `call` names the request: `Prometheus at example.org: GET /api/v1/query`. */
+/** `call` names the request: `GET /api/v1/query to Prometheus at example.org`. */
 export function statusError(call: string, status: number, details: string): HttpError {
   const isRedirect = status >= 300 && status <= 399;
-  const why = isRedirect ? 'redirects are not followed, so configure the final URL' : details;
-  return new HttpError(`${call} returned ${status}${why && `: ${why}`}`, {
+  const said = details === '' ? '' : ` with "${details}"`;
+  const rest = isRedirect ? '. Redirects are not followed, so configure the final URL' : said;
+  return new HttpError(`${call} returned ${status}${rest}`, {
     retryable: isRetryableStatus(status),
     status,
   });
@@ -51,8 +54,12 @@ export function noResponse(
   { retryable = isRetryable(cause), caKey = 'ca' }: { retryable?: boolean; caKey?: string } = {},
 ): HttpError {
   const advice = /SELF_SIGNED|LEAF_SIGNATURE|ISSUER/.test(codeOf(cause))
-    ? ` (add its CA to the system's certificates, or set \`${caKey}\`)`
-    : '';
+    ? `Add its CA to the system's certificates, or set \`${caKey}\``
+    : undefined;
   const sent = !(cause instanceof HttpError) || cause.sent;
-  return new HttpError(`${call} got no response: ${messageOf(cause)}${advice}`, { retryable, sent, cause });
+  return new HttpError(joinClauses(`${call} got no response: ${messageOf(cause)}`, advice), {
+    retryable,
+    sent,
+    cause,
+  });
 }

@@ -42,7 +42,7 @@ export function openJsonApi(name: string, settings: JsonApiSettings): CallApi {
     const target = new URL(`${base}${path}`);
     for (const [key, value] of query) target.searchParams.append(key, value);
     const content = body && { 'content-type': contentType ?? 'application/json' };
-    const called = `${name} at ${host}: ${method} ${path}`;
+    const called = `${method} ${path} to ${name} at ${host}`;
     const sendTo = (to: URL) =>
       send({
         method,
@@ -79,7 +79,7 @@ function parseResponse<T>(called: string, { status, text }: HttpResponse, answer
   if (read.success) return read.data;
   const [fault] = read.error.issues;
   const where = `${fault?.path.join('.')}: ${fault?.message}`;
-  throw new HttpError(`${called} returned an unexpected response: ${where}`, {
+  throw new HttpError(`${called} returned an unexpected response (${where})`, {
     retryable: false,
     status,
   });

@@ -2,9 +2,11 @@
  * Replaces each job whose file cannot be loaded with a placeholder, so that the other jobs keep running. Runs of the
  * placeholder fail with the errors of the file, which are reported to operators like any other failure.
  */
+
 import { z } from 'zod';
 import { PermanentError } from '../../common/errors.ts';
 import { fingerprint } from '../../common/fingerprint.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { type Fault, formatPath } from '../../common/validation-messages.ts';
 import type { Clients } from '../context.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -21,7 +23,10 @@ export function formatBrokenJob({ name, faults }: BrokenJob): string {
   const reasons = faults.map(({ file, line, path, message }) =>
     [line && `line ${line}`, file && formatPath(path), message].filter(Boolean).join(': '),
   );
-  return `The job ${name} is disabled, because ${faults[0]?.file ?? 'its file'} cannot be loaded: ${reasons.join('; ')}`;
+  return joinClauses(
+    `The job ${name} is disabled, because ${faults[0]?.file ?? 'its file'} cannot be loaded`,
+    ...reasons,
+  );
 }
 
 /** A file whose name no job may have gets none. */

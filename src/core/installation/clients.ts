@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { PermanentError } from '../../common/errors.ts';
 import { onDemand } from '../../common/on-demand.ts';
 import { once } from '../../common/once.ts';
-import { didYouMeanMessage } from '../../common/validation-messages.ts';
+import { unknownNameMessage } from '../../common/validation-messages.ts';
 import { deliveryOf } from '../channels/notification-delivery.ts';
 import { recipientsOf } from '../channels/notification-routing.ts';
 import { revealCredentials } from '../config/credentials.ts';
@@ -214,7 +214,5 @@ function mailboxesOf({ mailboxes }: Config): ReadonlyMap<string, Mailbox> {
 function mailboxNamed(name: string, mailboxes: ReadonlyMap<string, Mailbox>): Mailbox {
   const mailbox = mailboxes.get(name);
   if (mailbox !== undefined) return mailbox;
-  throw new PermanentError(
-    `${name} is not defined under \`mailboxes\`: ${didYouMeanMessage('mailbox', name, [...mailboxes.keys()])}`,
-  );
+  throw new PermanentError(unknownNameMessage('entry in `mailboxes` named', name, [...mailboxes.keys()]));
 }

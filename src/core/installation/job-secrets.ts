@@ -2,7 +2,7 @@
 
 import { messageOf, PermanentError } from '../../common/errors.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
-import { didYouMeanMessage } from '../../common/validation-messages.ts';
+import { unknownNameMessage } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
 import { Secret } from '../config/secret.ts';
 import { MIN_SECRET_LENGTH } from './redact.ts';
@@ -26,7 +26,7 @@ export class JobSecrets {
     const grant = this.#grants.get(name);
     if (grant === undefined)
       throw new PermanentError(
-        `${name} is not defined under \`secrets\` in the configuration: ${didYouMeanMessage('secret', name, [...this.#grants.keys()])}`,
+        unknownNameMessage('entry in `secrets` named', name, [...this.#grants.keys()]),
       );
     if (!grant.jobs.includes(job))
       throw new PermanentError(

@@ -19,7 +19,7 @@ export function stateDirectoryFault(stateDir: string): string | undefined {
   for (const folder of new Set(FOLDERS.map((name) => nearestExisting(join(stateDir, name))))) {
     const why = whyUnwritable(folder);
     if (why !== undefined)
-      return `user ${process.getuid?.()} cannot write to ${folder} (${why}); make it writable, or set another stateDir`;
+      return `user ${process.getuid?.()} cannot write to ${folder} (${why}). Make it writable, or set another stateDir`;
   }
   return undefined;
 }

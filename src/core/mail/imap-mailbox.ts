@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ImapFlow, type ImapFlowError } from 'imapflow';
 import { isRetryable, messageOf } from '../../common/errors.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { type Backoff, backoffMs } from '../../common/time/backoff.ts';
 import { HOUR_MS } from '../../common/time/duration.ts';
 import { secureContextOf } from '../http-client/tls.ts';
@@ -160,7 +161,7 @@ class ImapConnection {
       throw this.#wrong('the URL must have the form imaps://host or imap://host:port');
     if (url.username || url.password)
       throw this.#wrong('set user and password with their own keys, not in the URL');
-    this.#at = `mailbox ${settings.name} (${url.hostname}${url.port === '' ? '' : `:${url.port}`}, ${settings.folder ?? 'INBOX'})`;
+    this.#at = `the mailbox ${settings.name} (${url.hostname}${url.port === '' ? '' : `:${url.port}`}, ${settings.folder ?? 'INBOX'})`;
   }
 
   async open(signal: AbortSignal): Promise<ImapFlow> {
@@ -197,7 +198,7 @@ class ImapConnection {
   failure(error: ImapFlowError): MailboxError {
     const said = quoteReply(error.responseText ?? error.message);
     const failed = (why: string, retryable: boolean) =>
-      new MailboxError(`${this.#at}: ${why}`, { retryable, cause: error });
+      new MailboxError(joinClauses(`${this.#at} cannot be read`, why), { retryable, cause: error });
     if (error.authenticationFailed && error.serverResponseCode !== 'UNAVAILABLE') {
       this.#refusals += 1;
       this.#notBefore = Date.now() + backoffMs(this.#login, this.#refusals);
@@ -218,7 +219,7 @@ class ImapConnection {
     if (accessToken === undefined) return typeof password === 'string' ? password : password();
     const isRetryDue = this.#refusals > 0 && Date.now() >= this.#notBefore;
     return accessToken(isRetryDue).catch((error: unknown) => {
-      throw new MailboxError(`${this.#at}: ${messageOf(error)}`, {
+      throw new MailboxError(joinClauses(`${this.#at} cannot be read`, messageOf(error)), {
         retryable: isRetryable(error),
         cause: error,
       });

@@ -1,7 +1,7 @@
 import { DataFileError, parseJson } from '../../common/data-file.ts';
 import { messageOf, PermanentError } from '../../common/errors.ts';
 import { UserError } from '../../common/user-error.ts';
-import { didYouMeanMessage, issuesOf, zodMessage } from '../../common/validation-messages.ts';
+import { issuesOf, unknownNameMessage, zodMessage } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
 import { siteIdentityOf } from '../config/site.ts';
 import { exampleLinks } from './mail-examples.ts';
@@ -29,8 +29,7 @@ export type Preview = RenderedMail & { readonly facts: TemplateData[MailTemplate
  */
 export async function previewMail(asked: PreviewRequest, config: PreviewSettings): Promise<Preview> {
   const name = MAIL_TEMPLATES.find((each) => each === asked.template);
-  if (name === undefined)
-    throw new UserError(`${asked.template}: ${didYouMeanMessage('mail', asked.template, MAIL_TEMPLATES)}`);
+  if (name === undefined) throw new UserError(unknownNameMessage('mail', asked.template, MAIL_TEMPLATES));
   return renderPreview(name, factsFor(name, asked), config);
 }
 
@@ -77,5 +76,5 @@ function exampleOf<Name extends MailTemplateName>(
   const examples = TEMPLATES[name].examples;
   const key = wanted ?? Object.keys(examples)[0]!;
   if (Object.hasOwn(examples, key)) return examples[key]!;
-  throw new UserError(`${key}: ${didYouMeanMessage('example', key, Object.keys(examples))}`);
+  throw new UserError(unknownNameMessage('example', key, Object.keys(examples)));
 }

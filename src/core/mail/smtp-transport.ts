@@ -1,7 +1,9 @@
 /** Mail transport over SMTP. Its errors say whether a retry may help. */
+
 import { buffer } from 'node:stream/consumers';
 import Dkim from 'nodemailer/lib/dkim';
 import type { NodemailerError as SmtpError } from 'nodemailer/lib/errors';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { secureContextOf } from '../http-client/tls.ts';
 import {
   type ComposedMail,
@@ -207,13 +209,16 @@ function failure(error: SmtpError, tally: Tally, lent: PooledConnection | undefi
   const said = error.responseCode !== undefined;
   const knownOutcome = has.length > 0 ? 'partly sent' : 'not sent';
   const failed = (why: string, how: { retryable: boolean; unknown?: true; forAll?: boolean }) =>
-    new MailError(`mail ${message.id} to ${to.join(', ')}: ${relay}: ${why}`, {
-      ...how,
-      outcome: how.unknown ? 'unknown' : knownOutcome,
-      taken: has,
-      refused: permanentRefusals(tally.refused),
-      cause: error,
-    });
+    new MailError(
+      joinClauses(`sending the mail ${message.id} to ${to.join(', ')} through ${relay} failed`, why),
+      {
+        ...how,
+        outcome: how.unknown ? 'unknown' : knownOutcome,
+        taken: has,
+        refused: permanentRefusals(tally.refused),
+        cause: error,
+      },
+    );
   if (lent?.handedOver && !said)
     return failed(`the connection broke before the relay confirmed the mail (${error.message})`, {
       retryable: true,
@@ -223,7 +228,7 @@ function failure(error: SmtpError, tally: Tally, lent: PooledConnection | undefi
   const forAll = lent?.entered === false && error.code !== 'EABORT';
   if (error.code === 'ETLS' && said && !isTemporary(error)) {
     return failed(
-      `the relay refused STARTTLS (${replyOf(error)}): enable STARTTLS on the relay, or use smtps://`,
+      `the relay refused STARTTLS (${replyOf(error)}). Enable STARTTLS on the relay, or use smtps://`,
       {
         retryable: false,
         forAll,
@@ -233,7 +238,7 @@ function failure(error: SmtpError, tally: Tally, lent: PooledConnection | undefi
   if (/CERT|ISSUER|SIGNATURE/.test(error.originalCode ?? '')) {
     return failed(`its certificate is not trusted: ${error.message}`, { retryable: false, forAll });
   }
-  return failed(replyOf(error), {
+  return failed(said ? `the relay answered "${replyOf(error)}"` : replyOf(error), {
     retryable: said ? isTemporary(error) : isBroken(error),
     forAll:
       forAll ||
@@ -244,11 +249,11 @@ function failure(error: SmtpError, tally: Tally, lent: PooledConnection | undefi
 }
 
 /** The relay replied for all recipients, and refused at least one. */
-function refusal({ message, relay, to, has, refused }: Tally): MailError {
+function refusal({ message, relay, has, refused }: Tally): MailError {
   const why =
     has.length === 0
-      ? `mail ${message.id} to ${to.join(', ')}: ${relay}: refused ${listed(refused)}`
-      : `mail ${message.id}: ${relay} accepted it for ${has.join(', ')}, but not for ${listed(refused)}`;
+      ? `${relay} refused the mail ${message.id} for ${listed(refused)}`
+      : `${relay} accepted the mail ${message.id} for ${has.join(', ')}, but not for ${listed(refused)}`;
   return new MailError(why, {
     retryable: refused.some(isTemporary),
     forAll: refused.some(isOverLimit),

@@ -258,7 +258,11 @@ async function follow(
   if (end.state === 'unable') {
     if (begin) await command.notStarted?.(scope);
     throw new PermanentError(
-      `${formatCommandOn(command)} was not started: ${end.why}; the host needs a POSIX shell, flock and setsid`,
+      joinClauses(
+        `${formatCommandOn(command)} was not started`,
+        end.why,
+        'The host needs a POSIX shell, flock and setsid',
+      ),
     );
   }
   if (end.state === 'late') return { state: 'runs', lastLines };
@@ -293,12 +297,13 @@ function formatEnd(command: RemoteCommand, seen: Seen, scope: StepScope): string
     none: 'was not started',
     runs: `did not finish within ${command.withinMinutes} min and may still be running (to check, run \`${howToLook(command, scope)}\`)`,
     plain: `has an unknown outcome and may still be running (to check, run \`${howToFind(command)}\`)`,
-    lost: 'started, but disappeared without an exit code: the host may have been restarted',
+    lost: 'started, but disappeared without an exit code, so the host may have been restarted',
     ended: `failed (exit ${seen.exit})`,
   };
-  const output = seen.lastLines.slice(-QUOTED_LINES).join(' / ') || 'no output';
+  const printed = seen.lastLines.slice(-QUOTED_LINES).join(' / ');
+  const output = printed === '' ? 'There was no output' : `It printed "${printed}"`;
   const more = seen.plainly
     ? ''
-    : `; the full output is on the host in ~/.nightshift/${nameOf({}, scope)}/log`;
-  return `${what} ${ends[seen.state]}: ${output}${more}`;
+    : `. The full output is on the host in ~/.nightshift/${nameOf({}, scope)}/log`;
+  return `${what} ${ends[seen.state]}. ${output}${more}`;
 }

@@ -7,6 +7,7 @@
 import { isRetryable, messageOf, PermanentError } from '../../common/errors.ts';
 import { fingerprint } from '../../common/fingerprint.ts';
 import { formatDuration, formatInstant } from '../../common/format.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import type { Context } from '../context.ts';
 import type { StepScope, StoppedCommand } from '../engine/job.ts';
 import type { CommandResult } from '../hosts/host.ts';
@@ -76,7 +77,7 @@ export class ActingCommand {
     if (outcome.state === 'stopped')
       return { kind: 'stopped', text: `${command} was stopped, and may have done part of its work` };
     const { what, how } = this.describe(outcome, scope);
-    return { kind: mayBeRunning(outcome) ? 'may-run' : 'finished', text: `${what}; ${how}` };
+    return { kind: mayBeRunning(outcome) ? 'may-run' : 'finished', text: joinClauses(what, how) };
   }
 
   async #stop(scope: StepScope): Promise<CommandOutcome> {
@@ -122,7 +123,7 @@ export class ActingCommand {
     if (end.state === 'ended') return end;
     const { what, how } = this.describe(end, scope);
     if (!scope.revoked.aborted) throw Object.assign(new Error(what), { retryable: true });
-    if (mayBeRunning(end)) scope.log.warn(`${what}; ${how}`);
+    if (mayBeRunning(end)) scope.log.warn(joinClauses(what, how));
     throw scope.revoked.reason;
   }
 

@@ -1,6 +1,7 @@
 /** Dry run of a YAML job: lists its targets, which steps each needs, and every command. Changes nothing. */
 
 import { formatCount } from '../../common/format.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import type { Context } from '../context.ts';
 import type { ReportSection } from '../reports/report.ts';
 import { createSheet } from '../reports/sheet.ts';
@@ -96,7 +97,9 @@ async function plan(
     }
     const check = await tryStep(() => whyNotNeeded(step, { ...environment, values, target }));
     if (!check.ok)
-      skipped.push(`${step.label}: could not check whether the step is needed (${check.error.message})`);
+      skipped.push(
+        joinClauses(`${step.label}: could not check whether the step is needed`, check.error.message),
+      );
     else if (check.value === undefined) needed.push(step.label);
     else skipped.push(`${step.label}: ${check.value}`);
   }

@@ -4,7 +4,9 @@
  * Own code, because template libraries add loops, filters and leniency, which are unsafe in command lines. A name is either
  * known or an error, and inserted values are never expanded again.
  */
+
 import { PermanentError } from '../../common/errors.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import type { Json } from '../engine/job.ts';
 
 /** Values by name: `options.version`, `target.name`. */
@@ -96,7 +98,7 @@ function fillText(text: string, values: Values): Json {
 function valueOf(name: string, values: Values): Json {
   const value = known(name, values);
   if (value !== undefined) return value;
-  throw new UnusableValue(`{{ ${name.trim()} }} has no value: ${whyMissing(name.trim(), values)}`);
+  throw new UnusableValue(joinClauses(`{{ ${name.trim()} }} has no value`, whyMissing(name.trim(), values)));
 }
 
 function whyMissing(name: string, values: Values): string {

@@ -1,5 +1,7 @@
 /** Health requests to the components of Backend.AI. They are made with curl on each component's own host. */
+
 import { fillPlaceholders } from '../../common/text/placeholders.ts';
+import { reasonsByName } from '../../common/text/reasons-by-name.ts';
 import type { BackendAiComponent, InstalledComponent } from './backend-ai.ts';
 
 /** `{{ host }}` in a URL stands for the name of the host. */
@@ -52,7 +54,13 @@ export function healthFaultOf(
   return { part, why: `${urlOf(part, urls)}: ${what}`, unreachable: exit !== 0 && exit !== CURL_TIMED_OUT };
 }
 
-/** `manager on m1 (http://…: HTTP 503)` */
-export function formatHealthFault({ part, why }: HealthFault): string {
-  return `${part.component} on ${part.host} (${why})`;
+/** `lead` gets the components, such as `manager on m1`. */
+export function describeHealthFaults(
+  lead: (parts: string) => string,
+  faults: readonly HealthFault[],
+): string {
+  return reasonsByName(
+    lead,
+    faults.map(({ part, why }) => ({ name: `${part.component} on ${part.host}`, why })),
+  );
 }

@@ -9,7 +9,7 @@ import { createSheet } from '../../core/reports/sheet.ts';
 import { type ComputeSession, formatParts, formatSessions, type InstalledComponent } from './backend-ai.ts';
 import { REQUIRED_DOWNGRADES } from './entries.ts';
 import { formatRevisions, type PathForecast } from './forecast.ts';
-import { formatHealthFault } from './health.ts';
+import { describeHealthFaults } from './health.ts';
 import { isAtLeast, lineOf } from './releases.ts';
 import type { Hop } from './upgrade-path.ts';
 
@@ -155,7 +155,7 @@ export function describeUpgrades(
         items: textItems([
           ...[...unreachable.values()].map(
             (faults) =>
-              `The health check cannot reach ${formatList(faults.map(formatHealthFault), 2)}, so only the systemd state will be checked. To use a different URL, set the \`health\` option.`,
+              `${describeHealthFaults((parts) => `The health check cannot reach ${parts}, so only the systemd state will be checked`, faults)}. To use a different URL, set the \`health\` option.`,
           ),
           ...(expected.some((one) => one?.revisions.appProxy)
             ? ['The app proxy database will be migrated. Make sure that the backup includes it.']

@@ -3,6 +3,7 @@
  * has recovered.
  */
 
+import { reasonsByName } from '../../common/text/reasons-by-name.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import type {
   ClusteredService,
@@ -190,7 +191,7 @@ export function whyNotBack(
 ): string | undefined {
   const own = Object.entries(services).filter(([, { members }]) => members.includes(turn.name));
   const sick = sickIn(Object.fromEntries(own), observed);
-  return sick.length > 0 ? formatHeld(sick) : whyNotDone(observed, turn);
+  return sick.length > 0 ? describeUnhealthy(sick) : whyNotDone(observed, turn);
 }
 
 export function machinesOf(services: ClusteredServices): string[] {
@@ -234,6 +235,6 @@ export function actionName(act: MachineAction['act']): string {
   return act === 'offer' ? 'package update' : act;
 }
 
-export function formatHeld(held: readonly HeldMachine[]): string {
-  return held.map(({ name, why }) => `${name} (${why})`).join(', ');
+export function describeUnhealthy(sick: readonly HeldMachine[]): string {
+  return reasonsByName((names) => `a clustered service is unhealthy on ${names}`, sick);
 }

@@ -4,6 +4,7 @@
  */
 
 import { CallError } from '../../common/errors.ts';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { shellQuote } from '../../common/text/shell-quote.ts';
 import type { CommandOptions, CommandResult, Host } from '../../core/hosts/host.ts';
 import { SimulatedDetached } from '../job-testing/simulated-detached.ts';
@@ -180,7 +181,11 @@ function notSent(name: string, why: string): Error {
 
 function outcomeUnknown(name: string, shown: string, why: string): Error {
   return sshError(
-    `${name}: \`${shown}\` was sent, but its outcome is unknown: ${why}. It may still be running.`,
+    joinClauses(
+      `\`${shown}\` was sent to ${name}, but its outcome is unknown`,
+      why,
+      'The command may still be running.',
+    ),
     { sent: true, why },
   );
 }

@@ -3,7 +3,7 @@
 import { byName } from '../../common/names.ts';
 import type { Engine } from '../../core/engine/engine.ts';
 import { type NightSummary, summariseNight } from '../../modules/hypervisors/history/night-summary.ts';
-import { rebootStory } from '../../modules/hypervisors/reboot/reboot-story.ts';
+import { failedChecks } from '../../modules/hypervisors/reboot/reboot-story.ts';
 import type { FixStatus } from '../../modules/hypervisors/state/fixes/fix-evidence.ts';
 import { readFixes } from '../../modules/hypervisors/state/fixes/read-fixes.ts';
 import { nightTable, type RebootEntry } from '../../modules/hypervisors/tables/nights.ts';
@@ -39,9 +39,8 @@ export async function readNightFacts(engine: Engine, date: string): Promise<Nigh
   const reboots = entries
     .filter((entry) => entry.kind === 'reboot')
     .map(async (entry) => {
-      const checks =
-        entry.verdict === 'failed' ? rebootStory(await runs.journal(entry.run), true).checks : [];
-      return { ...entry, failedChecks: checks.filter(({ ok }) => !ok).map(({ name }) => name) };
+      const checks = entry.verdict === 'failed' ? failedChecks(await runs.journal(entry.run)) : [];
+      return { ...entry, failedChecks: checks };
     });
   const replies = [...(await control.rows(OWNER_REPLIES)).values()].filter(({ topic }) => topic === 'reboot');
   return {

@@ -18,7 +18,7 @@ export function statusLines(
       const current = members
         .filter(({ state }) => state === 'running')
         .flatMap(({ id, steps }) =>
-          steps.filter(({ state }) => state === 'begun').map(({ key }) => labels.get(id)?.(key) ?? key),
+          steps.filter(({ state }) => state === 'begun').flatMap(({ key }) => labels.get(id)?.(key) ?? []),
         );
       return [
         progress === undefined ? job : `${job}  ${renderProgress(progress, width)}`,

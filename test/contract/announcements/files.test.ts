@@ -244,7 +244,7 @@ describe('an mbox', () => {
 
     await expect(failed).rejects.toMatchObject({ name: 'SourceError', retryable: false });
     await expect(failed).rejects.toThrow(
-      /^announcements\.sources\.archive: the file is not in mbox format: its first line is not/,
+      /^announcements\.sources\.archive cannot be read\. The file is not in mbox format: its first line is not/,
     );
   });
 });

@@ -200,9 +200,9 @@ describe('an archive', () => {
   );
 
   it.each([
-    [404, false, 'the server returned 404: gone away'],
-    [503, true, 'the server returned 503: gone away'],
-    [302, false, 'the server returned 302: redirects are not followed, so configure the final URL'],
+    [404, false, 'The server returned 404 with "gone away"'],
+    [503, true, 'The server returned 503 with "gone away"'],
+    [302, false, 'The server returned 302. Redirects are not followed, so configure the final URL'],
   ])('reports an error if the archive server responds with status %i', async (status, retryable, says) => {
     const { url } = await serving((_, response) =>
       response.writeHead(status, { location: '/x' }).end('gone away'),

@@ -97,7 +97,7 @@ it('an answer goes to the run that asks that question', async () => {
 it('suggests a similar name', async () => {
   await play('backup', { end: 'succeeds' });
 
-  await expect(findRun(server.engine, 'bakup', 'cancel')).rejects.toThrow('did you mean backup?');
+  await expect(findRun(server.engine, 'bakup', 'cancel')).rejects.toThrow('Did you mean backup?');
 });
 
 it('a suggested command gets a name only if that name finds the same run', async () => {

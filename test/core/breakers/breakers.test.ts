@@ -98,7 +98,7 @@ it('explains when and why a circuit breaker opened, and how to reset it', () => 
   };
 
   expect(whyBroken(breakers, 'kernel 6.1', 'UTC')).toBe(
-    `the breaker "kernel 6.1" has been open since Mon 23 Nov 2026 23:00 UTC (hv1 failed). To reset it, run: nightshift reset-breaker 'kernel 6.1' --reason '…'`,
+    `the breaker "kernel 6.1" has been open since Mon 23 Nov 2026 23:00 UTC. hv1 failed. To reset it, run: nightshift reset-breaker 'kernel 6.1' --reason '…'`,
   );
   expect(whyBroken(breakers, 'reboot-hypervisors', 'UTC')).toBeUndefined();
 });

@@ -24,7 +24,7 @@ it('lists open circuit breakers with their reasons, and lets the job continue af
     "After fixing the cause, close a breaker with: nightshift reset-breaker NAME --reason '…'",
   );
   expect(reset.out).toBe(
-    'The breaker "reboot-hypervisors" is closed: a bad DIMM. The jobs that it blocked will continue with their next run.\n',
+    'The breaker "reboot-hypervisors" has been reset: "a bad DIMM". The jobs that it blocked will continue with their next run.\n',
   );
   expect(after).toMatchObject([
     { name: 'reboot-hypervisors', state: 'closed', by: 'kim', why: 'a bad DIMM' },

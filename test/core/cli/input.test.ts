@@ -35,17 +35,17 @@ describe('invalid input', () => {
       ['decide', 'x', '--step', 's'],
       "required option '--happened <what>' not specified",
     ],
-    ['an unknown job', ['run', 'send-pin'], 'send-pin: unknown job, did you mean `send-ping`?'],
-    ['a job unlike any', ['jobs', 'x'], 'x: unknown job; expected one of: audit-cloud, '],
+    ['an unknown job', ['run', 'send-pin'], 'There is no job "send-pin". Did you mean send-ping?'],
+    ['a job unlike any', ['jobs', 'x'], 'There is no job "x". Choose one of: audit-cloud, '],
     [
       'runs of an unknown job',
       ['runs', '--job', 'sendping'],
-      'sendping: unknown job, did you mean `send-ping`?',
+      'There is no job "sendping". Did you mean send-ping?',
     ],
     [
       'an unknown run',
       ['show', 'send-ping~1999'],
-      'there is no run send-ping~1999; to list all runs: nightshift runs',
+      'there is no run send-ping~1999. To list all runs, run: nightshift runs',
     ],
     ['an unknown subject', ['why', 'hv19'], 'no run has recorded anything about "hv19"'],
   ])('the command line reports %s on standard error, with exit code 2', async (_, args, words) => {

@@ -33,7 +33,7 @@ describe('run', () => {
     const { exit, out, err } = await site.nightshift('run', 'send-ping', '-o', 'times=3');
 
     expect(out).toBe(
-      'This is a dry run, so nothing will be changed (add --go to make changes).\n\nWould ping 3 times.\n',
+      'This is a dry run, so nothing will be changed. Add --go to make changes.\n\nWould ping 3 times.\n',
     );
     expect(err).toBe('');
     expect(exit).toBe(0);
@@ -46,7 +46,7 @@ describe('run', () => {
     const { out } = await site.nightshift('-c', 'dry.yaml', 'run', 'reboot-hypervisors');
 
     expect(out).toMatch(
-      /^This is a dry run, so nothing will be changed \(the configuration says dryRun: true; reboot-hypervisors is not armed; --go was not given\)\.\n/,
+      /^This is a dry run, so nothing will be changed\. The configuration says dryRun: true\. reboot-hypervisors is not armed\. --go was not given\.\n/,
     );
   });
 
@@ -245,7 +245,7 @@ describe('a run that needs a decision', () => {
     };
 
     expect(await refused('decide', id, '--step', 'ping 1', '--happened', 'yes')).toBe(
-      `"ping 1" is not a step of ${id} with an unknown outcome; steps that need a decision: "ping 2"`,
+      `"ping 1" is not a step of ${id} with an unknown outcome. These steps need a decision: "ping 2"`,
     );
     expect(await refused('resume', id)).toBe(
       `${id} cannot be resumed. Step "ping 2" needs a decision first: nightshift decide ${id} --step 'ping 2' --happened yes|no`,

@@ -67,7 +67,7 @@ it('a YAML job only shows what it would do in a dry run, and makes the changes i
   const real = await site.nightshift(...args, '--go');
 
   expect(dry.out.split('\n').slice(0, 5)).toEqual([
-    'This is a dry run, so nothing will be changed (add --go to make changes).',
+    'This is a dry run, so nothing will be changed. Add --go to make changes.',
     '',
     'The job has no targets, so its steps run once.',
     '',

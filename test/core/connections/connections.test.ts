@@ -76,7 +76,7 @@ describe('a private CA', () => {
     const { alert } = await open({ operators: { webhook: url } });
 
     await expect(alert()).rejects.toThrow(
-      "add its CA to the system's certificates, or set `operators.webhookCa`",
+      "Add its CA to the system's certificates, or set `operators.webhookCa`",
     );
   });
 });

@@ -295,7 +295,7 @@ describe('the forms', () => {
     const form = await (await kim.open(`/runs/${id}`)).follow('Yes…');
     await server.engine.control.approve(id, { key: 'count', answer: 'no', by: 'lee', why: 'too late' });
     expect((await form.press('Answer yes', { value: '1' })).text).toContain(
-      'lee has already answered no: too late',
+      'lee has already answered no: "too late"',
     );
   });
 
@@ -368,7 +368,7 @@ describe('the forms', () => {
     await put(LAST_SEEN, 'hv09', { at: AT, up: true, aggregates: [], servers: 0 });
     await put(REBOOTS, 'hv09', { at: AT, verdict: 'failed', why: 'it did not come back', run: 'old~1' });
     const { text } = await confirm('/hypervisors/hv09', 'Claim…', 'Claim hv09', { reason: 'on my way' });
-    expect(text).toMatch(/It did not come back\.\s*Claimed by kim: on my way/);
+    expect(text).toMatch(/It did not come back\.\s*Claimed by kim: "on my way"/);
   });
 
   it('the audit log records changes to circuit breakers, exemptions, replies, addresses, releases and personal data', async () => {

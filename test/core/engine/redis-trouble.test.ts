@@ -367,7 +367,7 @@ describe('a Redis whose settings would lose data', () => {
     {
       fault: 'a missing password',
       options: ['--requirepass', 'hunter2'],
-      says: /denies access \(NOAUTH .*\): check the user and password in redis.url/,
+      says: /denies access with "NOAUTH .*"\. Check the user and password in redis.url/,
     },
     {
       fault: 'several problems at once',

@@ -214,7 +214,7 @@ describe('a run', () => {
       const { id, engine } = await parked();
 
       await expect(engine.control.decide(id, { step: 'after', happened: 'yes', ...KIM })).rejects.toThrow(
-        'steps that need a decision: "reboot"',
+        'These steps need a decision: "reboot"',
       );
       await expect(engine.control.resume(id, KIM)).rejects.toThrow('Step "reboot" needs a decision first');
       expect((await engine.runs.get(id))?.state).toBe('needs-decision');
@@ -300,7 +300,7 @@ describe('a run', () => {
       await engine.work(id);
 
       const [step] = (await engine.runs.get(id))?.steps ?? [];
-      expect(step?.why).toBe('the line went dead; it is silent');
+      expect(step?.why).toBe('the line went dead. It is silent');
     });
 
     it.each([

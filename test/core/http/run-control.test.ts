@@ -179,7 +179,7 @@ describe('controlling a run', () => {
     expect(first.json).toEqual({ answer: 'no', by: 'kim', why: 'not that night' });
     expect(again.json).toEqual(first.json);
     expect(other.status).toBe(409);
-    expect(other.json.detail).toBe('kim has already answered no: not that night. The first answer counts.');
+    expect(other.json.detail).toBe('kim has already answered no: "not that night". The first answer counts.');
     expect(
       (await testServer.post('/api/v1/runs/nothing~1/approve', { key: 'go', answer: 'no' })).status,
     ).toBe(404);
@@ -189,7 +189,7 @@ describe('controlling a run', () => {
     ['cancel', {}, /has already ended \(succeeded\)/],
     ['kill', {}, /has already ended \(succeeded\)/],
     ['resume', {}, /cannot be resumed\. It has succeeded; start a new run/],
-    ['decide', { step: 'plan', happened: 'yes' }, /none of its steps needs a decision/],
+    ['decide', { step: 'plan', happened: 'yes' }, /None of its steps needs a decision/],
   ])('the API refuses the action %s for a run that has ended', async (act, body, detail) => {
     const id = (await testServer.engine.runs.list({ state: 'succeeded', limit: 1 }))[0]?.id;
 

@@ -171,7 +171,7 @@ describe('starting a run', () => {
     const { status, json } = await testServer.post('/api/v1/jobs/rebot/runs');
 
     expect(status).toBe(404);
-    expect(json.detail).toBe('rebot: unknown job, did you mean `reboot`?');
+    expect(json.detail).toBe('There is no job "rebot". Did you mean reboot?');
   });
 });
 

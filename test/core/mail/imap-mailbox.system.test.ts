@@ -126,7 +126,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
 
       expect(refused).toMatchObject({ name: 'MailboxError', retryable: false });
       expect(String(refused)).toMatch(
-        /mailbox bounces \(127\.0\.0\.1:\d+, INBOX\): the login of reader\d+ was refused/,
+        /mailbox bounces \(127\.0\.0\.1:\d+, INBOX\) cannot be read\. The login of reader\d+ was refused/,
       );
       expect(String(held)).toMatch(/was refused \(.*\); the next attempt will not be before 2\d{3}-/);
       expect(String(refused) + String(held)).not.toContain('hunter2');
@@ -152,7 +152,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       const failed = read(open(change()));
 
       await expect(failed).rejects.toMatchObject({ name: 'MailboxError', retryable: false });
-      await expect(failed).rejects.toThrow('its certificate is not trusted');
+      await expect(failed).rejects.toThrow('Its certificate is not trusted');
     });
 
     it('treats a missing mailbox as a permanent error, and an unreachable server as retryable', async () => {
@@ -160,7 +160,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       const url = `imaps://127.0.0.1:${await freePort()}`;
 
       await expect(read(open({ folder: 'Bounces' }))).rejects.toMatchObject({ retryable: false });
-      await expect(read(open({ folder: 'Bounces' }))).rejects.toThrow('the folder does not exist');
+      await expect(read(open({ folder: 'Bounces' }))).rejects.toThrow('The folder does not exist');
       await expect(read(open({ url }))).rejects.toMatchObject({ retryable: true });
       await expect(read(open({ url }))).rejects.toThrow('ECONNREFUSED');
     });

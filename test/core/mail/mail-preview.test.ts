@@ -68,7 +68,7 @@ it('`nightshift mail preview` shows a mail with the custom template, without a d
   expect(shown).toMatchObject({ exit: 0, out: 'Subject: 7 to patch\n\nDear Alice\n' });
   expect(html.out).toContain('Fri 4 Dec 2026 18:00 CET.</b>');
   expect(unknown).toMatchObject({ exit: 2, out: '' });
-  expect(unknown.err).toContain('did you mean `patch-notice`?');
+  expect(unknown.err).toContain('Did you mean patch-notice');
 });
 
 async function nightshift(...args: readonly string[]) {

@@ -213,8 +213,9 @@ describe('a relay', () => {
 
       await expect(failed).rejects.toMatchObject({ name: 'MailError', retryable, outcome: 'not sent' });
       await expect(failed).rejects.toThrow(
-        `mail reboot-hypervisors~20261124T224100Z.report@nightshift.example.org to ann@example.org, bob@example.org: 127.0.0.1:${smtp.port}: `,
+        /the mail reboot-hypervisors~20261124T224100Z\.report@nightshift\.example\.org (?:to|for) ann@example\.org.*, bob@example\.org/,
       );
+      await expect(failed).rejects.toThrow(`127.0.0.1:${smtp.port} `);
     },
   );
 
@@ -222,7 +223,7 @@ describe('a relay', () => {
     const { sink } = await relay({ options: { onRcptTo: everybody(reply(550, 'no such user')) } });
 
     await expect(sink.send(mail)).rejects.toThrow(
-      'refused ann@example.org (550 no such user), bob@example.org (550 no such user)',
+      'for ann@example.org (550 no such user), bob@example.org (550 no such user)',
     );
   });
 
@@ -235,7 +236,7 @@ describe('a relay', () => {
 
     await expect(failed).rejects.toMatchObject({ retryable: false, outcome: 'partly sent' });
     await expect(failed).rejects.toThrow(
-      'accepted it for ann@example.org, but not for bob@example.org (550 no such user)',
+      '@nightshift.example.org for ann@example.org, but not for bob@example.org (550 no such user)',
     );
     expect(smtp.received.map(({ to }) => to)).toEqual([['ann@example.org']]);
   });
@@ -308,7 +309,7 @@ describe('a relay', () => {
     const failed = sink.send(mail);
 
     await expect(failed).rejects.toMatchObject({ retryable: true, outcome });
-    await expect(failed).rejects.toThrow(/sending took longer than 0.5 s/);
+    await expect(failed).rejects.toThrow(/[Ss]ending took longer than 0.5 s/);
   });
 
   it('treats a server that does not speak SMTP as a permanent error', async () => {
@@ -599,7 +600,7 @@ describe('TLS', () => {
     const failed = sink.send(mail);
 
     await expect(failed).rejects.toMatchObject({ retryable: false, outcome: 'not sent' });
-    await expect(failed).rejects.toThrow(/refused STARTTLS \(50\d .*\): enable STARTTLS on the relay/);
+    await expect(failed).rejects.toThrow(/refused STARTTLS \(50\d .*\)\. Enable STARTTLS on the relay/);
     expect(smtp.received).toEqual([]);
   });
 
@@ -666,7 +667,7 @@ describe('a login', () => {
   it('fails if a user is configured but the relay offers no authentication', async () => {
     const { sink, smtp } = await relay({ settings: login, options: { disabledCommands: ['AUTH'] } });
 
-    await expect(sink.send(mail)).rejects.toThrow('the relay does not offer authentication');
+    await expect(sink.send(mail)).rejects.toThrow('The relay does not offer authentication');
     expect(smtp.received).toEqual([]);
   });
 });

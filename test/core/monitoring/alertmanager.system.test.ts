@@ -138,7 +138,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
       name: 'HttpError',
       retryable: false,
       message: expect.stringMatching(
-        /^Alertmanager at 127\.0\.0\.1:\d+: GET \/api\/v2\/alerts returned 400: .*missing closing/,
+        /^GET \/api\/v2\/alerts to Alertmanager at 127\.0\.0\.1:\d+ returned 400 with ".*missing closing/,
       ),
     });
   });

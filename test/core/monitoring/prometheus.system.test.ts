@@ -120,7 +120,7 @@ describe('a server at the URL of Prometheus', () => {
       await expect(openPrometheus({ url: `http://${at}` }).query('1')).rejects.toMatchObject({
         retryable,
         status,
-        message: `Prometheus at ${at}: GET /api/v1/query returned ${status}: not now`,
+        message: `GET /api/v1/query to Prometheus at ${at} returned ${status} with "not now"`,
       });
     },
   );

@@ -103,7 +103,7 @@ it('reports where to find the output of a failed command, and runs the command a
   expect(await engine.work(id)).toBe('failed');
   const run = await engine.runs.get(id);
   expect(run?.error).toMatch(
-    /^`sh -c '.*'` on manager failed \(exit 1\): no such service; the full output is on the host in ~\/\.nightshift\/job~[^ ]+work\/log/,
+    /^`sh -c '.*'` on manager failed \(exit 1\)\. It printed "no such service"\. The full output is on the host in ~\/\.nightshift\/job~[^ ]+work\/log/,
   );
   writeFileSync(file('cure'), '');
   await engine.control.resume(id, KIM);
@@ -145,7 +145,7 @@ it('asks an operator before repeating a command that failed while no daemon was 
 
   expect(outcome).toBe('needs-decision');
   const run = await second.engine.runs.get(first.id);
-  expect(run?.steps[0]?.why).toContain('failed (exit 3): disk full');
+  expect(run?.steps[0]?.why).toContain('failed (exit 3). It printed "disk full"');
   expect(marks()).toEqual(['begun']);
 });
 
@@ -167,7 +167,7 @@ it('asks for a decision if a remote command disappears without an exit code', as
   expect(await engine.work(id)).toBe('failed');
 
   expect((await engine.runs.get(id))?.error).toContain(
-    'disappeared without an exit code: the host may have been restarted',
+    'disappeared without an exit code, so the host may have been restarted',
   );
 });
 

@@ -124,7 +124,7 @@ steps:
   it('continues a local command only on the machine where it was started', async () => {
     const [text, clients] = [scriptJob('moved', true), onMachine('a', 'token')];
     const { id, ended } = await takenOver('moved', text, { clients, later: onMachine('b', 'token') });
-    expect((await ended).waiting?.for).toContain('the step started on a and may still be running');
+    expect((await ended).waiting?.for).toContain('The step started on a and may still be running');
 
     writeFileSync(file('moved.go'), '');
     const { engine } = await world.process({ job: text }, { place: 'moved', clients });
@@ -227,7 +227,7 @@ describe('the command of a step', () => {
 
     expect(run.state).toBe('needs-decision');
     expect(run.steps.find(({ key }) => key === 'act')?.why).toMatch(
-      /^`sh -c 'echo \$\$ >\$1.begun; sleep 600' sh \S+` on hv1, started \w{3} \d+ \w{3} \d{4} \d\d:\d\d UTC, was stopped before it had finished \(its timeout is 2 s\); the command is no longer running/,
+      /^`sh -c 'echo \$\$ >\$1.begun; sleep 600' sh \S+` on hv1, started \w{3} \d+ \w{3} \d{4} \d\d:\d\d UTC, was stopped before it had finished \(its timeout is 2 s\)\. The command is no longer running/,
     );
     expect(isAlive('late.begun')).toBe(false);
   });
@@ -275,7 +275,7 @@ describe('a command on a host without flock', () => {
     expect(run.state).toBe('needs-decision');
     expect(run.waiting?.for).toContain('on hv1, started ');
     expect(run.waiting?.for).toContain(
-      "the command may still be running: check with `ssh hv1 ps -eo pid,etime,args | grep -F -- 'sh -c echo x >>$1.begun; sleep 3",
+      "The command may still be running: check with `ssh hv1 ps -eo pid,etime,args | grep -F -- 'sh -c echo x >>$1.begun; sleep 3",
     );
     expect(world.lines('unseen.begun')).toEqual(['x']);
   });

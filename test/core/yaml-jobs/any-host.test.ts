@@ -96,7 +96,7 @@ steps:
   });
 
   it.each([
-    ['local: ["false"], onError: continue', 'stdout', 'has no value: a failed'],
+    ['local: ["false"], onError: continue', 'stdout', 'has no value. A failed'],
     ['local: ["false"], onError: { continue: true, steps: [local: ["false"]] }', 'error', 'exit code 1'],
     ['local: [echo, -rf]', 'stdout', 'would read it as a flag'],
     ['local: [echo, a], capture: { n: b }', 'n', 'nothing in the output matches b'],

@@ -177,7 +177,7 @@ describe('an updated machine', () => {
       'has not recovered while its cluster is unhealthy',
       reboot,
       snapshotOf({ a: rebooted }, { b: { sick: 'Donor' } }),
-      'b (db: Donor)',
+      'a clustered service is unhealthy on b. db: Donor',
     ],
     ['has not recovered until its service has restarted', restart, snapshotOf(), 'mariadb has not restarted'],
     ['has recovered after a successful reboot', reboot, snapshotOf({ a: rebooted }), undefined],

@@ -156,7 +156,7 @@ describe('a campaign with safeguards', () => {
     const [server] = guestsOn(world, 'hv01');
     const [mail, ...more] = await mails();
 
-    expect(says('hv01')).toMatch(/^held: it is too early to shut down .*its owner must be notified first/);
+    expect(says('hv01')).toMatch(/^held: it is too early to shut down .*Its owner must be notified first/);
     expect(run.notes.filter(({ verdict }) => verdict === 'told')).toHaveLength(1);
     expect(more).toEqual([]);
     expect(mail?.to).toEqual([server.metadata['owner']]);
@@ -178,9 +178,9 @@ describe('a campaign with safeguards', () => {
     });
 
     expect(says('hv01')).toMatch(/^done/);
-    expect(says('hv02')).toMatch(/^held: 1 server cannot be moved right now: .*is locked/);
+    expect(says('hv02')).toMatch(/^held: the server .* is locked/);
     expect(says('hv04')).toMatch(/^held: .* by the affinity group quorum/);
-    expect(says('hv07')).toMatch(/^held: 1 server cannot be live-migrated: .*PCI device/);
+    expect(says('hv07')).toMatch(/^held: the server .* has a PCI device/);
   });
 
   it('the limit on reboots applies to the whole maintenance window, no matter how many campaigns run in it', async () => {

@@ -318,7 +318,7 @@ describe('fault injection in a simulated cloud', () => {
 
     await expect(sleeping).rejects.toMatchObject({
       sent: true,
-      message: expect.stringContaining('timed out after 0.3 s'),
+      message: expect.stringContaining('Timed out after 0.3 s'),
     });
   });
 });

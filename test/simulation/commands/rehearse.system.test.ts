@@ -90,7 +90,7 @@ describe('nightshift rehearse', () => {
     {
       what: 'an unknown job',
       args: ['--fleet', 'fleet.json', '--jobs', 'reboot'],
-      says: /unknown job/,
+      says: /There is no job "reboot"/,
     },
     {
       what: 'an invalid day',

@@ -122,13 +122,20 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
       exit: 2,
       err: expect.stringContaining(command),
     });
+    // The name of the server is enough to find its run.
+    expect(await nightshift('approve', server)).toMatchObject({
+      exit: 2,
+      err: expect.stringContaining(command),
+    });
     // The other owner has answered, so only one question is open.
     expect(await onTerminal(command.replace(` ${server}`, ''))).toContain(`May ${server} be restarted?`);
 
     await expect
       .poll(() => onTerminal(`why ${blocked}`, 200), { interval: 1000 })
       .toMatch(new RegExp(`^${server} .* agrees`, 'm'));
-    expect(await onTerminal(`why ${server}`, 200)).toMatch(/has agreed to a restart[^]*Answer: \S+ recorded/);
+    expect(await onTerminal(`why ${server}`, 200)).toMatch(
+      /has agreed to a restart[^]*\S+ recorded that its owner agrees/,
+    );
     expect(status).not.toMatch(/~\d{8}T|[\da-f]{8}-[\da-f]{4}/);
   });
 

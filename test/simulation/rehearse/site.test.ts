@@ -79,7 +79,7 @@ it('notices that a fleet file lacks the aggregate for which the campaign is arme
 });
 
 it.each([
-  { what: 'an unknown job', jobs: ['reboot-hypervisr'], says: /reboot-hypervisr: .*did you mean/ },
+  { what: 'an unknown job', jobs: ['reboot-hypervisr'], says: /"reboot-hypervisr". Did you mean/ },
   {
     what: 'jobs that have no schedule',
     jobs: ['shadow-report', 'reboot-hypervisor'],

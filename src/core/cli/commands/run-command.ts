@@ -1,6 +1,8 @@
 /** `nightshift run`: starts a run of a job. */
+
 import type { Command } from 'commander';
 import type { Acting } from '../../../common/dry-run.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { START_FORMATS } from '../../../common/time/parse-deadline.ts';
 import type { RawOptions } from '../../actions/job-options.ts';
 import { exampleJob, modulesInUse } from '../../module-api/contributions.ts';
@@ -74,7 +76,7 @@ async function run(
   if (acting.acting) terminal.print(`${id}: started. This run makes changes.`);
   else if (hasNoDryRun)
     terminal.print(`${id}: started. This job has no dry run, and updates Nightshift's records.`);
-  else terminal.print(`This is a dry run, so nothing will be changed (${acting.why}).`);
+  else terminal.print(`This is a dry run, so nothing will be changed. ${asSentence(acting.why)}`);
   if (acting.acting && follow === undefined && (await engine.daemonLives()))
     return leaveToDaemon(context, id);
   return runInForeground(context, id, { follow: follow === true });
@@ -89,7 +91,7 @@ async function announceLaterRun(
     `${id} will start on ${formatInstant(startsAt, installation.config.timezone)}.`,
     acting.acting
       ? 'It will make changes.'
-      : `It will be a dry run, so nothing will be changed (${acting.why}).`,
+      : `It will be a dry run, so nothing will be changed. ${asSentence(acting.why)}`,
     `To withdraw it, run: nightshift cancel ${id}`,
   );
   if (!(await engine.daemonLives()))

@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { messageOf } from '../../../common/errors.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { UserError } from '../../../common/user-error.ts';
-import { didYouMeanMessage } from '../../../common/validation-messages.ts';
+import { unknownNameMessage } from '../../../common/validation-messages.ts';
 import { recipientFor } from '../../channels/notification-routing.ts';
 import { secretsIn } from '../../config/read-config.ts';
 import { checkConfig } from '../../installation/check-config.ts';
@@ -26,8 +26,7 @@ export function defineTestNotification(command: Command): void {
 async function send(name: string, common: GlobalOptions): Promise<void> {
   const config = await checkConfig(common.config);
   const names = Object.keys(config.notifications);
-  if (!names.includes(name))
-    throw new UserError(`${name}: ${didYouMeanMessage('notification', name, names)}`);
+  if (!names.includes(name)) throw new UserError(unknownNameMessage('notification', name, names));
   const clients = await openClients(config, secretsIn(config));
   const mail = {
     ...operatorMail({ operators: [recipientFor(config, name)] }, 'Test message', {

@@ -1,6 +1,6 @@
 /** The form that answers a question of a run. The first answer counts; later people learn whose it was. */
 
-import { withReason } from '../../../common/text/no-reason.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { describeValue, type ValueSpec } from '../../../common/value-spec.ts';
 import { APPROVE_RUN } from '../../actions/approve.ts';
 import { questionsOf } from '../../actions/describe-runs.ts';
@@ -66,7 +66,7 @@ export async function giveAnswer(
 function alreadyAnswered({ by, answer, why }: Answered): FormOutcome {
   return {
     tone: 'needs',
-    text: `${withReason(`${by} has already answered ${answer}`, why)}. The first answer counts, so yours changed nothing.`,
+    text: `${quoteReason(`${by} has already answered ${answer}`, why)}. The first answer counts, so yours changed nothing.`,
   };
 }
 

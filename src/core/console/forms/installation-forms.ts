@@ -2,6 +2,7 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { NO_REASON, withoutNoReason } from '../../../common/text/no-reason.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { describeLostChanges } from '../../actions/accept-redis.ts';
 import { listBreakers, RESET_BREAKER } from '../../actions/breakers.ts';
 import { FREEZE, HALT, THAW } from '../../actions/mode.ts';
@@ -79,7 +80,7 @@ export const INSTALLATION_FORMS: ConsoleForms = {
         );
       return {
         title: `Reset the breaker "${name}"?`,
-        facts: [`Reason for opening: ${breaker.why}`],
+        facts: [asSentence(breaker.why)],
         details:
           'Past failures will no longer count. The jobs that this breaker stopped will make changes again in their next run.',
         fields: actionFields(RESET_BREAKER),

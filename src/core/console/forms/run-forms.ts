@@ -2,7 +2,7 @@
 
 import { mayAct } from '../../../common/dry-run.ts';
 import { formatList } from '../../../common/format.ts';
-import { joinClauses } from '../../../common/text/sentence.ts';
+import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { DISMISSED_FAILURES } from '../../actions/dismissed-failures.ts';
 import { parseValue } from '../../actions/parse-value.ts';
 import { RETRY_RUN, whyNoRetry } from '../../actions/retry-run.ts';
@@ -159,7 +159,7 @@ function dismiss(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome 
   if (!isShown) return nothingChanged('This run has no failure to dismiss.');
   return {
     title: `Dismiss the failure of "${runTitle(engine, run)}"?`,
-    facts: [`The run ended with this error: ${run.error ?? run.state}`],
+    facts: [describeFailure(run)],
     details:
       'The failure will be removed from "Needs attention". Nothing will be retried or undone. Alerts and metrics will count the job as failing until a run succeeds.',
     fields: [WHY_FIELD],
@@ -184,9 +184,7 @@ async function resumeOrDecide(visit: Visit, run: RunDetails): Promise<FormConfir
   return {
     title: `Resume "${runTitle(visit.engine, run)}"?`,
     facts: [
-      run.waiting
-        ? `The run is waiting for ${run.waiting.for}.`
-        : `The run ended with this error: ${run.error ?? run.state}`,
+      run.waiting ? `The run is waiting for ${run.waiting.for}.` : describeFailure(run),
       run.failedStep
         ? `Nightshift will retry the step "${labelOf(run.failedStep)}" and then continue the run.`
         : 'The run will continue after its last completed step.',
@@ -282,4 +280,8 @@ function decide(visit: Visit, run: RunDetails, step: StepView, label: string): F
       return { text: `Your decision on "${label}" was recorded.` };
     },
   };
+}
+
+function describeFailure({ error, state }: { readonly error?: string; readonly state: string }): string {
+  return asSentence(joinClauses(`the run ${state === 'failed' ? 'has failed' : `is ${state}`}`, error));
 }

@@ -1,7 +1,7 @@
 /** The list of jobs, and the page of one job with its options and its preview. */
 
 import { formatArmed } from '../../../common/dry-run.ts';
-import { withReason } from '../../../common/text/no-reason.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { findJob } from '../../actions/find-job.ts';
 import { pausedSchedules } from '../../actions/schedules.ts';
 import { formatSchedules } from '../../config/job-schedules.ts';
@@ -128,7 +128,7 @@ async function readSchedules(
       return {
         text: withDetail(
           badge({ tone: 'held', word: 'paused' }),
-          withReason(`by ${pause.by}${pause.until ? ` until ${when(pause.until, visit)}` : ''}`, pause.why),
+          quoteReason(`by ${pause.by}${pause.until ? ` until ${when(pause.until, visit)}` : ''}`, pause.why),
         ),
         button: instantButton(visit, { form: 'unpause', label: 'Resume the schedule', subject: { job } }),
       };

@@ -8,6 +8,7 @@
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { messageOf } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { withLines } from '../../reports/render-text.ts';
 import type { Continuation } from '../definition.ts';
 import {
@@ -452,8 +453,13 @@ export class Execution<Clients extends object> {
     const { definition } = this.#continuation;
     const forgotten = error === undefined || this.#check.strict ? this.#check.forgotten : undefined;
     if (forgotten !== undefined && this.#run.endQuestioned !== definition) {
-      const ends = error === undefined ? 'ends' : `fails (${this.#deps.sanitize(messageOf(error))})`;
-      const why = `an operator: step "${forgotten}" was run by another version of this job, and the current version ${ends} without calling it. Correct the job or check what that step left behind, then resume the run`;
+      const ends = error === undefined ? 'ends' : 'fails';
+      const why = joinClauses(
+        'an operator',
+        `The step "${forgotten}" was run by another version of this job, and the current version ${ends} without calling it`,
+        error === undefined ? undefined : this.#deps.sanitize(messageOf(error)),
+        'Correct the job or check what that step left behind, then resume the run',
+      );
       return this.#park({ state: 'needs-decision', why, endQuestioned: definition });
     }
     if (error === undefined) {

@@ -175,7 +175,7 @@ export class Steps {
       const verdict = await this.#happened(attempt, text);
       if (verdict.happened === 'yes') return this.#attempts.done(attempt, verdict.value, verdict);
     }
-    const why = this.#deps.sanitize(`${cause.message}; ${text}`);
+    const why = this.#deps.sanitize(joinClauses(cause.message, text));
     // The job must not clean up as if nothing had happened: packages may be half installed.
     if (command.protected && kind !== 'not-started') return this.#failed(attempt, why, INTERRUPTED);
     return this.#interrupted(attempt, why);
@@ -257,7 +257,7 @@ export class Steps {
     const why = this.#deps.sanitize(messageOf(error));
     if (error instanceof Blocked) throw error;
     if (error instanceof Halted)
-      throw new Blocked({ state: 'waiting', why: `the end of the halt: ${why}`, frozen: true });
+      throw new Blocked({ state: 'waiting', why: joinClauses('the end of the halt', why), frozen: true });
     if (error instanceof Cancelled) {
       // A step with a command ends only when that has been stopped.
       if (attempt.options.command === undefined)
@@ -314,7 +314,7 @@ export class Steps {
         const verdict = result.value;
         if (verdict.happened === 'failed') return this.#failed(attempt, this.#deps.sanitize(verdict.why));
         if (verdict.happened !== 'unclear') return { ...verdict, writes: scope.writes };
-        return { ...verdict, evidence: `${known}; ${verdict.evidence}` };
+        return { ...verdict, evidence: joinClauses(known, verdict.evidence) };
       }
       const why = messageOf(result.error);
       if (result.error instanceof Blocked) throw result.error;
@@ -348,14 +348,18 @@ export class Steps {
     if (this.#attempts.cancelled !== undefined && !awaitsCommand) {
       const InDoubt = effect === 'once' ? CancelledInDoubt : Cancelled;
       throw new InDoubt(
-        `${describeCancellation(this.#attempts.cancelled)}; the outcome of "${key}" is unknown: ${evidence}`,
+        joinClauses(
+          describeCancellation(this.#attempts.cancelled),
+          `the outcome of "${key}" is unknown`,
+          evidence,
+        ),
       );
     }
     const { runId, resumes, mailHost, askOperators } = this.#deps;
     const mail = askOperators(key, evidence);
     throw new Blocked({
       state: 'needs-decision',
-      why: `an operator to decide whether "${key}" took effect: ${evidence}`,
+      why: joinClauses(`an operator to decide whether "${key}" took effect`, evidence),
       ...(mail === undefined
         ? {}
         : {
@@ -390,6 +394,9 @@ export class Steps {
 }
 
 function blockedBy(conflict: StepConflict): Blocked {
-  const why = `an operator to decide whether "${conflict.key}" took effect: ${describeConflict(conflict)}`;
+  const why = joinClauses(
+    `an operator to decide whether "${conflict.key}" took effect`,
+    describeConflict(conflict),
+  );
   return new Blocked({ state: 'needs-decision', why, conflict });
 }

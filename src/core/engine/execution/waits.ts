@@ -4,6 +4,7 @@
  */
 
 import { isRetryable, messageOf, PermanentError } from '../../../common/errors.ts';
+import { formatDuration } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { toSingleLine } from '../../../common/text/strip-control-chars.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
@@ -154,7 +155,7 @@ export class Waits {
     const leftMs = since.getTime() + withinMs - clock.now().getTime();
     if (leftMs <= 0) {
       if (otherwise !== undefined) return otherwise();
-      throw new PermanentError(`timed out waiting for ${why}, since ${since.toISOString()}`);
+      throw new PermanentError(`timed out after ${formatDuration(withinMs)} waiting for ${why}`);
     }
     // The jobs of a site run without a type check.
     if (Number.isNaN(Math.min(everyMs, leftMs)))

@@ -1,7 +1,9 @@
 /** Connections to Redis: the server or Sentinels in `redis.url`, or a private server. It is checked before use. */
+
 import { resolve } from 'node:path';
 import { Redis } from 'ioredis';
 import { messageOf } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { RefusedError } from '../errors.ts';
 import { ensurePrivateRedis, leavePrivateRedis } from './private-redis.ts';
 import type { StoragePlace } from './private-storage.ts';
@@ -99,7 +101,7 @@ export async function openRedis(place: RedisPlace): Promise<RedisAccess> {
       const problems = [...unmetRequirements(info, place), ...storageProblems(info)];
       return problems.length === 0
         ? undefined
-        : `Redis ${name} does not store runs reliably: ${problems.join('; ')}`;
+        : joinClauses(`Redis ${name} does not store runs reliably`, ...problems);
     },
     connect,
     close: async () => {
@@ -138,8 +140,8 @@ async function readInfo(redis: Redis, name: string): Promise<RedisInfo> {
     late.reject(new RefusedError(`Redis ${name} cannot be reached: ${why}${next}`));
   }, FIRST_REPLY_MS);
   const refused = (error: unknown): never => {
-    const next = 'check the user and password in redis.url, and the permissions of that user';
-    throw new RefusedError(`Redis ${name} denies access (${messageOf(error)}): ${next}`);
+    const next = 'Check the user and password in redis.url, and the permissions of that user';
+    throw new RefusedError(`Redis ${name} denies access with "${messageOf(error)}". ${next}`);
   };
   try {
     return parseInfo(await Promise.race([redis.info().catch(refused), late.promise]));

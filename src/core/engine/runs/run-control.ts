@@ -155,10 +155,10 @@ export class RunControl {
       const hint =
         open.length === 0
           ? 'none of its steps needs a decision'
-          : `steps that need a decision: ${open.join(', ')}`;
-      throw new RefusedError(`"${step}" is not a step of ${id} with an unknown outcome; ${hint}`);
+          : `these steps need a decision: ${open.join(', ')}`;
+      throw new RefusedError(joinClauses(`"${step}" is not a step of ${id} with an unknown outcome`, hint));
     }
-    const reason = `${record.why ?? ''}; ${describeDecision({ by, happened, why })}`;
+    const reason = joinClauses(record.why, describeDecision({ by, happened, why }));
     const { blob: _, ...plain } = asDecided(record);
     const decided: Record<Decision['happened'], StepRecord> = {
       yes: {

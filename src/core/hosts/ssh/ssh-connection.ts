@@ -5,6 +5,7 @@ import net from 'node:net';
 import type { Duplex } from 'node:stream';
 import ssh2, { type AgentAuthMethod, type Client, type ParsedKey, type PublicKeyAuthMethod } from 'ssh2';
 import { CallError, type CallFailure } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import {
   describeHostKey,
   explainRefusal,
@@ -244,10 +245,12 @@ async function forward(
     const prohibited =
       cause instanceof Error && 'reason' in cause && cause.reason === ADMINISTRATIVELY_PROHIBITED;
     throw new SshError(
-      `${via.to.name} could not connect to ${nameOf(to)}: ${why}` +
-        (prohibited
-          ? ` (the jump host must allow forwarding; check AllowTcpForwarding and PermitOpen in its sshd configuration)`
-          : ''),
+      joinClauses(
+        `${via.to.name} could not connect to ${nameOf(to)}: ${why}`,
+        prohibited
+          ? 'The jump host must allow forwarding. Check AllowTcpForwarding and PermitOpen in its sshd configuration'
+          : undefined,
+      ),
       { retryable: !prohibited, cause, code: timeout.aborted ? 'ETIMEDOUT' : undefined },
     );
   }
@@ -271,11 +274,11 @@ function explained(
       login.key && `the key ${fingerprint(login.key.getPublicSSH())}`,
       login.agent &&
         (agentError
-          ? `the SSH agent at ${login.agent}, which failed: ${agentError.message}`
+          ? `the SSH agent at ${login.agent}, which failed with "${agentError.message}"`
           : `the keys of the SSH agent at ${login.agent}`),
     ];
     return failed(
-      `refused the login of ${to.user} with ${shown.filter(Boolean).join(' or ')} (${why}). Check that the public key is in that user's authorized_keys file on the host. User certificates are not supported.`,
+      `refused the login of ${to.user} with ${shown.filter(Boolean).join(' or ')} ("${why}"). Check that the public key is in that user's authorized_keys file on the host. User certificates are not supported.`,
       false,
     );
   }
@@ -285,10 +288,10 @@ function explained(
   if (level === 'handshake') return failed(`and Nightshift have no SSH algorithm in common: ${why}`, false);
   if (isCoded(error) && error.code === 'ENOTFOUND') {
     const remedy = to.isJump
-      ? 'correct ssh.jump'
-      : 'correct the name, or map it to an address in ssh.addresses';
+      ? 'Correct ssh.jump'
+      : 'Correct the name, or map it to an address in ssh.addresses';
     return failed(
-      `has a name that does not resolve; ${remedy} (aliases in ~/.ssh/config are not read)`,
+      `has a name that does not resolve. ${remedy}. Aliases in ~/.ssh/config are not read`,
       false,
     );
   }

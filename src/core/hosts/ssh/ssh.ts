@@ -1,10 +1,12 @@
 /** Runs commands on hosts over SSH. Implements the `Host` port. */
+
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientChannel } from 'ssh2';
 import { assertMayAct } from '../../../common/step-guard.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { CommandOptions, CommandResult, Host, HostAccess } from '../host.ts';
 import { loginCommand } from './login-command.ts';
 import {
@@ -170,7 +172,7 @@ function numberOf(signal: string): number {
 }
 
 function notSent(to: SshEndpoint, argv: readonly string[], why: string, cause: unknown): SshError {
-  return new SshError(`${to.name}: \`${shown(argv)}\` was not sent: ${why}`, {
+  return new SshError(joinClauses(`\`${shown(argv)}\` was not sent to ${to.name}`, why), {
     retryable: true,
     why,
     cause,
@@ -186,7 +188,11 @@ function shown(argv: readonly string[]): string {
 /** Retryable, because "not retryable" would mean that nothing happened. */
 function outcomeUnknown(to: SshEndpoint, argv: readonly string[], why: string, cause: unknown): SshError {
   return new SshError(
-    `${to.name}: \`${shown(argv)}\` was sent, but its outcome is unknown: ${why}. The command may still be running.`,
+    joinClauses(
+      `\`${shown(argv)}\` was sent to ${to.name}, but its outcome is unknown`,
+      why,
+      'The command may still be running.',
+    ),
     { retryable: true, sent: true, why, cause },
   );
 }
@@ -195,7 +201,7 @@ function outcomeUnknown(to: SshEndpoint, argv: readonly string[], why: string, c
 export function loginOf(settings: SshSettings): SshLogin {
   const { key, passphrase, agent, knownHosts, connectTimeoutMs = 20_000, keepaliveMs = 10_000 } = settings;
   if (key === undefined && agent === undefined) {
-    throw new SshError('ssh has no login method: set a private key, an agent, or both', {
+    throw new SshError('ssh has no login method. Set a private key, an agent, or both', {
       retryable: false,
     });
   }

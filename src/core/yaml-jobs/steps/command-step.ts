@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { isRetryable, messageOf } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Effect, StepScope, Verdict } from '../../engine/job.ts';
 import type { CommandResult } from '../../hosts/host.ts';
@@ -211,16 +212,19 @@ async function findOutcome(
     if (retry === undefined) return { happened: 'failed', why: found.fault };
   }
   const { what, how } = command.describe(outcome, scope);
-  const evidence = seen ? how : `${what}; ${how}`;
+  const evidence = seen ? how : joinClauses(what, how);
   let shown = '';
   if (verify !== undefined && outcome.state !== 'unseen') {
     const found = await runProbe(at, { probe: verify, host }, scope.signal).catch((error: unknown) => {
-      throw Object.assign(new Error(`${messageOf(error)}; ${evidence}`, { cause: error }), {
+      throw Object.assign(new Error(joinClauses(messageOf(error), evidence), { cause: error }), {
         retryable: isRetryable(error),
       });
     });
     if ('fits' in found) return { happened: 'yes', value: undefined };
-    shown = `the check \`${formatCommand(wordsOf(verify.ssh, values))}\` does not confirm that the step took effect (${found.fault}); `;
+    shown = joinClauses(
+      `the check \`${formatCommand(wordsOf(verify.ssh, values))}\` does not confirm that the step took effect`,
+      found.fault,
+    );
   }
   // A repeated command joins one that is still running, except where the host cannot tell.
   const mayRepeat = effect === 'idempotent' || (effect === 'verify' && !mayBeRunning(outcome));
@@ -229,7 +233,7 @@ async function findOutcome(
   const neverBegun = outcome.state === 'none' && !seen && !isExpired;
   return {
     happened: 'unclear',
-    evidence: shown + evidence,
+    evidence: joinClauses(shown, evidence),
     ...(neverBegun && { begun: false }),
     ...(!mayBeRunning(outcome) && outcome.state !== 'none' && { ended: true }),
   };

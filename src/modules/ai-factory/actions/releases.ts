@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { formatDay, formatList } from '../../../common/format.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { type ActionContext, defineAction, Why } from '../../../core/actions/action.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
@@ -54,7 +55,7 @@ export const CONFIRM_RELEASE = defineAction({
     'Records a bundle checksum that you got from a trusted source. Use this if the bundle is unverified, or if announcements give different checksums. The next run of watch-announcements verifies the bundle against your checksum. You cannot change the checksum of a bundle that is already verified.',
   flags: { sha256: { placeholder: 'sum', parse: parseSum } },
   print: ({ product, version, confirmed, state, why }) => [
-    `${product} ${version}: SHA-256 ${confirmed?.sha256} confirmed (${confirmed?.why}). The release is now ${state}. ${asSentence(why)}`,
+    `${quoteReason(`The SHA-256 of ${product} ${version} is confirmed as ${confirmed?.sha256}`, confirmed?.why ?? '')}. The release is now ${state}. ${asSentence(why)}`,
   ],
 });
 

@@ -3,6 +3,7 @@
  * neither their order nor duplicates change the result.
  */
 
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { ObtainedBundle } from '../bundles/bundle.ts';
 import { formatPlanDowntime } from '../releases/format-release.ts';
 import type {
@@ -171,7 +172,7 @@ function changeBetween(before: ReleaseRecord | undefined, after: ReleaseRecord):
   if (after.state === 'withdrawn' && before?.state !== 'withdrawn') return { change: 'withdrawn', why };
   if (after.state === 'disputed' && before?.state !== 'disputed') return { change: 'disputed', why };
   const added = correctionsOf(after) - (before === undefined ? 0 : correctionsOf(before));
-  if (added > 0) return { change: 'corrected', why: `the announcement was corrected; ${why}` };
+  if (added > 0) return { change: 'corrected', why: joinClauses('the announcement was corrected', why) };
   if (before === undefined) return { change: 'new', why };
   const isSame =
     JSON.stringify({ ...before, announcements: [] }) === JSON.stringify({ ...after, announcements: [] });

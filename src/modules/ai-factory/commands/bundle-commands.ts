@@ -1,7 +1,9 @@
 /** `nightshift bundle fetch | verify | unpack`: handles release bundles by hand. Needs no daemon. */
+
 import { type Command, InvalidArgumentError } from 'commander';
 import { messageOf } from '../../../common/errors.ts';
 import { formatCount, formatDuration } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { toSingleLine } from '../../../common/text/strip-control-chars.ts';
 import { renderProgress } from '../../../core/actions/format-log.ts';
 import { type GlobalOptions, terminalFor } from '../../../core/cli/command-context.ts';
@@ -162,7 +164,7 @@ async function unpackOne(file: string, into: string, common: GlobalOptions): Pro
       : 'the bundle has no SHA256SUMS file to check them against';
     const line =
       state === 'refused'
-        ? `${file}: refused (${reason}): ${why}. No files were kept.`
+        ? joinClauses(`${file} was refused (${reason})`, why, 'No files were kept.')
         : `${into}: ${formatCount(files, 'file')} unpacked from ${file}; ${list}.`;
     return { lines: [toSingleLine(line)], value: done, code: state === 'refused' ? EXIT.failed : EXIT.done };
   });

@@ -1,11 +1,10 @@
 /** Health checks of Backend.AI. Every component that answers before an upgrade has to answer after it. */
 
 import { PermanentError } from '../../../common/errors.ts';
-import { formatList } from '../../../common/format.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { poll } from '../../../core/steps/pause.ts';
 import { type InstalledComponent, isSamePart } from '../backend-ai.ts';
-import { formatHealthFault, type HealthFault, healthFaultOf, healthRequest } from '../health.ts';
+import { describeHealthFaults, type HealthFault, healthFaultOf, healthRequest } from '../health.ts';
 import { type Ctx, onEach, runShort } from './ask-backend-ai.ts';
 
 /**
@@ -26,7 +25,7 @@ export async function findUnreachable(
   const unhealthy = faults.filter((fault) => !isExpected(fault));
   if (unhealthy.length === 0) return faults;
   throw new PermanentError(
-    `Backend.AI was not stopped, because these components are unhealthy: ${formatList(unhealthy.map(formatHealthFault), 6)}. Repair them, or correct their URLs in the \`health\` option`,
+    `${describeHealthFaults((parts) => `Backend.AI was not stopped, because the health check failed for ${parts}`, unhealthy)}. Repair the components, or correct their URLs in the \`health\` option`,
   );
 }
 

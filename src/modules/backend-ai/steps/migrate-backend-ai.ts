@@ -90,7 +90,7 @@ async function findMissingRevisions(
   if (now.exit !== 0) {
     const why = formatFailure(now);
     if (/can't locate revision/i.test(why)) throw await refusal(ctx, migration, { scope, why });
-    throw new PermanentError(`the current revision of the database cannot be read: ${why}`);
+    throw new PermanentError(joinClauses('the current revision of the database cannot be read', why));
   }
   const history = historyOf(now.stdout);
   const missing = missingOf(

@@ -1,7 +1,6 @@
 /** Upgrades a Backend.AI cluster by one release. All its components are down meanwhile. */
 
 import { isPermanent, messageOf, PermanentError } from '../../../common/errors.ts';
-import { formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { asRoot } from '../../../core/hosts/as-root.ts';
@@ -16,7 +15,7 @@ import {
   releaseOf,
 } from '../backend-ai.ts';
 import type { PathForecast } from '../forecast.ts';
-import { formatHealthFault } from '../health.ts';
+import { describeHealthFaults } from '../health.ts';
 import { downMs, manualStepsQuestion } from '../messages.ts';
 import { environmentsAt, replacesWsproxy } from '../replacements.ts';
 import type { Hop } from '../upgrade-path.ts';
@@ -247,9 +246,11 @@ async function start(
     const ill = seen.filter((part) => !part.isSteady || part.release !== release);
     const first = ill[0] ?? silent[0]?.part;
     if (first !== undefined) {
-      const which = ill.length > 0 ? formatParts(ill) : formatList(silent.map(formatHealthFault), 6);
+      const lead = (parts: string): string =>
+        `these components are unhealthy after starting ${release}: ${parts}`;
+      const problem = ill.length > 0 ? lead(formatParts(ill)) : describeHealthFaults(lead, silent);
       throw new PermanentError(
-        `these components are unhealthy after starting ${release}: ${which}. For details, run journalctl --unit ${unitOf(first)} on ${first.host}`,
+        `${problem}. For details, run journalctl --unit ${unitOf(first)} on ${first.host}`,
       );
     }
     await ctx.handback.clear(SUBJECT, { writtenBy: 'any run' });

@@ -3,6 +3,7 @@
  */
 
 import { serverName } from '../../../common/names.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Moved } from '../../hypervisors/compute-service/steps/cordon.ts';
 import type { ReservationEnd } from '../../hypervisors/compute-service/steps/reserve.ts';
 import { decideDrain } from '../../hypervisors/drain/drain-policy.ts';
@@ -96,7 +97,7 @@ export class NightResult {
   ): void {
     this.closed.delete(name);
     this.abandoned.set(name, why);
-    const reason = 'why' in ended ? `${why}; ${ended.why}` : why;
+    const reason = 'why' in ended ? joinClauses(why, ended.why) : why;
     if (ended.to === 'a person') this.needAttention.push({ name, why: reason });
     else
       this.back.push({

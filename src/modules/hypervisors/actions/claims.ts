@@ -5,7 +5,7 @@ import { formatInstant } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
-import { withReason } from '../../../common/text/no-reason.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import {
   type ActionContext,
   defineAction,
@@ -49,7 +49,7 @@ export const CLAIM_HYPERVISOR = defineAction({
   description:
     'Reserves a hypervisor so that jobs skip it until the given time. Work that has already started on the hypervisor continues. You can give its full or short hostname.',
   print: ({ hypervisor, by, until, reason }, { zone }) => [
-    `${withReason(`${hypervisor} is claimed by ${by} until ${formatInstant(new Date(until), zone)}`, reason)}. Jobs will skip it until then.`,
+    `${quoteReason(`${hypervisor} is claimed by ${by} until ${formatInstant(new Date(until), zone)}`, reason)}. Jobs will skip it until then.`,
   ],
   // Without this, a mistyped name would go unnoticed until the reboot.
   warn: whyUnmatched,
@@ -64,7 +64,7 @@ export const UNCLAIM_HYPERVISOR = defineAction({
   run: ({ hypervisor, why }, { control, by, now }) => unclaim(control, { hypervisor, by, reason: why }, now),
   description: 'Removes the claim on a hypervisor, even if another operator made the claim.',
   print: ({ hypervisor, by, reason }) => [
-    `${hypervisor} is no longer claimed (${withReason(`${by} had claimed it`, reason)}).`,
+    `${hypervisor} is no longer claimed. ${quoteReason(`${by} had claimed it`, reason)}.`,
   ],
 });
 

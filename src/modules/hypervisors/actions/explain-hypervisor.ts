@@ -1,5 +1,5 @@
 /** Answers `why` for a hypervisor that a job has seen or a person has claimed. */
-import { withReason } from '../../../common/text/no-reason.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { type Explain, noteOf, withReport, withRunNote } from '../../../core/actions/explain.ts';
 import { presentReport } from '../../../core/actions/why-report.ts';
 import { explainHypervisor } from '../history/hypervisor-story.ts';
@@ -42,6 +42,6 @@ export const whyHypervisor: Explain = async (engine, words, { now, config: { tim
   if (story === undefined) return withRunNote(claimed, noted);
   if (status?.state === 'claimed') return { ...story, ...claimed, isCurrent: true };
   const { headline, sections } = presentReport(story);
-  const remark = { key: 'claim', text: `${withReason(`${by} has claimed this hypervisor`, reason)}.` };
+  const remark = { key: 'claim', text: `${quoteReason(`${by} has claimed this hypervisor`, reason)}.` };
   return withReport(story, { headline, sections: [...sections, remark] }, zone);
 };

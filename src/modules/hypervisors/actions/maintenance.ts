@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { formatInstant, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
-import { joinClauses } from '../../../common/text/sentence.ts';
+import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
 import {
   type ActionContext,
@@ -89,7 +89,7 @@ export const DRAIN_HYPERVISOR = defineAction({
 export function formatStarted({ run, dryRunBecause }: z.output<typeof StartedDrain>): string {
   return dryRunBecause === undefined
     ? `Started the drain in run ${run}.`
-    : `This is a dry run, so nothing will be changed (${dryRunBecause}).`;
+    : `This is a dry run, so nothing will be changed. ${asSentence(dryRunBecause)}`;
 }
 
 export async function startDrain(

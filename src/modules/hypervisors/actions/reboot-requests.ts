@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import {
   type ActionContext,
@@ -68,7 +69,7 @@ export const WITHDRAW_REBOOT_REQUEST = defineAction({
   description:
     'Withdraws a reboot request. If the drain of the hypervisor has already started, it continues.',
   print: ({ hypervisor, by, reason }) => [
-    `The request to reboot ${hypervisor} has been withdrawn (requested by ${by}: ${reason}).`,
+    `The request to reboot ${hypervisor} has been withdrawn. ${quoteReason(`${by} had requested it`, reason)}.`,
   ],
 });
 

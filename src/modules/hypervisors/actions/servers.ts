@@ -2,7 +2,7 @@
 
 import { byName, plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
-import { endSentence } from '../../../common/text/sentence.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { type Explain, type ExplainEngine, noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { readColumn } from '../../../core/reports/sheet.ts';
@@ -131,5 +131,5 @@ async function describeAnswer(
   const row = readColumn(sheet, 'server').indexOf(name);
   const isOnlyOne = row === readColumn(sheet, 'server').lastIndexOf(name);
   const answer = readColumn(sheet, 'answer')[row];
-  return isOnlyOne && typeof answer === 'string' ? `Answer: ${endSentence(answer)}` : '';
+  return isOnlyOne && typeof answer === 'string' ? asSentence(answer) : '';
 }

@@ -39,6 +39,8 @@ export interface CampaignResult {
   readonly at: Date;
 }
 
+export const WHY_CLEARED = 'An obstacle was removed only after this run had been planned';
+
 export interface NightTally {
   readonly rebooted: readonly RebootOutcome[];
   readonly failed: readonly RebootOutcome[];
@@ -53,6 +55,8 @@ export interface NightTally {
   readonly unreached: readonly string[];
   /** Over the limit. */
   readonly later: readonly string[];
+  /** The plan left them out because of an obstacle that the night has removed. */
+  readonly cleared: readonly string[];
 }
 
 /** The obstacles that a hypervisor has after the night say more than a drain that failed or a start that was refused. */
@@ -64,9 +68,9 @@ export function tallyNight({ plan, outcomes, obstructed: after, at }: CampaignRe
   const explained = new Set(namesIn(obstructed));
   const counted = new Set([...explained, ...outcomes.map(({ name }) => name)]);
   const isOpen = (name: string): boolean => !counted.has(name);
-  // The night may have cleared an obstacle of the plan.
-  const cleared = namesIn(obstructedIn(plan, at));
   const unreached = plan.order.map(({ name }) => name).filter(isOpen);
+  const isLeft = (name: string): boolean => isOpen(name) && !unreached.includes(name);
+  const cleared = namesIn(obstructedIn(plan, at)).filter(isLeft);
   return {
     rebooted,
     failed,
@@ -75,9 +79,8 @@ export function tallyNight({ plan, outcomes, obstructed: after, at }: CampaignRe
     refused: ended('held').filter(({ name }) => !explained.has(name)),
     obstructed,
     unreached,
-    later: [...new Set([...plan.later, ...cleared])].filter(
-      (name) => isOpen(name) && !unreached.includes(name),
-    ),
+    later: plan.later.filter((name) => isLeft(name) && !cleared.includes(name)),
+    cleared,
   };
 }
 

@@ -15,6 +15,7 @@ import {
   obstructedIn,
   type ReportedPlan,
   tallyNight,
+  WHY_CLEARED,
 } from './night-tally.ts';
 import { countStates, type StateCount } from './report-parts.ts';
 import {
@@ -110,6 +111,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
       ...tally.refused.map(outcomeItem),
       ...(stopped === undefined ? [] : postponedItems(unreached, 'campaign-stopped', stopped)),
       ...overLimitItems(tally.later, limit),
+      ...postponedItems(tally.cleared, 'obstacle-removed', WHY_CLEARED),
     ]),
     campaignSection('needsUpdate', pendingUpdateItems(plan.needs)),
     { key: 'forecast', title: 'Forecast', text: night.forecast ?? '' },
@@ -159,7 +161,7 @@ function newlyDisabled({ startedWaits = [], outcomes }: CampaignResult): string[
 }
 
 function countOutcomes(tally: NightTally, isUnderWay: boolean): string {
-  const { rebooted, failed, returned, upToDate, refused, unreached, later, obstructed } = tally;
+  const { rebooted, failed, returned, upToDate, refused, unreached, later, cleared, obstructed } = tally;
   const { failedEarlier, others } = splitOffFailed(countChecked(obstructed));
   const toDo = isUnderWay ? unreached.length : 0;
   return countHypervisors('needed', obstructed, [
@@ -173,7 +175,11 @@ function countOutcomes(tally: NightTally, isUnderWay: boolean): string {
     [upToDate.length, 'no longer needed a reboot'],
     ...others,
     [toDo, 'is still to do', 'are still to do'],
-    [refused.length + later.length + unreached.length - toDo, 'was postponed', 'were postponed'],
+    [
+      refused.length + later.length + cleared.length + unreached.length - toDo,
+      'was postponed',
+      'were postponed',
+    ],
   ]);
 }
 

@@ -1,6 +1,6 @@
 /** Consent of owners to have a server stopped: who is asked or reminded now, in one mail per owner, and what they answered. */
 
-import { withReason } from '../../../common/text/no-reason.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
@@ -52,12 +52,12 @@ export function answerOf(
     return {
       is: 'yes',
       by: 'operator',
-      why: withReason(`${by} recorded that its owner agrees to a restart`, why),
+      why: quoteReason(`${by} recorded that its owner agrees to a restart`, why),
     };
   return {
     is: 'no',
     by: 'operator',
-    why: withReason(`${by} recorded that its owner does not agree to a restart`, why),
+    why: quoteReason(`${by} recorded that its owner does not agree to a restart`, why),
   };
 }
 

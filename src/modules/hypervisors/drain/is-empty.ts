@@ -147,7 +147,7 @@ export function reasonsByAllocations(
     .filter(({ consumer }) => !stale.includes(allocationKey(consumer)))
     .map(
       ({ consumer, resources }) =>
-        `Placement holds ${resources} for ${consumer}, which is not a server here: either Nova does not list it, or the allocation is stale (if \`openstack server show ${consumer}\` finds no server: \`openstack resource provider allocation delete ${consumer}\`)`,
+        `Placement holds ${resources} for ${consumer}, which is not a server here. Either Nova does not list it, or the allocation is stale. If \`openstack server show ${consumer}\` finds no server, run \`openstack resource provider allocation delete ${consumer}\``,
     );
 }
 

@@ -111,7 +111,7 @@ export function whyGetsNowhere(
   if (current === undefined || memory?.remainingBytes === 0) return undefined;
   const left = formatBytes(current.remainingBytes);
   if (rewrites > mostRewrites)
-    return `its memory was copied ${rewrites.toFixed(1)} times, and ${left} still remain to be copied: the server changes its memory faster than it can be copied`;
+    return `its memory was copied ${rewrites.toFixed(1)} times, and ${left} still remain to be copied. The server changes its memory faster than it can be copied`;
   const changes = [disk, memory].map((copy) => copy?.advancedAtMs ?? copy?.firstReportMs ?? -Infinity);
   const stillMs = atMs - Math.max(...changes);
   if (stillMs < stalledAfterMs) return undefined;

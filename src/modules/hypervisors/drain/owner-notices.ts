@@ -1,9 +1,9 @@
 /** Notices to owners before a server is stopped or migrated cold, and the notice periods that follow from them. */
 
-import { formatList } from '../../../common/format.ts';
+import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
-import { type Reason } from '../names/reason.ts';
+import type { Reason } from '../names/reason.ts';
 import type { LastMail, MaintenanceNotice, OwnerRefusal } from '../tables/owner-notices.ts';
 
 /** By server id. */
@@ -75,8 +75,10 @@ export function whyTooEarly(
     return notice.email === null || from <= now ? [] : [{ server, why: formatNotice(notice), from }];
   });
   if (early.length === 0) return undefined;
-  const said = early.map(({ server, why }) => `${server.name} (${why})`);
-  const finding = `it is too early to shut down or cold-migrate ${formatList(said, 3)}`;
+  const finding = reasonsByName(
+    (names) => `it is too early to shut down or cold-migrate ${names}`,
+    early.map(({ server, why }) => ({ name: server.name, why })),
+  );
   const tell = early.filter(({ from }) => from === undefined).map(({ server }) => server.id);
   const until = new Date(Math.max(...early.map(({ from = now }) => from.getTime()))).toISOString();
   return { reason: { code: 'notice-period', facts: { finding, ...(tell.length === 0 && { until }) } }, tell };

@@ -12,6 +12,7 @@ import {
 import { createSheet } from '../../../core/reports/sheet.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { describeFleet } from '../state/fleet-outlook.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
 import { needsSomebody } from '../state/obstacles.ts';
 import {
@@ -133,11 +134,13 @@ export function withPresentObstacles(
   const cleared = [...new Set(forecast.undated).difference(new Set(namesIn(stuck)))];
   const since = `Since this forecast was made, ${formatList(cleared, SHOWN)} no longer ${cleared.length === 1 ? 'needs' : 'need'} anybody to act.`;
   const sections = withoutEmptySections([
-    { key: 'cleared', text: cleared.length === 0 ? '' : since },
+    { key: 'cleared', text: cleared.length === 0 ? '' : describeFleet(hypervisors, forecast, now) },
     ...obstructedSections(stuck, now),
     ...forecast.sections.filter((section) => !isObstructedSection(section) && section.key !== OUT_OF_REACH),
   ]);
-  return { ...forecast, sections, lines: renderSections(sections, { zone }) };
+  // The recorded headline counts the hypervisors that needed somebody.
+  const headline = cleared.length === 0 ? forecast.headline : since;
+  return { ...forecast, headline, sections, lines: renderSections(sections, { zone }) };
 }
 
 function formatFinish(finish: number, { deadline, zone }: Pick<ReportFacts, 'deadline' | 'zone'>): string {

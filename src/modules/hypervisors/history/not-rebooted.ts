@@ -3,7 +3,7 @@
 import { formatCount } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { formatText, joinSentences } from '../../../core/reports/text.ts';
-import { type CampaignResult, tallyNight } from '../campaign/night-tally.ts';
+import { type CampaignResult, tallyNight, WHY_CLEARED } from '../campaign/night-tally.ts';
 import type { Obstructed } from '../state/obstructed.ts';
 import type { NotRebooted } from '../tables/nights.ts';
 
@@ -16,7 +16,7 @@ const STATES: Readonly<Partial<Record<Obstructed['label'], NotRebooted['state']>
 
 /** Every hypervisor of the plan that was not rebooted and still needs it. Those with the same reason share an item. */
 export function notRebootedIn(night: CampaignResult): NotRebooted[] {
-  const { failed, returned, refused, obstructed, unreached, later } = tallyNight(night);
+  const { failed, returned, refused, obstructed, unreached, later, cleared } = tallyNight(night);
   const { stopped, limit, zone } = night;
   const whyUnreached =
     stopped === undefined ? 'The campaign did not reach it' : joinClauses('The campaign stopped', stopped);
@@ -31,6 +31,7 @@ export function notRebootedIn(night: CampaignResult): NotRebooted[] {
     ...byReason('postponed', refused),
     { names: unreached, state: 'postponed', why: whyUnreached },
     { names: later, state: 'postponed', why: `The limit is ${formatCount(limit, 'hypervisor')} per run` },
+    { names: cleared, state: 'postponed', why: WHY_CLEARED },
   ];
   return groups.filter(({ names }) => names.length > 0);
 }

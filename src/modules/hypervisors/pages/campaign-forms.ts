@@ -64,7 +64,7 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
       const [known] = (await findServers(visit.control, ({ id }) => id === server, 1)).servers;
       return {
         title: `What did the owner of ${known?.name || server} answer?`,
-        facts: [`The server ${server} on ${request.hypervisor} cannot be live-migrated: ${request.why}`],
+        facts: [`The server ${server} on ${request.hypervisor} cannot be live-migrated (${request.why}).`],
         details: 'Only the first answer counts, and it cannot be changed.',
         fields: [CONSENT_FIELD, { ...WHY_FIELD, label: 'How did they answer?' }],
         button: 'Record the answer',

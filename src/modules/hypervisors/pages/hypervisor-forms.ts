@@ -1,6 +1,6 @@
 /** Forms that claim a hypervisor, end a claim and end a maintenance, together with those of campaigns. */
 
-import { NO_REASON, withReason } from '../../../common/text/no-reason.ts';
+import { NO_REASON, quoteReason } from '../../../common/text/no-reason.ts';
 import { actionFields } from '../../../core/console/forms/action-fields.ts';
 import { type ConsoleForms, nothingChanged, perform, subjectOf } from '../../../core/console/forms/form.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
@@ -23,7 +23,7 @@ const forms: ConsoleForms = {
       );
       return {
         title: `Claim ${hypervisor}?`,
-        facts: old ? [withReason(`This replaces the claim of ${old.by}`, old.reason)] : [],
+        facts: old ? [quoteReason(`This replaces the claim of ${old.by}`, old.reason)] : [],
         details:
           'Jobs will skip this hypervisor until your claim ends. Work that has already started on it will continue.',
         fields: actionFields(CLAIM_HYPERVISOR, { until: { initial: '1d' } }),
@@ -48,7 +48,7 @@ const forms: ConsoleForms = {
       return {
         title: `End the maintenance of ${hypervisor}?`,
         facts: [
-          `Drained by ${found.by}: ${found.reason}`,
+          quoteReason(`Drained by ${found.by}`, found.reason),
           ...(found.problem === null ? [] : [found.problem]),
           found.state === 'draining'
             ? 'Servers are still being migrated. Ending the maintenance now cancels the drain.'
@@ -107,7 +107,7 @@ const forms: ConsoleForms = {
       return {
         title: `End the claim on ${hypervisor}?`,
         // Without facts, one press of Undo ends a claim, which must then be one's own.
-        facts: claim.by === visit.by ? [] : [withReason(`${claim.by} has claimed it`, claim.reason)],
+        facts: claim.by === visit.by ? [] : [quoteReason(`${claim.by} has claimed it`, claim.reason)],
         details: 'Jobs will be able to drain and reboot this hypervisor again.',
         fields: actionFields(UNCLAIM_HYPERVISOR),
         button: 'End the claim',

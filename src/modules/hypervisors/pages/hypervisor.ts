@@ -2,7 +2,7 @@
 
 import { byName } from '../../../common/names.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
-import { withReason } from '../../../common/text/no-reason.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { LIST_ACTIVITY } from '../../../core/actions/activity.ts';
 import { confirmButton, jobButton, whoMay } from '../../../core/console/parts/actions.ts';
@@ -96,7 +96,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
     whoMay(visit),
   );
   const facts = definitions('pairs', {
-    Claimed: claim && withReason(`by ${claim.by} until ${when(claim.until, visit)}`, claim.reason),
+    Claimed: claim && quoteReason(`by ${claim.by} until ${when(claim.until, visit)}`, claim.reason),
     Zone: tile.zone,
     Aggregates: tile.aggregates.join(', '),
     'Running kernel': tile.kernel ?? 'Unknown',
@@ -198,7 +198,7 @@ async function historyCard(visit: Visit, name: string, story: SubjectNote | unde
       ({ at, by, what, why }): DatedEvent => ({
         at,
         tone: 'fine',
-        text: `${by} ${what}${why && `: ${shortened(why)}`}`,
+        text: quoteReason(`${by} ${what}`, shortened(why)),
       }),
     );
   const byRuns = (story?.history ?? []).map(

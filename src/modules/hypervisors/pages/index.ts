@@ -1,4 +1,4 @@
-import { withReason } from '../../../common/text/no-reason.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { searchFor } from '../../../core/actions/listing.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ConsoleModule } from '../../../core/console/console-module.ts';
@@ -95,7 +95,7 @@ export default {
         const request = await control.row(STOP_REQUESTS, id);
         return (
           request &&
-          `This campaign will stop after the current hypervisor (${withReason(request.by, request.why)}).`
+          `This campaign will stop after the current hypervisor. ${quoteReason(`${request.by} asked for that`, request.why)}.`
         );
       },
     },

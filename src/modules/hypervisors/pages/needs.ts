@@ -1,5 +1,6 @@
 /** The hypervisors that need attention, for the console's start page and for `status`. */
-import { withReason } from '../../../common/text/no-reason.ts';
+
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { type OperatorNeed, resumeLinks } from '../../../core/console/needs.ts';
 import type { ModuleOverview } from '../../../core/console/overview.ts';
@@ -11,6 +12,7 @@ import { joinSentences } from '../../../core/reports/text.ts';
 import { listClaims } from '../actions/claims.ts';
 import { listMaintenances } from '../actions/maintenance.ts';
 import { DRAIN_JOB, RETURN_JOB } from '../names/jobs.ts';
+import { failedChecks } from '../reboot/reboot-story.ts';
 import { needsAttention } from '../state/fleet-outlook.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
 import { describeObstacles, groupObstructed, nameWithState, obstructedItem } from '../state/obstructed.ts';
@@ -84,16 +86,17 @@ async function hypervisorNeeds(
   const claims = Object.fromEntries(
     (await listClaims(control, new Date())).map((one) => [one.hypervisor, one]),
   );
-  return failed.map((status) => {
+  const needs = failed.map(async (status): Promise<OperatorNeed> => {
     const { name, why, run = '' } = status;
+    const checks = briefs.has(run) ? failedChecks(await runs.journal(run)) : [];
     const claim = claimOn(claims, name);
     const item = obstructedItem({ ...status, names: [name] }, clock.now());
-    const claimed = claim ? `${withReason(`${claim.by} has claimed it`, claim.reason)}.` : '';
+    const claimed = claim ? `${quoteReason(`${claim.by} has claimed it`, claim.reason)}.` : '';
     return {
       tone: 'failed',
       headline: `${name} failed and is out of service`,
-      lines: [why, ...(claim ? [withReason(`Claimed by ${claim.by}`, claim.reason)] : [])],
-      cause: `${claim?.by} ${why.replaceAll(name, '').replaceAll(/\d+/g, '')}`,
+      lines: [why, ...(claim ? [quoteReason(`Claimed by ${claim.by}`, claim.reason)] : [])],
+      cause: checks.length === 0 ? why : JSON.stringify([claim?.by, checks]),
       otherwise: `${name} will stay disabled, and no new servers will be placed on it.`,
       since: briefs.get(run)?.endedAt,
       run,
@@ -106,6 +109,7 @@ async function hypervisorNeeds(
       ],
     };
   });
+  return Promise.all(needs);
 }
 
 async function maintenanceNeeds(engine: Engine): Promise<OperatorNeed[]> {
@@ -113,7 +117,7 @@ async function maintenanceNeeds(engine: Engine): Promise<OperatorNeed[]> {
   return stuck.map(({ hypervisor, run, by, reason, problem }) => ({
     tone: 'needs',
     headline: `The maintenance of ${hypervisor} needs attention`,
-    lines: [problem ?? '', `Drained by ${by}: ${reason}`],
+    lines: [problem ?? '', quoteReason(`Drained by ${by}`, reason)],
     item: {
       subject: hypervisor,
       text: `${asSentence(problem ?? '')} ${by} drained it for "${reason}".`,

@@ -1,4 +1,5 @@
 /** Reads which kernel a host boots next from whatever decides that: ostree (bootc), grubby or GRUB. */
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
 import { ASK_BOOT_LOADER } from '../options/need-options.ts';
 import { defaultImage, type GrubEnvironment, MENU_LINES, pathOf, wordsOf } from './grub-menu.ts';
@@ -57,7 +58,13 @@ export function parseNextKernel({ stdout, stderr }: CommandResult): NextKernel {
   const next = fromLoader(loader, stdout, fields);
   if (next !== undefined) return next;
   const [complaint] = stderr.trim().split('\n');
-  return { unknown: `${UNKNOWN} (see option nextKernel)${complaint ? `: ${complaint}` : ''}` };
+  return {
+    unknown: joinClauses(
+      UNKNOWN,
+      complaint && `the host answered "${complaint}"`,
+      'See the option nextKernel',
+    ),
+  };
 }
 
 /** grubby and the commands of sites print a version or the path of an image. */
@@ -90,7 +97,7 @@ function fromGrub(stdout: string): NextKernel | undefined {
   const image = defaultImage(menu, environment);
   if (image !== undefined && /\/vmlinu[xz]-./.test(image)) return { kernel: kernelOf(image) };
   return {
-    unknown: `${UNKNOWN}: the default GRUB entry does not contain a kernel version (see option nextKernel)`,
+    unknown: `${UNKNOWN}. The default GRUB entry does not contain a kernel version. See the option nextKernel`,
   };
 }
 
@@ -118,9 +125,9 @@ function fromGrubSettings(stdout: string, environment: GrubEnvironment): NextKer
   const kernel = installed.find((version) => isEntryOf(version, selection));
   if (kernel !== undefined) return { kernel };
   const config = parseLines(stdout).get('grub_config');
-  const remedy = `allow "cat ${config}" in sudoers, or set option nextKernel`;
+  const remedy = `Allow "cat ${config}" in sudoers, or set option nextKernel`;
   return {
-    unknown: `${UNKNOWN}: the default GRUB entry is "${selection}", and the GRUB menu cannot be read; ${remedy}`,
+    unknown: `${UNKNOWN}. The default GRUB entry is "${selection}", and the GRUB menu cannot be read. ${remedy}`,
   };
 }
 

@@ -1,6 +1,7 @@
 /** Reasons for a reboot that the operating system does not report: a person's request, uptime and firmware. */
 
 import { formatCount } from '../../../common/format.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { RebootRequest } from '../tables/reboot-requests.ts';
 import type { HostBoot } from './host-boot.ts';
@@ -34,7 +35,7 @@ export function demandsOn(
   const open = requests.filter((request) => !isFulfilled(request, boot));
   const reasons = open.map(({ by, reason }) => ({
     code: `request:${by}:${reason}`,
-    why: `requested by ${by}: ${reason}`,
+    why: quoteReason(`requested by ${by}`, reason),
   }));
   const days = boot.bootedAt === undefined ? 0 : (now.getTime() - Date.parse(boot.bootedAt)) / DAY_MS;
   if (days >= maxUptimeDays)

@@ -10,5 +10,5 @@ export const NAMES_PROBE = 'echo "names=$(uname -n) $(hostname -f 2>/dev/null)"'
 export function whyWrongHost({ stdout }: CommandResult, hypervisor: string): string | undefined {
   const [own = 'nothing', ...others] = (parseLines(stdout).get('names') ?? '').split(' ').filter(Boolean);
   if ([own, ...others].some((name) => mayBeSameHost(name, hypervisor))) return undefined;
-  return `SSH connected to a different machine, whose hostname is ${own}; correct ssh.addresses or the DNS record of ${hypervisor}`;
+  return `SSH connected to a different machine, whose hostname is ${own}. Correct ssh.addresses or the DNS record of ${hypervisor}`;
 }

@@ -45,6 +45,11 @@ export function rebootStory(journal: readonly JournalEntry[], isOver: boolean): 
   };
 }
 
+/** The names of the checks that the hypervisor failed after its reboot. */
+export function failedChecks(journal: readonly JournalEntry[]): string[] {
+  return rebootStory(journal, true).checks.flatMap(({ ok, name }) => (ok ? [] : [name]));
+}
+
 function phaseOf(steps: readonly JournalEntry[], isPast: boolean): Phase {
   const last = steps.at(-1);
   if (last === undefined) return { state: isPast ? 'skipped' : 'pending' };

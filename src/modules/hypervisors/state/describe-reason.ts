@@ -1,11 +1,13 @@
 /** Puts the reasons against a reboot into words. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
+import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
 import { beginSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { describeOpenBreaker, resetCommand } from '../../../core/breakers/breakers.ts';
 import { formatText, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { formatExcess } from '../../openstack/fleet/above-capacity.ts';
-import { formatExpectedEnd } from '../../openstack/fleet/server-lifetimes.ts';
+import { type ExpectedEnd, formatExpectedEnd } from '../../openstack/fleet/server-lifetimes.ts';
 import { describeCordon } from '../compute-service/disable-reason.ts';
 import type { BlockingServer, Reason } from '../names/reason.ts';
 import { describeClaim } from '../tables/claims.ts';
@@ -39,7 +41,7 @@ export function describeReason({ code, facts }: Reason): ReportText {
     case 'reboot-failed':
       return facts.why;
     case 'in-maintenance':
-      return `${facts.by} has drained it for maintenance: ${facts.reason}`;
+      return quoteReason(`${facts.by} has drained it for maintenance`, facts.reason);
     case 'service-down':
       return 'its compute service is down';
     case 'cell-down':
@@ -49,7 +51,7 @@ export function describeReason({ code, facts }: Reason): ReportText {
     case 'occupied':
       return joinClauses('it would not be empty after a drain', facts.finding);
     case 'resized-away':
-      return listServers(facts.servers, 'may return to it', ({ to }) => `(unconfirmed resize to ${to})`);
+      return describeResizedServers(facts.servers);
     case 'no-departures':
       return joinClauses(
         'several servers have failed to leave it, and none has succeeded, so the cause is probably not a server',
@@ -58,7 +60,7 @@ export function describeReason({ code, facts }: Reason): ReportText {
     case 'servers-block':
       return describeBlockingServers(facts.servers);
     case 'stop-refused':
-      return listServers(facts.servers, 'must not be stopped', ({ why }) => `(${why})`);
+      return reasonsByName((names) => `${names} must not be stopped`, facts.servers);
     case 'enabled-during-wait':
       return `somebody enabled it while the run ${facts.run} was waiting for its servers. That run will end at its next check`;
     case 'capacity-missing':
@@ -87,36 +89,42 @@ export function describeReason({ code, facts }: Reason): ReportText {
   }
 }
 
-function describeBlockingServers(servers: readonly BlockingServer[]): string {
-  if (!servers.every(({ isAwaited }) => isAwaited))
-    return listServers(
-      servers,
-      'cannot be moved right now',
-      ({ cause }) => describeServerCause(cause).problem,
-    );
-  const [shared, ...others] = new Set(servers.map(describePinned));
-  if (servers.length === 1 || others.length > 0)
-    return listServers(servers, 'cannot be live-migrated', describePinned);
-  const names = formatList(
+export type BlockedServer = Pick<BlockingServer, 'name' | 'cause'> & Partial<ExpectedEnd>;
+
+/** Servers with the same cause share a sentence. */
+export function describeBlockingServers(servers: readonly BlockedServer[]): string {
+  const groups = [
+    ...Map.groupBy(servers, (server) => describeServerCause(server.cause).sharedProblem ?? server).values(),
+  ];
+  const clauses = groups.slice(0, SERVERS_SHOWN).flatMap((alike) => {
+    const { problem, sharedProblem } = describeServerCause(alike[0]!.cause);
+    const names = listNames(alike);
+    return alike.length === 1
+      ? [
+          `the server ${names} ${problem}`,
+          formatExpectedEnd({ endings: 0, medianDays: undefined, ninetyDays: undefined, ...alike[0]! }),
+        ]
+      : [`the servers ${names} ${sharedProblem}`];
+  });
+  const others = groups.slice(SERVERS_SHOWN).flat().length;
+  return joinClauses(
+    ...clauses,
+    others > 0 ? `${formatCount(others, 'other server')} cannot be moved either` : undefined,
+  );
+}
+
+function describeResizedServers(servers: readonly { readonly name: string; readonly to: string }[]): string {
+  const targets = formatList([...new Set(servers.map(({ to }) => to))], SERVERS_SHOWN);
+  return servers.length === 1
+    ? `the server ${listNames(servers)} may return to it, because nobody has confirmed its resize to ${targets}`
+    : `the servers ${listNames(servers)} may return to it, because nobody has confirmed their resizes to ${targets}`;
+}
+
+function listNames(servers: readonly { readonly name: string }[]): string {
+  return formatList(
     servers.map(({ name }) => name),
     SERVERS_SHOWN,
   );
-  return `the servers ${names} cannot be live-migrated ${shared}`;
-}
-
-function describePinned(server: BlockingServer): string {
-  const { label } = describeServerCause(server.cause);
-  const outlook = formatExpectedEnd(server);
-  return outlook === undefined ? `(${label})` : `(${label}; ${outlook})`;
-}
-
-function listServers<Server extends { readonly name: string }>(
-  servers: readonly Server[],
-  predicate: string,
-  describe: (server: Server) => string,
-): string {
-  const all = servers.map((server) => `${server.name} ${describe(server)}`);
-  return `${formatCount(servers.length, 'server')} ${predicate}: ${formatList(all, SERVERS_SHOWN)}`;
 }
 
 function describeOtherWaits(waiting: number): string {

@@ -1,11 +1,15 @@
 /** Puts into words why a server blocks its hypervisor, who can change that, and how. */
+
 import { formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { formatObstacles } from '../../openstack/fleet/pinned.ts';
 import { KEEPS_FAILING, type ServerCause } from '../names/server-cause.ts';
 
 interface CauseInWords {
   /** Continues the name of the server: "is locked". */
   readonly problem: string;
+  /** The same for several servers, if they often have this cause in common: "each have a vTPM". */
+  readonly sharedProblem?: string;
   /** The same in a few words, for parentheses and tables: "locked". */
   readonly label: string;
   /** Who can remove the cause. It is nobody if the cause ends by itself. */
@@ -69,9 +73,16 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
         command: 'openstack server unpause',
       };
     case 'device': {
-      const label = [formatObstacles(cause.devices), cause.noColdMigration ?? []].flat().join('; ');
+      const devices = formatList(cause.devices.map(withArticle));
+      const { noColdMigration } = cause;
       const nextStep = 'Shut the server down, or delete it when its work is done.';
-      return { problem: `cannot be moved (${label})`, label, nextStep, ...SHUT_DOWN };
+      return {
+        problem: joinClauses(`has ${devices}, so it cannot be live-migrated`, noColdMigration),
+        sharedProblem: joinClauses(`each have ${devices}, so they cannot be live-migrated`, noColdMigration),
+        label: [formatObstacles(cause.devices), noColdMigration ?? []].flat().join('; '),
+        nextStep,
+        ...SHUT_DOWN,
+      };
     }
     case 'group':
       return {
@@ -82,7 +93,7 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
       };
     case 'keeps-failing':
       return {
-        problem: `cannot be moved (${KEEPS_FAILING})`,
+        problem: 'cannot be moved, because its live migration keeps failing',
         label: KEEPS_FAILING,
         nextStep: 'Shut the server down until the hypervisor has been rebooted.',
         ...SHUT_DOWN,
@@ -111,25 +122,24 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
       };
     case 'policy-invalid':
       return {
-        problem: `has an unknown drain policy (${cause.says}); the valid values are ${formatList(cause.valid)}`,
+        problem: `has an unknown drain policy (${cause.says}). The valid values are ${formatList(cause.valid)}`,
         label: 'unknown drain policy',
         who: 'owner',
         nextStep: 'Correct the drain policy of the server.',
       };
     case 'cell-down':
       return {
-        problem: 'cannot be seen by Nova: its cell is down',
+        problem: 'cannot be seen by Nova, because its cell is down',
         label: 'cell down',
         who: 'operator',
         nextStep: "Restore Nova's connection to the database of the cell.",
       };
     case 'orphaned':
       return {
-        problem:
-          "is in its cell's database, but Nova does not find it by id (`nova-manage cell_v2 map_instances` restores a lost mapping)",
+        problem: "is in its cell's database, but Nova does not find it by id",
         label: 'not mapped to its cell',
         who: 'operator',
-        nextStep: 'Restore the mapping of the server to its cell.',
+        nextStep: 'Restore the mapping of the server to its cell with `nova-manage cell_v2 map_instances`.',
       };
     case 'unknown-status':
       return {
@@ -140,6 +150,12 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
         command: 'openstack server show',
       };
   }
+}
+
+/** The names of devices are fixed, because the option `movable` matches them. */
+function withArticle(device: string): string {
+  if (device.endsWith('encryption')) return device;
+  return `${/^(?:[aeiou]|FPGA)/.test(device) ? 'an' : 'a'} ${device}`;
 }
 
 const ALLOW_LIVE = 'openstack server set --property nightshift:drain=live';

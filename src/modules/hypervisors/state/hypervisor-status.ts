@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import { type RecordOf, Strings, Timestamp } from '../../../common/record-type.ts';
-import { withReason } from '../../../common/text/no-reason.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { describeCordon, rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
@@ -166,7 +166,7 @@ function datedObstacles(
   facts: StoredFacts & { readonly firstSeen: string },
 ): HypervisorObstacle[] {
   const { seen, ages, firstSeen } = facts;
-  const sharedCause = seen.answer?.need === 'unclear' && asSentence(causeOf(name, seen.answer));
+  const sharedCause = seen.answer?.need === 'unclear' && asSentence(causeOf(seen.answer));
   return obstaclesFor(reasons, { ...facts, name, waitTerms: planOf(facts)?.waitTerms }).map((obstacle) => {
     const known = ages?.since[obstacleKey(obstacle)];
     // An age from before the present need belongs to an earlier round.
@@ -188,7 +188,7 @@ function labelOf(
   if (maintenance !== undefined) {
     const { by, reason, problem } = maintenance;
     return problem === null
-      ? { label: 'in-maintenance', why: `drained by ${by}: ${reason}` }
+      ? { label: 'in-maintenance', why: quoteReason(`drained by ${by}`, reason) }
       : { label: 'failed', why: stateIn(maintenance).why };
   }
   if (state === 'claimed') return { label: 'skipped', why: `claimed by ${why}` };
@@ -221,7 +221,7 @@ function stateOf(facts: StoredFacts): State {
   const later = laterReboot(facts);
   if (reboot?.verdict === 'failed' && (later !== undefined || runOf(disabled ?? '') === reboot.run))
     return { state: 'failed', why: explainOutcome(reboot), run: reboot.run };
-  if (claim !== undefined) return { state: 'claimed', why: withReason(claim.by, claim.reason) };
+  if (claim !== undefined) return { state: 'claimed', why: quoteReason(claim.by, claim.reason) };
   if (disabled !== undefined) return { state: 'disabled', why: describeCordon(disabled) };
   if (!up && (later === undefined || later.at < facts.seen.at))
     return { state: 'down', why: 'its compute service does not report to Nova' };
@@ -232,7 +232,7 @@ function stateOf(facts: StoredFacts): State {
 }
 
 function stateIn({ by, reason, problem, run }: Maintenance): State {
-  const why = `in maintenance (${by}: ${reason})`;
+  const why = quoteReason(`in maintenance, drained by ${by}`, reason);
   return problem === null
     ? { state: 'disabled', why, run }
     : { state: 'failed', why: joinClauses(why, problem), run };

@@ -20,12 +20,12 @@ export function serverObstacles(reasons: readonly Reason[], facts: ObstacleFacts
   return planned.map((server) => {
     const { id, name, cause } = server;
     const refusal = refusals.find((one) => one.id === id);
-    const { problem } = describeServerCause(cause);
+    const { problem, sharedProblem } = describeServerCause(cause);
     return {
       code: cause.code,
       server: { id, name },
       cause: `The server ${name} ${problem}.`,
-      ...(cause.code === 'device' && { sharedProblem: problem }),
+      ...(sharedProblem !== undefined && { sharedProblem }),
       ...remedyForServer(server, refusal, facts),
     };
   });

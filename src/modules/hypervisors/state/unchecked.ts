@@ -23,19 +23,16 @@ export function isUnchecked(need: RebootNeed): need is Extract<RebootNeed, { nee
   return need.need === 'unclear' && need.unfit !== true;
 }
 
-/** `why` without the name of the hypervisor. */
-export function causeOf(
-  name: string,
-  { why, cause }: { readonly why: string; readonly cause?: string },
-): string {
-  return cause ?? why.replaceAll(name, 'the host');
+/** Only a `why` that names the hypervisor has a separate cause. */
+export function causeOf({ why, cause }: { readonly why: string; readonly cause?: string }): string {
+  return cause ?? why;
 }
 
 /** All hypervisors, if none of them could be checked; otherwise undefined. */
 export function noneChecked(needs: Readonly<Record<string, RebootNeed>>): readonly Unchecked[] | undefined {
   const all = Object.entries(needs);
   const unchecked = all.flatMap(([name, need]) =>
-    isUnchecked(need) ? [{ name, why: need.why, cause: causeOf(name, need) }] : [],
+    isUnchecked(need) ? [{ name, why: need.why, cause: causeOf(need) }] : [],
   );
   return all.length === 0 || unchecked.length < all.length ? undefined : unchecked;
 }

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { shortName } from '../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
-import { withReason } from '../../../common/text/no-reason.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { formatText, type ReportText, reportText } from '../../../core/reports/text.ts';
 
@@ -35,7 +35,7 @@ export function currentClaim(claims: Claims, hypervisor: string, now: Date): Cla
 }
 
 export function describeClaim({ by, until, reason }: Pick<Claim, 'by' | 'until' | 'reason'>): ReportText {
-  return reportText`claimed by ${by} until ${{ at: until }}${withReason('', reason)}`;
+  return reportText`claimed by ${by} until ${{ at: until }}${quoteReason('', reason)}`;
 }
 
 /** `claimed by kim until Fri 27 Nov 2026 17:00 GMT: disk swap`; undefined while nobody claims it. */

@@ -1,5 +1,5 @@
 /** Requests to end a campaign once the hypervisors under way are done. */
-import { withReason } from '../../../common/text/no-reason.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 
 /** Requests, by id of the campaign's run. */
@@ -13,5 +13,5 @@ export type StopRequest = {
 };
 
 export function formatStopRequest({ by, why }: StopRequest): string {
-  return withReason(`stopped by ${by}`, why);
+  return quoteReason(`stopped by ${by}`, why);
 }

@@ -1,5 +1,7 @@
 /** Neutron's agents and whether they are alive. */
+
 import { z } from 'zod';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { NetworkAgent } from '../fleet/cloud.ts';
 import { OpenStackError } from './error.ts';
 import { needService } from './hypervisors.ts';
@@ -74,8 +76,8 @@ export function hostIn(identifier: string): string {
 }
 
 const ADVICE: Readonly<Record<number, string>> = {
-  403: "the cloud's user needs Neutron's admin role to see its agents",
-  404: 'if this Neutron has no agents, set `has_network: false` in clouds.yaml (OS_HAS_NETWORK)',
+  403: "The cloud's user needs Neutron's admin role to see its agents",
+  404: 'If this Neutron has no agents, set `has_network: false` in clouds.yaml (OS_HAS_NETWORK)',
 };
 
 function explain(error: unknown): never {
@@ -83,7 +85,7 @@ function explain(error: unknown): never {
   const { status, message } = error;
   const advice = ADVICE[status];
   if (advice === undefined) throw error;
-  throw new OpenStackError(`${message}; ${advice}`, { retryable: false, status, cause: error });
+  throw new OpenStackError(joinClauses(message, advice), { retryable: false, status, cause: error });
 }
 
 /** Neutron would answer with the resources of the user's own project, as if there were no others. */

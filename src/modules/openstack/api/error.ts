@@ -39,15 +39,15 @@ export class OpenStackError extends Error {
   }
 }
 
-/** Error for a response with an error status. `call` names the request: `Nova: GET /servers`. */
+/** Error for a response with an error status. `call` names the request: `GET /servers to Nova`. */
 export function statusError(call: string, answer: HttpResponse): OpenStackError {
   const { status } = answer;
   const requestId = header(answer, 'x-openstack-request-id') ?? header(answer, 'x-compute-request-id');
   const said = ownMessage(answer.text);
   const retryAfterMs = parseRetryAfter(header(answer, 'retry-after'), new Date());
-  const details = said ?? (plainText(answer.text) || 'no details given');
+  const details = said ?? plainText(answer.text);
   const trace = requestId === undefined ? '' : ` [${requestId}]`;
-  return new OpenStackError(`${call} returned ${status}: ${details}${trace}`, {
+  return new OpenStackError(`${call} returned ${status}${details && ` with "${details}"`}${trace}`, {
     retryable: isTemporaryStatus(status, said),
     status,
     ...(requestId !== undefined && { requestId }),

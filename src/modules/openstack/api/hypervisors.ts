@@ -122,8 +122,8 @@ export async function needNode(session: Session, name: string): Promise<Node> {
       retryable: false,
     });
   if (node !== undefined) return node;
-  const advice = 'run `openstack hypervisor list` to see the names';
-  throw new OpenStackError(`Nova has no hypervisor ${name}; ${advice}`, { retryable: false });
+  const advice = 'Run `openstack hypervisor list` to see the names';
+  throw new OpenStackError(`Nova has no hypervisor ${name}. ${advice}`, { retryable: false });
 }
 
 /** Not cached. Throws like `needNode`, and a retryable OpenStackError while a cell is silent. */

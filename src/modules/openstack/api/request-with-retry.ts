@@ -90,7 +90,7 @@ export function parseResponse<T>(name: string, answer: HttpResponse, schema: z.Z
   const read = schema.safeParse(body);
   if (read.success) return read.data;
   const faults = read.error.issues.slice(0, 3).map(({ path, message }) => `${path.join('.')}: ${message}`);
-  throw new OpenStackError(`${name} returned an unexpected response: ${faults.join('; ')}`, {
+  throw new OpenStackError(`${name} returned an unexpected response (${faults.join('; ')})`, {
     retryable: false,
     status,
   });

@@ -234,7 +234,7 @@ export function openSession(
 
 /** Name for errors: `Nova: GET /servers/detail`. */
 export function nameOf({ service, method, path }: ServiceCall): string {
-  return `${NAMES[service]}: ${method} ${path}`;
+  return `${method} ${path} to ${NAMES[service]}`;
 }
 
 /** Removes the project id that old catalogs append to Nova's endpoint. There is no version document below it. */

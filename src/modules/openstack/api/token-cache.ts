@@ -44,7 +44,7 @@ export function openTokenCache(
 }
 
 async function signIn(settings: OpenStackSettings, send: Send, answerMs: number): Promise<KeystoneLogin> {
-  const name = `Keystone: logging in to ${settings.name}`;
+  const name = `the Keystone login to ${settings.name}`;
   const answer = await send({
     name,
     method: 'POST',

@@ -18,7 +18,10 @@ export function checkPlan({ manager, commands, notes }: OsismPlan, survey: Surve
   const { warnings, unchecked, skipped } = assertNoProblems(manager, compare(commands, survey));
   const leftOut = [...Map.groupBy(commands, (_, n) => skipped[n])].flatMap(([why, some]) =>
     why
-      ? `Will be skipped unless the configuration changes: ${formatList(some.map(({ name }) => name))} (${why})`
+      ? joinClauses(
+          `${formatList(some.map(({ name }) => name))} will be skipped unless the configuration changes`,
+          why,
+        )
       : [],
   );
   return {

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { defineAction, Why } from '../../../core/actions/action.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
@@ -44,7 +45,7 @@ export const CLEAR_ADDRESS = defineAction({
   run: (input, { control, by, now }) => clearAddress(control, { ...input, by }, now),
   description:
     'Resumes sending mail to an address. Past bounces are ignored, but a new bounce blocks the address again.',
-  print: ({ address, why }) => [`${address} will receive mail again: ${why}.`],
+  print: ({ address, why }) => [`${quoteReason(`${address} will receive mail again`, why)}.`],
 });
 
 /** All marked addresses, the latest first. */
@@ -72,6 +73,6 @@ async function clearAddress(
 
 function notMarkedMessage(address: string, marked: readonly string[]): string {
   const meant = didYouMean(address, marked);
-  const hint = meant === undefined ? 'nothing was changed' : `did you mean ${meant}?`;
-  return `${JSON.stringify(address)} is not marked as undeliverable; ${hint}`;
+  const hint = meant === undefined ? 'Nothing was changed.' : `Did you mean ${meant}?`;
+  return `${JSON.stringify(address)} is not marked as undeliverable. ${hint}`;
 }

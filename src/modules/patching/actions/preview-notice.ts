@@ -3,7 +3,7 @@
 import { formatInstant } from '../../../common/format.ts';
 import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { UserError } from '../../../common/user-error.ts';
-import { didYouMeanMessage } from '../../../common/validation-messages.ts';
+import { unknownNameMessage } from '../../../common/validation-messages.ts';
 import type { Config } from '../../../core/config/read-config.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
@@ -27,7 +27,7 @@ export async function previewNotice(
   const standing = standings.get(mailKey(email));
   if (standing === undefined)
     throw new UserError(
-      `${email}: ${didYouMeanMessage('owner of a server with findings', email, [...standings.keys()])}`,
+      unknownNameMessage('owner of a server with findings at', email, [...standings.keys()]),
     );
   const notice = (await readOwnerRecords(engine, when)).nextTo(standing);
   if ('none' in notice) throw new UserError(joinClauses(`no notice to ${email} is due`, notice.none));

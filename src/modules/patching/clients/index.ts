@@ -1,7 +1,7 @@
 /** Adds patch feeds, vulnerability data and the bounce mailbox to the `ctx` of runs. */
 
 import { PermanentError } from '../../../common/errors.ts';
-import { didYouMeanMessage } from '../../../common/validation-messages.ts';
+import { unknownNameMessage } from '../../../common/validation-messages.ts';
 import { type Config, secretsIn } from '../../../core/config/read-config.ts';
 import type { Clients } from '../../../core/context.ts';
 import { mailHostOf } from '../../../core/installation/clients.ts';
@@ -51,7 +51,5 @@ function feedsOf({ feeds, timezone }: Config, now?: () => Date): ReadonlyMap<str
 function feedNamed(name: string, feeds: ReadonlyMap<string, PatchFeed>): PatchFeed {
   const feed = feeds.get(name);
   if (feed !== undefined) return feed;
-  throw new PermanentError(
-    `The feed ${name} is not configured under \`feeds\`: ${didYouMeanMessage('feed', name, [...feeds.keys()])}`,
-  );
+  throw new PermanentError(unknownNameMessage('entry in `feeds` named', name, [...feeds.keys()]));
 }

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { messageOf } from '../../../common/errors.ts';
 import { UserError } from '../../../common/user-error.ts';
-import { didYouMeanMessage } from '../../../common/validation-messages.ts';
+import { unknownNameMessage } from '../../../common/validation-messages.ts';
 import { type GlobalOptions, terminalFor } from '../../../core/cli/command-context.ts';
 import { EXIT } from '../../../core/cli/exit-codes.ts';
 import { type Config, secretsIn } from '../../../core/config/read-config.ts';
@@ -45,7 +45,7 @@ function settingsOf(feed: string | undefined, { feeds }: Config) {
   if (feed === undefined) return undefined;
   const names = Object.keys(feeds).filter((name) => feeds[name]?.drop !== undefined);
   if (names.includes(feed)) return feeds[feed]?.drop;
-  throw new UserError(`--feed ${feed}: ${didYouMeanMessage('feed of the type drop', feed, names)}`);
+  throw new UserError(unknownNameMessage('feed of the type drop named', feed, names));
 }
 
 /** The rest of the preview is useful without a cloud, too. */

@@ -1,4 +1,5 @@
 /** Applies delivery results to the notice log. A recipient counts as notified once the relay has accepted the mail. */
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { MailReceipt } from '../../../core/engine/job.ts';
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
@@ -57,7 +58,7 @@ export function afterDelivery(
     undelivered.set(key, {
       isWaiting: state === 'waiting' && now.getTime() - Date.parse(postedAt) < LONGEST_WAIT_MS,
       period,
-      why: `the latest notice ${what}${why === undefined ? '' : ` (${why})`}`,
+      why: joinClauses(`the latest notice ${what}`, why),
     });
   }
   return { log, undelivered };

@@ -1,6 +1,6 @@
 /** Forms about patch notices: exemptions, replies of owners, undeliverable addresses, and erasing a person. */
 
-import { NO_REASON } from '../../../common/text/no-reason.ts';
+import { NO_REASON, quoteReason } from '../../../common/text/no-reason.ts';
 import { actionFields } from '../../../core/console/forms/action-fields.ts';
 import {
   type ConsoleForms,
@@ -51,7 +51,7 @@ const forms: ConsoleForms = {
       if (found === undefined) return nothingChanged('This exemption has already ended.');
       return {
         title: 'End this exemption?',
-        facts: [key, `Approved by ${found.approvedBy}: ${found.reason}`],
+        facts: [key, quoteReason(`Approved by ${found.approvedBy}`, found.reason)],
         details: 'Owners will be notified about these findings again.',
         fields: actionFields(UNEXEMPT),
         button: 'End the exemption',

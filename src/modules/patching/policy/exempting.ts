@@ -89,8 +89,8 @@ function parseWord(word: string, known: readonly Nameable[]): ParsedWord {
     word,
     known.map(({ name }) => name),
   );
-  const hint = near === undefined ? '' : `did you mean ${near}? Otherwise `;
+  const hint = near === undefined ? '' : `Did you mean ${near}? `;
   return {
-    fault: `${word}: no server with findings has this name; ${hint}use server:ID, project:ID, image:ID or cve:ID`,
+    fault: `No server with findings has the name ${word}. ${hint}You can also use server:ID, project:ID, image:ID or cve:ID`,
   };
 }

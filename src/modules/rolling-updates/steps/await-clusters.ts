@@ -2,9 +2,11 @@
 
 import { PermanentError } from '../../../common/errors.ts';
 import { formatDuration } from '../../../common/format.ts';
+import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
+import { beginSentence, joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { invocationsOf, restartedSince, type UnitInvocations } from '../offers.ts';
-import { type ClusterState, formatHeld, type RollingPlan, sickIn } from '../rolling.ts';
+import { type ClusterState, describeUnhealthy, type RollingPlan, sickIn } from '../rolling.ts';
 import { type InspectSettings, inspectClusters } from './inspect-clusters.ts';
 
 export interface AwaitSettings extends InspectSettings {
@@ -31,7 +33,7 @@ export function awaitHealthyClusters(
     const sick = sickIn(ctx.options.clusters, observed);
     return sick.length === 0
       ? { seen: invocationsOf(observed) }
-      : { fault: `no update was started, because some cluster members are unhealthy: ${formatHeld(sick)}` };
+      : { fault: joinClauses('no update was started', describeUnhealthy(sick)) };
   });
 }
 
@@ -44,11 +46,8 @@ export function whyUnexpectedRestarts(
   const unexpected = restartedSince(starts, observed);
   if (unexpected.length === 0) return undefined;
   const sick = sickIn(options.clusters, observed);
-  const now =
-    sick.length === 0
-      ? 'All clusters are healthy now'
-      : `These members are unhealthy now: ${formatHeld(sick)}`;
-  return `the update was stopped, because services restarted unexpectedly: ${formatHeld(unexpected)}. ${now}. The option \`before\` made new packages available to all machines at once, and something bypassed the restart guard. To update one machine at a time, use {{ machine }} in the command. When all clusters are healthy, start a new run to continue`;
+  const now = sick.length === 0 ? 'All clusters are healthy now' : beginSentence(describeUnhealthy(sick));
+  return `${reasonsByName((names) => `the update was stopped, because services restarted unexpectedly on ${names}`, unexpected)}. ${now}. The option \`before\` made new packages available to all machines at once, and something bypassed the restart guard. To update one machine at a time, use {{ machine }} in the command. When all clusters are healthy, start a new run to continue`;
 }
 
 /** Polls until `look` returns a result. After `backWithinMinutes`, the run fails with the last reported problem. */

@@ -1,9 +1,9 @@
 /** Ends a rolling update by comparing what was requested with what the machines show. */
 
 import { PermanentError } from '../../../common/errors.ts';
+import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
 import type { Context } from '../../../core/context.ts';
 import { selectedSnapshot, whyNotOn } from '../../hypervisors/probe/package-snapshot.ts';
-import { formatHeld } from '../rolling.ts';
 import type { HeldMachine } from '../rolling-order.ts';
 import { describeRolled } from '../rolling-report.ts';
 import { inspectSnapshots } from './inspect-packages.ts';
@@ -24,7 +24,7 @@ export async function concludeRolling(ctx: Ctx, rolled: Rolled): Promise<void> {
   assertNoneOverdue(late);
   if (unswitched.length > 0)
     throw new PermanentError(
-      `the requested snapshot ${ctx.options.snapshot} is not in use on ${formatHeld(unswitched)}. Check \`snapshotProbe\` and the report of this run, then start a new run`,
+      `${reasonsByName((names) => `the requested snapshot ${ctx.options.snapshot} is not in use on ${names}`, unswitched)}. Check \`snapshotProbe\` and the report of this run, then start a new run`,
     );
 }
 

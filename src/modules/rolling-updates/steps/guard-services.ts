@@ -4,13 +4,14 @@
  */
 
 import { formatInstant } from '../../../common/format.ts';
+import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { isForOneMachine, type PackageOffer } from '../../hypervisors/options/snapshot-options.ts';
 import { whyOf } from '../../hypervisors/probe/steps/ask-host.ts';
 import { LATE_MACHINES } from '../offers.ts';
 import { END_GUARD_COMMAND, endGuardRequest, guardRequest } from '../restart-guard.ts';
-import { type ClusteredServices, formatHeld, machinesOf } from '../rolling.ts';
+import { type ClusteredServices, machinesOf } from '../rolling.ts';
 import type { HeldMachine } from '../rolling-order.ts';
 
 interface GuardSettings {
@@ -49,7 +50,7 @@ export async function whyNotGuarded(ctx: Ctx, scope: StepScope): Promise<string 
   const late = await scope.table(LATE_MACHINES).all();
   const open = await failuresOf(machines, (name) => guard(ctx, name, scope, late.has(name)));
   if (open.length === 0) return undefined;
-  return `the command affects all machines at once, and service restarts could not be blocked on ${formatHeld(open)}. To run the command for one machine at a time, use {{ machine }} in it`;
+  return `${reasonsByName((names) => `the command affects all machines at once, and service restarts could not be blocked on ${names}`, open)}. To run the command for one machine at a time, use {{ machine }} in it`;
 }
 
 /** Records the guards in the notes of the run, because the run may end before the guards do. */
@@ -85,8 +86,8 @@ export async function allowRestarts(ctx: Ctx): Promise<void> {
 }
 
 /**
- * Removes the guards from all machines that are not late. Returns the machines on which that failed, which keep their
- * guards until the time limit.
+ * Removes the guards from all machines that are not late. Returns the machines on which that failed and the reasons,
+ * or an empty string. Those machines keep their guards until the time limit.
  */
 export async function endGuards(ctx: Ctx, scope: StepScope): Promise<string> {
   const late = await scope.table(LATE_MACHINES).all();
@@ -95,9 +96,12 @@ export async function endGuards(ctx: Ctx, scope: StepScope): Promise<string> {
   if (left.length === 0) await ctx.handback.clear(SUBJECT, { writtenBy: 'any run' });
   else
     scope.log.warn(
-      `service restarts stay blocked on these machines until the restart guard expires: ${formatHeld(left)}`,
+      reasonsByName(
+        (names) => `service restarts stay blocked on ${names} until the restart guard expires`,
+        left,
+      ),
     );
-  return formatHeld(left);
+  return left.length === 0 ? '' : reasonsByName((names) => names, left);
 }
 
 /** Returns the reason if the request fails. */

@@ -1,6 +1,7 @@
 /** Inspection of the packages of clustered machines: their snapshots, and whether they have installed what they were offered. */
 
 import { isPermanent } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { type LockedSnapshot, parseSnapshot, whyNotOn } from '../../hypervisors/probe/package-snapshot.ts';
 import { whyOf } from '../../hypervisors/probe/steps/ask-host.ts';
@@ -48,7 +49,7 @@ export async function whyNoPackages(
   } catch (error) {
     scope.signal.throwIfAborted();
     if (isPermanent(error)) throw error;
-    return `it is not responding: ${whyOf(error)}`;
+    return joinClauses('it is not responding', whyOf(error));
   }
 }
 

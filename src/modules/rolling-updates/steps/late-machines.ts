@@ -5,11 +5,12 @@
  */
 
 import { PermanentError } from '../../../common/errors.ts';
+import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { LATE_MACHINES, type LateMachine } from '../offers.ts';
 import { END_GUARD_COMMAND } from '../restart-guard.ts';
-import { formatHeld, machinesOf } from '../rolling.ts';
+import { machinesOf } from '../rolling.ts';
 import { endGuard, guardLateMachine, LATE_GUARD_DAYS, lateHandback } from './guard-services.ts';
 import { whyNoPackages } from './inspect-packages.ts';
 import { type OfferSettings, waitForPackages } from './offer-packages.ts';
@@ -76,6 +77,6 @@ export function assertNoneOverdue(late: readonly LateMachine[]): void {
   const overdue = late.filter((one) => one.overdue);
   if (overdue.length === 0) return;
   throw new PermanentError(
-    `packages were not installed in time on ${formatHeld(overdue)}. Fix the package installation there, then start a new run. Until then, for up to ${LATE_GUARD_DAYS} days, the clustered services there cannot be stopped or restarted. To allow restarts sooner, run \`${END_GUARD_COMMAND}\` on the machine`,
+    `${reasonsByName((names) => `the packages were not installed in time on ${names}`, overdue)}. Fix the package installation there, then start a new run. Until then, for up to ${LATE_GUARD_DAYS} days, the clustered services there cannot be stopped or restarted. To allow restarts sooner, run \`${END_GUARD_COMMAND}\` on the machine`,
   );
 }

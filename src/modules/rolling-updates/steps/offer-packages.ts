@@ -11,7 +11,7 @@ import { runRemotely } from '../../../core/steps/remote-command.ts';
 import { isForOneMachine, type Offers } from '../../hypervisors/options/snapshot-options.ts';
 import { offersFor, selectedSnapshot } from '../../hypervisors/probe/package-snapshot.ts';
 import { LATE_MACHINES, type UnitInvocations } from '../offers.ts';
-import { formatHeld, machinesOf, sickIn, whyNotNow } from '../rolling.ts';
+import { describeUnhealthy, machinesOf, sickIn, whyNotNow } from '../rolling.ts';
 import { type AwaitSettings, awaitHealthyClusters, whyUnexpectedRestarts } from './await-clusters.ts';
 import {
   allowRestarts,
@@ -127,7 +127,7 @@ export async function offerToAll(ctx: Ctx): Promise<UnitInvocations | undefined>
     const sick = sickIn(clusters, observed);
     return (
       whyUnexpectedRestarts(ctx, starts, observed) ??
-      (sick.length === 0 ? undefined : `some cluster members are unhealthy: ${formatHeld(sick)}`) ??
+      (sick.length === 0 ? undefined : describeUnhealthy(sick)) ??
       whyNotGuarded(ctx, scope)
     );
   };

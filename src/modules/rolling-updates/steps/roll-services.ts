@@ -1,19 +1,20 @@
 /** Updates the machines of clustered services one after another, each only while all other members are healthy. */
 
 import { PermanentError } from '../../../common/errors.ts';
+import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { type WindowSettings, whyOutside, whyTooLate } from '../../../core/steps/maintenance-window.ts';
 import { runRemotely } from '../../../core/steps/remote-command.ts';
 import { whyKernelChanged } from '../../hypervisors/probe/steps/ask-host.ts';
 import { type Rebooted, requestReboot } from '../../hypervisors/reboot/steps/reboot.ts';
-import { type Unit } from '../../hypervisors/roles/clusters/cluster-member-probe.ts';
+import type { Unit } from '../../hypervisors/roles/clusters/cluster-member-probe.ts';
 import { invocationsOf, type UnitInvocations } from '../offers.ts';
 import { restartRequest } from '../restart-units.ts';
 import {
   actionName,
   type ClusterState,
-  formatHeld,
+  describeUnhealthy,
   isSameAction,
   type MachineAction,
   markOf,
@@ -85,7 +86,7 @@ export async function rollServices(ctx: Ctx, starts?: UnitInvocations): Promise<
     ctx.note({
       subject: `machine ${turn.name}`,
       verdict: 'done',
-      why: `${actionName(turn.act)}: ${turn.why}`,
+      why: joinClauses(`the ${actionName(turn.act)} is done`, turn.why),
     });
     await ctx.sleep(`settle after turn ${nth}`, ctx.options.settleMinutes * 60_000);
   }
@@ -112,8 +113,9 @@ async function nextPlan(
     if (unexpected !== undefined) throw new PermanentError(unexpected);
     if (plan.order.length > 0 || plan.waits.length + plan.sick.length === 0)
       return { seen: before === undefined ? plan : { ...plan, starts: invocationsOf(observed) } };
-    if (plan.waits.length > 0) return { fault: `no more machines can be updated: ${formatHeld(plan.waits)}` };
-    return { fault: `some cluster members are unhealthy: ${formatHeld(plan.sick)}` };
+    if (plan.waits.length > 0)
+      return { fault: reasonsByName((names) => `${names} cannot be updated yet`, plan.waits) };
+    return { fault: describeUnhealthy(plan.sick) };
   });
 }
 

@@ -71,7 +71,7 @@ describe('a run that waits', () => {
 
     const run = await inState(engine, id, 'failed');
 
-    expect(run.error).toContain('timed out waiting for the port to open');
+    expect(run.error).toContain('timed out after 30 ms waiting for the port to open');
   });
 
   it('a wait checks again after a temporary error, and fails on a permanent error', async () => {

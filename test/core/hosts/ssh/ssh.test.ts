@@ -129,7 +129,7 @@ describe('an SSH command with an unknown outcome', () => {
 
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
     await expect(failed).rejects.toThrow(
-      /hv01: `sh -c sleep 60` was sent, .* timed out after 1\.5 s.* may still be running/,
+      /`sh -c sleep 60` was sent to hv01, .* Timed out after 1\.5 s.* may still be running/,
     );
   });
 
@@ -139,7 +139,7 @@ describe('an SSH command with an unknown outcome', () => {
     const failed = shell('echo begun; sleep 60', { signal: off.signal, onLine: () => off.abort() });
 
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
-    await expect(failed).rejects.toThrow('the command was aborted');
+    await expect(failed).rejects.toThrow('The command was aborted');
   });
 
   it('reports an unknown outcome when the SSH client is closed', async () => {
@@ -156,7 +156,7 @@ describe('an SSH command with an unknown outcome', () => {
     const failed = shell('echo begun; sleep 60', { onLine: () => sshd.signalSessions('SIGKILL') });
 
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
-    await expect(failed).rejects.toThrow('the connection was lost');
+    await expect(failed).rejects.toThrow('The connection was lost');
   });
 
   it.each([
@@ -422,7 +422,7 @@ describe('logging in over SSH', () => {
     const agent = join(sshd.dir, 'no-agent');
 
     expect((await refused(connected({ key: undefined, agent }))).message).toContain(
-      `the SSH agent at ${agent}, which failed: Failed to connect`,
+      `the SSH agent at ${agent}, which failed with "Failed to connect`,
     );
   });
 

@@ -136,7 +136,7 @@ it('downloads pages only from trusted hosts, and leaves the query string out of 
 
   expect(failed).toMatchObject({ name: 'SourceError', retryable: false });
   expect(String(failed)).toContain(
-    'elsewhere.example/notes.html: elsewhere.example is not one of the allowed hosts',
+    'elsewhere.example/notes.html cannot be read. elsewhere.example is not one of the allowed hosts',
   );
   expect(String(failed)).not.toContain('hunter2');
 });

@@ -197,7 +197,7 @@ describe('nightshift bundle unpack', () => {
     expect(people).toEqual({
       exit: 1,
       err: '',
-      out: 'evil.tar.gz: refused (path-escape): "../out": paths that contain ".." are not allowed. No files were kept.\n',
+      out: 'evil.tar.gz was refused (path-escape). "../out": paths that contain ".." are not allowed. No files were kept.\n',
     });
     expect(JSON.parse(programs.out)).toMatchObject({ state: 'refused', reason: 'path-escape' });
     expect([existsSync(join(dir, 'deep')), existsSync(join(dir, 'out'))]).toEqual([false, false]);

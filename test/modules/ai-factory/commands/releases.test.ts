@@ -104,7 +104,7 @@ it('nightshift release confirm records who confirmed a checksum, and rejects an 
 
   expect(short.err).toContain('Must be 64 hexadecimal digits.');
   expect(made.out).toBe(
-    `AI Factory 2.6.0: SHA-256 ${sum} confirmed (asked on the phone). The release is now announced. The bundle has not been downloaded yet.\n`,
+    `The SHA-256 of AI Factory 2.6.0 is confirmed as ${sum}: "asked on the phone". The release is now announced. The bundle has not been downloaded yet.\n`,
   );
   expect(story.out).toMatch(new RegExp(`confirmed SHA-256 ${sum}: "asked on the phone"`));
   expect(verified.err).toContain(

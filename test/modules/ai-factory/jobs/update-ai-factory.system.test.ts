@@ -206,7 +206,7 @@ describe('an update that stops early', () => {
     const run = await site.update();
 
     expect(run.error).toMatch(
-      /^`platform-setup\.sh --tags management-provision` on bastion failed \(exit 2\): fatal: \[control0\]: FAILED!/,
+      /^`platform-setup\.sh --tags management-provision` on bastion failed \(exit 2\)\. It printed "fatal: \[control0\]: FAILED!/,
     );
     expect(run.report?.sheet?.rows.map((row) => row.slice(0, 3))).toEqual([
       ['Management cluster', '2.4.0', 'done'],
@@ -355,7 +355,7 @@ describe('an update that stops early', () => {
     const run = await site.update();
 
     expect(run.error).toMatch(
-      /--tags management` on bastion started, but disappeared without an exit code: the host may/,
+      /--tags management` on bastion started, but disappeared without an exit code, so the host may/,
     );
     site.machine.remove('restarts');
     expect((await site.resume(run.id)).state).toBe('succeeded');

@@ -184,7 +184,7 @@ describe('the upgrade plan', () => {
     cluster.write('a1/http.6003', 'closed');
 
     expect(sectionItems((await plan(cluster)).report, 'before')[0]).toMatch(
-      /^The health check cannot reach agent on a1 /,
+      /^The health check cannot reach agent on a1, /,
     );
     expect((await plan(cluster, { health: { agent: 'http://{{ host }}:6003/' } })).error).toMatch(
       /^Backend\.AI was not stopped, .*: agent on a1 \(http:\/\/a1:6003\/: curl: \(7\)/,
@@ -256,7 +256,7 @@ describe('failures after the installation has started', () => {
     const run = await playUpgrade(testBed, cluster, { answers: { 'upgrade to 24.03.11': 'yes' }, backup });
 
     expect((await run.end()).error).toMatch(
-      /pip install .* on m1 failed \(exit 1\): ERROR: Could not connect/,
+      /pip install .* on m1 failed \(exit 1\)\. It printed "ERROR: Could not connect/,
     );
     expect(cluster.state).toEqual(allOf('24.3.10', 'stopped'));
     cluster.remove('offline');
@@ -286,7 +286,7 @@ describe('failures after the installation has started', () => {
     const run = await playUpgrade(testBed, cluster, { answers: { 'upgrade to 24.03.11': 'yes' } });
 
     expect((await run.end()).error).toMatch(
-      /^the upgrade from 24\.03\.10 to 24\.03\.11 failed, and Backend\.AI is completely or partly down .*alembic upgrade head` on m1 failed \(exit 1\): .*disk full/,
+      /^the upgrade from 24\.03\.10 to 24\.03\.11 failed, and Backend\.AI is completely or partly down .*alembic upgrade head` on m1 failed \(exit 1\)\. .*disk full/,
     );
     expect(cluster.state).toEqual(allOf('24.3.11', 'stopped'));
     expect(cluster.read('db')).toEqual(OLD);
@@ -325,7 +325,7 @@ describe('failures after the installation has started', () => {
     const run = await playUpgrade(testBed, cluster, { answers: { 'upgrade to 24.03.11': 'yes' }, options });
 
     expect((await run.end()).error).toMatch(
-      /unhealthy after starting 24\.03\.11: manager on m1 \(\S+ HTTP 503\)\. For details/,
+      /unhealthy after starting 24\.03\.11: manager on m1\. \S+ HTTP 503\. For details/,
     );
     cluster.remove('m1/http.8081');
     expect((await run.resume()).report?.sections).toMatchObject([

@@ -250,7 +250,7 @@ describe('defragment-hypervisors', () => {
       /^2 hypervisors were emptied, .*\. 1 server could not be moved\.$/,
     );
     expect(whyOf(worked, 'server a1')).toBe(
-      'stays: Nova refused to move it to hv4. Nova says: No valid host was found. There are not enough hosts available',
+      'stays: Nova refused to move it to hv4. Nova says "No valid host was found. There are not enough hosts available"',
     );
 
     const again = await work(process, await start(process, options, { id: `${ID}-again` }));

@@ -46,15 +46,16 @@ it('the Kubernetes client lists Jobs by label selector, and reports missing perm
 });
 
 it.each([
-  [{ token: 'another' }, 'Kubernetes at 127.0.0.1:…: GET …/openstackversions returned 401: Unauthorized'],
-  [{ namespace: 'default' }, 'returned 403: cannot list resource in the namespace "default"'],
+  [
+    { token: 'another' },
+    /GET \S+\/openstackversions to Kubernetes at 127\.0\.0\.1:\d+ returned 401 with "Unauthorized"/,
+  ],
+  [{ namespace: 'default' }, /returned 403 with "cannot list resource in the namespace "default"/],
 ])('the Kubernetes client includes the message of the API in its error: %j', async (more, why) => {
-  const [first, second = ''] = why.split('…: ');
   const error = await open(more)
     .list(KINDS.versions)
     .catch((error: unknown) => error);
 
   expect(error).toMatchObject({ retryable: false });
-  expect(String(error)).toContain(first);
-  expect(String(error)).toContain(second.split('…').at(-1));
+  expect(String(error)).toMatch(why);
 });

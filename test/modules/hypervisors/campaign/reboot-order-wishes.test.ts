@@ -48,9 +48,7 @@ describe('a hypervisor whose guests have drain preferences', () => {
   ])(
     'does not schedule a reboot for a hypervisor that hosts a server with the drain preference %s',
     (_, guest, why) => {
-      expect(plan([guest]).held).toMatchObject([
-        { name: 'hv1', why: `1 server cannot be moved right now: ${why}` },
-      ]);
+      expect(plan([guest]).held).toMatchObject([{ name: 'hv1', why: `the server ${why}` }]);
     },
   );
 
@@ -97,7 +95,7 @@ describe('a server with a passthrough device that prefers cold migration', () =>
       waits: [
         {
           name: 'hv1',
-          why: '1 server cannot be live-migrated: a (PCI device of class gpu; no device of class VGPU is free elsewhere (0 of 1))',
+          why: 'the server a has a PCI device of class gpu, so it cannot be live-migrated. No device of class VGPU is free elsewhere (0 of 1)',
         },
       ],
     });

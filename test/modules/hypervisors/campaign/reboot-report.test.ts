@@ -54,6 +54,15 @@ const night: CampaignResult = {
   at: new Date('2026-11-24T23:30:00Z'),
 };
 
+it('does not blame the limit for a hypervisor whose obstacle was removed during the night', () => {
+  const { sections } = describeNight({ ...night, obstructed: [] });
+
+  expect(sections.find(({ key }) => key === 'postponed')?.items).toMatchObject([
+    { code: 'over-limit', facts: { hypervisors: ['hv04', 'hv05'] } },
+    { code: 'obstacle-removed', facts: { hypervisors: ['hv11'] } },
+  ]);
+});
+
 it('reports a hypervisor with GPU servers as blocked, even if the limit maxWaiting keeps the campaign from waiting for it', () => {
   const held = [{ name: 'hv19', why: '1 server cannot be live-migrated', isBlocked: true as const }];
   const reports = [
@@ -139,8 +148,8 @@ describe('hypervisors that could not be checked', () => {
   const silent = { at: '2026-11-24T22:00:00Z', up: true, aggregates: [], servers: 0 };
   const obstructed = groupObstructed([
     hypervisorStatus('hv11', { seen: { ...silent, answer: NEEDS_REBOOT }, claim: CLAIM }),
-    ...away.map(({ name, why }) =>
-      hypervisorStatus(name, { seen: { ...silent, answer: { need: 'unclear', why, at: silent.at } } }),
+    ...away.map(({ name, why, unchecked: cause }) =>
+      hypervisorStatus(name, { seen: { ...silent, answer: { need: 'unclear', why, cause, at: silent.at } } }),
     ),
   ]);
   const some = { ...plan, held: [...plan.held, ...away], obstructed };

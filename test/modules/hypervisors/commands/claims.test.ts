@@ -17,7 +17,7 @@ it('nightshift claim reserves a hypervisor, claims lists the reservation, and un
   const after = await site.nightshift('claims');
 
   expect(made.out).toBe(
-    'hv11 is claimed by kim until Fri 27 Nov 2099 17:00 UTC: disk swap. Jobs will skip it until then.\n',
+    'hv11 is claimed by kim until Fri 27 Nov 2099 17:00 UTC: "disk swap". Jobs will skip it until then.\n',
   );
   expect(made.exit).toBe(0);
   expect(listed.out).toMatch(/hv11\s+kim\s+Fri 27 Nov 2099 17:00 UTC\s+disk swap/);
@@ -25,7 +25,7 @@ it('nightshift claim reserves a hypervisor, claims lists the reservation, and un
     { hypervisor: 'hv11', by: 'kim', reason: 'disk swap', until: '2099-11-27T17:00:00.000Z' },
   ]);
   expect(why.out).toMatch(/hv11.* claimed.*disk swap[^]*kim/i);
-  expect(ended.out).toBe('hv11 is no longer claimed (kim had claimed it: disk swap).\n');
+  expect(ended.out).toBe('hv11 is no longer claimed. kim had claimed it: "disk swap".\n');
   expect(after.out).toBe('No hypervisors are claimed.\n');
 });
 

@@ -88,7 +88,7 @@ it('shows a requested reboot in the plan, until it is withdrawn', async () => {
 
   expect(
     (await site.nightshift('--json', 'run', 'reboot-hypervisors', '-o', 'hosts=hv03.site.example')).out,
-  ).toMatch(/[Rr]equested by kim: BIOS/);
+  ).toMatch(/[Rr]equested by kim: \\"BIOS/);
   expect((await site.nightshift('reboot', 'list')).out).toContain('BIOS (firmware)');
   await site.nightshift('reboot', 'withdraw', 'hv03');
   expect(await site.json('reboot', 'list')).toEqual([]);

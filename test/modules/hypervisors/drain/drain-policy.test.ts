@@ -54,7 +54,7 @@ describe('decideDrain', () => {
       what: 'a running server that cannot be migrated',
       is: { pinned: 'PCI device of class gpu' },
       does: 'blocks',
-      why: 'cannot be moved (PCI device of class gpu)',
+      why: 'has a PCI device of class gpu, so it cannot be live-migrated',
     },
     {
       what: 'a stopped server that cannot be migrated',
@@ -116,7 +116,7 @@ describe('decideDrain, with drain preferences', () => {
       { metadata: { [KEY]: 'live' }, pinned: 'PCI device' },
       {},
       'blocks',
-      'cannot be moved (PCI device)',
+      'has a PCI device, so it cannot be live-migrated',
     ],
     [
       'handles a server whose owner wants to be asked',
@@ -137,7 +137,7 @@ describe('decideDrain, with drain preferences', () => {
       { metadata: { [KEY]: 'Live' } },
       {},
       'blocks',
-      'has an unknown drain policy (nightshift:drain = Live); the valid values are live, cold, stop, ask and never',
+      'has an unknown drain policy (nightshift:drain = Live). The valid values are live, cold, stop, ask and never',
     ],
     [
       "uses the project's preference stop if the server has none",

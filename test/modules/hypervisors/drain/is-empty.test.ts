@@ -91,7 +91,7 @@ describe('checkEmpty', () => {
       what: 'Placement has an allocation for a server that Nova does not list',
       occupancy: { allocations: [{ consumer: '3f2a-server', resources: '2 VCPU, 8192 MEMORY_MB' }] },
       why: [
-        'Placement holds 2 VCPU, 8192 MEMORY_MB for 3f2a-server, which is not a server here: either Nova does not list it, or the allocation is stale (if `openstack server show 3f2a-server` finds no server: `openstack resource provider allocation delete 3f2a-server`)',
+        'Placement holds 2 VCPU, 8192 MEMORY_MB for 3f2a-server, which is not a server here. Either Nova does not list it, or the allocation is stale. If `openstack server show 3f2a-server` finds no server, run `openstack resource provider allocation delete 3f2a-server`',
       ],
     },
     {

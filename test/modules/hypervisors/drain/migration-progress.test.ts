@@ -91,7 +91,7 @@ describe('a running migration', () => {
         { at: 100, disk: 0, memory: 30, sent: 690 },
       ],
       100,
-      'its memory was copied 3.1 times, and 30 MiB still remain to be copied: the server changes its memory faster than it can be copied',
+      'its memory was copied 3.1 times, and 30 MiB still remain to be copied. The server changes its memory faster than it can be copied',
     ],
   ])('detects the lack of progress in a migration that %s', (_, reports, at, why) => {
     expect(whyGetsNowhere(historyOf(reports), at * 1000, PATIENCE)).toBe(why);

@@ -27,7 +27,7 @@ it('does not act on a server before the notice period has passed', () => {
     reason: {
       code: 'notice-period',
       facts: {
-        finding: 'it is too early to shut down or cold-migrate db (a@alpha.example was notified)',
+        finding: 'it is too early to shut down or cold-migrate db. a@alpha.example was notified',
         until: '2026-11-26T23:00:00.000Z',
       },
     },

@@ -175,7 +175,7 @@ describe('the forecast', () => {
         "The deadline of Wed 25 Nov 2026 12:00 UTC will be missed for 4 hypervisors. 7 hypervisors should be done by Wed 25 Nov 2026 22:30 UTC, 10 h 30 min late. 1 other needs somebody to act.",
         "",
         "No date",
-        "  hv0  1 server cannot be live-migrated: gpu (virtual GPU).",
+        "  hv0  The server gpu has a virtual GPU, so it cannot be live-migrated.",
         "",
         "1 hypervisor has servers that cannot be moved:",
         "  Set the option owners.ask to have Nightshift ask the owners to agree to a restart.",

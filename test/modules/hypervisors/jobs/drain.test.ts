@@ -109,7 +109,7 @@ describe('a stuck live migration', () => {
 
     expect(worked.outcome).toBe('succeeded');
     expect(said(worked)).toMatch(
-      /^given back: a did not leave hv1 \(no progress for \d+ ms, with 8\.0 GiB of its memory left to copy\)\. Its migration to hv3 was aborted, after an earlier attempt to move it to hv2$/,
+      /^given back: a did not leave hv1\. No progress for \d+ ms, with 8\.0 GiB of its memory left to copy\. Its migration to hv3 was aborted, after an earlier attempt to move it to hv2$/,
     );
     expect(cloud.calls).toEqual([
       'cordon hv1',
@@ -169,7 +169,7 @@ describe('a stuck live migration', () => {
     const worked = await reboot();
 
     expect(said(worked)).toMatch(
-      /times, and .* still remain to be copied: .*\)\. Its migration to hv2 was aborted$/,
+      /times, and .* still remain to be copied\. .*\. Its migration to hv2 was aborted$/,
     );
     expect(cloud.calls).toEqual(['cordon hv1', 'migrate a', 'abort a', 'uncordon hv1']);
   });
@@ -178,7 +178,8 @@ describe('a stuck live migration', () => {
 describe('a guest with a device and a preference for cold migration', () => {
   const options = { allow: { cold: true }, wait: true, waitPollSeconds: 0.01 };
   const gpu = { ...wish('cold'), pinned: 'PCI device of class gpu' };
-  const WHY = 'a (PCI device of class gpu; no device of class CUSTOM_GPU is free elsewhere (0 of 2))';
+  const WHY =
+    'the server a has a PCI device of class gpu, so it cannot be live-migrated. No device of class CUSTOM_GPU is free elsewhere (0 of 2)';
 
   beforeEach(() => {
     cloud.add(server('a', 'hv1', gpu));
@@ -204,7 +205,7 @@ describe('a guest with a device and a preference for cold migration', () => {
 
     const worked = await reboot({ ...options, wait: false });
 
-    expect(said(worked)).toBe(`held: 1 server cannot be live-migrated: ${WHY}`);
+    expect(said(worked)).toBe(`held: ${WHY}`);
     expect(cloud.calls).toEqual([]);
   });
 
@@ -252,7 +253,7 @@ describe('a guest with a preference for cold migration', () => {
     const worked = await reboot();
 
     expect(said(worked)).toBe(
-      'held: 1 server cannot be moved right now: a is only to be migrated cold (nightshift:drain = cold), which this site does not allow (allow.cold)',
+      'held: the server a is only to be migrated cold (nightshift:drain = cold), which this site does not allow (allow.cold)',
     );
     expect(cloud.calls).toEqual([]);
   });
@@ -277,7 +278,7 @@ describe('a guest with a preference for cold migration', () => {
     const worked = await reboot({ allow: { cold: true } });
 
     expect(said(worked)).toBe(
-      'given back: a did not leave hv1. Its migration 1 ended as error. Nova says: No valid host was found. There are not enough hosts available',
+      'given back: a did not leave hv1. Its migration 1 ended as error. Nova says "No valid host was found. There are not enough hosts available"',
     );
     expect(cloud.state.servers).toEqual({ a: 'ACTIVE on hv1' });
   });
@@ -463,7 +464,7 @@ describe('a member of a cluster', () => {
     const worked = await reboot({ migrateAtLeastSeconds: 1, mbPerSecond: 1e6 });
 
     expect(said(worked)).toBe(
-      'given back: a did not leave hv1 (not moved within 1 s). It must wait for the other members of cluster quorum of project alpha: b is ERROR',
+      'given back: a did not leave hv1. Not moved within 1 s. It must wait for the other members of cluster quorum of project alpha: b is ERROR',
     );
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
   });

@@ -265,7 +265,7 @@ describe('hypervisors with Ceph OSDs', () => {
 
     it('blocks the reboot if Ceph cannot be queried, and names the setting that fixes it', async () => {
       expect(said(await campaign())).toMatch(
-        /^held: Ceph cannot be queried .*error connecting.*set hostRoles.ceph.on/,
+        /^held: Ceph cannot be queried\. .*error connecting.*Set hostRoles.ceph.on/,
       );
       expect(site.reboots).toEqual(['hv2', 'hv3']);
     });
@@ -311,7 +311,7 @@ describe('hypervisors that Masakari monitors', () => {
     site.cloud.failoverHosts = () => Promise.reject(new Error('connection refused'));
 
     expect(said(await campaign())).toBe(
-      'held: Masakari cannot be queried for its hosts (connection refused); to skip this check, add masakari to hostRoles.handledBySite',
+      'held: the hosts of Masakari cannot be listed. connection refused. To skip this check, add masakari to hostRoles.handledBySite',
     );
   });
 

@@ -41,7 +41,9 @@ it.each([1, 2])(
     const { state, report } = await site.run();
 
     expect([state, ...site.disabled()]).toEqual(['succeeded']);
-    expect(report?.lines?.at(-1)).toContain(`have to wait for a later run. Stopped by kim: storage is slow`);
+    expect(report?.lines?.at(-1)).toContain(
+      `have to wait for a later run. Stopped by kim: "storage is slow"`,
+    );
   },
 );
 

@@ -116,7 +116,7 @@ describe.skipIf(!HAS_ALERTMANAGER || !HAS_PROMETHEUS)(
       const note = await noteOnGate({ prometheus: [{ name: 'q', query: '1', above: 0 }] });
 
       expect(note).toMatch(
-        /^red: the health check "q" failed: Prometheus at 127\.0\.0\.1:\d+: .* ECONNREFUSED/,
+        /^red: the health check "q" failed: GET \S+ to Prometheus at 127\.0\.0\.1:\d+ .* ECONNREFUSED/,
       );
     });
   },

@@ -73,7 +73,7 @@ describe('a claim', () => {
     const worked = await night();
 
     expect(whyOf(worked, 'hypervisor hv1')).toMatch(
-      /^held: claimed by kim until \w{3} \d+ \w{3} \d{4} .*: disk swap$/,
+      /^held: claimed by kim until \w{3} \d+ \w{3} \d{4} .*: "disk swap"$/,
     );
     expect(rebooted()).toEqual(['hv2']);
   });
@@ -119,7 +119,7 @@ describe('the circuit breaker', () => {
     expect(second.outcome).toBe('succeeded');
     expect(second.run.children).toEqual([]);
     expect(whyOf(second, 'breaker reboot-hypervisors')).toMatch(
-      /^open: the breaker "reboot-hypervisors" has been open since .* \(hv1 was left disabled, and the option maxFailed allows 0\)\. To reset it, run: nightshift reset-breaker reboot-hypervisors --reason '…'$/,
+      /^open: the breaker "reboot-hypervisors" has been open since .*\. hv1 was left disabled, and the option maxFailed allows 0\. To reset it, run: nightshift reset-breaker reboot-hypervisors --reason '…'$/,
     );
     expect(second.run.report?.sections).toContainEqual(
       expect.objectContaining({ key: 'skipped', items: [expect.objectContaining({ code: 'breaker-open' })] }),
@@ -210,7 +210,7 @@ describe('rollout rings', () => {
 
     expect(rebooted()).toEqual(['hv1']);
     expect(whyOf(second, 'hypervisor hv2')).toMatch(
-      /^held: the breaker "kernel 6\.1\.0-28" has been open since .* \(hv1 failed with this kernel\. .*\)\. To reset the breaker, run: nightshift reset-breaker 'kernel 6\.1\.0-28'/,
+      /^held: the breaker "kernel 6\.1\.0-28" has been open since .*\. hv1 failed with this kernel\. .*\. To reset the breaker, run: nightshift reset-breaker 'kernel 6\.1\.0-28'/,
     );
     const name = 'kernel 6.1.0-28';
     await resetBreaker(process.engine.control, { name, by: 'kim', why: 'a DIMM' }, new Date());

@@ -295,7 +295,7 @@ describe('an update', () => {
     const worked = await reboot(options);
 
     expect(outcomeOf(worked)).toMatch(
-      /^needs you: `update-host` on hv1 failed \(exit 100\): unpacking \/ E: dpkg was interrupted; the full output is on the host in ~/,
+      /^needs you: `update-host` on hv1 failed \(exit 100\)\. It printed "unpacking \/ E: dpkg was interrupted"\. The full output is on the host in ~/,
     );
     expect(hv1().reboots).toBe(0);
     expect(hv1().disabled).toContain('nightshift');

@@ -221,7 +221,7 @@ it('when a run is cancelled, does not enable a hypervisor that may be about to r
 
   expect(end.calls.slice(-2)).toEqual(['cordon hv1', 'migrate a']);
   expect(end.notes).toContain(
-    '"verdict":"needs you","code":"failed","why":"cancelled by kim: enough; the outcome of',
+    '"verdict":"needs you","code":"failed","why":"cancelled by kim: enough. The outcome of',
   );
   expect(end.handback).toEqual(['hypervisor hv1']);
 });

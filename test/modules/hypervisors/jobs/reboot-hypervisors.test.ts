@@ -268,7 +268,7 @@ describe('reboot-hypervisors', () => {
       [
         {
           fault: 'refused',
-          why: /^given back: a did not leave hv1\. Its migration \d+ ended as error\. Nova says: No valid host was found\. There are not enough hosts available\. This was the second try$/,
+          why: /^given back: a did not leave hv1\. Its migration \d+ ended as error\. Nova says "No valid host was found\. There are not enough hosts available"\. This was the second try$/,
           tries: 2,
         },
         {
@@ -278,13 +278,13 @@ describe('reboot-hypervisors', () => {
         },
         {
           fault: 'stuck',
-          why: /^given back: a did not leave hv1 \(not moved within 1 s\)\. Its migration to hv\d was aborted, after an earlier attempt to move it to hv\d\. This is not the first failed drain of hv1/,
+          why: /^given back: a did not leave hv1\. Not moved within 1 s\. Its migration to hv\d was aborted, after an earlier attempt to move it to hv\d\. This is not the first failed drain of hv1/,
           tries: 2,
           settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
         },
         {
           fault: 'never begun',
-          why: 'a did not leave hv1 (not moved within 1 s). Nova accepted the request, but no migration started',
+          why: 'a did not leave hv1. Not moved within 1 s. Nova accepted the request, but no migration started',
           settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
         },
       ],
@@ -346,7 +346,7 @@ describe('reboot-hypervisors', () => {
       const worked = await night();
 
       expect(whyOf(worked, 'hv1')).toBe(
-        'held: 1 server may return to it: resized (unconfirmed resize to hv3)',
+        'held: the server resized may return to it, because nobody has confirmed its resize to hv3',
       );
       expect(cloud.calls).toEqual(['cordon hv2', 'reboot hv2', 'uncordon hv2']);
     });
@@ -367,7 +367,7 @@ describe('reboot-hypervisors', () => {
 
       const worked = await night({ migrateAtLeastSeconds: 1 });
 
-      expect(whyOf(worked, 'hv1')).toBe('given back: 1 server cannot be moved: late is being built');
+      expect(whyOf(worked, 'hv1')).toBe('given back: the server late is being built');
       expect(cloud.calls).not.toContain('reboot hv1');
     });
 
@@ -378,7 +378,7 @@ describe('reboot-hypervisors', () => {
 
       const worked = await night();
 
-      expect(whyOf(worked, 'hv1')).toBe('given back: 1 server cannot be moved: b is locked');
+      expect(whyOf(worked, 'hv1')).toBe('given back: the server b is locked');
     });
   });
 

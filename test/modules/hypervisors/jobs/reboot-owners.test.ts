@@ -138,10 +138,10 @@ describe('servers that cannot be moved', () => {
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
     const why = noteOf({ notes }, 'hypervisor hv1');
     expect(why).toMatch(
-      /^given back: the wait ended with 2 servers still running and no consent to a restart: /,
+      /^given back: the wait ended with gpu-b and gpu-c still running and no consent to a restart\. /,
     );
-    expect(why).toContain('(it has an owner who does not want it touched (nightshift:drain = never))');
-    expect(why).toContain('(bob@beta.example was notified');
+    expect(why).toContain('It has an owner who does not want it touched (nightshift:drain = never');
+    expect(why).toContain('gpu-c: bob@beta.example was notified');
   });
 
   it('does not stop a server before the notice period has passed', async () => {
@@ -192,7 +192,7 @@ it('does not report that it is waiting for owners if the campaign stops before a
 
   expect(run.report?.headline).toBe('2 hypervisors needed a reboot. 1 is blocked and 1 was postponed.');
   expect(noteOf(run, 'hypervisor hv1')).toMatch(
-    /^held: the campaign stopped first \(stopped by kim: not tonight\)$/,
+    /^held: the campaign stopped first\. Stopped by kim: "not tonight"$/,
   );
   expect(run.children).toEqual([]);
 });
@@ -200,7 +200,7 @@ it('does not report that it is waiting for owners if the campaign stops before a
 describe('an operator who records a reply', () => {
   const owners = { ask: true, noticeHours: 0, gatherMinutes: 0 };
   const NO = { key: 'stop gpu-c', answer: 'no', by: 'kim', why: 'bob runs a long job' } as const;
-  const WHY = 'kim recorded that its owner does not agree to a restart: bob runs a long job';
+  const WHY = 'kim recorded that its owner does not agree to a restart: "bob runs a long job"';
   const NEXT = 'reboot-hypervisors~20261125T224100Z';
 
   it("when an operator records an owner's refusal, returns the waiting hypervisor to service and does not wait for it again", async () => {
@@ -211,12 +211,10 @@ describe('an operator who records a reply', () => {
 
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
     expect(noteOf({ notes }, 'server gpu-c')).toBe(`refused: ${WHY}`);
-    expect(noteOf({ notes }, 'hypervisor hv1')).toBe(
-      `given back: 1 server must not be stopped: gpu-c (${WHY})`,
-    );
+    expect(noteOf({ notes }, 'hypervisor hv1')).toBe(`given back: gpu-c must not be stopped. ${WHY}`);
 
     const next = await campaign({ owners }, NEXT);
-    expect(noteOf(next, 'hypervisor hv1')).toContain(`held: 1 server must not be stopped: gpu-c (${WHY})`);
+    expect(noteOf(next, 'hypervisor hv1')).toContain(`held: gpu-c must not be stopped. ${WHY}`);
     expect((await mails()).filter(({ subject }) => subject.startsWith('May we'))).toHaveLength(2);
   });
 
@@ -238,7 +236,7 @@ describe('an operator who records a reply', () => {
 });
 
 describe('the report on a waiting hypervisor', () => {
-  const NOTED = 'kim recorded that its owner agrees to a restart: alice said so on the phone';
+  const NOTED = 'kim recorded that its owner agrees to a restart: "alice said so on the phone"';
   const owners = { ask: true, noticeHours: 0, gatherMinutes: 0 };
 
   it('shows the owner, notice, kind and answer for each server that a hypervisor is waiting for', async () => {
@@ -402,7 +400,7 @@ describe('servers that prefer a stop or a cold migration', () => {
 
     const second = await campaign({ allow, owners: { noticeHours: 48 } }, NEXT);
     expect(noteOf(second, 'hypervisor hv1')).toMatch(
-      /alice@alpha.example was notified\)\. The notice period ends on \w+ \d+ /,
+      /alice@alpha.example was notified\. The notice period ends on \w+ \d+ /,
     );
     expect(await mails()).toHaveLength(1);
     expect(cloud.calls).toEqual([]);

@@ -131,5 +131,5 @@ it('fails the audit with the reason if the cloud cannot be reached', async () =>
   simulator.faults.api.pop();
 
   expect(run.state).toBe('failed');
-  expect(run.error).toMatch(/Nova: .*403/);
+  expect(run.error).toMatch(/to Nova returned 403/);
 });

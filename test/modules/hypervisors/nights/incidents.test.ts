@@ -128,7 +128,7 @@ it('a ten-minute Nova outage fails one drain and leaves no hypervisor disabled',
       }),
   });
 
-  expect(says('hv01')).toMatch(/^given back: its servers cannot be listed\. Nova: .* returned 503/);
+  expect(says('hv01')).toMatch(/^given back: its servers cannot be listed\. GET .* to Nova returned 503/);
   expect(says('hv02')).toMatch(/^done/);
   expect([run.state, hv(world, 'hv01').disabled]).toEqual(['succeeded', false]);
 });
@@ -277,7 +277,7 @@ it("an operator's decision made while a run is waiting takes effect when the run
 
   expect(state).toBe('waiting');
   expect(report?.headline).toBe(
-    'hv01 was not rebooted. Claimed by kim until Wed 25 Nov 2026 10:30 UTC: disks.',
+    'hv01 was not rebooted. Claimed by kim until Wed 25 Nov 2026 10:30 UTC: "disks".',
   );
   expect(simulator.world.log).toEqual([]);
 });
@@ -305,7 +305,7 @@ it('no machine is touched if the name of a hypervisor resolves to another machin
   });
 
   expect(says('hv01')).toBe(
-    'not checked: SSH connected to a different machine, whose hostname is hv03; correct ssh.addresses or the DNS record of hv01',
+    'not checked: SSH connected to a different machine, whose hostname is hv03. Correct ssh.addresses or the DNS record of hv01',
   );
   expect(log).toEqual([]);
   expect(hv(world, 'hv03').boots).toBe(0);

@@ -161,7 +161,7 @@ describe('a drain for maintenance', () => {
     const { report } = await play('reboot-hypervisors', { ...QUICK, holdOff });
 
     expect(report?.headline).toBe('2 hypervisors needed a reboot. 1 was rebooted and 1 is in maintenance.');
-    expect(report?.lines?.join()).toContain('for maintenance: disk swap');
+    expect(report?.lines?.join()).toContain('for maintenance: "disk swap"');
     expect([...ceph.flags]).toEqual(['noout']);
     expect(alertmanager.silences).toMatchObject([{ until: new Date('2026-11-26T12:15Z'), ended: false }]);
     await undrain();
@@ -209,7 +209,7 @@ describe('a drain for maintenance', () => {
     expect([hv01.disabled, all('reboot asked')]).toEqual([false, []]);
     expect(await show(run)).toMatchObject({
       state: 'failed',
-      error: expect.stringContaining('`false` on hv01 failed (exit 1): no output'),
+      error: expect.stringContaining('`false` on hv01 failed (exit 1). There was no output'),
     });
   });
 
@@ -384,7 +384,7 @@ describe('a campaign', () => {
       expect(all('booted')).toEqual([approved.key]);
       expect(declined.about.join()).toContain(guestsOn(world, declined.key)[0].name);
       expect(report?.headline).toBe('3 hypervisors needed a reboot. 1 was rebooted and 2 were postponed.');
-      expect(report?.lines?.join()).toMatch(/Declined by lee: as agreed.*nobody approved hv0\d within/);
+      expect(report?.lines?.join()).toMatch(/Declined by lee: "as agreed".*Nobody approved hv0\d within/);
     },
   );
 

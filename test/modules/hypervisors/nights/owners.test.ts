@@ -51,7 +51,7 @@ it('gives the owner five days to answer, then enables the hypervisor without a r
     /^told: Nightshift wrote to bob@beta\.example, and asked for consent/,
   );
   expect(whys[`hypervisor ${HV}`]).toMatch(
-    /^given back: the wait ended with 1 server still running and no consent to a restart: /,
+    /^given back: the wait ended with gpu-40 still running and no consent to a restart\. /,
   );
   expect(booted).toEqual([]);
   expect(uncordoned).toEqual([5]);
@@ -109,8 +109,8 @@ describe('a server with a device and the preference "cold"', () => {
     const { said, moves } = await play([]);
 
     expect(moves).toEqual([]);
-    expect(said).toMatch(/^given back: the wait ended with 1 server still running: gpu-40 /);
-    expect(said).toContain('no device of class CUSTOM_PCI_10DE_20B5 is free elsewhere (0 of 2)');
+    expect(said).toMatch(/^given back: the wait ended with 1 server still running\. The server gpu-40 /);
+    expect(said).toContain('No device of class CUSTOM_PCI_10DE_20B5 is free elsewhere (0 of 2)');
   });
 });
 

@@ -224,7 +224,7 @@ describe('the monitoring of a server during its migration', () => {
     [
       'is unresponsive only while it migrates',
       ({ task }) => Number(task !== null),
-      /2 were returned to service.*did not respond at .* for 10 s\)\. Its migration to hv\d+ was aborted/s,
+      /2 were returned to service.*did not respond at .* for 10 s\. Its migration to hv\d+ was aborted/s,
     ],
     ['cannot be probed', () => 127, /2 were returned to service.*cannot run on net/s],
   ])('does not count a migrated server as lost if it %s', async ([, ping, outcome]) => {
@@ -249,7 +249,7 @@ describe('the monitoring of a server during its migration', () => {
       const { report } = await play('reboot-hypervisors', { maxFailed: 5, gate: { errorServers: false } });
 
       expect(report?.headline).toBe('2 hypervisors needed a reboot. 1 needs attention and 1 is blocked.');
-      expect(report?.lines?.join()).toContain('a server was lost');
+      expect(report?.lines?.join()).toContain('A server was lost');
     },
   );
 });

@@ -107,7 +107,7 @@ describe('with GRUB', () => {
 
       expect(await host.need()).toEqual({
         need: 'unclear',
-        why: 'the kernel that will boot next is unknown: the default GRUB entry does not contain a kernel version (see option nextKernel)',
+        why: 'the kernel that will boot next is unknown. The default GRUB entry does not contain a kernel version. See the option nextKernel',
       });
     },
   );
@@ -160,7 +160,7 @@ describe('with GRUB', () => {
 
       expect(await host.need()).toEqual({
         need: 'unclear',
-        why: `the kernel that will boot next is unknown: the default GRUB entry is "1>2", and the GRUB menu cannot be read; allow "cat /boot/grub/grub.cfg" in sudoers, or set option nextKernel`,
+        why: `the kernel that will boot next is unknown. The default GRUB entry is "1>2", and the GRUB menu cannot be read. Allow "cat /boot/grub/grub.cfg" in sudoers, or set option nextKernel`,
       });
     });
   });
@@ -181,7 +181,7 @@ describe('with grubby', () => {
   it('quotes the error if sudo refuses to run grubby', async () => {
     expect(await host.need()).toEqual({
       need: 'unclear',
-      why: 'the kernel that will boot next is unknown (see option nextKernel): sudo: a password is required',
+      why: 'the kernel that will boot next is unknown. The host answered "sudo: a password is required". See the option nextKernel',
     });
   });
 });
@@ -258,7 +258,7 @@ describe('on an image-based host', () => {
 it('reports the next kernel as unknown on a host without a boot loader or kernels', async () => {
   expect(await host.need()).toEqual({
     need: 'unclear',
-    why: 'the kernel that will boot next is unknown (see option nextKernel)',
+    why: 'the kernel that will boot next is unknown. See the option nextKernel',
   });
 });
 

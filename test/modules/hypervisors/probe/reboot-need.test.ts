@@ -47,13 +47,13 @@ describe('parseNeed', () => {
       what: 'the next kernel is unknown',
       stdout: 'running=6.1.0-28\nboot=b1\nnext=\n',
       need: 'unclear',
-      why: 'the kernel that will boot next is unknown (see option nextKernel)',
+      why: 'the kernel that will boot next is unknown. See the option nextKernel',
     },
     {
       what: 'the command for the next kernel fails half-way',
       stdout: 'running=6.1.0-28\nboot=b1\nnext_failed=1\nnext=6.1.0-28\n',
       need: 'unclear',
-      why: 'the kernel that will boot next is unknown (see option nextKernel)',
+      why: 'the kernel that will boot next is unknown. See the option nextKernel',
     },
     {
       what: 'the probe prints nothing',

@@ -250,7 +250,7 @@ it('names the servers that have the same device in one sentence, and says what e
   const { text, actions } = obstructedItem({ ...status, names: ['hv1'] }, new Date(day(-3)));
 
   expect(formatText(text, 'UTC')).toMatch(
-    /^The servers gpu-a and gpu-b cannot be moved \(PCI device\)\. The owner of gpu-a was asked [^.]+\. The owner of gpu-b has agreed to a restart\.$/,
+    /^The servers gpu-a and gpu-b each have a PCI device, so they cannot be live-migrated\. The owner of gpu-a was asked [^.]+\. The owner of gpu-b has agreed to a restart\.$/,
   );
   expect(actions?.map(({ command }) => command)).toEqual(['nightshift approve w gpu-a --answer yes']);
 });

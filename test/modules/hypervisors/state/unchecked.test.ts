@@ -19,12 +19,16 @@ describe('the check of all hypervisors', () => {
     ],
     [
       'recognises a shared cause even if each message contains the hostname',
-      { hv1: away('hv1 timed out'), hv2: away('hv2 timed out') },
+      { hv1: away('hv1 timed out', 'the host timed out'), hv2: away('hv2 timed out', 'the host timed out') },
       '2 hypervisors could not be checked. The host timed out',
     ],
     [
       'lists different causes separately, the most common first',
-      { hv1: away('hv1 is off'), hv2: away('hv2 timed out'), hv3: away('hv3 timed out') },
+      {
+        hv1: away('hv1 is off'),
+        hv2: away('hv2 timed out', 'the host timed out'),
+        hv3: away('hv3 timed out', 'the host timed out'),
+      },
       '3 hypervisors could not be checked. hv2 and hv3: the host timed out. hv1: hv1 is off',
     ],
     [

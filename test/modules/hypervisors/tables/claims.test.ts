@@ -18,7 +18,7 @@ describe('whyClaimed', () => {
       const claims = { [key]: claim('2026-11-27T17:00:00Z') };
 
       expect(whyClaimed(claims, 'hv11.example.org', WHEN)).toBe(
-        'claimed by kim until Fri 27 Nov 2026 17:00 GMT: disk swap',
+        'claimed by kim until Fri 27 Nov 2026 17:00 GMT: "disk swap"',
       );
     },
   );

@@ -119,13 +119,13 @@ describe('the Neutron agents of a hypervisor', () => {
       status: 403,
       type: 'PolicyNotAuthorized',
       message: 'rule:get_agent is disallowed by policy',
-      advice: "the cloud's user needs Neutron's admin role to see its agents",
+      advice: "The cloud's user needs Neutron's admin role to see its agents",
     },
     {
       status: 404,
       type: 'HTTPNotFound',
       message: 'The resource could not be found.',
-      advice: 'if this Neutron has no agents, set `has_network: false` in clouds.yaml (OS_HAS_NETWORK)',
+      advice: 'If this Neutron has no agents, set `has_network: false` in clouds.yaml (OS_HAS_NETWORK)',
     },
   ])(
     'explains what to do when Neutron rejects the request for agents with status $status',
@@ -136,7 +136,7 @@ describe('the Neutron agents of a hypervisor', () => {
       const cloud = openStackCloud(openStack.settings);
 
       const about = new RegExp(
-        `^Neutron: GET /agents returned ${status}: ${said.message} \\[req-\\d+\\]; ${advice.replaceAll(/[()]/g, '\\$&')}$`,
+        `^GET /agents to Neutron returned ${status} with "${said.message}" \\[req-\\d+\\]\\. ${advice.replaceAll(/[()]/g, '\\$&')}$`,
       );
       await expect(cloud.agents('hv01.lab.example')).rejects.toMatchObject({
         name: 'OpenStackError',

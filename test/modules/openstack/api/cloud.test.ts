@@ -280,7 +280,7 @@ describe('a compute service', () => {
 
     expect(error.retryable).toBe(false);
     expect(error.message).toBe(
-      'Nova has no hypervisor hv01; run `openstack hypervisor list` to see the names',
+      'Nova has no hypervisor hv01. Run `openstack hypervisor list` to see the names',
     );
   });
 

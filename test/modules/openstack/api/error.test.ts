@@ -40,7 +40,7 @@ describe('HTTP status codes', () => {
 });
 
 describe('error responses', () => {
-  const call = 'Nova: GET /servers/detail';
+  const call = 'GET /servers/detail to Nova';
   function messageFor(status: number, body: object | string, headers = {}): string {
     const text = typeof body === 'string' ? body : JSON.stringify(body);
     return statusError(call, { status, headers, text }).message;
@@ -66,16 +66,16 @@ describe('error responses', () => {
       'No resource provider with uuid 1',
     ],
     ['a proxy', 503, '<html><body><h1>503 Service Unavailable</h1></body></html>', '503 Service Unavailable'],
-    ['nobody', 502, '', 'no details given'],
+    ['nobody', 502, '', ''],
   ])('includes the message from %s in an OpenStack error', (_, status, body, words) => {
-    expect(messageFor(status, body)).toBe(`${call} returned ${status}: ${words}`);
+    expect(messageFor(status, body)).toBe(`${call} returned ${status}${words && ` with "${words}"`}`);
   });
 
   it('includes the request ID in the error, so that operators can search the OpenStack logs', () => {
     const headers = { 'x-openstack-request-id': 'req-48da' };
 
     expect(messageFor(409, sample('busy-409'), headers)).toMatch(
-      / while it is in task_state migrating \[req-48da\]$/,
+      / while it is in task_state migrating" \[req-48da\]$/,
     );
   });
 });
@@ -90,10 +90,10 @@ describe('network errors', () => {
     ['CERT_HAS_EXPIRED', false],
     ['DEPTH_ZERO_SELF_SIGNED_CERT', false],
   ])('decides whether the network error %s is retryable: %s', (code, retryable) => {
-    const error = connectionError('Nova: GET /servers', Object.assign(new Error('it failed'), { code }));
+    const error = connectionError('GET /servers to Nova', Object.assign(new Error('it failed'), { code }));
 
     expect(error.retryable).toBe(retryable);
-    expect(error.message).toMatch(/^Nova: GET \/servers got no response: it failed/);
+    expect(error.message).toMatch(/^GET \/servers to Nova got no response: it failed/);
   });
 });
 

@@ -102,7 +102,7 @@ describe('a token', () => {
 
     expect(error).toMatchObject({ status: 401, retryable: false });
     expect(error.message).toMatch(
-      /^Keystone: logging in to cloud test \(clouds.yaml\) returned 401: The request you have made requires authentication. \[req-\d+\]$/,
+      /^the Keystone login to cloud test \(clouds.yaml\) returned 401 with "The request you have made requires authentication." \[req-\d+\]$/,
     );
     expect(JSON.stringify([error, error.message, error.stack])).not.toMatch(/hunter2/);
     expect(tries('POST /auth/tokens')).toBe(2);
@@ -233,7 +233,7 @@ describe('timeouts', () => {
 
       expect(error.retryable).toBe(true);
       expect(error.message).toBe(
-        `Nova: GET /os-aggregates at ${new URL(cloud.url).host} got no response: the request took longer than 0.1 s`,
+        `GET /os-aggregates to Nova at ${new URL(cloud.url).host} got no response: the request took longer than 0.1 s`,
       );
     },
   );
@@ -261,7 +261,7 @@ describe('timeouts', () => {
 
     expect(error.retryable).toBe(true);
     expect(error.message).toBe(
-      `Keystone: logging in to cloud test (clouds.yaml) at ${closed} got no response: connect ECONNREFUSED ${closed}`,
+      `the Keystone login to cloud test (clouds.yaml) at ${closed} got no response: connect ECONNREFUSED ${closed}`,
     );
   });
 });
@@ -363,7 +363,7 @@ describe('an unexpected response', () => {
 
     expect(error.retryable).toBe(false);
     expect(error.message).toMatch(
-      /^Nova: GET \/os-aggregates returned an unexpected response: aggregates.0.name: /,
+      /^GET \/os-aggregates to Nova returned an unexpected response \(aggregates.0.name: /,
     );
   });
 
@@ -374,7 +374,7 @@ describe('an unexpected response', () => {
 
     expect(error).toMatchObject({
       retryable: true,
-      message: 'Nova: GET /os-aggregates returned 200 without valid JSON',
+      message: 'GET /os-aggregates to Nova returned 200 without valid JSON',
     });
   });
 });

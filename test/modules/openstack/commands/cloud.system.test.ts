@@ -50,18 +50,18 @@ it.each<{ what: string; arrange: () => void; error: RegExp }>([
   {
     what: 'Keystone is unreachable',
     arrange: () => cloud.instead('POST /auth/tokens', AWAY),
-    error: /Keystone: logging in to the cloud from the OS_\* environment variables returned 503: maintenance/,
+    error: /Keystone login to the cloud from the OS_\* environment variables returned 503 with "maintenance"/,
   },
   {
     what: 'Nova answers 500',
     arrange: () =>
       cloud.instead('GET /os-hypervisors/detail', { ...AWAY, status: 500, body: 'Unexpected API Error.' }),
-    error: /Nova: GET \/os-hypervisors\/detail .*500/,
+    error: /GET \/os-hypervisors\/detail to Nova .*500/,
   },
   {
     what: 'Nova answers 409',
     arrange: () => cloud.instead('GET /os-hypervisors/detail', { status: 409, body: {} }),
-    error: /Nova: GET \/os-hypervisors\/detail .*409/,
+    error: /GET \/os-hypervisors\/detail to Nova .*409/,
   },
 ])(
   'shows the reason and a working resume command if a run fails because $what',
@@ -104,7 +104,7 @@ it('lets Ctrl-C interrupt a run while Nova is not responding, and resumes the ru
 });
 
 it.each<[string, Record<string, string>, RegExp]>([
-  ['the password is wrong', { OS_PASSWORD: 'hunter2' }, /Keystone: .*401/],
+  ['the password is wrong', { OS_PASSWORD: 'hunter2' }, /Keystone login .*401/],
   ['no cloud is configured', { OS_AUTH_URL: '' }, /OpenStack: 1 error in its settings/],
   [
     'settings are incomplete',

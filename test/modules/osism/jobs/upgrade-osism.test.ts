@@ -82,8 +82,8 @@ it('an OSISM upgrade stops at the first failure, reports the Ansible error, and 
   const { state, error } = await workUntil(engine, id, hasEnded);
 
   expect(state).toBe('failed');
-  expect(error).toContain('`osism apply -a upgrade keystone` on manager1 failed (exit 2): ');
-  expect(error).toContain('fatal: [compute-0]: FAILED! => {"msg": "no space left"}; the full output');
+  expect(error).toContain('`osism apply -a upgrade keystone` on manager1 failed (exit 2');
+  expect(error).toContain('fatal: [compute-0]: FAILED! => {"msg": "no space left"}". The full output');
   expect(manager.told).toEqual(ALL.slice(0, 2));
   manager.set('keystone');
   await engine.engine.control.resume(id, KIM);

@@ -37,7 +37,7 @@ it('lists undeliverable addresses with `nightshift addresses`, and resumes mail 
   expect(shown.out).toContain(
     "To resume mail to an address, run: nightshift address clear ADDRESS --reason '…'",
   );
-  expect(cleared.out).toBe('alice@site.example will receive mail again: she moved back.\n');
+  expect(cleared.out).toBe('alice@site.example will receive mail again: "she moved back".\n');
   expect(after.out).toBe('No undeliverable addresses.\n');
   expect(row).toMatchObject({ state: 'clear', source: 'person', by: 'kim', why: 'she moved back' });
   expect(audit).toContain('"set addresses alice@site.example","by","kim","why","she moved back"');
@@ -51,8 +51,8 @@ it('nightshift address clear requires a reason and an address that is marked as 
 
   expect(unsaid.err).toContain("required option '--reason <text>'");
   expect(slip.err).toContain(
-    '"alise@site.example" is not marked as undeliverable; did you mean alice@site.example?',
+    '"alise@site.example" is not marked as undeliverable. Did you mean alice@site.example?',
   );
-  expect(twice.err).toContain('"alice@site.example" is not marked as undeliverable; nothing was changed');
+  expect(twice.err).toContain('"alice@site.example" is not marked as undeliverable. Nothing was changed');
   expect([unsaid.exit, slip.exit, twice.exit]).toEqual([2, 2, 2]);
 });

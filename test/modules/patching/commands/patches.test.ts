@@ -58,7 +58,7 @@ it('reports all invalid arguments of `exempt` together, and changes nothing', as
   const twice = await site.nightshift('exempt', 'web', 'server:b', '--until', '2w', '--reason', 'x');
   const none = await site.nightshift('unexempt', 'server', 'id-of-web');
 
-  expect(wrong.err).toContain('wep: no server with findings has this name; did you mean web?');
+  expect(wrong.err).toContain('No server with findings has the name wep. Did you mean web?');
   expect(wrong.err).toContain('--until: "someday" is not a valid time');
   expect(twice.err).toContain('server:b: id-of-web is already given as the server');
   expect(none.err).toContain('there are no exemptions; nothing was changed');

@@ -41,10 +41,10 @@ describe('configured feeds', () => {
   it('throws for an unknown feed before sending any request', async () => {
     await expect(feedOf({ pakiti: { drop: { file: 'a' } } }, 'pakitti')).rejects.toMatchObject({
       name: 'PermanentError',
-      message: 'The feed pakitti is not configured under `feeds`: unknown feed, did you mean `pakiti`?',
+      message: 'There is no entry in `feeds` named "pakitti". Did you mean pakiti?',
     });
     await expect(feedOf({}, 'pakiti')).rejects.toThrow(
-      'The feed pakiti is not configured under `feeds`: unknown feed; none are defined',
+      'There is no entry in `feeds` named "pakiti". None is defined.',
     );
   });
 
@@ -55,7 +55,7 @@ describe('configured feeds', () => {
     writeFileSync(join(dir, 'ca.pem'), '');
 
     await expect(feed.poll(never)).rejects.toThrow(
-      /Pakiti at 127\.0\.0\.1:\d+: GET api\/hosts\.php got no response/,
+      /GET api\/hosts\.php to Pakiti at 127\.0\.0\.1:\d+ got no response/,
     );
   });
 

@@ -53,7 +53,7 @@ it('lists the valid templates and examples if an unknown preview is requested', 
   expect(mail.status).toBe(422);
   expect(mail.text).toContain('patch-notice');
   expect(example.status).toBe(404);
-  expect(example.text).toContain('did you mean `escalated`?');
+  expect(example.text).toContain('Did you mean escalated');
 });
 
 it('previews the next notice to an owner, with its send time and what the preview omits', async () => {

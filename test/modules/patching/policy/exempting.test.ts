@@ -35,8 +35,8 @@ describe('the subject of an exemption', () => {
     expect(exemptSubjectFrom(['db', 'wep', 'lab-1', 'web', 'server:x'], KNOWN)).toEqual({
       faults: [
         'db: 2 servers have this name: id-of-db-1 and id-of-db-2',
-        expect.stringContaining('wep: no server with findings has this name; did you mean web?'),
-        expect.stringContaining('lab-1: no server with findings has this name'),
+        expect.stringContaining('No server with findings has the name wep. Did you mean web?'),
+        expect.stringContaining('No server with findings has the name lab-1'),
         `server:x: ${UUID} is already given as the server; an exemption can have only one`,
       ],
     });

@@ -181,10 +181,10 @@ describe('a rolling update', () => {
 
     expect(run.state).toBe('failed');
     expect(run.error).toMatch(
-      /^ctl2 has not recovered from its reboot\. ctl2 \(etcd: connection refused\)\. Nightshift gave up after waiting for /,
+      /^ctl2 has not recovered from its reboot\. A clustered service is unhealthy on ctl2\. etcd: connection refused\. Nightshift gave up after waiting for /,
     );
     expect((await play(machines, { options: { backWithinMinutes: 0.002 } })).error).toMatch(
-      /^no more machines can be updated: ctl1 \(etcd is unhealthy on ctl2 \(connection refused\)\), ctl3 /,
+      /^ctl1 and ctl3 cannot be updated yet\. etcd is unhealthy on ctl2 \(connection refused\)\./,
     );
     machines.onAction = () => {};
     machines.host('ctl2').away = 0;
@@ -296,12 +296,12 @@ describe('an unhealthy cluster', () => {
     [
       'with no healthy member',
       ({ machines }) => machines.forEach((one) => void (one.hasFailed = true)),
-      /ctl1 .*ctl2 .*ctl3 /,
+      /on ctl1, ctl2 and ctl3\. /,
     ],
     [
       'with one unhealthy member',
       (machines) => void (machines.host('ctl2').hasFailed = true),
-      /: ctl2 \(etcd: etcd is failed\)\. /,
+      / on ctl2\. etcd: etcd is failed\. /,
     ],
   ])('a rolling update fails on a cluster %s, even if no machine needs an update', async (_, harm, error) => {
     const machines = new ServiceMachines();
@@ -311,7 +311,7 @@ describe('an unhealthy cluster', () => {
 
     expect(run).toMatchObject({
       state: 'failed',
-      error: expect.stringMatching(/^some cluster members are unhealthy: /),
+      error: expect.stringMatching(/^a clustered service is unhealthy on /),
     });
     expect(run.error).toMatch(error);
     expect(machines.actions).toEqual([]);
@@ -445,7 +445,7 @@ describe('a rolling update with packages that restart their own service', () => 
     const run = await play(machines, { options: { ...OFFERED, before: [toAll] } });
 
     expect(run.error).toMatch(
-      /^`aq compile` on aquilon was not started\. .* on ctl2 \(its \S+ lets packages stop etcd.service\)\. .* use \{\{ machine \}\}/,
+      /^`aq compile` on aquilon was not started\. .* on ctl2\. Its \S+ lets packages stop etcd.service\. .* use \{\{ machine \}\}/,
     );
     expect(machines.actions).toEqual([]);
     expect(guarded(machines)).toEqual([]);
@@ -459,7 +459,9 @@ describe('a rolling update with packages that restart their own service', () => 
     const run = await play(machines, { options: { ...OFFERED, before: [toAll, toAll] } });
 
     expect(run).toMatchObject({ state: 'failed' });
-    expect(run.error).toMatch(/services restarted unexpectedly: ctl1 \(etcd is failed\).*\{\{ machine \}\}/);
+    expect(run.error).toMatch(
+      /services restarted unexpectedly on ctl1, ctl2 and ctl3\. etcd is failed.*\{\{ machine \}\}/,
+    );
     expect(machines.actions.filter((action) => !action.startsWith('packages restart'))).toEqual([]);
   });
 
@@ -469,7 +471,7 @@ describe('a rolling update with packages that restart their own service', () => 
 
     const run = await play(machines, { options: { ...OFFERED, backWithinMinutes: 0.002, before: [toAll] } });
 
-    expect(run.error).toMatch(/^no update was started, because some cluster members are unhealthy: ctl2 /);
+    expect(run.error).toMatch(/^no update was started\. A clustered service is unhealthy on ctl2\./);
     expect(machines.actions).toEqual([]);
   });
 
@@ -501,7 +503,7 @@ describe('a rolling update with packages that restart their own service', () => 
         const { error } = await play(machines, { place, options: { ...SOON, before: [offer] } });
 
         expect(error).toMatch(
-          /^packages were not installed in time on ctl2 \(updateProbe reports a pending update\)\./,
+          /^the packages were not installed in time on ctl2\. updateProbe reports a pending update\./,
         );
         expect([machines.actions, guarded(machines)]).toEqual([actions, ['ctl2']]);
         machines.host('ctl2').hasBrokenMirror = false;

@@ -1,5 +1,7 @@
 /** Conditional GET: fetches a URL only if it has changed since it was last read. */
+
 import { isRetryable, messageOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { inOneLine, readExcerpt } from '../../../../core/http-client/body.ts';
 import {
   type HttpSettings,
@@ -49,7 +51,7 @@ export async function getIfChanged<T>(
   } catch (error) {
     signal.throwIfAborted();
     const why = inOneLine(messageOf(error), 500);
-    throw new SourceError(`announcements.sources.${name} (${url.host}): ${why}`, {
+    throw new SourceError(joinClauses(`announcements.sources.${name} (${url.host}) cannot be read`, why), {
       retryable: isRetryable(error) || isIoError(error),
       cause: error,
     });

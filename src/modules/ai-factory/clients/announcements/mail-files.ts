@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../../../../common/errors.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { PageLimits } from '../../../../core/mail/mailbox.ts';
 import type {
   AnnouncementSource,
@@ -82,7 +83,7 @@ function filesSource(name: string, settings: FilesSettings): AnnouncementSource 
         return { items, cursor, more: left.length > 0 };
       } catch (error) {
         signal.throwIfAborted();
-        throw new SourceError(`announcements.sources.${name}: ${messageOf(error)}`, {
+        throw new SourceError(joinClauses(`announcements.sources.${name} cannot be read`, messageOf(error)), {
           retryable: true,
           cause: error,
         });

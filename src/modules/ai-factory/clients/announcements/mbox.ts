@@ -1,10 +1,12 @@
 /** New mails in an mbox file, across log rotation. Implements the `AnnouncementSource` port. */
+
 import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { type FileHandle, open, readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { isRetryable, messageOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { PageLimits } from '../../../../core/mail/mailbox.ts';
 import type {
   AnnouncementSource,
@@ -59,7 +61,7 @@ export function mboxSource(name: string, settings: MboxSettings): AnnouncementSo
       } catch (error) {
         limits.signal.throwIfAborted();
         const retryable = isRetryable(error) || (error instanceof Error && 'syscall' in error);
-        const why = `announcements.sources.${name}: ${messageOf(error)}`;
+        const why = joinClauses(`announcements.sources.${name} cannot be read`, messageOf(error));
         throw new SourceError(why, { retryable, cause: error });
       } finally {
         await old?.close();

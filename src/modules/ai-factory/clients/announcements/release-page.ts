@@ -1,5 +1,7 @@
 /** Fetches pages of release notes and upgrade guides. */
+
 import { messageOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { inOneLine, readBody } from '../../../../core/http-client/body.ts';
 import { formatUrl, type Mirror, type MirrorSettings, openMirror } from '../bundles/mirror.ts';
 import { SourceError } from './error.ts';
@@ -23,7 +25,10 @@ export function pageReader(settings: MirrorSettings): (url: string, signal: Abor
       signal.throwIfAborted();
       const isPermanent = error instanceof Error && 'retryable' in error && error.retryable === false;
       const why = inOneLine(messageOf(error), 300);
-      throw new SourceError(`${formatUrl(place)}: ${why}`, { retryable: !isPermanent, cause: error });
+      throw new SourceError(joinClauses(`${formatUrl(place)} cannot be read`, why), {
+        retryable: !isPermanent,
+        cause: error,
+      });
     } finally {
       mirror.close();
     }

@@ -3,6 +3,7 @@
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codeOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { backoffMs } from '../../../../common/time/backoff.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { StreamedResponse } from '../../../../core/http-client/client.ts';
@@ -113,17 +114,21 @@ async function handleResponse(
     case 'absent':
       return meaning.kind;
     case 'never':
-      throw new BundleError(`${formatUrl(url)}: ${meaning.why}`, { retryable: false });
+      throw new BundleError(joinClauses(`${formatUrl(url)} cannot be downloaded`, meaning.why), {
+        retryable: false,
+      });
     case 'later': {
       const { afterMs } = meaning;
-      return new BundleError(`${formatUrl(url)}: ${meaning.why}`, {
+      return new BundleError(joinClauses(`${formatUrl(url)} cannot be downloaded`, meaning.why), {
         retryable: true,
         ...(afterMs !== undefined && { againInMs: afterMs }),
       });
     }
     case 'restart':
       await part.restart(undefined);
-      return new BundleError(`${formatUrl(url)}: ${meaning.why}`, { retryable: true });
+      return new BundleError(joinClauses(`${formatUrl(url)} cannot be downloaded`, meaning.why), {
+        retryable: true,
+      });
     case 'whole':
       await part.restart(meaning.etag);
       await receive(meaning.total, transfer);

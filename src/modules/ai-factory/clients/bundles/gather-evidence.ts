@@ -1,5 +1,7 @@
 /** Fetches the checksum lists and signatures of a bundle from the mirror, as linked in the mail or found beside it. */
+
 import { basename } from 'node:path';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { StreamedResponse } from '../../../../core/http-client/client.ts';
 import type { BundleRequest } from '../../bundles/bundle.ts';
 import { fileNameOf } from '../../bundles/bundle-name.ts';
@@ -98,7 +100,7 @@ async function getSmall(
     answer.body.destroy();
     if (meaning.kind !== 'later') return undefined;
     const { why, afterMs } = meaning;
-    throw new BundleError(`${formatUrl(url)}: ${why}`, {
+    throw new BundleError(joinClauses(`${formatUrl(url)} cannot be read`, why), {
       retryable: true,
       ...(afterMs !== undefined && { againInMs: afterMs }),
     });

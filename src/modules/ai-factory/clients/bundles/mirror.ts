@@ -3,6 +3,7 @@
 import { lookup as systemLookup } from 'node:dns/promises';
 import { isIP, type LookupFunction } from 'node:net';
 import { codeOf, isRetryable, messageOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import {
   type HttpClient,
@@ -140,7 +141,11 @@ export function networkError(error: unknown, url: URL): Error {
   const why = isTlsError(error) ? `its certificate is not trusted (${code})` : messageOf(error) || code;
   const retryable =
     !isTlsError(error) && (isRetryable(error) || code === 'ENOTFOUND' || code.startsWith('HPE_'));
-  return new BundleError(`cannot download from ${url.host}: ${why}`, { retryable, away: true, cause: error });
+  return new BundleError(joinClauses(`cannot download from ${url.host}`, why), {
+    retryable,
+    away: true,
+    cause: error,
+  });
 }
 
 /** The proxy resolves the name itself. Behind one, public names often do not resolve here, which is no error. */

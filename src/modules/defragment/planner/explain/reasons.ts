@@ -1,6 +1,7 @@
 /** Explains why hypervisors are not emptied, and which of their servers prevent it. */
 
 import { formatCount } from '../../../../common/format.ts';
+import { quoteReason } from '../../../../common/text/no-reason.ts';
 import type { DefragmentPlan, DefragmentPolicy } from '../../defragment-plan.ts';
 import type { CandidatePlan } from '../candidate-plan.ts';
 import type { Weights } from '../heuristic-weights.ts';
@@ -41,7 +42,7 @@ function whyHeld(question: ReasonsInput, h: number): HeldExplanation | undefined
   const { model } = draft;
   const { enabled, up, disabledReason, name } = model.fleet.hypervisors[h]!;
   const alone = (code: string, why: string): HeldExplanation => ({ code, why, servers: [] });
-  if (!enabled) return alone('disabled', disabledReason ? `disabled: ${disabledReason}` : 'disabled');
+  if (!enabled) return alone('disabled', quoteReason('disabled', disabledReason ?? ''));
   if (!up) return alone('down', 'down');
   if (model.wasEmpty[h] === 1)
     return alone(
@@ -98,7 +99,7 @@ function whyFixed(draft: CandidatePlan, h: number): HeldExplanation | undefined 
   const reasons = Map.groupBy(fixed, (s) => whyStays[s]!);
   return {
     code: 'immovable-servers',
-    why: [...reasons].map(([why, all]) => `${all.length} of its servers cannot move (${why})`).join('; '),
-    servers: fixed.map((server) => ({ server, why: `cannot move: ${whyStays[server]}` })),
+    why: [...reasons].map(([why, all]) => `${all.length} of its servers cannot move (${why})`).join('. '),
+    servers: fixed.map((server) => ({ server, why: `cannot move (${whyStays[server]})` })),
   };
 }

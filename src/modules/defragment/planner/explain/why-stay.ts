@@ -25,7 +25,7 @@ export function whyServersStay(
     const members = units.items.subarray(units.start[unit], units.start[unit + 1]);
     if (members.length === 1) continue;
     if (members.some((s) => home[s] !== home[members[0]!])) {
-      whyUnit.set(unit, 'its affinity group is already split across several hypervisors');
+      whyUnit.set(unit, 'affinity group already split across hypervisors');
       const names = [...members].map((s) => servers[s]!.id).join(', ');
       warnings.push(
         `an affinity group is already split across several hypervisors, so its members are not moved: ${names}`,
@@ -33,8 +33,7 @@ export function whyServersStay(
       continue;
     }
     const stays = members.find((s) => alone[s] !== undefined);
-    if (stays !== undefined)
-      whyUnit.set(unit, `an affinity rule ties it to ${servers[stays]!.id}, which cannot move`);
+    if (stays !== undefined) whyUnit.set(unit, `tied to ${servers[stays]!.id} by an affinity rule`);
   }
   if (policy.coolDownHours > 0 && fleet.takenAt === undefined && servers.some((one) => one.lastMovedAt))
     warnings.push(
@@ -51,7 +50,7 @@ function whyAlone(
   if (server.pinned !== undefined) return server.pinned;
   if (!server.movable) return 'not movable';
   if (server.locked) return 'locked';
-  if (!isUp) return 'its hypervisor is down';
+  if (!isUp) return 'hypervisor down';
   if (fleet.takenAt === undefined || server.lastMovedAt === undefined) return undefined;
   const hours = (Date.parse(fleet.takenAt) - Date.parse(server.lastMovedAt)) / HOUR_MS;
   if (hours >= policy.coolDownHours) return undefined;

@@ -1,6 +1,8 @@
 /** A BMC that speaks IPMI 2.0, through `ipmitool`. Implements the `Bmc` port. The password is never an argument. */
+
 import { execFile } from 'node:child_process';
 import { PermanentError } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Bmc } from '../bmc.ts';
 
 export interface IpmiSettings {
@@ -63,7 +65,12 @@ export function openIpmi({ address, user, password, cipherSuite }: IpmiSettings)
               'IPMI needs the program ipmitool; install it on the machine that runs Nightshift',
             ),
           );
-        else reject(new Error(`IPMI at ${address}: \`${command.join(' ')}\` failed: ${causeOf(stderr)}`));
+        else
+          reject(
+            new Error(
+              joinClauses(`the IPMI command \`${command.join(' ')}\` failed at ${address}`, causeOf(stderr)),
+            ),
+          );
       });
     });
   }
@@ -71,6 +78,6 @@ export function openIpmi({ address, user, password, cipherSuite }: IpmiSettings)
 
 function causeOf(stderr: string): string {
   if (stderr.includes('Unable to establish'))
-    return 'cannot log in; check the address, user, password and cipherSuite';
+    return 'The login failed. Check the address, user, password and cipherSuite';
   return stderr.trim().split('\n').at(-1) || 'no response';
 }

@@ -1,5 +1,6 @@
 /** Starts the runs that wait for servers that cannot be moved, and reports those that were not started. */
 
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { HeldHypervisor, PlannedWait, RebootPlan } from '../../reboot/plan/reboot-plan.ts';
 import { runKeyOf } from '../campaign-progress.ts';
@@ -38,7 +39,10 @@ export function noteUnstartedWaits(
 ): HeldHypervisor[] {
   const unstarted = waits
     .filter(({ name, run }) => run === undefined && turns.get(name) !== null)
-    .map(({ name }) => ({ name, why: turns.get(name) ?? `the campaign stopped first (${stopped})` }));
+    .map(({ name }) => ({
+      name,
+      why: turns.get(name) ?? joinClauses('the campaign stopped first', stopped),
+    }));
   for (const { name, why } of unstarted) ctx.note({ subject: `hypervisor ${name}`, verdict: 'held', why });
   return unstarted;
 }

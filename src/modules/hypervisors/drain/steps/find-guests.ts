@@ -1,6 +1,6 @@
 /** Finds the guests that are to leave a hypervisor next, or the reason why its drain cannot go on. */
 
-import { formatCount, formatList } from '../../../../common/format.ts';
+import { formatCount } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { usualSpeed } from '../../../openstack/fleet/bandwidth.ts';
@@ -9,7 +9,7 @@ import type { ColdTargets } from '../../../openstack/fleet/free-devices.ts';
 import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { askGuests } from '../../probe/steps/ask-host.ts';
-import { describeServerCause } from '../../state/describe-server-cause.ts';
+import { type BlockedServer, describeBlockingServers } from '../../state/describe-reason.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
 import { BOOKS } from '../../tables/stale-records.ts';
 import { clusterOf } from '../cluster-members.ts';
@@ -63,7 +63,7 @@ export async function findGuests(
     if (notOurs !== undefined) return { running: [], stuck: notOurs.why, code: notOurs.code };
     const measured = (await table(BANDWIDTH).get(name)) ?? [];
     const mbPerSecond = usualSpeed(measured, settings.mbPerSecond);
-    let blocked: readonly string[] = [];
+    let blocked: readonly BlockedServer[] = [];
     let knownPlaces: ColdTargets | undefined;
     const settled = await poll(
       async () => {
@@ -79,7 +79,7 @@ export async function findGuests(
       { everyMs: pollMs, withinMs, signal, timers },
     );
     if (settled === undefined || blocked.length > 0) {
-      const stuck = `${formatCount(blocked.length, 'server')} cannot be moved: ${formatList(blocked, 3)}`;
+      const stuck = describeBlockingServers(blocked);
       return { running: [], stuck };
     }
     // No guest is moved for a reboot that cannot happen. Only checked at first: later, guests that have just left may still show.
@@ -133,8 +133,8 @@ async function readGuests(
   }: { mbPerSecond: number; settings: DrainStepSettings; knownPlaces?: ColdTargets | undefined },
 ) {
   const running: Guest[] = [];
-  const held: string[] = [];
-  const waits: string[] = [];
+  const held: BlockedServer[] = [];
+  const waits: BlockedServer[] = [];
   const rows = await readRows(ctx.cloud, name);
   const servers = rows.flatMap(({ server }) => server ?? []);
   const coldPlaces = knownPlaces ?? (await coldPlacesOf(ctx, name, servers, settings));
@@ -149,9 +149,7 @@ async function readGuests(
       running.push({ ...(await asGuest(ctx, server, decision.does, settings)), mbPerSecond, target });
     }
     if ('cause' in decision)
-      (decision.does === 'waits' ? waits : held).push(
-        `${row.name} ${describeServerCause(decision.cause).problem}`,
-      );
+      (decision.does === 'waits' ? waits : held).push({ name: row.name, cause: decision.cause });
   }
   return { running, held, waits, coldPlaces };
 }

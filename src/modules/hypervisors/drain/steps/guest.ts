@@ -182,7 +182,7 @@ export async function causeOf(
     timers,
   });
   const said = await looking.catch(() => undefined);
-  if (said !== undefined) return `Nova says: ${said.replace(/\.$/, '')}`;
+  if (said !== undefined) return `Nova says "${said.replace(/\.$/, '')}"`;
   if (!failedOnTheWay(migration)) return '';
   return `look for the cause in the logs of nova-compute and libvirt on ${migration.from} and ${migration.to}`;
 }

@@ -328,7 +328,7 @@ class LiveMigration {
     const late = ended.aborted
       ? `its migration${to} was aborted${this.#attempts.earlierAttempts}`
       : this.#pending;
-    throw new PermanentError(joinClauses(`${guest.name} did not leave ${from} (${trouble})`, late), { code });
+    throw new PermanentError(joinClauses(`${guest.name} did not leave ${from}`, trouble, late), { code });
   }
 
   /** `aborted`: the migration that was running, if there was one. */

@@ -1,10 +1,11 @@
 /** Waits until every server that cannot be moved has ended, or its owner has agreed to a stop and restart. */
 
-import { formatCount, formatList } from '../../../../common/format.ts';
+import { formatCount } from '../../../../common/format.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
+import { reasonsByName } from '../../../../common/text/reasons-by-name.ts';
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { type Note } from '../../../../core/engine/job.ts';
+import type { Note } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
@@ -187,10 +188,13 @@ async function check(
   if (refused.length > 0 && rules.otherwise === 'give-back')
     return {
       is: 'over',
-      why: `${formatCount(refused.length, 'server')} must not be stopped: ${listed(pinned, 'refused')}`,
+      why: reasonsByName((names) => `${names} must not be stopped`, withoutConsent(pinned, 'refused')),
     };
   if (scope.now() >= term.until) {
-    const why = `the wait ended with ${formatCount(open.length, 'server')} still running and no consent to a restart: ${listed(pinned)}`;
+    const why = reasonsByName(
+      (names) => `the wait ended with ${names} still running and no consent to a restart`,
+      withoutConsent(pinned),
+    );
     return { is: 'over', why, code: 'waited-in-vain' };
   }
   if (scope.now() >= again && (await isSomebodyToBeAsked(ctx, scope, { pinned, rules })))
@@ -275,13 +279,12 @@ function asRefused({ server: { id, name }, standing, answer }: PinnedServer) {
     : [];
 }
 
-function listed(pinned: readonly PinnedServer[], only?: ConsentStatus['is']): string {
-  const said = pinned.flatMap(({ server, standing }) =>
+function withoutConsent(pinned: readonly PinnedServer[], only?: ConsentStatus['is']) {
+  return pinned.flatMap(({ server, standing }) =>
     standing.is === 'agreed' || (only !== undefined && standing.is !== only)
       ? []
-      : [`${server.name} (${standing.why})`],
+      : [{ name: server.name, why: standing.why }],
   );
-  return formatList(said, 3);
 }
 
 /** Uses the same rules as the actual request. Queries Keystone only for servers whose mail may be due. */

@@ -1,11 +1,12 @@
 /** Waits, with the hypervisor out of service, until the servers on it that cannot be moved have ended. */
 
-import { formatCount, formatList } from '../../../../common/format.ts';
+import { formatCount } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Obstacle } from '../../names/obstacle.ts';
+import { describeBlockingServers } from '../../state/describe-reason.ts';
 import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { WAITS } from '../../tables/waits.ts';
 import { waitTermsOf } from '../wait-report.ts';
@@ -88,7 +89,7 @@ async function checkEnds(
   const pinned = await pollPinnedServers(ctx, name, scope);
   if (pinned === undefined) return undefined;
   const servers = pinned.flatMap(({ server, decision, cause, isAskable }) =>
-    decision.does === 'blocks' && isAskable ? [{ server, why: describeServerCause(cause).label }] : [],
+    decision.does === 'blocks' && isAskable ? [{ server, cause, why: describeServerCause(cause).label }] : [],
   );
   const hasChanged = await recordWaitProgress(ctx, scope, {
     name,
@@ -96,8 +97,10 @@ async function checkEnds(
   });
   if (servers.length === 0) return true;
   if (scope.now() >= term.until) {
-    const names = servers.map(({ server, why }) => `${server.name} (${why})`);
-    const why = `the wait ended with ${formatCount(servers.length, 'server')} still running: ${formatList(names, 3)}`;
+    const why = joinClauses(
+      `the wait ended with ${formatCount(servers.length, 'server')} still running`,
+      describeBlockingServers(servers.map(({ server, cause }) => ({ name: server.name, cause }))),
+    );
     return { why, code: 'waited-in-vain' };
   }
   if (hasChanged) return 'changed';

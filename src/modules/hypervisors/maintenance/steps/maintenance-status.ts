@@ -1,5 +1,6 @@
 /** The status of a maintenance as others see it: in its table, in the report of its run, and by mail. */
 
+import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
@@ -16,7 +17,7 @@ export function publish(ctx: MaintenanceContext, maintenance: Maintenance, { tab
   ctx.note({
     subject: `hypervisor ${hypervisor}`,
     verdict,
-    why: joinClauses(problem ?? `${by}: ${reason}`, formatStaying(staying)),
+    why: joinClauses(problem ?? quoteReason(`drained by ${by}`, reason), formatStaying(staying)),
   });
   if (state !== 'draining') ctx.report(describeMaintenance(maintenance, ctx.zone));
 }

@@ -1,6 +1,7 @@
 /** Queries to a host over SSH. An unreachable host is a result, not an error. */
 
 import { CallError, messageOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
 import { type KnownNeed, kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
@@ -78,8 +79,7 @@ export async function askNeed(
     return unfit === undefined ? need : { need: 'unclear', why: unfit, unfit: true };
   } catch (error) {
     signal.throwIfAborted();
-    const cause = error instanceof CallError ? error.fault : undefined;
-    return { need: 'unclear', why: formatAway(name, error), ...(cause !== undefined && { cause }) };
+    return { need: 'unclear', why: formatAway(name, error), cause: sharedCauseOf(error) };
   }
 }
 
@@ -95,7 +95,7 @@ export async function askPackages(
     return parsePackages(await ctx.host(name).run(packageProbe(question), options), question);
   } catch (error) {
     signal.throwIfAborted();
-    return { kind: 'unknown', why: `the host did not list its packages: ${whyOf(error)}` };
+    return { kind: 'unknown', why: joinClauses('the host did not list its packages', sharedCauseOf(error)) };
   }
 }
 
@@ -171,7 +171,12 @@ export async function askBoot(
 /** An error with a `fault` is about the connection to this host, and its message names the host. */
 function formatAway(name: string, error: unknown): string {
   if (error instanceof CallError && error.fault !== undefined) return error.message;
-  return `${name} did not respond over SSH: ${whyOf(error)}`;
+  return joinClauses(`${name} did not respond over SSH`, whyOf(error));
+}
+
+/** The same without the name of the host, so that hosts with the same fault share a line. */
+function sharedCauseOf(error: unknown): string {
+  return (error instanceof CallError ? error.fault : undefined) ?? formatAway('the host', error);
 }
 
 /** Why a host did not answer, without the command line, which is long and ours. */

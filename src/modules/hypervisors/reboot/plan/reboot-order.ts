@@ -142,7 +142,7 @@ function holdBack(
   const held = { name, why: withWhy([reason], zone).why, reasons };
   // A claim, a breaker or a disabled service may well explain why it does not answer.
   if (isUnchecked(need))
-    return { ...held, unchecked: reason.code === 'need-unclear' ? causeOf(name, need) : held.why };
+    return { ...held, unchecked: reason.code === 'need-unclear' ? causeOf(need) : held.why };
   return early !== undefined && reason.code === 'notice-period' ? { ...held, tell: early.tell } : held;
 }
 

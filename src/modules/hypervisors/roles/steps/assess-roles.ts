@@ -75,7 +75,11 @@ function detectRoles(
         return { role, labels: await ROLES[role].detect(ctx, hosts) };
       } catch (error) {
         scope.signal.throwIfAborted();
-        const fault = `${ROLES[role].title} cannot be queried for its hosts (${messageOf(error)}); to skip this check, add ${role} to hostRoles.handledBySite`;
+        const fault = joinClauses(
+          `the hosts of ${ROLES[role].title} cannot be listed`,
+          messageOf(error),
+          `To skip this check, add ${role} to hostRoles.handledBySite`,
+        );
         scope.log.warn(fault);
         return { role, fault };
       }

@@ -14,13 +14,15 @@ const CHECK_AGAIN = 'Run reboot-hypervisors to check again; a dry run is enough.
 const WORDINGS: Readonly<Record<FindingKind, Wording>> = {
   active: {
     evidence: ({ name, running }) =>
-      name === KERNEL ? `Kernel ${running} is running.` : `The host has booted with ${name} ${running}.`,
+      name === KERNEL
+        ? `The kernel package ${running} is running.`
+        : `The host has booted with ${name} ${running}.`,
   },
   'not-installed': { evidence: ({ name }) => `The package ${name} is not installed.` },
   installed: {
     evidence: ({ name, other, running }) =>
       name === KERNEL
-        ? `Kernel ${other} is installed, but ${running} is running.`
+        ? `The kernel package ${other} is installed, but ${running} is running.`
         : `The package ${name} ${other} was installed after the last boot.`,
   },
   pending: {

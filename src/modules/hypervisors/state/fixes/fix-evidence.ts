@@ -69,6 +69,8 @@ export interface HostFix extends Omit<StoredVerdict, 'key'> {
   readonly checkedAt?: string | undefined;
   /** It is disabled and has no servers, so it exposes nobody. */
   readonly isOutOfService: boolean;
+  /** A failed reboot has left it disabled, so no campaign will touch it. */
+  readonly hasFailed?: boolean;
   /** Why the latest plan could not drain it. */
   readonly obstacle?: string | undefined;
 }
@@ -104,6 +106,7 @@ export function fixStatuses(
         name,
         ...presentVerdict(evidence.get(name), { id, key: requirement.key, now }),
         isOutOfService: isOutOfService(hypervisor, reboots.get(name)),
+        ...(hasFailed(hypervisor, reboots.get(name)) && { hasFailed: true }),
         obstacle: presentPlan(obstacles.get(name), {
           ...hypervisor,
           bootId: evidence.get(name)?.answer?.bootId,
@@ -121,10 +124,13 @@ function withoutOldForecast(watch: FixWatch | undefined, open: number): FixWatch
 }
 
 /** A hypervisor that is in the middle of its reboot is about to return to service. */
-function isOutOfService({ disabled, servers }: SeenHypervisor, reboot: RebootRecord | undefined): boolean {
-  if (disabled === undefined || servers > 0) return false;
-  const run = rebootRunOf(disabled);
-  return run === undefined || (reboot?.run === run && reboot.verdict === 'failed');
+function isOutOfService(seen: SeenHypervisor, reboot: RebootRecord | undefined): boolean {
+  if (seen.disabled === undefined || seen.servers > 0) return false;
+  return rebootRunOf(seen.disabled) === undefined || hasFailed(seen, reboot);
+}
+
+function hasFailed({ disabled = '' }: SeenHypervisor, reboot: RebootRecord | undefined): boolean {
+  return reboot?.verdict === 'failed' && reboot.run === rebootRunOf(disabled);
 }
 
 /** An empty list of hypervisors proves nothing. */

@@ -103,6 +103,10 @@ function hostItems(hosts: readonly HostFix[]): ReportItem[] {
     code: first.findings[0].kind,
     facts: { hypervisors: names },
     text: next === undefined ? evidence : `${evidence} ${next}`,
+    ...(first.hasFailed &&
+      !isProtected(first.state) && {
+        actions: [{ label: 'To see what to do', command: `nightshift why ${first.name}` }],
+      }),
   }));
 }
 
@@ -110,7 +114,7 @@ function hostItems(hosts: readonly HostFix[]): ReportItem[] {
 export function groupAlike(hosts: readonly HostFix[]) {
   const rows = hosts.map((host) => ({
     first: host,
-    evidence: withoutName(describeEvidence(host), host.name),
+    evidence: describeEvidence(host),
     next: nextStepFor(host),
   }));
   return [
@@ -118,14 +122,17 @@ export function groupAlike(hosts: readonly HostFix[]) {
   ].map((alike) => ({ ...alike[0]!, names: alike.map(({ first }) => first.name) }));
 }
 
-/** A recorded error may name the hypervisor, which would keep it from sharing a line. */
-function withoutName(evidence: string, name: string): string {
-  const [first = '', ...rest] = evidence.split(name);
-  return rest.reduce((text, part) => `${text}${/(?:^|\. )$/.test(text) ? 'The' : 'the'} host${part}`, first);
-}
-
-function nextStepFor({ state, findings, remedy, obstacle, isOutOfService }: HostFix): string | undefined {
-  if (isOutOfService && !isProtected(state)) return 'Keep the host disabled.';
+function nextStepFor({
+  state,
+  findings,
+  remedy,
+  obstacle,
+  isOutOfService,
+  hasFailed,
+}: HostFix): string | undefined {
+  if (hasFailed && !isProtected(state))
+    return 'Its reboot failed, so the host stays disabled until you have repaired it.';
+  if (isOutOfService && !isProtected(state)) return 'Keep the host disabled until it has the fix.';
   if (remedy !== undefined && obstacle !== undefined)
     return `The latest campaign had to leave the host out. ${asSentence(obstacle)}`;
   return describeNextStep(findings[0], remedy);

@@ -7,6 +7,7 @@ import { isFulfilled } from '../../probe/reboot-demands.ts';
 import { askNeed } from '../../probe/steps/ask-host.ts';
 import type { KnownNeed, RebootNeed } from '../../tables/reboot-need.ts';
 import { REBOOT_REQUESTS, type RebootRequest } from '../../tables/reboot-requests.ts';
+import { causeOf } from '../unchecked.ts';
 import { addUpdates, recordNoAnswer } from './check-packages.ts';
 
 interface NeedQuestion {
@@ -40,7 +41,7 @@ export async function findNeed(
     return addUpdates(ctx, scope, { name, need: reported, settings, refresh });
   };
   const need = await askNeed(ctx, name, settings, { signal, demands, packages: settings, complete });
-  if (!hasAnswered) await recordNoAnswer(ctx, scope, name, { kind: 'no-answer', detail: need.why });
+  if (!hasAnswered) await recordNoAnswer(ctx, scope, name, { kind: 'no-answer', detail: causeOf(need) });
   for (const [key, request] of open)
     if (need.need !== 'unclear' && isFulfilled(request, need)) rows.delete(key);
   return need;

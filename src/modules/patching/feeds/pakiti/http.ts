@@ -1,4 +1,5 @@
 /** HTTP client for the API of a Pakiti server. */
+
 import { codeOf, isRetryable, messageOf } from '../../../../common/errors.ts';
 import { inOneLine, readBody, readExcerpt } from '../../../../core/http-client/body.ts';
 import {
@@ -37,7 +38,7 @@ export function openPakitiApi({ url, ...settings }: PakitiServer, signal: AbortS
   async function read<T>(script: string, query: object, read: ReadResponse<T>): Promise<T> {
     const target = new URL(`${base}/api/${script}`);
     for (const [key, value] of Object.entries(query)) target.searchParams.set(key, String(value));
-    const called = `Pakiti at ${host}: GET api/${script}`;
+    const called = `GET api/${script} to Pakiti at ${host}`;
     let answer: StreamedResponse;
     try {
       answer = await source.get(target, signal);
@@ -54,7 +55,7 @@ export function openPakitiApi({ url, ...settings }: PakitiServer, signal: AbortS
       const isBrokenOff = isRetryable(error);
       const why = isBrokenOff ? 'was interrupted' : 'is not valid';
       const { status } = answer;
-      throw new HttpError(`${called}: the response ${why}: ${inOneLine(messageOf(error))}`, {
+      throw new HttpError(`the response to ${called} ${why}: ${inOneLine(messageOf(error))}`, {
         retryable: isBrokenOff,
         status,
         cause: error,
@@ -86,7 +87,7 @@ async function assertData(called: string, answer: StreamedResponse, target: URL)
     const where = inOneLine(`${location.origin}${location.pathname}`);
     const advice =
       'Nightshift does not follow redirects. Configure the final URL or, if this is a login page, the credentials';
-    throw new HttpError(`${called} returned ${status}, a redirect to ${where}: ${advice}`, {
+    throw new HttpError(`${called} returned ${status}, a redirect to ${where}. ${advice}`, {
       retryable: false,
       status,
     });
@@ -96,7 +97,7 @@ async function assertData(called: string, answer: StreamedResponse, target: URL)
   if (!WEB_PAGE.has(type.trim().toLowerCase())) return;
   const words = await readExcerpt(answer);
   if (words === '') throw emptyResponse(called, answer);
-  throw new HttpError(`${called} returned a web page instead of data: ${words}`, {
+  throw new HttpError(`${called} returned a web page instead of data: "${words}"`, {
     retryable: false,
     status,
   });
@@ -111,7 +112,7 @@ export function emptyResponse(called: string, { status }: StreamedResponse): Htt
 function noAnswer(called: string, error: unknown, isAnonymous: boolean): HttpError {
   const failure = noResponse(called, error);
   if (isAnonymous && /^(ECONNRESET|EPIPE)$|ALERT/.test(codeOf(error)))
-    failure.message += ' (if the server requires a client certificate, set `cert` and `key`)';
+    failure.message += '. If the server requires a client certificate, set `cert` and `key`';
   return failure;
 }
 

@@ -30,10 +30,14 @@ describe('a host that does not respond', () => {
       },
     ),
   );
-  const why = 'hv03 did not respond over SSH: timed out after 30 s';
+  const why = 'hv03 did not respond over SSH. Timed out after 30 s';
 
   it('reports an unreachable host without quoting the script that was to run on it', async () => {
-    expect(await askNeed(silent, 'hv03', options, { signal })).toEqual({ need: 'unclear', why });
+    expect(await askNeed(silent, 'hv03', options, { signal })).toEqual({
+      need: 'unclear',
+      why,
+      cause: 'the host did not respond over SSH. Timed out after 30 s',
+    });
     expect(await askGuests(silent, 'hv03', options.listDomains, signal)).toEqual({ known: false, why });
     expect(await askBoot(silent, 'hv03', signal)).toEqual({ away: 'timed out after 30 s' });
   });

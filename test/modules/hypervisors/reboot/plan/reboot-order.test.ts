@@ -120,15 +120,15 @@ describe('planReboots', () => {
       },
     },
     {
-      why: '2 servers cannot be moved right now: gpu-a cannot be moved (PCI device) and web is locked',
+      why: 'the server gpu-a has a PCI device, so it cannot be live-migrated. The server web is locked',
       guests: [server('gpu-a', 'hv1', { pinned: 'PCI device' }), server('web', 'hv1', { locked: true })],
     },
     {
-      why: '1 server cannot be moved right now: web has a resize that nobody has confirmed',
+      why: 'the server web has a resize that nobody has confirmed',
       guests: [server('web', 'hv1', { status: 'VERIFY_RESIZE' })],
     },
     {
-      why: '1 server cannot be moved right now: web is being built',
+      why: 'the server web is being built',
       guests: [server('web', 'hv1', { status: 'BUILD' })],
     },
     {
@@ -176,7 +176,9 @@ describe('planReboots', () => {
   ])(
     'lists hypervisors that could not be checked separately from those that need a reboot ($what)',
     ({ is, more, held }) => {
-      const needs = { hv1: { need: 'unclear', why: 'hv1 cannot be reached' } } as const;
+      const needs = {
+        hv1: { need: 'unclear', why: 'hv1 cannot be reached', cause: 'the host cannot be reached' },
+      } as const;
       const plan = planReboots(question([hypervisor('hv1', is), roomy], [], { needs, ...more }));
 
       expect(plan.held).toMatchObject([{ name: 'hv1', ...held }]);
@@ -185,7 +187,7 @@ describe('planReboots', () => {
 
   describe('servers that cannot be moved', () => {
     const RUN = 'reboot-hypervisors~20261123T224100Z~hv1';
-    const why = '1 server cannot be live-migrated: gpu (PCI device)';
+    const why = 'the server gpu has a PCI device, so it cannot be live-migrated';
     const gpus = ['hv1', 'hv2'].map((hv) =>
       server(hv === 'hv1' ? 'gpu' : 'gpu2', hv, { pinned: 'PCI device' }),
     );
@@ -197,7 +199,7 @@ describe('planReboots', () => {
       expect(held).toMatchObject([
         {
           name: 'hv2',
-          why: '1 server cannot be live-migrated: gpu2 (PCI device). 1 other hypervisor is already disabled and waiting for such servers (maxWaiting=1)',
+          why: 'the server gpu2 has a PCI device, so it cannot be live-migrated. 1 other hypervisor is already disabled and waiting for such servers (maxWaiting=1)',
           isBlocked: true,
         },
       ]);
@@ -210,7 +212,7 @@ describe('planReboots', () => {
       expect(held).toMatchObject([
         {
           name: 'hv1',
-          why: '1 server cannot be live-migrated: gpu (PCI device). Waiting for such servers is turned off (maxWaiting=0)',
+          why: 'the server gpu has a PCI device, so it cannot be live-migrated. Waiting for such servers is turned off (maxWaiting=0)',
           isBlocked: true,
         },
       ]);
@@ -244,7 +246,7 @@ describe('planReboots', () => {
       expect(waits).toMatchObject([
         {
           name: 'hv2',
-          why: '1 server cannot be live-migrated: short (PCI device; half of similar servers are gone within 2 days and 90% within 2 days, based on 5 servers)',
+          why: 'the server short has a PCI device, so it cannot be live-migrated. Half of similar servers are gone within 2 days and 90% within 2 days, based on 5 servers',
           idleDays: 2,
         },
       ]);

@@ -505,7 +505,7 @@ describe('a feed that reads a URL', () => {
   });
 
   it.each([
-    { status: 404, retryable: false, words: 'the server returned 404: no such list' },
+    { status: 404, retryable: false, words: 'the server returned 404 with "no such list"' },
     { status: 503, retryable: true, words: 'the server returned 503' },
   ])(
     'reports HTTP status $status from a feed without showing the URL path, which may contain a token',

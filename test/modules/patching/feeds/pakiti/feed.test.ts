@@ -175,7 +175,7 @@ describe('quirks of Pakiti', () => {
       name: 'HttpError',
       retryable: true,
       message: expect.stringMatching(
-        /^Pakiti at 127\.0\.0\.1:\d+: GET api\/hosts\.php returned an empty response, which usually means/,
+        /^GET api\/hosts\.php to Pakiti at 127\.0\.0\.1:\d+ returned an empty response, which usually means/,
       ),
     });
   });
@@ -464,7 +464,7 @@ describe('quirks of Pakiti', () => {
     );
     await expect(poll(server, { silentMs: 50 })).rejects.toMatchObject({
       retryable: true,
-      message: expect.stringContaining('the response was interrupted: no data was received for 0.05 s'),
+      message: expect.stringContaining(' was interrupted: no data was received for 0.05 s'),
     });
     await expect(poll(server, { wholeMs: 50 })).rejects.toMatchObject({
       retryable: true,
@@ -518,7 +518,7 @@ describe('incomplete responses from Pakiti', () => {
   });
 
   it.each([
-    { status: 503, type: 'text/plain', body: 'later', retryable: true, words: 'returned 503: later' },
+    { status: 503, type: 'text/plain', body: 'later', retryable: true, words: 'returned 503 with "later"' },
     { status: 302, type: 'text/html', body: '', retryable: false, words: 'returned 302' },
     {
       status: 200,
@@ -555,7 +555,7 @@ describe('incomplete responses from Pakiti', () => {
       xml: '<!DOCTYPE a [<!ENTITY e "boom">]><cveTags><cveTag><cveName>&e;</cveName></cveTag></cveTags>',
       words: 'declares XML entities',
     },
-    { what: 'is cut off', xml: '<cveTags><cveTag><cveName>CVE', words: 'the response is not valid' },
+    { what: 'is cut off', xml: '<cveTags><cveTag><cveName>CVE', words: ' is not valid' },
     { what: 'is another document', xml: '<other/>', words: 'the element <cveTags> is missing' },
   ])('marks the poll as incomplete if the export of tags $what', async ({ xml, words }) => {
     const server = await pakiti();
@@ -642,7 +642,7 @@ it.each<[string, RequestListener]>([
     list((response) => response.end('<br />\n<b>Deprecated</b>:  Creation of "it"<br />\n')),
   ],
   [
-    '/login: Nightshift does not follow redirects',
+    '/login. Nightshift does not follow redirects',
     (_, response) => response.writeHead(302, { location: '/login?t=secret' }).end(),
   ],
 ])('explains an unusable Pakiti response with the message: %s', async (why, answer) => {

@@ -245,7 +245,7 @@ describe('quirks of Prometheus', () => {
   it.each([
     { status: 422, retryable: false, words: 'returned 422' },
     { status: 503, retryable: true, words: 'returned 503' },
-    { status: 200, retryable: false, words: 'an unexpected response: status' },
+    { status: 200, retryable: false, words: 'an unexpected response (status' },
   ])(
     'fails the poll if Prometheus returns an error with HTTP status $status',
     async ({ status, retryable, words }) => {

@@ -1,7 +1,7 @@
 /** Check before a hypervisor: an operator has approved it. Nothing is disabled while the question is open. */
 
 import { formatCount, formatDuration } from '../../../../../common/format.ts';
-import { withReason } from '../../../../../common/text/no-reason.ts';
+import { quoteReason } from '../../../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { effectsOn } from '../../../drain/drain-effects.ts';
@@ -38,7 +38,7 @@ export const approvalCheck: StartCheck = {
     }
     if (answered.by === 'nobody')
       return { is: 'stopped', why: `nobody approved ${name} within ${formatDuration(withinMs)}` };
-    return { is: 'held', why: withReason(`declined by ${answered.by}`, answered.why), waited: true };
+    return { is: 'held', why: quoteReason(`declined by ${answered.by}`, answered.why), waited: true };
   },
 };
 

@@ -47,8 +47,8 @@ export const ceph: HostRole<CephBefore> = {
       command = await openCeph(call, cephMachines(call));
     } catch (error) {
       call.scope.signal.throwIfAborted();
-      const advice = 'set hostRoles.ceph.on to a machine that has the admin key';
-      return { why: `Ceph cannot be queried (${messageOf(error)}); ${advice}`, isUnhandled: true };
+      const advice = 'Set hostRoles.ceph.on to a machine that has the admin key';
+      return { why: joinClauses('Ceph cannot be queried', messageOf(error), advice), isUnhandled: true };
     }
     return whyCephRefuses(call, command);
   },

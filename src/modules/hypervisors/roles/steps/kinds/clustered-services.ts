@@ -64,8 +64,8 @@ function clusteredRole(service: ServiceKind): HostRole {
     async whyNot(call) {
       const clusters = await inspect(call, service);
       if (clusters.length === 0) {
-        const advice = `describe its cluster in the option clusters of roll-services, or add ${role} to hostRoles.handledBySite`;
-        return { why: `the host runs ${label}; ${advice}`, isUnhandled: true };
+        const advice = `Describe its cluster in the option clusters of roll-services, or add ${role} to hostRoles.handledBySite`;
+        return { why: `the host runs ${label}. ${advice}`, isUnhandled: true };
       }
       const why = whyStays(clusters, call.name);
       return why === undefined ? undefined : { why: `the cluster ${why}` };

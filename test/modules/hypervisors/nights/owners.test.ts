@@ -57,6 +57,24 @@ it('gives the owner five days to answer, then enables the hypervisor without a r
   expect(uncordoned).toEqual([5]);
 });
 
+it('says in the report of the night that the owner has been asked, if its wait began during that night', async () => {
+  const rehearsal = await openRehearsal(REBOOT_JOBS, SEED);
+  try {
+    const { report } = await rehearsal.play('reboot-hypervisors', {
+      limit: 1,
+      owners: { ask: true, gatherMinutes: 0 },
+    });
+
+    const items = report?.sections?.find(({ key }) => key === 'blocked')?.items;
+    const blocked = items?.find(({ subject }) => subject === HV);
+    expect(blocked?.actions).toContainEqual(
+      expect.objectContaining({ command: expect.stringContaining(`${SERVER} --answer yes`) }),
+    );
+  } finally {
+    await rehearsal.close();
+  }
+});
+
 const OTHER = 'hv08.site.example';
 
 /** The other hypervisor with devices is enabled, and Placement tracks them. */

@@ -15,6 +15,7 @@ import { isRebootedSince, LAST_SEEN } from '../../tables/last-seen.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
 import { OBSTACLE_AGES, type ObstacleAges, PLAN_OBSTACLES } from '../../tables/plan-obstacles.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
+import { WAITS } from '../../tables/waits.ts';
 import { type CampaignResult, needsLeft } from '../night-tally.ts';
 import { obstaclesIn } from '../plan-obstacles.ts';
 import { PLANNER, type QuestionSubject, readQuestion } from './read-question.ts';
@@ -100,14 +101,21 @@ function recordAges(
   table(OBSTACLE_AGES).set(name, { ...before, since: { ...(!mayForget && before?.since), ...since } });
 }
 
-/** A step cannot see leases, but a run that works on a hypervisor has put its id into the disable reason. */
+/**
+ * A step cannot see leases, but a run that works on a hypervisor has put its id into the disable reason. A wait that
+ * began after the last survey is known only by its own record.
+ */
 function factsIn({ table, hasEnded }: StepScope): FactSource {
   const ifOpen = async (run: string | undefined) =>
     run === undefined || (await hasEnded(run)) ? undefined : run;
   return {
     rows: (name) => table(name).all(),
-    holders: (hypervisors) =>
-      Promise.all(hypervisors.map(([, { disabled = '' }]) => ifOpen(runOf(disabled)))),
+    async holders(hypervisors) {
+      const waits = await table(WAITS).all();
+      return Promise.all(
+        hypervisors.map(([name, { disabled = '' }]) => ifOpen(runOf(disabled) ?? waits.get(name)?.run)),
+      );
+    },
     async maintenances() {
       const all = [...(await table(MAINTENANCES).all()).values()];
       const open = await Promise.all(all.map(({ run }) => ifOpen(run)));

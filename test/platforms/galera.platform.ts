@@ -89,9 +89,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     };
     await using daemon = await daemonWith(options);
 
-    expect((await daemon.run('--go')).error).toMatch(
-      /^packages were not installed in time on ctl1 \([^)]*\)\./,
-    );
+    expect((await daemon.run('--go')).error).toMatch(/^the packages were not installed in time on ctl1\. /);
     expect(await installed()).toEqual(['20260301', '20260401', '20260401']);
     expect(takeEvents(machines)).toEqual(oneByOne('ctl2', 'ctl3'));
 

@@ -89,7 +89,11 @@ export function formatOutcome(outcome: DemoOutcome, view: OutcomeView): string[]
     ),
     `What needs you:  ${nightshift} status`,
     `The evidence:    ${nightshift} why ${VULNERABILITY}`,
-    ...sentences(staysOpen && 'The demo keeps running so that you can look around. Ctrl-C stops it.'),
+    ...sentences(
+      staysOpen
+        ? 'The demo keeps running so that you can look around. Ctrl-C stops it.'
+        : 'The demo and its cloud have stopped. In a terminal, they keep running.',
+    ),
   ];
 }
 

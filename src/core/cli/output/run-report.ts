@@ -45,13 +45,21 @@ export function describeRun(run: RunRecord, view: RunView): (string | Report)[] 
     { key: 'needs', state: 'needs you', items: needs } as const,
     { key: 'particulars', items: particularsOf(run, view) },
   ];
-  const caution = run.state === 'waiting' ? ['It wrote this report before its present wait:'] : [];
   return [
     { headline: formatState(run, view), sections: [] },
-    ...(report === undefined ? [] : ['', ...caution, report]),
+    ...(report === undefined ? [] : ['', ...cautionAbout(run), report]),
     '',
     { headline: '', sections },
   ];
+}
+
+/** A report is not rewritten when its run waits, or when somebody resumes a child that had failed. */
+function cautionAbout({ state, children }: RunRecord): string[] {
+  if (state === 'waiting') return ['It wrote this report before its present wait:'];
+  const hasNoFailedChild = children.length > 0 && children.every((child) => child.state !== 'failed');
+  return state === 'failed' && hasNoFailedChild
+    ? ['None of its child runs is in the state Failed now. It wrote this report when it ended:']
+    : [];
 }
 
 /** Such a report says how each of its subjects and child runs has ended. */

@@ -306,7 +306,7 @@ describe('empty hypervisors', () => {
     const { outcome, run } = await night({ parallelEmpty });
 
     expect(outcome).toBe('failed');
-    expect(run.error).toBe('hv1 and hv2 need attention and are still disabled');
+    expect(run.error).toBe('hv1 and hv2 failed and were left disabled');
     expect(run.report?.headline).toBe('3 hypervisors needed a reboot. 2 need attention and 1 is skipped.');
     expect(rebooted().toSorted()).toEqual(['hv1', 'hv2']);
   });

@@ -460,7 +460,7 @@ describe('reboot-hypervisors', () => {
       const worked = await night({ maxFailed: 1 });
 
       expect(worked.outcome).toBe('failed');
-      expect(worked.run.error).toBe('hv2 needs attention and is still disabled');
+      expect(worked.run.error).toBe('hv2 failed and was left disabled');
       expect(hostOf('hv1')).toMatchObject({ kernel: '6.1.0-28', disabled: undefined });
     });
 

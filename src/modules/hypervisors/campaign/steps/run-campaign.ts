@@ -78,8 +78,9 @@ export function assertSucceeded({ error, outcomes }: FinishedCampaign): void {
   if (error !== undefined) throw error;
   const failed = outcomes.filter(({ verdict }) => verdict === 'failed').map(({ name }) => name);
   if (failed.length === 0) return;
-  const needs = failed.length === 1 ? 'needs attention and is' : 'need attention and are';
-  throw new PermanentError(`${formatList(failed)} ${needs} still disabled`);
+  throw new PermanentError(
+    `${formatList(failed)} failed and ${failed.length === 1 ? 'was' : 'were'} left disabled`,
+  );
 }
 
 /** Runs the batches until something stops the campaign. Returns what did, with the error if the run was cancelled. */

@@ -107,7 +107,7 @@ describe('the report of a defragmentation plan', () => {
       The plan moves 412 GiB of memory in 2 waves of migrations, and takes about 13 min.
 
       This plan cannot be carried out now
-        reboots are stopped.
+        Reboots are stopped.
 
       Warnings
         hv4 is over-full.

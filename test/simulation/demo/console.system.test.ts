@@ -66,6 +66,13 @@ describe.skipIf(!existsSync('/usr/bin/script'))("in the demo's console, a new op
     ).toMatchObject([{ html: expect.stringContaining(`${url}/do/resume?run=`) }]);
   });
 
+  // The first check of the required fix surveys the cloud while the wait disables its hypervisor.
+  it('reads in the report of the night that the owners have been asked', async () => {
+    const report = (await readMails()).find(({ subject }) => subject?.includes('needs attention'));
+
+    expect(report?.text).toMatch(/approve hv\d+ gpu-\d+ --answer yes/);
+  });
+
   it('can open every link in the mails', async () => {
     const texts = (await readMails()).map(({ text, html }) =>
       `${text} ${html}`.replaceAll(/&(amp|#38);/g, '&'),

@@ -28,6 +28,7 @@ const LABELS = labelsByPattern({
   'start reboots': 'Start the reboot campaign',
   'remember lives': 'Record the lifetimes of servers',
   needs: 'Ask each hypervisor whether it needs a reboot',
+  'needs, **': 'Ask each hypervisor whether it needs a reboot',
   baseline: 'Record the health of the cloud',
   'record the night': 'Record the plan for the shadow report',
   'save the night': 'Save the record of the night',

@@ -129,7 +129,7 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
       },
     },
     'hv1',
-    /server group db needs 2 hypervisors, but only 1 would be left/,
+    /Server group db needs 2 hypervisors, but only 1 would be left/,
   ],
   [
     'kernel',

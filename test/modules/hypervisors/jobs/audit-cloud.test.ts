@@ -118,7 +118,7 @@ describe('an audit', () => {
         cloud.add(server('b', 'hv2'));
         cloud.groups.push(group('db', ['a', 'b']));
       },
-      /can never be emptied\n {2}hv1 {2}Its servers would not fit .*server group db/,
+      /can never be emptied\n {2}hv1 {2}Its servers would not fit .*Server group db/,
     ],
     [
       'servers that cannot move',

@@ -60,7 +60,7 @@ describe('a guest with a thin local disk on a link that is much slower than conf
     const { says } = await night({ prepare, options: { ...options, ...limits } });
 
     expect(says('hv01')).toMatch(
-      /^given back: .* \(not moved within 2 min\)\. Its migration to hv0\d was aborted/,
+      /^given back: .*\. Not moved within 2 min\. Its migration to hv0\d was aborted/,
     );
   });
 
@@ -68,7 +68,7 @@ describe('a guest with a thin local disk on a link that is much slower than conf
     const { says } = await night({ prepare, rules: [{ what: 'never converges' }] });
 
     expect(says('hv01')).toMatch(
-      /^given back: .*(no progress .* of its memory left|memory was copied 3\.\d times)/,
+      /^given back: .*(No progress .* of its memory left|memory was copied 3\.\d times)/,
     );
   });
 

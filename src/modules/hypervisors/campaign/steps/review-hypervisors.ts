@@ -102,8 +102,8 @@ function recordAges(
 }
 
 /**
- * A step cannot see leases, but a run that works on a hypervisor has put its id into the disable reason. A wait that
- * began after the last survey is known only by its own record.
+ * A step cannot see leases, but a run that works on a hypervisor has put its id into the disable reason. A survey that
+ * overlapped the start of a wait has not seen that reason, so the record of the wait counts as well.
  */
 function factsIn({ table, hasEnded }: StepScope): FactSource {
   const ifOpen = async (run: string | undefined) =>

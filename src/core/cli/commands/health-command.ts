@@ -1,7 +1,5 @@
 /** The command `health`, for health checks of containers and for monitoring. */
-
 import type { Command } from 'commander';
-import { endSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { type GlobalOptions, terminalFor } from '../command-context.ts';
 import { EXIT } from '../exit-codes.ts';
 
@@ -17,9 +15,7 @@ export function defineHealth(command: Command): void {
       const health = await daemonHealth(common.config);
       const terminal = terminalFor(common);
       terminal.print(
-        endSentence(
-          joinClauses(`The daemon at ${health.url} is ${health.ready ? 'ready' : 'not ready'}`, health.why),
-        ),
+        `The daemon at ${health.url} is ${health.ready ? 'ready.' : `not ready: ${health.why}`}`,
       );
       terminal.json(health);
       process.exitCode = health.ready ? EXIT.done : EXIT.failed;

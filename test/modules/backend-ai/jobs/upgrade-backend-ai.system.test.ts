@@ -187,7 +187,7 @@ describe('the upgrade plan', () => {
       /^The health check cannot reach agent on a1, /,
     );
     expect((await plan(cluster, { health: { agent: 'http://{{ host }}:6003/' } })).error).toMatch(
-      /^Backend\.AI was not stopped, .*: agent on a1 \(http:\/\/a1:6003\/: curl: \(7\)/,
+      /^Backend\.AI was not stopped, .* for agent on a1\. http:\/\/a1:6003\/: curl: \(7\)/,
     );
   });
 });

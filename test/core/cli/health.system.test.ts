@@ -43,7 +43,7 @@ http: { listen: '${listen}', tls: { cert: cert, key: 'file:key' } }
   expect(await site.nightshift('freeze')).toMatchObject({ exit: 0 });
 
   await redis.config('SET', 'maxmemory-policy', 'allkeys-lru');
-  await expectHealth(1, 'does not store runs reliably: maxmemory-policy is allkeys-lru');
+  await expectHealth(1, 'does not store runs reliably. maxmemory-policy is allkeys-lru');
 
   site.write('cert', makeCertificate().cert);
   await expectHealth(1, 'certificate');

@@ -140,6 +140,7 @@ async function make(plans: readonly SoakOptions[]): Promise<Map<string, Expected
 class People {
   readonly decided: { run: string; step: string }[] = [];
   resumed = 0;
+  readonly resumedRuns = new Set<string>();
   readonly #since = new Map<string, number>();
 
   async look(): Promise<void> {
@@ -150,6 +151,7 @@ class People {
     for (const { id } of await control.runs.list({ state: 'quarantined' })) {
       await control.control.resume(id, KIM);
       this.resumed += 1;
+      this.resumedRuns.add(id);
     }
   }
 
@@ -262,7 +264,11 @@ it(`${RUNS} runs complete every step without forbidden repeats while daemons are
   const ids = [...expected].flatMap(([run, { mails }]) =>
     mails.map((key) => messageIdOf(run, key, 'soak.test')),
   );
-  expect([...new Set(mails)].toSorted()).toEqual(ids.toSorted());
+  // The mails of a resumed run have its number of resumes in their ids. A mail with both ids would be counted twice.
+  const sent = [...new Set(mails)].map((id) =>
+    [...people.resumedRuns].some((run) => id.startsWith(`<${run}.`)) ? id.replace(/\.r\d+@/, '@') : id,
+  );
+  expect(sent.toSorted()).toEqual(ids.toSorted());
   const counts = Object.fromEntries([...expected].map(([run, one]) => [run, String(one.counts)]));
   expect(await redis.hgetall('{nightshift}:table:counts')).toEqual(counts);
 

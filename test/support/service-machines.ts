@@ -65,7 +65,7 @@ export class ServiceMachines {
 }
 
 const home = mkdtempSync(join(tmpdir(), 'ns-aquilon-'));
-process.once('exit', () => rmSync(home, { recursive: true, force: true }));
+process.once('exit', () => rmSync(home, { recursive: true, force: true, maxRetries: 10 }));
 let hosts = 0;
 
 /** This machine with the program `aq compile [machine]`. `offer` is called with what each call names. */

@@ -87,7 +87,7 @@ export async function startSshd(
     stop() {
       signalSessions('SIGKILL');
       child.kill('SIGKILL');
-      rmSync(dir, { recursive: true, force: true });
+      rmSync(dir, { recursive: true, force: true, maxRetries: 10 });
     },
   };
 }

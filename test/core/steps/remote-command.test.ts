@@ -29,7 +29,8 @@ beforeEach(() => {
   home = mkdtempSync(join(tmpdir(), 'ns-remote-'));
   away = false;
 });
-afterEach(() => rmSync(home, { recursive: true, force: true }));
+// A command that has just ended may still be recording its exit code.
+afterEach(() => rmSync(home, { recursive: true, force: true, maxRetries: 10 }));
 
 /** With a home of the test's own; it cannot be reached while it is `away`. */
 const machine: Host = {

@@ -110,7 +110,7 @@ describe('a test', () => {
 
 it('simulates detached commands as a real shell runs them', async () => {
   const HOME = mkdtempSync(join(tmpdir(), 'ns-'));
-  onTestFinished(() => rmSync(HOME, { recursive: true }));
+  onTestFinished(() => rmSync(HOME, { recursive: true, maxRetries: 10 }));
   const command = ['sh', '-c', 'echo >>~/starts; wc -l <~/starts; echo failed >&2; exit 3'];
   const simulated = new SimulatedDetached({ now: 0 });
   let starts = 0;

@@ -1,8 +1,9 @@
 /** What `status` and the console's start page say about the hypervisors that are not patched yet. */
 
+import { formatList } from '../../../common/format.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import type { ForecastRecord } from '../tables/forecasts.ts';
-import type { HypervisorStatus } from './hypervisor-status.ts';
+import { type HypervisorStatus, stateName } from './hypervisor-status.ts';
 import { type HypervisorObstacle, needsSomebody } from './obstacles.ts';
 import { daysUnpatched, type Obstructed } from './obstructed.ts';
 
@@ -11,6 +12,15 @@ const OVERDUE_DAYS = 7;
 
 /** Operators have chosen these, or hear of them in another way. */
 const KNOWN_TO_OPERATORS = new Set(['disabled', 'in-maintenance', 'not-armed', 'breaker-open']);
+
+const MAX_NAMED = 3;
+
+/** For the labels that cannot follow "is". */
+const PREDICATES: Partial<Record<HypervisorStatus['label'], readonly [one: string, many: string]>> = {
+  failed: ['has failed', 'have failed'],
+  unknown: ['is in an unknown state', 'are in an unknown state'],
+  'needs-update': ['needs an update', 'need an update'],
+};
 
 type Outlook = Pick<HypervisorStatus, 'name' | 'state' | 'label' | 'obstacles'>;
 
@@ -50,7 +60,7 @@ export function describeFleet(
 ): ReportText {
   if (hypervisors.length === 0)
     return 'No hypervisor has been checked yet. To check them: nightshift run reboot-hypervisors';
-  const done = hypervisors.filter(({ label }) => label === 'up-to-date' || label === 'rebooted').length;
+  const done = hypervisors.filter(isDone).length;
   const pending = hypervisors.filter(isPending);
   const stuck = hypervisors.filter(needsSomebody).length;
   const dated = pending.flatMap((one) => expectedBy(one, forecast, now) ?? []);
@@ -65,5 +75,22 @@ export function describeFleet(
   return joinSentences([
     `${done} of ${hypervisors.length} ${done === 1 ? 'is' : 'are'} up to date.`,
     ...outlook,
+    ...describeOthers(hypervisors.filter((one) => !isDone(one) && !isPending(one) && !needsSomebody(one))),
   ]);
+}
+
+function isDone({ label }: Outlook): boolean {
+  return label === 'up-to-date' || label === 'rebooted';
+}
+
+/** Accounts for the hypervisors that no count includes, such as a patched one in maintenance. */
+function describeOthers(others: readonly Outlook[]): string[] {
+  return Array.from(
+    Map.groupBy(others, ({ label }) => label),
+    ([label, alike]) => {
+      const names = alike.map(({ name }) => name);
+      const [one, many] = PREDICATES[label] ?? [`is ${stateName({ label })}`, `are ${stateName({ label })}`];
+      return `${formatList(names, MAX_NAMED)} ${names.length === 1 ? one : many}.`;
+    },
+  );
 }

@@ -14,6 +14,8 @@ export type SeenHypervisor = {
   readonly at: string;
   readonly up: boolean;
   readonly disabled?: string | undefined;
+  /** When a run last disabled or enabled it. */
+  readonly switchedAt?: string | undefined;
   readonly zone?: string | undefined;
   readonly aggregates: readonly string[];
   readonly servers: number;
@@ -39,7 +41,10 @@ export function isRebootedSince(answer: SeenHypervisor['answer'], reboot: Reboot
   return answer !== undefined && reboot?.verdict === 'done' && reboot.at >= answer.at;
 }
 
-/** The rows after a survey at the time `at`, which may have asked only some hosts. */
+/**
+ * The rows after a survey that began at the time `at`, and may have asked only some hosts. Asking them takes a while, so
+ * a run may have disabled or enabled a hypervisor since the fleet was read.
+ */
 export function seenHypervisors(
   before: ReadonlyMap<string, SeenHypervisor>,
   {
@@ -65,7 +70,7 @@ export function seenHypervisors(
           updatesAfterReboot,
           at,
           up,
-          disabled,
+          ...(switchedSince(before.get(name), at) ?? { disabled }),
           zone,
           aggregates,
           servers: serversOn.get(name)?.length ?? 0,
@@ -76,6 +81,15 @@ export function seenHypervisors(
       ];
     }),
   );
+}
+
+function switchedSince(
+  before: SeenHypervisor | undefined,
+  at: string,
+): Pick<SeenHypervisor, 'disabled' | 'switchedAt' | 'drainedSince'> | undefined {
+  if (before?.switchedAt === undefined || before.switchedAt <= at) return undefined;
+  const { disabled, switchedAt, drainedSince } = before;
+  return { disabled, switchedAt, ...(drainedSince && { drainedSince }) };
 }
 
 function unpatchedAfter(

@@ -169,6 +169,18 @@ it.each([
   expect(statusOf({ seen: rows.get('hv1')! }).unpatchedSince).toBe(since);
 });
 
+it.each([
+  ['keeps a disable reason that a run has written since it began', day(2), 'ours'],
+  ['replaces a disable reason that is older than it', day(0), undefined],
+])('a survey %s', (_, switchedAt, disabled) => {
+  const fleet = { hypervisors: [hypervisor('hv1')], servers: [] };
+  const before = new Map([['hv1', { ...seen, disabled: 'ours', switchedAt }]]);
+
+  const after = seenHypervisors(before, { fleet, needs: {}, at: day(1) });
+
+  expect(after.get('hv1')?.disabled).toBe(disabled);
+});
+
 describe('the overview', () => {
   it('promises no date for a hypervisor that the forecast had left out, even once its obstacle is gone', () => {
     const forecast = { finishAt: day(1), undated: ['hv1'] };
@@ -210,6 +222,20 @@ describe('the overview', () => {
       expect(formatText(said, 'UTC')).toBe(text);
     },
   );
+
+  it('names the patched hypervisors that are not counted as up to date', () => {
+    const patched = { ...seen, answer: { ...NEEDS_REBOOT, need: 'no' } } as const;
+    const fleet = [
+      statusOf({ seen: patched }, 'hv1'),
+      statusOf({ seen: { ...patched, disabled: 'disk swap' } }, 'hv2'),
+      statusOf({ seen: { ...patched, disabled: 'new memory' } }, 'hv3'),
+      statusOf({ seen: { ...patched, up: false } }, 'hv4'),
+    ];
+
+    expect(formatText(describeFleet(fleet, undefined, new Date(day(0))), 'UTC')).toBe(
+      '1 of 4 is up to date. hv2 and hv3 are disabled. hv4 is down.',
+    );
+  });
 });
 
 it('reminds operators of a stuck hypervisor within a week, and never sooner than a week after the last mail', () => {

@@ -72,7 +72,7 @@ export async function disableInNova(
         return { ours: false, why };
       }
       if (kept !== undefined) scope.table(RESERVED).delete(name);
-      await recordChange(scope, name, { disabled: reason });
+      await recordChange(scope, name, { disabled: reason, switchedAt: scope.now().toISOString() });
       record?.(scope);
       if (isOurs) return { ours: true };
       await handBackDisabled(ctx.handback, name, reason, { takenOver: ctx.takenOver });
@@ -116,6 +116,7 @@ export async function uncordonAs(
     }
     await recordChange(scope, name, {
       disabled: disabled === reason ? undefined : disabled,
+      switchedAt: scope.now().toISOString(),
       drainedSince: true,
     });
     await ctx.handback.clear(subjectOf(name));

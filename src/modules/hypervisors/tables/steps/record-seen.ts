@@ -17,7 +17,7 @@ export async function recordSurvey(
 export async function recordChange(
   { table }: StepScope,
   name: string,
-  change: Pick<SeenHypervisor, 'disabled' | 'drainedSince' | 'updatesAfterReboot'>,
+  change: Pick<SeenHypervisor, 'disabled' | 'switchedAt' | 'drainedSince' | 'updatesAfterReboot'>,
 ): Promise<void> {
   const seen = await table(LAST_SEEN).get(name);
   if (seen !== undefined) table(LAST_SEEN).set(name, { ...seen, ...change });

@@ -14,6 +14,7 @@ export type ExplainEngine = Pick<Engine, 'control' | 'runs'>;
 export interface ExplainContext {
   readonly config: {
     readonly timezone: string;
+    readonly http?: { readonly publicUrl?: string | undefined };
     readonly jobs: Readonly<Record<string, Pick<JobConfig, 'options'>>>;
   };
   readonly now: Date;

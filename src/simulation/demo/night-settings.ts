@@ -90,7 +90,9 @@ export function nightSettings(folder: Folder, { fleet, timesFaster }: DemoSettin
           install: 'needed',
           maxFailed: 1,
           stopWithinSeconds: 5,
-          owners: { ask: true, gatherMinutes: 0 },
+          // A visitor who answers for the last owner sees the reboot at once.
+          owners: { ask: true, gatherMinutes: 0, noticeHours: 0 },
+          waitPollSeconds: 10,
         },
       },
       'defragment-hypervisors': { armed: true, window: 'nightly', options: { ...moving, planSeconds: 3 } },

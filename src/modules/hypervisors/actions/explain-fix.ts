@@ -10,7 +10,7 @@ import { readFixes } from '../state/fixes/read-fixes.ts';
 import { countObstructed, groupObstructed, type Obstructed } from '../state/obstructed.ts';
 import { listHypervisors } from './hypervisors.ts';
 
-export const whyFix: Explain = async (engine, words, { now, config: { timezone: zone } }) => {
+export const whyFix: Explain = async (engine, words, { now, config: { timezone: zone, http } }) => {
   const typed = words
     .trim()
     .replace(/^vulnerability\s+/, '')
@@ -30,7 +30,7 @@ export const whyFix: Explain = async (engine, words, { now, config: { timezone: 
     (await listHypervisors(engine, now)).filter(({ name }) => open.has(name)),
   );
   const outlook = joinSentences([forecast ?? '', describeOpen(open.size, obstructed)]);
-  const evidence = `The console has the evidence for each hypervisor, and a link to download it, at ${fixPath(fix.id)}.`;
+  const evidence = `The console has the evidence for each hypervisor, and a link to download it, at ${http?.publicUrl ?? ''}${fixPath(fix.id)}`;
   const report = {
     headline,
     sections: [{ key: 'forecast', text: outlook }, ...sections, { key: 'download', text: evidence }],

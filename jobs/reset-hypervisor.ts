@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
+import { asSentence, joinClauses } from '../src/common/text/sentence.ts';
 import { type Context, defineJob, type StepScope } from '../src/context.ts';
 import { resumeAction } from '../src/core/reports/run-actions.ts';
 import { describeCordon, rebootRunOf } from '../src/modules/hypervisors/compute-service/disable-reason.ts';
@@ -80,7 +81,7 @@ function preview(ctx: Ctx, name: string, run: string): Promise<string> {
     if (await answers(ctx, name, scope)) return `${name} is responding and does not need a reset.`;
     // An unarmed job still shows what it would do.
     const checked = await checkReset(ctx, name, { run, armed: ctx.armed || true }, scope);
-    if (typeof checked === 'string') return `${name} would not be reset: ${checked}.`;
+    if (typeof checked === 'string') return asSentence(joinClauses(`${name} would not be reset`, checked));
     return `${name} would be reset: it is empty, it is not responding, and its power is ${checked.power}.`;
   });
 }

@@ -128,7 +128,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     const run = await cloud.start();
     await run.waitsFor(OVN);
     await run.cancel();
-    await run.waitsFor('the run was cancelled, but the deployment is still running');
+    await run.waitsFor('The run was cancelled, but the deployment is still running');
     const other = await cloud.startLockTaker();
     await other.waitsFor('"fleet"');
 

@@ -57,7 +57,7 @@ export function evidenceSection(evidence: string | undefined): ReportSection {
 function describeTurns({ run, held, queue }: SubjectNote): ReportItem[] {
   if (held === undefined || (held.run === run && queue.length === 0)) return [];
   const item = (verb: string, { run: id, why, since }: LeaseTurn): ReportItem => ({
-    text: reportText`The run ${id} has been ${verb} it since ${{ at: since }} (${why}).`,
+    text: reportText`The run ${id} has been ${verb} it since ${{ at: since }}. Its reason is "${why}".`,
   });
   return [item('working on', held), ...queue.map((turn) => item('waiting for', turn))];
 }

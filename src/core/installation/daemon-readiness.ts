@@ -22,7 +22,9 @@ export async function whyNotReady(url: string, certificate?: string): Promise<st
     if (data === undefined) return `the response (HTTP ${response.statusCode}) is not from Nightshift`;
     return 'detail' in data ? data.detail : undefined;
   } catch (error) {
-    return signal.aborted ? `no response within ${TIMEOUT_MS / 1000} s` : messageOf(error);
+    return signal.aborted
+      ? `no response came within ${TIMEOUT_MS / 1000} s`
+      : `the request failed: ${messageOf(error)}`;
   }
 }
 

@@ -158,7 +158,7 @@ async function stop(
   const what = formatCommandOn(command);
   const mayRun = (how: string): StoppedCommand => ({
     kind: 'may-run',
-    text: `${what} could not be stopped and may still be running (to check, run \`${how}\`)`,
+    text: `${what} could not be stopped and may still be running. To check, run \`${how}\``,
   });
   const detached = new Detached(ctx, { ...command, streamsApart: false }, scope);
   const state = await detached.stop();
@@ -295,8 +295,8 @@ function formatEnd(command: RemoteCommand, seen: Seen, scope: StepScope): string
   const what = formatCommandOn(command);
   const ends = {
     none: 'was not started',
-    runs: `did not finish within ${command.withinMinutes} min and may still be running (to check, run \`${howToLook(command, scope)}\`)`,
-    plain: `has an unknown outcome and may still be running (to check, run \`${howToFind(command)}\`)`,
+    runs: `did not finish within ${command.withinMinutes} min and may still be running. To check, run \`${howToLook(command, scope)}\``,
+    plain: `has an unknown outcome and may still be running. To check, run \`${howToFind(command)}\``,
     lost: 'started, but disappeared without an exit code, so the host may have been restarted',
     ended: `failed (exit ${seen.exit})`,
   };

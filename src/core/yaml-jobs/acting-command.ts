@@ -223,8 +223,8 @@ export class ActingCommand {
     const { host, argv, timeoutMs } = this.#request;
     const { zone = 'UTC' } = this.#ctx;
     const what = `${formatCommandOn(this.#request)}, started ${formatInstant(scope.since, zone)},`;
-    const checkProcesses = `check with \`${howToFind({ host, argv })}\``;
-    const checkState = `check with \`${howToLook({ host, tag: this.#tag }, scope)}\``;
+    const checkProcesses = `To check, run \`${howToFind({ host, argv })}\``;
+    const checkState = `To check, run \`${howToLook({ host, tag: this.#tag }, scope)}\``;
     switch (outcome.state) {
       case 'ended':
         return {
@@ -238,28 +238,28 @@ export class ActingCommand {
         };
       case 'lost':
         return {
-          what: `${what} disappeared without an exit code: the host may have been restarted`,
+          what: `${what} disappeared without an exit code, so the host may have been restarted`,
           how: 'the command is no longer running, but it may have done part of its work',
         };
       case 'runs':
         return {
           what: `${what} could not be stopped`,
-          how: `the command may still be running: ${checkState}`,
+          how: `the command may still be running. ${checkState}`,
         };
       case 'unseen':
         return {
-          what: `${what} has an unknown outcome: ${host} is not responding`,
-          how: `the command may still be running: ${checkState}`,
+          what: `${what} has an unknown outcome, because ${host} is not responding`,
+          how: `the command may still be running. ${checkState}`,
         };
       case 'none':
         return {
           what: `${what} has no record in ~/.nightshift on the host`,
-          how: `the command may never have started, or it may still be running: ${checkProcesses}`,
+          how: `the command may never have started, or it may still be running. ${checkProcesses}`,
         };
       case 'plain':
         return {
-          what: `${what} has an unknown outcome, because ${host} keeps no record of commands (that requires flock, setsid and a writable home directory)`,
-          how: `the command may still be running: ${checkProcesses}`,
+          what: `${what} has an unknown outcome, because ${host} keeps no record of commands. That requires flock, setsid and a writable home directory`,
+          how: `the command may still be running. ${checkProcesses}`,
         };
     }
   }

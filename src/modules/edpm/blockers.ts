@@ -2,7 +2,9 @@
  * Explains why openstack-operator does not complete a stage although its deployments have finished, and which command
  * fixes that. The operator checks every node set that has nodes, but does not report which node set it is waiting for.
  */
+
 import { formatList } from '../../common/format.ts';
+import { quoteReason } from '../../common/text/no-reason.ts';
 import type { DeploymentInfo } from './deployments.ts';
 import { type EdpmState, type NodeSetInfo, oc } from './edpm.ts';
 
@@ -34,7 +36,7 @@ export function ovnBlocker(edpm: EdpmState, done: readonly DeploymentInfo[]): st
 /** Explains why the last stage is blocked. `done` lists Nightshift's finished deployments for this stage. */
 export function servicesBlocker(edpm: EdpmState, done: readonly DeploymentInfo[]): string {
   const behind = edpm.nodeSets.flatMap(({ name, ready, deployed }) => {
-    if (ready?.status !== 'True') return [`${name} is not ready (${ready?.message ?? 'no reason given'})`];
+    if (ready?.status !== 'True') return [quoteReason(`${name} is not ready`, ready?.message ?? '')];
     return deployed === edpm.version.target
       ? []
       : [`${name} reports ${deployed ? `version ${deployed}` : 'no version'}`];

@@ -144,8 +144,8 @@ export function isOver({ state, workingOn }: DeploymentInfo): boolean {
 /** Describes an unfinished deployment, as the text that follows "waiting for". */
 export function formatOpen({ name, nodeSets, state, why, workingOn }: DeploymentInfo): string {
   return state === 'failed'
-    ? `Ansible to finish on ${formatList(workingOn)} (deployment ${name} has failed on another node set, but is still running there)`
-    : `${name} to be deployed to ${formatList(nodeSets)} (${why === '' ? 'not started yet' : why})`;
+    ? `Ansible to finish on ${formatList(workingOn)}. The deployment ${name} has already failed on another node set`
+    : `${name} to be deployed to ${formatList(nodeSets)}. ${why === '' ? 'It has not started yet' : `Its status is "${why}"`}`;
 }
 
 /** The operators retry all other errors indefinitely, such as a missing service. */

@@ -100,10 +100,13 @@ export function nextAction(edpm: EdpmState, wanted: string, choices: Choices = {
     if (condition === undefined ? stage.isOptional : condition.status === 'True') continue;
     const stuck = whyStuck(condition);
     if (stuck !== undefined)
-      return { act: 'none', why: `${stage.says} cannot be updated: ${stuck}. For details, ${see}` };
+      return {
+        act: 'none',
+        why: `${stage.says} cannot be updated. It reports "${stuck}". For details, ${see}`,
+      };
     if (stage.phase !== undefined && condition?.status === 'False')
       return deploy(edpm, stage.phase, wanted, choices) ?? awaitOperators(edpm, stage.phase);
-    return { act: 'wait', why: `${stage.says} to be updated (${see})` };
+    return { act: 'wait', why: `${stage.says} to be updated. For details, ${see}` };
   }
   return { act: 'wait', why: `openstack-operator to report ${wanted} as deployed` };
 }
@@ -188,7 +191,7 @@ export function endOf(
     return workingOn.length === 0
       ? { state: 'absent', why: '', hosts: [] }
       : {
-          waitsFor: `Ansible to finish on ${formatList(workingOn)} (deployment ${name} was deleted, but is still running there)`,
+          waitsFor: `Ansible to finish on ${formatList(workingOn)}. The deployment ${name} was deleted, but is still running there`,
         };
   }
   const { state, why, hosts, workingOn } = found;
@@ -270,7 +273,7 @@ function awaitOthers(edpm: EdpmState, sets: readonly NodeSetInfo[]): EdpmAction 
   if (others.length === 0) return undefined;
   return {
     act: 'wait',
-    why: formatList(others.map(formatOpen)),
+    why: others.map(formatOpen).join('. It is also waiting for '),
     deployments: others.map(({ name }) => name),
   };
 }
@@ -339,5 +342,5 @@ function servicesOf({ types, nodeSets }: EdpmState, type: EdpmServiceType): read
  */
 function whyStuck(condition: Condition | undefined): string | undefined {
   if (condition?.status !== 'False' || condition.reason !== 'Error') return undefined;
-  return condition.message ?? 'openstack-operator gives no reason';
+  return condition.message ?? condition.reason;
 }

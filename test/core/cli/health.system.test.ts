@@ -32,7 +32,7 @@ http: { listen: '${listen}', tls: { cert: cert, key: 'file:key' } }
       .poll(() => site.nightshift('health'), { interval: 1500 })
       .toMatchObject({ exit, out: expect.stringContaining(says) });
   };
-  await expectHealth(1, 'is not ready: connect ECONNREFUSED');
+  await expectHealth(1, 'is not ready. The request failed: connect ECONNREFUSED');
 
   expect((await site.nightshift('check-config', '--connect')).out).toContain('connected to rediss:');
 

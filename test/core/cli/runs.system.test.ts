@@ -305,7 +305,7 @@ describe('freeze, halt and thaw', () => {
     expect(frozen.out).toMatch(
       /^Frozen since .* UTC by kim: network works\. Disruptive work is paused, .*thaw\nNo daemon is connected to this Redis \(/,
     );
-    expect(held.out).toContain('is waiting for the end of the freeze (kim: network works).');
+    expect(held.out).toContain('is waiting for the end of the freeze. It was set by kim: network works.');
     expect(held.exit).toBe(3);
     expect(existsSync(join(site.dir, 'pings'))).toBe(false);
 

@@ -237,7 +237,7 @@ describe('controlling the installation', () => {
     await reaches(id, 'running');
     await testServer.post(`/api/v1/runs/${id}/cancel`);
 
-    expect(waiting.waiting).toMatchObject({ for: expect.stringContaining('(kim)') });
+    expect(waiting.waiting).toMatchObject({ for: expect.stringContaining('set by kim') });
   });
 
   it.each(['freeze', 'halt', 'thaw', 'runs/x/cancel', 'runs/x/kill', 'jobs/works/runs'])(

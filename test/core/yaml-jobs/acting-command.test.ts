@@ -275,7 +275,7 @@ describe('a command on a host without flock', () => {
     expect(run.state).toBe('needs-decision');
     expect(run.waiting?.for).toContain('on hv1, started ');
     expect(run.waiting?.for).toContain(
-      "The command may still be running: check with `ssh hv1 ps -eo pid,etime,args | grep -F -- 'sh -c echo x >>$1.begun; sleep 3",
+      "The command may still be running. To check, run `ssh hv1 ps -eo pid,etime,args | grep -F -- 'sh -c echo x >>$1.begun; sleep 3",
     );
     expect(world.lines('unseen.begun')).toEqual(['x']);
   });

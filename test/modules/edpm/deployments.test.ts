@@ -159,8 +159,8 @@ it('an unfinished deployment is described by its name, its node sets and its sta
   const found = deploymentsIn([missing, HALF_FAILED], activeNodeSets([job('storage', RUNS)]), BEFORE);
 
   expect(found.map(formatOpen)).toEqual([
-    `a1 to be deployed to compute and storage (${NOT_FOUND})`,
-    'Ansible to finish on storage (deployment a1 has failed on another node set, but is still running there)',
+    `a1 to be deployed to compute and storage. Its status is "${NOT_FOUND}"`,
+    'Ansible to finish on storage. The deployment a1 has already failed on another node set',
   ]);
 });
 

@@ -164,12 +164,12 @@ describe('a minor EDPM update', () => {
     [
       'waits for a manually created deployment on one of the node sets',
       { done: 1, deployments: [foreign({ ...RUNS, message: 'Deployment in progress' })] },
-      { act: 'wait', why: 'by-hand to be deployed to b (Deployment in progress)' },
+      { act: 'wait', why: 'by-hand to be deployed to b. Its status is "Deployment in progress"' },
     ],
     [
       'waits for a deployment that has no status yet',
       { done: 1, deployments: [{ ...foreign({}), status: undefined }] },
-      { act: 'wait', why: 'by-hand to be deployed to b (not started yet)' },
+      { act: 'wait', why: 'by-hand to be deployed to b. It has not started yet' },
     ],
     [
       'does not wait for deployments on other node sets',
@@ -230,7 +230,7 @@ describe('a minor EDPM update', () => {
       {
         act: 'none',
         why: expect.stringMatching(
-          /^OVN on the control plane cannot be updated: images do not match.*oc describe/,
+          /^OVN on the control plane cannot be updated\. It reports "images do not match.*oc describe/,
         ),
       },
     ],
@@ -270,7 +270,7 @@ describe('an update stage that is still incomplete after its deployment has fini
         a: { ...NEW, ...ready('False', 'Deployment in progress') },
         b: { ...ready('True', 'NodeSet Ready'), deployedVersion: '1.0.0' },
       }),
-      'a is not ready (Deployment in progress) and b reports version 1.0.0',
+      'a is not ready: "Deployment in progress" and b reports version 1.0.0',
     ],
   ])(
     'explains why a stage of an EDPM update is still incomplete although its deployment has finished (%s)',

@@ -32,12 +32,12 @@ describe('the order of a rolling update', () => {
   );
 
   it.each<[string, string, string]>([
+    ['another member is unhealthy', 'db: a b? c?', 'db is unhealthy on b and c. It is behind'],
     [
-      'another member is unhealthy',
-      'db: a b? c?',
-      'db is unhealthy on b (it is behind) and c (it is behind)',
+      'its cluster currently depends on it',
+      'db: a. b c',
+      'db has to keep running on a. It sends its state to another',
     ],
-    ['its cluster currently depends on it', 'db: a. b c', 'db: it sends its state to another'],
     ['its cluster has only two members', 'db: a b', 'db has 2 members, and 2 must stay up (option keep)'],
     ['it is the only member of its cluster', 'db: a', 'db has 1 member, and 1 must stay up (option keep)'],
   ])('excludes a machine from a rolling update if %s', (_, cluster, why) => {

@@ -155,7 +155,7 @@ describe('the plan of a rolling update', () => {
   it('makes a machine wait while another member of its cluster is unhealthy', () => {
     expect(plan(snapshotOf({ a: KERNEL, d: KERNEL }, { b: { sick: 'Joining' } }))).toMatchObject({
       order: [{ name: 'd' }],
-      waits: [{ name: 'a', why: 'db is unhealthy on b (Joining)' }],
+      waits: [{ name: 'a', why: 'db is unhealthy on b. Joining' }],
     });
   });
 });

@@ -514,7 +514,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect(says('hv01')).toMatch(/^done/);
     expect(all('cordoned')).toEqual(['hv01']);
     expect(run.report?.lines?.join('\n')).toContain(
-      'The health check "down services and agents" failed: 1 more than at the start: ovn-controller on hv03',
+      'The health check "down services and agents" failed. 1 is new since the start: ovn-controller on hv03',
     );
   });
 

@@ -1,5 +1,7 @@
 /** The command `health`, for health checks of containers and for monitoring. */
+
 import type { Command } from 'commander';
+import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { type GlobalOptions, terminalFor } from '../command-context.ts';
 import { EXIT } from '../exit-codes.ts';
 
@@ -15,7 +17,9 @@ export function defineHealth(command: Command): void {
       const health = await daemonHealth(common.config);
       const terminal = terminalFor(common);
       terminal.print(
-        `The daemon at ${health.url} is ${health.ready ? 'ready.' : `not ready: ${health.why}`}`,
+        asSentence(
+          joinClauses(`The daemon at ${health.url} is ${health.ready ? 'ready' : 'not ready'}`, health.why),
+        ),
       );
       terminal.json(health);
       process.exitCode = health.ready ? EXIT.done : EXIT.failed;

@@ -230,7 +230,8 @@ function retry(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome {
   const { dryRun, jobs } = visit.config;
   const allowed = mayAct({ job: run.job, dryRun, armed: jobs[run.job]?.armed ?? false, go: true });
   const refusal = whyNoRetry(run) ?? (allowed.acting ? undefined : allowed.why);
-  if (refusal !== undefined) return nothingChanged(`This run cannot be retried: ${refusal}.`);
+  if (refusal !== undefined)
+    return nothingChanged(asSentence(joinClauses('this run cannot be retried', refusal)));
   if (failed.length === 0) return nothingChanged('No host of this run has failed or was interrupted.');
   return {
     title: `Retry "${runTitle(visit.engine, run)}" on ${formatHostsToRetry(run)}?`,

@@ -181,7 +181,7 @@ export class Attempts {
     if (verdict === 'FROZEN') {
       throw new Blocked({
         state: 'waiting',
-        why: `the end of the freeze (${withoutNoReason(String(rest[0]))})`,
+        why: `the end of the freeze. It was set by ${withoutNoReason(String(rest[0]))}`,
         frozen: true,
       });
     }

@@ -212,7 +212,8 @@ async function whileDown({ from, to }: Hop, act: () => Promise<void>): Promise<v
     // Rethrows the same error, because it names the step at which the run is resumed.
     if (error instanceof Error && isPermanent(error))
       error.message = joinClauses(
-        `the upgrade from ${from} to ${to} failed, and Backend.AI is completely or partly down (to roll back, see the handback folder of the state directory)`,
+        `the upgrade from ${from} to ${to} failed, and Backend.AI is completely or partly down`,
+        'to roll back, see the handback folder of the state directory',
         error.message,
       );
     throw error;

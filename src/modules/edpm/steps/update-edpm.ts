@@ -105,7 +105,7 @@ function awaitAction(ctx: Ctx, { stage, version, next }: Stage): Promise<EdpmAct
     const idleMs = scope.now().getTime() - lastProgress(edpm, scope.since);
     if (act.blocker !== undefined && idleMs >= blockedAfterMinutes * 60_000)
       stop(joinClauses(`the update to ${version} is blocked`, act.blocker));
-    waitsFor = [formatWait(act), ...permissionWarnings(edpm)].join('; ');
+    waitsFor = joinClauses(formatWait(act), ...permissionWarnings(edpm));
     ctx.note({
       subject,
       verdict: 'waits',
@@ -287,11 +287,11 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ende
         logs: oc(edpm, logsOf(deployment)),
         ...(cancelled !== undefined && { cancelled }),
       };
-    waitsFor = [
+    waitsFor = joinClauses(
       end.waitsFor,
-      ...(cancelled === undefined ? [] : ['the run was cancelled, but the deployment is still running']),
+      cancelled === undefined ? undefined : 'the run was cancelled, but the deployment is still running',
       ...permissionWarnings(edpm),
-    ].join('; ');
+    );
     ctx.note({ subject, verdict: 'runs', why: `waiting for ${waitsFor}`, since: since.toISOString() });
     return undefined;
   });

@@ -1,6 +1,7 @@
 /** The health check before each hypervisor: decides from several signals whether the cloud can spare another hypervisor. Each signal says why. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
+import { quoteReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
 import { lastWords } from '../../../core/hosts/host.ts';
@@ -75,7 +76,7 @@ export function evaluateGate(
 export function formatFailedSignal(signals: readonly Signal[]): string | undefined {
   const red = signals
     .filter(({ green }) => !green)
-    .map(({ name, says }) => `the health check "${name}" failed: ${says}`);
+    .map(({ name, says }) => joinClauses(`the health check "${name}" failed`, says));
   return red.length === 0 ? undefined : joinClauses(...red);
 }
 
@@ -116,12 +117,13 @@ function withFaults(signal: Signal, faults: Partial<CloudHealth>): Signal {
 
 function evaluateNewFaults(name: string, now: readonly string[], allowed: number): Signal {
   if (now.length === 0) return { name, green: true, says: 'no new ones since the start' };
-  const says = `${now.length} more than at the start: ${formatList(now, SHOWN)} (allowed: ${allowed})`;
+  const limit = allowed === 0 ? '' : `. The limit is ${allowed}`;
+  const says = `${formatCount(now.length, 'is', 'are')} new since the start: ${formatList(now, SHOWN)}${limit}`;
   return { name, green: now.length <= allowed, says };
 }
 
 function evaluateLatency(tookMs: number, apiSeconds: number): Signal {
-  const says = `OpenStack answered in ${(tookMs / 1000).toFixed(1)} s (allowed: ${apiSeconds} s)`;
+  const says = `OpenStack answered in ${(tookMs / 1000).toFixed(1)} s, and the limit is ${apiSeconds} s`;
   return { name: 'API latency', green: tookMs <= apiSeconds * 1000, says };
 }
 
@@ -135,7 +137,11 @@ function evaluateQuery(name: string, bounds: Bounds, answer: readonly Sample[] |
     const says = `${formatList(answer.map(formatSample), SHOWN)}, ${wanted} as required`;
     return { name, green: true, says };
   }
-  return { name, green: false, says: `${formatList(bad.map(formatSample), SHOWN)}, must be ${wanted}` };
+  return {
+    name,
+    green: false,
+    says: `the result was ${formatList(bad.map(formatSample), SHOWN)}, but must be ${wanted}`,
+  };
 }
 
 /** NaN is never within bounds. */
@@ -150,11 +156,7 @@ function evaluateCommand(name: string, answer: CommandResult | Unanswered): Sign
   if ('trouble' in answer) return { name, green: false, says: answer.trouble };
   const lastLine = lastWords(answer);
   if (answer.exit === 0) return { name, green: true, says: lastLine ?? 'exit 0' };
-  return {
-    name,
-    green: false,
-    says: lastLine === undefined ? `exit ${answer.exit}` : `${lastLine} (exit ${answer.exit})`,
-  };
+  return { name, green: false, says: quoteReason(`the command exited with ${answer.exit}`, lastLine ?? '') };
 }
 
 function evaluateAlerts(alerts: readonly OpenAlert[] | Unanswered): Signal {
@@ -162,7 +164,11 @@ function evaluateAlerts(alerts: readonly OpenAlert[] | Unanswered): Signal {
   if ('trouble' in alerts) return { name, green: false, says: alerts.trouble };
   if (alerts.length === 0) return { name, green: true, says: 'none' };
   const which = alerts.map(({ name, labels }) => [name, labels['instance']].filter(Boolean).join(' on '));
-  return { name, green: false, says: `${formatCount(alerts.length, 'alert')}: ${formatList(which, SHOWN)}` };
+  return {
+    name,
+    green: false,
+    says: `${formatCount(alerts.length, 'alert is', 'alerts are')} firing: ${formatList(which, SHOWN)}`,
+  };
 }
 
 function formatError(server: CloudHealth['errors'][number]): string {

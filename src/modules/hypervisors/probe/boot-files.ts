@@ -85,7 +85,7 @@ export function whyUnbootable(stdout: string, next: string, freeMb: number): str
   if (lacks.length > 0) return `the next kernel, ${next}, is missing ${formatList(lacks)}`;
   const damaged = fields.get('damaged');
   if (damaged !== undefined)
-    return `the initramfs of the next kernel, ${next}, cannot be unpacked and may have to be rebuilt (${damaged})`;
+    return `the initramfs of the next kernel, ${next}, cannot be unpacked and may have to be rebuilt. The error was "${damaged}"`;
   const free = freeOf(fields.get('boot_df') ?? '');
   if (free === undefined) return `the free space of /boot cannot be read, ${unchecked}`;
   if (free >= freeMb) return undefined;

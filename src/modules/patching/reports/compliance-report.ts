@@ -237,9 +237,9 @@ function sentItem(decisions: readonly NoticeDecision[], acting: boolean): Report
 function heldItems(owners: readonly NoticeDecision[]): ReportItem[] {
   const holds = owners.flatMap((one) => ('hold' in one && one.hold !== 'nothing' ? [one.hold] : []));
   if (holds.length === 0) return [];
-  const parts = Array.from(
-    Map.groupBy(holds, (hold) => hold),
-    ([hold, all]) => `${all.length} ${HOLD_LABELS[hold]}`,
+  const groups = Map.groupBy(holds, (hold) => hold);
+  const parts = Array.from(groups, ([hold, all]) =>
+    groups.size === 1 ? HOLD_LABELS[hold] : `${all.length} ${HOLD_LABELS[hold]}`,
   );
   return [
     { code: 'held', text: `${formatCount(holds.length, 'owner')} got no notice: ${formatList(parts)}.` },

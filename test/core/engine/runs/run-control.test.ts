@@ -257,7 +257,9 @@ describe('a freeze', () => {
 
     expect(await engine.work(id)).toBe('waiting');
     expect(did).toEqual(['put back']);
-    expect((await engine.runs.get(id))?.waiting?.for).toBe('the end of the freeze (kim: a storm)');
+    expect((await engine.runs.get(id))?.waiting?.for).toBe(
+      'the end of the freeze. It was set by kim: a storm',
+    );
     expect(await engine.control.mode()).toMatchObject({ mode: 'freeze', why: 'kim: a storm' });
 
     await engine.control.setMode('', KIM);

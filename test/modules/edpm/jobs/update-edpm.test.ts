@@ -225,7 +225,7 @@ describe('while Ansible is running on the nodes', () => {
     const operators = new OpenStackOperators();
     operators.deployByHand(BY_HAND, ['compute'], ['ovn']);
     operators.held.add('compute');
-    const blockingDeployment = `${BY_HAND} to be deployed to compute (Deployment in progress)`;
+    const blockingDeployment = `${BY_HAND} to be deployed to compute. Its status is "Deployment in progress"`;
 
     const foreseen = await play(operators, { acting: false });
     const run = await begin(operators);
@@ -273,7 +273,7 @@ describe('while Ansible is running on the nodes', () => {
       operators.failing.set('nightshift-update-services-18-0-4-a1', 'compute-1');
       operators.held.add('edge');
       const first = await begin(operators);
-      const { waiting } = await first.waitsFor('Ansible to finish on edge (deployment nightshift-');
+      const { waiting } = await first.waitsFor('Ansible to finish on edge. The deployment nightshift-');
       const second = await begin(operators, { options: { pollSeconds: 0.005, phase: 'system' } });
       await second.waitsFor('Ansible to finish on edge');
       const third = await begin(operators, { job: 'other', options: {} });
@@ -299,7 +299,7 @@ describe('while Ansible is running on the nodes', () => {
     await run.waitsFor('nightshift-ovn-18-0-4-a1 to be deployed');
 
     await run.engine.control.cancel(run.id, { by: 'kim', why: 'the night is over' });
-    await run.waitsFor('the run was cancelled, but the deployment is still running');
+    await run.waitsFor('The run was cancelled, but the deployment is still running');
     const second = await begin(operators, { job: 'other', options: {} });
     await second.waitsFor('"fleet"');
     operators.held.clear();

@@ -41,7 +41,7 @@ describe('the health check before each hypervisor', () => {
     ).toEqual([
       { name: 'ERROR servers', green: true, says: 'no new ones since the start' },
       { name: 'down services and agents', green: true, says: 'no new ones since the start' },
-      { name: 'API latency', green: true, says: 'OpenStack answered in 0.3 s (allowed: 10 s)' },
+      { name: 'API latency', green: true, says: 'OpenStack answered in 0.3 s, and the limit is 10 s' },
       { name: 'ceph', green: true, says: '0, below 1 as required' },
       { name: 'ok-to-stop', green: true, says: 'ok to stop' },
       { name: 'open alerts', green: true, says: 'none' },
@@ -58,7 +58,7 @@ describe('the health check before each hypervisor', () => {
     {
       what: 'a new server in ERROR',
       health: { errors: broken('a') },
-      says: 'the health check "ERROR servers" failed: 1 more than at the start: a on hv4 (allowed: 0)',
+      says: 'the health check "ERROR servers" failed. 1 is new since the start: a on hv4',
     },
     {
       what: 'a server that was already in ERROR at the start',
@@ -70,7 +70,7 @@ describe('the health check before each hypervisor', () => {
       what: 'a new server in ERROR while another has recovered',
       health: { errors: broken('b') },
       at: { errors: broken('a') },
-      says: 'the health check "ERROR servers" failed: 1 more than at the start: b on hv4 (allowed: 0)',
+      says: 'the health check "ERROR servers" failed. 1 is new since the start: b on hv4',
     },
     {
       what: 'the allowed number of servers in ERROR',
@@ -82,7 +82,7 @@ describe('the health check before each hypervisor', () => {
       what: 'one more server in ERROR than allowed',
       health: { errors: broken('a', 'b', 'c') },
       allowed: { errorServers: 2 },
-      says: 'the health check "ERROR servers" failed: 3 more than at the start: a on hv4, b on hv4 and c on hv4 (allowed: 2)',
+      says: 'the health check "ERROR servers" failed. 3 are new since the start: a on hv4, b on hv4 and c on hv4. The limit is 2',
     },
     {
       what: 'a server in ERROR while that check is turned off',
@@ -94,13 +94,13 @@ describe('the health check before each hypervisor', () => {
       what: 'a service that went down',
       health: { down: ['nova-compute on cmp3', 'nova-conductor on ctl1'] },
       at: { down: ['nova-compute on cmp3'] },
-      says: 'the health check "down services and agents" failed: 1 more than at the start: nova-conductor on ctl1 (allowed: 0)',
+      says: 'the health check "down services and agents" failed. 1 is new since the start: nova-conductor on ctl1',
     },
     {
       what: 'a network agent that went down',
       health: { down: ['neutron-dhcp-agent on cmp3', 'neutron-dhcp-agent on cmp4'] },
       at: { down: ['neutron-dhcp-agent on cmp3'] },
-      says: 'the health check "down services and agents" failed: 1 more than at the start: neutron-dhcp-agent on cmp4 (allowed: 0)',
+      says: 'the health check "down services and agents" failed. 1 is new since the start: neutron-dhcp-agent on cmp4',
     },
   ])(
     'runs the cloud health check before a reboot, given $what',
@@ -113,11 +113,11 @@ describe('the health check before each hypervisor', () => {
     { tookMs: 10_000, says: undefined },
     {
       tookMs: 10_040,
-      says: 'the health check "API latency" failed: OpenStack answered in 10.0 s (allowed: 10 s)',
+      says: 'the health check "API latency" failed. OpenStack answered in 10.0 s, and the limit is 10 s',
     },
     {
       tookMs: 12_345,
-      says: 'the health check "API latency" failed: OpenStack answered in 12.3 s (allowed: 10 s)',
+      says: 'the health check "API latency" failed. OpenStack answered in 12.3 s, and the limit is 10 s',
     },
   ])(
     'checks the API response time against its limit when OpenStack takes $tookMs ms to respond',
@@ -128,20 +128,28 @@ describe('the health check before each hypervisor', () => {
 
   it.each<{ bounds: Bounds; values: number[]; says: string | undefined }>([
     { bounds: { below: 5 }, values: [4.9], says: undefined },
-    { bounds: { below: 5 }, values: [5], says: 'the health check "q" failed: 5 (n=0), must be below 5' },
-    { bounds: { above: 5 }, values: [5], says: 'the health check "q" failed: 5 (n=0), must be above 5' },
+    {
+      bounds: { below: 5 },
+      values: [5],
+      says: 'the health check "q" failed. The result was 5 (n=0), but must be below 5',
+    },
+    {
+      bounds: { above: 5 },
+      values: [5],
+      says: 'the health check "q" failed. The result was 5 (n=0), but must be above 5',
+    },
     {
       bounds: { above: 1, below: 5 },
       values: [2, 6],
-      says: 'the health check "q" failed: 6 (n=1), must be above 1 and below 5',
+      says: 'the health check "q" failed. The result was 6 (n=1), but must be above 1 and below 5',
     },
     {
       bounds: { below: 5 },
       values: [Number.NaN],
-      says: 'the health check "q" failed: NaN (n=0), must be below 5',
+      says: 'the health check "q" failed. The result was NaN (n=0), but must be below 5',
     },
     { bounds: { above: 5 }, values: [Infinity], says: undefined },
-    { bounds: { below: 5 }, values: [], says: 'the health check "q" failed: Prometheus returned no series' },
+    { bounds: { below: 5 }, values: [], says: 'the health check "q" failed. Prometheus returned no series' },
   ])(
     'compares a Prometheus query against the bounds $bounds when it returns $values',
     ({ bounds, values, says }) => {
@@ -157,10 +165,15 @@ describe('the health check before each hypervisor', () => {
       exit: 16,
       stdout: 'unsafe to stop osd.3\n\n',
       stderr: 'warning',
-      says: 'the health check "c" failed: unsafe to stop osd.3 (exit 16)',
+      says: 'the health check "c" failed. The command exited with 16: "unsafe to stop osd.3"',
     },
-    { exit: 2, stdout: '', stderr: 'no cluster\n', says: 'the health check "c" failed: no cluster (exit 2)' },
-    { exit: 1, stdout: '', stderr: '', says: 'the health check "c" failed: exit 1' },
+    {
+      exit: 2,
+      stdout: '',
+      stderr: 'no cluster\n',
+      says: 'the health check "c" failed. The command exited with 2: "no cluster"',
+    },
+    { exit: 1, stdout: '', stderr: '', says: 'the health check "c" failed. The command exited with 1' },
   ])('evaluates a health check command that exits with $exit', ({ says, ...answer }) => {
     expect(red({ commands: [{ name: 'c', answer }] })).toBe(says);
   });
@@ -173,7 +186,7 @@ describe('the health check before each hypervisor', () => {
     }));
 
     expect(red({ alerts })).toBe(
-      'the health check "open alerts" failed: 5 alerts: OsdDown, OsdDown on osd2, OsdDown on osd3 and 2 more',
+      'the health check "open alerts" failed. 5 alerts are firing: OsdDown, OsdDown on osd2, OsdDown on osd3 and 2 more',
     );
   });
 
@@ -189,7 +202,7 @@ describe('the health check before each hypervisor', () => {
       }),
     ).toBe(
       ['OpenStack', 'q', 'c', 'open alerts']
-        .map((name, i) => `${i === 0 ? 'the' : 'The'} health check "${name}" failed: ${trouble}`)
+        .map((name, i) => `${i === 0 ? 'the' : 'The'} health check "${name}" failed. No answer within 30 s`)
         .join('. '),
     );
   });

@@ -413,7 +413,10 @@ describe('hypervisors with control services', () => {
 
   it.each([
     ['Synced', /^done: .*Host roles: a database$/],
-    ['Donor/Desynced', /^held: the cluster db is unhealthy on hv3 \(Donor\/Desynced\)$/],
+    [
+      'Donor/Desynced',
+      /^held: the cluster db is unhealthy on hv3\. The member is in the state Donor\/Desynced$/,
+    ],
   ])(
     "checks the database cluster's quorum before rebooting a member, when another member is in the state %s",
     async (state, outcome) => {

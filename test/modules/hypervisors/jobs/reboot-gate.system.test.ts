@@ -99,7 +99,7 @@ describe.skipIf(!HAS_ALERTMANAGER || !HAS_PROMETHEUS)(
 
         hosts.close();
         expect(note).toBe(
-          'red: the health check "quorum" failed: 2, must be above 2. The health check "ok-to-stop" failed: no: hv1 (exit 16). The health check "open alerts" failed: 1 alert: OsdDown on osd7',
+          'red: the health check "quorum" failed. The command exited with 16: "2, must be above 2. The health check "ok-to-stop" failed. no: hv1". The health check "open alerts" failed. 1 alert is firing: OsdDown on osd7',
         );
         expect(cloud.calls).toEqual([]);
       } finally {
@@ -116,7 +116,7 @@ describe.skipIf(!HAS_ALERTMANAGER || !HAS_PROMETHEUS)(
       const note = await noteOnGate({ prometheus: [{ name: 'q', query: '1', above: 0 }] });
 
       expect(note).toMatch(
-        /^red: the health check "q" failed: GET \S+ to Prometheus at 127\.0\.0\.1:\d+ .* ECONNREFUSED/,
+        /^red: the health check "q" failed. GET \S+ to Prometheus at 127\.0\.0\.1:\d+ .* ECONNREFUSED/,
       );
     });
   },

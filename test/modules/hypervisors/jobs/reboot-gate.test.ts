@@ -101,7 +101,7 @@ describe('the health check before each hypervisor', () => {
     const worked = await work(process, await create(process, AT_ONCE));
     await process.engine.sendMails();
 
-    const why = 'the health check "ERROR servers" failed: 1 more than at the start: a on hv3 (allowed: 0)';
+    const why = 'the health check "ERROR servers" failed. 1 is new since the start: a on hv3';
     expect(rebooted()).toEqual(['reboot hv1']);
     expect(worked.outcome).toBe('succeeded');
     expect(worked.run.report?.headline).toBe(
@@ -127,7 +127,7 @@ describe('the health check before each hypervisor', () => {
 
     expect(cloud.calls).toEqual([]);
     expect(run.report?.lines).toContain(
-      '  hv1 and hv2 have to wait for a later run. The health check "ok-to-stop" failed: is well (exit 1).',
+      '  hv1 and hv2 have to wait for a later run. The health check "ok-to-stop" failed. The command exited with 1: "is well".',
     );
     expect(testBed.sent.slice(before).map(({ subject }) => subject)).toEqual([
       expect.stringMatching(/] Campaign stopped by a health check \(/),
@@ -149,7 +149,7 @@ describe('the health check before each hypervisor', () => {
     const worked = await night(AT_ONCE);
 
     expect(note(worked, 'gate before hv2')).toBe(
-      'red: the health check "down services and agents" failed: 1 more than at the start: nova-compute on hv3 (allowed: 0)',
+      'red: the health check "down services and agents" failed. 1 is new since the start: nova-compute on hv3',
     );
     expect(rebooted()).toEqual(['reboot hv1']);
   });
@@ -163,7 +163,7 @@ describe('the health check before each hypervisor', () => {
     const worked = await night(AT_ONCE);
 
     expect(note(worked, 'gate before hv2')).toBe(
-      'red: the health check "down services and agents" failed: 1 more than at the start: neutron-openvswitch-agent on hv3 (allowed: 0)',
+      'red: the health check "down services and agents" failed. 1 is new since the start: neutron-openvswitch-agent on hv3',
     );
     expect(rebooted()).toEqual(['reboot hv1']);
   });
@@ -195,7 +195,7 @@ describe('the health check before each hypervisor', () => {
     });
 
     expect(parked.waiting?.for).toContain(
-      'the cloud to become healthy. The health check "ok-to-stop" failed: is ok-hv2 (exit 1)',
+      'the cloud to become healthy. The health check "ok-to-stop" failed. The command exited with 1: "is ok-hv2"',
     );
     expect(note(worked, 'gate before hv2')).toMatch(
       /^green: healthy again after .*; before that, the health check "ok-to-stop" failed/,
@@ -217,7 +217,7 @@ describe('the health check before each hypervisor', () => {
     });
 
     expect(note(worked, 'gate before hv1')).toBe(
-      'red: the health check "osds" failed: 1 of 12 down (exit 2)',
+      'red: the health check "osds" failed. The command exited with 2: "1 of 12 down"',
     );
     expect(cloud.calls).toEqual([]);
   });
@@ -229,7 +229,7 @@ describe('the health check before each hypervisor', () => {
 
     expect(worked.outcome).toBe('succeeded');
     expect(note(worked, 'hypervisor hv1')).toBe(
-      'held: the health check "ok-to-stop" failed: is well (exit 1)',
+      'held: the health check "ok-to-stop" failed. The command exited with 1: "is well"',
     );
     expect(cloud.calls).toEqual([]);
   });
@@ -255,7 +255,7 @@ describe('the health check before each hypervisor', () => {
     });
 
     expect(note(worked, 'hypervisor hv1')).toBe(
-      'given back: the health check "ok-to-stop" failed: is well (exit 1)',
+      'given back: the health check "ok-to-stop" failed. The command exited with 1: "is well"',
     );
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
   });

@@ -6,7 +6,7 @@ import { hv, type Night, once, openNight, playNight, type Wish } from '../../../
 import type { Rehearsal } from '../../../support/rehearsal.ts';
 
 const [NEW, NEWER] = ['6.1.0-28-amd64', '6.12.200-amd64'];
-const DAMAGED = `the initramfs of the next kernel, ${NEW}, cannot be unpacked and may have to be rebuilt (lsinitramfs /boot/initrd.img-${NEW}: cpio: premature end of archive)`;
+const DAMAGED = `the initramfs of the next kernel, ${NEW}, cannot be unpacked and may have to be rebuilt. The error was "lsinitramfs /boot/initrd.img-${NEW}: cpio: premature end of archive"`;
 
 let rehearsal: Rehearsal | undefined;
 afterEach(() => rehearsal?.close());

@@ -109,7 +109,7 @@ describe('a hypervisor that is still disabled when the window closes', () => {
       The window "nightly" closed on Wed 25 Nov 2026 05:00 UTC. The run will not start another migration or stop a server outside the window.
 
       Needs attention
-        The run is waiting for the end of the freeze (kim: Ceph is degraded). If hv01 has not been updated or rebooted yet, cancelling the run returns it to service, even during a freeze.
+        The run is waiting for the end of the freeze. It was set by kim: Ceph is degraded. If hv01 has not been updated or rebooted yet, cancelling the run returns it to service, even during a freeze.
           Cancel the run:  nightshift cancel reboot-hypervisors~20261124T223000Z~hv01
 
       See the details:  nightshift show reboot-hypervisors~20261124T223000Z~hv01

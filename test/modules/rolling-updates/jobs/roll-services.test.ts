@@ -184,7 +184,7 @@ describe('a rolling update', () => {
       /^ctl2 has not recovered from its reboot\. A clustered service is unhealthy on ctl2\. etcd: connection refused\. Nightshift gave up after waiting for /,
     );
     expect((await play(machines, { options: { backWithinMinutes: 0.002 } })).error).toMatch(
-      /^ctl1 and ctl3 cannot be updated yet\. etcd is unhealthy on ctl2 \(connection refused\)\./,
+      /^ctl1 and ctl3 cannot be updated yet\. etcd is unhealthy on ctl2\. connection refused\./,
     );
     machines.onAction = () => {};
     machines.host('ctl2').away = 0;
@@ -198,7 +198,7 @@ describe('a rolling update', () => {
     const { error } = await play(machines, { options: { backWithinMinutes: 0.002 } });
 
     expect(error).toContain(
-      'etcd is unhealthy on ctl2 (SSH connected to a different machine, whose hostname is web7',
+      'etcd is unhealthy on ctl2. SSH connected to a different machine, whose hostname is web7',
     );
     expect(machines.actions).toEqual([]);
   });

@@ -36,8 +36,6 @@ interface Emptied {
   readonly problem: string | null;
 }
 
-const AWAITED = { reminder: 'the time to send the reminder', end: 'the end of the maintenance' } as const;
-
 export function holdMaintenance(ctx: Ctx, maintenance: Maintenance, emptied: Emptied): Promise<End> {
   return new Hold(ctx, maintenance, emptied).run();
 }
@@ -101,7 +99,7 @@ class Hold {
     const ctx = this.#ctx;
     const [next] = this.#events;
     const wait = {
-      why: next ? AWAITED[next.what] : `an operator to run: nightshift undrain ${this.#name}`,
+      why: next ? 'the end of the maintenance' : `an operator to run: nightshift undrain ${this.#name}`,
       withinMs: (next?.atMs ?? Number.POSITIVE_INFINITY) - ctx.now().getTime(),
       everyMs: ctx.options.waitPollSeconds * 1000,
       // The cancellation is journalled like any other wake-up, so that replays take the same path.

@@ -21,10 +21,12 @@ const GALERA: ClusterKind = {
     ('wsrep_cluster_status', 'wsrep_cluster_size', 'wsrep_local_state_comment', 'wsrep_ready')"`,
   read(output, members) {
     const status = new Map(output.split('\n').map((line) => line.split('\t') as [string, string]));
-    const state = status.get('wsrep_local_state_comment') ?? 'not running Galera';
-    if (status.get('wsrep_cluster_status') !== 'Primary') return { sick: `${state}, outside the quorum` };
+    const state = status.get('wsrep_local_state_comment');
+    if (state === undefined) return { sick: 'the member is not running Galera' };
+    const inState = `the member is in the state ${state}`;
+    if (status.get('wsrep_cluster_status') !== 'Primary') return { sick: `${inState}, outside the quorum` };
     // It is sending or receiving a state transfer, which must not be interrupted.
-    if (state !== 'Synced') return { sick: state, stays: `the member is in the state ${state}` };
+    if (state !== 'Synced') return { sick: inState, stays: inState };
     if (status.get('wsrep_ready') !== 'ON') return { sick: 'the member is not accepting queries' };
     return healthBySeenMembers(Number(status.get('wsrep_cluster_size')), members);
   },

@@ -1,6 +1,7 @@
 /** Whether a machine can be taken down without costing one of its clusters the quorum. */
 
 import { formatCount, formatList } from '../../../../common/format.ts';
+import { reasonsByName } from '../../../../common/text/reasons-by-name.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 
 export interface ClusterMember {
@@ -32,9 +33,9 @@ export function whyStays(clusters: readonly Cluster[], name: string): string | u
     const own = members.find((one) => one.name === name);
     if (own === undefined) return [];
     const others = members.filter((one) => one !== own);
-    const sick = others.flatMap((one) => (one.sick === undefined ? [] : [`${one.name} (${one.sick})`]));
-    if (sick.length > 0) return [`${cluster} is unhealthy on ${formatList(sick)}`];
-    if (own.stays !== undefined) return [`${cluster}: ${own.stays}`];
+    const sick = others.flatMap((one) => (one.sick === undefined ? [] : [{ name: one.name, why: one.sick }]));
+    if (sick.length > 0) return [reasonsByName((names) => `${cluster} is unhealthy on ${names}`, sick)];
+    if (own.stays !== undefined) return [joinClauses(`${cluster} has to keep running on ${name}`, own.stays)];
     if (others.length >= keep) return [];
     return [
       `${cluster} has ${formatCount(members.length, 'member')}, and ${keep} must stay up (option keep)`,

@@ -119,7 +119,7 @@ describe.each([
   });
 
   it('blocks a host whose initramfs cannot be unpacked', async () => {
-    const why = `the initramfs of the next kernel, ${K}, cannot be unpacked and may have to be rebuilt (${lister} ${INITRAMFS}: ${complaint})`;
+    const why = `the initramfs of the next kernel, ${K}, cannot be unpacked and may have to be rebuilt. The error was "${lister} ${INITRAMFS}: ${complaint}"`;
 
     expect(await check()).toEqual({ need: 'unclear', unfit: true, why });
   });

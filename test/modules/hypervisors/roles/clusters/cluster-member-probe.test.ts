@@ -23,12 +23,15 @@ describe('a Galera member', () => {
     [
       'must stay up while it sends its state to another member',
       say('Primary', 'Donor/Desynced', 3),
-      { sick: 'Donor/Desynced', stays: 'the member is in the state Donor/Desynced' },
+      {
+        sick: 'the member is in the state Donor/Desynced',
+        stays: 'the member is in the state Donor/Desynced',
+      },
     ],
     [
       'is unhealthy without a quorum',
       say('non-Primary', 'Initialized', 1, 'OFF'),
-      { sick: 'Initialized, outside the quorum' },
+      { sick: 'the member is in the state Initialized, outside the quorum' },
     ],
     [
       'is unhealthy as a cluster of its own',
@@ -40,7 +43,7 @@ describe('a Galera member', () => {
       say('Primary', 'Synced', 3, 'OFF'),
       { sick: 'the member is not accepting queries' },
     ],
-    ['is unhealthy if it is not a member', '', { sick: 'not running Galera, outside the quorum' }],
+    ['is unhealthy if it is not a member', '', { sick: 'the member is not running Galera' }],
   ])('reads the health of a Galera cluster member (it %s)', (_, said, health) => {
     expect(look('galera', said)).toEqual({ ...WELL, ...health });
   });

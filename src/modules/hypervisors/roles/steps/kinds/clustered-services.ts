@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { formatList } from '../../../../../common/format.ts';
 import { mayBeSameHost } from '../../../../../common/names.ts';
+import { reasonsByName } from '../../../../../common/text/reasons-by-name.ts';
 import type { Context } from '../../../../../core/context.ts';
 import type { RoleName } from '../../../names/roles.ts';
 import type { ServiceProcess } from '../../../tables/reboot-need.ts';
@@ -75,11 +76,11 @@ function clusteredRole(service: ServiceKind): HostRole {
       const clusters = await inspect(call, service);
       if (clusters.length === 0) return `the option clusters of roll-services no longer lists ${call.name}`;
       const faults = clusters.flatMap(({ name, members }) =>
-        members.flatMap((one) => (one.name === call.name && one.sick ? [`${name} (${one.sick})`] : [])),
+        members.flatMap((one) => (one.name === call.name && one.sick ? [{ name, why: one.sick }] : [])),
       );
       return faults.length === 0
         ? undefined
-        : `${call.name} is not a healthy member of ${formatList(faults)}`;
+        : reasonsByName((names) => `${call.name} is not a healthy member of ${names}`, faults);
     },
   };
 }

@@ -10,6 +10,7 @@ import {
   previewMaintenance,
 } from '../src/modules/hypervisors/maintenance/steps/maintain-hypervisor.ts';
 import { notifyOperators } from '../src/modules/hypervisors/maintenance/steps/maintenance-status.ts';
+import { warnOfOpenFixes } from '../src/modules/hypervisors/maintenance/steps/open-fixes.ts';
 import { openMaintenance } from '../src/modules/hypervisors/maintenance/steps/plan-maintenance.ts';
 import { MaintenanceOptions } from '../src/modules/hypervisors/options/maintenance-options.ts';
 
@@ -31,7 +32,9 @@ export default defineJob({
     const { name, verdict, why, error } = await maintainHypervisor(ctx, maintenance);
     ctx.note({ subject: `hypervisor ${name}`, verdict: verdict === 'failed' ? 'needs you' : verdict, why });
     const headline = headlineOf(name, verdict);
-    const report = { headline: `${headline}.`, sections: [{ key: 'result', text: toSentences(why) }] };
+    const warnings = verdict === 'done' ? await warnOfOpenFixes(ctx, name) : [];
+    const sections = [{ key: 'result', text: toSentences(why) }, ...warnings];
+    const report = { headline: `${headline}.`, sections };
     ctx.report({ ...report, ...(verdict === 'held' && { code: REFUSED }) });
     // Only a maintenance with an end has been announced. Failures are always worth a mail.
     if (verdict === 'done' ? maintenance.until !== null : verdict !== 'held')

@@ -1,4 +1,5 @@
 /** A simulated site with a required fix, whose hypervisors run Debian's kernel 6.1.176-1 and have no updates yet. */
+import drainHypervisor from '../../../jobs/drain-hypervisor.ts';
 import watchDeadline from '../../../jobs/watch-deadline.ts';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
@@ -29,7 +30,7 @@ type Options = Record<string, Json>;
 export async function openFixSite(seed: Partial<Seed>, given: Options, fix?: RequiredFix) {
   const options = { limit: 100, pollMs: 30_000, backWithinMinutes: 10, ...given };
   const fixes = fix && { [CVE]: fix };
-  const jobs = { ...REBOOT_JOBS, 'watch-deadline': watchDeadline };
+  const jobs = { ...REBOOT_JOBS, 'watch-deadline': watchDeadline, 'drain-hypervisor': drainHypervisor };
   const rehearsal = await openRehearsal(
     jobs,
     { hypervisors: 3, ...seed },

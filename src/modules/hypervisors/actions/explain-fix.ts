@@ -1,13 +1,11 @@
 /** Answers `why` for a required fix, such as `why CVE-2026-1234`. */
 
-import { formatCount } from '../../../common/format.ts';
 import { type Explain, noteOf, withReport } from '../../../core/actions/explain.ts';
 import { joinSentences } from '../../../core/reports/text.ts';
-import { countStates } from '../campaign/report-parts.ts';
 import { isMet } from '../state/fixes/fix-evidence.ts';
 import { describeFix, fixPath } from '../state/fixes/fix-report.ts';
 import { readFixes } from '../state/fixes/read-fixes.ts';
-import { countObstructed, groupObstructed, type Obstructed } from '../state/obstructed.ts';
+import { groupObstructed, namesIn, nameWithState, type Obstructed } from '../state/obstructed.ts';
 import { listHypervisors } from './hypervisors.ts';
 
 export const whyFix: Explain = async (engine, words, { now, config: { timezone: zone, http } }) => {
@@ -29,7 +27,7 @@ export const whyFix: Explain = async (engine, words, { now, config: { timezone: 
   const obstructed = groupObstructed(
     (await listHypervisors(engine, now)).filter(({ name }) => open.has(name)),
   );
-  const outlook = joinSentences([forecast ?? '', describeOpen(open.size, obstructed)]);
+  const outlook = joinSentences([forecast ?? '', describeOpen(obstructed)]);
   const evidence = `The console has the evidence for each hypervisor, and a link to download it, at ${http?.publicUrl ?? ''}${fixPath(fix.id)}`;
   const report = {
     headline,
@@ -38,9 +36,11 @@ export const whyFix: Explain = async (engine, words, { now, config: { timezone: 
   return withReport(noteOf({ run: fix.watch?.run ?? '', at }, note), report, zone);
 };
 
-/** Counts the unprotected hypervisors by what keeps campaigns from them. Empty if nothing does. */
-function describeOpen(open: number, obstructed: readonly Obstructed[]): string {
+/** Names the unprotected hypervisors that campaigns cannot take. Empty if there are none. */
+function describeOpen(obstructed: readonly Obstructed[]): string {
   if (obstructed.length === 0) return '';
-  const counts = countStates(countObstructed(obstructed));
-  return `Of ${formatCount(open, 'unprotected hypervisor')}, ${counts}. To see what to do: nightshift status`;
+  const states = Array.from(Map.groupBy(obstructed, ({ label }) => label).values(), (alike) =>
+    nameWithState({ ...alike[0]!, names: namesIn(alike) }),
+  );
+  return `${states.join('. ')}. To see what to do: nightshift status`;
 }

@@ -134,7 +134,11 @@ export function withPresentObstacles(
   const cleared = [...new Set(forecast.undated).difference(new Set(namesIn(stuck)))];
   const since = `Since this forecast was made, ${formatList(cleared, SHOWN)} no longer ${cleared.length === 1 ? 'needs' : 'need'} anybody to act.`;
   const sections = withoutEmptySections([
-    { key: 'cleared', text: cleared.length === 0 ? '' : describeFleet(hypervisors, forecast, now) },
+    {
+      key: 'cleared',
+      title: 'Hypervisors now',
+      text: cleared.length === 0 ? '' : describeFleet(hypervisors, forecast, now),
+    },
     ...obstructedSections(stuck, now),
     ...forecast.sections.filter((section) => !isObstructedSection(section) && section.key !== OUT_OF_REACH),
   ]);

@@ -89,7 +89,7 @@ function describePresent(
     expectedBy !== undefined && reportText`The campaign is expected to reboot it by ${{ day: expectedBy }}.`,
     roles !== undefined && `Host roles: ${roles}.`,
   ].filter((text) => text !== false);
-  const isExplained = obstacles.length > 0 && obstacles.every(({ code }) => code !== 'in-maintenance');
+  const isExplained = obstacles.length > 0;
   const isOnlyNoted = isWait && obstacles.every(({ code }) => code === 'unexplained');
   // The obstacles say when each owner was notified, and from when each server may be restarted.
   const sheet =

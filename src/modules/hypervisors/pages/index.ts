@@ -64,7 +64,9 @@ export default {
     const { control, now } = context;
     const text = describeFleet(hypervisors, await latestForecast(control), now);
     const waiting = groupObstructed(hypervisors).filter(
-      (group) => (group.label === 'blocked' || needsSomebody(group)) && !needsAttention(group, now),
+      (group) =>
+        (group.label === 'blocked' || group.label === 'in-maintenance' || needsSomebody(group)) &&
+        !needsAttention(group, now),
     );
     const items = [
       { subject: 'Hypervisors', text },

@@ -61,7 +61,7 @@ export function describeFleet(
   if (hypervisors.length === 0)
     return 'No hypervisor has been checked yet. To check them: nightshift run reboot-hypervisors';
   const done = hypervisors.filter(isDone).length;
-  const pending = hypervisors.filter(isPending);
+  const pending = hypervisors.filter(awaitsCampaign);
   const stuck = hypervisors.filter(needsSomebody).length;
   const dated = pending.flatMap((one) => expectedBy(one, forecast, now) ?? []);
   const [day] = dated;
@@ -75,8 +75,14 @@ export function describeFleet(
   return joinSentences([
     `${done} of ${hypervisors.length} ${done === 1 ? 'is' : 'are'} up to date.`,
     ...outlook,
-    ...describeOthers(hypervisors.filter((one) => !isDone(one) && !isPending(one) && !needsSomebody(one))),
+    ...describeOthers(
+      hypervisors.filter((one) => !isDone(one) && !awaitsCampaign(one) && !needsSomebody(one)),
+    ),
   ]);
+}
+
+function awaitsCampaign(hypervisor: Outlook): boolean {
+  return isPending(hypervisor) && hypervisor.label !== 'in-maintenance';
 }
 
 function isDone({ label }: Outlook): boolean {

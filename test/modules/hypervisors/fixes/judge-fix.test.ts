@@ -166,11 +166,20 @@ describe('the evidence', () => {
     );
 
     expect(headline).toBe(
-      '0 of 1 hypervisor is protected against fix. The deadline is Tue 1 Dec. A reboot by a campaign would not protect =hv1.',
+      '0 of 1 hypervisor is protected against fix. The deadline is Tue 1 Dec. Campaigns cannot protect =hv1 until an operator acts.',
     );
     expect(sections[0]?.items?.[0]?.text).toBe(
       `The repositories do not have qemu ${QEMU}. Update the mirror or select a newer snapshot, or apply a mitigation.`,
     );
+  });
+
+  it('says that it is met if the only unprotected host is disabled and empty', () => {
+    const { headline } = describeFix(statusWith({}, { disabled: 'repair', servers: 0 }), {
+      now,
+      zone: 'UTC',
+    });
+
+    expect(headline).toContain('1 other is disabled and empty, so the fix is met.');
   });
 
   it('has no cell that a spreadsheet would run', () => {

@@ -253,3 +253,18 @@ describe('a required fix', () => {
     expect(await seededFixCampaign(1)).toEqual([]);
   });
 });
+
+it('warns if a maintenance returns a hypervisor to service without a required fix', async () => {
+  await using site = await openFixSite({ hypervisors: 2, servers: 0 }, INSTALL, KERNEL_FIX);
+  const [fixed, vulnerable] = site.hosts;
+  site.change(OFFERED, [fixed!]);
+  await site.campaign();
+
+  const warnings = [];
+  for (const { name } of [fixed!, vulnerable!]) {
+    const { report } = await site.play('drain-hypervisor', { hypervisor: name, reason: 'fan', until: '1h' });
+    warnings.push(report?.sections?.find(({ key }) => key === 'fixes')?.items?.[0]?.facts);
+  }
+
+  expect(warnings).toEqual([undefined, { fixes: [CVE] }]);
+});

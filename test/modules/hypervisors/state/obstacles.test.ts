@@ -223,6 +223,22 @@ describe('the overview', () => {
     },
   );
 
+  it('names an unpatched hypervisor in maintenance instead of waiting for its date', () => {
+    const maintenance = {
+      hypervisor: 'hv1',
+      run: 'r',
+      by: 'kim',
+      reason: 'fan',
+      until: day(3),
+      problem: null,
+    };
+    const fleet = [statusOf({ maintenance: { ...maintenance, state: 'empty' } }, 'hv1')];
+
+    expect(formatText(describeFleet(fleet, undefined, new Date(day(0))), 'UTC')).toBe(
+      '0 of 1 are up to date. hv1 is in maintenance.',
+    );
+  });
+
   it('names the patched hypervisors that are not counted as up to date', () => {
     const patched = { ...seen, answer: { ...NEEDS_REBOOT, need: 'no' } } as const;
     const fleet = [

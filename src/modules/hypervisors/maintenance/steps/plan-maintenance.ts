@@ -9,7 +9,13 @@ import { whyNotNow } from '../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Fleet, Server } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf } from '../../../openstack/fleet/failure-domains.ts';
-import { describeCordon, isOwnReason, maintenanceReason } from '../../compute-service/disable-reason.ts';
+import {
+  describeCordon,
+  isOwnReason,
+  maintenanceOf,
+  maintenanceReason,
+  runOf,
+} from '../../compute-service/disable-reason.ts';
 import { needHypervisor } from '../../compute-service/steps/need-hypervisor.ts';
 import { type DrainEffect, effectsOn } from '../../drain/drain-effects.ts';
 import { decideDrain, whyStoppedStays } from '../../drain/drain-policy.ts';
@@ -98,7 +104,9 @@ export async function planMaintenance(
   const shown = { campaign, effects: effectsOn(servers, ctx.options, projects) };
 
   const unaccepted =
-    whyUnavailable(fleet, name, servers) ?? whyNotStopped(ctx, servers) ?? whyNotAllMoved(ctx, servers);
+    whyUnavailable(fleet, maintenance, servers) ??
+    whyNotStopped(ctx, servers) ??
+    whyNotAllMoved(ctx, servers);
   // Without `held`, owners get no notice of a stop that will not happen.
   if (unaccepted !== undefined) return { ...shown, campaign: { ...campaign, held: [] }, held: unaccepted };
   const [planned] = campaign.order;
@@ -120,10 +128,10 @@ function asTakenOver(fleet: Fleet, name: string, takenOver: string | undefined):
   return { ...fleet, hypervisors };
 }
 
-/** Says what to do about a hypervisor that is down, or that an operator has disabled. */
+/** Says what to do about a hypervisor that is down, in maintenance, or disabled by an operator. */
 function whyUnavailable(
   { hypervisors }: Fleet,
-  name: string,
+  { hypervisor: name, run }: Maintenance,
   servers: readonly Server[],
 ): string | undefined {
   const { up = true, disabled } = hypervisors.find((one) => one.name === name) ?? {};
@@ -132,6 +140,8 @@ function whyUnavailable(
       'its compute service is down, so its servers cannot be migrated. If the machine is dead, make sure that it is ' +
       'powered off, then rebuild each server elsewhere with `openstack server evacuate SERVER`. Evacuation loses local disks'
     );
+  if (disabled !== undefined && maintenanceOf(disabled) !== undefined && runOf(disabled) !== run)
+    return `it is already in maintenance. To drain it in another way, first end that maintenance: nightshift undrain ${name}`;
   if (disabled === undefined || isOwnReason(disabled)) return undefined;
   return joinClauses(describeCordon(disabled), 'To drain it anyway, add --take-over (option takeOver)');
 }

@@ -3,7 +3,7 @@
 import { fingerprint } from '../../../../common/fingerprint.ts';
 import { byName } from '../../../../common/names.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
-import { rebootRunOf } from '../../compute-service/disable-reason.ts';
+import { isOwnReason, maintenanceOf, rebootRunOf } from '../../compute-service/disable-reason.ts';
 import type { RequiredFix, RequiredFixes } from '../../options/required-fixes.ts';
 import type { HostPackages } from '../../probe/packages/host-packages.ts';
 import type {
@@ -71,6 +71,8 @@ export interface HostFix extends Omit<StoredVerdict, 'key'> {
   readonly isOutOfService: boolean;
   /** A failed reboot has left it disabled, so no campaign will touch it. */
   readonly hasFailed?: boolean;
+  /** An operator has disabled it, or drained it for maintenance, so no campaign will touch it. */
+  readonly isWithheld?: boolean;
   /** Why the latest plan could not drain it. */
   readonly obstacle?: string | undefined;
 }
@@ -107,14 +109,23 @@ export function fixStatuses(
         ...presentVerdict(evidence.get(name), { id, key: requirement.key, now }),
         isOutOfService: isOutOfService(hypervisor, reboots.get(name)),
         ...(hasFailed(hypervisor, reboots.get(name)) && { hasFailed: true }),
-        obstacle: presentPlan(obstacles.get(name), {
-          ...hypervisor,
-          bootId: evidence.get(name)?.answer?.bootId,
-        })?.why,
+        ...(isWithheld(hypervisor) && { isWithheld: true }),
+        obstacle: whyLeftOut(
+          presentPlan(obstacles.get(name), { ...hypervisor, bootId: evidence.get(name)?.answer?.bootId }),
+        ),
       }));
       const open = hosts.filter((host) => !isProtected(host.state) && !host.isOutOfService);
       return { id, ...requirement, hosts, open, watch: withoutOldForecast(watches.get(id), open.length) };
     });
+}
+
+function isWithheld({ disabled }: SeenHypervisor): boolean {
+  return disabled !== undefined && (!isOwnReason(disabled) || maintenanceOf(disabled) !== undefined);
+}
+
+/** Whether a hypervisor is disabled is known from a newer record than its plan. */
+function whyLeftOut(plan: PlanObstacle | undefined): string | undefined {
+  return plan?.reasons?.some(({ code }) => code === 'disabled') ? undefined : plan?.why;
 }
 
 /** A forecast counts hypervisors, so it is out of date once another number of them is unprotected. */

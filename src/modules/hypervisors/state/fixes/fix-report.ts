@@ -46,7 +46,14 @@ export function describeDeadline(fix: FixStatus, { now, zone }: LocalNow): strin
 
 /** For a place that already names the fix. */
 export function summarizeFix(fix: FixStatus, view: LocalNow): string {
-  return `${asSentence(countProtected(fix))} ${describeDeadline(fix, view)}`;
+  return [asSentence(countProtected(fix)), ...describeSpared(fix), describeDeadline(fix, view)].join(' ');
+}
+
+/** The unprotected hypervisors that do not keep the fix open. */
+function describeSpared(fix: FixStatus): string[] {
+  const { length } = fix.hosts.filter(({ state, isOutOfService }) => isOutOfService && !isProtected(state));
+  const spared = `${formatCount(length, 'other is', 'others are')} disabled and empty`;
+  return length === 0 ? [] : [isMet(fix) ? `${spared}, so the fix is met.` : `${spared}.`];
 }
 
 /** The hypervisors that no campaign will protect. */
@@ -55,15 +62,12 @@ export function needingAction({ open }: FixStatus): HostFix[] {
 }
 
 export function describeFix(fix: FixStatus, view: LocalNow): StructuredReport {
-  const spared = fix.hosts.filter(
-    ({ state, isOutOfService }) => isOutOfService && !isProtected(state),
-  ).length;
   const stuck = needingAction(fix).map(({ name }) => name);
   const headline = [
     `${capitalised(countProtected(fix))} against ${fix.id}.`,
-    spared > 0 && `${formatCount(spared, 'other is', 'others are')} disabled and empty.`,
+    ...describeSpared(fix),
     describeDeadline(fix, view),
-    stuck.length > 0 && `A reboot by a campaign would not protect ${formatList(stuck, NAMED)}.`,
+    stuck.length > 0 && `Campaigns cannot protect ${formatList(stuck, NAMED)} until an operator acts.`,
   ];
   const byState = Map.groupBy(fix.hosts, ({ state }) => state);
   return {
@@ -128,11 +132,15 @@ function nextStepFor({
   remedy,
   obstacle,
   isOutOfService,
+  isWithheld,
   hasFailed,
 }: HostFix): string | undefined {
   if (hasFailed && !isProtected(state))
     return 'Its reboot failed, so the host stays disabled until you have repaired it.';
-  if (isOutOfService && !isProtected(state)) return 'Keep the host disabled until it has the fix.';
+  if (isOutOfService && !isProtected(state))
+    return 'The host is disabled and empty. Once it is enabled, it keeps the fix open until it is protected.';
+  if (isWithheld && remedy !== undefined)
+    return 'Campaigns leave the host alone while it is disabled, and the last survey found servers on it. Enable it, or move its stopped servers away too and do a dry run.';
   if (remedy !== undefined && obstacle !== undefined)
     return `The latest campaign had to leave the host out. ${asSentence(obstacle)}`;
   return describeNextStep(findings[0], remedy);

@@ -25,6 +25,8 @@ export interface ControlSettings {
   readonly redisCa: string | undefined;
   readonly timezone: string;
   readonly jobsDir: string | undefined;
+  /** The address of the web console, for links. */
+  readonly publicUrl: string | undefined;
   /** The raw configuration, as far as it can be read. */
   readonly data: unknown;
   /** Notes for the operator about the location of the state directory. */
@@ -66,6 +68,7 @@ export async function readControlSettings(options: {
 
   const redisCa = valueIn(valueIn(data, 'redis'), 'ca');
   const jobsDir = valueIn(data, 'jobsDir');
+  const publicUrl = valueIn(valueIn(data, 'http'), 'publicUrl');
   return {
     file,
     data,
@@ -74,6 +77,7 @@ export async function readControlSettings(options: {
     redisCa: typeof redisCa === 'string' ? locate(redisCa, site) : undefined,
     timezone: (await parse(timezoneSchema(site), data)).value?.timezone ?? 'UTC',
     jobsDir: typeof jobsDir === 'string' ? locate(jobsDir, site) : undefined,
+    publicUrl: typeof publicUrl === 'string' ? publicUrl.replace(/\/$/, '') : undefined,
     notes: [...formatState(state, bases), ...formatIgnoredVariables(options.env, env, state)],
   };
 }

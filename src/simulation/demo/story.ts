@@ -105,7 +105,7 @@ export function tellRun({
     {
       key: `${id} ${state}`,
       at: latest([createdAt, ...steps.flatMap(({ endedAt }) => endedAt ?? [])]),
-      text: `${acting ? job : `${job} (dry run)`}  ${result}`,
+      text: `${acting ? job : `${job} (dry run)`}: ${result}`,
     },
   ];
 }

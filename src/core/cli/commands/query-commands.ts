@@ -142,7 +142,7 @@ async function why(opened: RedisContext, words: readonly string[]): Promise<numb
   }));
   const jobs = Object.fromEntries(read.map(({ job, options = {} }) => [job, { options }]));
   const context = {
-    config: { timezone: settings.timezone, jobs },
+    config: { timezone: settings.timezone, jobs, http: { publicUrl: settings.publicUrl } },
     now: view.now,
     invalidJobs: read.filter(({ options }) => options === undefined).map(({ job }) => job),
     warn: (text: string) => terminal.warn(text),

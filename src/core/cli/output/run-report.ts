@@ -14,7 +14,7 @@ import type { Json, Note, Report } from '../../engine/job.ts';
 import { isOver, type RunRecord, type StepView } from '../../engine/runs/runs.ts';
 import type { ReportItem, ReportSection } from '../../reports/report.ts';
 import { createSheet } from '../../reports/sheet.ts';
-import { reportText } from '../../reports/text.ts';
+import { formatText, reportText } from '../../reports/text.ts';
 import { truncate } from '../../reports/text-width.ts';
 import { describeVerdict, verdictTone } from '../../reports/verdicts.ts';
 
@@ -71,7 +71,7 @@ function formatState(run: RunRecord, { labelOf }: RunView): string {
   const { id, job, parent, acting, failedStep, error, cancel, report } = run;
   const name = `The ${acting ? 'run' : 'dry run'} ${parent === undefined ? `of ${job}` : `for ${shortRunName(id)}`}`;
   const step = failedStep === undefined ? '' : ` at the step "${labelOf(failedStep)}"`;
-  const isReported = error !== undefined && report?.headline.toLowerCase().includes(error.toLowerCase());
+  const isReported = error !== undefined && report !== undefined && beginsWith(report, error);
   const isCancelSaid = cancel === undefined || error?.includes(cancel);
   const sentences = [
     `${name} ${formatPredicate(run)}${step}`,
@@ -82,6 +82,12 @@ function formatState(run: RunRecord, { labelOf }: RunView): string {
     .filter((sentence) => typeof sentence === 'string')
     .map(asSentence)
     .join(' ');
+}
+
+/** Whether the report says this in its headline and its first paragraph. */
+function beginsWith({ headline, sections }: Report, text: string): boolean {
+  const opening = `${headline} ${formatText(sections?.[0]?.text ?? '', 'UTC')}`;
+  return opening.toLowerCase().includes(text.toLowerCase());
 }
 
 function formatPredicate({ id, state, waiting, questions }: RunRecord): string {

@@ -63,7 +63,7 @@ export function formatHostsToRetry(run: { readonly notes: readonly Note[] }): st
 
 /** A note is also read apart from its run, so it names the job. */
 const OUTCOMES: Readonly<Record<TargetEnd['verdict'], string>> = {
-  done: 'has finished',
+  done: 'has finished here',
   skipped: 'had nothing to change',
   held: 'changed nothing',
   interrupted: 'was interrupted',

@@ -36,7 +36,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real etcd cluster', { timeout: PLATFORM_M
 
     const { error } = await daemon.run('--go', '--option', 'backWithinMinutes=0.01');
 
-    expect(error).toMatch(/^ctl1 cannot be updated yet\. .* ctl2 \(.*failed to commit proposal/);
+    expect(error).toMatch(/^ctl1 cannot be updated yet\. .* ctl2\. .*failed to commit proposal/);
     expect(takeEvents(machines)).toEqual([]);
   });
 });

@@ -197,8 +197,10 @@ engine: { leaseMs: 10000, renewMs: 1000, reconcileMs: 1000 }`,
     const { report } = await campaign([]);
 
     expect(reboots).toEqual([]);
-    expect(
-      report?.lines?.filter((line) => line.includes('Ceph is not fully redundant. osd.1 is down')),
-    ).toHaveLength(3);
+    const items = report?.sections?.flatMap((section) => section.items ?? []) ?? [];
+    const blamed = items.filter(({ text }) =>
+      `${text}`.includes('Ceph is not fully redundant. osd.1 is down'),
+    );
+    expect(blamed.flatMap(({ facts }) => facts?.['hypervisors'])).toHaveLength(3);
   });
 });

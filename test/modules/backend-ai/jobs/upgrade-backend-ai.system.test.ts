@@ -286,7 +286,7 @@ describe('failures after the installation has started', () => {
     const run = await playUpgrade(testBed, cluster, { answers: { 'upgrade to 24.03.11': 'yes' } });
 
     expect((await run.end()).error).toMatch(
-      /^the upgrade from 24\.03\.10 to 24\.03\.11 failed, and Backend\.AI is completely or partly down .*alembic upgrade head` on m1 failed \(exit 1\)\. .*disk full/,
+      /^the upgrade from 24\.03\.10 to 24\.03\.11 failed, and Backend\.AI is completely or partly down\. .*alembic upgrade head` on m1 failed \(exit 1\)\. .*disk full/,
     );
     expect(cluster.state).toEqual(allOf('24.3.11', 'stopped'));
     expect(cluster.read('db')).toEqual(OLD);

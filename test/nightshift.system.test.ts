@@ -1,7 +1,16 @@
 /** The launcher passes on arguments, streams, signals and the exit code, and leaves no process behind. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -33,7 +42,7 @@ function olderNode(): string | undefined {
   const candidates = [...(process.env.PATH ?? '').split(delimiter), '/usr/bin', '/usr/local/bin'];
   return candidates
     .map((folder) => join(folder, 'node'))
-    .filter((path) => existsSync(path))
+    .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
     .find((path) => {
       const [major = 0, minor = 0] = spawnSync(path, ['-p', 'process.versions.node'])
         .stdout.toString()

@@ -22,7 +22,8 @@ async function answerQuestions(site: MixedSite, machine: number): Promise<void> 
     const step = (await site.runs.get(id))?.steps.find(({ state }) => state === 'unknown');
     expect(step, `${id} waits for ${waiting?.for}`).toMatchObject({
       effect: 'once',
-      why: expect.stringContaining('owner'),
+      // In the words of the first release, or of this one.
+      why: expect.stringMatching(/owner|its process stopped/),
     });
     const { key } = step!;
     const didHappen = id.startsWith('reboot-')

@@ -127,14 +127,16 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
       exit: 2,
       err: expect.stringContaining(command),
     });
+    const [, agreed] = /owner of (gpu-\d+) has agreed/.exec(await onTerminal(`why ${blocked}`, 400)) ?? [];
+    expect(await onTerminal(`why ${agreed}`, 200)).toMatch(/has agreed to a restart[^]*owner replied/);
     // The other owner has answered, so only one question is open.
     expect(await onTerminal(command.replace(` ${server}`, ''))).toContain(`May ${server} be restarted?`);
 
     await expect
       .poll(() => onTerminal(`why ${blocked}`, 200), { interval: 1000 })
-      .toMatch(new RegExp(`^${server} .* agrees`, 'm'));
-    expect(await onTerminal(`why ${server}`, 200)).toMatch(
-      /has agreed to a restart[^]*\S+ recorded that its owner agrees/,
+      .toContain(`${blocked} is up to date`);
+    expect(await onTerminal(`why ${server}`, 200)).toContain(
+      `Nightshift shut it down for work on ${blocked}.`,
     );
     expect(status).not.toMatch(/~\d{8}T|[\da-f]{8}-[\da-f]{4}/);
   });

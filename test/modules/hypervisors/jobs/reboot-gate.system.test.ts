@@ -99,7 +99,7 @@ describe.skipIf(!HAS_ALERTMANAGER || !HAS_PROMETHEUS)(
 
         hosts.close();
         expect(note).toBe(
-          'red: the health check "quorum" failed. The command exited with 16: "2, must be above 2. The health check "ok-to-stop" failed. no: hv1". The health check "open alerts" failed. 1 alert is firing: OsdDown on osd7',
+          'red: the health check "quorum" failed. The result was 2, but must be above 2. The health check "ok-to-stop" failed. The command exited with 16: "no: hv1". The health check "open alerts" failed. 1 alert is firing: OsdDown on osd7',
         );
         expect(cloud.calls).toEqual([]);
       } finally {

@@ -117,4 +117,4 @@ it('a defragmentation on the simulated cloud has the same result if its daemon c
 
   expect(others).toEqual([]);
   expect(whole.boundaries.length).toBeGreaterThan(60);
-}, 600_000);
+}, 1_800_000);

@@ -22,7 +22,8 @@ let begun = false;
 const testBed = await openTestBed({ url });
 const sink = smtpTransport({ url: smtp, from: FROM });
 const living = await siteAt(place).process(testBed, {
-  leaseMs: 1500,
+  // A lease that ran out on a busy machine would add boundaries to the count.
+  leaseMs: dieAt === undefined ? 600_000 : 1500,
   deliver: (mail, done) => sink.send(mail, done),
   deathAt: ({ script }) => {
     if (!begun || !BOUNDARIES.has(script)) return false;

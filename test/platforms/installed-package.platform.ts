@@ -79,7 +79,8 @@ it.for([
     for (const [typed, completed] of [
       ['nightshift -c sit\trun squ\t--op\t\t3', 'nightshift -c site.yaml run square --option number=3'],
       ['nightshift runs --state=fa\t', 'nightshift runs --state=failed'],
-      ['nightshift -c ~/site.yaml sho\tsq\t', /show square\\?~\d{8}T/],
+      ['nightshift -c ~/site.yaml sho\tsq\t', 'nightshift -c ~/site.yaml show square'],
+      ['nightshift -c ~/site.yaml show square~\t', /show square\\?~\d{8}T/],
     ] as const) {
       await tmux('send-keys', 'C-u', typed);
       await screen().toMatch(completed);

@@ -50,7 +50,7 @@ describe('a hypervisor whose server cannot be moved', () => {
       expect(await site.ask<RunSummary[]>('runs', '--state', 'waiting')).toMatchObject([
         {
           id: runOf(campaign, HV05),
-          waiting: { for: expect.stringMatching(/gpu .*\(PCI device of class gpu\)/) },
+          waiting: { for: expect.stringMatching(/gpu .*PCI device of class gpu/) },
         },
       ]),
     );

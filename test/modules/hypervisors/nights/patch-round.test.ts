@@ -293,7 +293,7 @@ describe('the wait for a GPU node', () => {
       /has agreed to a restart, and the reboot follows the notice period/,
     );
     const [run] = await site.engine.runs.list({ state: 'waiting', limit: 10 });
-    expect(run?.waiting?.for).toContain('the owners have agreed, and the reboot follows the notice period');
+    expect(run?.waiting?.for).toContain('The owners have agreed, and the reboot follows the notice period');
   });
 
   it('starts waiting for a GPU node even if the night is too short for all drains', async () => {

@@ -110,7 +110,7 @@ function formatAwaited(name: string, servers: readonly InTheWay[]): string {
   const period = formatNoticePeriod(servers);
   return period === undefined
     ? `the servers that block ${name} to be deleted or shut down, or for their owners to agree to a restart`
-    : `the reboot of ${name} (the owners have agreed, and ${period})`;
+    : `the reboot of ${name}. The owners have agreed, and ${period}`;
 }
 
 /** Deletes all open questions of this run. Safe to repeat. */

@@ -134,8 +134,8 @@ it('aborts a migration that is stuck, and moves the server to another hypervisor
   // The lab's stuck migration still copies a few bytes, so only the upper time limit ends it.
   const run = await start([HV01], {
     mbPerSecond: 10_000,
-    migrateAtLeastSeconds: 5,
-    migrateAtMostSeconds: 20,
+    migrateAtLeastSeconds: 40,
+    migrateAtMostSeconds: 40,
   });
 
   const { result } = await site.reached(runOf(run, HV01), 'succeeded');

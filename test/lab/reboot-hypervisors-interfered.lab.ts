@@ -18,7 +18,7 @@ import { commandsAfter, runOf, Site } from './support/site.ts';
 const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
 
 let site: Site;
-let servers: Record<'resized' | 'halted' | 'web-1' | 'web-2' | 'busy' | 'asleep', string>;
+let servers: Record<'resized' | 'halted' | 'web-1' | 'web-2', string>;
 let release: (() => Promise<void>) | undefined;
 
 beforeAll(async () => {
@@ -28,8 +28,6 @@ beforeAll(async () => {
     halted: { on: HV03 },
     'web-1': { on: HV04 },
     'web-2': { on: HV04 },
-    busy: { on: HV05 },
-    asleep: { on: HV05, is: 'SHUTOFF' },
   });
   site = new Site();
 });
@@ -120,12 +118,18 @@ it('returns the hypervisor to service and starts no further reboots if the campa
 });
 
 it('refuses to reboot a hypervisor that only looks empty because its cell is down, and continues when the cell is back', async () => {
-  setMigrations({ [servers.busy]: 5 });
+  // Nova may have moved the servers of the other tests to hv05.
+  await site.close();
+  resetLab();
+  const { busy, asleep } = await createServers({ busy: { on: HV05 }, asleep: { on: HV05, is: 'SHUTOFF' } });
+  site = new Site();
+  await site.daemon();
+  setMigrations({ [busy]: 5 });
   const run = await site.start('--option', `hosts=${HV05}`);
-  await migrationOf(servers.busy);
+  await migrationOf(busy);
   await site.nightshift('freeze', '--reason', 'the database is moved');
   await site.reached(runOf(run, HV05), 'waiting');
-  await act(servers.asleep, 'os-start', 'ACTIVE');
+  await act(asleep, 'os-start', 'ACTIVE');
   release = await silenceCell();
 
   const [listed] = await Promise.all([listedOn(HV05), site.nightshift('thaw')]);
@@ -139,7 +143,7 @@ it('refuses to reboot a hypervisor that only looks empty because its cell is dow
   release = undefined;
   await until(async () => expect(await standing()).toMatchObject({ asleep: `ACTIVE on ${HV05}` }));
   expect(kernelOf(HV05)).toBe(OLD_KERNEL);
-  expect(domainsOn(HV05).running).toEqual([servers.asleep]);
+  expect(domainsOn(HV05).running).toEqual([asleep]);
   expect(await disabled()).toEqual({ hv05: expect.stringContaining(run) });
 
   const mail = await until(() => {

@@ -141,7 +141,8 @@ describe('a night with many failures', () => {
   beforeAll(async () => {
     resetLab();
     servers = await createServers({
-      stubborn: { on: HV01 },
+      // As on Zed, so that the first drain uses up its targets, and is not repeated tonight.
+      stubborn: { on: HV01, zone: 'az1' },
       willing: { on: HV01 },
       theirs: { on: HV02 },
       refusing: { on: HV04 },

@@ -199,7 +199,7 @@ engine: { leaseMs: 10000, renewMs: 1000, reconcileMs: 1000 }`,
     expect(reboots).toEqual([]);
     const items = report?.sections?.flatMap((section) => section.items ?? []) ?? [];
     const blamed = items.filter(({ text }) =>
-      `${text}`.includes('Ceph is not fully redundant. osd.1 is down'),
+      JSON.stringify(text).includes('Ceph is not fully redundant. osd.1 is down'),
     );
     expect(blamed.flatMap(({ facts }) => facts?.['hypervisors'])).toHaveLength(3);
   });

@@ -1,6 +1,6 @@
 /** Whether a machine can be taken down without costing one of its clusters the quorum. */
 
-import { formatCount, formatList } from '../../../../common/format.ts';
+import { formatCount } from '../../../../common/format.ts';
 import { reasonsByName } from '../../../../common/text/reasons-by-name.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 

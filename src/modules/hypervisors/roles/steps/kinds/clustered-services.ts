@@ -1,7 +1,6 @@
 /** Databases, message queues and Kubernetes control planes, checked as the site describes them for roll-services. */
 
 import { z } from 'zod';
-import { formatList } from '../../../../../common/format.ts';
 import { mayBeSameHost } from '../../../../../common/names.ts';
 import { reasonsByName } from '../../../../../common/text/reasons-by-name.ts';
 import type { Context } from '../../../../../core/context.ts';

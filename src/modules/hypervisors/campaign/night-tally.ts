@@ -11,6 +11,9 @@ export type ReportedPlan = RebootPlan &
     readonly obstructed?: readonly Obstructed[];
   };
 
+/** The hypervisors of a plan that other runs have taken during the campaign, such as the waits of earlier nights. */
+export type TakenByOthers = Readonly<Record<'rebooted' | 'inProgress', readonly string[]>>;
+
 export interface CampaignResult {
   readonly plan: ReportedPlan;
   readonly limit: number;
@@ -18,6 +21,8 @@ export interface CampaignResult {
   readonly outcomes: readonly RebootOutcome[];
   /** The hypervisors that have obstacles after the night. Absent until then. */
   readonly obstructed?: readonly Obstructed[] | undefined;
+  /** Absent until the night has been reviewed. */
+  readonly byOthers?: TakenByOthers;
   /** The hypervisors of the plan for which this run has started a wait. */
   readonly startedWaits?: readonly string[];
   /** Those for which it has not, although the plan said so. */
@@ -51,6 +56,7 @@ export interface NightTally {
   /** A check refused them when their turn came. */
   readonly refused: readonly RebootOutcome[];
   readonly obstructed: readonly Obstructed[];
+  readonly byOthers: TakenByOthers;
   /** In the plan, but not started. */
   readonly unreached: readonly string[];
   /** Over the limit. */
@@ -59,13 +65,16 @@ export interface NightTally {
   readonly cleared: readonly string[];
 }
 
-/** The obstacles that a hypervisor has after the night say more than a drain that failed or a start that was refused. */
-export function tallyNight({ plan, outcomes, obstructed: after, at }: CampaignResult): NightTally {
+/** The state of a hypervisor after the night says more than a drain that failed or a start that was refused. */
+export function tallyNight(night: CampaignResult): NightTally {
+  const { plan, outcomes, obstructed: after, byOthers = { rebooted: [], inProgress: [] }, at } = night;
   const ended = (verdict: RebootOutcome['verdict']) => outcomes.filter((one) => one.verdict === verdict);
   const [rebooted, failed, upToDate] = [ended('done'), ended('failed'), ended('skipped')];
   const settled = new Set([...rebooted, ...failed, ...upToDate].map(({ name }) => name));
-  const obstructed = keepObstructed(after ?? obstructedIn(plan, at), (name) => !settled.has(name));
-  const explained = new Set(namesIn(obstructed));
+  const taken = new Set([...byOthers.rebooted, ...byOthers.inProgress]);
+  const isUnsettled = (name: string): boolean => !settled.has(name) && !taken.has(name);
+  const obstructed = keepObstructed(after ?? obstructedIn(plan, at), isUnsettled);
+  const explained = new Set([...namesIn(obstructed), ...taken]);
   const counted = new Set([...explained, ...outcomes.map(({ name }) => name)]);
   const isOpen = (name: string): boolean => !counted.has(name);
   const unreached = plan.order.map(({ name }) => name).filter(isOpen);
@@ -78,6 +87,7 @@ export function tallyNight({ plan, outcomes, obstructed: after, at }: CampaignRe
     returned: ended('given back').filter(({ name }) => !explained.has(name)),
     refused: ended('held').filter(({ name }) => !explained.has(name)),
     obstructed,
+    byOthers,
     unreached,
     later: plan.later.filter((name) => isLeft(name) && !cleared.includes(name)),
     cleared,

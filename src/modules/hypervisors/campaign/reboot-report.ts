@@ -22,6 +22,7 @@ import {
   campaignSection,
   failureItem,
   madeRoomItems,
+  otherRunItems,
   outcomeItem,
   overLimitItems,
   pendingUpdateItems,
@@ -87,7 +88,7 @@ function shortReason(need: RebootNeed | undefined): string | undefined {
 export function describeNight(night: CampaignResult): StructuredReport {
   const { plan, limit, stopped, broken, unstartedWaits = [], at } = night;
   const tally = tallyNight(night);
-  const { unreached } = tally;
+  const { unreached, byOthers } = tally;
   const isUnderWay = stopped === undefined && unreached.length > 0;
   const [attention, ...obstacles] = obstructedSections(tally.obstructed, at);
   const disabled = newlyDisabled(night);
@@ -97,16 +98,16 @@ export function describeNight(night: CampaignResult): StructuredReport {
       ...(attention?.items ?? []),
       ...(broken === undefined ? [] : [{ code: 'breaker-open', text: asSentence(broken) }]),
     ]),
-    campaignSection('rebooted', rebootedItems(tally.rebooted)),
+    campaignSection('rebooted', [...rebootedItems(tally.rebooted), ...otherRunItems(byOthers, 'rebooted')]),
     campaignSection('room', madeRoomItems(night.outcomes)),
     campaignSection('returned', tally.returned.map(outcomeItem)),
     campaignSection('upToDate', tally.upToDate.map(outcomeItem)),
     ...obstacles,
     campaignSection('waits', waitItems(disabled, unstartedWaits)),
-    campaignSection(
-      'toDo',
-      isUnderWay ? [{ facts: { hypervisors: unreached }, text: formatList(unreached, SHOWN) }] : [],
-    ),
+    campaignSection('toDo', [
+      ...otherRunItems(byOthers, 'inProgress'),
+      ...(isUnderWay ? [{ facts: { hypervisors: unreached }, text: formatList(unreached, SHOWN) }] : []),
+    ]),
     campaignSection('postponed', [
       ...tally.refused.map(outcomeItem),
       ...(stopped === undefined ? [] : postponedItems(unreached, 'campaign-stopped', stopped)),
@@ -128,10 +129,10 @@ export function hasNews(night: CampaignResult): boolean {
 
 /** The subject of the mail about the night of `date` (`2026-11-24`). */
 export function nightSubject(night: CampaignResult, date: string): string {
-  const { rebooted, failed, returned, obstructed } = tallyNight(night);
+  const { rebooted, failed, returned, obstructed, byOthers } = tallyNight(night);
   const { failedEarlier, others } = splitOffFailed(countObstructed(obstructed, 'brief'));
   const counts: StateCount[] = [
-    [rebooted.length, 'rebooted'],
+    [rebooted.length + byOthers.rebooted.length, 'rebooted'],
     [failed.length + failedEarlier, 'needs attention', 'need attention'],
     [returned.length, 'could not be drained'],
     ...others,
@@ -165,7 +166,7 @@ function countOutcomes(tally: NightTally, isUnderWay: boolean): string {
   const { failedEarlier, others } = splitOffFailed(countChecked(obstructed));
   const toDo = isUnderWay ? unreached.length : 0;
   return countHypervisors('needed', obstructed, [
-    [rebooted.length, 'was rebooted', 'were rebooted'],
+    [rebooted.length + tally.byOthers.rebooted.length, 'was rebooted', 'were rebooted'],
     [failed.length + failedEarlier, 'needs attention', 'need attention'],
     [
       returned.length,
@@ -174,6 +175,7 @@ function countOutcomes(tally: NightTally, isUnderWay: boolean): string {
     ],
     [upToDate.length, 'no longer needed a reboot'],
     ...others,
+    [tally.byOthers.inProgress.length, 'is in progress', 'are in progress'],
     [toDo, 'is still to do', 'are still to do'],
     [
       refused.length + later.length + cleared.length + unreached.length - toDo,

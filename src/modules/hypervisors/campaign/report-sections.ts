@@ -11,6 +11,7 @@ import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { describeUpdates } from '../state/fixes/describe-updates.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
+import type { TakenByOthers } from './night-tally.ts';
 
 /** Maximum number of names shown in a list. */
 export const SHOWN = 12;
@@ -40,6 +41,17 @@ export function outcomeItem({ name, why, code }: Pick<RebootOutcome, 'name' | 'w
     ...(code && { code }),
     text: toSentences(why),
   };
+}
+
+/** One item for all of them, or none if there are none. */
+export function otherRunItems(byOthers: TakenByOthers, state: keyof TakenByOthers): ReportItem[] {
+  const hypervisors = byOthers[state];
+  if (hypervisors.length === 0) return [];
+  const [runs, have, are] =
+    hypervisors.length === 1 ? ['Another run', 'has', 'is'] : ['Other runs', 'have', 'are'];
+  const done = state === 'rebooted' ? `${have} rebooted` : `${are} working on`;
+  const text = `${runs} ${done} ${formatList(hypervisors, SHOWN)}.`;
+  return [{ code: 'other-run', facts: { hypervisors }, text }];
 }
 
 export function waitItems(

@@ -86,6 +86,24 @@ describe('a server whose live migration always fails', () => {
     expect(site.rebootNights()).toMatchObject({ gpu1: 2 });
     expect(site.patched().size).toBe(13);
     expect(await site.forecast()).toMatchObject({ remaining: 0 });
+    const report = (await site.mails()).find(({ subject }) => subject.includes('night of 12 January'));
+    expect(report?.subject).toContain('7 hypervisors rebooted');
+    expect(report?.text).toContain('Another run has rebooted gpu1.');
+    expect(report?.text).toContain('1 server was stopped for a reboot.');
+    expect(report?.text).not.toContain('wait for a later run');
+  });
+
+  it('reports a hypervisor as in progress if its wait is rebooting it when a later campaign ends', async () => {
+    const options = { limit: 6, isolatedAggregates: ['gpu'], owners: { ask: true, noticeHours: 23 } };
+    const site = await open(smallFleet({ hypervisors: 7, gpus: [1] }), options);
+    await site.passDays(1);
+    await agreeAsOwners(site);
+
+    await site.passDays(1);
+
+    const report = (await site.mails()).find(({ subject }) => subject.includes('night of 12 January'));
+    expect(report?.text).toContain('Another run is working on gpu1.');
+    expect(report?.text).not.toContain('wait for a later run');
   });
 
   it('does not wait for a server that fails to migrate if the maximum number of hypervisors is already waiting', async () => {

@@ -9,14 +9,14 @@ import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { RebootPlan, RebootQuestion } from '../../reboot/plan/reboot-plan.ts';
 import { type HypervisorStatus, hypervisorStatus } from '../../state/hypervisor-status.ts';
 import { obstacleKey } from '../../state/obstacles.ts';
-import { groupObstructed, type Obstructed } from '../../state/obstructed.ts';
+import { groupObstructed, namesIn, type Obstructed } from '../../state/obstructed.ts';
 import { type FactSource, readStoredFacts } from '../../state/stored-facts.ts';
 import { isRebootedSince, LAST_SEEN } from '../../tables/last-seen.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
 import { OBSTACLE_AGES, type ObstacleAges, PLAN_OBSTACLES } from '../../tables/plan-obstacles.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { WAITS } from '../../tables/waits.ts';
-import { type CampaignResult, needsLeft } from '../night-tally.ts';
+import { type CampaignResult, needsLeft, type TakenByOthers } from '../night-tally.ts';
 import { obstaclesIn } from '../plan-obstacles.ts';
 import { PLANNER, type QuestionSubject, readQuestion } from './read-question.ts';
 
@@ -28,11 +28,33 @@ export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, n
   const { plan, outcomes, startedWaits = [], waitRuns } = night;
   if (outcomes.length + startedWaits.length === 0) return { ...night, obstructed: plan.obstructed };
   const reviewed = await tryStep(() =>
-    ctx.step('review the night', { effect: 'read', retry: { tries: 1 } }, async (scope) =>
-      reviewHypervisors(ctx, scope, { site: ctx, needs: await readNeedsLeft(scope, night), waitRuns }),
-    ),
+    ctx.step('review the night', { effect: 'read', retry: { tries: 1 } }, async (scope) => {
+      const needs = await readNeedsLeft(scope, night);
+      const obstructed = await reviewHypervisors(ctx, scope, { site: ctx, needs, waitRuns });
+      return { obstructed, byOthers: await readTakenByOthers(scope, night, obstructed) };
+    }),
   );
-  return { ...night, obstructed: reviewed.ok ? reviewed.value : plan.obstructed };
+  return { ...night, ...(reviewed.ok ? reviewed.value : { obstructed: plan.obstructed }) };
+}
+
+async function readTakenByOthers(
+  scope: StepScope,
+  night: CampaignResult,
+  obstructed: readonly Obstructed[],
+): Promise<TakenByOthers> {
+  const stored = await readStoredFacts(factsIn(scope), scope.now());
+  const [began = ''] = scope.journal().map(({ startedAt }) => startedAt);
+  const failed = night.outcomes.flatMap(({ name, verdict }) => (verdict === 'failed' ? [name] : []));
+  const explained = new Set([...failed, ...namesIn(obstructed)]);
+  const rebooted: string[] = [];
+  const inProgress: string[] = [];
+  for (const [name, { need }] of Object.entries(needsLeft(night))) {
+    const facts = stored.get(name);
+    if (need !== 'yes' || facts === undefined || explained.has(name)) continue;
+    if (facts.reboot?.verdict === 'done' && facts.reboot.at >= began) rebooted.push(name);
+    else if (hypervisorStatus(name, facts).label === 'in-progress') inProgress.push(name);
+  }
+  return { rebooted, inProgress };
 }
 
 /** Also leaves out the hypervisors that were rebooted during the night because an earlier wait had ended. */

@@ -85,7 +85,7 @@ async function recordReported(
   });
 }
 
-/** Returns the summary of this campaign's work; undefined if it had nothing to do, or if it could not be saved. */
+/** Returns the summary of the work that its report names; undefined if it had nothing to do, or could not be saved. */
 async function recordCampaign(
   ctx: Campaign,
   result: CampaignResult,
@@ -111,8 +111,13 @@ async function recordCampaign(
       scope.table(NIGHTS).set(date, totals);
       await deleteOldNights(ctx, scope);
       if (result.outcomes.length > 0) await refreshServers(ctx, scope);
-      const own = entries.filter(({ run }) => `${run}~`.startsWith(`${ctx.runId}~`));
-      return { date, ...summariseNight(own) };
+      const taken = Object.values(result.byOthers ?? {}).flat();
+      const reported = entries.filter(
+        (entry) =>
+          `${entry.run}~`.startsWith(`${ctx.runId}~`) ||
+          (entry.kind === 'reboot' && taken.includes(entry.name)),
+      );
+      return { date, ...summariseNight(reported) };
     }),
   );
   return saved.ok ? saved.value : undefined;

@@ -151,6 +151,8 @@ function chooseWay(
       return tie ?? 'live';
     case 'cold':
     case 'stop':
+      if (!policy.allow[preference] && isAnswerInAdvance(server, policy))
+        return tie ?? { code: 'policy-needs-notice', says };
       if (!policy.allow[preference])
         return askedAbout ?? { code: 'policy-not-allowed', way: preference, says };
       if (isPaused) return { code: 'paused', way: preference, says };
@@ -231,13 +233,14 @@ function hasAgreed(server: Drained, { agreed = {} }: DrainPolicy): boolean {
   return agreement.by === 'owner' ? own?.preference === 'stop' : !hasVeto(own);
 }
 
-/** Where owners are asked, the drain policy `stop` is an answer in advance. The server is still waited for, until its notice is over. */
+/** Such a server is still waited for, until its notice is over. */
 export function hasAgreedInAdvance(server: Drained, policy: DrainPolicy | undefined): boolean {
-  return (
-    policy?.owners?.ask === true &&
-    ownPreferenceOf(server)?.preference === 'stop' &&
-    isAwaited(server, policy)
-  );
+  return isAnswerInAdvance(server, policy) && isAwaited(server, policy);
+}
+
+/** Where owners are asked, a server's own drain policy `stop` is its owner's answer. */
+function isAnswerInAdvance(server: Drained, policy: DrainPolicy | undefined): boolean {
+  return policy?.owners?.ask === true && ownPreferenceOf(server)?.preference === 'stop';
 }
 
 /** A lock, a rescue, a pause or a resize is overridden only if the question was about a server in that state. */

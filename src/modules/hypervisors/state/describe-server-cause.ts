@@ -120,6 +120,13 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
         who: 'operator',
         nextStep: `Set the option allow.${cause.way}, or ask the owner to choose another drain policy.`,
       };
+    case 'policy-needs-notice':
+      return {
+        problem: `has to be shut down instead of migrated (${cause.says})`,
+        label: 'drain policy stop',
+        who: 'nobody',
+        nextStep: 'A campaign notifies the owner, and shuts the server down after the notice period.',
+      };
     case 'policy-invalid':
       return {
         problem: `has an unknown drain policy (${cause.says}). The valid values are ${formatList(cause.valid)}`,

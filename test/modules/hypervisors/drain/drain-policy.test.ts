@@ -212,6 +212,13 @@ describe('decideDrain, where owners are asked', () => {
     expect(outcomeOf(gpu(wish), asking)).toBe(does);
   });
 
+  it('does not call the drain policy stop forbidden if it is the answer of the owner', () => {
+    const agreeing = server('a', 'hv1', { metadata: { [KEY]: 'stop' } });
+
+    expect(outcomeOf(agreeing, asking)).toBe('policy-needs-notice');
+    expect(outcomeOf(agreeing, { ...asking, owners: undefined })).toBe('policy-not-allowed');
+  });
+
   it.each([
     ['owner', 'stop', 'stop'],
     // Withdrawn in the meantime.

@@ -24,6 +24,9 @@ export const ObstacleSchema = z
       .string()
       .optional()
       .describe('The cause without the name of the server, if the same words fit several servers'),
+    sharedNextStep: ReportTextSchema.optional().describe(
+      'The next step without the name of the server, if the same words fit several servers',
+    ),
     sharedCause: z
       .string()
       .optional()

@@ -4,7 +4,7 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
-import { joinSentences, type ReportText } from '../../../core/reports/text.ts';
+import { formatText, joinSentences, type ReportText } from '../../../core/reports/text.ts';
 import { verdictName } from '../../../core/reports/verdicts.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 import type { HypervisorObstacle } from './obstacles.ts';
@@ -162,14 +162,22 @@ export function mergeAlike(obstacles: readonly HypervisorObstacle[]): Hypervisor
     const [oldest] = alike.toSorted((a, b) => byAge(a.since, b.since));
     if (alike.length === 1) return oldest!;
     const names = formatList(alike.map(({ server }) => server?.name ?? ''));
-    const steps = new Map(alike.map(({ nextStep }) => [JSON.stringify(nextStep), nextStep]));
     return {
       ...oldest!,
       cause: `The servers ${names} ${oldest!.sharedProblem}.`,
-      nextStep: joinSentences([...steps.values()]),
+      nextStep: mergeNextSteps(alike),
       actions: alike.flatMap(({ actions }) => actions),
     };
   });
+}
+
+/** Servers are named only if their next steps differ in words, which two instants of one day do not. */
+function mergeNextSteps(alike: readonly HypervisorObstacle[]): ReportText {
+  const distinct = (texts: readonly ReportText[]): ReportText[] => [
+    ...new Map(texts.map((text) => [formatText(text, 'UTC'), text])).values(),
+  ];
+  const shared = distinct(alike.map(({ nextStep, sharedNextStep }) => sharedNextStep ?? nextStep));
+  return joinSentences(shared.length === 1 ? shared : distinct(alike.map(({ nextStep }) => nextStep)));
 }
 
 export function daysUnpatched({ unpatchedSince }: Pick<Obstructed, 'unpatchedSince'>, now: Date): number {

@@ -10,7 +10,7 @@ import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import type { Reason } from '../names/reason.ts';
 import type { UndatedObstacle } from './obstacles.ts';
 
-export type Remedy = Pick<UndatedObstacle, 'who' | 'nextStep' | 'actions' | 'since'>;
+export type Remedy = Pick<UndatedObstacle, 'who' | 'nextStep' | 'sharedNextStep' | 'actions' | 'since'>;
 
 /** `server-obstacles.ts` has the remedies for servers. */
 type HostReason = Exclude<Reason, { code: 'servers-block' | 'stop-refused' | 'resized-away' }>;

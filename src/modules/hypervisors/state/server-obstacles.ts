@@ -13,6 +13,7 @@ import type { ObstacleFacts, UndatedObstacle } from './obstacles.ts';
 import type { Remedy } from './remedies.ts';
 
 type Refusal = Extract<Reason, { code: 'stop-refused' }>['facts']['servers'][number];
+type NextSteps = Pick<Remedy, 'nextStep' | 'sharedNextStep'>;
 
 export function serverObstacles(reasons: readonly Reason[], facts: ObstacleFacts): UndatedObstacle[] {
   const planned = reasons.flatMap((reason) => (reason.code === 'servers-block' ? reason.facts.servers : []));
@@ -63,7 +64,7 @@ function remedyForServer(server: BlockingServer, refusal: Refusal | undefined, f
   const actions = command === undefined ? [] : [{ label, command: `${command} ${server.id}` }];
   const consent = facts.wait?.agreed?.[server.id] ?? (server.hasAgreed && { from: undefined });
   if (consent !== undefined)
-    return { who: 'nobody', nextStep: describeConsent(server.name, consent.from), actions: [] };
+    return { who: 'nobody', ...describeConsent(server.name, consent.from), actions: [] };
   if (refusal !== undefined) return { who, nextStep: describeRefusal(refusal), actions };
   const notice = facts.notices?.get(server.id);
   if (facts.wait !== undefined && notice?.run === facts.wait.run && server.canAsk) {
@@ -74,8 +75,7 @@ function remedyForServer(server: BlockingServer, refusal: Refusal | undefined, f
         nextStep: `No owner of ${server.name} is known, so find somebody who can agree to a restart.`,
         actions: record,
       };
-    const asked = reportText`The owner of ${server.name} was asked on ${{ day: notice.at }} to agree to a restart, and has not agreed yet.`;
-    return { who, nextStep: asked, actions: record };
+    return { who, ...describeRequest(server.name, notice.at), actions: record };
   }
   if (server.canAsk && facts.waitTerms?.asksOwners && who === 'owner')
     return { who, nextStep: describeQuestion(facts.waitTerms.days), actions: [] };
@@ -83,10 +83,20 @@ function remedyForServer(server: BlockingServer, refusal: Refusal | undefined, f
   return { who, nextStep: reportText`${advice}${describeWait(facts)}`, actions };
 }
 
-function describeConsent(server: string, from: string | undefined): ReportText {
-  return from
-    ? reportText`The owner of ${server} has agreed to a restart, which can happen from ${{ at: from }}.`
-    : `The owner of ${server} has agreed to a restart.`;
+function describeRequest(server: string, day: string): NextSteps {
+  const asked = reportText`asked on ${{ day }} to agree to a restart`;
+  return {
+    nextStep: reportText`The owner of ${server} was ${asked}, and has not agreed yet.`,
+    sharedNextStep: reportText`Their owners were ${asked}, and have not agreed yet.`,
+  };
+}
+
+function describeConsent(server: string, from: string | undefined): NextSteps {
+  const restart = from ? reportText`a restart, which can happen from ${{ at: from }}` : 'a restart';
+  return {
+    nextStep: reportText`The owner of ${server} has agreed to ${restart}.`,
+    sharedNextStep: reportText`Their owners have agreed to ${restart}.`,
+  };
 }
 
 function describeQuestion(days: number): string {

@@ -296,3 +296,25 @@ it('names the servers that have the same device in one sentence, and says what e
   );
   expect(actions?.map(({ command }) => command)).toEqual(['nightshift approve w gpu-a --answer yes']);
 });
+
+it('says only once that the owners of servers with the same device have all agreed', () => {
+  const cause = { code: 'device', devices: ['PCI device'] } as const;
+  const outlook = { endings: 0, medianDays: undefined, ninetyDays: undefined };
+  const server = {
+    projectId: 'p',
+    cause,
+    canAsk: true,
+    isAwaited: true,
+    hasAgreed: true as const,
+    ...outlook,
+  };
+  const servers = ['gpu-a', 'gpu-b'].map((name) => ({ ...server, id: name, name }));
+  const obstacle = planned({ code: 'servers-block', facts: { servers } });
+  const status = statusOf({ ...waitingFor('ann@example.org'), obstacle });
+
+  const { text } = obstructedItem({ ...status, names: ['hv1'] }, new Date(day(-3)));
+
+  expect(formatText(text, 'UTC')).toMatch(
+    /cannot be live-migrated\. Their owners have agreed to a restart\.$/,
+  );
+});

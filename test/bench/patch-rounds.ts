@@ -152,11 +152,13 @@ async function measureSilentOwners(seed: number, settings: Options): Promise<Fig
   const site = await openPatchSite(fullFleet({ seed, size: 2 }), { ...settings, hosts: ['gpu1'] }, { seed });
   try {
     await site.passDays(SILENT_NIGHTS);
-    const mails = (await site.mails()).filter(({ to }) => to.includes(OPERATOR));
+    const mails = (await site.mails()).filter(
+      ({ to, subject }) => to.includes(OPERATOR) && !subject.includes('Reminder:'),
+    );
     const length = mails.length - site.world.log.filter(({ what }) => what === 'cordoned').length;
     const how = `one GPU node, ${SILENT_NIGHTS} nights`;
     return {
-      what: 'mails to operators if owners never reply, besides one report for each wait',
+      what: 'mails to operators if owners never reply, besides weekly reminders and one report for each wait',
       figure: `${length}`,
       bar: '1',
       met: length === 1,

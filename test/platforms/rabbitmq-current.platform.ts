@@ -64,7 +64,7 @@ describe.skipIf(!HAS_CURRENT_RABBITMQ)('a real cluster of RabbitMQ 4', { timeout
 
     const run = await roll({ clusters: { messages: service }, restartsOnly: true, backWithinMinutes: 0.01 });
 
-    expect(run.error).toMatch(/ctl1 .*conductor.* ctl2 .*conductor/);
+    expect(run.error).toMatch(/ctl1: .*conductor.* ctl2: .*conductor/);
     expect(await nodes.sh('ctl1', 'cat "$HOME/../restarts"')).toBe('');
     expect((await ask('ctl3')).stays).toBeUndefined();
   });

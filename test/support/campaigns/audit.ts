@@ -51,7 +51,8 @@ export class CampaignAudit {
   readonly #transfers = new Map<string, Transfer>();
   readonly #out = new Set<AuditedHost>();
   readonly #abandoned = new Set<string>();
-  readonly #attempted: AuditedHost[] = [];
+  /** A budget limits hypervisors, so the second try of a drain does not use it up further. */
+  readonly #attempted = new Set<AuditedHost>();
 
   constructor(hosts: readonly AuditedHost[], servers: readonly AuditedServer[], limits: AuditedLimits) {
     this.#hosts = new Map(hosts.map((host) => [host.name, host]));
@@ -63,8 +64,8 @@ export class CampaignAudit {
     const host = this.#hosts.get(name)!;
     const { hypervisors, perZone, perRack, zones, budgetPerZone } = this.#limits;
     const inZone = ({ zone }: AuditedHost): boolean => zone === host.zone;
-    this.#attempted.push(host);
-    this.#atMost('budget', name, this.#attempted.filter(inZone).length, budgetPerZone);
+    this.#attempted.add(host);
+    this.#atMost('budget', name, [...this.#attempted].filter(inZone).length, budgetPerZone);
     const out = [...this.#out.add(host)];
     // One drain at a time is always allowed, however many hypervisors have failed.
     if (out.length - this.#abandoned.size === 1) return;

@@ -46,23 +46,18 @@ export const BUGS: readonly (readonly [bug: string, rule: string, edit: Edit])[]
     'anti-affinity',
     [ROOM, 'there < group.maxPerHost', 'there <= group.maxPerHost'],
   ],
-  ['pinned zones are ignored', 'pinned zone', [ROOM, '(zone ?? undefined)', 'undefined']],
+  [
+    'pinned zones are ignored',
+    'pinned zone',
+    [ROOM, 'guest.zone === undefined || guest.zone === zone', 'true'],
+  ],
 ];
 
 export async function schedulerWith(...edits: readonly Edit[]): Promise<typeof nextDrain> {
   const copy = await mkdtemp(join(tmpdir(), 'nightshift-bug-'));
   try {
-    for (const path of [
-      'package.json',
-      'src/common',
-      'src/modules/openstack/fleet',
-      'src/modules/hypervisors/drain',
-      'src/modules/hypervisors/campaign',
-    ])
-      await cp(join(ROOT, path), join(copy, path), {
-        recursive: true,
-        filter: (one) => !one.endsWith('steps'),
-      });
+    for (const path of ['package.json', 'src'])
+      await cp(join(ROOT, path), join(copy, path), { recursive: true });
     await symlink(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
     for (const [file, correct, wrong] of edits) {
       const path = join(copy, 'src/modules', file);

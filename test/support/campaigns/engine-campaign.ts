@@ -43,7 +43,7 @@ export async function seededCampaign(seed: number) {
     const { notes, report, state, error = '' } = await rehearsal.play('reboot-hypervisors', options);
     const { violations, peaks } = finishAudit();
     const handback = [...rehearsal.handback.keys()];
-    const hasEnded = state === 'succeeded' || error.endsWith('still disabled');
+    const hasEnded = state === 'succeeded' || error.endsWith('left disabled');
     return {
       atOnce: peaks.get('hypervisors') ?? 1,
       rebooted: notes.filter(({ verdict }) => verdict === 'done').length,

@@ -92,6 +92,12 @@ export async function openPatchSite(
     }),
   });
   const { engine } = environment;
+  async function runNow(run: { job: string; options: Readonly<Record<string, Json>>; acting: boolean }) {
+    const id = `${run.job}~${new Date(world.now).toISOString().replaceAll(/[-:]|\.\d+/g, '')}`;
+    await engine.create({ ...run, id, trigger: { kind: 'cli', by: 'operator' } });
+    await environment.play({ run: id });
+    return (await engine.runs.get(id))!;
+  }
   return {
     world,
     engine,
@@ -108,13 +114,10 @@ export async function openPatchSite(
     },
     forecast: () => latestForecast(engine.control),
     /** Runs a job now with the site's options, without changing the cloud. */
-    async dryRun(job: 'reboot-hypervisors' | 'audit-cloud') {
-      const id = `${job}~${new Date(world.now).toISOString().replaceAll(/[-:]|\.\d+/g, '')}`;
-      const trigger = { kind: 'cli', by: 'operator' } as const;
-      await engine.create({ job, id, options: job === 'audit-cloud' ? {} : options, trigger, acting: false });
-      await environment.play({ run: id });
-      return (await engine.runs.get(id))!;
-    },
+    dryRun: (job: 'reboot-hypervisors' | 'audit-cloud') =>
+      runNow({ job, options: job === 'audit-cloud' ? {} : options, acting: false }),
+    runByHand: (changes: Readonly<Record<string, Json>>) =>
+      runNow({ job: 'reboot-hypervisors', options: { ...options, ...changes }, acting: true }),
     /** The hypervisors that run their newest kernel and are in service. */
     patched: (): Set<string> =>
       new Set(

@@ -4,10 +4,11 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import type { CampaignResult } from '../../campaign/night-tally.ts';
-import { readNeedsLeft } from '../../campaign/steps/review-hypervisors.ts';
+import { readNeedsLeft, readObstructed } from '../../campaign/steps/review-hypervisors.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
+import type { Obstructed } from '../../state/obstructed.ts';
 import { openDeadlines } from '../../tables/deadlines.ts';
 import { FORECASTS, type ForecastRecord } from '../../tables/forecasts.ts';
 import { LAST_SEEN, stillNeedsReboot } from '../../tables/last-seen.ts';
@@ -17,9 +18,19 @@ import { makeForecast } from './make-forecast.ts';
 
 const ONE_TRY = { effect: 'read', retry: { tries: 1 } } as const;
 
-/** Stores the forecast after a scheduled run and returns its headline. Null while a deadline has its own reports. */
+/** Renews the forecast. Returns its headline after a scheduled run, unless a deadline has its own reports. */
 export async function forecastAfterRun(ctx: Campaign, night: CampaignResult): Promise<string | null> {
-  if (ctx.trigger.kind !== 'cron' || ctx.scheduleOf === undefined) return null;
+  if (ctx.scheduleOf === undefined) return null;
+  if (ctx.trigger.kind !== 'cron') {
+    // Its options may differ from those of the schedule, and its obstacles have just been recorded.
+    if (night.outcomes.length > 0 && night.cancelled === undefined)
+      await tryStep(() =>
+        ctx.step('renew the forecast', { ...ONE_TRY, added: true }, async (scope) =>
+          renewForecast(ctx, scope, await readObstructed(scope)),
+        ),
+      );
+    return null;
+  }
   const { obstructed, waitRuns } = night;
   const made = await tryStep(() =>
     ctx.step('forecast', ONE_TRY, async (scope) => {
@@ -49,15 +60,23 @@ export async function forecastAfterWait(ctx: Context<unknown>, error: unknown): 
     ctx.step(key, { ...ONE_TRY, added: true }, async (own) => {
       // This is the last step, so a hypervisor that the run has left disabled stays disabled.
       const scope = { ...own, hasEnded: async (run: string) => run === ctx.runId || own.hasEnded(run) };
-      if ((await scope.table(FORECASTS).get(CAMPAIGN_JOB)) === undefined)
-        return scope.skipped('no scheduled campaign has made a forecast');
-      const question = {
-        site: readCampaignSite(ctx),
-        needs: await readOpenNeeds(scope),
-        deadline: undefined,
-      };
-      await storeForecast(scope, await makeForecast(ctx, scope, question));
+      return renewForecast(ctx, scope);
     }),
+  );
+}
+
+/** For the whole cloud, with the configured options. */
+async function renewForecast(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  obstructed?: readonly Obstructed[],
+): Promise<void> {
+  if ((await scope.table(FORECASTS).get(CAMPAIGN_JOB)) === undefined)
+    return scope.skipped('no scheduled campaign has made a forecast');
+  const [site, needs] = [readCampaignSite(ctx), await readOpenNeeds(scope)];
+  await storeForecast(
+    scope,
+    await makeForecast(ctx, scope, { site, needs, obstructed, deadline: undefined }),
   );
 }
 

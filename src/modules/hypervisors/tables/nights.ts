@@ -17,7 +17,7 @@ export function nightOf(at: string | Date, zone = 'UTC'): string {
   return new Date(wallClockAt(new Date(at).getTime(), zone) - 12 * HOUR_MS).toISOString().slice(0, 10);
 }
 
-/** The fleet when the last campaign of the night ended. Empty if no campaign has ended. */
+/** The fleet after the night's last campaign, or after a later reboot. Empty until it has been counted. */
 export type NightTotals = {
   readonly hypervisors?: number;
   /** Hypervisors that were known to need a reboot. */

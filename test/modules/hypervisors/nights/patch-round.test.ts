@@ -1,5 +1,6 @@
 /** Campaigns that finish: servers that will not move, GPU nodes, and the choice of targets, over several nights. */
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { reboot } from '../../../../src/simulation/cloud/power.ts';
 import { EVERY_NIGHT, OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
@@ -73,6 +74,20 @@ describe('a server whose live migration always fails', () => {
     await site.passDays(1);
 
     expect(await site.forecast()).toMatchObject({ remaining: 1, blocked: 1, finishAt: null });
+  });
+
+  it('counts a reboot that follows its wait in the totals of its night', async () => {
+    const site = await openWith({ owners: { ask: true, noticeHours: 24 } });
+    await site.passDays(1);
+    await agreeAsOwners(site);
+
+    await site.passDays(1);
+
+    expect(site.rebootNights()).toMatchObject({ hv1: 2 });
+    expect(Object.fromEntries(await site.engine.control.rows('nights'))).toEqual({
+      '2027-01-11': { hypervisors: 5, rebooted: 4, left: 1 },
+      '2027-01-12': { hypervisors: 5, rebooted: 1, left: 0 },
+    });
   });
 
   it('does not count a hypervisor as unpatched whose wait has ended during a later campaign', async () => {
@@ -283,6 +298,16 @@ describe('migration targets', () => {
       /^held: no other hypervisor with CUSTOM_LICENSED has .* for hv1-s2$/,
     );
   });
+});
+
+it('renews the forecast for the whole cloud after a campaign that was started by hand', async () => {
+  const site = await open(smallFleet({ hypervisors: 6 }), { limit: 2 });
+  await site.passCampaign({ upTo: site.world.now + DAY_MS });
+  expect(await site.forecast()).toMatchObject({ remaining: 4 });
+
+  await site.runByHand({ limit: 3 });
+
+  expect(await site.forecast()).toMatchObject({ remaining: 1 });
 });
 
 it('learns during a campaign that drains are quicker than estimated', async () => {

@@ -10,11 +10,10 @@ import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { recordDecisionRequest } from '../../tables/decision-requests.ts';
 import { FORECASTS } from '../../tables/forecasts.ts';
-import { LAST_SEEN, stillNeedsReboot } from '../../tables/last-seen.ts';
-import { type CampaignEntry, NIGHTS, type NightTotals, nightOf, nightTable } from '../../tables/nights.ts';
+import { type CampaignEntry, NIGHTS, nightOf, nightTable } from '../../tables/nights.ts';
 import { OBSTACLE_AGES } from '../../tables/plan-obstacles.ts';
-import { REBOOTS } from '../../tables/reboots.ts';
 import { addEntry, BEST_EFFORT } from '../../tables/steps/add-night-entry.ts';
+import { countNight } from '../../tables/steps/count-night.ts';
 import { refreshServers } from '../../tables/steps/record-servers.ts';
 import { nightMail } from '../night-mail.ts';
 import { type NightSummary, summariseNight } from '../night-summary.ts';
@@ -107,8 +106,7 @@ async function recordCampaign(
         forecast: forecast?.run === ctx.runId ? forecast : undefined,
       });
       const entries = [...(await scope.table(nightTable(date)).all()).values()];
-      const totals = { ...(await countFleet(scope)), rebooted: summariseNight(entries).rebooted.length };
-      scope.table(NIGHTS).set(date, totals);
+      await countNight(scope, date);
       await deleteOldNights(ctx, scope);
       if (result.outcomes.length > 0) await refreshServers(ctx, scope);
       const taken = Object.values(result.byOthers ?? {}).flat();
@@ -147,12 +145,4 @@ function windowAround({ window }: Context<unknown>, at: Date): CampaignEntry['wi
       backBy: current.backBy.toISOString(),
     }
   );
-}
-
-/** Counts the whole fleet, because a campaign may have been limited to some hosts. */
-async function countFleet({ table }: StepScope): Promise<NightTotals> {
-  const seen = await table(LAST_SEEN).all();
-  const reboots = await table(REBOOTS).all();
-  const left = [...seen].filter(([name, row]) => stillNeedsReboot(row, reboots.get(name)));
-  return { hypervisors: seen.size, left: left.length };
 }

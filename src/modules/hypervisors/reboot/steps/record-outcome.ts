@@ -3,9 +3,10 @@
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { type OutcomeReason } from '../../names/outcome-reason.ts';
 import { recordNoAnswer } from '../../state/steps/check-packages.ts';
-import { nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
+import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
 import { REBOOTS, type RebootRecord, recordOf, type Took } from '../../tables/reboots.ts';
 import { addEntry } from '../../tables/steps/add-night-entry.ts';
+import { countNight } from '../../tables/steps/count-night.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
 import { rebootEntry, rebootStory } from '../reboot-story.ts';
 
@@ -78,7 +79,7 @@ export async function recordOutcome(
 
 /** For use inside a step. A run that is resumed after its night leaves the record of that night as it was. */
 async function recordReboot(
-  { runId: run, zone }: Context<unknown>,
+  { runId: run, zone, trigger }: Context<unknown>,
   scope: StepScope,
   outcome: Pick<RebootEntry, 'name' | 'verdict' | 'why'>,
 ): Promise<void> {
@@ -88,4 +89,14 @@ async function recordReboot(
   const isRecorded = (await scope.table(nightTable(date)).get(run)) !== undefined;
   if (isRecorded && nightOf(scope.now(), zone) !== date) return;
   await addEntry(scope, date, rebootEntry({ ...outcome, run }, story));
+  if (outcome.verdict === 'done' && (await isBetweenCampaigns(scope, trigger))) await countNight(scope, date);
+}
+
+/** A campaign counts its night when it ends. That leaves the end of a wait, a resumed run and a run started by hand. */
+async function isBetweenCampaigns(
+  { table, hasEnded }: StepScope,
+  { kind, by = '' }: Context<unknown>['trigger'],
+): Promise<boolean> {
+  if (kind === 'run' && !(await hasEnded(by))) return false;
+  return [...(await table(NIGHTS).all()).values()].some(({ left }) => left !== undefined);
 }

@@ -62,6 +62,18 @@ export function serviceContract(open: () => CloudBench, api?: () => Bench): void
 
   if (api === undefined) return;
 
+  it('has a route for the uptime of a hypervisor only before microversion 2.88', async () => {
+    const { body } = await api().nova('GET', '/os-hypervisors', { microversion: '2.87' });
+    const [first] = body.hypervisors.filter(({ state }: { state: string }) => state === 'up');
+    const path = `/os-hypervisors/${first.id}/uptime`;
+
+    const older = await api().nova('GET', path, { microversion: '2.87' });
+    const newer = await api().nova('GET', path, { microversion: '2.88' });
+
+    expect(older.body.hypervisor).toEqual({ ...first, uptime: expect.any(String) });
+    expect(newer.status).toBe(404);
+  });
+
   it('fails to list hypervisors with microversion 2.88 or later while a dead compute service still counts as up', async () => {
     await bench.side.crash(name);
 

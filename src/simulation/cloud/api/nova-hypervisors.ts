@@ -20,6 +20,7 @@ export function hypervisorRoutes(world: World, as: SignedIn): Route[] {
   return [
     ['GET', /^\/os-hypervisors(?:\/detail)?$/, as((call) => listHypervisors(world, call))],
     ['GET', /^\/os-hypervisors\/([^/]+)$/, as((call, id) => showHypervisor(world, call, id))],
+    ['GET', /^\/os-hypervisors\/([^/]+)\/uptime$/, as(async (call, id) => showUptime(world, call, id))],
   ];
 }
 
@@ -50,13 +51,32 @@ async function listHypervisors(world: World, call: NovaRequest): Promise<Service
 async function showHypervisor(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   needAdmin(call, 'os-hypervisors:show');
   await needCells(world, allCells(world));
+  const hypervisor = findHypervisor(world, call, id);
+  await askUptimes(world, call, [hypervisor]);
+  return { status: 200, body: { hypervisor: wholeRow(world, call, hypervisor) } };
+}
+
+/** `openstack hypervisor show` asks for this. */
+function showUptime(world: World, call: NovaRequest, id: string): ServiceResponse {
+  if (call.minor >= 88) throw refused(404, 'The resource could not be found.');
+  needAdmin(call, 'os-hypervisors:uptime');
+  const hypervisor = findHypervisor(world, call, id);
+  if (!isUp(world, hypervisor))
+    throw refused(400, `Compute service of ${hypervisor.host} is unavailable at this time.`);
+  const shown = {
+    ...briefRow(world, call, hypervisor),
+    uptime: uptime(world.now - hypervisor.boot.at, world.now),
+  };
+  return { status: 200, body: { hypervisor: shown } };
+}
+
+function findHypervisor(world: World, { minor }: NovaRequest, id: string): SimulatedHypervisor {
   const hypervisor =
-    call.minor >= 53
+    minor >= 53
       ? world.findProvider(id)
       : Object.values(world.state.hypervisors).find(({ number }) => number === Number(id));
   if (hypervisor === undefined) throw refused(404, `Hypervisor with ID '${id}' could not be found.`);
-  await askUptimes(world, call, [hypervisor]);
-  return { status: 200, body: { hypervisor: wholeRow(world, call, hypervisor) } };
+  return hypervisor;
 }
 
 /** From 2.88 on, Nova queries the uptime of each service that it considers up. If one has just died, the call fails. */

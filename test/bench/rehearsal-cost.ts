@@ -6,7 +6,7 @@ import type { Figure } from './figures.ts';
 import { rehearsalOf } from './patch-rounds.ts';
 import { sized } from './size.ts';
 
-/** A quarter of what version 0.3.0 needs on the machine of docs/development/benchmarks.md. */
+/** The goal for the machine of docs/development/benchmarks.md. */
 const MOST_SECONDS = 78;
 const MOST_GROWTH = 15;
 const MOST_FOR_RECOMMENDING = 2;

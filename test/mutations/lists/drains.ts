@@ -65,7 +65,7 @@ export const DRAINS = [
       ['consent overrides a later lock', '(!locked || askedIn?.locked === true)', 'true'],
       ['consent overrides a later pause', 'status === askedIn?.status', 'true'],
       ['a server in ERROR that may run is overlooked', ' && poweredOff === true', ''],
-      ['a server is stopped although the site forbids it', '!policy.allow[preference]', 'false'],
+      ['a server is stopped although the site forbids it', 'if (!policy.allow[preference])', 'if (false)'],
       ['an agreement outlasts a change of preference', ': !hasVeto(own)', ': true'],
       [
         'a busy server counts as stopped',

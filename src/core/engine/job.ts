@@ -258,6 +258,13 @@ export interface StepScope {
    * are kept even if the step fails. A later call replaces them.
    */
   describe(details: Json): void;
+  /** In `verify` and `stop`: whether the try in question, under any owner, has called `markUntraced`. */
+  readonly untraced: boolean;
+  /**
+   * Journals at once that this try is about to act without leaving its usual trace. Finding no trace later
+   * then proves nothing.
+   */
+  readonly markUntraced: () => Promise<void>;
   /** The steps of this run so far, in the order in which they began. For reports, not for decisions. */
   journal(): JournalEntry[];
   /**

@@ -124,6 +124,19 @@ export class Detached {
     return this.#run('begin', how, reachMs);
   }
 
+  /**
+   * To be called before the command is run over the connection instead. The host's answer may change, for
+   * example when its disk has room again, so the journal has to remember that the host has no record.
+   */
+  async giveUpRecord(why: string): Promise<void> {
+    const { log, markUntraced } = this.#scope;
+    await markUntraced();
+    log.warn(
+      'running the command directly over the connection; if this daemon dies, the outcome will be unknown',
+      { why },
+    );
+  }
+
   follow(how: FollowOptions): Promise<CommandEnd> {
     return this.#run('follow', how, Infinity);
   }
@@ -199,6 +212,7 @@ export class Detached {
 
   /** Calls the script on the host and parses its first line; the rest is output of the command. */
   async #call(act: Act, { onLine, ...options }: CommandOptions): Promise<HostReply> {
+    if (this.#scope.untraced) return UNRECORDED;
     const { host, argv, streamsApart, onlyOnce = false, sudoUser } = this.#command;
     const input = act === 'begin' ? this.#command.input : undefined;
     const { outputBytes = DEFAULT_OUTPUT_BYTES } = this.#ctx;
@@ -231,6 +245,13 @@ interface HostReply {
   readonly words: readonly string[];
   readonly result: CommandResult;
 }
+
+/** Stands in for the answer about a command that was run over the connection, of which the host knows nothing. */
+const UNRECORDED: HostReply = {
+  state: 'unable',
+  words: ['the command was run without a record'],
+  result: { exit: 0, stdout: '', stderr: '' },
+};
 
 /** Details in connection errors. */
 type ConnectionError = Error & {

@@ -243,12 +243,7 @@ async function follow(
   });
   if (end.state === 'unable' && command.orPlainly) {
     if (!begin) return { state: 'plain', lastLines, plainly: true };
-    log.warn(
-      'running the command directly over the connection; if this daemon dies, the outcome will be unknown',
-      {
-        why: end.why,
-      },
-    );
+    await detached.giveUpRecord(end.why);
     // So far they are not the command's own.
     lastLines.length = 0;
     const timeoutMs = untilMs - now().getTime();

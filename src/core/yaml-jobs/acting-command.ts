@@ -111,12 +111,7 @@ export class ActingCommand {
     });
     if (end.state === 'unable') {
       this.#outcome = { state: 'plain' };
-      scope.log.warn(
-        'running the command directly over the connection; if this daemon dies, the outcome will be unknown',
-        {
-          why: end.why,
-        },
-      );
+      await this.#detached(scope).giveUpRecord(end.why);
       return runCommand(this.#ctx, { ...this.#request, input }, scope);
     }
     this.#outcome = end;
@@ -258,7 +253,7 @@ export class ActingCommand {
         };
       case 'plain':
         return {
-          what: `${what} has an unknown outcome, because ${host} keeps no record of commands. That requires flock, setsid and a writable home directory`,
+          what: `${what} has an unknown outcome, because ${host} could not keep a record of it. That requires flock, setsid and a writable home directory`,
           how: `the command may still be running. ${checkProcesses}`,
         };
     }

@@ -42,13 +42,18 @@ const machine: Host = {
 
 const job = defineJob({
   summary: 'Run a command elsewhere',
-  options: z.strictObject({ command: z.string(), withinMinutes: z.number().default(5) }),
+  options: z.strictObject({
+    command: z.string(),
+    withinMinutes: z.number().default(5),
+    orPlainly: z.boolean().default(false),
+  }),
   async run(ctx) {
-    const { command, withinMinutes } = ctx.options;
+    const { command, withinMinutes, orPlainly } = ctx.options;
     const lines = await runRemotely(ctx, 'work', {
       host: 'manager',
       argv: ['sh', '-c', command],
       withinMinutes,
+      orPlainly,
       pollMs: 20,
     });
     ctx.report({ headline: lines.join(' / ') });
@@ -196,4 +201,24 @@ it('waits for a remote command to finish when its run is cancelled', async () =>
   await worked;
 
   expect(marks()).toEqual(['begun', 'ended']);
+});
+
+it('does not repeat a command that its host could not record, even if the host can record others by now', async () => {
+  writeFileSync(file('.nightshift'), '');
+  const { engine, id, died } = await begin(
+    `rm -f ~/.nightshift; ${mark('ran')}`,
+    { orPlainly: true },
+    ({ when, script }) => when === 'before' && script === 'finish-step',
+  );
+  void engine.work(id);
+  await died;
+
+  const second = await engineOf();
+  const outcome = await eventually('the take-over', async () => {
+    const worked = await second.engine.work(id);
+    return worked !== 'refused' && worked;
+  });
+
+  expect(outcome).toBe('needs-decision');
+  expect(marks()).toEqual(['ran']);
 });

@@ -280,3 +280,53 @@ describe('a command on a host without flock', () => {
     expect(world.lines('unseen.begun')).toEqual(['x']);
   });
 });
+
+describe('a command that its host could not record, although the host can record others by now', () => {
+  /** The command removes the obstacle itself, as one that frees a full disk does. */
+  const MAKES_ROOM = 'rm -f ~/.nightshift; echo x >>$1.begun; [ -e $1.go ] || sleep 3';
+
+  function obstructedHost(place: string): Partial<Clients> {
+    const home = file(`${place}.home`);
+    mkdirSync(home);
+    writeFileSync(join(home, '.nightshift'), '');
+    const host = thisMachine({ HOME: home });
+    return { host: () => host };
+  }
+
+  it.each([
+    ['once', ''],
+    ['verify', '    verify: { ssh: ["false"] }\n'],
+  ])('is not repeated after its daemon has died, and an operator is asked: %s', async (effect, more) => {
+    const place = `unrecorded-${effect}`;
+    const text = jobOf(MAKES_ROOM, place, `    effect: ${effect}\n${more}`);
+    const { ended } = await takenOver(place, text, { clients: obstructedHost(place) });
+
+    expect((await ended).state).toBe('needs-decision');
+    expect(world.lines(`${place}.begun`)).toEqual(['x']);
+  });
+
+  it('is run again when the operator decides that it had no effect', async () => {
+    const place = 'unrecorded-again';
+    const { engine, id, ended } = await takenOver(place, jobOf(MAKES_ROOM, place), {
+      clients: obstructedHost(place),
+    });
+    await ended;
+    writeFileSync(file(`${place}.go`), '');
+
+    await engine.control.decide(id, { step: 'act', happened: 'no', ...KIM });
+
+    expect((await workToEnd(engine, id)).state).toBe('succeeded');
+    expect(world.lines(`${place}.begun`)).toEqual(['x', 'x']);
+  });
+
+  it('is not called "not started" when the run is cancelled', async () => {
+    const place = 'unrecorded-cancelled';
+    const text = jobOf(MAKES_ROOM, place, '    effect: idempotent\n');
+    const { engine, id, ended } = await begin(place, text, obstructedHost(place));
+    await eventually('the command to start', async () => existsSync(file(`${place}.begun`)));
+
+    await engine.control.cancel(id, KIM);
+
+    expect((await ended).steps.find(({ key }) => key === 'act')?.state).toBe('unknown');
+  });
+});

@@ -30,6 +30,11 @@ export const FENCING = [
     ],
   ),
   ...mutantsOf(
+    'src/core/engine/execution/step.ts',
+    ['test/core/yaml-jobs/acting-command.test.ts'],
+    [['a command that its host could not record is repeated', 'record?.untraced === true', 'false']],
+  ),
+  ...mutantsOf(
     'src/core/engine/lua/finish-step.lua',
     [FENCING_TESTS],
     [['a former owner journals a step', 'if stop then return { stop } end', '']],

@@ -33,6 +33,8 @@ export interface Attempt<T> {
   readonly startedAt: string;
   tries: number;
   details?: Json;
+  /** See `StepScope.untraced`. */
+  untraced: boolean;
   /** Its command is being stopped, which nothing may interrupt. */
   isStopping?: true;
 }
@@ -312,7 +314,23 @@ export class Attempts {
       signal,
       timers: this.#stepTimers,
       cancelled: this.#cancelled,
+      untraced: attempt.untraced,
+      markUntraced: () => this.#markUntraced(attempt, signal),
     });
+  }
+
+  async #markUntraced<T>(attempt: Attempt<T>, signal: AbortSignal): Promise<void> {
+    // A try that was abandoned must not overwrite what has been journalled since.
+    signal.throwIfAborted();
+    attempt.untraced = true;
+    const { key, options } = attempt;
+    const record = recordOf(attempt, { state: 'begun', ...this.runningOf(attempt) });
+    await this.#deps.call('begin-step', {
+      key,
+      record: JSON.stringify(record),
+      timeoutMs: overdueAfterMs(options),
+    });
+    this.#deps.journal.set(key, record);
   }
 }
 
@@ -337,7 +355,7 @@ function whyOf({ why }: AttemptEnd): { why?: string } {
 export const HANDED_OVER = { state: 'queued', why: 'another daemon to take over' } as const;
 
 function recordOf<T>(attempt: Attempt<T>, ending: AttemptEnd & Pick<StepRecord, 'endedAt'>): StepRecord {
-  const { n, tries, inputs, options, startedAt, details } = attempt;
+  const { n, tries, inputs, options, startedAt, details, untraced } = attempt;
   return {
     n,
     effect: options.effect,
@@ -345,6 +363,7 @@ function recordOf<T>(attempt: Attempt<T>, ending: AttemptEnd & Pick<StepRecord, 
     tries,
     startedAt,
     ...(options.leavesTrace ? { leavesTrace: true } : {}),
+    ...(untraced && { untraced }),
     ...(options.machine === undefined ? {} : { machine: options.machine }),
     ...(details === undefined ? {} : { details }),
     ...ending,

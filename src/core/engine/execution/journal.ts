@@ -31,6 +31,8 @@ export interface StepRecord {
   readonly code?: string;
   /** See `StepOptions.leavesTrace`, as it was when the step began. */
   readonly leavesTrace?: true;
+  /** See `StepScope.untraced`. */
+  readonly untraced?: true;
   /** See `StepOptions.machine`. */
   readonly machine?: string;
   /** See `StepOptions.command`. Present until the command is known to have ended, or a person has decided. */

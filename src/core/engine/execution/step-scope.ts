@@ -58,7 +58,7 @@ export interface AttemptScope extends StepScope {
 export function scopeOf(
   attempt: { readonly key: string; readonly tries: number; readonly startedAt: string; details?: Json },
   deps: StepDependencies,
-  given: Pick<AttemptScope, 'stop' | 'signal' | 'timers' | 'cancelled'>,
+  given: Pick<AttemptScope, 'stop' | 'signal' | 'timers' | 'cancelled' | 'untraced' | 'markUntraced'>,
 ): AttemptScope {
   const { key, tries, startedAt } = attempt;
   const { redis, prefix, mailHost, runLog, runId, resumes, clock } = deps;

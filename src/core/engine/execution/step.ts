@@ -116,6 +116,7 @@ export class Steps {
       n: record?.n ?? this.#next++,
       startedAt: record?.state === 'begun' ? record.startedAt : this.#deps.clock.now().toISOString(),
       tries: record?.tries ?? 0,
+      untraced: record?.untraced === true,
     };
     const { command } = options;
     if (command === undefined) return this.#continue(attempt, record);
@@ -230,6 +231,7 @@ export class Steps {
     const lastTry = attempt.tries + retry.tries;
     for (;;) {
       attempt.tries += 1;
+      attempt.untraced = false;
       const begun = this.#attempts.begin(attempt);
       // Created while Redis writes.
       const scope = this.#attempts.scope(attempt);

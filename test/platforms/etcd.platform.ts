@@ -22,9 +22,19 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real etcd cluster', { timeout: PLATFORM_M
     await machines?.close();
   });
 
+  async function findLeader() {
+    const statuses = await machines.onAll('etcdctl endpoint status');
+    return MEMBERS[statuses.findIndex((status) => status.includes(', true,'))]!;
+  }
+
+  async function makeLeader(name: string) {
+    const [, id] = (await machines.sh(name, 'etcdctl endpoint status')).split(', ');
+    await machines.sh(await findLeader(), `etcdctl move-leader ${id}`);
+  }
+
   it('after an update, restarts the etcd members and leaves the leader until last', async () => {
-    const statuses = await machines.onAll(`${REPLACE_PROGRAM}; etcdctl endpoint status`);
-    const leader = MEMBERS[statuses.findIndex((status) => status.includes(', true,'))]!;
+    await machines.onAll(REPLACE_PROGRAM);
+    const leader = await findLeader();
 
     expect((await daemon.run('--go')).error).toBeUndefined();
     expect(takeEvents(machines)).toEqual(oneByOne(...MEMBERS.filter((name) => name !== leader), leader));
@@ -32,7 +42,11 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real etcd cluster', { timeout: PLATFORM_M
 
   it("restarts no etcd member while one member is cut off from the others, even if that member's systemd unit is active", async () => {
     await machines.sh('ctl1', REPLACE_PROGRAM);
+    await makeLeader('ctl2');
     await machines.unplug('ctl2');
+    // Until they have elected a new leader, the other members are unhealthy too.
+    for (const name of ['ctl1', 'ctl3'])
+      await machines.sh(name, 'until etcdctl endpoint health; do sleep 1; done');
 
     const { error } = await daemon.run('--go', '--option', 'backWithinMinutes=0.01');
 

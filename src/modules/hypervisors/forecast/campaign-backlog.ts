@@ -1,12 +1,10 @@
 /** The work left for a campaign: hypervisors that it will reboot by itself, and those that need somebody to act. */
 
 import { HOUR_MS } from '../../../common/time/duration.ts';
-import { windowAt } from '../../../common/time/window.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import { rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
 import { decideDrain } from '../drain/drain-policy.ts';
 import { earliestAfter, standingNotice } from '../drain/owner-notices.ts';
-import { SAME_RUN_MS } from '../drain/restart-nights.ts';
 import type { Reason } from '../names/reason.ts';
 import { type Admission } from '../reboot/plan/admission-rules.ts';
 import { planReboots } from '../reboot/plan/reboot-order.ts';
@@ -31,8 +29,10 @@ export interface StalledHypervisor {
 }
 
 export type QueuedReboot = PlannedReboot & {
-  /** When its claim and its notice periods have ended, in ms since 1970. */
+  /** When its notice periods have ended, in ms since 1970. A run waits for this time if it falls into its night. */
   readonly notBefore: number;
+  /** When its claim has ended, and the times that its owners have chosen have come. Earlier runs leave it out. */
+  readonly freeFrom: number;
 };
 
 export interface Backlog {
@@ -137,18 +137,17 @@ export function planBacklog(input: CampaignQuestion, nextRun: number): Backlog {
     const noticeEnds = (serversByHost.get(planned.name) ?? []).map((server) =>
       endOfNotice(input, server, nextRun),
     );
-    return { ...planned, notBefore: Math.max(findEarliestStart(input, planned), ...noticeEnds) };
+    const notBefore = Math.max(planned.notBefore ?? 0, ...noticeEnds);
+    return { ...planned, notBefore, freeFrom: findWhenFree(input, planned.name) };
   });
   return { queue, blocked, waiting };
 }
 
-/** A hypervisor waits for the end of its claim, for the times that owners have chosen, and for announced restarts. */
-function findEarliestStart(input: CampaignQuestion, { name, notBefore }: PlannedReboot): number {
+function findWhenFree(input: CampaignQuestion, name: string): number {
   const claim = claimOn(input.holds.claims, name);
   const chosenTimes = Object.values(input.waiting[name]?.agreed ?? {}).map(({ from }) => from);
   const times = [claim?.until, ...chosenTimes].map((time) => (time ? Date.parse(time) : 0));
-  const restartsFrom = notBefore === undefined ? 0 : startOfNight(input, new Date(notBefore));
-  return Math.max(restartsFrom, ...times);
+  return Math.max(...times);
 }
 
 function endOfNotice(input: CampaignQuestion, server: Server, nextRun: number): number {
@@ -156,14 +155,7 @@ function endOfNotice(input: CampaignQuestion, server: Server, nextRun: number): 
   if (!notice?.noticeHours || !['stop', 'cold'].includes(decideDrain(server, policy).does)) return 0;
   const sentNotice = standingNotice(notice.notices, server.id, holds);
   if (sentNotice === undefined) return nextRun + notice.noticeHours * HOUR_MS;
-  return sentNotice.email === null ? 0 : startOfNight(input, earliestAfter(sentNotice, notice.noticeHours));
-}
-
-/** Returns the earliest start of a run that can act at the time `at`. A run waits for a notice that ends in its night. */
-function startOfNight({ admission: { window } }: CampaignQuestion, at: Date): number {
-  if (window === undefined) return at.getTime() - SAME_RUN_MS;
-  const { current, mayStart } = windowAt(window.times, window.zone, at);
-  return (current !== undefined && mayStart ? current.opensAt : at).getTime();
+  return sentNotice.email === null ? 0 : earliestAfter(sentNotice, notice.noticeHours).getTime();
 }
 
 /** Returns the servers that cannot leave blocked hypervisors, and the planner's input if their owners shut them down. */

@@ -2,6 +2,7 @@
 
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
 import type { ParallelLimits } from '../drain/parallel-limits.ts';
+import { SAME_RUN_MS } from '../drain/restart-nights.ts';
 import type { ParallelEmpty } from '../options/reboot-options.ts';
 import { admissionRules, endOfEarlyNight } from '../reboot/plan/admission-rules.ts';
 import type { Budget } from '../reboot/plan/budgets.ts';
@@ -104,20 +105,28 @@ class ProjectedCampaign {
   }
 
   #playRun(times: RunTimes): void {
-    const { backSeconds } = this.#conditions.question.admission;
+    const { question, window } = this.#conditions;
+    const { backSeconds } = question.admission;
     let predict = predictorFor(this.#records);
     const predictSeconds = (planned: PlannedReboot) => predict({ ...planned, backSeconds });
+    const lastStart = window === undefined ? times.start + SAME_RUN_MS : times.startBy;
     const ready = [...this.#remaining.values()]
-      .filter(({ notBefore }) => notBefore <= times.start)
+      .filter(({ freeFrom, notBefore }) => freeFrom <= times.start && notBefore < lastStart)
       .map((planned) => this.#load.current(planned))
       .map((planned) => ({ ...planned, needSeconds: predictSeconds(planned) }));
     const queue = inRoomOrder(sortForReboot(ready, { reserved: new Set(), own: undefined }));
-    const pending = new Set([...this.#remaining.keys(), ...this.#blocked.map(({ name }) => name)]);
-    const run = { ...this.#conditions, ...times, load: this.#load, pending, predictSeconds };
-    for (const outage of projectRun(this.#admit(queue, times), run)) {
-      this.#recordReboot(outage);
-      // Later reboots hardly change the prediction.
-      if (this.#dates.size <= ENOUGH_OF_FLEET) predict = predictorFor(this.#records);
+
+    let { start } = times;
+    for (const [from, hypervisors] of groupByEndOfNotice(this.#admit(queue, times), times.start)) {
+      start = Math.max(start, from);
+      const pending = new Set([...this.#remaining.keys(), ...this.#blocked.map(({ name }) => name)]);
+      const run = { ...this.#conditions, ...times, start, load: this.#load, pending, predictSeconds };
+      for (const outage of projectRun(hypervisors, run)) {
+        this.#recordReboot(outage);
+        start = Math.max(start, outage.end);
+        // Later reboots hardly change the prediction.
+        if (this.#dates.size <= ENOUGH_OF_FLEET) predict = predictorFor(this.#records);
+      }
     }
   }
 
@@ -190,6 +199,19 @@ function findRunTimes(
     startBy: current.startBy.getTime(),
     backBy: current.backBy.getTime(),
   };
+}
+
+/**
+ * Splits the order of a run by the time at which each hypervisor may begin, the earliest first. Like a real run, it
+ * first reboots those that are ready, and then waits for each notice period that ends later in the night.
+ */
+function groupByEndOfNotice(order: readonly PlannedReboot[], start: number): [number, PlannedReboot[]][] {
+  const times = new Map<string, number>();
+  for (const { name, notBefore = 0, after = '' } of order) {
+    const noticeEnd = notBefore < start + SAME_RUN_MS ? start : notBefore;
+    times.set(name, Math.max(noticeEnd, times.get(after) ?? 0));
+  }
+  return [...Map.groupBy(order, ({ name }) => times.get(name)!)].toSorted(([a], [b]) => a - b);
 }
 
 /** Puts each hypervisor behind the one whose reboot makes room for it. */

@@ -32,6 +32,7 @@ const window = {
 
 interface Given {
   readonly hasLastResort?: boolean;
+  readonly noticeHours?: number;
   readonly options?: object;
   readonly holds?: Partial<Exclusions>;
   readonly servers?: readonly Server[];
@@ -52,6 +53,7 @@ interface Given {
 function forecast({
   options: given,
   hasLastResort,
+  noticeHours = 48,
   holds,
   servers = [],
   usedGib = [],
@@ -88,10 +90,10 @@ function forecast({
         ? Object.fromEntries(hypervisors.map(({ name }) => [name, { dueAt: at(by) }]))
         : undefined,
       lastResort: hasLastResort
-        ? { noticeHours: 48, notifiesAt: at('24T22:00'), nights: [], statuses: {} }
+        ? { noticeHours, notifiesAt: at('24T22:00'), nights: [], statuses: {} }
         : undefined,
       policy: options,
-      notice: { noticeHours: 48, notices: {} },
+      notice: { noticeHours, notices: {} },
       holds: { ...NO_HOLDS, now: new Date(now), ...holds },
       admission: admissionOf({ options, window }),
     },
@@ -313,6 +315,24 @@ describe('the forecast', () => {
       Date.parse(forecast({ servers, options: { parallel: { hypervisors: 2, moveOnce } } }).finishAt!);
 
     expect(finishWith(true)).toBeGreaterThan(finishWith(false));
+  });
+
+  it.each<[string, Given]>([
+    [
+      'the last resort',
+      { hasLastResort: true, servers: [server('a', 'hv0', { metadata: { 'nightshift:drain': 'stop' } })] },
+    ],
+    [
+      'the drain policy stop',
+      {
+        options: { allow: { stop: true } },
+        servers: [server('a', 'hv0', { metadata: { 'nightshift:drain': 'stop' } })],
+      },
+    ],
+  ])('misses a deadline that comes during a night, just after a notice of %s has ended', (_, given) => {
+    // The notice ends at 22:30, half an hour after the run has started.
+    const late = forecast({ ...given, noticeHours: 48.5, by: '26T22:35' });
+    expect(late).toMatchObject({ finishAt: iso('26T22:40'), onTime: false });
   });
 
   it('does not predict that the deadline will be met if it comes before the next run', () => {

@@ -41,6 +41,8 @@ export interface CampaignResult extends CampaignStop {
   readonly unstartedWaits?: readonly { readonly name: string; readonly why: string }[];
   /** The ids of the waiting runs that the campaign has started, by hypervisor. */
   readonly waitRuns?: ReadonlyMap<string, string> | undefined;
+  /** The names of the servers for which this run has sent a notice of a restart. */
+  readonly announcedServers?: readonly string[];
   /** How the moved servers are doing. It is absent until the night has ended. */
   readonly servers?: ServerReview;
   /** The site's time zone. */

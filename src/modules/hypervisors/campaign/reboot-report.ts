@@ -142,10 +142,13 @@ export function describeNight(night: CampaignResult): StructuredReport {
   return { headline: countOutcomes(tally, isUnderWay), sections };
 }
 
-/** Whether the night has changed anything, or a health check has stopped it. A wait that continues is no change. */
+/**
+ * Whether the night has changed anything or announced a restart, or a health check has stopped it. A wait that continues
+ * is no change.
+ */
 export function hasNews(night: CampaignResult): boolean {
   const { outcomes, plan, red: isUnhealthy } = night;
-  if (night.servers?.lost.length) return true;
+  if (night.servers?.lost.length || night.announcedServers?.length) return true;
   // A hypervisor that needed no reboot ('skipped') or was not started ('held') is unchanged.
   const isChanged = outcomes.some(({ verdict }) => verdict !== 'skipped' && verdict !== 'held');
   const hasEarlierFailures = plan.left !== undefined;
@@ -173,6 +176,8 @@ export function nightSubject(night: CampaignResult, date: string): string {
     const number = index === 0 ? formatCount(count, 'hypervisor') : count;
     parts.push(`${number} ${count === 1 ? singular : plural}`);
   }
+  const announced = night.announcedServers?.length ?? 0;
+  if (announced > 0) parts.push(`restart notices for ${formatCount(announced, 'server')}`);
   const day = new Date(date).toLocaleDateString('en-GB', { day: 'numeric', month: 'long', timeZone: 'UTC' });
   return `${parts.join(', ')} (night of ${day})`;
 }

@@ -67,6 +67,9 @@ it.each([1, 2])(
     expect(formatText(summarizeRestarts(restarts), 'UTC')).toBe(
       '2 servers will be restarted, starting on Wed 13 Jan 2027. Every owner has been notified.',
     );
+    expect((await site.mails()).filter(({ to }) => to.includes(OPERATOR))).toMatchObject([
+      { subject: expect.stringContaining('restart notices for 2 servers') },
+    ]);
     // `maxWaiting` is 1.
     expect(['gpu1', 'gpu2'].map((name) => site.world.named(name).disabled)).toEqual([true, false]);
     await site.passDays(2);

@@ -19,6 +19,7 @@ import type { Announcement } from '../../reboot/plan/reboot-plan.ts';
 import { whyAllStopped } from '../../state/exclusions.ts';
 import { OWNER_NOTICES, RESTART_RECEIPTS } from '../../tables/owner-notices.ts';
 import { type CampaignProgress, pendingNeeds } from '../campaign-progress.ts';
+import type { CampaignNight } from './campaign-night.ts';
 import { PLANNER, readQuestion } from './read-question.ts';
 
 type Restart = Announcement & {
@@ -57,7 +58,7 @@ export async function awaitImminentRestarts(ctx: Campaign): Promise<void> {
 }
 
 /** A failure is noted and stops nothing, because no server is restarted without a notice. */
-export async function announceRestarts(ctx: Campaign, night: CampaignProgress, key: string): Promise<void> {
+export async function announceRestarts(ctx: Campaign, night: CampaignNight, key: string): Promise<void> {
   const label = 'Notify owners of planned restarts';
   const announced = await tryStep(() =>
     ctx.step(key, { effect: 'idempotent', disruptive: true, label }, async (scope) => {
@@ -70,6 +71,7 @@ export async function announceRestarts(ctx: Campaign, night: CampaignProgress, k
   );
   if (!announced.ok)
     return ctx.note({ subject: 'owners', verdict: 'not told', why: announced.error.message });
+  night.announcedServers.push(...announced.value.map(({ name }) => name));
   for (const { name, until } of announced.value)
     ctx.note({
       subject: `server ${name}`,

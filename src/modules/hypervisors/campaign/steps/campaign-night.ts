@@ -28,6 +28,8 @@ export interface CampaignNight extends CampaignProgress {
   readonly roomChecks: Set<string>;
   /** The ids of the runs that the campaign has started to wait for servers, by hypervisor. */
   readonly waitRuns: Map<string, string>;
+  /** The names of the servers for which this run has sent a notice of a restart. */
+  readonly announcedServers: string[];
   /** Publishes the outcomes so far. */
   readonly report: () => void;
 }

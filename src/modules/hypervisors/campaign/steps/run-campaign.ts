@@ -49,6 +49,7 @@ export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<Fi
     newTurns: new Map(),
     roomChecks: new Set(),
     waitRuns: new Map(),
+    announcedServers: [],
     outcomes: [],
     report: () => publishResult(ctx, getResultSoFar()),
   };
@@ -59,6 +60,7 @@ export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<Fi
     zone: ctx.zone ?? 'UTC',
     startedWaits: [...turns].flatMap(([name, whyNot]) => (whyNot === null ? [name] : [])),
     waitRuns: night.waitRuns,
+    announcedServers: night.announcedServers,
     outcomes: night.outcomes,
     at: ctx.now(),
   });

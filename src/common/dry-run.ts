@@ -18,7 +18,7 @@ export type Acting =
 /** `go`: a cron trigger, or a person's explicit consent. Names everything that is missing at once. */
 export function mayAct(request: { job: string; dryRun: boolean; armed: Armed; go: boolean }): Acting {
   const isAllowed = !request.dryRun && request.armed !== false;
-  const toAct = isAllowed ? 'add --go to make changes' : '--go was not given';
+  const toAct = isAllowed ? 'Add --go to make changes' : '--go was not given';
   const missing = [
     request.dryRun ? 'the configuration says dryRun: true' : '',
     request.armed === false ? `${request.job} is not armed` : '',

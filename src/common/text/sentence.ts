@@ -1,8 +1,14 @@
 /** Turns the reasons that jobs record, which are fragments, into sentences. */
 
-/** Reasons often begin with the name of a host or a program, which must keep its case. These words are not names. */
-const FIRST_WORD =
-  /^(?:add|after|all|an?|another|ask|cancelled|cannot|check|claimed|connecting|could|declined|disabled|drained|during|ended|every|exit|failed:?|find|fix|half|in|invalid|its?|kernel|killed|left|live|look|moving|network|new|no|nobody|none|not|nothing|of|only|outside|rebooted|reboots|requested|ring|sending|server group|servers|several|some|somebody|someone|step|stopped|that|the|there|these|this|timed|to|too|up|update|version|waiting|your) /;
+/**
+ * A reason often begins with the name of a host, job, step or program, which must keep its case, and a stored reason
+ * does not say whether it does. These words are not names. Add none: write a new text with its capital, or use `capitalised`.
+ */
+const FUNCTION_WORD =
+  /^(?:after|all|an?|another|cannot|could|every|in|its?|no|nobody|none|not|nothing|of|only|outside|several|some|somebody|someone|that|the|there|these|this|to|too|up|your) /;
+/** The other words with which the errors, notes and rows of releases up to 0.4.0 begin. Many are still written. */
+const WORD_OF_STORED_REASON =
+  /^(?:cancelled|claimed|connecting|declined|disabled|drained|during|ended|exit|failed:?|invalid|kernel|killed|left|live|network|new|rebooted|reboots|requested|ring|sending|server group|servers|step|stopped|timed|version|waiting) /;
 
 export function asSentence(text: string): string {
   return beginSentence(endSentence(text));
@@ -15,7 +21,7 @@ export function joinClauses(...clauses: readonly (string | undefined)[]): string
 }
 
 export function beginSentence(text: string): string {
-  return text.replace(FIRST_WORD, capitalised);
+  return FUNCTION_WORD.test(text) || WORD_OF_STORED_REASON.test(text) ? capitalised(text) : text;
 }
 
 /** A suggested command at the end gets no full stop, which would be copied with it. */

@@ -7,6 +7,8 @@ it.each([
   [['it failed', 'the disk is full'], 'it failed. The disk is full'],
   [['it failed.', undefined, 'cannot read the key'], 'it failed. Cannot read the key'],
   [['it failed', 'hv01 is down'], 'it failed. hv01 is down'],
+  [['it failed', 'update failed on hv01'], 'it failed. update failed on hv01'],
+  [['it failed', 'left disabled for a person: hv02'], 'it failed. Left disabled for a person: hv02'],
 ])('joins the clauses %j without changing the case of a name', (clauses, text) => {
   expect(joinClauses(...clauses)).toBe(text);
 });

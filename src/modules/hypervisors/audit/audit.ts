@@ -185,7 +185,7 @@ function findStuckMigrations({ fleet, moves = {} }: AuditInput): AuditFinding[] 
     const since = moves[id];
     if (since === undefined || Date.parse(fleet.takenAt) - Date.parse(since) < STUCK_MS) return [];
     const why = `Nova shows the server as being moved from ${hypervisor}, but its migration has not advanced`;
-    const first = 'find out on which hypervisor the guest is running';
+    const first = 'Find out on which hypervisor the guest is running';
     const look = `openstack server migration list --server ${id}`;
     return [{ kind: 'stuck', id, subject: serverName({ id, name }), why, since, first, look }];
   });

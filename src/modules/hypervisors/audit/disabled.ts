@@ -44,23 +44,23 @@ export function adviseOnDisabled(
   if (orphaned.includes(name))
     return {
       first:
-        'the run that disabled this hypervisor was lost or killed; make sure that nobody is working on the hypervisor',
+        'The run that disabled this hypervisor was lost or killed; make sure that nobody is working on the hypervisor',
       repair: returnCommand(name),
     };
   const look = `nightshift show ${run}`;
   if (!ended.includes(run) || isReserved(reserved, hypervisor)) return { look };
   if (isLossReason(disabled))
-    return { first: 'find out why a server was lost on this hypervisor', look, repair: enableCommand(name) };
+    return { first: 'Find out why a server was lost on this hypervisor', look, repair: enableCommand(name) };
   if (disabled === removalReason(run))
-    return { first: 'the removal of this hypervisor from the cloud was not finished', look };
+    return { first: 'The removal of this hypervisor from the cloud was not finished', look };
   if (maintenanceOf(disabled) !== undefined)
     return {
-      first: 'ask the operator who drained this hypervisor whether the maintenance is finished',
+      first: 'Ask the operator who drained this hypervisor whether the maintenance is finished',
       look,
     };
   const wasReasonEdited = rebootRunOf(disabled) !== run && reservedRunOf(disabled) !== run;
   if (wasReasonEdited)
-    return { first: `ask the operator who changed the disable reason to "${disabled}"`, look };
+    return { first: `Ask the operator who changed the disable reason to "${disabled}"`, look };
   const lastReboot = reboots[name];
   const faults: string[] = [];
   if (lastReboot?.run === run && lastReboot.verdict === 'failed') faults.push(asSentence(lastReboot.why));
@@ -70,11 +70,11 @@ export function adviseOnDisabled(
 }
 
 function whomToAsk(reason: string): string {
-  if (reason === '') return 'find out who disabled this hypervisor; no reason was recorded';
+  if (reason === '') return 'Find out who disabled this hypervisor; no reason was recorded';
   // Nova's libvirt driver re-enables only services that it has disabled with this prefix.
   if (reason.startsWith('AUTO: '))
     return 'Nova disabled this hypervisor, and will enable it again once the problem in the disable reason is fixed';
   // Set after consecutive failed builds. Nova does not re-enable these.
-  if (reason.startsWith('Auto-disabled ')) return 'fix the problem that made Nova disable this hypervisor';
-  return 'ask the operator who disabled this hypervisor whether it can be enabled again';
+  if (reason.startsWith('Auto-disabled ')) return 'Fix the problem that made Nova disable this hypervisor';
+  return 'Ask the operator who disabled this hypervisor whether it can be enabled again';
 }

@@ -37,6 +37,6 @@ export function describePieces({
   const help =
     movesNeeded === undefined
       ? 'Nightshift found no other servers whose migration would make room'
-      : `moving ${formatCount(movesNeeded, 'other server')} would make room, but the option makeRoom allows ${makeRoom}`;
+      : `Moving ${formatCount(movesNeeded, 'other server')} would make room, but the option makeRoom allows ${makeRoom}`;
   return joinClauses('the free capacity is enough, but it is in pieces', problem, help);
 }

@@ -1,6 +1,6 @@
 /** Describes the servers that are in the way of a drain. */
 import { formatCount, formatList } from '../../../common/format.ts';
-import { joinClauses } from '../../../common/text/sentence.ts';
+import { capitalised, joinClauses } from '../../../common/text/sentence.ts';
 import { type ExpectedEnd, formatExpectedEnd } from '../../openstack/fleet/server-lifetimes.ts';
 import type { ResizedServer } from '../names/reason.ts';
 import type { ServerCause } from '../names/server-cause.ts';
@@ -30,7 +30,8 @@ function describeGroup(servers: readonly BlockedServer[]): string {
   const { name, cause, endings = 0, medianDays, ninetyDays } = servers[0]!;
   const { problem, sharedProblem } = describeServerCause(cause);
   if (servers.length > 1) return `the servers ${listServers(servers)} ${sharedProblem}`;
-  return joinClauses(`the server ${name} ${problem}`, formatExpectedEnd({ endings, medianDays, ninetyDays }));
+  const outlook = formatExpectedEnd({ endings, medianDays, ninetyDays });
+  return joinClauses(`the server ${name} ${problem}`, outlook && capitalised(outlook));
 }
 
 export function describeResizedServers(servers: readonly ResizedServer[]): string {

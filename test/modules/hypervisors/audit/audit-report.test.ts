@@ -40,7 +40,7 @@ it('shows the age of each audit finding, and which findings are new or resolved'
       [
         finding('error', 'web-1', { look: 'openstack server show web-1' }),
         finding('resize', 'db-1', { since: BEFORE, repair: 'openstack server resize confirm db-1' }),
-        finding('disabled', 'hv1', { first: 'ask Kim' }),
+        finding('disabled', 'hv1', { first: 'Ask Kim' }),
       ],
       [known('disabled', 'hv1'), known('down', 'hv2')],
     ),

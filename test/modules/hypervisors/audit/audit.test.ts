@@ -235,7 +235,7 @@ it('suggests a repair command where there is one, and otherwise says whom to ask
   expect(found.map(({ kind, look, repair, first }) => [kind, look, repair ?? first])).toEqual([
     ['error', 'openstack server show b -c fault -c OS-EXT-STS:power_state', undefined],
     ['resize', undefined, 'openstack server resize confirm a'],
-    ['disabled', undefined, expect.stringContaining('ask the operator who disabled this hypervisor')],
+    ['disabled', undefined, expect.stringContaining('Ask the operator who disabled this hypervisor')],
   ]);
 });
 

@@ -25,8 +25,8 @@ function advise(disabled: string, known: Known = {}, up = true) {
 
 describe("the audit's advice on disabled hypervisors", () => {
   it.each<[whose: string, reason: string, known: Known, first: RegExp | undefined]>([
-    ['an operator', 'disk swap, ask Kim', {}, /^ask the operator who disabled this hypervisor/],
-    ['somebody who gave no reason', '', {}, /^find out who disabled this hypervisor; no reason/],
+    ['an operator', 'disk swap, ask Kim', {}, /^Ask the operator who disabled this hypervisor/],
+    ['somebody who gave no reason', '', {}, /^Find out who disabled this hypervisor; no reason/],
     [
       'Nova',
       'AUTO: Connection to libvirt lost: 1',
@@ -37,13 +37,13 @@ describe("the audit's advice on disabled hypervisors", () => {
       'Nova after repeated build failures',
       'Auto-disabled due to 10 build failures',
       {},
-      /^fix the problem that made Nova disable this hypervisor/,
+      /^Fix the problem that made Nova disable this hypervisor/,
     ],
     [
       "an operator who added to Nightshift's disable reason",
       `${OURS}; Kim: wait`,
       {},
-      /^ask the operator who changed the disable reason/,
+      /^Ask the operator who changed the disable reason/,
     ],
     ['a run that is still in progress', OURS, { ended: [] }, undefined],
     ['a reservation for a campaign', reservedReason(KEPT), { reserved: { hv1: KEPT } }, undefined],

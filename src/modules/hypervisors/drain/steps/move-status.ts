@@ -115,7 +115,7 @@ export async function explainFailure(
   const message = await polling.catch(() => undefined);
   if (message !== undefined) return `Nova says "${message.replace(/\.$/, '')}"`;
   if (!failedOnTheWay(migration)) return '';
-  return `look for the cause in the logs of nova-compute and libvirt on ${migration.from} and ${migration.to}`;
+  return `Look for the cause in the logs of nova-compute and libvirt on ${migration.from} and ${migration.to}`;
 }
 
 /** The guest's migrations since its drain began, oldest first. */

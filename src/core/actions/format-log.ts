@@ -13,12 +13,24 @@ interface ParsedLogLine {
   readonly stepLabel?: string;
   /** Only the line about the end of a step has it. */
   readonly stepPhase?: string;
+  readonly stepTarget?: string;
   readonly try?: number;
 }
 
 const STEP_EVENTS = new Set(['begins', 'done', 'skipped']);
 const ROUTINE_MS = 1000;
-const KNOWN = new Set(['time', 'level', 'job', 'run', 'step', 'stepLabel', 'stepPhase', 'try', 'message']);
+const KNOWN = new Set([
+  'time',
+  'level',
+  'job',
+  'run',
+  'step',
+  'stepLabel',
+  'stepPhase',
+  'stepTarget',
+  'try',
+  'message',
+]);
 
 /**
  * Returns a function that renders lines in order, with a heading such as `Tue 24 Nov 2026, GMT` before each day.

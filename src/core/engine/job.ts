@@ -11,14 +11,14 @@ import type { Layout } from '../../common/settings-layout.ts';
 import type { ValueSpec } from '../../common/value-spec.ts';
 import type { Report, ReportItem } from '../reports/report.ts';
 import type { Timers } from './clock.ts';
-import type { JournalEntry } from './execution/journal.ts';
+import type { JournalEntry, StepDisplay } from './execution/journal.ts';
 import type { Compute } from './execution/worker-thread.ts';
 import type { Answered, Effect, Json, Note, RunningCommand, Trigger } from './runs/records.ts';
 import type { PlainTableName, TableName } from './table-name.ts';
 
 export type { Report } from '../reports/report.ts';
 export type { Sheet } from '../reports/sheet.ts';
-export type { JournalEntry } from './execution/journal.ts';
+export type { JournalEntry, StepDisplay } from './execution/journal.ts';
 export type { Answered, Effect, Json, Note, Trigger } from './runs/records.ts';
 
 /** The result of checking whether the effect of a step happened. */
@@ -65,14 +65,6 @@ export interface Retry {
   /** Pause before the second try; it doubles from there, with jitter. */
   readonly firstMs: number;
   readonly maxMs: number;
-}
-
-/** How a step is shown to people. It is stored in the journal. Unlike the key, it may change between versions of a job. */
-export interface StepDisplay {
-  /** What the step does, such as `Disable hv07 in Nova`. Default: its key. */
-  readonly label?: string;
-  /** The part of the job to which the step belongs, for views that group steps. */
-  readonly phase?: string;
 }
 
 export interface StepOptions<T> extends StepDisplay {
@@ -404,7 +396,7 @@ export interface EngineContext<Options> {
     look: (scope: StepScope) => Promise<T | undefined>,
   ): Promise<T>;
   /** Parks the run for `ms`. */
-  sleep(key: string, ms: number, label?: string): Promise<void>;
+  sleep(key: string, ms: number, label?: string | StepDisplay): Promise<void>;
   /**
    * Asks operators by mail; the answer may already have been given. Parks the run until there is an answer or
    * the time runs out.

@@ -43,10 +43,15 @@ export async function runYamlJob(ctx: Ctx, definition: Definition): Promise<Held
 }
 
 /** Returns why the maintenance window allows no start now. This step exists even without a window, so that every replay finds it. */
-async function checkWindow(ctx: Ctx, { targets }: Definition, key: string): Promise<string | undefined> {
+async function checkWindow(
+  ctx: Ctx,
+  { targets }: Definition,
+  key: string,
+  target?: string,
+): Promise<string | undefined> {
   const { window, options } = ctx;
   const label = 'Check the maintenance window';
-  const why = await ctx.step<string | null>(key, { effect: 'read', label }, async (scope) =>
+  const why = await ctx.step<string | null>(key, { effect: 'read', label, target }, async (scope) =>
     window === undefined || options.outsideWindow === true
       ? null
       : (whyNotNow(window, scope.now(), targets?.takes ?? 0) ?? null),
@@ -91,7 +96,7 @@ class JobExecution {
       definition,
       chosen,
       environment: this.#environment,
-      whyNotNow: (key) => checkWindow(ctx, definition, key),
+      whyNotNow: (key, target) => checkWindow(ctx, definition, key, target),
       onChange: (result) => this.#record(result),
     });
   }

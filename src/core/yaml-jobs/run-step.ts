@@ -1,7 +1,8 @@
 /** Runs a single step: checks whether it is needed, executes it, and handles its failure. */
 
 import { messageOf } from '../../common/errors.ts';
-import type { Json } from '../engine/job.ts';
+import { displayOf } from '../engine/execution/journal.ts';
+import type { Json, StepDisplay } from '../engine/job.ts';
 import { isCancelled } from '../steps/try-step.ts';
 import type { YamlStep } from './definition.ts';
 import { whyUnmet } from './expectation.ts';
@@ -49,7 +50,8 @@ export async function whyNotNeeded(
   if (unmet !== undefined || unless === undefined) return unmet;
   const { ctx, host = '' } = placeOf(step, environment);
   const label = `Check whether ${keyOf(step, environment)} is needed`;
-  const options = { effect: 'read', timeoutMs: 2 * PROBE_TIMEOUT_MS, label } as const;
+  const display = { label, phase: 'unless', name: step.label, target: environment.target?.name };
+  const options = { effect: 'read', timeoutMs: 2 * PROBE_TIMEOUT_MS, ...display } as const;
   const found = await environment.ctx.step<string | null>(
     `unless ${keyOf(step, environment)}`,
     options,
@@ -124,10 +126,26 @@ async function runIfNeeded(step: YamlStep, environment: StepEnvironment): Promis
     key: keyOf(step, environment),
     wanted: step.wanted,
   };
+  at.ctx = withDisplay(at, step.label);
   if (at.isCleanup) at.ctx = forCleanup(at.ctx);
   return step.action.usesChildRun
     ? withoutLease(environment, () => step.action.work(at))
     : step.action.work(at);
+}
+
+/** Declares the target and the name of each record. Those of a procedure, such as a reboot, are named after their phase. */
+function withDisplay({ ctx, key: ownKey, target }: StepContext, name: string): StepContext['ctx'] {
+  const placed = <T extends StepDisplay>(key: string, display: T): T => ({
+    ...display,
+    name: key === ownKey ? name : display.phase,
+    target: target?.name,
+  });
+  return {
+    ...ctx,
+    step: (key, options, fn) => ctx.step(key, placed(key, options), fn),
+    waitUntil: (key, wait, look) => ctx.waitUntil(key, placed(key, wait), look),
+    sleep: (key, ms, label) => ctx.sleep(key, ms, placed(key, displayOf(label))),
+  };
 }
 
 function forCleanup(ctx: StepContext['ctx']): StepContext['ctx'] {

@@ -20,7 +20,7 @@ interface TargetRunsOptions {
   readonly chosen: TargetSelection;
   readonly environment: StepEnvironment;
   /** Journals under `key` whether the window allows a start, and resolves with the reason if not. */
-  readonly whyNotNow: (key: string) => Promise<string | undefined>;
+  readonly whyNotNow: (key: string, target: string) => Promise<string | undefined>;
   /** Called when a target has ended, or needs a decision. */
   readonly onChange: (result: TargetResult) => void;
 }
@@ -182,15 +182,19 @@ export class TargetRuns {
   #start(run: TargetRun, phase: PhaseOfTargets): Promise<string | undefined> {
     const key = this.#startKey(run, phase);
     const isOnlyPhase = phase.number === 1 && phase.isLast;
-    const label = `Start phase ${phase.number} on ${run.environment.target.name}`;
+    const { name } = run.environment.target;
+    const label = `Start phase ${phase.number} on ${name}`;
     if (!this.#starts.has(key))
-      this.#starts.set(key, isOnlyPhase ? this.#options.whyNotNow(key) : this.#recordMilestone(key, label));
+      this.#starts.set(
+        key,
+        isOnlyPhase ? this.#options.whyNotNow(key, name) : this.#recordMilestone(key, label, name),
+      );
     return this.#starts.get(key)!;
   }
 
   /** Records in the journal that the run has come this far. */
-  #recordMilestone(key: string, label: string): Promise<undefined> {
-    return this.#ctx.step(key, { effect: 'read', label }, async () => undefined);
+  #recordMilestone(key: string, label: string, target?: string): Promise<undefined> {
+    return this.#ctx.step(key, { effect: 'read', label, target }, async () => undefined);
   }
 
   #end(run: TargetRun, result: TargetResult): void {

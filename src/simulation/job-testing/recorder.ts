@@ -21,6 +21,8 @@ interface Caller {
   /** Aborts when the run is killed. */
   readonly signal: AbortSignal;
   readonly step?: string;
+  /** See `StepDisplay.name`. */
+  readonly name?: string;
   readonly effect?: Effect;
 }
 
@@ -37,15 +39,19 @@ export function traced(job: Job<z.ZodType, Clients>): Job<z.ZodType, Clients> {
     ...job,
     run(ctx) {
       const caller = { run: ctx.runId, signal: ctx.signal };
-      const within = <T>(step: string, effect: Effect, act: () => T): T =>
-        callers.run({ ...caller, step, effect }, act);
+      const within = <T>(step: string, effect: Effect, act: () => T, name?: string): T =>
+        callers.run({ ...caller, step, name, effect }, act);
       return callers.run(caller, () =>
         job.run({
           ...ctx,
           // `verify` is expected to read; only the function of the step has the declared effect.
           step: (key, options, fn) =>
-            within(key, 'read', () =>
-              ctx.step(key, options, (scope) => within(key, options.effect, () => fn(scope))),
+            within(
+              key,
+              'read',
+              () =>
+                ctx.step(key, options, (scope) => within(key, options.effect, () => fn(scope), options.name)),
+              options.name,
             ),
           waitUntil: (key, wait, look) => within(key, 'read', () => ctx.waitUntil(key, wait, look)),
         }),

@@ -52,8 +52,8 @@ export class SimulatedHosts {
     { timeoutMs, input, detached }: CommandOptions & { readonly detached: boolean },
   ): Promise<RunningCommand> {
     const { world, inProcess } = this.#simulator;
-    const { effect: declared = 'once', step = '' } = currentCaller();
-    const argv = withoutLoader(sent, input, step);
+    const { effect: declared = 'once', name = '' } = currentCaller();
+    const argv = withoutLoader(sent, input, name);
     const command = argv.join(' ').replaceAll(/\s+/g, ' ').trim();
     const text = `${host}: ${command}`;
     const matching = this.#stubs.filter(
@@ -108,7 +108,7 @@ function withoutLoader(argv: readonly string[], input: string | undefined, step:
   const at = argv.findIndex((_, start) => loader.every((word, i) => argv[start + i] === word));
   if (at < 0) return argv;
   const isScript = /NIGHTSHIFT_FILES"\/'?script\b/.test(input ?? '');
-  return argv.toSpliced(at, loader.length, ...(isScript ? ['script', ...step.split(' ', 1)] : []));
+  return argv.toSpliced(at, loader.length, ...(isScript ? ['script', step] : []));
 }
 
 function linesOf(output: string): string[] {

@@ -186,6 +186,23 @@ describe('a run of a YAML job', () => {
     expect(stepsOf(run)).toContain('unless act hv1: skipped');
   });
 
+  it('declares the name and the target of each step in the journal', async () => {
+    const text = job(
+      '  - { name: act, ssh: ["true"], unless: { ssh: ["false"] } }\n  - { name: rest, wait: 1s }',
+      'targets: { from: hypervisors, where: { aggregate: canary } }',
+    );
+    const own = { place: place() };
+    const { id } = await world.run(text, own);
+
+    const journal = await (await world.process({}, own)).engine.runs.journal(id);
+    expect(journal.filter(({ target }) => target === 'hv3').map(({ key, name }) => [key, name])).toEqual([
+      ['window from hv3', undefined],
+      ['unless act hv3', 'act'],
+      ['act hv3', 'act'],
+      ['rest hv3', 'rest'],
+    ]);
+  });
+
   it('stops after more than maxFailed failures, skips the remaining targets, and runs the cleanup steps', async () => {
     const run = await world.run(
       job(

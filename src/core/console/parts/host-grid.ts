@@ -3,6 +3,7 @@
 import { byName } from '../../../common/names.ts';
 import type { JournalEntry } from '../../engine/job.ts';
 import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
+import { upgradeEarlierJournal } from '../../yaml-jobs/earlier-releases.ts';
 import { codeOfTarget } from '../../yaml-jobs/targets/target-results.ts';
 import type { Badge } from './blocks.ts';
 import { byUrgency } from './icons.ts';
@@ -59,11 +60,15 @@ export function hostGrid(
   const names = [...(chosen?.order ?? []).map(({ name }) => name), ...notes.keys()].toSorted(byName);
   const stepsOf = new Map(names.map((name) => [name, new Map<string, JournalEntry>()]));
   const steps = new Set<string>();
-  for (const entry of journal) {
-    // A step whose `unless` held has no record of its own.
-    const key = entry.state === 'skipped' ? entry.key.replace(/^unless /, '') : entry.key;
-    const [, step = '', host = ''] = /^(\S+) (.+)$/.exec(key) ?? [];
-    if (stepsOf.get(host)?.set(step, entry)) steps.add(step);
+  for (const entry of upgradeEarlierJournal(journal)) {
+    const { name, phase, state, target = '' } = entry;
+    const own = stepsOf.get(target);
+    // An `unless` stands for its step only if it has skipped that step.
+    if (name === undefined || own === undefined || (phase === 'unless' && state !== 'skipped')) continue;
+    // Of several records, such as the items of `forEach`, a failure counts most and a skipped one least.
+    const earlier = own.get(name);
+    if (earlier === undefined || (earlier.state !== 'failed' && state !== 'skipped')) own.set(name, entry);
+    steps.add(name);
   }
   const hosts = [...stepsOf].map(([name, own]): HostRow => {
     const note = notes.get(name);

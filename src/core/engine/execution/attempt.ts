@@ -12,7 +12,7 @@ import { Blocked, Cancelled, describeCancellation, FenceLost, Halted, TimedOut }
 import type { Json, Retry, StepOptions, StepScope } from '../job.ts';
 import type { RunningCommand } from '../runs/records.ts';
 import type { TableWrite } from '../tables.ts';
-import { pack, type StepRecord } from './journal.ts';
+import { displayOf, pack, type StepRecord } from './journal.ts';
 import { withCheck } from './lease.ts';
 import { type AttemptScope, type StepDependencies, scopeOf } from './step-scope.ts';
 
@@ -282,9 +282,8 @@ export class Attempts {
     await this.#deps.call('finish-step', args, blob);
     this.#deps.journal.set(key, record);
     this.passed(record);
-    const { label, phase } = record;
     // The journal already has the outcome, so the run does not wait for its log.
-    const log = this.#deps.runLog.forStep(key, attempt.tries, { label, phase, soon: true });
+    const log = this.#deps.runLog.forStep(key, attempt.tries, { ...displayOf(record), soon: true });
     const fields = { tookMs: Date.parse(endedAt) - Date.parse(attempt.startedAt), ...whyOf(ending) };
     if (ending.state === 'done' || ending.state === 'skipped') log.info(ending.state, fields);
     else log.warn(ending.state, fields);
@@ -366,8 +365,7 @@ function recordOf<T>(attempt: Attempt<T>, ending: AttemptEnd & Pick<StepRecord, 
   return {
     n,
     effect: options.effect,
-    label: options.label,
-    phase: options.phase,
+    ...displayOf(options),
     inputs,
     tries,
     startedAt,

@@ -30,6 +30,7 @@ import { starterOf } from '../runs/answers.ts';
 import { parseOptions } from '../runs/run-options.ts';
 import type { AcquiredRun } from './acquired-run.ts';
 import { HANDED_OVER } from './attempt.ts';
+import { displayOf } from './journal.ts';
 import { ReplayCheck } from './replay-check.ts';
 import { ScheduledMails } from './scheduled-mails.ts';
 import { Steps } from './step.ts';
@@ -278,7 +279,7 @@ export class Execution<Clients extends object> {
       hasBegun: (key) => journal.has(key),
       predates: (key, next) => !journal.has(key) && journal.has(next),
       waitUntil: (key, wait, look) => this.#waiting(() => this.#waits.until(key, wait, look)),
-      sleep: (key, ms, label) => this.#waiting(() => this.#waits.sleep(key, ms, label)),
+      sleep: (key, ms, label) => this.#waiting(() => this.#waits.sleep(key, ms, displayOf(label))),
       approval: (key, question) => this.#waiting(() => this.#waits.approval(key, question)),
       start: (key, job, options, label) =>
         this.#guarded(() => this.#start(key, { job, options, label, attached: false })),

@@ -9,13 +9,23 @@ import type { Effect, Json, RunningCommand } from '../runs/records.ts';
 
 type StepState = 'begun' | 'done' | 'skipped' | 'failed' | 'unknown';
 
-export interface StepRecord {
+/** How a step is shown to people. It is stored in the journal. Unlike the key, it may change between versions of a job. */
+export interface StepDisplay {
+  /** What the step does, such as `Disable hv07 in Nova`. Default: its key. */
+  readonly label?: string;
+  /** The part of the job to which the step belongs, for views that group steps. */
+  readonly phase?: string;
+  /** The machine that the step works on, for views by machine. */
+  readonly target?: string;
+  /** The name that the step has on every target, such as `restart`. */
+  readonly name?: string;
+}
+
+/** Releases up to 0.4.0 stored nothing of `StepDisplay`. */
+export interface StepRecord extends StepDisplay {
   /** Position in the journal: the order in which steps first began. */
   readonly n: number;
   readonly effect: Effect;
-  /** See `StepDisplay`. Releases up to 0.4.0 stored neither of them. */
-  readonly label?: string;
-  readonly phase?: string;
   /** Digest of the declared inputs. */
   readonly inputs?: string;
   readonly state: StepState;
@@ -52,8 +62,15 @@ export interface StepRecord {
 /** A step as reports see it. A result that is too large for the journal itself is left out. */
 export type JournalEntry = { readonly key: string } & Pick<
   StepRecord,
-  'label' | 'phase' | 'state' | 'startedAt' | 'endedAt' | 'value' | 'details' | 'why' | 'running'
+  keyof StepDisplay | 'state' | 'startedAt' | 'endedAt' | 'value' | 'details' | 'why' | 'running'
 >;
+
+/** Picks what a step declares for people. A string is only a label. */
+export function displayOf(declared: string | StepDisplay = {}): StepDisplay {
+  if (typeof declared === 'string') return { label: declared };
+  const { label, phase, target, name } = declared;
+  return { label, phase, target, name };
+}
 
 /** In the order in which the steps began. */
 export function entriesOf(journal: ReadonlyMap<string, StepRecord>): JournalEntry[] {

@@ -11,10 +11,11 @@ import { HOUR_MS } from '../../../common/time/duration.ts';
 import { renderReport } from '../../reports/render-text.ts';
 import type { Clock } from '../clock.ts';
 import { Blocked, Cancelled, describeCancellation, MisuseError } from '../errors.ts';
-import type { Answered, ChildEnd, Json, Mail, Question, StepScope, Wait } from '../job.ts';
+import type { Answered, ChildEnd, Json, Mail, Question, StepDisplay, StepScope, Wait } from '../job.ts';
 import { messageIdOf, type OutboxItem, toOutboxItems } from '../outbox.ts';
 import { checkAnswer } from '../runs/answers.ts';
 import type { RunQuestion } from '../runs/records.ts';
+import { displayOf } from './journal.ts';
 import type { Steps } from './step.ts';
 
 const EVERY_MS = 60_000;
@@ -55,16 +56,15 @@ export class Waits {
 
   /** See `EngineContext.waitUntil`. Throws `Blocked` while `look` returns nothing. */
   until<T extends Json>(key: string, wait: PendingWait<T>, look: WaitCondition<T>): Promise<T> {
-    const { label, phase } = wait;
-    return this.#deps.steps.run<T>(key, { effect: 'read', label, phase }, async (scope) => {
+    return this.#deps.steps.run<T>(key, { effect: 'read', ...displayOf(wait) }, async (scope) => {
       const found = await this.#check(look, scope);
       return found ?? this.#parkOrTimeOut(wait, scope);
     });
   }
 
-  async sleep(key: string, ms: number, label?: string): Promise<void> {
+  async sleep(key: string, ms: number, display: StepDisplay): Promise<void> {
     const { clock } = this.#deps;
-    const wait = { label, why: 'a pause to end', withinMs: ms, everyMs: ms, otherwise: () => true };
+    const wait = { ...display, why: 'a pause to end', withinMs: ms, everyMs: ms, otherwise: () => true };
     await this.until(key, wait, (scope) =>
       Promise.resolve(clock.now().getTime() - scope.since.getTime() >= ms ? true : undefined),
     );

@@ -117,8 +117,8 @@ export class RunLogs {
     };
     return {
       log: bound({}),
-      forStep: (step, attempt, { label, phase, soon = false } = {}) =>
-        bound({ step, stepLabel: label, stepPhase: phase, try: attempt }, { soon }),
+      forStep: (step, attempt, { label, phase, target, soon = false } = {}) =>
+        bound({ step, stepLabel: label, stepPhase: phase, stepTarget: target, try: attempt }, { soon }),
       close: () => {
         flush();
         this.#flushes.delete(flush);

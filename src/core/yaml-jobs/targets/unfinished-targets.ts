@@ -1,11 +1,9 @@
 /** The targets that a run is in the middle of, read from its journal. A killed run cannot report them itself. */
 import type { JournalEntry, Note } from '../../engine/job.ts';
 import type { RunRecord } from '../../engine/runs/records.ts';
+import { upgradeEarlierJournal } from '../earlier-releases.ts';
 import { codeOfTarget, noteOf } from './target-results.ts';
 import type { TargetSelection } from './targets.ts';
-
-/** The key of the step with which a target starts a phase. */
-const START = /^(?:window from|phase \d+ on) (.+)$/;
 
 /** Notes that call these targets interrupted. Empty for a run that has no targets. */
 export function notesOnUnfinishedTargets(
@@ -21,7 +19,9 @@ export function notesOnUnfinishedTargets(
   const ended = new Set(
     notes.filter(({ code }) => code !== codeOfTarget('undecided')).map(({ subject }) => subject),
   );
-  const started = new Set(journal.flatMap(({ key }) => START.exec(key)?.[1] ?? []));
+  // The start of a phase has a target but no name.
+  const starts = upgradeEarlierJournal(journal).filter(({ name }) => name === undefined);
+  const started = new Set(starts.flatMap(({ target }) => target ?? []));
   return [...started]
     .map((name) => noteOf({ name, verdict: 'interrupted', why }, noun, job))
     .filter(({ subject }) => !ended.has(subject));

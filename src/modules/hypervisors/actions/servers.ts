@@ -9,7 +9,7 @@ import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { readColumn } from '../../../core/reports/sheet.ts';
 import { joinSentences, reportText } from '../../../core/reports/text.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
-import { nameDevice } from '../state/describe-server-cause.ts';
+import { nameDevice } from '../../openstack/fleet/pinned.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import {
   describeMove,

@@ -4,10 +4,10 @@ import { formatCount, formatDuration, formatList } from '../../../common/format.
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
+import { nameDevice } from '../../openstack/fleet/pinned.ts';
 import type { ExpectedEnd } from '../../openstack/fleet/server-lifetimes.ts';
 import { describeCordon, rebootRunOf } from '../compute-service/disable-reason.ts';
 import { consentCommand } from '../names/consent-command.ts';
-import { nameDevice } from '../state/describe-server-cause.ts';
 
 /** A server that prevents the reboot of its hypervisor. */
 export interface Awaited {

@@ -6,8 +6,8 @@ import { type Html, type HtmlContent, html } from '../../../core/console/parts/h
 import { paged } from '../../../core/console/parts/lists.ts';
 import { when } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
+import { nameDevice } from '../../openstack/fleet/pinned.ts';
 import type { KnownServer } from '../actions/servers.ts';
-import { nameDevice } from '../state/describe-server-cause.ts';
 import type { HypervisorLoad } from '../tables/servers.ts';
 import { hypervisorLink, serverLink } from './links.ts';
 import { gib } from './moves-card.ts';

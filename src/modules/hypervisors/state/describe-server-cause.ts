@@ -2,7 +2,7 @@
 
 import { formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
-import { formatObstacles } from '../../openstack/fleet/pinned.ts';
+import { formatObstacles, nameDevice } from '../../openstack/fleet/pinned.ts';
 import { KEEPS_FAILING, type ServerCause } from '../names/server-cause.ts';
 
 interface CauseInWords {
@@ -182,11 +182,6 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
         command: 'openstack server show',
       };
   }
-}
-
-/** The stored names of devices are fixed, because the option `movable` matches them. This is the name for people. */
-export function nameDevice(device: string): string {
-  return device === 'PCI device of class gpu' ? 'GPU' : device;
 }
 
 function withArticle(stored: string): string {

@@ -12,3 +12,8 @@ export function listObstacles({ pinned, pinnedBy }: Pick<Server, 'pinned' | 'pin
 export function formatObstacles(obstacles: readonly string[]): string {
   return obstacles.join(' and ');
 }
+
+/** The stored names of devices are fixed, because the option `movable` matches them. This is the name for people. */
+export function nameDevice(device: string): string {
+  return device === 'PCI device of class gpu' ? 'GPU' : device;
+}

@@ -1,6 +1,8 @@
 /** Determines which servers must stay where they are, and why. */
+
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { FleetFile, FleetServer } from '../../../openstack/fleet/fleet-file.ts';
+import { nameDevice } from '../../../openstack/fleet/pinned.ts';
 import type { DefragmentPolicy } from '../../defragment-plan.ts';
 import type { RaggedArray } from '../ragged-array.ts';
 
@@ -47,7 +49,7 @@ function whyAlone(
   isUp: boolean,
   { fleet, policy }: { readonly fleet: FleetFile; readonly policy: StayPolicy },
 ): string | undefined {
-  if (server.pinned !== undefined) return server.pinned;
+  if (server.pinned !== undefined) return nameDevice(server.pinned);
   if (!server.movable) return 'not movable';
   if (server.locked) return 'locked';
   if (!isUp) return 'hypervisor down';

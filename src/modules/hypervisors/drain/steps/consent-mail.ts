@@ -3,6 +3,7 @@
 import { plainName } from '../../../../common/names.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
+import { nameDevice } from '../../../openstack/fleet/pinned.ts';
 import { withLinks } from '../../../openstack/owners/steps/owner-mail.ts';
 import { type Digest, findEarliestStop, type OpenQuestion } from '../consent.ts';
 import type { AffectedServer, MaintenanceMailData } from '../mail-templates.ts';
@@ -64,7 +65,7 @@ function asAffectedServer({
     name,
     projectId,
     how: answer?.is === 'yes' ? 'stop' : 'ask',
-    why: question.why,
+    why: nameDevice(question.why),
     outlook: question.outlook,
     status: question.askedIn?.status ?? 'ACTIVE',
     instead: answer === undefined ? (question.instead ?? null) : null,

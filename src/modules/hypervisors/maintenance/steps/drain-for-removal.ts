@@ -11,6 +11,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { type WindowSettings, whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { isCancelled } from '../../../../core/steps/try-step.ts';
+import { nameDevice } from '../../../openstack/fleet/pinned.ts';
 import { describeCordon, removalReason } from '../../compute-service/disable-reason.ts';
 import { disableInNova, type Moved, uncordonAs } from '../../compute-service/steps/cordon.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
@@ -34,7 +35,9 @@ export async function whyNotRemovable(
   const policy = readLiveOnlyRules(ctx);
   const unmovable = guests.filter((server) => !['live', 'waits'].includes(decideDrain(server, policy).does));
   if (unmovable.length > 0) {
-    const names = unmovable.map((server) => `${serverName(server)} (${server.pinned ?? server.status})`);
+    const names = unmovable.map(
+      (server) => `${serverName(server)} (${nameDevice(server.pinned ?? server.status)})`,
+    );
     return `${formatList(names, 5)} cannot be live-migrated, or the drain policy forbids it; move or delete such servers first, for example with \`openstack server migrate\``;
   }
   const claims = Object.fromEntries(await table(CLAIMS).all());

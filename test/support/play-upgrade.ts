@@ -1,4 +1,5 @@
 /** Simulates an upgrade of a Backend.AI cluster whose run may lose its owners. */
+
 import upgradeBackendAi from '../../jobs/upgrade-backend-ai.ts';
 import type { SiteWindow } from '../../src/common/time/window.ts';
 import type { Clients } from '../../src/context.ts';
@@ -7,6 +8,7 @@ import type { BackendAiCluster } from '../modules/backend-ai/support/backend-ai-
 import { clientsOver } from './clients.ts';
 import { type DeathPoint, eventually, type TestBed } from './engine.ts';
 import { FakeCloud } from './fake-cloud.ts';
+import { readLabels } from './step-labels.ts';
 
 const JOBS = { 'upgrade-backend-ai': upgradeBackendAi };
 const TIMINGS = { renewMs: 200, reconcileMs: 100, graceMs: 30_000 };
@@ -62,6 +64,7 @@ export async function playUpgrade(
   return {
     id,
     answer,
+    labels: () => readLabels(engine, id),
     end,
     /** Until it waits for something of which `words` are a part. */
     waits: (words: string) =>

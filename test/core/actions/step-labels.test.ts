@@ -9,6 +9,11 @@ it.each([
   ['my-own-job', 'targets', 'Select the targets'],
   ['my-own-job', 'plan', 'plan'],
   ['my-own-job', 'cordon node1', 'cordon node1'],
+  ['my-own-job', 'look', 'look'],
+  ['my-own-job', 'next', 'next'],
+  ['my-own-job', 'turn 1', 'turn 1'],
+  ['my-own-job', '3 upgrade nova', '3 upgrade nova'],
+  ['my-own-job', 'make ready for the night', 'make ready for the night'],
   ['patch-compliance', 'remember 1', 'remember 1'],
   ['update-edpm', 'end of stage 2', 'end of stage 2'],
 ])('the job %s shows the step "%s", which declared no label, as "%s"', async (job, key, label) => {

@@ -7,6 +7,7 @@ import { mergeAnnouncement } from '../../../../src/modules/ai-factory/announceme
 import { RELEASES } from '../../../../src/modules/ai-factory/releases/release-record.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';
 import { sectionItems, sectionText } from '../../../support/report-sections.ts';
+import { readLabels } from '../../../support/step-labels.ts';
 import { tgz } from '../clients/bundles/tar-maker.ts';
 import { VAULT_PASSWORD } from '../support/bastion.ts';
 import { type Delivered, FactorySite } from '../support/factory-site.ts';
@@ -54,6 +55,14 @@ describe('updating AI Factory', () => {
       '3.0.0 --tags management-provision',
       '3.0.0 --tags provision',
     ]);
+    expect(await readLabels(await site.engine(), run.id)).toMatchObject({
+      'updates that have stopped': 'List unfinished updates',
+      'make ready': 'Unpack and check the bundle on the bastion',
+      'make ready for openstack': 'Unpack and check the bundle on the bastion',
+      'mails before openstack': 'Check for new mails from the vendor before openstack',
+      'versions of openstack': 'Read what openstack is running before its update',
+      'compare with the plan': 'Check that every component is updated',
+    });
     // Five working days after the notice, when the window opens.
     expect(site.now).toEqual(new Date('2026-12-01T22:00:00Z'));
     expect(await site.subjects()).toEqual([

@@ -1,4 +1,5 @@
 /** From announcement to verified bundle and update plan, with operators notified once of each outcome. */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import watchAnnouncements from '../../../../jobs/watch-announcements.ts';
 import { PermanentError } from '../../../../src/common/errors.ts';
@@ -6,6 +7,7 @@ import { listReleases } from '../../../../src/modules/ai-factory/actions/release
 import { RELEASES, type ReleaseRecord } from '../../../../src/modules/ai-factory/releases/release-record.ts';
 import { RELEASE_PLANS, type UpdatePlan } from '../../../../src/modules/ai-factory/update/plan-format.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';
+import { readLabels } from '../../../support/step-labels.ts';
 import {
   bundleUrl,
   guideUrl,
@@ -540,12 +542,17 @@ describe('watch-announcements', () => {
   });
 
   it('still plans an AI Factory update if the upgrade guide cannot be read', async () => {
-    const { site, watch, plans } = await open();
+    const { site, living, watch, plans } = await open();
     site.mails.push(releaseMail('2.4.0'));
     site.publish('2.4.0');
     site.pages.set(guideUrl('2.4.0'), new PermanentError('the server returned HTTP 403'));
 
-    await watch();
+    expect(await readLabels(living.engine, (await watch()).id)).toMatchObject({
+      'look at the releases': 'Find the bundles to download',
+      'look at the guides': 'Find the upgrade guides to read',
+      'read the guide of AI Factory 2.4.0': 'Read the upgrade guide of AI Factory 2.4.0',
+      'plan and tell': 'Plan the updates and notify operators',
+    });
     await watch();
     const doubted = await plans();
     site.pages.set(guideUrl('2.4.0'), 'No manual upgrade steps are required.');

@@ -79,9 +79,19 @@ describe('upgrading Backend.AI', () => {
   it('a major upgrade waits for the manual steps, and applies the revisions that Alembic would skip', async () => {
     const cluster = clusterOf(LAST, MAJOR);
 
-    const { error } = await (await playUpgrade(testBed, cluster, { release: '24.09.0' })).end();
+    const run = await playUpgrade(testBed, cluster, { release: '24.09.0' });
+    const { error } = await run.end();
 
     expect(error).toBeUndefined();
+    expect(await run.labels()).toMatchObject({
+      'look at what runs there': 'Check the compute sessions and plan the upgrades',
+      '24.09.0: see whether it can be installed': 'Check that 24.09.0 can be installed',
+      '24.09.0: take no new sessions': 'Stop accepting compute sessions',
+      '24.09.0: look again': 'Check the installed release and the database',
+      '24.09.0: stop again': 'Make sure that all components are still stopped',
+      '24.09.0: see what the database lacks': 'Find the revisions of 24.09.0 that Alembic would skip',
+      'take new sessions in 24.09.0': 'Accept compute sessions again',
+    });
     expect(cluster.state).toEqual(allOf('24.9.0', 'runs'));
     const work = ['save the database', ...STOPPED, 'migrate r3', 'migrate r5'];
     expect(actionsOf(cluster)).toEqual([
@@ -367,9 +377,14 @@ describe('migrating the database', () => {
   it('applies missing database revisions first if they are consecutive', async () => {
     const cluster = clusterOf(LAST, { version: '24.9.0', revisions: NEW });
 
-    const { error } = await (await playUpgrade(testBed, cluster, { release: '24.09.0' })).end();
+    const run = await playUpgrade(testBed, cluster, { release: '24.09.0' });
+    const { error } = await run.end();
 
     expect(error).toBeUndefined();
+    expect(await run.labels()).toMatchObject({
+      '24.09.0: add what the database lacks': '24.09.0: Apply the missing revisions',
+      '24.09.0: mark the database as it was': '24.09.0: Stamp the original revision again',
+    });
     expect(cluster.read('db')).toEqual([...OLD, 'r3', 'r5']);
     expect(cluster.read('heads')).toEqual(['r5']);
     expect(cluster.state).toEqual(allOf('24.9.0', 'runs'));
@@ -523,6 +538,11 @@ describe('compute sessions during an upgrade', () => {
     await run.cancel();
     expect((await run.end()).state).toBe('cancelled');
     expect(cluster.read('acts').slice(2)).toEqual(['sessions frozen', 'sessions running']);
+    expect(await run.labels()).toMatchObject({
+      '24.03.10, window 2: see whether it is time': 'Check the maintenance window',
+      '24.03.10, window 2: take new sessions until then': 'Accept compute sessions again',
+      '24.03.10, window 2: take no new sessions': 'Stop accepting compute sessions',
+    });
   });
 
   it('leaves the cluster running if a change freeze delays the upgrade until too little of the maintenance window remains', async () => {

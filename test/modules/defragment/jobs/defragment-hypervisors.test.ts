@@ -112,6 +112,7 @@ describe('defragment-hypervisors', () => {
     expect(await readLabels(process.engine, worked.run.id)).toMatchObject({
       plan: 'Plan the migrations',
       'check turn 1.1': 'Check that the next migrations are still valid',
+      'gate before turn 1.1': expect.stringMatching(/^Check the health of the cloud before hv\d$/),
       'end of reserving': 'Finish reserving hypervisors',
     });
     expect(worked.outcome).toBe('succeeded');

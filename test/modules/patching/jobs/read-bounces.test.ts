@@ -14,6 +14,7 @@ import { FakeCloud } from '../../../support/fake-cloud.ts';
 import { type MailTestBed, OURS, openMailing, workOne } from '../../../support/mail-test-bed.ts';
 import { closedAddress } from '../../../support/ports.ts';
 import { reply, type Smtp, startSmtp } from '../../../support/smtp.ts';
+import { readLabels } from '../../../support/step-labels.ts';
 import { JOBS, marks, told } from '../support/bounce-jobs.ts';
 
 const NOBODY = `smtp://${await closedAddress()}`;
@@ -103,6 +104,7 @@ describe('read-bounces', () => {
     const third = await workOne(engine, 'read-bounces');
 
     expect(first.result).toEqual({ mails: 4, marked: 2 });
+    expect(await readLabels(engine, first.id)).toMatchObject({ 'tell operators': 'Notify operators' });
     expect(second.result).toEqual({ mails: 0, marked: 0 });
     expect(third.result).toEqual({ mails: 2, marked: 1 });
     expect(first.report?.headline).toBe('Read 4 mails and marked 2 addresses. Ignored 2 mails.');

@@ -255,8 +255,12 @@ describe('a rolling update with packages that restart their own service', () => 
   it('makes new packages available to one machine at a time if the command contains {{ machine }}, with the cluster leader last', async () => {
     const machines = restarting();
 
-    const run = await play(testBed, machines, { options: { ...OFFERED, before: [toOne] } });
+    const run = await play(testBed, machines, { place: 'offers', options: { ...OFFERED, before: [toOne] } });
 
+    const { engine } = await testBed.engine({}, { prefix: '{offers}' });
+    expect(await readLabels(engine, run.id)).toMatchObject({
+      'offer ctl2 in turn 1': 'Make new packages available to ctl2 (command 1)',
+    });
     expect(run.error).toBeUndefined();
     expect(sectionCodes(run.report, 'done')).toEqual(['ctl2 offer', 'ctl3 offer', 'ctl1 offer']);
     expect(machines.actions).toEqual([
@@ -420,11 +424,12 @@ describe('a rolling update with packages that restart their own service', () => 
     );
 
     it.each([
-      ['all at once', toAll],
-      ['one at a time', toOne],
+      ['all at once', toAll, undefined],
+      ['one at a time', toOne, 'Block service restarts on ctl2'],
     ])(
       'updates all other machines before it waits for a machine that has not installed its packages (machines get the packages %s)',
-      async (_, offer) => {
+      async (_, offer, guardLabel) => {
+        const place = `late-${offer.run.length}`;
         const machines = breaking('ctl2');
         // The mirror is repaired only then, so a run that waited for ctl2 first would take an hour.
         const repair = () => {
@@ -432,11 +437,15 @@ describe('a rolling update with packages that restart their own service', () => 
           return false;
         };
 
-        const { error } = await play(testBed, machines, {
+        const { id, error } = await play(testBed, machines, {
+          place,
           options: { ...OFFERED, before: [offer], startWithinSeconds: 0 },
           deathAt: repair,
         });
 
+        const { engine } = await testBed.engine({}, { prefix: `{${place}}` });
+        const labels = await readLabels(engine, id);
+        expect(labels['offer ctl2 in turn 1: guard']).toBe(guardLabel);
         expect([error, machines.actions.slice(2), guarded(machines)]).toEqual([
           undefined,
           ['restart ctl2'],

@@ -68,7 +68,8 @@ export function replyToQuestion(
   { run, now }: { readonly run: string; readonly now: Date },
 ): OwnerReply | undefined {
   const reply = replies.find(({ server }) => server.run === run);
-  return reply?.answer === 'more-time' && new Date(reply.time ?? 0) <= now ? undefined : reply;
+  const hasExtraTimeRunOut = reply?.answer === 'more-time' && new Date(reply.time ?? 0) <= now;
+  return hasExtraTimeRunOut ? undefined : reply;
 }
 
 export interface NoticeAndAnswer {
@@ -151,6 +152,7 @@ export function termsForAnswer(
 ): AnswerTerms {
   const daysUntilDue = (dueAt - since.getTime()) / DAY_MS;
   const days = Math.min(deadlineDays, Math.max(daysUntilDue - 1, noticeHours / 24, 1));
+  // The reminder keeps its relative place in a shortened period.
   return { deadlineDays: days, reminderDays: reminderDays && reminderDays * (days / deadlineDays) };
 }
 
@@ -195,8 +197,8 @@ export function judgeConsent(
   { answer, notice, refusal }: NoticeAndAnswer & { readonly refusal: OwnerRefusal | undefined },
   { now, noticeHours }: { now: Date; noticeHours: number },
 ): ConsentStatus {
-  if (answer?.is === 'no' || (refusal !== undefined && answer === undefined))
-    return { is: 'refused', why: refusal?.why ?? answer!.why, fresh: refusal === undefined };
+  if (refusal !== undefined && answer?.is !== 'yes') return { is: 'refused', why: refusal.why, fresh: false };
+  if (answer?.is === 'no') return { is: 'refused', why: answer.why, fresh: true };
   const noticeText = notice === undefined ? 'its owner has not been notified yet' : formatNotice(notice);
   if (answer === undefined) return { is: 'open', why: noticeText };
   if (notice === undefined) return { is: 'open', why: joinClauses(noticeText, answer.why) };

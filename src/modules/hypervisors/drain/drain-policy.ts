@@ -102,26 +102,30 @@ export type Drained = Pick<
  */
 export function decideDrain(server: Drained, policy: DrainPolicy = LIVE_ONLY): DrainDecision {
   const { status, task } = server;
-  const meaning = hasNoGuest(server)
-    ? 'rests'
-    : (STATUS_MEANINGS.get(status) ?? { code: 'unknown-status', status });
+  const meaning = interpretStatus(server);
   const isAgreed = hasAgreed(server, policy);
-  if (typeof meaning === 'object' && !isAgreed) return blocks(meaning, server, policy);
+  if (isCause(meaning) && !isAgreed) return blocks(meaning, server, policy);
   if (meaning === 'busy' || task !== undefined)
     return { does: 'waits', cause: { code: 'busy', status, task } };
   if (meaning === 'rests') return { does: 'stays' };
   if (isAgreed) return { does: 'stop' };
 
   const way = chooseWay(server, policy, { isPaused: meaning === 'paused' });
-  if (typeof way === 'object') return blocks(way, server, policy);
+  if (isCause(way)) return blocks(way, server, policy);
   const mayIgnoreLock = way === 'live' && policy.allow.locked;
   if (server.locked && !mayIgnoreLock) return blocks({ code: 'locked' }, server, policy);
   return { does: way };
 }
 
-/** This is only Nova's record. Before a reboot, the host itself must confirm that nothing runs on it. */
-function hasNoGuest({ status, poweredOff }: Drained): boolean {
-  return status === 'ERROR' && poweredOff === true;
+function interpretStatus({ status, poweredOff }: Drained): StatusMeaning {
+  // This is only Nova's record. Before a reboot, the host itself must confirm that nothing runs on it.
+  const hasNoGuest = status === 'ERROR' && poweredOff === true;
+  if (hasNoGuest) return 'rests';
+  return STATUS_MEANINGS.get(status) ?? { code: 'unknown-status', status };
+}
+
+function isCause(value: string | ServerCause): value is ServerCause {
+  return typeof value === 'object';
 }
 
 /** Whether a campaign disables the hypervisor and waits for this server to end, or for its owner to agree to a restart. */
@@ -157,10 +161,11 @@ function chooseWay(
   // If owners are asked, the tie is reported instead of the preference, because no other preference would remove it.
   const tieToAskAbout = policy.owners?.ask ? tie : undefined;
   switch (preference) {
-    case 'live':
-      if (tie?.code === 'keeps-failing' && stated === undefined && !isPaused && fallsBackToCold(policy))
-        return 'cold';
+    case 'live': {
+      const mayGoCold = stated === undefined && !isPaused && fallsBackToCold(policy);
+      if (tie?.code === 'keeps-failing' && mayGoCold) return 'cold';
       return tie ?? 'live';
+    }
     case 'cold':
     case 'stop':
       if (!policy.allow[preference] && isAnswerInAdvance(server, policy))
@@ -205,7 +210,8 @@ function whyNotCold(
   { coldPlaces = {} }: DrainPolicy,
   tie: ServerCause | undefined,
 ): ServerCause | undefined {
-  if (tie?.code !== 'device') return tie?.code === 'group' ? tie : undefined;
+  if (tie?.code === 'group') return tie;
+  if (tie?.code !== 'device') return undefined;
   if (coldMigration === 'refused')
     return { ...tie, noColdMigration: 'Nova refuses a cold migration as well' };
   const place = coldPlaces[id];
@@ -265,7 +271,7 @@ export function isProtected(server: Drained, policy: DrainPolicy): boolean {
   return server.status !== 'ACTIVE' || server.locked || hasVeto(preferenceOf(server, policy));
 }
 
-/** Such a server is still waited for, until its notice is over. */
+/** Whether the server's drain policy already agrees to a restart. It is still waited for until its notice period is over. */
 export function hasAgreedInAdvance(server: Drained, policy: DrainPolicy | undefined): boolean {
   return isAnswerInAdvance(server, policy) && isAwaited(server, policy);
 }

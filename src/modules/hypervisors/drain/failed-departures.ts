@@ -20,7 +20,7 @@ export type FailedDeparture = {
   readonly message?: string;
   /** The hypervisors that it did not reach. */
   readonly targets: readonly string[];
-  /** The targets that nightly tries have named since then. */
+  /** The targets that campaigns have requested in their nightly retries of the migration. */
   readonly named?: readonly string[];
   /** Placement refused to let it leave `from`, which says nothing about the server. */
   readonly isSourceAtFault?: true;
@@ -44,7 +44,7 @@ const NEUTRON_DOWN =
 /** Nova's API asks Neutron for the server's ports, so it may already answer the request with a 500. */
 const NEUTRON_DOWN_IN_API = /<class '(keystoneauth1\.exceptions\.connection|neutronclient)\./;
 
-/** The service that was down, by Nova's message about a migration. Of a client's error, Nova shows only the class. */
+/** Finds the service that was down in Nova's message about a migration, which may be just the name of an exception. */
 export function findOutage(message = ''): FailedDeparture['outage'] {
   if (CINDER_DOWN.test(message)) return 'Cinder';
   return NEUTRON_DOWN.test(message) || NEUTRON_DOWN_IN_API.test(message) ? 'Neutron' : undefined;
@@ -70,7 +70,8 @@ export function withFailedDeparture(
   const refusalsOnHost = Object.values(known).filter(
     (other) => other.from === latest.from && other.targets.length === 0,
   );
-  const relatedFailures = targets.length === 0 ? refusalsOnHost : [earlier];
+  const hasNovaFoundNoTarget = targets.length === 0;
+  const relatedFailures = hasNovaFoundNoTarget ? refusalsOnHost : [earlier];
   const [firstAt = latest.at] = relatedFailures.flatMap((failed) => failed?.firstAt ?? []).toSorted();
   return { ...latest, firstAt, targets };
 }
@@ -83,7 +84,9 @@ function isExcused({ isSourceAtFault, outage }: FailedDeparture): boolean {
 /** Why campaigns do not count on a live migration of the server; undefined while they do. */
 export function whyStubborn(failed: FailedDeparture): StubbornCode | undefined {
   const { at, firstAt = at, targets } = failed;
-  if (isExcused(failed) || Date.parse(at) - Date.parse(firstAt) < BETWEEN_NIGHTS_MS) return undefined;
+  const hasFailedOnTwoNights = Date.parse(at) - Date.parse(firstAt) >= BETWEEN_NIGHTS_MS;
+  if (isExcused(failed) || !hasFailedOnTwoNights) return undefined;
+  // Only failures to several targets show that the server itself is the cause.
   return targets.length > 1 ? 'server-keeps-failing' : 'drain-keeps-failing';
 }
 

@@ -64,12 +64,13 @@ export function withReport(
   const sentNow = { bytes: processedBytes, atMs };
   const { first, last } = history.sent ?? { first: sentNow, last: sentNow };
   const { recent = [] } = history;
-  const isNewRewriteReport =
-    memory.processedBytes > memory.totalBytes && sentNow.bytes > (recent.at(-1)?.bytes ?? 0);
+  const isMemoryCopiedOnce = memory.processedBytes > memory.totalBytes;
+  const isNewReport = sentNow.bytes > (recent.at(-1)?.bytes ?? 0);
   return {
-    recent: isNewRewriteReport
-      ? [...recent, { ...sentNow, remainingBytes: report.remainingBytes }].slice(-RECENT_REPORTS)
-      : recent,
+    recent:
+      isMemoryCopiedOnce && isNewReport
+        ? [...recent, { ...sentNow, remainingBytes: report.remainingBytes }].slice(-RECENT_REPORTS)
+        : recent,
     disk: withCopyReport(history.disk, disk, atMs),
     memory: withCopyReport(history.memory, memory, atMs),
     rewrites: memory.totalBytes > 0 ? memory.processedBytes / memory.totalBytes : history.rewrites,
@@ -92,12 +93,15 @@ function withCopyReport(
     firstReportMs: atMs,
     advancedAtMs: null,
   };
-  if (remainingBytes > before.remainingBytes) {
+  const hasNewPassBegun = remainingBytes > before.remainingBytes;
+  if (hasNewPassBegun) {
     const smallestPassBytes = Math.min(before.smallestPassBytes, remainingBytes);
     const isConverging = remainingBytes < before.smallestPassBytes;
     return { ...before, remainingBytes, smallestPassBytes, isConverging };
   }
-  const hasAdvanced = remainingBytes < (before.isConverging ? before.remainingBytes : before.lowestBytes);
+  // While the passes shrink, every decrease is progress. Otherwise only a new low is.
+  const bytesToBeat = before.isConverging ? before.remainingBytes : before.lowestBytes;
+  const hasAdvanced = remainingBytes < bytesToBeat;
   return {
     ...before,
     remainingBytes,
@@ -115,7 +119,10 @@ export function isAdvancing(
   return [disk, memory].some((copy) => atMs - (copy?.advancedAtMs ?? -Infinity) < stalledAfterMs);
 }
 
-/** Whether the copy is still running, and each pass is so small that Nova will eventually pause the guest for one. */
+/**
+ * Whether the migration will finish if it is given time. Nova gradually permits a longer pause of the guest, and
+ * completes the migration once the remaining memory can be sent within that pause.
+ */
 export function needsOnlyLongerPause(
   { recent = [], sent }: ProgressHistory,
   atMs: number,

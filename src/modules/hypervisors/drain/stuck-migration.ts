@@ -19,27 +19,30 @@ export interface MigrationState {
    */
   readonly phase: 'queued' | 'waits' | 'runs' | 'forced' | 'post-copy';
   /** The progress that Nova has reported so far. */
-  readonly watch: ProgressHistory;
+  readonly progress: ProgressHistory;
   /** The time limit for a migration that is not seen to advance. */
   readonly withinMs: number;
   /** The time limit for a migration that advances. */
   readonly atMostMs: number;
 }
 
-export type StuckMigrationAction = 'wait' | 'another target' | 'force-complete' | 'give up';
+type StuckMigrationAction = 'another target' | 'force-complete' | 'give up';
 
 /** Returns why the migration counts as stuck, or undefined. Once it has been forced, only the time limits apply. */
 export function whyStuck(state: MigrationState, limits: StallLimits): string | undefined {
-  const { nowMs, sinceMs, phase, watch, withinMs, atMostMs } = state;
-  const whyStalled = phase === 'runs' ? whyNotConverging(watch, nowMs, limits) : undefined;
+  const { nowMs, sinceMs, phase, progress, withinMs, atMostMs } = state;
+  const whyStalled = phase === 'runs' ? whyNotConverging(progress, nowMs, limits) : undefined;
   if (whyStalled !== undefined) return whyStalled;
-  // The migration ahead of a queued one may use all of its time, too.
-  const isUnreported = phase === 'queued' || phase === 'post-copy';
-  const awaitsPause = phase === 'runs' && needsOnlyLongerPause(watch, nowMs, limits);
-  const hasLongerLimit =
-    isUnreported || awaitsPause || (phase !== 'waits' && isAdvancing(watch, nowMs, limits));
-  const limitMs = hasLongerLimit ? Math.max(withinMs, atMostMs) : withinMs;
+  const limitMs = deservesMoreTime(state, limits) ? Math.max(withinMs, atMostMs) : withinMs;
   return nowMs - sinceMs >= limitMs ? `not moved within ${formatDuration(limitMs)}` : undefined;
+}
+
+function deservesMoreTime({ phase, progress, nowMs }: MigrationState, limits: StallLimits): boolean {
+  if (phase === 'waits') return false;
+  // Nova reports no progress in these phases, and the migration ahead of a queued one may use all of its own time.
+  if (phase === 'queued' || phase === 'post-copy') return true;
+  if (phase === 'runs' && needsOnlyLongerPause(progress, nowMs, limits)) return true;
+  return isAdvancing(progress, nowMs, limits);
 }
 
 /**
@@ -51,7 +54,7 @@ export function nextAction(situation: {
   /** Another target is available, and none has been tried before. */
   readonly elsewhere: boolean;
   readonly mayForce: boolean;
-}): Exclude<StuckMigrationAction, 'wait'> {
+}): StuckMigrationAction {
   if (situation.phase !== 'runs') return 'give up';
   if (situation.elsewhere) return 'another target';
   return situation.mayForce ? 'force-complete' : 'give up';

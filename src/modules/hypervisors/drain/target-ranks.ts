@@ -17,7 +17,7 @@ export interface TargetPreferences {
   readonly lastResorts?: readonly string[] | undefined;
 }
 
-/** The drawbacks of a target, which add up to its rank. */
+/** The drawbacks of a target, which add up to its rank. Each one outweighs all smaller ones together. */
 const NEWER_CPU = 1;
 const PENDING = 2;
 const NEEDED_BY_NEWER = 4;
@@ -25,9 +25,10 @@ const OTHER_ZONE = 8;
 const LAST_RESORT = 16;
 
 /**
- * The lower the rank, the better the target. A server never returns from a newer CPU to an older one. While a hypervisor
- * with a newer CPU is still to be drained, it is therefore better to move a server twice than to take room that is the
- * only room for that hypervisor.
+ * Returns a function that ranks targets. The lower the rank, the better the target.
+ *
+ * A server cannot migrate from a newer CPU to an older one, so hypervisors with newer CPUs have few targets. While one
+ * of them is still to be drained, its targets are kept free (`NEEDED_BY_NEWER`), even if other servers then move twice.
  */
 export function rankTargets(
   { hypervisors }: Pick<Fleet, 'hypervisors'>,
@@ -63,9 +64,8 @@ export function placeGuests(
   const rankOf = rankTargets(fleet, from, preferences);
   const placeOn = (hypervisors: readonly Hypervisor[]) =>
     findPlaces({ ...fleet, hypervisors }, from, guests, { ...preferences, rankOf });
-  return (
-    placeOn(fleet.hypervisors.filter(({ name }) => rankOf(name) < PENDING)) ?? placeOn(fleet.hypervisors)
-  );
+  const goodTargets = fleet.hypervisors.filter(({ name }) => rankOf(name) < PENDING);
+  return placeOn(goodTargets) ?? placeOn(fleet.hypervisors);
 }
 
 /**
@@ -83,8 +83,10 @@ export function mayLeaveToScheduler(
     (to) => to.name !== from.name && to.up && to.disabled === undefined,
   );
   const isPending = (name: string): boolean => preferences.pending.has(name);
-  if (inService.some(({ name }) => rankOf(name) >= NEEDED_BY_NEWER)) return false;
-  if (inService.some(({ name }) => isPending(name)) && !places.values().every(isPending)) return false;
+  const couldChooseBadTarget = inService.some(({ name }) => rankOf(name) >= NEEDED_BY_NEWER);
+  const couldCauseNeedlessSecondMove =
+    inService.some(({ name }) => isPending(name)) && !places.values().every(isPending);
+  if (couldChooseBadTarget || couldCauseNeedlessSecondMove) return false;
   const largestMb = Math.max(...guests.map(({ size }) => size.ramMb));
   const targets = inService.filter((to) => to.zone === from.zone && canMigrateTo(from, to, preferences));
   const slotsForLargest = targets.reduce((sum, to) => sum + Math.floor(freeOn(to).ramMb / largestMb), 0);

@@ -71,7 +71,7 @@ it.for<[string, NoticedLoss[], number, boolean]>([
   ['is one of two among a thousand servers', [stopped(300), stopped(400)], 1000, false],
   ['came days after another', [stopped(4000), stopped(400)], 10, false],
 ])('decides whether the work is to blame for a loss that %s', ([, all, watched, isBlamed]) => {
-  expect(isBlamedOnWork(all[0]!, { all, watched })).toBe(isBlamed);
+  expect(isBlamedOnWork(all[0]!, { knownLosses: all, watchedCount: watched })).toBe(isBlamed);
 });
 
 it('ignores a shutdown that came weeks after the move, but not one that was only noticed then', () => {

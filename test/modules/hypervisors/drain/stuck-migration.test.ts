@@ -23,8 +23,15 @@ it.each<[MigrationState['phase'], number, number | undefined, string | undefined
 ])(
   'detects whether a migration is stuck (phase: %s, elapsed: %i s, last progress at: %s s, expected reason: %s)',
   (phase, seconds, at, why) => {
-    const watch = historyOf(at === undefined ? [] : [{ at, memory: 100 }]);
-    const state = { phase, watch, sinceMs: 0, nowMs: seconds * 1000, withinMs: 300_000, atMostMs: 3_600_000 };
+    const progress = historyOf(at === undefined ? [] : [{ at, memory: 100 }]);
+    const state = {
+      phase,
+      progress,
+      sinceMs: 0,
+      nowMs: seconds * 1000,
+      withinMs: 300_000,
+      atMostMs: 3_600_000,
+    };
 
     expect(whyStuck(state, PATIENCE)).toBe(why);
   },

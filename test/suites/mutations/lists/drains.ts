@@ -152,8 +152,8 @@ export const DRAINS = [
       ['servers are moved off a host that cannot become empty', 'if (whyInVain !== undefined)', 'if (false)'],
       [
         'a server that cannot move is overlooked',
-        'settled === undefined || blocked.length > 0',
-        'settled === undefined',
+        'leaving === undefined || blocked.length > 0',
+        'leaving === undefined',
       ],
     ],
   ),

@@ -51,7 +51,8 @@ const SETTLE_MS = 15 * 60_000;
 
 /**
  * Disables the hypervisor's compute service, after writing the instructions for undoing that. A hypervisor that somebody
- * else has disabled is left alone, unless it is reserved for a campaign or its reason is `takenOver`.
+ * else has disabled is left alone, unless it is reserved for a campaign, or an operator has told the run to take it
+ * over. In that case, `takenOver` is the reason under which it was disabled.
  *
  * `whyNot` is asked last and can still refuse. The rows that `record` writes become visible together with the new state.
  */
@@ -69,6 +70,7 @@ export async function disableInNova(
       const reservation = await scope.table(RESERVED).get(name);
       const isReserved = reservation !== undefined && isReasonOf(reservation, disabled);
       const isFree = disabled === undefined || disabled === ctx.takenOver || isReserved;
+      // An earlier attempt of this step may already have disabled the hypervisor.
       const isOurs = disabled === reason;
       let why: string | undefined;
       if (!isOurs) why = isFree ? await whyNot(scope) : describeCordon(disabled);
@@ -171,9 +173,10 @@ export async function assertWhole(
       const server = await cloud.server(id);
       const loss = await table(LOST_SERVERS).get(id);
       const isLostOnTarget = loss?.work === 'moved' && loss.hypervisor === server?.hypervisor;
-      if (server !== undefined && !wasInError && !isLostOnTarget && isBroken(server, by))
+      const hasOtherCause = wasInError || isLostOnTarget;
+      if (server !== undefined && isBroken(server, by) && !hasOtherCause)
         return [{ text: `${name} is in ${server.status}`, isCertain: server.status !== 'UNKNOWN' }];
-      // Whoever resumes the run has dealt with it.
+      // An operator who resumes the run has dealt with the lost server.
       return lost === undefined || resumed ? [] : [{ text: `${name} was lost`, isCertain: true }];
     }),
   );
@@ -198,6 +201,7 @@ function isBroken({ status }: Server, by: Moved['by']): boolean {
   return status === 'ERROR' || status === 'UNKNOWN';
 }
 
+/** The name under which the instructions for enabling the hypervisor by hand are filed. */
 export function subjectOf(name: string): string {
   return `hypervisor ${name}`;
 }

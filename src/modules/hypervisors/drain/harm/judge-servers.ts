@@ -1,4 +1,4 @@
-/** The rule about harm: the servers that Nightshift has moved or restarted are as well as before. */
+/** Decides whether a server that Nightshift has moved or restarted is lost, and whether Nightshift's work is to blame. */
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import type { Server, ServerAction } from '../../../openstack/fleet/cloud.ts';
@@ -57,6 +57,7 @@ export function unlessCausedByUser(symptom: Symptom, actions: readonly ServerAct
   const latest = actions.find(({ action }) => !HARMLESS_ACTIONS.has(action));
   // When Nova finds that a guest no longer runs, it records a stop without a user.
   if (latest?.byNova && latest.action === 'stop') return { kind: 'stopped', at: latest.at };
+  // Any other stop was requested by somebody.
   if (symptom.kind === 'stopped') return undefined;
   if (latest === undefined || latest.action === 'create') return symptom;
   const isUntouched = latest.byNova || (latest.ours && WATCHED_ACTIONS.has(latest.action));
@@ -71,6 +72,7 @@ function lostAtMs({ symptom, noticedAt }: NoticedLoss): number {
   return Date.parse(stoppedAt ?? noticedAt);
 }
 
+/** Whether the server was lost before its watch expired. Expired rows stay in the table until a run deletes them. */
 export function isWithinWatch(loss: NoticedLoss): boolean {
   return lostAtMs(loss) - Date.parse(loss.since) < WATCHED_FOR_MS;
 }
@@ -79,9 +81,9 @@ export function isWithinWatch(loss: NoticedLoss): boolean {
 export function isBlamedOnWork(
   loss: NoticedLoss,
   {
-    all: knownLosses,
-    watched: watchedCount,
-  }: { readonly all: readonly NoticedLoss[]; readonly watched: number },
+    knownLosses,
+    watchedCount,
+  }: { readonly knownLosses: readonly NoticedLoss[]; readonly watchedCount: number },
 ): boolean {
   if (lostAtMs(loss) - Date.parse(loss.since) < SOON_MS) return true;
   const lossesThatDay = knownLosses.filter((other) => Math.abs(lostAtMs(other) - lostAtMs(loss)) < DAY_MS);

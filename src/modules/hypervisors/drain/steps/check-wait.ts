@@ -23,10 +23,13 @@ export async function whyWaitIsPointless(
 ): Promise<Reason<ObstacleCode> | undefined> {
   const notOurs = await whyNotOurs(ctx, name);
   if (notOurs !== undefined) return notOurs;
-  const wasCheckedThisHour = scope.now().getTime() % HOUR_MS >= ctx.options.waitPollSeconds * 1000;
-  if (wasCheckedThisHour) return undefined;
-  // Only a wait that another run has started gives way. One that an operator has started goes on.
-  const yieldsToLastResort = ctx.options.owners?.otherwise === 'restart' && ctx.trigger.kind === 'run';
+  const msIntoHour = scope.now().getTime() % HOUR_MS;
+  const isFirstCheckOfHour = msIntoHour < ctx.options.waitPollSeconds * 1000;
+  if (!isFirstCheckOfHour) return undefined;
+  // With `otherwise: restart`, campaigns announce restarts once a hypervisor has a deadline, instead of waiting for consent.
+  // A wait that an operator has started goes on regardless.
+  const isStartedByRun = ctx.trigger.kind === 'run';
+  const yieldsToLastResort = ctx.options.owners?.otherwise === 'restart' && isStartedByRun;
   if (yieldsToLastResort && (await readUrgencies(ctx, scope))[name]?.dueAt !== undefined)
     return asReason(
       'restart-due',

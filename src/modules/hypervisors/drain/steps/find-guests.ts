@@ -49,6 +49,7 @@ interface GuestCheck {
   readonly mayStop: boolean;
   /** Ids of the servers that have had their last try at a live migration. */
   readonly lastTried: ReadonlySet<string>;
+  /** The run checks the moved servers later, so the drain need not watch its last one. */
   readonly isReviewedLater?: true;
   readonly settings: DrainStepSettings;
 }
@@ -72,21 +73,24 @@ export async function findGuests(
     const notOurs = await whyNotOurs(ctx, name);
     if (notOurs !== undefined) return { running: [], stuck: notOurs.facts.finding, code: notOurs.code };
 
-    const { settled, blocked } = await awaitIdleGuests(ctx, scope, name, settings);
-    if (settled === undefined || blocked.length > 0)
+    const { leaving, blocked } = await awaitIdleGuests(ctx, scope, name, settings);
+    if (leaving === undefined || blocked.length > 0)
       return { running: [], stuck: describeBlockingServers(blocked) };
     // Later checks skip this, because the host may still show guests that have just left.
-    if (look === 1 && settled.length > 0) {
-      const whyInVain = await whyDrainIsInVain(ctx, scope, { name, leaving: settled, listDomains });
+    if (look === 1 && leaving.length > 0) {
+      const whyInVain = await whyDrainIsInVain(ctx, scope, { name, leaving, listDomains });
       if (whyInVain !== undefined) return { running: [], stuck: whyInVain };
     }
-    const unchecked = whyUnassigned(settings, settled);
-    if (unchecked !== undefined) return { running: [], stuck: unchecked };
-    return chooseNextGuests(ctx, scope, { ...check, name }, settled);
+    const unassigned = whyUnassigned(settings, leaving);
+    if (unassigned !== undefined) return { running: [], stuck: unassigned };
+    return chooseNextGuests(ctx, scope, { ...check, name }, leaving);
   });
 }
 
-/** Waits for operations on the servers to end. `blocked` are the servers that cannot leave, or that are still busy. */
+/**
+ * Waits for operations on the servers to end. `leaving` are the guests that can leave, and is undefined after a
+ * timeout. `blocked` are the servers that cannot leave, or that are still busy.
+ */
 async function awaitIdleGuests(
   ctx: Context<unknown>,
   { signal, timers, table }: StepScope,
@@ -106,8 +110,8 @@ async function awaitIdleGuests(
     return seen.mustWait ? undefined : seen.running;
   };
   const withinMs = settings.migrateAtLeastSeconds * 1000;
-  const settled = await poll(check, { everyMs: settings.pollMs, withinMs, signal, timers });
-  return { settled, blocked };
+  const leaving = await poll(check, { everyMs: settings.pollMs, withinMs, signal, timers });
+  return { leaving, blocked };
 }
 
 async function chooseNextGuests(
@@ -116,7 +120,7 @@ async function chooseNextGuests(
   { name, settings, lastTried, mayStop, wasEmpty }: GuestCheck & { readonly name: string },
   remaining: readonly Guest[],
 ): Promise<GuestsFound> {
-  const failing = (await readLastResorts(scope, settings.avoid)).filter((target) => target !== name);
+  const lastResorts = (await readLastResorts(scope, settings.avoid)).filter((target) => target !== name);
   const leaving = await Promise.all(
     remaining.map(async (guest) => (lastTried.has(guest.id) ? guest : withLastTry(ctx, guest, settings))),
   );
@@ -128,11 +132,12 @@ async function chooseNextGuests(
   const running = await withTargets(ctx, guests, {
     from: name,
     settings,
-    failing: [...failing, ...coldTargets],
+    failing: [...lastResorts, ...coldTargets],
   });
   if (running.length > 0) scope.log.info(formatWork(running));
-  // The links and the server groups of this drain are free now, so its campaign may be able to start another one.
-  else if (!wasEmpty && settings.assigned !== undefined) await scope.signalParent();
+  // The links and the server groups of an empty hypervisor are free, so its campaign may start another parallel drain.
+  const hasJustBecomeEmpty = running.length === 0 && !wasEmpty;
+  if (hasJustBecomeEmpty && settings.assigned !== undefined) await scope.signalParent();
   return { running, later: remaining.length - running.length, stuck: null };
 }
 
@@ -208,19 +213,23 @@ type ServerRow = { readonly row: OccupyingServer; readonly server?: Server };
 async function readRows(cloud: Cloud, name: string): Promise<ServerRow[]> {
   const rows: ServerRow[] = [];
   for (const row of (await cloud.occupancy(name)).servers) {
-    if (!isRunning(row)) rows.push({ row });
-    else {
-      const server = await cloud.server(row.id);
-      if (server !== undefined) rows.push({ row, server });
-      // A server that was just deleted is no longer listed either.
-      else if ((await cloud.occupancy(name)).servers.some(({ id }) => id === row.id))
-        rows.push({ row: { ...row, status: 'ORPHANED' } });
+    if (!needsFullRead(row)) {
+      rows.push({ row });
+      continue;
     }
+    const server = await cloud.server(row.id);
+    if (server !== undefined) {
+      rows.push({ row, server });
+      continue;
+    }
+    // Nova cannot show the server. It was just deleted, unless it is still listed on the hypervisor.
+    const isStillListed = (await cloud.occupancy(name)).servers.some(({ id }) => id === row.id);
+    if (isStillListed) rows.push({ row: { ...row, status: 'ORPHANED' } });
   }
   return rows;
 }
 
-function isRunning(row: OccupyingServer): boolean {
+function needsFullRead(row: OccupyingServer): boolean {
   const decision = decideRow(row);
   return decision.does === 'live' || (decision.does === 'blocks' && decision.canAsk);
 }

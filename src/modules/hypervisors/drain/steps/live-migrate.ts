@@ -39,7 +39,7 @@ import { watchCluster } from './watch-cluster.ts';
 const ABORT_MS = 3 * 60_000;
 /** Aborts are repeated after this many checks, because Nova silently loses those that come too early. */
 const CHECKS_PER_ABORT = 5;
-/** Each of two attempts can be queued, wait and run. A forced completion and post-copy add two more phases. */
+/** Two attempts have three phases each (`queued`, `waits`, `runs`). The phases `forced` and `post-copy` may follow. */
 const MAX_PHASES = 8;
 /** Timers cannot be set for much longer. */
 const LONGEST_STEP_MS = 24 * DAY_MS;
@@ -115,7 +115,13 @@ export function timeLimitMs(
   return allowedMs(ramMb + diskGb * 1024, mbPerSecond, bounds);
 }
 
+/** The server is still on its source. `aborted` is undefined if no migration was running. */
 type Aborted = { readonly aborted: Migration | undefined };
+
+/** A migration can complete while it is being aborted, and the server can be deleted or stopped meanwhile. */
+function hasEndedAnyway(result: Migrated | Aborted): result is Migrated {
+  return 'how' in result;
+}
 
 /** One try of the step: requests migrations and follows them. */
 class LiveMigration {
@@ -153,7 +159,9 @@ class LiveMigration {
     const { timers } = this.#scope;
     const polling = poll(() => this.#check(), { everyMs, withinMs, signal: this.#signal, timers });
     const ended = await polling.catch((error: unknown) => {
-      if (this.#scope.revoked.aborted && !this.#scope.signal.aborted) return undefined;
+      // When an operator stops the run, the step goes on to abort the migration in `#giveUp`.
+      const isStoppedByOperator = this.#scope.revoked.aborted && !this.#scope.signal.aborted;
+      if (isStoppedByOperator) return undefined;
       throw error;
     });
     return ended ?? this.#giveUp('its migration did not finish in time');
@@ -194,14 +202,14 @@ class LiveMigration {
   }
 
   async #abortIfUnsafe(): Promise<Migrated | undefined> {
-    // Nova would start a queued migration at any later time.
+    // Nova may start a queued migration at any time, so it is aborted as soon as it would no longer be permitted.
     if (this.#phase === 'queued') {
       const refusal = (await this.#checkForHalt()) ?? tooLate(this.#move, this.#scope);
       if (refusal === undefined) return undefined;
       const ended = await this.#abort();
-      return 'how' in ended ? ended : refusal;
+      return hasEndedAnyway(ended) ? ended : refusal;
     }
-    // A forced migration pauses the guest on purpose.
+    // The guest is not probed during a forced migration, which pauses it on purpose.
     const harm = this.#phase === 'runs' ? await this.#move.whyAbort?.(this.#scope) : undefined;
     return harm === undefined ? undefined : this.#giveUp(harm);
   }
@@ -224,8 +232,8 @@ class LiveMigration {
     const whyWaiting = (await this.#whyClusterNotReady()) ?? (await this.#chooseTarget());
     const target = this.#target?.name;
     // Choosing a target takes time, in which a server may have been lost.
-    const late = (await this.#checkForHalt()) ?? tooLateToMigrate(this.#move, this.#scope);
-    if (late !== undefined) return late;
+    const refusal = (await this.#checkForHalt()) ?? tooLateToMigrate(this.#move, this.#scope);
+    if (refusal !== undefined) return refusal;
     if (whyWaiting !== undefined) {
       if (whyWaiting !== this.#whyPending)
         this.#scope.log.info(`${guest.name} has to wait. ${asSentence(whyWaiting)}`, { server: guest.name });
@@ -308,7 +316,8 @@ class LiveMigration {
     }
     if (status !== 'running' && status !== 'post-migrating') {
       this.#whyPending = `its migration ${id} is ${status}`;
-      const phase = status === 'queued' && guest.queuedMs !== undefined ? 'queued' : 'waits';
+      const isBehindOurOthers = status === 'queued' && guest.queuedMs !== undefined;
+      const phase = isBehindOurOthers ? 'queued' : 'waits';
       if (!hasRun && phase !== this.#phase) this.#enterPhase(phase);
       return;
     }
@@ -333,7 +342,7 @@ class LiveMigration {
       return undefined;
     }
     const ended = await this.#abort();
-    if ('how' in ended) return ended;
+    if (hasEndedAnyway(ended)) return ended;
     this.#startOver(migration);
     return undefined;
   }
@@ -348,7 +357,7 @@ class LiveMigration {
   async #giveUp(trouble: string, code?: ObstacleCode): Promise<Migrated> {
     const { guest, from } = this.#move;
     const ended = await this.#abort();
-    if ('how' in ended) return ended;
+    if (hasEndedAnyway(ended)) return ended;
     this.#scope.revoked.throwIfAborted();
     const to = ended.aborted?.to === undefined ? '' : ` to ${ended.aborted.to}`;
     const outcome = ended.aborted
@@ -405,7 +414,7 @@ class LiveMigration {
       nowMs: this.#nowMs,
       sinceMs: this.#phaseSinceMs,
       phase: this.#phase,
-      watch: this.#progress,
+      progress: this.#progress,
       withinMs: timeLimitMs(guest, settings) + queuedMs,
       atMostMs: settings.migrateAtMostSeconds * 1000 + queuedMs,
     };

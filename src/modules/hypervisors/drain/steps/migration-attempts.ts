@@ -24,8 +24,9 @@ export class MigrationAttempts {
   static async read(ctx: Context<unknown>, move: GuestMove, scope: MoveScope): Promise<MigrationAttempts> {
     const attempts = new MigrationAttempts(ctx, move, scope);
     const ours = await migrationsSince(ctx, move.guest);
-    // The latest one has yet to be judged, unless it was aborted: that is no failure.
-    attempts.#ended.push(...(ours.at(-1)?.status === 'cancelled' ? ours : ours.slice(0, -1)));
+    // The caller still has to handle the result of the latest migration, unless that was aborted.
+    const isLatestAborted = ours.at(-1)?.status === 'cancelled';
+    attempts.#ended.push(...(isLatestAborted ? ours : ours.slice(0, -1)));
     return attempts;
   }
 
@@ -71,6 +72,7 @@ export class MigrationAttempts {
   async mayRetry(migration: Migration): Promise<boolean> {
     if (failedOnTheWay(migration)) return this.hasAnotherTarget(migration);
     if (!isRefusal(migration) || this.#move.onlyThere || this.#wasRefused) return false;
+    // After the refusal of a named target, Nova's scheduler may still find another one.
     return this.#wasTargetNamed ?? (await this.#preferredTarget()) !== undefined;
   }
 
@@ -90,9 +92,11 @@ export class MigrationAttempts {
     if (onlyThere) return planned;
     if (this.#triedTargets.length > 0) return this.#choose(this.#triedTargets);
     // A guest that was planned for a last resort keeps it, because the room on better targets is meant for others.
-    const failing = guest.needsLastResort ? (guest.failedTo ?? []) : await this.#readAvoidedTargets();
-    const mayHitFailingTarget = planned === undefined ? failing.length > 0 : failing.includes(planned);
-    return mayHitFailingTarget ? ((await this.#choose([])) ?? planned) : planned;
+    const avoided = guest.needsLastResort ? (guest.failedTo ?? []) : await this.#readAvoidedTargets();
+    // Without a planned target, Nova's scheduler could choose any of the avoided ones.
+    const mayHitAvoidedTarget = planned === undefined ? avoided.length > 0 : avoided.includes(planned);
+    if (!mayHitAvoidedTarget) return planned;
+    return (await this.#choose([])) ?? planned;
   }
 
   async #choose(tried: readonly string[]): Promise<string | undefined> {

@@ -1,4 +1,7 @@
-/** Chooses targets for migrations where the scheduler should not. */
+/**
+ * Chooses the targets of migrations in the cases that Nova's scheduler cannot be left with. It does not know which
+ * hypervisors are still to be drained, are failing, or lie behind network links that other drains are using.
+ */
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
@@ -14,7 +17,7 @@ import type { Guest, GuestMove, MoveScope } from './guest.ts';
 
 export interface AssignedSettings {
   readonly parallel: ParallelLimits;
-  /** Set if the drain runs beside others. */
+  /** The moves and network links that the campaign has assigned to this drain. Set only if it runs beside others. */
   readonly assigned?: Assignment | undefined;
 }
 
@@ -32,9 +35,9 @@ export function migrationsAtOnce({ assigned, parallel }: AssignedSettings): numb
 /** A parallel drain must end if it finds guests that nobody has checked against the other drains. Returns that reason. */
 export function whyUnassigned({ assigned }: AssignedSettings, guests: readonly Guest[]): string | undefined {
   if (assigned === undefined) return undefined;
-  const unassigned = guests.filter(
-    ({ id, by }) => !(by === 'stop' ? assigned.stops.includes(id) : id in assigned.moves),
-  );
+  const isCovered = ({ id, by }: Guest) =>
+    by === 'stop' ? assigned.stops.includes(id) : id in assigned.moves;
+  const unassigned = guests.filter((guest) => !isCovered(guest));
   if (unassigned.length === 0) return undefined;
   const names = unassigned.map(({ name }) => name);
   return `${formatList(names, 3)} arrived or changed after this parallel drain was checked`;

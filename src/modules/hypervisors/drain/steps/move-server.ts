@@ -1,4 +1,4 @@
-/** The one way to move a server: nothing moves after a loss, and the server is checked after its migration. */
+/** Migrates a server live or cold, checks that it is unharmed afterwards, and raises the alarm if it was lost. */
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
@@ -47,7 +47,7 @@ const CHECKS_PER_WATCH = 5;
 /** Throws a permanent error if the server stays and is intact, or if the probe of the option `monitor` cannot run. */
 export async function moveServer(ctx: Ctx, move: GuestMove): Promise<MoveResult> {
   const result = await migrateAndCheck(ctx, move);
-  // A step that an operator has decided has no value.
+  // The result is undefined if an operator has declared the step done.
   if (result?.how === 'halted' || result?.how === 'lost') await containHarm(ctx, move.key);
   return result;
 }
@@ -66,7 +66,7 @@ async function migrateAndCheck(ctx: Ctx, move: GuestMove): Promise<MoveResult> {
   const isInDoubt = ended?.how === 'moved' && (ended.inError || ended.needsWatch);
   const finding = probe || isInDoubt ? await checkServer(ctx, move, probe) : null;
   if (finding === null) return ended;
-  if (typeof finding !== 'string') return { how: 'halted', why: finding.halted };
+  if (isLostOnTarget(finding)) return { how: 'halted', why: finding.halted };
   return { how: 'lost', why: `${guest.name} ${finding} after its migration` };
 }
 
@@ -80,11 +80,15 @@ async function checkAfterFailure(
   const checked = await tryStep(() => checkServer(ctx, move, probe));
   const finding = checked.ok ? checked.value : null;
   if (finding === null) throw error;
-  if (typeof finding !== 'string') return { how: 'halted', why: finding.halted };
+  if (isLostOnTarget(finding)) return { how: 'halted', why: finding.halted };
   const why = probe ? `${error.message}; it ${finding}` : error.message;
   // Nova's conductor puts a server into ERROR if it cannot reach Neutron.
   const outage = findOutage(error.message);
   return { how: 'lost', why: outage === undefined ? why : joinClauses(why, `${outage} seems to be down`) };
+}
+
+function isLostOnTarget(finding: NonNullable<Finding>): finding is { readonly halted: string } {
+  return typeof finding !== 'string';
 }
 
 function checkServer(ctx: Ctx, move: GuestMove, probe: Probe | undefined): Promise<Finding> {
@@ -94,14 +98,16 @@ function checkServer(ctx: Ctx, move: GuestMove, probe: Probe | undefined): Promi
     const { id, name, wasPaused } = move.guest;
     const hypervisor = (await ctx.cloud.server(id))?.hypervisor;
     if (hypervisor === undefined) return null;
-    const work = hypervisor === move.from || hypervisor === '' ? 'stayed' : 'moved';
+    const hasLeft = hypervisor !== move.from && hypervisor !== '';
+    const work = hasLeft ? 'moved' : 'stayed';
     const storedWatch = await scope.table(WATCHED_SERVERS).get(id);
-    const isArrivalRecorded = work === 'moved' && storedWatch?.hypervisor === hypervisor;
+    const isArrivalRecorded = hasLeft && storedWatch?.hypervisor === hypervisor;
     const since = isArrivalRecorded ? storedWatch.since : scope.since.toISOString();
     const watched: WatchedServer = { id, name, work, hypervisor, since, run: ctx.runId, wasPaused };
 
     const health = await observe(ctx, scope, { settings: move.settings, watched, probe });
-    if (health === 'well' && work === 'moved') {
+    if (health === 'well' && hasLeft) {
+      // The target has shown that it can run guests, so it may get more of them.
       scope.table(UNTRIED_HOSTS).delete(hypervisor);
       scope
         .table(WATCHED_SERVERS)
@@ -112,11 +118,14 @@ function checkServer(ctx: Ctx, move: GuestMove, probe: Probe | undefined): Promi
     const isDeleted = (await ctx.cloud.server(id)) === undefined;
     if (symptom === undefined || isDeleted) return null;
     const lost = await recordLosses(scope, [{ ...watched, symptom, noticedAt: scope.now().toISOString() }]);
-    return work === 'moved' ? { halted: describeLosses(lost) } : describeSymptom(symptom);
+    return hasLeft ? { halted: describeLosses(lost) } : describeSymptom(symptom);
   });
 }
 
-/** The first guest of a rebooted hypervisor is followed for the whole watch, and a paused guest until it runs. */
+/**
+ * Checks the server once, but follows the first guest of a rebooted hypervisor for the whole watch, and a paused guest
+ * until it runs. `no evidence` means that the server shows no symptom, but is deleted or not running.
+ */
 async function observe(
   ctx: Ctx,
   scope: StepScope,

@@ -1,4 +1,4 @@
-/** The servers that a wait for a hypervisor is about, with the drain decision for each. */
+/** Finds the servers that are pinned to a hypervisor, which means that they cannot be live-migrated off it. */
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
@@ -14,7 +14,10 @@ export interface Pinned {
   readonly decision: DrainDecision;
   /** Why it cannot be live-migrated. */
   readonly cause: ServerCause;
-  /** Whether the wait is for this server's end or consent. That includes a stop by preference, which needs a notice. */
+  /**
+   * Whether a run waits for the server to end or for its owner to agree to a restart. This is also true if its drain
+   * policy is `stop`, because the owner must be notified first.
+   */
   readonly isAskable: boolean;
 }
 
@@ -22,8 +25,8 @@ export interface Pinned {
 type CloudFacts = Pick<DrainPolicy, 'coldPlaces' | 'tied'>;
 
 interface CachedFacts {
-  /** The run and the servers that it was read for. */
-  readonly about: string;
+  /** The run and the servers that the facts were read for, as JSON. */
+  readonly key: string;
   readonly atMs: number;
   readonly facts: CloudFacts;
 }
@@ -73,24 +76,25 @@ async function readCloudFacts(
 ): Promise<CloudFacts> {
   const cache = caches.get(ctx.cloud) ?? new Map<string, CachedFacts>();
   caches.set(ctx.cloud, cache);
-  const about = JSON.stringify([ctx.runId, servers]);
+  const key = JSON.stringify([ctx.runId, servers]);
   const cached = cache.get(name);
-  if (cached?.about === about && Math.abs(atMs - cached.atMs) < maxAgeMs) return cached.facts;
+  if (cached?.key === key && Math.abs(atMs - cached.atMs) < maxAgeMs) return cached.facts;
   const coldPlaces = await readColdTargets(ctx, name, servers, ctx.options);
   const facts = { coldPlaces, tied: await readGroupTies(ctx, servers) };
   for (const [hypervisor, reading] of cache) if (atMs - reading.atMs > DAY_MS) cache.delete(hypervisor);
-  cache.set(name, { about, atMs, facts });
+  cache.set(name, { key, atMs, facts });
   return facts;
 }
 
 /** Judges the server as if it were idle, so that a snapshot of a locked server does not end the wait. */
 function findCause(found: Server, policy: DrainPolicy): ServerCause | undefined {
   const server = { ...found, task: undefined };
-  const idle = decideDrain(server, policy).does === 'waits' ? { ...server, status: 'ACTIVE' } : server;
+  const hasBusyStatus = decideDrain(server, policy).does === 'waits';
+  const idle = hasBusyStatus ? { ...server, status: 'ACTIVE' } : server;
   const decision = decideDrain(idle, policy);
   if (decision.does === 'blocks' && decision.isAwaited) return decision.cause;
   const own = ownPreferenceOf(server);
-  // This is how an owner who wanted to be asked says yes.
+  // An owner agrees to a restart by changing the drain policy from `ask` to `stop`. The server is still pinned.
   const hasSaidYes = decision.does === 'stop' && own?.preference === 'stop';
   return findTie(server, policy) ?? (hasSaidYes ? { code: 'policy-ask', says: own.says } : undefined);
 }

@@ -80,7 +80,7 @@ export async function withFailedTargets(
   for (const [id, failed] of await rows.all()) {
     const isHere = guests.some((guest) => guest.id === id);
     const hasFailedHere = failed.from === hypervisor;
-    const hasMovedSince = isHere !== hasFailedHere;
+    const hasMovedSince = (hasFailedHere && !isHere) || (isHere && !hasFailedHere);
     if (hasMovedSince || !isRecent(failed, now())) rows.delete(id);
     else targets.set(id, failed.targets);
   }

@@ -22,25 +22,28 @@ export function moveStep<Ended extends { readonly how: string; readonly to?: str
   act: (scope: StepScope) => Promise<Ended>,
 ): Promise<Ended> {
   const { id, name, by, isStopped, wasPaused } = move.guest;
-  const record = async (scope: StepScope, ended: Ended): Promise<Ended> => {
+  const recordResult = async (scope: StepScope, ended: Ended): Promise<Ended> => {
     const { how, to } = ended;
+    // A server that was deleted or left alone gets no entry in its history.
     const intended = by === 'stop' ? 'stopped' : 'moved';
     if (how === intended) await recordMove(ctx, scope, move, { how: by, to });
-    if (to === undefined || isStopped) return ended;
+    const hasArrivedRunning = to !== undefined && !isStopped;
+    if (!hasArrivedRunning) return ended;
     // The server has already moved, so the drain goes on even if Cinder cannot be asked.
     const staleVolumes = await ctx.cloud.volumesAttachedTwice(id).catch(() => []);
     for (const volume of staleVolumes) scope.log.warn(describeStaleVolume(volume, name), { server: name });
     watchServer(ctx, scope, { id, name, work: 'moved', hypervisor: to, wasPaused, staleVolumes });
-    return (await recordFirstGuest(scope, to)) ? { ...ended, needsWatch: true } : ended;
+    const isFirstGuest = await recordFirstGuest(scope, to);
+    return isFirstGuest ? { ...ended, needsWatch: true } : ended;
   };
   const verify = async (scope: StepScope) => {
     const verdict = await options.verify(scope);
     if (verdict.happened !== 'yes') return verdict;
-    return { ...verdict, value: await record(scope, verdict.value) };
+    return { ...verdict, value: await recordResult(scope, verdict.value) };
   };
   const display = { label: `${VERBS[by]} ${name}`, phase: 'drain', details: moveDetails(move) };
   return ctx.step<Ended>(move.key, { ...options, ...display, verify }, async (scope) =>
-    record(scope, await act(scope)),
+    recordResult(scope, await act(scope)),
   );
 }
 

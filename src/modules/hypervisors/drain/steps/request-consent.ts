@@ -67,6 +67,7 @@ async function storeAndSendQuestions(
   const ownQuestions = await storeOwnQuestions(ctx, scope, { terms, known });
   const otherRunsQuestions = await readOtherQuestions(ctx, scope, known);
   const open = await readOpenQuestions(ctx, scope, [...ownQuestions, ...otherRunsQuestions]);
+  // Questions of other runs are sent along only if they go to an owner whom this run asks, too.
   const isOwn = ({ question }: OpenQuestion) => question.run === ctx.runId;
   const ownAddresses = new Set(open.filter(isOwn).flatMap(({ owner }) => listAddress(owner)));
   const toSameOwners = open.filter(
@@ -130,8 +131,8 @@ const OWNER_CAN_FIX: ReadonlySet<ServerCause['code']> = new Set([
   'policy-ask',
 ]);
 
-/** Only the run that waits for the server can tell whether these still apply. */
-const CAUSES_OF_A_RUN: ReadonlySet<string | undefined> = new Set<ServerCause['code']>([
+/** These causes do not show on the server itself, so another run's question about one of them is assumed to stand. */
+const UNVERIFIABLE_CAUSES: ReadonlySet<string | undefined> = new Set<ServerCause['code']>([
   'group',
   'keeps-failing',
 ]);
@@ -171,8 +172,8 @@ async function readOtherQuestions(
     const server = await cloud.server(id);
     if (server?.hypervisor !== question.hypervisor) continue;
     const { does } = decideDrain(server, options);
-    const isStillTied = does === 'live' && CAUSES_OF_A_RUN.has(question.cause);
-    if (does === 'stop' || isStillTied || isAwaited(server, options)) relevant.push({ server, question });
+    const mayStillBeTied = does === 'live' && UNVERIFIABLE_CAUSES.has(question.cause);
+    if (does === 'stop' || mayStillBeTied || isAwaited(server, options)) relevant.push({ server, question });
   }
   return relevant;
 }

@@ -51,6 +51,7 @@ type Agreed = Agreements[string] & { readonly id: string; readonly name: string;
 
 type Refused = { readonly id: string; readonly name: string; readonly why: string; readonly until?: string };
 
+/** What ends one round of the wait. Journals store these values. */
 type WaitResult =
   /** Every server that is left may be stopped. */
   | { readonly is: 'free'; readonly agreed: readonly Agreed[] }
@@ -99,7 +100,7 @@ export async function waitForConsent(
   for (let round = 1; ; round += 1) {
     const suffix = round === 1 ? '' : `, round ${round}`;
     const requestResult = await requestConsent(ctx, `tell the owners on ${name}${suffix}`, request);
-    // After a failed notification, wait before the next attempt.
+    // Mail is tried again only after an hour if the request has failed, or has sent nothing although mail was due.
     const hasMailFailed: boolean = requestResult === 'failed' || (wasMailDue && requestResult === 'nothing');
     const mailNotBefore: Date = new Date(ctx.now().getTime() + (hasMailFailed ? HOUR_MS : 0));
     const waited = await tryStep(() =>
@@ -170,7 +171,7 @@ interface ConsentCheckContext {
 }
 
 /** A server that prevents the reboot, and the status of its question. */
-interface PinnedServer {
+interface ServerConsent {
   readonly server: Server;
   readonly why: string;
   /** No answer of the owner would allow the restart. */
@@ -201,6 +202,7 @@ async function checkAnswers(
     agreed: listConsents(pinned, rules),
   });
   if (notAgreed.length === 0) return { is: 'free', agreed: pinned.flatMap(asAgreed) };
+  // New refusals are stored first. The next round then decides whether they end the wait.
   const refused = pinned.flatMap(asRefused);
   const newRefusals = refused.filter((refusal) => refusal.fresh);
   if (newRefusals.length > 0)
@@ -208,7 +210,7 @@ async function checkAnswers(
   if (refused.length > 0 && rules.otherwise !== 'wait')
     return {
       is: 'over',
-      why: reasonsByName((names) => `${names} must not be stopped`, withoutConsent(pinned, 'refused')),
+      why: reasonsByName((names) => `${names} must not be stopped`, refused),
     };
   if (scope.now() >= term.until) {
     const why = reasonsByName(
@@ -244,20 +246,23 @@ async function readConsentStatuses(
   ctx: ConsentContext,
   scope: StepScope,
   { blockers, rules }: { readonly blockers: readonly Pinned[]; readonly rules: OwnerRules },
-): Promise<PinnedServer[]> {
+): Promise<ServerConsent[]> {
   const { table, now } = scope;
   const findConsent = await readConsent(ctx, scope);
   const refusals = Object.fromEntries(await table(OWNER_REFUSALS).all());
   const questions = await table(OWNER_QUESTIONS).all();
-  const pinned = blockers.map(async ({ server, decision, cause, isAskable }): Promise<PinnedServer> => {
+  const pinned = blockers.map(async ({ server, decision, cause, isAskable }): Promise<ServerConsent> => {
     const { notice, answer } = await findConsent(server, ctx.runId);
     const why = describeServerCause(cause).label;
     const question = questions.get(server.id);
     const askedIn = question?.askedIn;
-    const hasChanged = question?.run === ctx.runId && !isCovered(server, askedIn);
-    if (!isAskable || hasChanged) {
+    const hasChangedSinceAsked = question?.run === ctx.runId && !isCovered(server, askedIn);
+    if (!isAskable || hasChangedSinceAsked) {
       const { problem } = describeServerCause('cause' in decision ? decision.cause : cause);
-      const consent = { is: 'open', why: hasChanged ? CHANGED_SINCE_ASKED : `it ${problem}` } as const;
+      const consent = {
+        is: 'open',
+        why: hasChangedSinceAsked ? CHANGED_SINCE_ASKED : `it ${problem}`,
+      } as const;
       return { server, why, isUnanswerable: true, notice, answer: undefined, consent };
     }
     const refusal = standingRefusal(refusals, server.id, now());
@@ -268,7 +273,7 @@ async function readConsentStatuses(
 }
 
 function listConsents(
-  pinned: readonly PinnedServer[],
+  pinned: readonly ServerConsent[],
   { noticeHours }: OwnerRules,
 ): NonNullable<KnownWait['agreed']> {
   const consents = pinned
@@ -278,7 +283,7 @@ function listConsents(
 }
 
 /** The time that the owner has chosen or the end of the notice period, whichever is later. */
-function restartFrom({ answer, notice }: PinnedServer, noticeHours: number): string | undefined {
+function restartFrom({ answer, notice }: ServerConsent, noticeHours: number): string | undefined {
   const noticeEnds = notice?.email ? earliestAfter(notice, noticeHours).toISOString() : undefined;
   return [answer?.is === 'yes' ? answer.from : undefined, noticeEnds]
     .filter((time) => time !== undefined)
@@ -286,21 +291,19 @@ function restartFrom({ answer, notice }: PinnedServer, noticeHours: number): str
     .at(-1);
 }
 
-function asAgreed({ server: { id, name }, consent, askedIn }: PinnedServer): Agreed[] {
+function asAgreed({ server: { id, name }, consent, askedIn }: ServerConsent): Agreed[] {
   if (consent.is !== 'agreed') return [];
   return [{ id, name, by: consent.answer.by, why: consent.answer.why, askedIn }];
 }
 
-function asRefused({ server: { id, name }, consent, answer }: PinnedServer) {
+function asRefused({ server: { id, name }, consent, answer }: ServerConsent) {
   const until = answer?.is === 'no' ? answer.until : undefined;
   return consent.is === 'refused' ? [{ id, name, why: consent.why, fresh: consent.fresh, until }] : [];
 }
 
-function withoutConsent(pinned: readonly PinnedServer[], onlyStatus?: ConsentStatus['is']) {
+function withoutConsent(pinned: readonly ServerConsent[]) {
   return pinned.flatMap(({ server, consent }) =>
-    consent.is === 'agreed' || (onlyStatus !== undefined && consent.is !== onlyStatus)
-      ? []
-      : [{ name: server.name, why: consent.why }],
+    consent.is === 'agreed' ? [] : [{ name: server.name, why: consent.why }],
   );
 }
 
@@ -308,7 +311,7 @@ function withoutConsent(pinned: readonly PinnedServer[], onlyStatus?: ConsentSta
 async function isSomebodyToBeAsked(
   ctx: ConsentContext,
   scope: StepScope,
-  { pinned, rules }: { readonly pinned: readonly PinnedServer[]; readonly rules: OwnerRules },
+  { pinned, rules }: { readonly pinned: readonly ServerConsent[]; readonly rules: OwnerRules },
 ): Promise<boolean> {
   const storedQuestions = await scope.table(OWNER_QUESTIONS).all();
   const askable = pinned.filter(({ isUnanswerable, consent }) => !isUnanswerable && consent.is !== 'refused');
@@ -330,9 +333,9 @@ async function isSomebodyToBeAsked(
   return digests.length + unowned.length > 0;
 }
 
-/** `whyLater`: why the owner cannot get another mail yet. */
+/** Describes the server for the note about the wait. `whyLater` says why its owner cannot get another mail yet. */
 function asInTheWay(
-  pinned: PinnedServer,
+  pinned: ServerConsent,
   { noticeHours, gatherMinutes }: OwnerRules,
   whyLater: string | undefined,
 ): InTheWay {
@@ -340,19 +343,20 @@ function asInTheWay(
   const asked =
     isUnanswerable && consent.is === 'open' ? consent.why : formatAnswer(consent, { answer, notice });
   const gathering = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
+  // The time of the restart is unknown until the owner has been notified.
+  const restartAt = notice && (restartFrom(pinned, noticeHours) ?? notice.at);
   return {
     server,
     why,
     notice,
     asked,
     isOpen: !isUnanswerable && consent.is === 'open' && answer === undefined,
-    agreed:
-      answer?.is === 'yes' ? { from: notice && (restartFrom(pinned, noticeHours) ?? notice.at) } : undefined,
+    agreed: answer?.is === 'yes' ? { from: restartAt } : undefined,
     delay: whyLater ?? (awaitsNotice(pinned) && gatherMinutes > 0 ? gathering : undefined),
   };
 }
 
-function awaitsNotice({ isUnanswerable, notice, consent }: PinnedServer): boolean {
+function awaitsNotice({ isUnanswerable, notice, consent }: ServerConsent): boolean {
   return !isUnanswerable && !notice && consent.is === 'open';
 }
 
@@ -362,7 +366,7 @@ type DelayedMails = ReadonlyMap<string, ReturnType<typeof formatLater>>;
 async function readDelayedMails(
   ctx: ConsentContext,
   scope: StepScope,
-  pinned: readonly PinnedServer[],
+  pinned: readonly ServerConsent[],
 ): Promise<DelayedMails> {
   const untold = pinned.filter(awaitsNotice).map(({ server }) => server);
   if (untold.length === 0) return new Map();
@@ -379,7 +383,11 @@ async function readDelayedMails(
 }
 
 /** Notes for each server whether its owner was notified, will be later, or is unknown. */
-function noteServers(ctx: ConsentContext, pinned: readonly PinnedServer[], delayedMails: DelayedMails): void {
+function noteServers(
+  ctx: ConsentContext,
+  pinned: readonly ServerConsent[],
+  delayedMails: DelayedMails,
+): void {
   for (const { server, notice, isUnanswerable, consent } of pinned) {
     if (isUnanswerable || consent.is === 'refused') continue;
     const note =
@@ -399,7 +407,7 @@ function formatAsked(notice: MaintenanceNotice, command: string): Omit<Note, 'su
   return { ...note, why: note.why + (notice.email === null ? howToAgree : asked) };
 }
 
-/** Here, `over` means that the wait has succeeded. `agreed` has the remaining servers that may be stopped. */
+/** How a wait has ended. `agreed` has the remaining servers, which may all be stopped. */
 export type Waited =
   | { readonly kind: 'over'; readonly agreed: Agreements }
   | { readonly kind: 'gave-up'; readonly obstacle: Reason<ObstacleCode> };

@@ -1,4 +1,8 @@
-/** Looks at the watched servers and records those that are lost. All of this is for use inside a step. */
+/**
+ * Finds and records lost servers. A server is watched for some days after Nightshift has moved or restarted it. It is
+ * lost if it shows a symptom, such as ERROR, that no action of a user explains. If the loss is blamed on Nightshift's
+ * work (see `isBlamedOnWork`), circuit breakers open. All of this is for use inside a step.
+ */
 import { DAY_MS } from '../../../../../common/time/duration.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
@@ -48,7 +52,7 @@ export async function whyHarmStopsRun(
 ): Promise<string | undefined> {
   const ageMs = scope.now().getTime() - (lastCheckWithoutLoss.get(ctx.cloud) ?? 0);
   const isCheckRecent = ageMs >= 0 && ageMs < Math.min(CHECK_VALID_MS, watchMs(settings));
-  if (!isCheckRecent) await findLosses(ctx, scope, settings);
+  if (!isCheckRecent) await updateLosses(ctx, scope, settings);
   const breaker = await scope.table(BREAKERS).get(ALL_REBOOTS);
   const lost = (await readLossesOfRun(scope)).filter((loss) => stopsMigrations(loss, breaker, scope.now()));
   return lost.length === 0 ? undefined : describeLosses(lost);
@@ -62,8 +66,11 @@ export async function readLossesOfRun(scope: Scope): Promise<LostServer[]> {
   return lost.filter(({ noticedAt }) => noticedAt >= runStartedAt);
 }
 
-/** Takes one list of the servers that have changed, and one more request for each watched server that is not running. */
-export async function findLosses({ cloud }: Ctx, scope: Scope, settings: WatchSettings): Promise<void> {
+/**
+ * Records the watched servers that are lost, and stops watching those whose symptom a user has caused. This takes one
+ * list of the servers that have changed, and one more request for each watched server that is not running.
+ */
+export async function updateLosses({ cloud }: Ctx, scope: Scope, settings: WatchSettings): Promise<void> {
   const watchList = await scope.table(WATCHED_SERVERS).all();
   if (watchList.size === 0) return;
   const now = scope.now();
@@ -82,7 +89,10 @@ export async function findLosses({ cloud }: Ctx, scope: Scope, settings: WatchSe
   else await recordLosses(scope, losses, watchList.size);
 }
 
-/** Stores the losses, and opens the breakers if a move or restart is blamed. */
+/**
+ * Stores the losses, and opens the breakers if a move or restart is blamed. `watchedCount` is the number of servers
+ * that were checked. The more there were, the more losses can be a coincidence.
+ */
 export async function recordLosses(
   scope: Scope,
   found: readonly NoticedLoss[],
@@ -90,10 +100,12 @@ export async function recordLosses(
 ): Promise<LostServer[]> {
   const { table, log } = scope;
   const earlier = await table(LOST_SERVERS).all();
-  const knownLosses = [...found, ...earlier.values().filter(({ isBlamed }) => !isBlamed)];
+  // Losses that passed as coincidences may add up to a pattern. Blamed ones have already opened the breakers.
+  const earlierCoincidences = earlier.values().filter(({ isBlamed }) => !isBlamed);
+  const knownLosses = [...found, ...earlierCoincidences];
   const lost: LostServer[] = [];
   for (const noticed of found) {
-    const isBlamed = isBlamedOnWork(noticed, { all: knownLosses, watched: watchedCount });
+    const isBlamed = isBlamedOnWork(noticed, { knownLosses, watchedCount });
     const loss = { ...noticed, isBlamed, kernel: await readNewKernel(scope, noticed) };
     lost.push(loss);
     table(WATCHED_SERVERS).delete(loss.id);
@@ -108,12 +120,14 @@ export async function recordLosses(
   return lost;
 }
 
+/** Returns the kernel to suspect: the one into which the server's hypervisor was recently rebooted, if any. */
 async function readNewKernel(
   { table, now }: Scope,
   { hypervisor, work }: NoticedLoss,
 ): Promise<string | undefined> {
   const reboot = await table(REBOOTS).get(hypervisor);
-  if (work === 'stayed' || reboot?.verdict !== 'done') return undefined;
+  const isLostInFailedMigration = work === 'stayed';
+  if (isLostInFailedMigration || reboot?.verdict !== 'done') return undefined;
   return now().getTime() - Date.parse(reboot.at) < RECENT_REBOOT_MS ? reboot.kernel : undefined;
 }
 

@@ -1,4 +1,7 @@
-/** A rebooted hypervisor gets one server, and more only when that server has stayed well. For use inside a step. */
+/**
+ * A rebooted hypervisor is untried until one server, its first guest, has stayed well on it. No other server may be
+ * migrated there during that trial. All of this is for use inside a step.
+ */
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Cloud, Migration } from '../../../../openstack/fleet/cloud.ts';
 import { UNTRIED_HOSTS } from '../../../tables/watched-servers.ts';
@@ -22,7 +25,7 @@ type TargetClaim = { readonly target: string; readonly atMs: number };
  */
 const claimsByCloud = new WeakMap<Cloud, Map<string, TargetClaim>>();
 
-/** The verdict on a first guest comes some time after its watch has ended, or never if its run was killed. */
+/** A trial expires after this time. It outlasts the watch, but must end even if the run that watches was killed. */
 export function longestTrialMs(settings: WatchSettings): number {
   return 3 * watchMs(settings);
 }

@@ -8,7 +8,7 @@ import { LOST_SERVERS, WATCHED_SERVERS, type WatchedServer } from '../../../tabl
 import { describeLosses, type ServerReview } from '../describe-harm.ts';
 import { WATCHED_FOR_MS, type WatchSettings, watchMs } from '../judge-servers.ts';
 import { containHarm } from './contain-harm.ts';
-import { findLosses, readLossesOfRun } from './find-harm.ts';
+import { readLossesOfRun, updateLosses } from './find-harm.ts';
 
 type Ctx = Context<WatchSettings>;
 
@@ -59,7 +59,7 @@ export async function watchToEnd(
   const latestMs = watched.reduce((latest, { since }) => Math.max(latest, Date.parse(since)), 0);
   const leftMs = watchMs(settings) - Math.max(0, scope.now().getTime() - latestMs);
   if (leftMs > 0 && scope.cancelled === undefined) await scope.timers.pause(leftMs, scope.signal);
-  await findLosses(ctx, scope, settings);
+  await updateLosses(ctx, scope, settings);
 }
 
 async function readWatchedByRun({ runId }: Context<unknown>, { table }: StepScope): Promise<WatchedServer[]> {

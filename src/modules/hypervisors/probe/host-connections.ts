@@ -2,15 +2,15 @@
 import type { Comparison, Difference } from './differences.ts';
 
 export type HostConnections = {
-  /** The links that are up, and the bridges, each with the bond or bridge that it belongs to. Empty if there is none. */
+  /** Maps each link or bridge that is up to its master: the bond or bridge that it belongs to, or '' if it has none. */
   readonly links: Readonly<Record<string, string>>;
   /** Whether the file system can be written, by mount point. */
   readonly mounts: Readonly<Record<string, boolean>>;
 };
 
 /**
- * Shell script that lists both. It changes nothing. Only some users may ask Open vSwitch, but with its kernel datapath,
- * sysfs shows everybody that a link belongs to `ovs-system`.
+ * Shell script that lists the links and mounts, and changes nothing. `grep -sH .` prints files as `PATH:LINE`. If the
+ * user may not ask Open vSwitch for its bridges, sysfs still shows the links that belong to `ovs-system`.
  */
 export const CONNECTIONS_PROBE = `
 grep -sH . /sys/class/net/*/carrier /sys/class/net/*/uevent /sys/class/net/*/master/uevent /sys/class/net/*/phys_port_name
@@ -41,30 +41,31 @@ function matchPairs(text: string, pattern: string): [string, string][] {
 }
 
 function parseLinks(text: string): HostConnections['links'] {
+  // `file` is a pattern for the rest of a line about a link. The result maps each link to the group in that pattern.
   const readByLink = (file: string) => new Map(matchPairs(text, `/sys/class/net/([^/\\n]+)/${file}`));
   const types = readByLink('uevent:DEVTYPE=(.*)');
   const masters = readByLink('master/uevent:INTERFACE=(.*)');
   const carriers = readByLink('carrier:(\\d)');
-  const cards = readByLink('device/vendor');
+  const physicalCards = readByLink('device/vendor');
   // Virtual functions and their representors belong to guests.
   const virtualFunctions = new Map([
     ...readByLink('device/physfn'),
     ...readByLink('phys_port_name:.*[vs]f\\d+'),
   ]);
 
-  // Each link maps to its master, which is the bond or bridge that it belongs to.
   const links = new Map<string, string>();
   for (const [name, carrier] of carriers) {
     const master = masters.get(name) ?? '';
-    const isUplink = (cards.has(name) && !virtualFunctions.has(name)) || types.get(name) === 'bond';
-    const isOwnVlan = types.get(name) === 'vlan' && !ON_DEMAND.test(master);
-    if (carrier === '1' && (isUplink || isOwnVlan)) links.set(name, ON_DEMAND.test(master) ? '' : master);
+    const isUplink = (physicalCards.has(name) && !virtualFunctions.has(name)) || types.get(name) === 'bond';
+    const isPermanentVlan = types.get(name) === 'vlan' && !ON_DEMAND.test(master);
+    if (carrier === '1' && (isUplink || isPermanentVlan))
+      links.set(name, ON_DEMAND.test(master) ? '' : master);
   }
-  // A bridge without an uplink has a carrier only while it has guests.
+  // Only the bridges of these links count, because any other bridge has a carrier only while it has guests.
   for (const bridge of new Set(links.values()))
     if (types.get(bridge) === 'bridge' && carriers.get(bridge) === '1') links.set(bridge, '');
   for (const [bridge, port] of matchPairs(text, 'ovs:(\\S+) (\\S+)')) {
-    const isDown = (cards.has(port) || types.get(port) === 'bond') && !links.has(port);
+    const isDown = (physicalCards.has(port) || types.get(port) === 'bond') && !links.has(port);
     if (!INNER_BRIDGES.has(bridge) && !ON_DEMAND.test(bridge) && !isDown) links.set(port, bridge);
   }
   return Object.fromEntries([...links].filter(([name]) => !ON_DEMAND.test(name)));

@@ -80,6 +80,7 @@ export function isLibvirtPlace(name: string): name is LibvirtPlaceName {
   return Object.hasOwn(LIBVIRT_PLACES, name);
 }
 
+/** One branch of a shell `if` for each place, without the leading `if` or `elif`. */
 const BRANCHES = Object.entries(LIBVIRT_PLACES).map(
   ([name, { isThere, list }]) => `${isThere}; then\n  echo libvirt=${name}; names=$( ${list} )\n`,
 );

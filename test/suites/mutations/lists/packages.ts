@@ -74,8 +74,8 @@ export const PACKAGES = [
     'src/modules/hypervisors/probe/packages/libvirt-container.ts',
     [SITE_PACKAGES],
     [
-      ['a new container protects old guests', 'oldestGuest >= Math.max(...daemons)', 'true'],
-      ['hidden guests count as none', 'daemons.length === 0', 'false'],
+      ['a new container protects old guests', 'firstGuestStart >= Math.max(...daemonStarts)', 'true'],
+      ['hidden guests count as none', 'daemonStarts.length === 0', 'false'],
     ],
   ),
   ...mutantsOf(

@@ -14,13 +14,24 @@ import {
 import { compareDebVersions } from './versions.ts';
 
 const FIELDS = 'db:Status-Abbrev Package Version source:Package source:Version db-fsys:Last-Modified';
+/** dpkg-query prints a line such as `ii  libvirt0 9.0.0-4 libvirt 9.0.0-4 1700000000` for each package. */
 const FORMAT = FIELDS.replaceAll(/\S+/g, (field) => `\${${field}}`);
 
-/** A status such as `iU`, `iF` or `iHR`. Packages that only wait for a trigger are complete. */
+/** The second letter of dpkg's status says that the package is installed, or is only waiting for a trigger. */
+const COMPLETE = /^.[iWt] /;
+/** The package is unpacked (`iU`), half configured (`iF`), half installed (`iH`), or must be reinstalled (`iHR`). */
 const UNFINISHED = '^.[UFH]|^..R';
 const KERNEL_IMAGE = /^linux-image-(?:unsigned-)?(\d+\.\d+\.\d+.*?)(?:-unsigned)?$/;
 
 /**
+ * `$1` has the package names to ask about, and `$wanted` is a regular expression for the installed packages to list.
+ * Each `capture` prints a section for `parse`, and leaves the unfiltered output of its command in `$answer`:
+ *
+ * - `sources`: the source packages of the names. They are added to `$wanted`.
+ * - `installed`: the packages that are wanted or unfinished.
+ * - `offered`: the available versions of the names, of the wanted packages, and of kernels of the running flavour.
+ * - `pending`: a simulated upgrade.
+ *
  * A plain `upgrade` would keep every new kernel back, because it is a new package, and `dist-upgrade` may remove
  * packages. A kernel is also kept back if the mirror lacks a package that it only recommends. apt sets the change time
  * of a list whenever it has checked it, even if the list is the same.
@@ -65,6 +76,7 @@ export const apt: PackageManager = {
   probe: PROBE,
   parse,
   locks: '/var/lib/dpkg/lock-frontend /var/lib/dpkg/lock',
+  // A release such as `6.1.0-28-amd64` does not show the version of its package, which is `6.1.119-1`.
   kernelVersion: () => undefined,
   compare: compareDebVersions,
   branch,
@@ -89,16 +101,18 @@ function nameWithVersions(updates: readonly PendingUpdate[]): string[] {
   return updates.filter(({ isNew }) => !isNew).map(({ name, version }) => `${name}=${version}`);
 }
 
-/** Ubuntu numbers the kernels for clouds and OEMs from 1000, apart from its generic ones. */
 function branch(version: string): string | undefined {
+  // Ubuntu numbers its kernels for clouds and OEMs from 1000, so `6.8.0-1021.23` is on the branch `1xxx`.
   const thousands = /^\d+\.\d+\.0-(\d+)\d{3}(?:\.|$)/.exec(version)?.[1];
-  return thousands === undefined ? /(?<=~)(?:cloud|ppa)/.exec(version)?.[0] : `${thousands}xxx`;
+  if (thousands !== undefined) return `${thousands}xxx`;
+  // Builds for the Ubuntu Cloud Archive or a PPA have a suffix, as in `3:29.0.1-0ubuntu1~cloud0`.
+  return /(?<=~)(?:cloud|ppa)/.exec(version)?.[0];
 }
 
 function parse(stdout: string): ManagerAnswer | undefined {
   const { exit, lines } = readCaptured('installed', stdout);
   if (exit !== 0) return undefined;
-  const installed = lines.filter((line) => /^.[iWt] /.test(line)).map(parseInstalled);
+  const installed = lines.filter((line) => COMPLETE.test(line)).map(parseInstalled);
   const unfinished = lines.filter((line) => new RegExp(UNFINISHED).test(line)).map(parseInstalled);
   return {
     runningKernel: parseRunningKernel(parseLines(stdout)),

@@ -29,12 +29,24 @@ const ROLES = {
 
 /** dnf would otherwise leave out a repository that it cannot read, and report that there are no updates. */
 const STRICT = '--setopt=*.skip_if_unavailable=False';
-/** Reads root's copy of the metadata, so that no user downloads another. dnf 5 would wait for a running installation. */
+/**
+ * Reads root's copy of the metadata, so that no user downloads another. `PROBE` sets the variables. Without `$no_wait`,
+ * dnf 5 would wait for a running installation.
+ */
 const ASK = '$dnf --quiet --cacheonly $no_wait $strict';
 /** Also shows what version locks and `exclude` hide. dnf 4 says `all`, and dnf 5 says `*`. */
 const ASK_UNLOCKED = `${ASK} --disableplugin=versionlock '--setopt=disable_excludes=all,*'`;
 
 /**
+ * `$1` has the package names to ask about, `$wanted` is a regular expression for the installed packages to list, and
+ * `$refresh_exit` is set if the lists were just refreshed. Each `capture` prints a section for `parse`, and sets
+ * `$answer` and `$SECTION_exit`:
+ *
+ * - `advisories`: one security advisory for the kernel, or the error if a repository cannot be read.
+ * - `sources`: the source packages of the names. They are added to `$wanted`.
+ * - `installed` and `offered`: the installed and the available versions of the wanted packages.
+ * - `unlocked`, `pending` and `security`: all updates, those that no version lock hides, and the security updates.
+ *
  * dnf is asked through sudo where a rule allows that, because other users cannot read root's metadata if it is signed
  * or if root has a strict umask. They still see the age of its folders. If a repository cannot be read, dnf is asked
  * again with the site's own settings, which may declare that repository optional.
@@ -85,7 +97,7 @@ function nameWithVersions(updates: readonly PendingUpdate[]): string[] {
   return updates.map(({ name, version, arch }) => `${name}-${version}.${arch}`);
 }
 
-/** Each minor release of the distribution gets its fixes separately. Modules write it as `el8.10`. */
+/** Returns the minor release in a version, such as `el9_8`, or `el8.10` in a module. Each gets its fixes separately. */
 function branch(version: string): string | undefined {
   return /(?<=module[+_])el\d+\.\d+|(?<=\.)(?:el|fc)\d\w*/.exec(version)?.[0];
 }
@@ -98,19 +110,23 @@ function parse(stdout: string): ManagerAnswer | undefined {
   const { exit, lines } = readCaptured('installed', stdout);
   if (exit !== 0) return undefined;
   const rows = lines.filter((line) => line.startsWith(' ')).map(parseInstalled);
-  // RPM removes the old version of a package last, so an interrupted update leaves both.
-  const copies = Map.groupBy(rows, ({ name, arch }) => `${name}.${arch}`);
   return {
     runningKernel: kernelVersion(parseLines(stdout).get('running') ?? ''),
     kernels: rows
       .filter(({ name }) => KERNEL_IMAGE.test(name))
       .map(({ version, arch }) => ({ release: `${version}.${arch}`, version })),
     installed: rows,
-    unfinished: [...copies.values()].flatMap(([, duplicate]) =>
-      duplicate === undefined || /^(?:kernel|kmod-)/.test(duplicate.name) ? [] : [duplicate.name],
-    ),
+    unfinished: findUnfinished(rows),
     repositories: parseRepositories(stdout),
   };
+}
+
+/** RPM removes the old version of a package last, so an interrupted update leaves both. */
+function findUnfinished(installed: readonly { readonly name: string; readonly arch: string }[]): string[] {
+  const copies = Map.groupBy(installed, ({ name, arch }) => `${name}.${arch}`);
+  const duplicated = [...copies.values()].flatMap(([, second]) => second?.name ?? []);
+  // Kernels and their modules are meant to be installed in several versions.
+  return duplicated.filter((name) => !/^(?:kernel|kmod-)/.test(name));
 }
 
 function parseInstalled(line: string): InstalledPackage & { readonly arch: string } {

@@ -17,7 +17,8 @@ const QUERIES = {
 const TICKS_PER_SECOND = 100;
 
 const { podman, docker, pod } = LIBVIRT_PLACES;
-const ASK_CONTAINER = [podman, docker, pod].map(
+/** One branch of a shell `if` for each kind of container, without the leading `if` or `elif`. */
+const CONTAINER_BRANCHES = [podman, docker, pod].map(
   ({ isThere, enter }) => `${isThere}; then
   ${enter} cat /etc/os-release | sed 's/^/container_os:/'
   ${enter} ${QUERIES.apt} | tr ';' '\\n' | sed 's/^/container_apt:/'
@@ -26,7 +27,7 @@ const ASK_CONTAINER = [podman, docker, pod].map(
 );
 
 /** This script changes nothing. The processes come last, so that a container that is replaced meanwhile proves nothing. */
-export const CONTAINER_PROBE = `if ${ASK_CONTAINER.join('elif ')}fi 2>/dev/null
+export const CONTAINER_PROBE = `if ${CONTAINER_BRANCHES.join('elif ')}fi 2>/dev/null
 cat /proc/[0-9]*/stat 2>/dev/null | grep -E '^[0-9]+ [(](libvirtd|virtqemud)[)] [^Z]' | sed 's/^/daemon_stat:/'
 for pid in $(${QEMU_PIDS}); do cat /proc/$pid/stat 2>/dev/null | sed 's/^/guest_stat:/'; done`;
 
@@ -35,18 +36,21 @@ export function nameInContainer(role: 'qemu' | 'libvirt'): string {
   return `container/${role}`;
 }
 
-/** `atBoot` is set for a package that every process concerned is running. */
+/**
+ * Parses the output of `CONTAINER_PROBE`. For a package in a container, `atBoot` means that the version is in use: by
+ * all guests in the case of QEMU, and by all daemons in the case of libvirt.
+ */
 export function parseContainer(
   stdout: string,
   bootedAt: number,
 ): { readonly libvirtContainer: LibvirtContainer; readonly installed: readonly InstalledPackage[] } {
   const readStartTimes = (prefix: string) =>
     linesAfter(prefix, stdout).map((stat) => bootedAt + secondsAfterBoot(stat));
-  const daemons = readStartTimes('daemon_stat:');
+  const daemonStarts = readStartTimes('daemon_stat:');
   // A user who cannot see the daemon cannot see the guests either.
-  if (daemons.length === 0) return { libvirtContainer: { hasStartedAllGuests: false }, installed: [] };
-  const oldestGuest = Math.min(...readStartTimes('guest_stat:'));
-  const hasStartedAllGuests = oldestGuest >= Math.max(...daemons);
+  if (daemonStarts.length === 0) return { libvirtContainer: { hasStartedAllGuests: false }, installed: [] };
+  const firstGuestStart = Math.min(...readStartTimes('guest_stat:'));
+  const hasStartedAllGuests = firstGuestStart >= Math.max(...daemonStarts);
 
   const readRows = (manager: string) =>
     linesAfter(`container_${manager}:`, stdout).filter((line) => /^\S+ \S+ \d+$/.test(line));
@@ -57,8 +61,8 @@ export function parseContainer(
     const name = nameInContainer(isQemu ? 'qemu' : 'libvirt');
     const installedAt = Number(time);
     const isRunning = isQemu
-      ? hasStartedAllGuests && installedAt < oldestGuest
-      : installedAt < Math.min(...daemons);
+      ? hasStartedAllGuests && installedAt < firstGuestStart
+      : installedAt < Math.min(...daemonStarts);
     const versions = { version, sourceVersion: version };
     return { name, source: name, ...versions, installedAt, atBoot: isRunning ? versions : undefined };
   });

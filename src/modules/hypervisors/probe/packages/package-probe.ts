@@ -40,7 +40,8 @@ const ROLE_PREFIXES =
 
 const { host: _, ...CONTAINER_PLACES } = LIBVIRT_PLACES;
 
-const ASK_MANAGER = Object.entries(PACKAGE_MANAGERS).map(([name, manager]) => {
+/** One branch of a shell `if` for each package manager, without the leading `if` or `elif`. */
+const MANAGER_BRANCHES = Object.entries(PACKAGE_MANAGERS).map(([name, manager]) => {
   const refresh = capture('refresh', asRoot(manager, manager.refresh).map(shellQuote).join(' '));
   // The lock is read twice, because an installation may begin or end while the packages are being listed.
   return `${manager.isThere}; then
@@ -54,13 +55,17 @@ ${lockProbe(manager.locks)}
 });
 
 /**
- * The arguments are the names to ask about, a pattern of the installed packages to list, whether to refresh the
- * package lists, and further shell code. Apart from that refresh, the script changes nothing.
+ * Apart from refreshing the package lists, this script changes nothing. `packageProbe` builds its arguments:
+ *
+ * - `$1`: the package names to ask about, separated by blanks.
+ * - `$2`: a regular expression for the installed packages to list.
+ * - `$3`: not empty if the package lists are to be refreshed first.
+ * - `$4`: shell code that runs the checks of the question, and asks libvirt's container.
  */
 export const PACKAGE_PROBE = `${BOOT_PROBE}
 cat /etc/os-release | sed 's/^/os:/'
 wanted=$2
-if ${ASK_MANAGER.join('elif ')}fi
+if ${MANAGER_BRANCHES.join('elif ')}fi
 echo "now=$(date +%s)"
 if grep -sH . /proc/[0-9]*/comm | grep -aqE '/comm:(conmon|containerd-shim)'; then echo containers=other; fi
 ${Object.values(CONTAINER_PLACES)
@@ -90,7 +95,8 @@ export function parsePackages(result: CommandResult, query: PackageQuestion): Pa
   const { names } = query;
   const fields = parseLines(stdout);
   const boot = parseBoot(result);
-  if (boot === undefined || !fields.has('packages'))
+  const hasRunToEnd = fields.has('packages');
+  if (boot === undefined || !hasRunToEnd)
     return { kind: 'unknown', why: `the host returned unexpected output (exit ${result.exit})` };
   const exits = linesAfter('check:', stdout);
   const checks = Object.fromEntries(exits.map((exit, i) => [query.checks[i] ?? '', Number(exit)]));

@@ -43,8 +43,9 @@ export async function askNeed(
   { signal, demands, packages = {}, complete: addOtherReasons = async (need) => need }: NeedQuery,
 ): Promise<RebootNeed> {
   const { nextKernel, update } = settings;
-  const { before = [] } = packages;
-  const isUpdatedBySite = update !== undefined || before.length > 0;
+  const { before: offerCommands = [] } = packages;
+  // The site updates its hosts with a command of its own, or with commands that make new packages available to them.
+  const isUpdatedBySite = update !== undefined || offerCommands.length > 0;
   const updateProbe = isUpdatedBySite ? settings.updateProbe : undefined;
   try {
     const answer = await ctx.host(name).run(needProbe(nextKernel, updateProbe), {
@@ -56,7 +57,7 @@ export async function askNeed(
       return { need: 'unclear', why: `firmwareProbe failed (exit ${firmwareExit})` };
     const reported = parseNeed(answer, demands && { ...demands, hasStagedFirmware: firmwareExit > 0 });
     if (reported.need === 'unclear') return reported;
-    // Later steps act only in the boot seen here, and so on this very machine.
+    // Later steps require the boot id that is read here, so they need not check the name of the machine again.
     const wrongHost = whyWrongHost(answer, name);
     if (wrongHost !== undefined) return { need: 'unclear', why: wrongHost };
 
@@ -72,10 +73,10 @@ export async function askNeed(
 
     // An update may change the next kernel, so the list of allowed kernels is then applied after the update.
     const mayKernelChange = isUpdatedBySite || kernelToBoot(need) !== need.next;
-    const rules = mayKernelChange ? { ...settings, kernels: [] } : settings;
+    const kernelRules = mayKernelChange ? { ...settings, kernels: [] } : settings;
     const unfit =
       whyNoFullReboot(answer.stdout, settings.reboot) ??
-      (await whyUnfit(ctx.host(name), need.next, rules, signal));
+      (await whyUnfit(ctx.host(name), need.next, kernelRules, signal));
     return unfit === undefined ? need : { need: 'unclear', why: unfit, unfit: true };
   } catch (error) {
     signal.throwIfAborted();
@@ -182,7 +183,7 @@ function describeSharedCause(error: unknown): string {
   return (error instanceof CallError ? error.fault : undefined) ?? describeNoAnswer('the host', error);
 }
 
-/** Why a host did not answer, without the command line, which is long and ours. */
+/** Why a host did not answer. It leaves out the command line, which would be a long script of Nightshift's. */
 export function whyOf(error: unknown): string {
   return error instanceof CallError ? (error.why ?? error.message) : messageOf(error);
 }

@@ -32,7 +32,7 @@ type Site = Clients & { readonly options: GateSettings };
 /** Nova waits 60 s for a cell that does not respond. */
 const NOVA_MS = 90_000;
 const MONITORING_MS = 30_000;
-const RETRY_MS = 30_000;
+const POLL_MS = 30_000;
 const LONGEST_PAUSE_MS = 8 * 60_000;
 
 /** Records the faults that exist now, so that they do not fail a later health check. */
@@ -93,7 +93,7 @@ export async function previewGate(ctx: Site, name: string, signal: AbortSignal):
   return failure === undefined ? [] : [asSentence(`A real run would not start now, because ${failure}`)];
 }
 
-/** A complete check has failed, although the faults that the wait was watching are gone. */
+/** A complete check has failed, although the watched faults are gone. `untilMs` is the deadline of the whole wait. */
 type FailedRound = { readonly signals: readonly Signal[]; readonly untilMs: number };
 
 /**
@@ -108,7 +108,7 @@ async function waitForGreen(
 ): Promise<readonly Signal[]> {
   const { gate } = ctx.options;
   const patienceMs = gate.patienceMinutes * 60_000;
-  const everyMs = Math.max(1, Math.min(RETRY_MS, patienceMs));
+  const everyMs = Math.max(1, Math.min(POLL_MS, patienceMs));
   let previousRound: FailedRound | undefined;
   for (let round = 1; ; round += 1) {
     const latestSignals = previousRound?.signals ?? signals;
@@ -124,7 +124,8 @@ async function waitForGreen(
       async ({ signal, now, since }) => {
         const untilMs = previousRound?.untilMs ?? since.getTime() + patienceMs;
         const isTimeUp = now().getTime() >= untilMs;
-        if (!isTimeUp && now().getTime() < since.getTime() + pauseMs) return undefined;
+        const isPausing = now().getTime() < since.getTime() + pauseMs;
+        if (isPausing && !isTimeUp) return undefined;
         const partialReadings = await readSignals(ctx, name, { signal, only: collectFaults(latestSignals) });
         if (!isTimeUp && !isGreen(evaluateGate(partialReadings, gate, baseline))) return undefined;
         const allReadings = { ...partialReadings, ...(await askCloud(ctx, { signal })) };
@@ -132,7 +133,8 @@ async function waitForGreen(
         return isTimeUp || isGreen(allSignals) ? allSignals : { signals: allSignals, untilMs };
       },
     );
-    if (!('untilMs' in roundResult)) return roundResult;
+    const needsAnotherRound = 'untilMs' in roundResult;
+    if (!needsAnotherRound) return roundResult;
     previousRound = roundResult;
   }
 }

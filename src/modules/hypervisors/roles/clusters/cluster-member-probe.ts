@@ -21,9 +21,16 @@ export interface MemberState extends MemberHealth {
 }
 
 /**
- * Arguments: the probe of the cluster kind, the client, the site's health check, its leader check, then units. A unit
- * runs old code if its unit file was replaced after its start, as a package update does (files below /run are rewritten
- * at any time and do not count), or if a file that it executes was deleted, such as an updated library. Changes nothing.
+ * Shell script that changes nothing. `$1` is the probe of the cluster kind, `$2` the client that this probe calls, `$3`
+ * the site's health check and `$4` its leader check. Each may be empty. The remaining arguments are systemd units.
+ *
+ * `tell NAME COMMAND` prints a section for `parseSection`: `NAME=EXIT`, and each line of output as `NAME:LINE`.
+ * `of PROPERTY` prints a property of the current unit. Each unit gets a line `unit=NAME STATE INVOCATION`. If the unit
+ * runs old code, one or both of these lines follow:
+ *
+ * - `updated=`: its unit file was replaced after its start, as a package update does. Files below /run are rewritten at
+ *   any time and do not count.
+ * - `replaced=FILE`: a file that it executes was deleted, such as an updated library.
  */
 const PROBE = `
 tell() {
@@ -70,7 +77,7 @@ export function parseMember(service: ClusteredService, { exit, stdout, stderr }:
     return unknownMember(
       splitLines(stderr).at(-1) ?? `the output of the health check is incomplete (exit ${exit})`,
     );
-  const { units, off: unitHealth } = readUnits(stdout);
+  const { units, health: unitHealth } = readUnits(stdout);
   const isRunning = units.length === 0 || units.some((unit) => !unit.off);
   const reported = readKind(service, stdout, { isRunning });
   const firstFault = [unitHealth, reported, readCheck(service, stdout)].find(
@@ -103,7 +110,7 @@ function readCheck({ check }: ClusteredService, stdout: string): MemberHealth {
   return { sick: `the health check failed: ${formatFault(section)}` };
 }
 
-function readUnits(stdout: string): { readonly units: readonly Unit[]; readonly off?: MemberHealth } {
+function readUnits(stdout: string): { readonly units: readonly Unit[]; readonly health?: MemberHealth } {
   const parts = stdout.split(/^unit=/m).slice(1);
   const units = parts.map((part): Unit => {
     const [name = '', state = '', invocation = ''] = part.split('\n')[0]!.split(' ');
@@ -114,7 +121,7 @@ function readUnits(stdout: string): { readonly units: readonly Unit[]; readonly 
   if (inactive === undefined) return { units };
   const sick = `${inactive.name} is ${inactive.off}`;
   // A failed unit may be restarted. One that is starting or stopping is left alone, and a stopped one may be somebody's work.
-  return { units, off: inactive.off === 'failed' ? { sick } : { sick, stays: sick } };
+  return { units, health: inactive.off === 'failed' ? { sick } : { sick, stays: sick } };
 }
 
 function restartReason(name: string, output: string): Pick<Unit, 'why' | 'sign'> {

@@ -33,16 +33,21 @@ interface Downtime {
   readonly inMaintenance?: boolean;
 }
 
-/** A host without roles gets no steps. Neither does one in a run of an earlier release, which detected none. */
+/**
+ * The precautions for the roles of one host, such as Ceph's `noout` flag. Call `prepare` before the downtime,
+ * `whyNotNow` at the last moment, `awaitRecovery` once the host is back, and `release` in any case. A host without
+ * roles gets no steps. Neither does one in a run of an earlier release, which detected none.
+ */
 export class RoleHolds {
   /** The roles that the host had when it was checked, including those that are left to the site. */
   readonly known: readonly RoleName[];
   readonly #ctx: Ctx;
   readonly #name: string;
   /** This row tells other runs that the host may be down. It lists only the roles that Nightshift handles. */
-  readonly #row: AwayRow;
+  readonly #awayRow: AwayRow;
   /** The state of each role before it was prepared. A role is added before anything is changed for it. */
   readonly #prepared = new Map<RoleName, Json>();
+  /** The row has been written, so `release` must delete it. */
   #isAway = false;
 
   constructor(ctx: Ctx, name: string, { roles = [], inMaintenance = false }: Downtime) {
@@ -50,7 +55,7 @@ export class RoleHolds {
     this.#name = name;
     this.known = roles.map((role) => role.name);
     const handled = roles.flatMap((role) => (role.leftToSite ? [] : [role.name]));
-    this.#row = { run: ctx.runId, roles: handled, inMaintenance };
+    this.#awayRow = { run: ctx.runId, roles: handled, inMaintenance };
   }
 
   /** Takes over the preparations of a lost run, with the state of each role before them. */
@@ -65,7 +70,7 @@ export class RoleHolds {
   /** Waits until the roles let the host go down, and prepares them. Returns why the host must stay up instead. */
   async prepare(): Promise<string | undefined> {
     const ctx = this.#ctx;
-    if (this.#row.roles.length === 0) return undefined;
+    if (this.#awayRow.roles.length === 0) return undefined;
     await ctx.lease(LEASE, `it is checking whether ${this.#name} can be taken down`);
     try {
       const prepared = await tryStep(async () => (await this.#awaitTurn()) ?? this.#prepareEach());
@@ -79,10 +84,11 @@ export class RoleHolds {
 
   /** For the step that lets the host go down. Repeats the preparations if they were undone, as in a resumed run. */
   async whyNotNow(scope: StepScope): Promise<string | undefined> {
-    if (this.#row.roles.length === 0) return undefined;
+    if (this.#awayRow.roles.length === 0) return undefined;
     try {
-      if ((await scope.table(AWAY).get(this.#name))?.run !== this.#row.run) {
-        scope.table(AWAY).set(this.#name, this.#row);
+      const isStillPrepared = (await scope.table(AWAY).get(this.#name))?.run === this.#awayRow.run;
+      if (!isStillPrepared) {
+        scope.table(AWAY).set(this.#name, this.#awayRow);
         for (const [role, state] of this.#prepared) await this.#apply(scope, role, state);
       }
     } catch (error) {
@@ -96,7 +102,7 @@ export class RoleHolds {
   async awaitRecovery(keySuffix = ''): Promise<Error | undefined> {
     const options = { effect: 'read', timeoutMs: this.#recoveryMs + STEP_MARGIN_MS } as const;
     const recovered = await tryStep(async () => {
-      for (const role of this.#row.roles.filter((name) => 'whyNotRecovered' in ROLES[name])) {
+      for (const role of this.#awayRow.roles.filter((name) => 'whyNotRecovered' in ROLES[name])) {
         const key = `wait for ${role} to recover on ${this.#name}${keySuffix}`;
         const label = `Wait for the role ${role} to recover`;
         await this.#ctx.step(key, { ...options, label }, (scope) => this.#pollRecovery(scope, role));
@@ -131,7 +137,10 @@ export class RoleHolds {
     return failures;
   }
 
-  /** Waits for other reboots inside the step, because a parked run would lose its place among the drains. */
+  /**
+   * Returns null once the roles let the host go down, and otherwise why they refuse. It waits for the reboots of other
+   * hosts inside the step, because a parked run would lose its place among the drains.
+   */
   async #awaitTurn(): Promise<string | null> {
     const withinMs = longestBootTimeout(this.#ctx.options) * MINUTE_MS + this.#recoveryMs;
     const options = {
@@ -141,21 +150,21 @@ export class RoleHolds {
       label: `Wait until the roles of ${this.#name} allow a reboot`,
     } as const;
     const why = await this.#ctx.step(`wait until ${this.#name} may go down`, options, async (scope) => {
-      let answer: RoleAnswer | undefined;
+      let refusal: RoleAnswer | undefined;
       let lastCheck: { readonly away: string; readonly againAt: number } | undefined;
       const checkTurn = async () => {
         const away = JSON.stringify(await this.#othersAway(scope));
-        const isAnswerCurrent = away === lastCheck?.away && scope.now().getTime() < lastCheck.againAt;
-        if (isAnswerCurrent) return undefined;
-        answer = await this.#askWithRetries(scope);
+        const isRefusalCurrent = away === lastCheck?.away && scope.now().getTime() < lastCheck.againAt;
+        if (isRefusalCurrent) return undefined;
+        refusal = await this.#askWithRetries(scope);
         lastCheck = { away, againAt: scope.now().getTime() + POLLS_DURING_REBOOT * this.#ctx.options.pollMs };
         // Undefined keeps the poll going. Only a refusal that may end with another host's reboot is worth waiting for.
-        return answer?.awaitsReboot ? undefined : true;
+        return refusal?.awaitsReboot ? undefined : true;
       };
       const signal = AbortSignal.any([scope.signal, scope.revoked]);
       await poll(checkTurn, { ...scope, signal, everyMs: this.#everyMs, withinMs });
-      if (answer === undefined) scope.table(AWAY).set(this.#name, this.#row);
-      return answer?.why ?? null;
+      if (refusal === undefined) scope.table(AWAY).set(this.#name, this.#awayRow);
+      return refusal?.why ?? null;
     });
     this.#isAway = why === null;
     return why;
@@ -164,12 +173,12 @@ export class RoleHolds {
   #othersAway(scope: StepScope) {
     const awayIn = async (role: RoleName) =>
       (await createRoleCall(this.#ctx, scope, { name: this.#name, role })).away;
-    return Promise.all(this.#row.roles.map(awayIn));
+    return Promise.all(this.#awayRow.roles.map(awayIn));
   }
 
   async #prepareEach(): Promise<undefined> {
     const [ctx, name] = [this.#ctx, this.#name];
-    for (const role of this.#row.roles) {
+    for (const role of this.#awayRow.roles) {
       const { preparation } = ROLES[role];
       if (preparation === undefined) continue;
       const readOptions = {
@@ -200,10 +209,10 @@ export class RoleHolds {
 
   #askWithRetries(scope: StepScope): Promise<RoleAnswer | undefined> {
     return this.#pollUntilClear(scope, POLLS_BEFORE_REFUSAL * this.#ctx.options.pollMs, async () => {
-      let answer: RoleAnswer | undefined;
-      for (const role of this.#row.roles)
-        answer ??= await askRole(this.#ctx, scope, { name: this.#name, role }, this.#prepared.get(role));
-      return answer;
+      let refusal: RoleAnswer | undefined;
+      for (const role of this.#awayRow.roles)
+        refusal ??= await askRole(this.#ctx, scope, { name: this.#name, role }, this.#prepared.get(role));
+      return refusal;
     });
   }
 

@@ -35,8 +35,15 @@ export async function downloadUpdates(
   name: string,
   nextKernel: string,
 ): Promise<Reason<ObstacleCode> | undefined> {
-  const { install, update, before = [], bootFreeMb = 0, updateWithinMinutes = 60 } = ctx.options;
-  if (install === undefined || update !== undefined || before.length > 0) return undefined;
+  const {
+    install,
+    update,
+    before: offerCommands = [],
+    bootFreeMb = 0,
+    updateWithinMinutes = 60,
+  } = ctx.options;
+  const isUpdatedBySite = update !== undefined || offerCommands.length > 0;
+  if (install === undefined || isUpdatedBySite) return undefined;
   const timeoutMs = updateWithinMinutes * MINUTE_MS;
   const options = {
     label: `Download the updates of ${name}`,

@@ -1,4 +1,7 @@
-/** The steps around the update of a drained host: what it is meant to bring, what it has brought, and the proof after the boot. */
+/**
+ * The steps around the update of a drained host. They decide which updates and required fixes it should get, check
+ * that it has got them, and verify after the reboot that it is protected.
+ */
 
 import { CallError, PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
@@ -61,7 +64,7 @@ export async function setUpdateGoal(
     if (checked.kind === 'unknown' && install === undefined) return null;
     if (checked.kind === 'unknown') throw unknownPackages(name, checked.why);
     const { host, plan } = checked;
-    // The run has been resumed after the reboot, and a fix was configured in the meantime.
+    // It is too late for a goal if the host has already rebooted. This happens if a fix is configured before a resume.
     if (host.bootId !== bootId) return null;
     if (install !== undefined && host.repositories.kind === 'unknown')
       throw unknownPackages(name, host.repositories.why);
@@ -142,6 +145,7 @@ async function assertUpdated(
   { signal }: StepScope,
   { name, next, goal, host }: FinishedUpdate,
 ): Promise<void> {
+  // Nightshift knows which versions to expect only if it has installed them itself, and not the site's `update` command.
   const isOwnInstallation = ctx.options.update === undefined;
   if (isOwnInstallation && goal.updates.length === 0) return;
   const refusal = (why: string) =>
@@ -149,7 +153,8 @@ async function assertUpdated(
   if (isOwnInstallation && host.unfinished.length === 0) {
     assertInstalled(name, goal, host);
     const { kernel = next } = goal;
-    if (kernel !== next && host.nextKernel === next) {
+    const isNewKernelIgnored = kernel !== next && host.nextKernel === next;
+    if (isNewKernelIgnored) {
       // dnf reports success although a script of the kernel has failed, which leaves it without an initramfs.
       const damage = await whyUnfit(ctx.host(name), kernel, ctx.options, signal);
       throw refusal(
@@ -164,8 +169,8 @@ async function assertUpdated(
 }
 
 /**
- * Throws a permanent error unless the rebooted host is protected against these fixes. Other open fixes do not fail it, and
- * neither does a newer series, for which only the configuration lacks a version.
+ * Throws a permanent error unless the rebooted host has these fixes. Other open fixes do not count. A fix is also left
+ * out if the host runs a newer series of the package, for which the configuration lists no fixed version.
  */
 export async function verifyFixes(
   ctx: Ctx,
@@ -178,7 +183,10 @@ export async function verifyFixes(
     const { plan } = await requirePackages(ctx, scope, { name, next, names: [] });
     const checks = Object.entries(plan.verdicts)
       .filter(([id]) => fixes.includes(id))
-      .filter(([, { state, findings }]) => isProtected(state) || !findings.every(mayBeProtected))
+      .filter(([, { state, findings }]) => {
+        const isUndecidable = !isProtected(state) && findings.every(mayBeProtected);
+        return !isUndecidable;
+      })
       .map(([id, verdict]) => ({ name: id, ok: isProtected(verdict.state), saw: describeEvidence(verdict) }));
     const failed = checks.filter(({ ok }) => !ok);
     if (failed.length === 0) return checks.map((check) => ({ ...check, saw: check.saw.replace(/\.$/, '') }));

@@ -1,4 +1,7 @@
-/** Offers packages to an empty hypervisor by commands on other hosts, as Aquilon sites do, and waits until it has them. */
+/**
+ * Runs the site's commands in the option `before`, which offer packages: they make new packages available to an empty
+ * hypervisor, for example through Aquilon on another host. Then it waits until the hypervisor has them.
+ */
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';

@@ -21,23 +21,25 @@ export interface RebootStory {
 
 const SKIPPED: Phase = { state: 'skipped' };
 
-export function rebootStory(journal: readonly JournalEntry[], isOver: boolean): RebootStory {
+export function rebootStory(journal: readonly JournalEntry[], hasRunEnded: boolean): RebootStory {
   const steps = journal.map(upgradeEarlierStep);
   const inPhase = (name: PhaseName | 'preparation') => steps.filter(({ phase }) => phase === name);
   const verification = inPhase('checks').at(0);
-  // A hypervisor that is being enabled goes through no earlier phase any more.
-  const isPast = isOver || inPhase('enable').length > 0;
-  const drain = summarisePhase(inPhase('drain'), isPast);
+  // Once the hypervisor is being enabled, none of the earlier phases can start or continue.
+  const isFinal = hasRunEnded || inPhase('enable').length > 0;
+  const drainPhase = summarisePhase(inPhase('drain'), isFinal);
   const isDrained = inPhase('preparation').length > 0 || endsEmpty(inPhase('drain'));
+  // Between two migrations, all steps so far have ended although the drain has not.
+  const isPartlyDrained = drainPhase.from !== undefined && !isDrained;
   const checks = readChecks(verification);
   return {
     phases: {
-      disable: endsSkipped(inPhase('disable')) ? SKIPPED : summarisePhase(inPhase('disable'), isPast),
-      drain: drain.from === undefined || isDrained ? drain : unfinished(drain, isPast),
-      ...bootPhases(inPhase('reboot'), verification, isPast),
-      enable: endsSkipped(inPhase('enable')) ? SKIPPED : summarisePhase(inPhase('enable'), isOver),
+      disable: endsSkipped(inPhase('disable')) ? SKIPPED : summarisePhase(inPhase('disable'), isFinal),
+      drain: isPartlyDrained ? unfinished(drainPhase, isFinal) : drainPhase,
+      ...bootPhases(inPhase('reboot'), verification, isFinal),
+      enable: endsSkipped(inPhase('enable')) ? SKIPPED : summarisePhase(inPhase('enable'), hasRunEnded),
     },
-    moves: movesIn(journal, isPast),
+    moves: movesIn(journal, isFinal),
     checks: checks.toSorted((a, b) => Number(a.ok) - Number(b.ok)),
   };
 }
@@ -47,17 +49,18 @@ export function failedChecks(journal: readonly JournalEntry[]): string[] {
   return rebootStory(journal, true).checks.flatMap(({ ok, name }) => (ok ? [] : [name]));
 }
 
-function summarisePhase(steps: readonly JournalEntry[], isPast: boolean): Phase {
+/** `isFinal` means that the phase can no longer start or continue, so an unfinished phase has failed. */
+function summarisePhase(steps: readonly JournalEntry[], isFinal: boolean): Phase {
   const last = steps.at(-1);
-  if (last === undefined) return { state: isPast ? 'skipped' : 'pending' };
+  if (last === undefined) return { state: isFinal ? 'skipped' : 'pending' };
   const ends = steps.flatMap(({ endedAt }) => endedAt ?? []);
   const phase = { state: 'done', from: steps[0]?.startedAt, to: ends.toSorted().at(-1) } as const;
   if (last.state === 'failed') return { ...phase, state: 'failed' };
-  return last.state === 'begun' || last.state === 'unknown' ? unfinished(phase, isPast) : phase;
+  return last.state === 'begun' || last.state === 'unknown' ? unfinished(phase, isFinal) : phase;
 }
 
-function unfinished({ from, to }: Phase, isPast: boolean): Phase {
-  return isPast ? { state: 'failed', from, to } : { state: 'running', from };
+function unfinished({ from, to }: Phase, isFinal: boolean): Phase {
+  return isFinal ? { state: 'failed', from, to } : { state: 'running', from };
 }
 
 /** A drain is complete when two checks in a row have found no server. */
@@ -76,23 +79,34 @@ function endsSkipped(steps: readonly JournalEntry[]): boolean {
 function bootPhases(
   rebootSteps: readonly JournalEntry[],
   verification: JournalEntry | undefined,
-  isPast: boolean,
+  isFinal: boolean,
 ): Record<'reboot' | 'checks', Phase> {
-  const checks = summarisePhase(verification === undefined ? [] : [verification], isPast);
-  const request = summarisePhase(rebootSteps, isPast);
+  const requestPhase = summarisePhase(rebootSteps, isFinal);
   if (verification === undefined) {
-    if (isPast && endsSkipped(rebootSteps)) return { reboot: SKIPPED, checks };
-    return { reboot: request.state === 'done' ? unfinished(request, isPast) : request, checks };
+    const checks = summarisePhase([], isFinal);
+    if (isFinal && endsSkipped(rebootSteps)) return { reboot: SKIPPED, checks };
+    // A successful request does not complete the reboot. The host has yet to come back.
+    return {
+      reboot: requestPhase.state === 'done' ? unfinished(requestPhase, isFinal) : requestPhase,
+      checks,
+    };
   }
+
+  const verificationPhase = summarisePhase([verification], isFinal);
   const details = verification.details as VerificationDetails | undefined;
-  const { from } = request;
+  const { from } = requestPhase;
   if (details?.answeredAt !== undefined)
     return {
       reboot: { state: 'done', from, to: details.answeredAt },
-      checks: { ...checks, from: details.answeredAt },
+      checks: { ...verificationPhase, from: details.answeredAt },
     };
-  // The host has not answered. Without details, the step is still running or is from an earlier release.
-  return { reboot: { ...checks, from }, checks: { state: details === undefined ? checks.state : 'skipped' } };
+
+  // No answer is recorded, so the whole step counts as waiting for the reboot.
+  const reboot = { ...verificationPhase, from };
+  const hasNeverAnswered = details !== undefined;
+  if (hasNeverAnswered) return { reboot, checks: { state: 'skipped' } };
+  // Without details, the step is still running or is from an earlier release.
+  return { reboot, checks: { state: verificationPhase.state } };
 }
 
 function readChecks(verification: JournalEntry | undefined): readonly Check[] {

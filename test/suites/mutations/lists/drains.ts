@@ -310,7 +310,7 @@ export const DRAINS = [
     [
       ['restarts are announced beyond the limit', 'hypervisors < limit', 'true'],
       ['restarts are announced for a full night', '!isWindowFull', 'true'],
-      ['an estimate pushes a restart past its due date', ' || start >= lastNight', ''],
+      ['an estimate pushes a restart past its due date', ' || cannotWaitLonger', ''],
     ],
   ),
   ...mutantsOf(

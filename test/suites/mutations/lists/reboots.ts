@@ -12,15 +12,11 @@ export const REBOOTS = [
     [
       [
         'a hypervisor that somebody has just enabled is rebooted',
-        'verdict.empty ? seen.notOurs :',
-        'verdict.empty ? undefined :',
+        'return seen.notOurs;',
+        'return undefined;',
       ],
       ['a reboot begins during a freeze', 'disruptive: true,', ''],
-      [
-        "somebody else's reboot is taken for our own",
-        'exit === OTHER_BOOT && scope.attempt === 1 && !scope.resumed',
-        'false',
-      ],
+      ["somebody else's reboot is taken for our own", 'scope.attempt === 1 && !scope.resumed', 'false'],
     ],
   ),
   ...mutantsOf(

@@ -43,7 +43,10 @@ interface AdmissionCandidate {
   readonly needSeconds: number;
 }
 
-/** `rings` also decides which hypervisors are waited for. `ready` names all that only these rules could hold back. */
+/**
+ * Returns the gates that a hypervisor must pass (`all`), and two of them by name for callers that need only one.
+ * `ready` names the hypervisors that have no other obstacle.
+ */
 export function admissionRules(
   { fleet, needs, lost, holds = NO_HOLDS, admission = ADMIT_ALL }: AdmissionInput,
   ready: readonly string[],
@@ -78,9 +81,9 @@ export function isTonight(at: Date, window: SiteWindow | undefined, now: Date): 
 }
 
 /**
- * Until this time, a hypervisor may start whatever its prediction is. One that was never tried would never correct a wrong
- * prediction, and a drain that really takes too long stops before the window closes. It is the middle of the campaign's
- * night, which begins with the first of its scheduled `starts` in the window.
+ * Returns the time halfway between the campaign's first scheduled start in the window and the end of the window. Until
+ * then, a hypervisor may start however long it is predicted to take. Otherwise a wrong prediction would never be
+ * corrected. This is safe, because a drain that really takes too long stops before the window closes.
  */
 export function endOfEarlyNight(
   { opensAt, backBy }: { readonly opensAt: Date; readonly backBy: Date },

@@ -1,6 +1,7 @@
 /**
- * The obstacles of hypervisors whose waits are about to end. Once the owners have agreed, nobody is expected to act any
- * more, so whatever else would stop the drain has to be named.
+ * During a wait, a hypervisor stays disabled until its blocking servers have ended or their owners have agreed to a
+ * restart. Once all have agreed, the drain looks certain. These functions let the planner look past the end of such a
+ * wait, so that it can report any other obstacle now.
  */
 
 import type { BlockingServer } from '../../names/reason.ts';
@@ -37,7 +38,7 @@ export function afterWaits(
   return { ...input, fleet: { ...fleet, hypervisors, servers }, waiting: Object.fromEntries(waiting) };
 }
 
-/** `held`: the hypervisors that the plan for `afterWaits` leaves out. */
+/** Adds to each running wait the obstacles that will outlast it. `held` comes from a plan made with `afterWaits`. */
 export function withLaterObstacles(
   waits: readonly PlannedWait[],
   held: readonly HeldHypervisor[],

@@ -1,4 +1,8 @@
-/** Chooses the hypervisors that accept no new servers until the announced restart of their servers with devices. */
+/**
+ * Chooses the hypervisors to close. A closed hypervisor is disabled in Nova until the announced restart of its servers
+ * with devices, such as GPUs. Otherwise new servers would arrive, each with a notice period of its own, and a busy
+ * hypervisor would never be rebooted.
+ */
 
 import { sum } from '../../../../common/totals.ts';
 import { periodFrom } from '../../drain/restart-nights.ts';
@@ -7,44 +11,61 @@ import { planReboots } from './reboot-order.ts';
 import type { RebootPlan, RebootPlanInput } from './reboot-plan.ts';
 
 /**
- * Closed hypervisors count against `maxWaiting`, and none is closed if other drains need their room. They open again at
- * the end of the announced nights, or at `latest`. Times are in ms since 1970.
+ * Returns the hypervisors to close, and when to enable them again: at the end of the period that was announced for the
+ * last of their restarts, but no later than `latest`. Times are in ms since 1970.
  */
 export function chooseClosures(input: RebootPlanInput, latest: number): { names: string[]; until: number } {
   const { fleet, maxWaiting, waiting, lastResort, reserved = {} } = input;
   const plan = planReboots(input);
-  const withDevices = new Set(fleet.servers.filter(({ pinned }) => pinned !== undefined).map(({ id }) => id));
-  const closed = fleet.hypervisors.filter((host) => isReserved(reserved, host)).map(({ name }) => name);
-  const candidates = plan.held.flatMap(({ name, reasons: [reason] = [] }) => {
-    if (reason?.code !== 'restart-planned' || closed.includes(name)) return [];
-    const from = Date.parse(reason.facts.from);
-    const isAnnounced = reason.facts.servers.some(
-      ({ id, notifiedAt }) => withDevices.has(id) && notifiedAt !== undefined,
-    );
-    return isAnnounced && from < latest ? [{ name, from }] : [];
-  });
+  // Closing a hypervisor is stored as a reservation.
+  const alreadyReserved = fleet.hypervisors
+    .filter((host) => isReserved(reserved, host))
+    .map(({ name }) => name);
+  const candidates = listAnnouncedRestarts(input, plan).filter(
+    ({ name, from }) => !alreadyReserved.includes(name) && from < latest,
+  );
+
+  // Like a wait, a closure takes capacity out of service, so both count against `maxWaiting`.
   const usedWaitSlots =
-    Object.keys(waiting).length + closed.filter((name) => reserved[name]?.forRestarts).length;
+    Object.keys(waiting).length + alreadyReserved.filter((name) => reserved[name]?.forRestarts).length;
   const chosen = candidates
     .toSorted((a, b) => a.from - b.from)
     .slice(0, Math.max(0, maxWaiting - usedWaitSlots));
   const names = chosen.map(({ name }) => name);
-  const last = chosen.at(-1);
-  if (last === undefined || measureLackOfRoom(planWithClosed(input, names)) > measureLackOfRoom(plan))
-    return { names: [], until: latest };
-  return { names, until: Math.min(latest, periodFrom(lastResort?.nights ?? [], last.from).until) };
+  const lastRestart = chosen.at(-1);
+  if (lastRestart === undefined) return { names: [], until: latest };
+
+  const takesRoomFromOthers = measureLackOfRoom(planWithClosed(input, names)) > measureLackOfRoom(plan);
+  if (takesRoomFromOthers) return { names: [], until: latest };
+  const announcedPeriod = periodFrom(lastResort?.nights ?? [], lastRestart.from);
+  return { names, until: Math.min(latest, announcedPeriod.until) };
 }
 
-/** Plans with the hypervisors disabled under the run's own reason (`mine`), so they are still drained but are no targets. */
+/** Lists the hypervisors that are waiting for the announced restart of a server with a device, and when it begins. */
+function listAnnouncedRestarts({ fleet }: RebootPlanInput, plan: RebootPlan) {
+  const withDevices = new Set(fleet.servers.filter(({ pinned }) => pinned !== undefined).map(({ id }) => id));
+  return plan.held.flatMap(({ name, reasons }) => {
+    const mainReason = reasons?.[0];
+    if (mainReason?.code !== 'restart-planned') return [];
+    const { servers, from } = mainReason.facts;
+    const isAnnounced = servers.some(({ id, notifiedAt }) => withDevices.has(id) && notifiedAt !== undefined);
+    return isAnnounced ? [{ name, from: Date.parse(from) }] : [];
+  });
+}
+
+/** Plans as if this run had disabled the hypervisors. They can then still be drained, but receive no servers. */
 function planWithClosed(input: RebootPlanInput, names: readonly string[]): RebootPlan {
-  const { fleet, mine = 'closed' } = input;
+  const { fleet, ownDisableReason = 'closed' } = input;
   const hypervisors = fleet.hypervisors.map((host) =>
-    names.includes(host.name) ? { ...host, disabled: mine } : host,
+    names.includes(host.name) ? { ...host, disabled: ownDisableReason } : host,
   );
-  return planReboots({ ...input, mine, fleet: { ...fleet, hypervisors } });
+  return planReboots({ ...input, ownDisableReason, fleet: { ...fleet, hypervisors } });
 }
 
-/** A hypervisor that lacks room counts once for each server that it restarts. */
+/**
+ * Returns a score for comparing two plans, where lower is better. Each hypervisor whose servers do not fit elsewhere
+ * adds one point, or, if it is to restart servers instead, one point for each of those servers.
+ */
 function measureLackOfRoom({ held }: RebootPlan): number {
   const reasonsWithoutRoom = held.filter(({ lacksRoom }) => lacksRoom).map(({ reasons }) => reasons?.[0]);
   return sum(

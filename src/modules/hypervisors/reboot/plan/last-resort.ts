@@ -16,7 +16,9 @@ export function hasLastResort({ lastResort, urgencies }: RestartInput, hyperviso
   return lastResort !== undefined && urgencies?.[hypervisor]?.dueAt !== undefined;
 }
 
-/** Returns why the server must not be restarted. `together` lists the servers that stop for the same reboot. */
+/**
+ * Returns what bars the restart of the server, if anything. `together` lists the servers that stop for the same reboot.
+ */
 export function whyBarred(
   input: RestartInput,
   server: Server,
@@ -109,6 +111,7 @@ export function endOfNewNotice({ notifiesAt, noticeHours }: LastResort): number 
 export function candidatesForRoom(input: RestartInput, hypervisor: string): Server[] {
   const { fleet, policy, lastResort, holds: { now } = NO_HOLDS } = input;
   if (lastResort === undefined || !hasLastResort(input, hypervisor)) return [];
+  // The sort key puts servers that may be restarted now first, and those without a notice last.
   const daysToWait = (server: Server): number => {
     const status = lastResort.statuses[server.id];
     if (mayRestartNow(status, now)) return -1;
@@ -127,7 +130,10 @@ export function candidatesForRoom(input: RestartInput, hypervisor: string): Serv
   return candidates;
 }
 
-/** The first candidates that are enough, without any that can be spared. Undefined if all of them are not enough. */
+/**
+ * Takes candidates in order until they are enough, and then drops each one that turns out to be unnecessary. Returns
+ * undefined if even all of them are not enough.
+ */
 export function fewestOf(
   candidates: readonly Server[],
   isEnough: (chosen: readonly Server[]) => boolean,

@@ -1,4 +1,8 @@
-/** The fleet as a plan expects it after each drain: whether a hypervisor can be emptied then, how, and why not. */
+/**
+ * Simulates drains on a copy of the fleet, to find out whether a hypervisor can be emptied, and how or why not. If its
+ * servers (its guests) fit nowhere, servers of other hypervisors may be moved first to make room. Headroom is the spare
+ * capacity that the site keeps for failures, and no drain may use it.
+ */
 
 import { whyNotArmed } from '../../../../common/dry-run.ts';
 import { sum } from '../../../../common/totals.ts';
@@ -43,7 +47,7 @@ export type RoomInput = Pick<
 
 export interface PlannedDrain {
   /** The moves that make room, each followed by the guest that it is made for. Usually there are none. */
-  readonly first: readonly DraftMove[];
+  readonly firstMoves: readonly DraftMove[];
   /** The targets of the remaining guests, by server id. */
   readonly places: ReadonlyMap<string, string>;
   /** The guests that stay and are restarted, because there is no room for them. */
@@ -62,7 +66,7 @@ export class PlannedFleet {
   readonly #input: RoomInput;
   readonly #draft: FleetDraft;
   readonly #pending: Set<string>;
-  /** The only servers for which a member of a cluster may have to wait. */
+  /** The servers that are not running normally. Other members of their clusters may have to wait for them. */
   readonly #notRunning: readonly Server[];
   /** The hypervisors for which no room could be made, by zone and by the kind of drain. */
   readonly #failedSearches = new Map<string | undefined, Map<string, Set<string>>>();
@@ -78,33 +82,36 @@ export class PlannedFleet {
   /** Plans how to empty the hypervisor now, moving at most `maxMoves` other servers. Returns undefined if there is no way. */
   findDrain(name: string, maxMoves = this.#input.makeRoom ?? 0): PlannedDrain | undefined {
     const places = this.#findPlaces(name);
-    if (places !== undefined) return this.#whyNoHeadroom(name, places) ? undefined : { first: [], places };
-    const first = maxMoves === 0 ? undefined : this.#makeRoom(name, maxMoves);
-    if (first === undefined) return undefined;
+    if (places !== undefined)
+      return this.#whyNoHeadroom(name, places) ? undefined : { firstMoves: [], places };
+    const firstMoves = maxMoves === 0 ? undefined : this.#makeRoom(name, maxMoves);
+    if (firstMoves === undefined) return undefined;
 
     // Try the moves on the draft to see whether the remaining guests then fit, and take them back.
     const mark = this.#draft.mark();
-    for (const { server, to } of first) this.#draft.move(server, to);
+    for (const { server, to } of firstMoves) this.#draft.move(server, to);
     const remainingPlaces = this.#findPlaces(name);
     const isPossible =
       remainingPlaces !== undefined && this.#whyNoHeadroom(name, remainingPlaces) === undefined;
     this.#draft.undo(mark);
-    return isPossible ? { first, places: remainingPlaces } : undefined;
+    return isPossible ? { firstMoves, places: remainingPlaces } : undefined;
   }
 
-  /** A drain for which as few of the `candidates` as possible stay. A restart never makes up for missing headroom. */
+  /**
+   * Plans a drain in which the fewest `candidates` stay and are restarted, so that the other guests fit. Returns
+   * undefined if all guests fit anyway, because a restart never makes up for missing headroom.
+   */
   findDrainWithRestarts(name: string, candidates: readonly Server[]): PlannedDrain | undefined {
     if (candidates.length === 0 || this.#findPlaces(name) !== undefined) return undefined;
     const restarts = fewestOf(candidates, (staying) => this.#findPlaces(name, staying) !== undefined);
     const places = restarts && this.#findPlaces(name, restarts);
-    return places === undefined || this.#whyNoHeadroom(name, places)
-      ? undefined
-      : { first: [], places, restarts };
+    if (places === undefined || this.#whyNoHeadroom(name, places)) return undefined;
+    return { firstMoves: [], places, restarts };
   }
 
   /** From now on, the hypervisor counts as rebooted. */
-  reboot(name: string, { first, places }: PlannedDrain): void {
-    for (const { server, to } of first) this.#draft.move(server, to);
+  reboot(name: string, { firstMoves, places }: PlannedDrain): void {
+    for (const { server, to } of firstMoves) this.#draft.move(server, to);
     for (const [id, to] of places) this.#draft.move({ id }, to);
     this.#pending.delete(name);
     this.#failedSearches.delete(this.#draft.host(name).zone);
@@ -117,7 +124,7 @@ export class PlannedFleet {
     return drain;
   }
 
-  /** Stopped servers and leaked allocations keep their memory. */
+  /** Returns the free memory of the drained hypervisor. Stopped servers and leaked allocations keep theirs. */
   freeMbAfterDrain(name: string): number {
     return (
       this.#draft.freeOn(name).ramMb + sum(this.#prepareSearch(name).guests.map(({ size }) => size.ramMb))
@@ -232,6 +239,6 @@ export class PlannedFleet {
 }
 
 /** The moves of servers that are not on the drained hypervisor. */
-export function listMovesForRoom({ first }: PlannedDrain, drained: string): DraftMove[] {
-  return first.filter(({ server }) => server.hypervisor !== drained);
+export function listMovesForRoom({ firstMoves }: PlannedDrain, drained: string): DraftMove[] {
+  return firstMoves.filter(({ server }) => server.hypervisor !== drained);
 }

@@ -1,10 +1,10 @@
 /** Predicted duration of a hypervisor's drain and reboot: the 90th percentile of past ones, and their mean. */
 import type { RebootRecord, RebootRecords, Took } from '../../tables/reboots.ts';
 
-/** Number of past durations, of the fleet or of the hypervisor itself, from which they replace the estimate. */
+/** Measurements replace the estimate once the fleet, or the hypervisor itself, has this many. */
 export const ENOUGH_OF_FLEET = 10;
 const ENOUGH_OF_ONE_HOST = 3;
-/** Number of past drains from which the slowest of them can lower the estimate. */
+/** Once this many drains have been measured and all were faster than estimated, the estimate is lowered. */
 const ENOUGH_TO_LEARN = 3;
 /** Safety factor while too few drains have been measured. */
 const SAFETY_FACTOR = 2;
@@ -51,10 +51,14 @@ function measurements(record: RebootRecord | undefined, bootTimeoutSeconds = 0):
   return record?.took.filter(({ bootSeconds }) => bootSeconds <= longest) ?? [];
 }
 
-/** `ratios`: how long past drains took, relative to their estimates. */
+/**
+ * Returns the factor for the estimate of a drain. `ratios` are the durations of past drains divided by their estimates.
+ */
 function learnDrainFactor(ratios: readonly number[]): number {
   if (ratios.length >= ENOUGH_OF_FLEET) return percentile90(ratios);
-  return ratios.length >= ENOUGH_TO_LEARN ? SAFETY_FACTOR * Math.min(1, Math.max(...ratios)) : SAFETY_FACTOR;
+  if (ratios.length < ENOUGH_TO_LEARN) return SAFETY_FACTOR;
+  const slowestRatio = Math.max(...ratios);
+  return SAFETY_FACTOR * Math.min(1, slowestRatio);
 }
 
 export interface AveragePace {

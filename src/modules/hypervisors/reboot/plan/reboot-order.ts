@@ -96,7 +96,7 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const {
     chosen,
     tooMany: heldByMaxWaiting,
-    crowded: heldAsTargets,
+    neededAsTargets: heldAsTargets,
   } = chooseWaits(input, [...runningWaits, ...newWaits.order]);
 
   const heldByRules = [...admitted.held, ...newWaits.held].map(({ name, code, why }) => ({
@@ -164,7 +164,7 @@ function classify(input: RebootPlanInput, serversByHost: ReadonlyMap<string, rea
       });
     else if (skipped !== undefined) excluded.push(skipped);
     else if (blockingServers !== undefined)
-      blocked.push(plannedWait(input, { hypervisor, pinned: blockingServers, servers }));
+      blocked.push(plannedWait(input, { hypervisor, whyBlocked: blockingServers, servers }));
     else ready.push(estimateReboot(input, { hypervisor, why: withRoles(need), servers }));
   }
   return { ready, blocked, excluded };
@@ -175,6 +175,7 @@ function applyPostponements(
   queue: readonly PlannedReboot[],
   postponed: ReadonlyMap<string, Postponement>,
 ): { readonly queue: readonly PlannedReboot[]; readonly notYet: readonly HeldHypervisor[] } {
+  // A forecast covers later nights too, so it keeps the postponed hypervisors in the queue.
   if (lastResort?.looksAhead) return { queue, notYet: [] };
   const notYet = Array.from(postponed, ([name, { reason, lacksRoom }]) => ({
     name,
@@ -253,7 +254,8 @@ function findHeld(
       ? [reason]
       : [reason, blockingServers];
   const held = { name, why: withWhy([reason], zone).why, reasons };
-  // A claim, a breaker or a disabled service may well explain why it does not answer.
+  // If the host could not be checked, a claim, a breaker or a disabled service is given as the cause where there is
+  // one.
   if (isUnchecked(need))
     return { ...held, unchecked: reason.code === 'need-unclear' ? causeOf(need) : held.why };
   return notice !== undefined && reason.code === 'notice-period' ? { ...held, tell: notice.tell } : held;
@@ -275,7 +277,9 @@ function applyRoom(
     lacksRoom: true as const,
   }));
   const waitsWithoutRoom = waits.flatMap(({ name, run, reasons = [] }) => {
-    const lacking = run === undefined && heldFor(name, room.whyNotNow(name));
+    const isUnderWay = run !== undefined;
+    if (isUnderWay) return [];
+    const lacking = heldFor(name, room.whyNotNow(name));
     return lacking ? [{ ...lacking, reasons: [...lacking.reasons, ...reasons] }] : [];
   });
   const alreadyHeld = held.map((hypervisor) => {
@@ -322,7 +326,10 @@ function findLeftDisabled(
   return [{ name, why, run }];
 }
 
-/** Excludes hypervisors that are not empty or whose drain has failed: they do not go first, and do not count as room. */
+/**
+ * Returns the reservations of hypervisors that were emptied for this campaign. A reserved hypervisor that is not empty,
+ * or whose drain has failed, does not go first and does not count as room.
+ */
 function findUsableReservations({ reserved = {}, needs, holds = NO_HOLDS }: RebootPlanInput): Reservations {
   const usable = Object.entries(reserved).filter(
     ([name, { forRestarts }]) =>

@@ -48,11 +48,14 @@ export type PlannedReboot = Urgency & {
   readonly restartsForRoom?: boolean;
   /** The owners of the servers that block it expect the restart now. */
   readonly isAnnounced?: boolean;
-  /** With `looksAhead`: until when restarts postpone it, in ms since 1970. */
+  /** Only in a forecast (`looksAhead`): the time until which it has to wait for restarts, in ms since 1970. */
   readonly notBefore?: number;
 };
 
-/** Times are in ms since 1970. */
+/**
+ * The last resort is to restart servers that cannot leave their hypervisor, after a notice to their owners but without
+ * their consent. These are the facts for planning it. Times are in ms since 1970.
+ */
 export interface LastResort {
   readonly noticeHours: number;
   /** When missing notices will be sent. */
@@ -60,7 +63,7 @@ export interface LastResort {
   readonly nights: readonly Night[];
   /** How many hypervisors the campaign drains at the same time. Default: one. */
   readonly atOnce?: number;
-  /** By server id. A server without one has not been chosen before. */
+  /** The state of each restart notice, by server id. A server is absent if no plan has chosen it for a restart yet. */
   readonly statuses: Readonly<Record<string, RestartStatus>>;
   /** For a forecast: postponed hypervisors stay in the order. */
   readonly looksAhead?: boolean;
@@ -96,7 +99,7 @@ export type HeldHypervisor = {
   readonly why: string;
   /** What `why` says, as data. Absent in journals of older versions. */
   readonly reasons?: readonly Reason[];
-  /** Ids of its servers whose owners must be notified first. */
+  /** The ids of its servers whose owners must be notified before it can be drained. */
   readonly tell?: readonly string[];
   /** Set when it is unknown whether it needs a reboot: the cause, worded so that several hosts can share it. */
   readonly unchecked?: string;
@@ -176,10 +179,10 @@ export interface RebootPlanInput {
   readonly waiting: Readonly<Record<string, KnownWait>>;
   /** Maximum number of hypervisors that may be out of service for a wait. */
   readonly maxWaiting: number;
-  /** Ended runs whose reason still stands on a disabled hypervisor. Default: none. */
+  /** The ids of the runs that have ended and left a hypervisor disabled. Default: none. */
   readonly ended?: readonly string[];
-  /** The reason under which the calling run disables hypervisors. It does not hold them. */
-  readonly mine?: string;
+  /** The reason with which the calling run disables hypervisors in Nova. The plan does not skip those hypervisors. */
+  readonly ownDisableReason?: string;
   /** Hypervisors emptied for a campaign and kept disabled for it. They are not held, and go before all others. */
   readonly reserved?: Reservations;
   /** Throughput of live migration, memory and disk together. */

@@ -16,12 +16,18 @@ interface Ready extends Urgency {
 }
 
 /**
- * The earliest due date goes first, and then the hypervisor that has waited longest. Among equals, empty ones go first.
- * Then the newest CPUs, because once they are rebooted they can take the guests of all others. Then the cheapest drain,
- * and then `own`, the hypervisor that Nightshift runs on.
+ * Sorts by these rules, of which the first that makes a difference decides:
  *
- * Reserved hypervisors precede all others, which need their room, and those with restarts announced for tonight follow.
- * One whose drain has failed goes last of those with its due date, and last of all if it keeps failing.
+ * 1. Hypervisors that were emptied and reserved for the campaign go first, because the others need their room.
+ * 2. Those with restarts announced for tonight follow.
+ * 3. Those that have a due date but keep failing go last.
+ * 4. The earliest due date goes first.
+ * 5. Those whose drain has failed go behind the others, with the latest failure last.
+ * 6. The one that has waited longest goes first.
+ * 7. `own`, the hypervisor that Nightshift runs on, goes behind the others.
+ * 8. Empty hypervisors go first.
+ * 9. The newest CPUs go first, because once they are rebooted they can take the guests of all others.
+ * 10. The shortest drain goes first.
  */
 export function sortForReboot<T extends Ready>(
   ready: readonly T[],

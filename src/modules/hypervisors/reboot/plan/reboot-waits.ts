@@ -41,19 +41,23 @@ function estimateIdleDays(
   { lives = {}, holds = NO_HOLDS, policy }: RebootPlanInput,
   servers: readonly Server[],
 ): number | undefined {
-  const pinned = servers.filter((server) => isAwaited(server, policy));
-  const days = idleDays(pinned.map((server) => expectedEndOf(lives, server, holds.now)));
+  const awaited = servers.filter((server) => isAwaited(server, policy));
+  const days = idleDays(awaited.map((server) => expectedEndOf(lives, server, holds.now)));
   return Number.isFinite(days) ? days : undefined;
 }
 
 export function plannedWait(
   input: RebootPlanInput,
-  { hypervisor, pinned, servers }: { hypervisor: Hypervisor; pinned: Reason; servers: readonly Server[] },
+  {
+    hypervisor,
+    whyBlocked,
+    servers,
+  }: { hypervisor: Hypervisor; whyBlocked: Reason; servers: readonly Server[] },
 ): PlannedWait {
   const { name } = hypervisor;
   const { holds = NO_HOLDS, needs } = input;
   const failedDrain = findAbandonedReboot(holds.records[name], needs[name]);
-  const reasons = failedDrain === undefined ? [pinned] : [pinned, drainFailed(failedDrain)];
+  const reasons = failedDrain === undefined ? [whyBlocked] : [whyBlocked, drainFailed(failedDrain)];
   return {
     name,
     ...withWhy(reasons, holds.zone),
@@ -70,7 +74,10 @@ const NEEDED_AS_TARGET: Reason = {
   },
 };
 
-/** The `chosen` waits go on or begin. `tooMany` are over the limit, and `crowded` would leave a drain without room. */
+/**
+ * The `chosen` waits go on or begin. `tooMany` are over the limit, and `neededAsTargets` would leave a drain without
+ * room.
+ */
 export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[]) {
   const { maxWaiting, urgencies = {}, holds: { zone } = NO_HOLDS } = input;
   const inOrder = waits.toSorted(
@@ -84,11 +91,11 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
   const newWaits = inOrder.filter(({ run }) => run === undefined);
   const mayJoin = createRoomTest(input, chosen, newWaits.slice(0, Math.max(0, maxWaiting - chosen.length)));
   const tooMany: PlannedWait[] = [];
-  const crowded: PlannedWait[] = [];
+  const neededAsTargets: PlannedWait[] = [];
   for (const wait of newWaits) {
     if (chosen.length >= maxWaiting) tooMany.push(wait);
     else if (mayJoin(chosen, wait)) chosen.push(wait);
-    else crowded.push(wait);
+    else neededAsTargets.push(wait);
   }
   const hold = (held: readonly PlannedWait[], reason: Reason) =>
     held.map(({ name, reasons = [] }) => ({
@@ -99,7 +106,7 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
   return {
     chosen,
     tooMany: hold(tooMany, { code: 'too-many-waits', facts: { waiting: chosen.length, maxWaiting } }),
-    crowded: hold(crowded, NEEDED_AS_TARGET),
+    neededAsTargets: hold(neededAsTargets, NEEDED_AS_TARGET),
   };
 }
 

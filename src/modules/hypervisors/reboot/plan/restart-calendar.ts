@@ -17,16 +17,21 @@ export class RestartCalendar {
     this.#capacity = capacity;
   }
 
-  /** Durations are only estimates, so unlike the limit they never push a restart beyond `lastNight`. */
+  /**
+   * Returns the first time from `earliest` on in a night that can take one more hypervisor. `lastNight` is the last one
+   * before the due date. Durations are only estimates, so from that night on, only the limit can make a night full.
+   */
   findFreeTime(earliest: number, lastNight: number): number {
     const { limit, hasWindow } = this.#capacity;
-    const free = this.#nights.find(({ start, startBy, hypervisors, workMs }) => {
+    const freeNight = this.#nights.find(({ start, startBy, hypervisors, workMs }) => {
       const isWindowFull = hasWindow && Math.max(start, earliest) + workMs >= startBy;
-      return earliest < startBy && hypervisors < limit && (!isWindowFull || start >= lastNight);
+      const cannotWaitLonger = start >= lastNight;
+      return earliest < startBy && hypervisors < limit && (!isWindowFull || cannotWaitLonger);
     });
-    return periodFrom(this.#nights, Math.max(earliest, free?.start ?? 0)).from;
+    return periodFrom(this.#nights, Math.max(earliest, freeNight?.start ?? 0)).from;
   }
 
+  /** Adds one hypervisor and its expected duration to the night that contains the time `at`. */
   book(at: number, workMs: number): void {
     const night = this.#nights.find(({ start, startBy }) => start <= at && at < startBy);
     if (night === undefined) return;

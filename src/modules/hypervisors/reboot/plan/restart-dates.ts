@@ -1,4 +1,8 @@
-/** Gives the restarts of a plan their dates: which hypervisors have to wait until then, and which owners must be told. */
+/**
+ * As a last resort, servers are restarted in place if they cannot be migrated or fit nowhere else. Their owners get a
+ * notice first. This file finds the date of each restart, the hypervisors that must wait for it, and the owners to
+ * notify.
+ */
 
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import { ANY_ROOM } from '../../../openstack/fleet/capacity-rules.ts';
@@ -52,16 +56,16 @@ export function postponeForRestarts(
   for (const { name, drainSeconds } of queue) {
     const forRoom = room.restartsFor(name);
     const servers = [...restartedBlockers(input, serversByHost.get(name) ?? []), ...forRoom];
-    const roomClaim = keptRoom.findClaim(name, room);
-    if (roomClaim === undefined && servers.every(({ id }) => mayRestartNow(lastResort.statuses[id], now)))
-      continue;
+    const roomConflict = keptRoom.findConflict(name, room);
+    const mayRestartAll = servers.every(({ id }) => mayRestartNow(lastResort.statuses[id], now));
+    if (roomConflict === undefined && mayRestartAll) continue;
 
     const postponement =
-      roomClaim !== undefined && servers.length === 0
-        ? { until: roomClaim.until, reason: goesAfter(roomClaim.hypervisor), announcements: [] }
-        : scheduleRestarts(input, { name, servers, forRoom, calendar, notBefore: roomClaim?.until ?? 0 });
+      roomConflict !== undefined && servers.length === 0
+        ? { until: roomConflict.until, reason: goesAfter(roomConflict.hypervisor), announcements: [] }
+        : scheduleRestarts(input, { name, servers, forRoom, calendar, notBefore: roomConflict?.until ?? 0 });
     postponed.set(name, postponement);
-    if (roomClaim !== undefined || forRoom.length > 0) keptRoom.keep(name, postponement.until);
+    if (roomConflict !== undefined || forRoom.length > 0) keptRoom.keep(name, postponement.until);
 
     // A hypervisor that lacks room is drained alone.
     const atOnce = forRoom.length > 0 ? 1 : (lastResort.atOnce ?? 1);
@@ -175,7 +179,7 @@ function notifiedAt({ statuses }: LastResort, { id }: Server, at: number): strin
 class KeptRoom {
   readonly #input: LastResortInput;
   readonly #hosts: ReadonlyMap<string, Hypervisor>;
-  readonly #claims: { readonly hypervisor: string; readonly until: number }[] = [];
+  readonly #kept: { readonly hypervisor: string; readonly until: number }[] = [];
 
   constructor(input: LastResortInput) {
     this.#input = input;
@@ -183,24 +187,25 @@ class KeptRoom {
   }
 
   keep(name: string, until: number): void {
-    this.#claims.push({ hypervisor: name, until });
+    this.#kept.push({ hypervisor: name, until });
   }
 
   /**
-   * Returns the postponed hypervisor whose room this drain would take, and until when that room is kept. This is not an
-   * operator's claim. A drain never waits until the last night before its own due date.
+   * Returns the postponed hypervisor whose room this drain would take, and until when that room is kept.
+   * A drain never waits until the last night before its own due date.
    */
-  findClaim(name: string, room: RoomOrder) {
-    if (this.#claims.length === 0) return undefined;
+  findConflict(name: string, room: RoomOrder) {
+    if (this.#kept.length === 0) return undefined;
     const targets = room.targetsOf(name);
     const { lastResort, urgencies } = this.#input;
     const lastNight = lastNightBefore(lastResort.nights, urgencies?.[name]?.dueAt);
+    // The other hypervisor needs one of our targets, and cannot use the room that this drain frees in return.
     const takesRoomOf = (other: string): boolean =>
       !this.#reaches(other, name) && targets.some((target) => this.#reaches(other, target));
-    return this.#claims
+    return this.#kept
       .filter(
-        (claim) =>
-          claim.until < lastNight && (targets.includes(claim.hypervisor) || takesRoomOf(claim.hypervisor)),
+        (kept) =>
+          kept.until < lastNight && (targets.includes(kept.hypervisor) || takesRoomOf(kept.hypervisor)),
       )
       .toSorted((a, b) => b.until - a.until)[0];
   }

@@ -27,7 +27,7 @@ export class RoomOrder {
   /** The hypervisors that get room, in their order. */
   readonly names: readonly string[];
   readonly #input: RoomInput;
-  readonly #now: PlannedFleet;
+  readonly #present: PlannedFleet;
   /** The fleet after all of `names` have been rebooted. */
   readonly #afterwards: PlannedFleet;
   /** The hypervisors whose servers fit elsewhere as the fleet is. */
@@ -38,13 +38,13 @@ export class RoomOrder {
   constructor(input: RoomInput, queue: readonly Candidate[]) {
     const names = queue.map(({ name }) => name);
     this.#input = input;
-    this.#now = new PlannedFleet(input);
-    this.#withRoomNow = new Set(names.filter((name) => this.#now.findDrain(name, 0) !== undefined));
+    this.#present = new PlannedFleet(input);
+    this.#withRoomNow = new Set(names.filter((name) => this.#present.findDrain(name, 0) !== undefined));
     const chosen = chooseOrder(input, queue, {
       someLackRoom: this.#withRoomNow.size < names.length,
-      now: this.#now,
+      now: this.#present,
     });
-    this.#afterwards = chosen?.afterwards ?? this.#now;
+    this.#afterwards = chosen?.afterwards ?? this.#present;
     this.#drains = chosen?.drains ?? new Map();
     this.names = chosen === undefined ? names : [...chosen.drains.keys()];
   }
@@ -62,16 +62,21 @@ export class RoomOrder {
 
   /** Returns the targets of the hypervisor's drain, both in its turn and if it went first. */
   targetsOf(name: string): string[] {
-    const drains = [this.#drains.get(name), this.#now.findDrain(name, 0)].filter(
+    const drains = [this.#drains.get(name), this.#present.findDrain(name, 0)].filter(
       (drain) => drain !== undefined,
     );
-    return drains.flatMap(({ first, places }) => [...first.map(({ to }) => to), ...places.values()]);
+    return drains.flatMap(({ firstMoves, places }) => [
+      ...firstMoves.map(({ to }) => to),
+      ...places.values(),
+    ]);
   }
 
-  /** For a hypervisor that has room only after other reboots: the first of those. */
+  /** If the hypervisor has room only after other reboots, returns an earlier hypervisor that it has to wait for. */
   findPredecessor(name: string): string | undefined {
-    if (this.#withRoomNow.has(name) || this.#drains.get(name)?.first.length !== 0) return undefined;
-    if (this.restartsFor(name).length > 0) return undefined;
+    const drain = this.#drains.get(name);
+    if (this.#withRoomNow.has(name) || drain === undefined) return undefined;
+    const makesItsOwnRoom = drain.firstMoves.length > 0 || this.restartsFor(name).length > 0;
+    if (makesItsOwnRoom) return undefined;
     const { fleet, room: { reach } = ANY_ROOM } = this.#input;
     const hosts = new Map(fleet.hypervisors.map((host) => [host.name, host]));
     const from = hosts.get(name)!;
@@ -84,13 +89,14 @@ export class RoomOrder {
   /** Why the hypervisor has no room even after all the reboots that are possible; undefined if it has. */
   whyNever(name: string): Reason | undefined {
     const afterwards = this.#afterwards.whyNoRoom(name);
-    // The present state says what is missing without the room that later drains would use up.
-    return afterwards && (this.#now.whyNoRoom(name) ?? afterwards);
+    if (afterwards === undefined) return undefined;
+    // The reason from the present fleet is preferred, because it does not count room that later drains would use up.
+    return this.#present.whyNoRoom(name) ?? afterwards;
   }
 
   /** Why the hypervisor has no room as the fleet is; undefined if it has. */
   whyNotNow(name: string): Reason | undefined {
-    if (this.#now.findDrain(name) !== undefined) return undefined;
+    if (this.#present.findDrain(name) !== undefined) return undefined;
     return this.whyNever(name) ?? ROOM_LATER;
   }
 
@@ -101,7 +107,7 @@ export class RoomOrder {
   gate(limit: number): Gate<Candidate> {
     const { code, facts } = ROOM_LATER;
     // The two are the same object if the constructor found that the order does not matter.
-    const hasAmpleRoom = this.#afterwards === this.#now;
+    const hasAmpleRoom = this.#afterwards === this.#present;
     if (hasAmpleRoom) return { code, whyNot: () => undefined, take: () => {} };
     const tonight = new PlannedFleet(this.#input);
     let taken = 0;
@@ -124,7 +130,7 @@ export class RoomOrder {
     };
   }
 
-  /** Empty for a hypervisor that will get room by waiting. */
+  /** Lists the servers that may be restarted now for lack of room. A hypervisor that gets room by waiting has none. */
   #restartableNow(name: string): Server[] {
     const { lastResort, holds = NO_HOLDS } = this.#input;
     if (this.restartsFor(name).length === 0) return [];
@@ -144,8 +150,9 @@ interface Simulation {
 const TIGHT_MEMORY_SHARE = 0.75;
 
 /**
- * Undefined if every hypervisor has room and the order does not matter. A hypervisor that keeps stopped servers leaves a
- * smaller gap than it has filled, which may leave none for the others. In that case the largest gaps go first.
+ * Simulates the drains in the preferred order. A hypervisor that keeps stopped servers frees less memory than its drain
+ * has used, which may leave no room for the others. If so, this tries the hypervisors that free the most memory first,
+ * and then restarts. Returns undefined if every hypervisor has room and the order does not matter.
  */
 function chooseOrder(
   input: RoomInput,
@@ -153,20 +160,20 @@ function chooseOrder(
   { someLackRoom, now: presentFleet }: { readonly someLackRoom: boolean; readonly now: PlannedFleet },
 ): Simulation | undefined {
   if (!someLackRoom && !hasTightZone(input.fleet)) return undefined;
-  const generations = splitByGeneration(queue);
-  const inPreferredOrder = simulate(input, generations);
+  const groups = splitIntoGroups(queue);
+  const inPreferredOrder = simulate(input, groups);
   if (inPreferredOrder.drains.size === queue.length) return someLackRoom ? inPreferredOrder : undefined;
 
-  const gaps = new Map(queue.map(({ name }) => [name, presentFleet.freeMbAfterDrain(name)]));
-  const sorted = generations.map((names) => names.toSorted((a, b) => gaps.get(b)! - gaps.get(a)!));
-  const byGap = simulate(input, sorted);
-  const isByGapBetter = byGap.drains.size > inPreferredOrder.drains.size;
-  const best = isByGapBetter ? byGap : inPreferredOrder;
+  const freedMb = new Map(queue.map(({ name }) => [name, presentFleet.freeMbAfterDrain(name)]));
+  const reordered = groups.map((names) => names.toSorted((a, b) => freedMb.get(b)! - freedMb.get(a)!));
+  const byFreedMemory = simulate(input, reordered);
+  const isReorderingBetter = byFreedMemory.drains.size > inPreferredOrder.drains.size;
+  const best = isReorderingBetter ? byFreedMemory : inPreferredOrder;
   const stuck = queue
     .map(({ name }) => name)
     .filter((name) => !best.drains.has(name) && hasLastResort(input, name));
-  if (stuck.length > 0) return simulate(input, isByGapBetter ? sorted : generations, new Set(stuck));
-  return someLackRoom || isByGapBetter ? best : undefined;
+  if (stuck.length > 0) return simulate(input, isReorderingBetter ? reordered : groups, new Set(stuck));
+  return someLackRoom || isReorderingBetter ? best : undefined;
 }
 
 function hasTightZone({ hypervisors }: RoomInput['fleet']): boolean {
@@ -177,13 +184,13 @@ function hasTightZone({ hypervisors }: RoomInput['fleet']): boolean {
 }
 
 /**
- * One CPU generation after the other, because the servers of an older one would use up the room of a newer one. Other
- * servers are moved only once no hypervisor of the generation can go without that. Restarts come last, and are for
- * the hypervisors that are `stuck` without them.
+ * Reboots one group after the other, because the servers of an older CPU generation would use up the room of a newer
+ * one. Servers of other hypervisors are moved only once no hypervisor of the group can go without that. Restarts come
+ * last, and are for the hypervisors that are `stuck` without them.
  */
 function simulate(
   input: RoomInput,
-  generations: readonly (readonly string[])[],
+  groups: readonly (readonly string[])[],
   stuck: ReadonlySet<string> = new Set(),
 ): Simulation {
   const afterwards = new PlannedFleet(input);
@@ -202,8 +209,8 @@ function simulate(
     return true;
   };
   let waiting: string[] = [];
-  for (const generation of generations) {
-    waiting.push(...generation);
+  for (const group of groups) {
+    waiting.push(...group);
     // Each reboot makes room for others, so repeat until no further hypervisor can go.
     for (let previousCount = Infinity; waiting.length < previousCount; ) {
       previousCount = waiting.length;
@@ -213,20 +220,20 @@ function simulate(
     }
     waiting = waiting.filter((name) => !(stuck.has(name) && tryWithRestarts(name)));
   }
-  // Those drains may have taken the room of others.
+  // The drains with restarts may have taken the room of other hypervisors, which then need restarts too.
   if (stuck.size > 0) for (const name of waiting) tryWithRestarts(name);
   return { drains, afterwards };
 }
 
 /** Splits the queue where the CPU or the due date changes. Hypervisors whose drain has failed form one last part. */
-function splitByGeneration(queue: readonly Candidate[]): string[][] {
-  const generations: string[][] = [];
-  let last: string | undefined;
+function splitIntoGroups(queue: readonly Candidate[]): string[][] {
+  const groups: string[][] = [];
+  let previousKey: string | undefined;
   for (const { name, cpuFeatures = 0, givenBackAt, dueAt } of queue) {
-    const generation = `${dueAt} ${givenBackAt === undefined ? cpuFeatures : 'failed'}`;
-    if (generation !== last) generations.push([]);
-    generations.at(-1)!.push(name);
-    last = generation;
+    const key = `${dueAt} ${givenBackAt === undefined ? cpuFeatures : 'failed'}`;
+    if (key !== previousKey) groups.push([]);
+    groups.at(-1)!.push(name);
+    previousKey = key;
   }
-  return generations;
+  return groups;
 }

@@ -29,7 +29,7 @@ export function whyHeld(
   hypervisor: Hypervisor,
   servers: readonly Server[],
 ): Reason | undefined {
-  const { fleet, needs, armed, mine, reserved = {}, holds = NO_HOLDS } = input;
+  const { fleet, needs, armed, ownDisableReason, reserved = {}, holds = NO_HOLDS } = input;
   const { name, aggregates, disabled, up } = hypervisor;
   const need = needs[name];
   const [hostReason] = findHostReasons({
@@ -38,7 +38,7 @@ export function whyHeld(
     // Being armed matters only for hypervisors that could be checked.
     armed: need !== undefined && isUnchecked(need) ? true : armed,
     claim: currentClaim(holds.claims, name, holds.now),
-    disabled: disabled === mine || isReserved(reserved, hypervisor) ? undefined : disabled,
+    disabled: disabled === ownDisableReason || isReserved(reserved, hypervisor) ? undefined : disabled,
     isServiceDown: !up,
   });
   const kernel = need !== undefined && need.need !== 'unclear' ? kernelToBoot(need) : undefined;
@@ -67,9 +67,12 @@ export function whyServersBlock(
   const blocking = servers.flatMap((server): BlockingServer[] => {
     const decision = decideDrain(server, policy);
     if (decision.does === 'stop' || decision.does === 'cold') return blockedByCluster(input, server, servers);
-    if (!('cause' in decision)) return [];
+    const isInTheWay = 'cause' in decision;
+    if (!isInTheWay) return [];
     const { id, name, projectId } = server;
     const expectedEnd = expectedEndOf(lives, server, holds.now);
+    // The last resort restarts blocking servers in place. If one still blocks, something bars that restart, so the
+    // campaign neither asks its owner nor waits for it.
     const isLastResort = hasLastResort(input, server.hypervisor) && !(server.hypervisor in input.waiting);
     if (decision.does === 'blocks' && isLastResort) {
       const bar = whyBarred(input, server, unmovable(input, servers));

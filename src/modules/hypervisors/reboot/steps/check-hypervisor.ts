@@ -88,7 +88,10 @@ type WaitFacts = {
   readonly before?: Pick<Before, 'bootId' | 'next' | 'errors'>;
 };
 
-/** The result of the step. Journals store it, so its shape must not change. */
+/**
+ * The result of the step. `go` says whether the drain may start now, not at all, or after a wait for servers that
+ * cannot be moved. Journals store it, so its shape must not change.
+ */
 type StoredCheck =
   | {
       readonly go: true;
@@ -132,6 +135,7 @@ export async function checkHypervisor(
       ),
     };
 
+  // Translate the journal's format into the result that callers use.
   const stored = step.value;
   if (stored.go === true) {
     const { before, avoid = ctx.options.avoid } = stored;
@@ -146,8 +150,8 @@ export async function checkHypervisor(
 }
 
 /**
- * For the first step that changes anything, because the run may have waited for its turn or for the end of a freeze.
- * Returns why the check no longer holds, or undefined if it does.
+ * Returns why an earlier check no longer holds, or undefined if it does. Call it in the first step that changes
+ * anything, because the run may have waited for its turn or for the end of a freeze.
  */
 export async function whyChangedSince(
   work: RebootWork,
@@ -180,10 +184,11 @@ async function examineHypervisor(
 
   const agreed = earlierAgreements && withoutMovable(earlierAgreements, fleet, ctx.options);
   const { assigned, makeRoom, wait: mayWait, self = ctx.ownServer } = ctx.options;
-  // A wait ends days after its campaign, which therefore cannot say what will still be pending.
+  // Servers should not move to hypervisors that still need a reboot. A campaign passes those in `avoid`, but a wait
+  // ends days after its campaign, so its run reads the current list.
   const pending = mayWait ? (await readPendingReboots(scope)).filter((other) => other !== name) : [];
   const avoid = [...new Set([...ctx.options.avoid, ...pending])];
-  // A drain beside others moves only the servers that its campaign has checked.
+  // A parallel drain (`assigned`) makes only the moves that its campaign has checked, so it moves no other servers.
   const room = { makeRoom: assigned === undefined ? makeRoom : 0, avoid, self };
   const announced = await readAnnounced(work, scope, fleet);
   const plan = await planOne(
@@ -232,7 +237,10 @@ async function examineHypervisor(
   };
 }
 
-/** The last resort applies to a single reboot only once a campaign has announced restarts for it. */
+/**
+ * Returns the input that lets the planner restart servers that cannot leave (the last resort). It is empty unless a
+ * campaign has already announced restarts on this hypervisor.
+ */
 async function readAnnounced(
   { ctx, name }: RebootWork,
   scope: StepScope,
@@ -290,7 +298,7 @@ export async function planOne(
     measured,
     waiting: {},
     maxWaiting: 1,
-    mine: rebootReason(ctx.runId),
+    ownDisableReason: rebootReason(ctx.runId),
     // Other reserved hypervisors cannot take guests yet.
     reserved: keepOwnReservation(await readReservations(scope), name),
     holds,
@@ -310,5 +318,6 @@ function keepOwnReservation(reservations: Reservations, name: string): Reservati
 /** Breakers and futile reboots do not apply when a person has named this one hypervisor. */
 async function relevantExclusions(ctx: Context<RebootSettings>, scope: StepScope): Promise<Exclusions> {
   const holds = await readExclusions(ctx, scope);
-  return ctx.trigger.kind === 'run' ? holds : { ...holds, breakers: {}, futileReboots: {} };
+  const isStartedByAnotherRun = ctx.trigger.kind === 'run';
+  return isStartedByAnotherRun ? holds : { ...holds, breakers: {}, futileReboots: {} };
 }

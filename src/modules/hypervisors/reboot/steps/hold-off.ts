@@ -48,8 +48,9 @@ const CONNECT_ATTEMPTS = 3;
 const CONNECT_PAUSE_MS = 2000;
 
 /**
- * Returns an obstacle unless everything could be held off. Everything is added to `held` before it is started, so
- * that `releaseHolds` can undo it even if this throws.
+ * Prepares the host's roles, silences its alerts and runs the site's `holdOff` commands. Returns an obstacle unless all
+ * of that succeeds. Everything is added to `held` before it is started, so that `releaseHolds` can undo it even if this
+ * throws.
  */
 export async function holdOff(
   ctx: Context<RebootSettings>,
@@ -65,7 +66,7 @@ export async function holdOff(
     const options = { effect: 'idempotent', disruptive: true, label, details } as const;
     const silenced = await tryStep(() =>
       ctx.step(`silence ${name}`, options, async (scope) =>
-        silence(ctx, name, { held, scope, margin: MARGIN_MINUTES }),
+        silence(ctx, name, { held, scope, marginMinutes: MARGIN_MINUTES }),
       ),
     );
     if (!silenced.ok)
@@ -93,7 +94,7 @@ export async function renewHoldOff(
   { held, scope }: { held: HeldOff; scope: StepScope },
 ): Promise<string | undefined> {
   try {
-    if (held.silenced) await silence(ctx, name, { held, scope, margin: LEAST_MARGIN_MINUTES });
+    if (held.silenced) await silence(ctx, name, { held, scope, marginMinutes: LEAST_MARGIN_MINUTES });
     for (const command of held.commands) {
       if ((await scope.table(HELD_OFF).get(rowKey(name, command))) !== undefined) continue;
       const why = await runBefore(ctx, name, { command, held, scope });
@@ -159,12 +160,12 @@ export async function releaseHolds(
 async function silence(
   ctx: Context<RebootSettings>,
   name: string,
-  { held, scope, margin }: { held: HeldOff; scope: StepScope; margin: number },
+  { held, scope, marginMinutes }: { held: HeldOff; scope: StepScope; marginMinutes: number },
 ): Promise<void> {
   const manager = needAlertmanager(ctx);
   const mark = silenceMark(ctx.runId, name);
   const fromMs = Math.max(scope.now().getTime(), new Date(held.until ?? 0).getTime());
-  const until = new Date(fromMs + (longestBootTimeout(ctx.options) + margin) * MINUTE_MS);
+  const until = new Date(fromMs + (longestBootTimeout(ctx.options) + marginMinutes) * MINUTE_MS);
   const commands = await manager.expireCommands(mark);
   const recovery = recoveryOf(name, { kind: 'silences' });
   await ctx.handback.write(silencesSubject(name), silenceLines(name, until, commands), recovery);
@@ -234,7 +235,7 @@ async function beginCommand(
     const why = await runBefore(ctx, name, { command, held, scope });
     if (why === undefined) return null;
     scope.skipped(why);
-    // Only after a first attempt is it certain that nothing was done.
+    // If the first attempt was refused, there is nothing to undo. Otherwise an earlier attempt may have taken effect.
     const undone = scope.attempt === 1;
     if (undone) scope.table(HELD_OFF).delete(rowKey(name, command));
     return { why, undone };
@@ -256,7 +257,8 @@ async function isDoneAlready(
     const rows = await table(HELD_OFF).all();
     const sharedRow = command.shared ? rows.get(sharedRowKey(command)) : undefined;
     const isInUse = listOtherUsers(rows, { name, command, now: now() }).length > 0;
-    if (sharedRow !== undefined && (isInUse || !isAbandoned(sharedRow, now()))) return false;
+    const isAppliedByNightshift = sharedRow !== undefined && (isInUse || !isAbandoned(sharedRow, now()));
+    if (isAppliedByNightshift) return false;
     const { exit } = await runSiteCommand(
       ctx,
       { on: command.on, run: unless },
@@ -332,7 +334,7 @@ export async function undoSiteCommand(
     for (let round = 1; round <= MAX_UNDO_ROUNDS; round += 1) {
       const isNeeded = otherUsers.length > 0;
       if (isInEffect === isNeeded) break;
-      await applyOrUndo(ctx, { command, isHeld: isNeeded }, scope.signal);
+      await applyOrUndo(ctx, { command, shouldApply: isNeeded }, scope.signal);
       isInEffect = isNeeded;
       otherUsers = await readOtherUsers();
     }
@@ -344,10 +346,10 @@ export async function undoSiteCommand(
 
 async function applyOrUndo(
   ctx: Context<RebootSettings>,
-  { command, isHeld }: { command: FilledCommand; isHeld: boolean },
+  { command, shouldApply }: { command: FilledCommand; shouldApply: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  const argv = isHeld ? command.before : command.after;
+  const argv = shouldApply ? command.before : command.after;
   const result = await runSiteCommand(
     ctx,
     { on: command.on, run: argv },

@@ -35,8 +35,9 @@ type CheckedMove =
 const MAX_ROUNDS = 4;
 
 /**
- * Returns undefined once the remaining guests fit elsewhere. Each guest moves as soon as its gap is open, and every move
- * names its target, so that no other server of this drain takes the gap. Whatever goes differently is planned again.
+ * Plans the moves and carries them out, and plans again until no move is left. Returns undefined once the remaining
+ * guests fit elsewhere. Every move names its target, and a guest moves as soon as room has been made for it, so that no
+ * other server of this drain takes that room.
  */
 export async function makeRoomForDrain(downtime: Downtime): Promise<Reason<ObstacleCode> | undefined> {
   const { ctx, name, before } = downtime;
@@ -61,7 +62,9 @@ export async function makeRoomForDrain(downtime: Downtime): Promise<Reason<Obsta
     for (const move of plan.value.moves) {
       const result = await carryOutMove(downtime, move, round);
       if (result === 'done') continue;
-      if (result !== 'failed') return result;
+      const isObstacle = result !== 'failed';
+      if (isObstacle) return result;
+      // The next round plans without moving this server to make room.
       staying.push(move.id);
       break;
     }
@@ -109,7 +112,7 @@ async function planRoom(
   if (reason !== undefined)
     return { kind: 'obstructed', obstacle: { why: withWhy([reason], holds.zone).why } };
   // A guest that is migrated cold leaves with the rest, after everything that is harmless.
-  const moves = (planned.findDrain(name)?.first ?? [])
+  const moves = (planned.findDrain(name)?.firstMoves ?? [])
     .filter(({ server }) => decideDrain(server, policy).does === 'live')
     .map(asRoomMove);
   return { kind: 'moves', moves };
@@ -161,7 +164,9 @@ async function carryOutMove(
   return outcome.how === 'moved' && outcome.to === to ? 'done' : 'failed';
 }
 
-/** The plan knows the drain policies on other hypervisors only from a list that may be hours old. */
+/**
+ * Checks a move against the current state, because the plan knows other hypervisors from a list that may be hours old.
+ */
 async function checkMove(
   { ctx, name, agreed }: Downtime,
   scope: StepScope,

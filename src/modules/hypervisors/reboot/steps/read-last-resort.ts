@@ -1,4 +1,7 @@
-/** Reads what the planner needs to know for the last resort. For use inside a step. */
+/**
+ * The last resort is to restart servers that cannot be moved, after a notice to their owners. This file reads the state
+ * of those notices and the coming nights for the planner. Call it inside a step.
+ */
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
@@ -23,10 +26,10 @@ export async function readLastResort(
   if (owners?.otherwise !== 'restart') return undefined;
   const { noticeHours } = owners;
   const notices = await scope.table(OWNER_NOTICES).all();
-  const chosen: Server[] = [];
+  const withNotice: Server[] = [];
   for (const server of servers.filter(({ id }) => notices.has(id)))
-    if ((await readRestartNotice(scope, server)) !== undefined) chosen.push(server);
-  const facts = await readRestartFacts(ctx, scope, chosen);
+    if ((await readRestartNotice(scope, server)) !== undefined) withNotice.push(server);
+  const facts = await readRestartFacts(ctx, scope, withNotice);
   const statuses = Array.from(
     facts,
     ([id, known]) => [id, restartStatus(known, noticeHours, scope.now())] as const,
@@ -35,6 +38,7 @@ export async function readLastResort(
   const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
   const starts = (await schedule?.startsWithin?.(NIGHTS_AHEAD * DAY_MS, scope)) ?? [];
   const nights = comingNights(starts, schedule?.window ?? ctx.window, scope.now());
+  // A dry run sends no notices, so it assumes that the next scheduled campaign will.
   const notifiesAt = ctx.acting ? scope.now().getTime() : (starts[0] ?? scope.now().getTime());
   return { noticeHours, notifiesAt, nights, atOnce, statuses: Object.fromEntries(statuses) };
 }

@@ -105,6 +105,7 @@ async function takeDown(
   if (refusal !== undefined) return notRebooted(name, joinClauses(refusal, 'To try again, start a new run'));
 
   const host = { name, bootId, next: before.next };
+  // Apply the mitigations of required fixes before the reboot, if there are any.
   const goal = await setUpdateGoal(ctx, host, false);
   const fixes = goal?.fixes ?? [];
   if (goal !== null && fixes.length > 0) await finishUpdate(ctx, host, goal);
@@ -140,8 +141,9 @@ function requestOnce(
     const why = (await whyUnready(scope)) ?? (await whyInNova(ctx, name)) ?? (await reboot.whyNot(scope));
     const request: Rebooted =
       why === undefined ? await requestReboot(ctx, reboot, scope) : { asked: false, why };
-    const mayBeGoingDown = scope.attempt > 1 && !scope.resumed;
     if (request.asked) return;
+    // After an interrupted attempt, the checks may fail only because the first request is taking the machine down.
+    const mayBeGoingDown = scope.attempt > 1 && !scope.resumed;
     if (!mayBeGoingDown) throw notRebooted(name, request.why);
     scope.skipped(joinClauses('the request was not repeated', request.why));
   });

@@ -29,12 +29,14 @@ export type Rebooted = { readonly asked: true } | ({ readonly asked: false } & S
 
 /**
  * Reboots only out of the expected boot, because a delayed request must not reboot a host twice. And only while no
- * guest runs: an owner may have started a stopped server since the hypervisor was checked.
+ * guest runs: an owner may have started a stopped server since the hypervisor was checked. `$1` is the expected boot
+ * id, and `$2` is the site's reboot command.
  */
 const GUARDED_REBOOT_SCRIPT = `
 [ "$(cat /proc/sys/kernel/random/boot_id)" = "$1" ] || exit 75
 [ "$(${COUNT_GUESTS})" = 0 ] || exit 76
 exec sh -c "$2"`;
+/** The exit codes with which the script refuses to reboot. */
 const OTHER_BOOT = 75;
 const GUEST_RUNS = 76;
 /** Exit codes from here on mean a signal: the shell was killed because the host went down. */
@@ -75,6 +77,7 @@ export async function reboot(
       const obstacle =
         asReason('not-ready', await whyNotReady(scope)) ?? (await whyNotEmpty(ctx, name, scope));
       if (obstacle === undefined) {
+        // If this run is lost during the reboot, `nightshift orphan return` reads from a file what it has to verify.
         if (expected !== undefined) await handBackExpected(ctx, name, expected);
         scope.log.info('Rebooting.');
         return requestReboot(ctx, { name, bootId }, scope);
@@ -102,6 +105,7 @@ export async function whyNotEmpty(
   toStop: readonly string[] = [],
 ): Promise<Reason<ObstacleCode> | undefined> {
   try {
+    // Stale records in Nova and Placement belong to no guest, so those that an earlier check has found are ignored.
     let staleKeys = (await table(BOOKS).get(name)) ?? [];
     let seen = await readEvidence(ctx, name, signal);
     // Nova leaks an allocation if a server is deleted during its migration, so the drain itself may have left one.
@@ -111,10 +115,14 @@ export async function whyNotEmpty(
       noteStaleRecords(ctx, name, stale);
       staleKeys = stale.map(({ key }) => key);
     }
-    // One slow answer should not waste a drain. It is often the first, for which systemd has to start libvirt.
-    if (mayHaveLeaked || seen.tookMs > ONE_MOMENT_MS) seen = await readEvidence(ctx, name, signal);
+    // Evidence that took too long to collect is not valid, but one slow answer should not waste a drain. It is often
+    // the first, for which systemd has to start libvirt.
+    const wasTooSlow = seen.tookMs > ONE_MOMENT_MS;
+    if (mayHaveLeaked || wasTooSlow) seen = await readEvidence(ctx, name, signal);
     const verdict = checkEmpty({ ...seen, known: staleKeys, toStop });
-    return verdict.empty ? seen.notOurs : asReason('not-empty', joinClauses(...verdict.reasons));
+    if (!verdict.empty) return asReason('not-empty', joinClauses(...verdict.reasons));
+    // The hypervisor stays empty only as long as it is disabled under this run's reason.
+    return seen.notOurs;
   } catch (error) {
     signal.throwIfAborted();
     const why = joinClauses('its records in Nova and Placement cannot be read', messageOf(error));
@@ -142,12 +150,15 @@ export async function requestReboot(
     const { exit, stderr } = await ctx.host(name).run(argv, { timeoutMs: REQUEST_MS, signal: scope.signal });
     if (exit === GUEST_RUNS)
       return { asked: false, why: 'a server was started on the hypervisor just before the reboot' };
-    // On a later attempt, our own earlier request or a person has rebooted it.
-    if (exit === OTHER_BOOT && scope.attempt === 1 && !scope.resumed)
-      return { asked: false, why: 'the host has rebooted since it was checked (its boot ID has changed)' };
-    if (exit === OTHER_BOOT)
-      scope.skipped('the host has rebooted since it was checked (its boot ID has changed)');
-    if (exit === 0 || exit === OTHER_BOOT || exit >= KILLED) return { asked: true };
+    if (exit === OTHER_BOOT) {
+      const why = 'the host has rebooted since it was checked (its boot ID has changed)';
+      const isFirstRequest = scope.attempt === 1 && !scope.resumed;
+      if (isFirstRequest) return { asked: false, why };
+      // Our own earlier request or a person has rebooted the host, so the run continues with the verification.
+      scope.skipped(why);
+      return { asked: true };
+    }
+    if (exit === 0 || exit >= KILLED) return { asked: true };
     throw new PermanentError(
       `the reboot command failed on ${name} (exit ${exit}): ${stderr.trim() || 'no error message'}`,
     );

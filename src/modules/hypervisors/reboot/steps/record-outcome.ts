@@ -101,11 +101,17 @@ async function addToNight(
   if (outcome.verdict === 'done' && (await isBetweenCampaigns(scope, trigger))) await countNight(scope, date);
 }
 
-/** A campaign counts its night when it ends. That leaves the end of a wait, a resumed run and a run started by hand. */
+/**
+ * Whether this run has to update the night's totals itself. A campaign does that when it ends, but no campaign is
+ * running after a long wait, for a resumed run, or for a run started by hand.
+ */
 async function isBetweenCampaigns(
   { table, hasEnded }: StepScope,
   { kind, by = '' }: Context<unknown>['trigger'],
 ): Promise<boolean> {
-  if (kind === 'run' && !(await hasEnded(by))) return false;
-  return [...(await table(NIGHTS).all()).values()].some(({ left }) => left !== undefined);
+  const isParentRunning = kind === 'run' && !(await hasEnded(by));
+  if (isParentRunning) return false;
+  // Totals are kept only at sites where a campaign has counted a night before.
+  const nights = [...(await table(NIGHTS).all()).values()];
+  return nights.some(({ left }) => left !== undefined);
 }

@@ -11,6 +11,7 @@ import type { RebootWork } from './reboot-work.ts';
  */
 export async function renewEvidence({ ctx, name }: RebootWork): Promise<void> {
   const key = `check the fixes of ${name} after its failure`;
+  // A replay must include a step that has begun, even if the site no longer requires any fix.
   if (!needsEvidence(ctx) && !ctx.hasBegun(key)) return;
   const label = `Check which fixes ${name} is running`;
   await tryStep(() =>

@@ -37,18 +37,17 @@ export async function takeTurn(
 /** A hypervisor goes alone, unless it is empty or its campaign has checked it against the other drains. */
 async function queueFor(ctx: Context<TurnSettings>, guests: number): Promise<void> {
   const { atOnce } = ctx.options.parallelEmpty;
-  const {
-    assigned,
-    parallel: { hypervisors },
-  } = ctx.options;
+  const { hypervisors } = ctx.options.parallel;
+  const isParallelDrain = ctx.options.assigned !== undefined;
   try {
-    if (assigned !== undefined)
+    if (isParallelDrain)
       await ctx.slot('drain and reboot', hypervisors, `${hypervisors} hypervisors at a time`);
     else if (guests === 0 && atOnce > 1)
       await ctx.slot('reboot empty', atOnce, `${atOnce} empty hypervisors at a time`);
     else await ctx.slot('drain and reboot', 1, 'one hypervisor at a time');
   } catch (error) {
-    // The next step reports the cancellation, unless it was already done before the run was last parked.
+    // A cancelled run has to replay its finished steps to reach its cleanup. The next new step reports the
+    // cancellation.
     if (!isCancelled(error)) throw error;
   }
 }

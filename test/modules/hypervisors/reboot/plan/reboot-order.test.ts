@@ -301,9 +301,11 @@ describe('planReboots', () => {
   });
 
   it('includes a hypervisor in the reboot plan if the current run disabled it', () => {
-    const mine = 'nightshift reboot-hypervisors~1~hv1: reboot for a new kernel';
+    const ownDisableReason = 'nightshift reboot-hypervisors~1~hv1: reboot for a new kernel';
 
-    const { order } = planReboots(question([hypervisor('hv1', { disabled: mine })], [], { mine }));
+    const { order } = planReboots(
+      question([hypervisor('hv1', { disabled: ownDisableReason })], [], { ownDisableReason }),
+    );
 
     expect(order.map(({ name }) => name)).toEqual(['hv1']);
   });

@@ -37,7 +37,10 @@ it('still makes room for a smaller server after giving up on many hypervisors wi
   );
 
   expect(hopeless.filter((name) => planned.findDrain(name) !== undefined)).toEqual([]);
-  expect(planned.findDrain('source')?.first.map(({ server }) => server.name)).toEqual(['small', 'medium']);
+  expect(planned.findDrain('source')?.firstMoves.map(({ server }) => server.name)).toEqual([
+    'small',
+    'medium',
+  ]);
 });
 
 describe('a hypervisor whose servers fit nowhere yet', () => {
@@ -246,8 +249,8 @@ describe('on random full clouds', () => {
         if (order.every(({ makesRoom, after }) => !makesRoom && !after)) return;
         const [planned, checker] = [new PlannedFleet(asked), new Checker(asked)];
         for (const { name, makesRoom = [], after } of order) {
-          const { first, places } = planned.tryReboot(name)!;
-          const chain = first.map(({ server, to }) => [server.id, to] as const);
+          const { firstMoves, places } = planned.tryReboot(name)!;
+          const chain = firstMoves.map(({ server, to }) => [server.id, to] as const);
 
           expect(checker.faultsOfDrain(name, [...chain, ...places])).toEqual([]);
           expect(chain).toEqual(expect.arrayContaining(makesRoom.map(({ id, to }) => [id, to])));

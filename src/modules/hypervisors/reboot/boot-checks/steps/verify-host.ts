@@ -100,6 +100,7 @@ async function watchBoot(
 ): Promise<Watch> {
   const { signal, timers } = scope;
   const { stopWithinSeconds, pollMs } = ctx.options;
+  // Once the host is back, each poll also asks Nova, so the polls are slowed to at most three times their interval.
   const extraPauseMs = Math.max(0, Math.min(3 * pollMs, ASK_NOVA_EVERY_MS) - pollMs);
   const shutdownTimeout = timers.after(stopWithinSeconds * 1000);
   const watch: Watch = { boots: new Set(), hasPassed: false };
@@ -141,11 +142,13 @@ export function handBackExpected(
   });
 }
 
-/** Offered only if accepting would be enough. The report of a maintenance has its own advice. */
+/** Says how to accept the differences that the checks have found. Returns '' unless that would make all checks pass. */
 function howToAccept(name: string, { bootId }: ExpectedHost, checks: readonly Check[]): string {
   const failed = checks.filter(({ ok }) => !ok);
   const ids = failed.flatMap(({ acceptable = [] }) => acceptable);
-  if (bootId === undefined || ids.length === 0 || failed.some(({ acceptable }) => !acceptable)) return '';
+  // A maintenance expects no new boot, and its report has its own advice.
+  const isMaintenance = bootId === undefined;
+  if (isMaintenance || ids.length === 0 || failed.some(({ acceptable }) => !acceptable)) return '';
   return `If that is intended, run \`${acceptCommand(name, ids)}\` and resume the run`;
 }
 

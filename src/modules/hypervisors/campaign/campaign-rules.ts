@@ -8,7 +8,10 @@ import { roomRules } from '../options/capacity-options.ts';
 import type { Admission } from '../reboot/plan/admission-rules.ts';
 import type { ParallelRules } from './parallel/parallel-state.ts';
 
-/** The site's rules for drains that run side by side. */
+/**
+ * The site's rules for drains that run side by side. `stubborn` has the ids of the servers whose live migration keeps
+ * failing, and `agreed` has the servers that may be stopped.
+ */
 export function parallelRulesOf(
   { options }: Pick<Campaign, 'options'>,
   stubborn?: readonly string[],
@@ -19,7 +22,7 @@ export function parallelRulesOf(
     limits,
     budgets,
     rackPrefixes,
-    // Parallel drains count each other themselves.
+    // The scheduler counts every hypervisor that is out of service itself, so no extra headroom is kept for batches.
     ...roomRules({ ...options, parallelEmpty: { atOnce: 1 } }),
     policy: { ...options, stubborn, agreed },
     clusterOf: (server) => clusterOf(server, options.classes),

@@ -61,7 +61,7 @@ export function describePlan(
   const later = plan.later.filter((name) => !obstructedNames.has(name));
   const plannedCount = order.filter(({ name }) => !obstructedNames.has(name)).length;
   const tonightCount = Math.min(plannedCount, fitting || plannedCount);
-  const headline = countHypervisors('need', obstructed, [
+  const headline = formatHeadline('need', obstructed, [
     [tonightCount, `${acting ? 'will' : 'would'} be rebooted in this run`],
     [plannedCount - tonightCount, 'would probably not fit into the window'],
     ...countChecked(obstructed),
@@ -71,7 +71,8 @@ export function describePlan(
     index + 1,
     name,
     guests,
-    (givenBackAt === undefined ? shortReason(plan.needs?.[name]) : undefined) ?? why,
+    // After a failed drain, the full reason is shown, because it mentions that failure.
+    givenBackAt === undefined ? (shortReason(plan.needs?.[name]) ?? why) : why,
     guests === 0 ? null : formatEstimate(drainSeconds * 1000),
     guests === 0 ? null : Math.round(ramMb / 1024 + diskGb),
   ]);
@@ -101,11 +102,9 @@ export function describeNight(night: CampaignResult): StructuredReport {
   const isUnderWay = stopped === undefined && unreached.length > 0;
   const [attention, ...obstacles] = obstructedSections(tally.obstructed, at);
   const disabled = newlyDisabled(night);
-  const { sound = [], harmful = [] } = Object.groupBy(tally.rebooted, ({ name }) =>
-    night.servers?.lost.some(({ isBlamed, hypervisor }) => isBlamed && hypervisor === name)
-      ? 'harmful'
-      : 'sound',
-  );
+  const hasLostServer = ({ name }: RebootOutcome) =>
+    night.servers?.lost.some(({ isBlamed, hypervisor }) => isBlamed && hypervisor === name);
+  const withLostServer = tally.rebooted.filter(hasLostServer);
   const sections = [
     campaignSection('attention', [
       ...tally.failed.map(failureItem),
@@ -114,8 +113,8 @@ export function describeNight(night: CampaignResult): StructuredReport {
     ]),
     ...reviewSections(night.servers),
     campaignSection('rebooted', [
-      ...rebootedItems(sound),
-      ...harmful.map(({ name }) => ({
+      ...rebootedItems(tally.rebooted.filter((outcome) => !hasLostServer(outcome))),
+      ...withLostServer.map(({ name }) => ({
         subject: name,
         text: 'It passed its checks, but then a server was lost on it.',
       })),
@@ -139,7 +138,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
     campaignSection('needsUpdate', pendingUpdateItems(plan.needs ?? {}, namesIn(tally.obstructed))),
     { key: 'forecast', title: 'Forecast', text: night.forecast ?? '' },
   ];
-  return { headline: countOutcomes(tally, isUnderWay), sections };
+  return { headline: formatNightHeadline(tally, isUnderWay), sections };
 }
 
 /**
@@ -192,11 +191,11 @@ function newlyDisabled({ startedWaits = [], outcomes }: CampaignResult): string[
   return [...startedWaits, ...listNames(outcomes.filter(({ isWaiting }) => isWaiting))];
 }
 
-function countOutcomes(tally: NightTally, isUnderWay: boolean): string {
+function formatNightHeadline(tally: NightTally, isUnderWay: boolean): string {
   const { rebooted, failed, returned, upToDate, refused, unreached, later, cleared, obstructed } = tally;
   const { failedEarlier, others } = splitOffFailed(countChecked(obstructed));
   const toDo = isUnderWay ? unreached.length : 0;
-  return countHypervisors('needed', obstructed, [
+  return formatHeadline('needed', obstructed, [
     [rebooted.length + tally.byOthers.rebooted.length, 'was rebooted', 'were rebooted'],
     [failed.length + failedEarlier, 'needs attention', 'need attention'],
     [
@@ -216,8 +215,11 @@ function countOutcomes(tally: NightTally, isUnderWay: boolean): string {
   ]);
 }
 
-/** Hypervisors that could not be checked, or that failed with their new kernel running, are counted apart. */
-function countHypervisors(
+/**
+ * Returns the headline, such as "3 hypervisors needed a reboot. 2 were rebooted and 1 is blocked." Hypervisors that
+ * could not be checked or updated, or that failed with their new kernel running, get sentences of their own.
+ */
+function formatHeadline(
   tense: 'need' | 'needed',
   obstructed: readonly Obstructed[],
   states: readonly StateCount[],

@@ -15,7 +15,7 @@ interface Commitments {
   /** The fleet once their servers have moved, with their hypervisors disabled. */
   readonly after: Fleet;
   /** Hypervisors that still expect servers. */
-  readonly targets: ReadonlySet<string>;
+  readonly busyTargets: ReadonlySet<string>;
   /** Maps each server group or cluster to the hypervisor whose drain stops a member, or has yet to move one. */
   readonly disturbed: ReadonlyMap<string, string>;
   /** Number of migrations reserved on each link. */
@@ -57,11 +57,11 @@ function findCommitments({ fleet, underWay }: ParallelState, rules: ParallelRule
   const hypervisors = withArrivals(fleet.hypervisors, arriving).map((host) =>
     drains.has(host.name) ? { ...host, disabled: 'under way' } : host,
   );
-  const targets = new Set(arriving.map(({ hypervisor }) => hypervisor));
+  const busyTargets = new Set(arriving.map(({ hypervisor }) => hypervisor));
   const load = new Map<string, number>();
   for (const { links, atOnce } of moving)
     for (const link of links) load.set(link, (load.get(link) ?? 0) + atOnce);
-  return { after: { ...fleet, hypervisors, servers }, targets, disturbed, load };
+  return { after: { ...fleet, hypervisors, servers }, busyTargets, disturbed, load };
 }
 
 /** Adds the arriving servers to the usage of their targets. The field `hypervisor` of each server names its target. */
@@ -83,7 +83,7 @@ function propose(name: string, planning: Planning): AssignedDrain | string {
   const { after, policy, headroom } = planning;
   const from = after.hypervisors.find((host) => host.name === name);
   if (from === undefined) return 'it is no longer a hypervisor of this cloud';
-  if (planning.targets.has(name)) return 'another drain is moving servers to it';
+  if (planning.busyTargets.has(name)) return 'another drain is moving servers to it';
   const servers = after.servers.filter(({ hypervisor }) => hypervisor === name);
   const obstacle = servers
     .map((server) => whyServerCannotLeaveNow(server, planning))
@@ -115,6 +115,10 @@ function propose(name: string, planning: Planning): AssignedDrain | string {
   };
 }
 
+/**
+ * With the option `parallel.moveOnce`, servers go only to hypervisors that need no reboot. That rule is lifted while no
+ * other drain is under way, because no such hypervisor may have room yet.
+ */
 function mustMoveOnce({ limits, underWay }: Planning): boolean {
   return limits.moveOnce === true && underWay.length > 0;
 }
@@ -148,8 +152,9 @@ function whyRoomIsNeeded(
 }
 
 /**
- * Lists the hypervisors whose room counts, beginning with the queue. While another drain of the zone is about to free
- * some room, those of later nights and rounds count too, because a server never returns from a newer CPU.
+ * Lists the hypervisors that will need room after this drain, beginning with tonight's queue. While another drain of
+ * the zone is about to free some room, waiting costs little, so all enabled hypervisors of the zone are added, the
+ * fullest first. Room on a newer CPU is lost for good, because a server never migrates back to an older one.
  */
 function listLaterDrains(from: Hypervisor, { after, queue, underWay }: Planning): Hypervisor[] {
   const hosts = new Map(after.hypervisors.map((host) => [host.name, host]));
@@ -184,6 +189,7 @@ function spareBetween(from: Hypervisor, to: Hypervisor, { limits, load }: Planni
 function rankTargets(from: Hypervisor, targets: readonly Hypervisor[], planning: Planning) {
   const { pending, lastResorts = [], reach, limits } = planning;
   const kind = kindOf(from, planning);
+  // A migration that needs more links than one within the same rack crosses an uplink.
   const localLinks = linksBetween(from, from, limits).size;
   return targets.flatMap((to) => {
     const spare = spareBetween(from, to, planning).map(([, count]) => count);
@@ -230,6 +236,8 @@ function chooseTargets(
     );
     if (room.found) return room;
   }
+
+  // The servers do not fit. The remaining searches only find out why.
   if (mustMoveOnce(planning) && !roomOn(allowed).found)
     return {
       found: false,

@@ -31,14 +31,15 @@ type Restart = Announcement & {
 };
 
 /**
- * The plan is made again if it has chosen a server that must not be restarted. After so many, the next night
- * continues.
+ * The plan is made again if it has chosen a server that must not be restarted. After this many plans, the rest is left
+ * to the next night.
  */
 const MAX_PLANS = 4;
 
 /**
- * Sleeps until the notice periods that are about to end have ended. Call it before planning. A period of whole days
- * ends just after a later campaign has started, and the plan would give the announced night to other hypervisors.
+ * Sleeps for the last minutes of any notice period that is about to end. Call it before planning. A notice that one
+ * campaign has sent for whole days ends just after a later campaign has started. Without the sleep, that campaign would
+ * find the restart not due yet, and give the announced night to other hypervisors.
  */
 export async function awaitImminentRestarts(ctx: Campaign): Promise<void> {
   const { owners } = ctx.options;
@@ -81,7 +82,10 @@ export async function announceRestarts(ctx: Campaign, night: CampaignNight, key:
     });
 }
 
-/** Owners and volumes are looked up only for the servers that a plan has chosen, so a first choice may not hold. */
+/**
+ * Returns the restarts to announce. Owners and volumes are looked up only for the servers that a plan has chosen. If
+ * that shows that a server must not be restarted (it is "barred"), the plan is made again.
+ */
 async function chooseRestarts(ctx: Campaign, scope: StepScope, night: CampaignProgress): Promise<Restart[]> {
   const subject = { site: ctx, needs: pendingNeeds(night), deadline: night.plan.deadline };
   for (let round = 1; ; round += 1) {
@@ -124,13 +128,13 @@ async function sendNotice(ctx: Campaign, scope: StepScope, restarts: readonly Re
       isRenewed,
       declined: declinedException(reply, scope.now()),
     }));
-  const asked = servers.map(({ id, name, from, lastChoice }) => ({
+  const serversForReplyLink = servers.map(({ id, name, from, lastChoice }) => ({
     id,
     name,
     restartAt: from,
     deadline: lastChoice ?? from,
   }));
-  const question = { topic: 'reboot', servers: asked, job: CAMPAIGN_JOB } as const;
+  const question = { topic: 'reboot', servers: serversForReplyLink, job: CAMPAIGN_JOB } as const;
   const mail = await withLinks(ctx, scope, { to, question }, (links) =>
     ctx.letter('restart-notice', { servers }, links),
   );

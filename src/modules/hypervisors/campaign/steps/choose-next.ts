@@ -36,7 +36,7 @@ type Interruption =
   | { readonly is: 'stop'; readonly why: string };
 
 /** The next thing that the campaign does. */
-export type CampaignMove = NextDrain | Interruption;
+export type CampaignDecision = NextDrain | Interruption;
 
 interface Choice {
   readonly night: CampaignNight;
@@ -64,7 +64,7 @@ export async function chooseNext(
   ctx: Campaign,
   scope: StepScope,
   { night, running, queue }: Choice,
-): Promise<CampaignMove> {
+): Promise<CampaignDecision> {
   const { window, backSeconds } = await readAdmission(ctx, scope, ctx);
   const exclusions = await readExclusions(ctx, scope);
   const predict = predictorFor(exclusions.records);
@@ -93,6 +93,7 @@ export async function chooseNext(
   if (barrier === 0) return drainAloneOrWait(`the servers of ${first} do not fit elsewhere as the cloud is`);
   const beforeBarrier = barrier < 0 ? candidates : candidates.slice(0, barrier);
 
+  // The hypervisor that Nightshift itself runs on is never drained in parallel with others.
   const ownServer = ctx.options.self ?? ctx.ownServer;
   const ownHypervisor = fleet.servers.find(({ id }) => id === ownServer)?.hypervisor;
   const [head, ...rest] = beforeBarrier.map(({ name }) => name).filter((name) => name !== ownHypervisor);
@@ -149,6 +150,8 @@ async function findOtherDrain(ctx: Campaign, scope: StepScope, fleet: Fleet): Pr
   // A drain on demand that waits for its turn has disabled nothing yet, but goes before our next hypervisor.
   for (const [name, { state, run }] of await scope.table(MAINTENANCES).all())
     if (state === 'draining' && !(await scope.hasEnded(run))) return name;
+
+  // The disable reason in Nova names the run that has disabled a hypervisor.
   for (const { name, disabled = '' } of fleet.hypervisors) {
     const run = runOf(disabled);
     if (run === undefined || isInTree(run, ctx.runId)) continue;
@@ -156,7 +159,8 @@ async function findOtherDrain(ctx: Campaign, scope: StepScope, fleet: Fleet): Pr
     const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
     const isMoving =
       movers(servers, ctx.options).length > 0 || servers.some(({ task }) => task !== undefined);
-    if (isMoving || rebootRunOf(disabled) !== undefined) return name;
+    const isForReboot = rebootRunOf(disabled) !== undefined;
+    if (isMoving || isForReboot) return name;
   }
   return undefined;
 }

@@ -28,6 +28,7 @@ export async function lookForRoom(
   const leftOut = atEnd ? plan.held.filter(({ lacksRoom }) => lacksRoom).map(({ name }) => name) : [];
   // A hypervisor that was refused after the last reboot cannot have gained room since.
   const only = [...putOffForRoom(outcomes.slice(0, lastRebootIndex)), ...leftOut];
+  // The step key also marks this check as done, so it is made only once after each reboot.
   const key = `look for room after ${outcomes[lastRebootIndex]!.name}${atEnd ? ', at the end' : ''}`;
   if (only.length === 0 || turnsLeft(ctx, night) <= 0 || roomChecks.has(key)) return [];
   roomChecks.add(key);
@@ -59,7 +60,7 @@ export async function awaitEndOfNotice(
   };
   await ctx.waitUntil(`notice period until ${at}`, wait, async (scope) => {
     const isOver = scope.now() >= new Date(at) || (await readStopRequest(ctx, scope)) !== null;
-    return isOver || undefined;
+    return isOver ? true : undefined;
   });
   const postponed = held.filter(
     ({ laterTonight, reasons }) => laterTonight || reasons?.[0]?.code === 'room-later',
@@ -80,7 +81,8 @@ async function planAgain(
   const { plan } = night;
   const limit = turnsLeft(ctx, night);
   const needs = pendingNeeds(night);
-  // A plan that left these out would give away the room that is being kept for them.
+  // Hypervisors that await a restart are planned too. Otherwise the plan would give away the room that is kept for
+  // them.
   const restarting = plan.held
     .filter(({ reasons }) => reasons?.[0]?.code === 'restart-planned')
     .map(({ name }) => name);

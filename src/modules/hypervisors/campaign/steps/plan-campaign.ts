@@ -54,7 +54,7 @@ export async function planCampaign(ctx: Campaign, deadline?: number): Promise<Ca
     const planned = await scope.compute(PLANNER, planReboots, plannerInput);
     const obstructed = await recordObstacles(ctx, scope, {
       site: ctx,
-      question: plannerInput,
+      plannerInput,
       plan: planned,
     });
     const fixes = (await readViewInStep(ctx, scope)).fixes.map((fix) => fixSection(fix, exclusions));

@@ -79,7 +79,8 @@ function findBlocked({ options }: Campaign, { plan }: CampaignNight): Set<string
       isBlocked || reasons.some(({ code }) => code === 'stop-refused' || code === 'notice-period'),
   );
   // With `approveEach`, only the hypervisors whose wait is under way have been approved.
-  const otherBlocked = options.approveEach || plan.stubborn === undefined ? [] : [...plan.waits, ...held];
+  const mayRetryOthers = !options.approveEach && plan.stubborn !== undefined;
+  const otherBlocked = mayRetryOthers ? [...plan.waits, ...held] : [];
   return new Set([...waiting, ...otherBlocked].map(({ name }) => name));
 }
 

@@ -1,4 +1,7 @@
-/** Stores the obstacles that a plan has found, and gives the state that every view will show from then on. */
+/**
+ * Stores the obstacles that a plan has found, from which `status`, `why` and the console show them. A trial is a run
+ * whose options differ from the site's rules. Its findings appear only in its own report, and are never stored.
+ */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -27,8 +30,8 @@ import { PLANNER, type QuestionSubject, readQuestion } from './read-question.ts'
  */
 export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, night: Night): Promise<Night> {
   const { plan, outcomes, startedWaits = [], waitRuns } = night;
-  if (outcomes.length + startedWaits.length === 0 && !plan.announcements?.length)
-    return { ...night, obstructed: plan.obstructed };
+  const hasDoneNothing = outcomes.length + startedWaits.length === 0 && !plan.announcements?.length;
+  if (hasDoneNothing) return { ...night, obstructed: plan.obstructed };
   const label = 'List the obstacles that are left';
   const reviewed = await tryStep(() =>
     ctx.step('review the night', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
@@ -77,22 +80,22 @@ export async function reviewHypervisors(
 ): Promise<Obstructed[]> {
   const plannerInput = await readQuestion(ctx, scope, subject);
   const plan = await scope.compute(PLANNER, planReboots, plannerInput);
-  return recordObstacles(ctx, scope, { ...subject, question: plannerInput, plan });
+  return recordObstacles(ctx, scope, { ...subject, plannerInput, plan });
 }
 
 interface MadePlan extends Pick<QuestionSubject, 'site' | 'waitRuns'> {
-  readonly question: RebootPlanInput;
+  readonly plannerInput: RebootPlanInput;
   readonly plan: RebootPlan;
 }
 
 /**
- * Stores the obstacles of a plan, and returns the hypervisors that have any. A trial is a run whose options differ
- * from the site's rules, so the obstacles to store come from a second plan with those rules. Call it inside a step.
+ * Stores the obstacles of a plan, and returns the hypervisors that have any. For a trial, the obstacles to store come
+ * from a second plan with the site's rules. Call it inside a step.
  */
 export async function recordObstacles(
   ctx: Context<unknown>,
   scope: StepScope,
-  { site, question: plannerInput, plan, waitRuns }: MadePlan,
+  { site, plannerInput, plan, waitRuns }: MadePlan,
 ): Promise<Obstructed[]> {
   const usesSiteRules = !isTrial(ctx, site.options, 'plan');
   if (!usesSiteRules) {
@@ -119,6 +122,7 @@ export async function recordObstacles(
   return groupObstructed(statuses);
 }
 
+/** Replaces the stored answer of the host with the one that the trial has received. */
 function withTrialAnswer(facts: StoredFacts, need: RebootNeed): StoredFacts {
   const { seen } = facts;
   return { ...facts, seen: withAnswer(seen, need, seen.answer?.at ?? seen.at), outOfReach: undefined };
@@ -135,5 +139,6 @@ function recordAges(
     return;
   }
   const since = Object.fromEntries(obstacles.map((obstacle) => [obstacleKey(obstacle), obstacle.since]));
-  table(OBSTACLE_AGES).set(name, { ...before, since: { ...(!mayForget && before?.since), ...since } });
+  const keptAges = mayForget ? {} : before?.since;
+  table(OBSTACLE_AGES).set(name, { ...before, since: { ...keptAges, ...since } });
 }

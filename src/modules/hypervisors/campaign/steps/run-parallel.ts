@@ -24,7 +24,7 @@ import {
 } from './campaign-night.ts';
 import { describeChildRun } from './child-run.ts';
 import {
-  type CampaignMove,
+  type CampaignDecision,
   chooseNext,
   findInterruption,
   isAtLimit,
@@ -32,13 +32,16 @@ import {
 } from './choose-next.ts';
 import { lookForRoom } from './look-for-room.ts';
 
-/** The next thing that the campaign does. `at` is the time of that decision, in ms since 1970. */
-type TimedMove = CampaignMove & { readonly at: number };
+/**
+ * The next thing that the campaign does, such as starting a hypervisor or stopping. `at` is when it decided, in ms
+ * since 1970.
+ */
+type TimedDecision = CampaignDecision & { readonly at: number };
 type Start = Exclude<NextDrain, { is: 'wait' }> & { readonly at: number };
 
-/** How often to try again while the cloud cannot be read, in polls. */
+/** While the cloud cannot be read, the next try comes after this many times the option `pollMs`. */
 const POLLS_PER_TRY = 15;
-/** Our own runs signal when a drain or a run has ended. This timer is for the changes that others make, in polls. */
+/** Child runs wake the campaign when they end. To notice what others change, it also looks after this many `pollMs`. */
 const POLLS_PER_CHOICE = 300;
 /** An older choice is made again before it takes effect: a health check, an operator or a freeze has delayed it. */
 const FRESH_MS = 5000;
@@ -53,7 +56,7 @@ export class ParallelCampaign {
   #stop: CampaignStop | undefined;
   /** These two counters make the keys of steps unique. */
   #round = 0;
-  #queues = 0;
+  #queueNumber = 0;
 
   constructor(ctx: Campaign, night: CampaignNight) {
     this.#ctx = ctx;
@@ -63,7 +66,7 @@ export class ParallelCampaign {
   /** Returns what stopped the campaign; undefined if every hypervisor had its turn. Throws if the run was cancelled. */
   async run(queue: readonly PlannedReboot[]): Promise<CampaignStop | undefined> {
     this.#queue = queue;
-    this.#queues += 1;
+    this.#queueNumber += 1;
     try {
       do await this.#workOffQueue();
       while (await this.#refillQueue());
@@ -75,7 +78,7 @@ export class ParallelCampaign {
       ({ cancelled, verdict }) => cancelled || verdict === 'given back',
     );
     const lastLabel =
-      this.#queues === 1 ? 'the last hypervisor' : `the last hypervisor of queue ${this.#queues}`;
+      this.#queueNumber === 1 ? 'the last hypervisor' : `the last hypervisor of queue ${this.#queueNumber}`;
     if (this.#stop?.red || mayBeCancelled) await continueUnlessCancelled(this.#ctx, lastLabel);
     return this.#stop;
   }
@@ -83,7 +86,7 @@ export class ParallelCampaign {
   async #workOffQueue(): Promise<void> {
     while (this.#stop === undefined && this.#queue.length > 0) {
       this.#round += 1;
-      const round = await tryStep(async () => this.#act(await this.#awaitMove()));
+      const round = await tryStep(async () => this.#act(await this.#awaitDecision()));
       if (!round.ok)
         this.#stop = {
           stopped: joinClauses('the next hypervisor could not be chosen', round.error.message),
@@ -101,7 +104,7 @@ export class ParallelCampaign {
   }
 
   /** Waits until there is something to do: a run has ended, a hypervisor can start, or the campaign must stop. */
-  #awaitMove(): Promise<TimedMove> {
+  #awaitDecision(): Promise<TimedDecision> {
     const ctx = this.#ctx;
     const running = this.#running;
     const isFull = isAtLimit(ctx, running);
@@ -115,27 +118,28 @@ export class ParallelCampaign {
       withinMs: running.length === 0 ? UNREADABLE_MS : Number.POSITIVE_INFINITY,
       everyMs: isFull ? HOUR_MS : polls * ctx.options.pollMs,
     };
-    return ctx.waitUntil<TimedMove>(`choose, round ${this.#round}`, wait, async (scope) => {
-      let move: CampaignMove | undefined = await findInterruption(ctx, scope, running);
-      if (!isFull) move ??= await chooseNext(ctx, scope, { night: this.#night, running, queue: this.#queue });
-      if (move === undefined) return undefined;
-      if (move.is !== 'wait') return { ...move, at: scope.now().getTime() };
-      why = joinClauses(awaited, move.why);
+    return ctx.waitUntil<TimedDecision>(`choose, round ${this.#round}`, wait, async (scope) => {
+      let decision: CampaignDecision | undefined = await findInterruption(ctx, scope, running);
+      if (!isFull)
+        decision ??= await chooseNext(ctx, scope, { night: this.#night, running, queue: this.#queue });
+      if (decision === undefined) return undefined;
+      if (decision.is !== 'wait') return { ...decision, at: scope.now().getTime() };
+      why = joinClauses(awaited, decision.why);
       return undefined;
     });
   }
 
-  async #act(move: TimedMove): Promise<void> {
-    switch (move.is) {
+  async #act(decision: TimedDecision): Promise<void> {
+    switch (decision.is) {
       case 'ended':
-        return this.#collect(move.name);
+        return this.#collect(decision.name);
       case 'held':
-        return this.#hold(move.name, move.why);
+        return this.#skip(decision.name, decision.why);
       case 'parallel':
       case 'alone':
-        return this.#start(move);
+        return this.#start(decision);
       case 'stop':
-        this.#stop = { stopped: move.why };
+        this.#stop = { stopped: decision.why };
         return;
       case 'wait':
         return;
@@ -146,10 +150,10 @@ export class ParallelCampaign {
     const ctx = this.#ctx;
     const { name } = chosen;
     if (!(await this.#passesChecks(name))) return;
-    const move = await this.#confirm(chosen);
-    if (move.is !== 'parallel' && move.is !== 'alone') return;
+    const decision = await this.#confirm(chosen);
+    if (decision.is !== 'parallel' && decision.is !== 'alone') return;
     this.#queue = this.#queue.filter((entry) => entry.name !== name);
-    const drain = move.is === 'parallel' ? move.drain : undefined;
+    const drain = decision.is === 'parallel' ? decision.drain : undefined;
     const run = await ctx.fork(...describeChildRun(ctx, this.#night, name, { drain }));
     this.#running = [...this.#running, { ...run, name, drain }];
   }
@@ -159,34 +163,34 @@ export class ParallelCampaign {
     const planned = this.#queue.find((entry) => entry.name === name)!;
     const candidate = { ...planned, label: `${name}, round ${this.#round}` };
     const { admitted, refusal } = await checkBeforeStart(this.#ctx, this.#night, [candidate], (_, why) =>
-      this.#hold(name, why),
+      this.#skip(name, why),
     );
     if (refusal?.is === 'stopped') this.#stop = toCampaignStop(refusal);
     return admitted.length > 0;
   }
 
   /** The step is disruptive so that a freeze holds the campaign before this last check, and not after it. */
-  #confirm(chosen: Start): Promise<CampaignMove> {
+  #confirm(chosen: Start): Promise<CampaignDecision> {
     const ctx = this.#ctx;
     const running = this.#running;
     const queue = this.#queue.filter(({ name }) => name === chosen.name);
     const key = `confirm ${chosen.name}, round ${this.#round}`;
     const label = `Check that ${chosen.name} can still start`;
-    return ctx.step<CampaignMove>(key, { effect: 'read', disruptive: true, label }, async (scope) => {
+    return ctx.step<CampaignDecision>(key, { effect: 'read', disruptive: true, label }, async (scope) => {
       const isFresh = scope.now().getTime() - chosen.at < FRESH_MS;
-      const move =
+      const decision =
         (await findInterruption(ctx, scope, running)) ??
         (isFresh ? chosen : await chooseNext(ctx, scope, { night: this.#night, running, queue }));
-      if (move.is === 'alone')
+      if (decision.is === 'alone')
         scope.log.info(
-          joinClauses(`${move.name} cannot be drained in parallel with other hypervisors`, move.why),
+          joinClauses(`${decision.name} cannot be drained in parallel with other hypervisors`, decision.why),
         );
-      return move;
+      return decision;
     });
   }
 
   /** Leaves the hypervisor out for tonight. */
-  async #hold(name: string, why: string): Promise<void> {
+  async #skip(name: string, why: string): Promise<void> {
     this.#queue = this.#queue.filter((entry) => entry.name !== name);
     await recordSkipped(this.#ctx, this.#night, name, why);
   }
@@ -199,6 +203,7 @@ export class ParallelCampaign {
     this.#running = this.#running.filter((entry) => entry !== run);
     const broken = await recordOutcome(ctx, night, await readOutcome(ctx, name, await run.end()));
     night.report();
+    // An earlier reason for stopping is kept, and the open breaker is added to it.
     if (broken !== null)
       this.#stop = { stopped: `the campaign stopped after ${name} failed`, ...this.#stop, broken };
     const stopped = whyNoMoreDrains({ ...night, order: night.plan.order }, ctx.options.maxGivenBack);

@@ -21,11 +21,12 @@ export async function waitForStubborn(
   stop: CampaignStop | undefined,
 ): Promise<void> {
   const { plan, outcomes } = night;
-  const blocked = new Set(outcomes.flatMap(({ name, code }) => (isStubbornCode(code) ? [name] : [])));
+  const blockedTonight = new Set(outcomes.flatMap(({ name, code }) => (isStubbornCode(code) ? [name] : [])));
   const maxWaiting = ctx.options.maxWaiting - plan.waits.length;
+  // After a failed health check, an open breaker or many failed drains, the cloud is a likelier cause than the servers.
   const cloudFault =
     stop?.red || stop?.broken || whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack);
-  if (blocked.size === 0 || maxWaiting <= 0 || cloudFault) return;
+  if (blockedTonight.size === 0 || maxWaiting <= 0 || cloudFault) return;
 
   const pendingWithoutWait = new Set(stillPending(night)).difference(
     new Set(plan.waits.map(({ name }) => name)),
@@ -41,7 +42,7 @@ export async function waitForStubborn(
         maxWaiting,
       };
       const { waits, stubborn = [] } = await scope.compute(PLANNER, planReboots, plannerInput);
-      const due = waits.filter(({ name, startsFirst }) => blocked.has(name) && (startsFirst || !stop));
+      const due = waits.filter(({ name, startsFirst }) => blockedTonight.has(name) && (startsFirst || !stop));
       return { waits: due, stubborn };
     }),
   );

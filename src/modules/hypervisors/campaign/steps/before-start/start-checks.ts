@@ -13,7 +13,10 @@ import { windowCheck } from './window.ts';
 /** A new check is one file and one line here. A waiting run that is already past its place skips it. */
 const START_CHECKS: readonly StartCheck[] = [stopRequestCheck, windowCheck, approvalCheck, healthCheck];
 
-/** All checks are made once, and then those whose results expire are repeated. The suffix is part of the keys of their steps. */
+/**
+ * All checks are made once. If one of them has waited, those whose results expire are then repeated. The suffix is part
+ * of the keys of their steps.
+ */
 const SEQUENCE = [
   ...START_CHECKS.map((check) => ({ check, isRepeat: false, suffix: '' })),
   ...START_CHECKS.filter((check) => check.repeatAfterWait).map((check) => ({
@@ -73,7 +76,8 @@ async function runCheck(
     applies: check.applies?.(ctx, { candidate, night }) ?? true,
   }));
   if (!current?.applies) return { is: 'passed' };
-  // A run that passed this place before the check was added must stay on the path in its journal.
+  // A run that an earlier release began may lack this check in its journal. If it has a later step instead, the check
+  // is skipped, so that the replay takes the same path.
   const laterKeys = [
     ...later.filter(({ applies }) => applies).map(({ key }) => key),
     `start ${nextRunKey(night, name)}`,

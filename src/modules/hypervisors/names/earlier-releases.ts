@@ -20,6 +20,7 @@ export function codeOfEarlierNote(verdict: string): string {
   return verdict === 'needs you' ? 'failed' : verdict;
 }
 
+/** A sign is one piece of evidence that a host needs a reboot. `$1` and `$2` in a code stand for the matched groups. */
 const SIGNS: readonly (readonly [sentence: RegExp, code: string])[] = [
   [/^\S+ runs, (\S+) boots next$/, 'kernel:$1'],
   [/^\/run\/reboot-required(?:: (.*))?$/s, 'reboot-required:$1'],
@@ -29,7 +30,7 @@ const SIGNS: readonly (readonly [sentence: RegExp, code: string])[] = [
   [/^up for \S+ days? \(maxUptimeDays=.*\)$/, 'uptime'],
   [/^new firmware is staged \(option firmwareProbe\)$/, 'firmware'],
 ];
-/** The reason of a person's request may itself contain a semicolon. */
+/** Matches a semicolon only before the start of another sign, because the reason of a request may contain one too. */
 const BETWEEN_SIGNS =
   /; (?=\/run\/|needs-restarting |an update waits|requested by |up for \d|new firmware is)/;
 
@@ -75,7 +76,8 @@ const MOVED_BY: Readonly<Record<string, string>> = { 'migrate cold': 'cold', sto
 
 /** Up to 0.4.0, steps declared neither their phase nor what they worked on. This reads both from the key. */
 export function upgradeEarlierStep(step: JournalEntry): JournalEntry {
-  if (step.label !== undefined) return step;
+  const isFromLaterRelease = step.label !== undefined;
+  if (isFromLaterRelease) return step;
   for (const [key, does, precaution] of PRECAUTION_KEYS) {
     const match = key.exec(step.key);
     if (match !== null) return { ...step, details: precautionDetails(does, precaution, match[1]) };

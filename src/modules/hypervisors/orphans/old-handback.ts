@@ -7,7 +7,10 @@ import { type Hold, recoveryOf } from '../tables/hand-back.ts';
 const DISABLED = /^# (\S+) is disabled: (.*)$/;
 const STOPPED = /^# (.*) on \S+ was stopped for a reboot.*\nopenstack server start (\S+)$/;
 
-/** A file that mentions a disabled hypervisor belongs to the run that disabled it. */
+/**
+ * Adds the run and the data for undoing the change to files that lack them. A file whose first line mentions a disabled
+ * hypervisor belongs to the run that disabled it.
+ */
 export default function completeOldFiles(files: readonly Orphan[]): Orphan[] {
   const disabled = files.flatMap(({ lines: [firstLine = ''] }) => {
     const [, hypervisor, reason = ''] = DISABLED.exec(firstLine) ?? [];
@@ -18,9 +21,11 @@ export default function completeOldFiles(files: readonly Orphan[]): Orphan[] {
     const [heading = ''] = file.lines;
     const words = heading.split(/[\s,;:]+/).map((word) => word.replace(/\.$/, ''));
     const mentioned = words.flatMap((word) => disabled.filter(({ hypervisor }) => hypervisor === word));
-    // Other headings may begin with the name of a server, which can look like that of a hypervisor.
+    // "hv01 is disabled" names its hypervisor first. Other headings may begin with the name of a server, which can look
+    // like that of a hypervisor, so the last name counts.
     const owner = DISABLED.test(heading) ? mentioned.at(0) : mentioned.at(-1);
-    if (file.run !== '' || owner === undefined) return file;
+    const isComplete = file.run !== '';
+    if (isComplete || owner === undefined) return file;
     const recognized = recognize(file.lines);
     if (recognized === undefined) return { ...file, run: owner.run };
     const { undo, ...recovery } = recoveryOf(owner.hypervisor, recognized.hold);

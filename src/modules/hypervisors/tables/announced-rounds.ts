@@ -1,4 +1,7 @@
-/** The round of reboots that customers have been told about. All times are in ms since 1970. */
+/**
+ * A round is a period of reboots, often of several nights, that customers are told about in one mail before it and one
+ * after it. All times are in ms since 1970.
+ */
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
@@ -27,7 +30,10 @@ export async function readOpenRound({ table, hasEnded }: StepScope): Promise<Rou
 /** This long after the announced end, the work needs a new notice period. */
 const FORGOTTEN_MS = 7 * DAY_MS;
 
-/** Returns when reboots may begin, as seen by a run at the time `runAt` that announces a new round if it has to. */
+/**
+ * Returns when reboots may begin for a run at the time `runAt`. That is the start of the known round if it still
+ * applies, and otherwise the end of the notice period for a new one.
+ */
 export function findRoundStart(known: Round | undefined, runAt: number, noticeHours: number): number {
   if (known !== undefined && runAt < known.until + FORGOTTEN_MS) return known.from;
   // The time is rounded down, so that a nightly run is not a few seconds too early.

@@ -3,7 +3,7 @@ import { defineTable } from '../../../core/engine/table-name.ts';
 import type { FixFinding, FixVerdict } from './fix-verdict.ts';
 import type { UpdateClocks } from './security-updates.ts';
 
-/** The evidence by hypervisor or controller. The table is empty unless the site has required fixes or a standing rule. */
+/** The evidence by hypervisor or controller. The table is empty unless the site has required fixes or `patchWithin`. */
 export const FIX_EVIDENCE = defineTable<HostEvidence>('fix-evidence');
 
 export type HostEvidence = {
@@ -21,7 +21,7 @@ export type CheckedHost = {
   readonly bootId: string;
   /** The verdict for each required fix, by its name. */
   readonly verdicts: Readonly<Record<string, StoredVerdict>>;
-  /** The open security updates, if the site has a standing rule. */
+  /** The open security updates, if the site sets a deadline for all of them with `patchWithin`. */
   readonly updates?: UpdateClocks;
   /** By package: the versions with which this boot began. They still count after another update. */
   readonly atBoot: Readonly<Record<string, { readonly version: string; readonly sourceVersion: string }>>;

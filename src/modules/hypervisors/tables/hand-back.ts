@@ -1,4 +1,7 @@
-/** What hand-back files record so that a hypervisor can be returned to service without the run that took it out. */
+/**
+ * Before each change, a run writes a hand-back file that says how to undo it. These types are what the files record, so
+ * that a hypervisor can be returned to service even if its run is lost.
+ */
 import { asTyped } from '../../../common/text/shell-quote.ts';
 import type { Recovery } from '../../../core/context.ts';
 import type { Json } from '../../../core/engine/job.ts';

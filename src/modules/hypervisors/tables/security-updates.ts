@@ -1,4 +1,7 @@
-/** The security updates that the standing rule follows on each machine, from when they are first seen until they run. */
+/**
+ * The standing rule (`patchWithin`) says how soon every security update must be running. These records follow each
+ * update on each machine, from when it is first seen until it runs.
+ */
 import { defineTable, type TableName } from '../../../core/engine/table-name.ts';
 
 export type OpenUpdate = {

@@ -2,5 +2,5 @@
 import { defineTable } from '../../../core/engine/table-name.ts';
 import type { KnownRows } from '../../openstack/fleet/stale-records.ts';
 
-/** The records that the latest check found, by hypervisor. */
+/** The keys of the stale records that the latest check found, by hypervisor. */
 export const BOOKS = defineTable<KnownRows>('books');

@@ -103,7 +103,8 @@ function ignoreCancellation(error: unknown): void {
 /** Returns undefined once the hypervisor is disabled, and otherwise the result with which the run ends. */
 async function disable(ctx: Ctx, maintenance: Maintenance): Promise<HypervisorResult | undefined> {
   const { hypervisor: name } = maintenance;
-  // A turn is not journalled, and replays after the drain must not queue behind other drains.
+  // Drains queue for their turn, which leaves no step in the journal. A replay that is already past the drain must not
+  // queue again.
   const unhealthy = ctx.predates('turn', CHECK_EMPTY) ? undefined : await takeTurn({ ctx, name });
   if (unhealthy !== undefined) return skipHypervisor({ ctx, name }, unhealthy);
   const disabled = await tryStep(() =>
@@ -119,7 +120,10 @@ async function disable(ctx: Ctx, maintenance: Maintenance): Promise<HypervisorRe
   return disabled.value && skipHypervisor({ ctx, name }, disabled.value);
 }
 
-/** A hypervisor that was taken over may be faulty. With the operator's reason back in place, nothing enables it. */
+/**
+ * With `--take-over`, this run has replaced an operator's disable reason with its own. The hypervisor may be faulty, so
+ * a run that gives up puts that reason back, and then nothing enables it.
+ */
 async function restoreReason(ctx: Ctx, name: string): Promise<void> {
   const { takenOver, disableReason, cloud } = ctx;
   if (takenOver === undefined) return;
@@ -249,6 +253,7 @@ async function drainForMaintenance(
     : undefined;
   if (whyServerStayed !== undefined) return whyServerStayed;
   const state = await noteState(ctx, name);
+  // If servers had to be stopped, the other systems were already paused above.
   const holdOffObstacle = mustStop ? undefined : await holdOff(ctx, name, held);
   if (holdOffObstacle !== undefined) return holdOffObstacle.facts.finding;
   const servicesOrRefusal = await ctx.step(CHECK_EMPTY, { effect: 'read' }, async (scope) => {

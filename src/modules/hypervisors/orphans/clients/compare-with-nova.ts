@@ -1,6 +1,7 @@
 /**
- * Compares Nova's disable reasons with the runs that Redis knows. It finds disabled hypervisors whose hand-back file is
- * lost too, and writes that file again, so that they become orphans like any other.
+ * Before a run disables a hypervisor, it writes a hand-back file that says how to undo that. If the run is lost, the
+ * file marks the hypervisor as an orphan. This task compares Nova's disable reasons with the runs that Redis knows, to
+ * find the hypervisors whose file is lost too, and writes that file again.
  *
  * Nova is asked when a daemon starts, after a loss of data, and while there are orphaned hypervisors. Asking at other
  * times would only find the runs of other installations that work on the same cloud.
@@ -31,14 +32,19 @@ export default function watchNova({ config, clientsOf, engine }: BackgroundConte
     const { doubt, epoch } = engine();
     turnsToWait = epoch === askedEpoch ? turnsToWait - 1 : 0;
     if (doubt !== undefined || turnsToWait > 0) return;
-    if (epoch === comparedEpoch && (await orphanedHypervisors(engine(), dir)).length === 0) return;
-    [askedEpoch, turnsToWait] = [epoch, TURNS_AFTER_FAILURE];
+    const hasComparedInThisEpoch = epoch === comparedEpoch;
+    if (hasComparedInThisEpoch && (await orphanedHypervisors(engine(), dir)).length === 0) return;
+
+    askedEpoch = epoch;
+    // This shorter pause applies if the comparison throws.
+    turnsToWait = TURNS_AFTER_FAILURE;
     await compareWithNova(engine(), clientsOf(RETURN_JOB).cloud, dir);
-    [comparedEpoch, turnsToWait] = [epoch, TURNS_BETWEEN];
+    comparedEpoch = epoch;
+    turnsToWait = TURNS_BETWEEN;
   }
 
   const task = { what: "compare Nova's disable reasons with the known runs", everyMs: EVERY_MS, work };
-  // Any other installation may have no cloud at all.
+  // An installation that drains no hypervisors may have no cloud to ask.
   return { periodicTasks: mayDrain(config) ? [task] : [], end: async () => {} };
 }
 
@@ -57,7 +63,10 @@ async function compareWithNova(engine: Pick<Engine, 'runs'>, cloud: Cloud, dir: 
   }
 }
 
-/** The files of disabled hypervisors that no run will enable. After a lost server, that is up to an operator. */
+/**
+ * Returns the files of disabled hypervisors that no run will enable. Either the run was lost or killed, or it has ended
+ * and left the hypervisor to an operator because a server was lost.
+ */
 async function orphanedHypervisors({ runs }: Pick<Engine, 'runs'>, dir: string) {
   const files = holdsAmong(await readHandback(dir)).filter(({ hold }) => hold.kind === 'disabled');
   const abandoned = await Promise.all(

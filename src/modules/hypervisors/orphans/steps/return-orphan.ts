@@ -1,4 +1,7 @@
-/** Checks an orphaned hypervisor, undoes what its lost run had changed, and enables it. A freeze does not stop this. */
+/**
+ * Checks a hypervisor whose run was lost or killed, undoes the changes of that run, and enables it. Each such change is
+ * an "orphan", and is known from the hand-back file that the run wrote before making it. A freeze does not stop this.
+ */
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { rootJobOf } from '../../../../common/run-names.ts';
@@ -53,7 +56,8 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
     });
 
   const sections = [{ key: 'orphans', title: 'Changes that were undone', items }];
-  if (serviceId === null) {
+  const hasOnlyRolesToRestore = serviceId === null;
+  if (hasOnlyRolesToRestore) {
     await restoreRoles(ctx, name, orphans);
     await closeOrphans(ctx, orphans);
     return ctx.report({ headline: `The roles of ${name} have recovered.`, sections });
@@ -158,7 +162,10 @@ async function expectedByLostRun(
   return isSameBoot ? withoutReboot : expected;
 }
 
-/** If the file does not say which stop was ours, it can only be the newest action. */
+/**
+ * A stopped server is started only if nobody else has acted on it since, which needs the id of its last action before
+ * the stop. If the file lacks that id, it is taken from Nova, where only the newest action can be our stop.
+ */
 async function withActionBeforeStop(
   { cloud }: Context<unknown>,
   orphan: OrphanedHold,

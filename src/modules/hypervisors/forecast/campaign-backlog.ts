@@ -48,11 +48,13 @@ export function settledFleet({ fleet, ended = [] }: RebootPlanInput): Fleet {
   const hypervisors = fleet.hypervisors.map((host) => {
     const { disabled = '', ...enabled } = host;
     const run = rebootRunOf(disabled);
-    return run === undefined || ended.includes(run) ? host : { ...enabled, up: true };
+    const isBeingRebooted = run !== undefined && !ended.includes(run);
+    return isBeingRebooted ? { ...enabled, up: true } : host;
   });
   const servers = fleet.servers.map((server) => {
     const { task: _, ...idle } = server;
-    return decideDrain(server).does === 'waits' ? { ...idle, status: 'ACTIVE' } : server;
+    const isBusy = decideDrain(server).does === 'waits';
+    return isBusy ? { ...idle, status: 'ACTIVE' } : server;
   });
   return { ...fleet, hypervisors, servers };
 }
@@ -67,11 +69,12 @@ export function withMaintenancesAsClaims<Question extends CampaignQuestion>(
   const hypervisors = fleet.hypervisors.map((host) => {
     const { disabled = '', ...enabled } = host;
     const maintenance = maintenances.get(host.name);
-    if (!maintenance?.until || runOf(disabled) !== maintenance.run || ended.includes(maintenance.run))
-      return host;
-    const { by, reason, until } = maintenance;
-    if ((claimOn(claims, host.name)?.until ?? '') < until)
-      claims[host.name] = { by, reason, since: holds.now.toISOString(), until };
+    if (!maintenance?.until) return host;
+    const { by, reason, until, run } = maintenance;
+    const isUnderWay = runOf(disabled) === run && !ended.includes(run);
+    if (!isUnderWay) return host;
+    const outlastsClaim = (claimOn(claims, host.name)?.until ?? '') < until;
+    if (outlastsClaim) claims[host.name] = { by, reason, since: holds.now.toISOString(), until };
     return enabled;
   });
   return { ...input, fleet: { ...fleet, hypervisors }, holds: { ...holds, claims } };
@@ -81,7 +84,7 @@ export function withMaintenancesAsClaims<Question extends CampaignQuestion>(
  * Marks hypervisors as unfit if earlier nights have shown that somebody has to act before they can be drained. A plan
  * would otherwise reboot them, and the forecast would promise a date.
  */
-export function withoutFalseDates(
+export function withUndrainableAsUnfit(
   needs: RebootPlanInput['needs'],
   obstructed: readonly Obstructed[],
 ): RebootPlanInput['needs'] {
@@ -93,6 +96,7 @@ export function withoutFalseDates(
 function cannotBeDrained({ obstacles }: Obstructed): boolean {
   const needingAction = obstacles.filter(({ who }) => who !== 'nobody');
   const failsEveryNight = needingAction.some(({ code }) => code === 'drain-failed' || code === 'busy');
+  // Once owners have agreed, a plan counts on their restarts, even if an operator must first fix the host itself.
   const ownersHaveAgreed = obstacles.some(({ server, who }) => server !== undefined && who === 'nobody');
   const isUpToOperators =
     needingAction.length > 0 && needingAction.every(({ server }) => server === undefined);
@@ -111,6 +115,7 @@ export function withSecondNotice(backlog: Backlog, { lastResort }: CampaignQuest
 /** Plans the whole round without the limits of a single night. Missing notices are sent at the time `nextRun`. */
 export function planBacklog(input: CampaignQuestion, nextRun: number): Backlog {
   const { holds, admission, fleet } = input;
+  // Notice periods, claims and the limits of a night only delay a reboot, so the projection applies them later.
   const { order, waits, held } = planReboots({
     ...input,
     // The settled fleet has enabled the hypervisors that are waiting, which must not look like somebody's interference.
@@ -150,6 +155,7 @@ function findWhenFree(input: CampaignQuestion, name: string): number {
   return Math.max(...times);
 }
 
+/** Returns 0 if the drain need not wait for a notice to the owner of this server. */
 function endOfNotice(input: CampaignQuestion, server: Server, nextRun: number): number {
   const { notice, policy, holds } = input;
   if (!notice?.noticeHours || !['stop', 'cold'].includes(decideDrain(server, policy).does)) return 0;

@@ -22,7 +22,9 @@ import { estimateWaits, type WaitOutlook } from './wait-outlook.ts';
 
 /** Times are in ms since 1970. */
 export interface ForecastInput {
+  /** The input of the planner: the fleet, the needs of its hypervisors and the site's rules. */
   readonly question: CampaignQuestion;
+  /** The schedule and the limits as they are configured. Advice is found by trying changes to them. */
   readonly scenario: Scenario;
   readonly rules: DrainRules;
   /** The earliest due date of each hypervisor that has one. */
@@ -81,6 +83,7 @@ export function forecastCampaign(input: ForecastInput): CampaignForecast {
   const forecast = { ...expected, pace, latest, waits: estimateWaits(question, backlog.waiting) };
   if (Object.keys(due).length === 0) return forecast;
 
+  // Advice on the deadlines assumes that owners shut down the servers that cannot be moved.
   const ownersHelp = withOwnersHelp(question, backlog);
   const campaignWithHelp =
     ownersHelp.servers.length === 0 ? campaign : createProjector({ ...input, question: ownersHelp.question });
@@ -133,7 +136,8 @@ function createProjector(input: ForecastInput): Projector {
     const limits = scenario.parallel;
     const possible = cachedDrains(limits, () => countPossibleDrains(question, backlog, { ...rules, limits }));
     const conditions = { ...scenario, question, kinds, pace: paces[assumption], otherSeconds, possible };
-    const work = assumption === 'second-notice' ? withSecondNotice(plan(scenario), question) : plan(scenario);
+    const planned = plan(scenario);
+    const work = assumption === 'second-notice' ? withSecondNotice(planned, question) : planned;
     return cachedProjection([scenario, assumption], () => projectCampaign(work, conditions));
   };
   return { pace: usual, backlog, project };
@@ -217,6 +221,7 @@ function latestFinish(
   if (riskOfAnyFailure <= ACCEPTED_RISK) return finish;
   const lastRunIndex = starts.findLastIndex((start) => start <= finish);
   const extraRuns = Math.max(1, Math.ceil(failureRate * (lastRunIndex + 1)));
-  const [start = finish, delayedStart = start] = [starts[lastRunIndex], starts[lastRunIndex + extraRuns]];
-  return finish + delayedStart - start;
+  const lastStart = starts[lastRunIndex] ?? finish;
+  const delayedStart = starts[lastRunIndex + extraRuns] ?? lastStart;
+  return finish + delayedStart - lastStart;
 }

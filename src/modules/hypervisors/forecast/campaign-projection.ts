@@ -68,6 +68,7 @@ class ProjectedCampaign {
   readonly #fleet: CampaignQuestion['fleet'];
   readonly #needs: Record<string, RebootNeed>;
   readonly #records: Record<string, RebootRecord>;
+  /** When each hypervisor that has been rebooted so far was back in service. */
   readonly #dates = new Map<string, number>();
   /** Why the latest run has left out a hypervisor. */
   readonly #refusals = new Map<string, string>();
@@ -84,13 +85,13 @@ class ProjectedCampaign {
   }
 
   play(): Projection {
-    let firstRun = 0;
+    let rebootsInFirstRun = 0;
     for (const start of this.#conditions.starts) {
       if (this.#remaining.size === 0) break;
       const overlapsLastRun = this.#dates.values().some((end) => start < end);
       const times = findRunTimes(this.#conditions.window, start, this.#conditions.starts);
       if (times !== undefined && !overlapsLastRun) this.#playRun(times);
-      firstRun ||= this.#dates.size;
+      if (rebootsInFirstRun === 0) rebootsInFirstRun = this.#dates.size;
     }
     const unreached = [...this.#remaining.keys()].map((name) => ({
       name,
@@ -99,7 +100,7 @@ class ProjectedCampaign {
     return {
       ends: [...this.#dates.values()].toSorted((a, b) => a - b),
       dates: Object.fromEntries(this.#dates),
-      firstRun,
+      firstRun: rebootsInFirstRun,
       blocked: [...this.#blocked, ...unreached],
     };
   }
@@ -109,6 +110,7 @@ class ProjectedCampaign {
     const { backSeconds } = question.admission;
     let predict = predictorFor(this.#records);
     const predictSeconds = (planned: PlannedReboot) => predict({ ...planned, backSeconds });
+    // A run waits for a notice period that ends within its window. Without a window, it waits only briefly.
     const lastStart = window === undefined ? times.start + SAME_RUN_MS : times.startBy;
     const ready = [...this.#remaining.values()]
       .filter(({ freeFrom, notBefore }) => freeFrom <= times.start && notBefore < lastStart)
@@ -124,7 +126,7 @@ class ProjectedCampaign {
       for (const outage of projectRun(hypervisors, run)) {
         this.#recordReboot(outage);
         start = Math.max(start, outage.end);
-        // Later reboots hardly change the prediction.
+        // A campaign learns durations from its reboots. After enough of them, more hardly change the prediction.
         if (this.#dates.size <= ENOUGH_OF_FLEET) predict = predictorFor(this.#records);
       }
     }
@@ -209,6 +211,7 @@ function groupByEndOfNotice(order: readonly PlannedReboot[], start: number): [nu
   const times = new Map<string, number>();
   for (const { name, notBefore = 0, after = '' } of order) {
     const noticeEnd = notBefore < start + SAME_RUN_MS ? start : notBefore;
+    // A hypervisor cannot begin before `after`, whose reboot makes room for its servers.
     times.set(name, Math.max(noticeEnd, times.get(after) ?? 0));
   }
   return [...Map.groupBy(order, ({ name }) => times.get(name)!)].toSorted(([a], [b]) => a - b);

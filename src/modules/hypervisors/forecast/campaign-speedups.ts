@@ -91,7 +91,9 @@ function makingRoom({ makeRoom }: Scenario, { blocked }: Backlog): Speedup[] {
 
 /** The same time of day as `instant`, on each day after `now`. */
 export function dailyStarts(instant: number, now: number, zone: string): number[] {
-  const first = Math.floor(wallClockAt(now, zone) / DAY_MS) * DAY_MS + (wallClockAt(instant, zone) % DAY_MS);
+  const midnight = Math.floor(wallClockAt(now, zone) / DAY_MS) * DAY_MS;
+  const timeOfDay = wallClockAt(instant, zone) % DAY_MS;
+  const first = midnight + timeOfDay;
   return Array.from({ length: HORIZON_DAYS }, (_, day) => instantOf(first + day * DAY_MS, zone)).filter(
     (start) => start > now,
   );
@@ -145,7 +147,8 @@ function moreInParallel(scenario: Scenario, zonesLeft: number, fleetSize: number
   const { parallel, concurrency = Infinity } = scenario;
   const zones = Math.max(1, Math.min(zonesLeft, parallel.zones ?? zonesLeft));
   const maxAtOnce = Math.max(2, zones, Math.floor(fleetSize * MAX_SHARE_OUT));
-  const counts = new Set([2, ...[1, 2, 4, 8, 16, 32].map((perZone) => Math.min(zones * perZone, maxAtOnce))]);
+  const doublings = [1, 2, 4, 8, 16, 32].map((perZone) => Math.min(zones * perZone, maxAtOnce));
+  const counts = new Set([2, ...doublings]);
   const currentAtOnce = Math.min(parallel.hypervisors, zones * parallel.perZone);
   return [...counts]
     .filter((count) => count > currentAtOnce)
@@ -156,6 +159,7 @@ function moreInParallel(scenario: Scenario, zonesLeft: number, fleetSize: number
       };
       const what = `drain ${count} hypervisors at once`;
       const speedup = withWorkers(changeParallel(what, limits), count, concurrency);
+      // The option moveOnce is suggested only to a site that has not set it either way.
       if (parallel.moveOnce !== undefined) return speedup;
       const movingOnce = changeParallel(what, { ...limits, moveOnce: true });
       return { ...speedup, gentler: withWorkers(movingOnce, count, concurrency) };

@@ -1,5 +1,5 @@
 /** The hypervisors that have been rebooted since a deadline was set. A later kernel does not make them due again. */
-
+import { needsReboot } from '../state/present-need.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import { type RebootRecord, type RebootRecords } from '../tables/reboots.ts';
 
@@ -24,8 +24,7 @@ export function advanceProgress(
   for (const [name, need] of Object.entries(needs)) {
     const dueSince = before.due[name];
     if (dueSince === undefined) {
-      const isDue = need.need === 'unclear' ? need.unfit : need.need === 'yes';
-      if (isDue && !done.has(name)) due[name] = now.getTime();
+      if (needsReboot(need) && !done.has(name)) due[name] = now.getTime();
       continue;
     }
     const rebootedAt = listRebootTimes(records[name], need, now).find((time) => time >= dueSince);

@@ -25,12 +25,15 @@ export function countPossibleDrains(
   const names = queue.filter(({ guests }) => guests > 0).map(({ name }) => name);
   const middle = Math.floor(names.length / 2);
   const fleet = withoutReservations(plannerInput.fleet, plannerInput.reserved ?? {});
+  // This starts drains without ever finishing one, until the scheduler refuses the next.
   const countStarts = (rules: ParallelRules): number => {
+    if (rules.limits.hypervisors <= 1) return 1;
     // The scheduler begins in the middle of the queue, where the drains have a typical size.
     const pending = new Set([...names.slice(middle), ...names.slice(0, middle)]);
     const underWay: AssignedDrain[] = [];
-    while (rules.limits.hypervisors > 1) {
+    for (;;) {
       const [first, ...rest] = pending;
+      // If every drain could start, the cloud sets no limit of its own.
       if (first === undefined) return rules.limits.hypervisors;
       const next = nextDrain(
         [first, ...rest],
@@ -45,7 +48,7 @@ export function countPossibleDrains(
   };
   const rules = {
     ...siteRules,
-    // The projection applies this rule itself, as hypervisors are rebooted.
+    // The projection applies moveOnce and the budgets itself, because their effect changes with each reboot.
     limits: { ...siteRules.limits, moveOnce: false },
     budgets: [],
     clusterOf: (server: Server) => clusterOf(server, siteRules.policy.classes),

@@ -60,6 +60,7 @@ export function* projectRun(order: readonly PlannedReboot[], run: ProjectedRun):
   const pending = new Set(run.pending);
   let { start } = run;
   for (const batch of batchesOf(order, run.parallelEmpty)) {
+    // A batch is one hypervisor, or several empty ones. With parallel drains, the single ones follow after the batches.
     if (run.parallel.hypervisors > 1 && batch.length === 1) {
       parallelQueue.push(...batch);
       continue;
@@ -111,8 +112,10 @@ function chooseNext(
   const isCloudBusy = out.size >= possible.out || moving.length >= possible.moving;
   const isRebooted = (name: string) => !pending.has(name) && !out.has(name);
   const hasRoom = ({ after, makesRoom, restartsForRoom }: PlannedReboot): boolean => {
-    const goesAlone = makesRoom !== undefined || restartsForRoom;
-    return goesAlone ? out.size === 0 : after === undefined || isRebooted(after);
+    // A drain that moves or restarts servers to get its room must be the only one.
+    if (makesRoom !== undefined || restartsForRoom) return out.size === 0;
+    // `after` names the hypervisor whose reboot makes the room.
+    return after === undefined || isRebooted(after);
   };
   const mayStart = (planned: PlannedReboot): boolean =>
     fitsWindow(run.predictSeconds(planned), now, run) &&
@@ -120,6 +123,7 @@ function chooseNext(
     hasRoom(planned) &&
     moving.every(({ targets }) => !targets.has(planned.name)) &&
     whyTooManyOut(planned.domains, domains, { limits }) === undefined;
+  // With moveOnce, an additional drain may send servers only to hypervisors that need no reboot any more.
   const mustMoveOnce = limits.moveOnce && out.size > 0;
   const candidates = queue.values().filter(mayStart).take(MOST_PROPOSALS);
   return candidates.find(({ name }) => !mustMoveOnce || run.load.fitsOn(name, isRebooted));

@@ -41,10 +41,11 @@ export async function announceRound(ctx: Campaign, plan: CampaignPlan): Promise<
   const hasWork = plan.order.length + plan.waits.length > 0 && plan.stopped === null;
   if (customers === undefined || !hasWork) return true;
   const options = { ...MAIL_STEP, disruptive: true };
-  const from = await ctx.step('announce the round to customers', options, async (scope) => {
+  const workStartsAt = await ctx.step('announce the round to customers', options, async (scope) => {
     const now = scope.now().getTime();
     const openRound = await readOpenRound(scope);
-    if (openRound !== undefined && now < openRound.until + DAY_MS) return openRound.from;
+    const isStillAnnounced = openRound !== undefined && now < openRound.until + DAY_MS;
+    if (isStillAnnounced) return openRound.from;
     const roundStart = findRoundStart(openRound, now, ctx.options.noticeHours);
     const forecast = await makeForecast(ctx, scope, {
       site: ctx,
@@ -70,18 +71,21 @@ export async function announceRound(ctx: Campaign, plan: CampaignPlan): Promise<
     scope.table(ANNOUNCED_ROUNDS).set(CAMPAIGN_JOB, round);
     return round.from;
   });
-  if (ctx.now().getTime() >= from) {
+  if (ctx.now().getTime() >= workStartsAt) {
     await prepareForAbruptEnd(ctx, customers);
     return true;
   }
-  const start = formatInstant(new Date(from), ctx.zone ?? 'UTC');
+  const start = formatInstant(new Date(workStartsAt), ctx.zone ?? 'UTC');
   ctx.report({
     headline: `Nothing was rebooted, because customers were told that the work starts on ${start}. The first run after that time will begin.`,
   });
   return false;
 }
 
-/** Without a schedule, no later run would tell customers that this one was killed or has broken down. */
+/**
+ * Prepares a closing mail that is sent if this run is killed or breaks down. A campaign with a schedule needs none,
+ * because its next run continues the round.
+ */
 function prepareForAbruptEnd(ctx: Campaign, customers: Customers): Promise<void> {
   return ctx.step('prepare the closing mail to customers', MAIL_STEP, async (scope) => {
     const round = await readOpenRound(scope);

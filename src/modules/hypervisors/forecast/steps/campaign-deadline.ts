@@ -34,7 +34,10 @@ function isDeadlineConfigured(ctx: Campaign): boolean {
   return ctx.trigger.kind === 'cron' || readSiteRules(ctx).by === ctx.options.by;
 }
 
-/** Adds the forecast for this run's options to the report of a dry run. With the site's options, every view gets it. */
+/**
+ * Adds the forecast for this run's options to the report of a dry run. The forecast is also stored for `status` and the
+ * console, unless the run is a trial of options or a deadline that differ from the configuration.
+ */
 export async function previewForecast(
   ctx: Campaign,
   plan: CampaignPlan,
@@ -82,13 +85,11 @@ export async function startWatching(ctx: Campaign, plan: CampaignPlan, deadline:
     if (!isDeadlineConfigured(ctx)) return open.every(({ at }) => at !== deadline);
     // Every run sees a configured deadline again. A relative one, such as `8d`, counts from the first run that finds
     // work.
-    const known = await scope.table(DEADLINES).all();
+    const everRecorded = await scope.table(DEADLINES).all();
     const hasWork = [plan.order, plan.waits, partsOf(plan).held].some(({ length }) => length > 0);
-    return (
-      hasWork &&
-      open.every((watched) => watched.by !== by) &&
-      known.values().every(({ at }) => at !== deadline)
-    );
+    const isBeingWatched = open.some((watched) => watched.by === by);
+    const wasWatched = everRecorded.values().some(({ at }) => at === deadline);
+    return hasWork && !isBeingWatched && !wasWatched;
   });
   if (!isNew) return;
   const run = await ctx.start('deadline', 'watch-deadline', { by, hosts });

@@ -20,7 +20,11 @@ import { readViewInStep } from '../../state/steps/read-view.ts';
 import { findRoundStart, readOpenRound } from '../../tables/announced-rounds.ts';
 import { FORECASTS, type StoredForecast } from '../../tables/forecasts.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
-import { type CampaignQuestion, withMaintenancesAsClaims, withoutFalseDates } from '../campaign-backlog.ts';
+import {
+  type CampaignQuestion,
+  withMaintenancesAsClaims,
+  withUndrainableAsUnfit,
+} from '../campaign-backlog.ts';
 import { type ForecastInput, forecastCampaign } from '../campaign-forecast.ts';
 import { type CampaignRuns, HORIZON_DAYS } from '../campaign-projection.ts';
 import { dailyStarts } from '../campaign-speedups.ts';
@@ -62,6 +66,7 @@ export async function makeForecast(
   const zone = ctx.zone ?? site.window?.zone ?? 'UTC';
   const laterStarts = scheduledStarts ?? listManualStarts(question.admission.window, scope.now(), zone);
   const isRunning = listRebooting(question).length > 0 || (await isChildOfOpenCampaign(ctx, scope));
+  // A campaign that is under way counts as a run that starts now.
   const starts = isRunning ? [now, ...laterStarts] : laterStarts;
   const notBefore = subject.roundStart ?? (await readRoundStart(site, scope, starts[0] ?? now));
 
@@ -110,7 +115,7 @@ async function readPlannerInput(
   return {
     ...input,
     policy: { ...input.policy, agreed: await readAgreements(ctx, scope, input) },
-    needs: withoutFalseDates(needs, obstructed),
+    needs: withUndrainableAsUnfit(needs, obstructed),
   };
 }
 

@@ -14,13 +14,15 @@ const PACKAGE_NAME = /^[a-z0-9][\w.+-]*$/i;
 const KERNEL_PACKAGE = /^(?:linux(?:$|-(?!firmware))|kernel-)/;
 const VERSION = /^(?:\d+:)?\d[\w.+~^-]*$/;
 const KERNEL_VERSION = /^\d+\.\d+\.\d+[^-]*-\d[^-]*$/;
-/** As `uname -r` prints it. Debian's `6.1.0-51` would be lower than every package version of its series. */
+/** Matches Debian's `uname -r`, such as `6.1.0-51`, which would compare as lower than every package of its series. */
 const DEBIAN_RELEASE = /^\d+\.\d+\.0-/;
 /** What stands before and after the version in `kernel-core-0:5.14.0-687.24.1.el9_8.x86_64.rpm`. */
 const RPM_NAME = /^[a-z].*-(?=\d[^-]*-[^-]*\.(?:el|fc|module)[^-]*$)/i;
 const RPM_ENDING = /\.(?:x86_64(?:_v2)?|aarch64|ppc64le|s390x|noarch|src)(?:\.rpm)?$/;
 /** Ubuntu's metapackage `5.15.0.112.112` brings the kernel 5.15.0-112, whose last number differs. */
 const UBUNTU_METAPACKAGE = /^(\d+\.\d+\.0)\.(\d+)\.\d[^-]*$/;
+/** A signed kernel has the `+1` of `6.1.177-1+1` as a package, but not when it runs. That of `~bpo12+1` is kept. */
+const SIGNING_SUFFIX = /(?<=-[^+]*)(?<!bpo\d+)\+\d+$/;
 
 const Version = z.string({ error: 'must be a version in quotes, such as "6.1.177-1"' });
 const Command = z.string().trim().min(1);
@@ -85,8 +87,7 @@ export function plainVersions(name: string, printed: string | readonly string[])
   return [printed].flat().map((text) => {
     const version = text.trim().replace(RPM_NAME, '').replace(RPM_ENDING, '').replace(/^0:/, '');
     if (name !== KERNEL) return version;
-    // A kernel that was signed again has the suffix +1 as a package, but not when it runs.
-    return version.replace(UBUNTU_METAPACKAGE, '$1-$2').replace(/(?<=-[^+]*)(?<!bpo\d+)\+\d+$/, '');
+    return version.replace(UBUNTU_METAPACKAGE, '$1-$2').replace(SIGNING_SUFFIX, '');
   });
 }
 
@@ -102,9 +103,9 @@ function whyBadPackage(system: string, name: string, versions: readonly string[]
   if (KERNEL_PACKAGE.test(name)) return `must be called "${KERNEL}", so that the running kernel is checked`;
   const malformed = versions.find((version) => !VERSION.test(version));
   if (malformed !== undefined) return `"${malformed}" is not the version of a package`;
-  const isRelease = (version: string): boolean =>
+  const isFromUname = (version: string): boolean =>
     !KERNEL_VERSION.test(version) || (system.startsWith('debian ') && DEBIAN_RELEASE.test(version));
-  const release = name === KERNEL ? versions.find(isRelease) : undefined;
+  const release = name === KERNEL ? versions.find(isFromUname) : undefined;
   if (release === undefined) return undefined;
   const example = DEB_SYSTEMS.some((id) => system.startsWith(id)) ? '6.1.177-1' : '5.14.0-687.24.1.el9_8';
   return `"${release}" is not the full version of a kernel package, such as ${example}; copy it from the advisory, not from \`uname -r\``;

@@ -69,7 +69,9 @@ function judgeController(name: string, facts: ControllerFacts): ControllerStatus
   if (failure !== undefined) return { ...status, label: 'failed', prospect: 'stuck' };
   if (label === 'up-to-date') return status;
   const prospect = needsSomebody(status) ? 'stuck' : findDate(facts);
-  return { ...status, prospect, label: label === 'needs-reboot' ? (chooseLabel(reasons) ?? label) : label };
+  if (label !== 'needs-reboot') return { ...status, prospect };
+  // An obstacle turns "needs reboot" into "blocked" or "skipped".
+  return { ...status, prospect, label: chooseLabel(reasons) ?? label };
 }
 
 function describeNeed(need: RebootNeed): { label: MachineStatus['label']; why: string } {
@@ -83,6 +85,7 @@ function describeNeed(need: RebootNeed): { label: MachineStatus['label']; why: s
 function listControllerReasons(need: RebootNeed, { roll }: Site): Reason[] {
   const notScheduled: Reason = { code: 'not-scheduled', facts: {} };
   if (need.need !== 'no') {
+    // `rebootsOnSchedule` covers the arming of the job, so the check for hypervisors is given `armed: true`.
     const reasons = findHostReasons({ need, aggregates: [], armed: true });
     return needsReboot(need) && !roll.rebootsOnSchedule ? [...reasons, notScheduled] : reasons;
   }

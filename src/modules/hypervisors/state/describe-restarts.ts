@@ -1,4 +1,7 @@
-/** Puts the last resort into words: the restarts that are planned, and why a server is left to an operator. */
+/**
+ * With `owners.otherwise: restart`, a server that cannot be moved is restarted after a notice, as a last resort. This
+ * file words the planned restarts, and the bars, which are the reasons why a server must not be restarted that way.
+ */
 import { formatCount, formatList } from '../../../common/format.ts';
 import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import type { Reason } from '../names/reason.ts';

@@ -129,6 +129,10 @@ export function hypervisorStatus(
   };
 }
 
+/**
+ * The first case that applies decides. `seen` is what a job last read from Nova, and `answer` is what the host itself
+ * last said about its need for a reboot. A reboot that has ended since then takes the place of that answer.
+ */
 function judgeState(facts: StoredFacts): State {
   const { seen, reboot, claim, holder, maintenance } = facts;
   const { disabled, answer } = seen;
@@ -190,6 +194,7 @@ function labelState(
   // A hypervisor that Nightshift itself has disabled until its turn keeps the label of its obstacle.
   const isReserved = state === 'disabled' && facts.isReserved;
   if (state === 'needs-reboot' || isReserved || isWaitingForServers(facts)) {
+    // The plans of earlier releases have a label, but no reasons from which to choose one.
     const isFromEarlierRelease = plan !== undefined && reasons[0]?.code === 'unexplained';
     const label = isFromEarlierRelease ? plan.label : chooseLabel(reasons);
     if (label !== undefined) return { label, why: withWhy(reasons, site.zone).why };

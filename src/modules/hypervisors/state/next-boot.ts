@@ -51,17 +51,19 @@ export function findShortfall(
 /** Whether the running kernel has the fix, and the next one lacks it. */
 function isUndone(fix: RequiredFix, host: JudgedHost, booted: JudgedHost): boolean {
   const { findings, isMitigated } = judgeFix(fix, host);
-  // A check without `apply` may stand for a live patch, which ends with its kernel.
-  if (isMitigated && fix.mitigation?.apply !== undefined) return false;
+  // A mitigation without `apply` may be a live patch, which ends with its kernel.
+  const staysMitigated = isMitigated && fix.mitigation?.apply !== undefined;
+  if (staysMitigated) return false;
   const before = findings.find((finding) => finding.package === KERNEL);
   const after = judgeFix(fix, booted).findings.find((finding) => finding.package === KERNEL);
   if (before === undefined || after === undefined || !mayBeProtected(before)) return false;
   if (after.kind !== 'unlisted-series') return after.kind !== 'active';
+  // The advisory says nothing about the series of the next kernel, so only a step back from a proven fix counts.
   const isDowngrade = PACKAGE_MANAGERS[host.manager].compare(after.running ?? '', before.running ?? '') < 0;
   return isDowngrade && before.kind === 'active';
 }
 
-/** Whether a mitigation works shows only after the boot. */
+/** A fix with a mitigation to apply never counts as missed, because only the boot shows whether the mitigation works. */
 function isMissed(fix: RequiredFix, booted: JudgedHost): boolean {
   return fix.mitigation?.apply === undefined && !judgeFix(fix, booted).findings.every(mayBeProtected);
 }

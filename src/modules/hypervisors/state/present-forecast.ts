@@ -42,6 +42,7 @@ export function findProspects(
 
 /** Campaigns may take another order, so a hypervisor whose own date has passed is expected by the end. */
 function findDate({ dates, undated = [], finishAt }: StoredForecast, name: string, now: Date): Prospect {
+  // A forecast of an earlier release has no `dates`, and covers every hypervisor that it does not list as undated.
   const isCovered = dates === undefined ? !undated.includes(name) : Object.hasOwn(dates, name);
   if (!isCovered || finishAt === null) return 'undated';
   const ownDate = dates?.[name];
@@ -77,7 +78,7 @@ export function presentForecast(stored: StoredForecast, present: Present): Forec
   };
 }
 
-/** The advice of a forecast holds for as long as it has foreseen the work that is left. */
+/** Returns the stored advice, or a hint to renew it if the settings have changed or a hypervisor has no date. */
 function listAdvice(stored: StoredForecast, { site, prospects }: Present): readonly ReportSection[] {
   if (prospects.size === 0) return [];
   const areSettingsSame = judgeValidity(stored, { fingerprint: site.fingerprints?.forecast }) === 'valid';

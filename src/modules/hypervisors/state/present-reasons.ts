@@ -1,4 +1,7 @@
-/** Lists the reasons why a hypervisor that needs a reboot is not getting one now. */
+/**
+ * Lists the reasons why a hypervisor that needs a reboot is not getting one now. Observed reasons follow from the host's
+ * own state, and planned reasons were stored by the latest plan of a campaign.
+ */
 
 import type { Reason } from '../names/reason.ts';
 import { kernelToBoot } from '../tables/reboot-need.ts';
@@ -15,10 +18,12 @@ export function listReasons(facts: StoredFacts): Reason[] {
   // An open breaker is shown only if nothing else needs a person. It replaces the reasons that end by themselves.
   const breaker = findOpenBreaker(facts);
   const lasting = reasons.filter((reason) => !endsByItself(reason));
-  if (breaker !== undefined && lasting.every((reason) => hasConsent(reason, facts)))
-    return [...lasting, breaker];
+  const needsNobodyElse = lasting.every((reason) => hasConsent(reason, facts));
+  if (breaker !== undefined && needsNobodyElse) return [...lasting, breaker];
 
+  // An earlier failed drain is mentioned only if there is no other reason.
   const shown = reasons.length > 0 ? reasons : findFailedDrain(facts);
+  // "A later campaign takes it" would mislead if the forecast has found that no scheduled campaign ever does.
   if (facts.outOfReach !== undefined && reasons.every(isLaterTurn))
     return [{ code: 'out-of-reach', facts: { finding: facts.outOfReach } }, ...shown];
   return shown;
@@ -41,7 +46,8 @@ function hasConsent({ code, facts }: Reason, { wait }: StoredFacts): boolean {
 
 function findObservedReasons({ seen, claim, maintenance, holder, isReserved, site }: StoredFacts): Reason[] {
   const { answer: need, aggregates } = seen;
-  // A run that has the hypervisor needs no further permission, and may itself have disabled it or shut it down.
+  // While a maintenance or another run holds the hypervisor, arming does not matter. Nor does it matter that the host
+  // is disabled or down, because that run may be the cause.
   const host = { need, aggregates, armed: true };
   if (maintenance !== undefined) {
     const { by, reason, until } = maintenance;
@@ -54,6 +60,7 @@ function findObservedReasons({ seen, claim, maintenance, holder, isReserved, sit
   return findHostReasons({
     ...host,
     claim,
+    // Arming is an obstacle only for a host that is known to be ready for its reboot.
     armed: need?.need === 'yes' ? site.armed : true,
     disabled: isReserved ? undefined : seen.disabled,
     isServiceDown: !seen.up,

@@ -60,7 +60,8 @@ function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
   const label = who === 'owner' ? `The owner of ${server.name} can run` : `For ${server.name}`;
   const actions = command === undefined ? [] : [{ label, command: `${command} ${server.id}` }];
 
-  // A server that the last resort may not restart is left to an operator.
+  // `bar` says why Nightshift must not restart the server without consent, which leaves the server to an operator.
+  // If the server is protected and its cause already has a step for operators, that step is kept.
   const isAlreadyForOperator = bar?.code === 'protected' && who === 'operator';
   if (bar !== undefined && !isAlreadyForOperator) {
     const reply = bar.code === 'exception' ? bar.reply : undefined;
@@ -74,6 +75,7 @@ function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
     };
   }
 
+  // The next step depends on how far the request for consent has come: agreed, refused, sent, or still to be sent.
   const consent = wait?.agreed?.[server.id];
   if (consent !== undefined || server.hasAgreed) return adviseAfterConsent(server.name, consent?.from);
 

@@ -34,7 +34,10 @@ interface RollSettings {
   readonly rebootsOnSchedule: boolean;
 }
 
-/** The fingerprints of the settings on which each stored conclusion depends. */
+/**
+ * Hashes of the settings on which the campaign's plan, its forecast and the forecast of `roll-services` depend. Each is
+ * stored with its hash, so that a reader can tell when the configuration has changed since.
+ */
 interface Fingerprints {
   readonly plan: string;
   readonly forecast: string;
@@ -113,6 +116,7 @@ function takeFingerprints(source: SiteSource): Fingerprints {
 function serializeSchedule({ scheduleOf }: SiteSource, job: string): string {
   const { armed, cron, window } = scheduleOf?.(job) ?? {};
   const { open, startBy, backBy, days } = window?.times ?? {};
+  // As in `readSite`, a job that is not armed counts as armed everywhere, so that arming it outdates no forecast.
   return JSON.stringify([armed || true, cron, open, startBy, backBy, days]);
 }
 

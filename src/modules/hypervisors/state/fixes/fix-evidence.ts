@@ -19,7 +19,7 @@ interface PresentVerdict extends Omit<StoredVerdict, 'key'> {
   readonly system?: string;
   readonly bootId?: string;
   readonly checkedAt?: string;
-  /** The last check has failed, but a recent one found the machine protected. It is unknown, and has missed no deadline. */
+  /** The last check has failed, but a recent one found the machine protected. It counts as unknown, but not as late. */
   readonly wasProtected?: boolean;
 }
 
@@ -86,7 +86,9 @@ function findProspect(host: HostFix): Prospect {
 export function needsOperator({ state, findings, remedy, isController }: HostFix): boolean {
   if (findings[0].kind === 'not-checked') return false;
   if (!isController) return remedy === undefined;
-  return state !== 'needs-reboot' && findings[0].kind !== 'pending';
+  // Controllers have no remedy. The job roll-services installs their pending updates and reboots them.
+  const isUpToRollJob = state === 'needs-reboot' || findings[0].kind === 'pending';
+  return !isUpToRollJob;
 }
 
 /** An empty list of hypervisors proves nothing. */

@@ -27,7 +27,10 @@ export function judgeFix(fix: RequiredFix, host: JudgedHost): FixVerdict {
   return { state: isMitigated && !isProtected(state) ? 'mitigated' : state, findings, isMitigated };
 }
 
-/** A check that reads QEMU's version in a container says nothing about the guests of an earlier container. */
+/**
+ * Whether the mitigation's check must be ignored. It may read QEMU's version in the present libvirt container, while
+ * guests that an earlier container started are still running the old QEMU.
+ */
 function overlooksGuests(fix: RequiredFix, { libvirtContainer }: JudgedHost): boolean {
   const isAboutQemu = listPackageNames(fix).some((name) => virtualisationRole(name) === 'qemu');
   return (
@@ -56,6 +59,7 @@ function unlistedSystemFinding(system: string): FixFinding {
 /** QEMU and libvirt in a container are judged by the line for the container's distribution. */
 function judgePackages(fix: RequiredFix, host: JudgedHost): FixFinding[] {
   const image = host.libvirtContainer?.image;
+  // The place of a package is either the container's image or the host. Each has its own distribution.
   const locate = (name: string) =>
     image !== undefined && virtualisationRole(name) !== undefined ? image : host;
   const places = new Set(listPackageNames(fix).map(locate));

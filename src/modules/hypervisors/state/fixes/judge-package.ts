@@ -1,4 +1,7 @@
-/** Judges a package other than the kernel against the versions in an advisory. */
+/**
+ * Judges a package other than the kernel against the versions in an advisory. A version counts as running if the host
+ * has booted with it. In a finding, `other` is the version that is installed or offered, but not running.
+ */
 import type { HostPackages, InstalledPackage, JudgedHost } from '../../probe/packages/host-packages.ts';
 import { nameInContainer } from '../../probe/packages/libvirt-container.ts';
 import { PACKAGE_MANAGERS, packageRole, virtualisationRole } from '../../probe/packages/package-managers.ts';
@@ -63,21 +66,20 @@ export function judgePackage(name: string, fixed: FixedVersions, host: JudgedHos
     required: findRequiredVersion(installed, fixed) ?? baseFacts.required,
   };
   if (running !== undefined && !lacksFix(running)) return { kind: 'active', ...facts };
+
+  // The fix is not known to be running. It may be installed already, or else it must come from an image or a repository.
   if (host.unfinished.length > 0 && judgeVersion(installed, fixed) !== 'unlisted-series')
     return explainUnfinished(host, facts);
 
   const isInContainer = baseFacts.place === 'container';
-  if (isUsefulUpdate(running ?? installed, installed, fixed))
+  const wouldRebootHelp = isUsefulUpdate(running ?? installed, installed, fixed);
+  if (wouldRebootHelp)
     return { kind: isInContainer ? 'old-processes' : 'installed', ...facts, other: installed };
   const unfixedFacts = { ...facts, running: running ?? installed };
-  if (isInContainer)
-    return (
-      explainOtherSeries(installed, fixed, unfixedFacts) ?? {
-        kind: 'old-image',
-        ...unfixedFacts,
-        other: installed,
-      }
-    );
+  if (isInContainer) {
+    const oldImage: FixFinding = { kind: 'old-image', ...unfixedFacts, other: installed };
+    return explainOtherSeries(installed, fixed, unfixedFacts) ?? oldImage;
+  }
   // The versions of a binary package that is numbered apart from its source say nothing about the fix.
   const outdated = packages.filter((pkg) => {
     const version = pkg.name === name ? pkg.version : pkg.sourceVersion;
@@ -117,13 +119,15 @@ function findPlace(name: string, { containers, manager }: JudgedHost): FixFindin
 function lacksMicrocode(name: string, { manager, installed, cpuVendor }: JudgedHost): boolean {
   if (packageRole(manager, name) !== 'microcode') return false;
   const otherVendor = /^(?:intel-|microcode_ctl)/.test(name) ? 'AuthenticAMD' : 'GenuineIntel';
-  return cpuVendor !== otherVendor && !installed.some((pkg) => pkg.name === name || pkg.source === name);
+  const mayBeForThisCpu = cpuVendor !== otherVendor;
+  return mayBeForThisCpu && !installed.some((pkg) => pkg.name === name || pkg.source === name);
 }
 
 function judgeAbsence(name: string, host: JudgedHost, facts: FindingFacts): FixFinding {
   if (mayRunInContainer(name, host)) return { kind: 'in-container', ...facts };
   if (host.isController && virtualisationRole(name)) return { kind: 'not-installed', ...facts };
   if (host.repositories.kind === 'unknown') return explainNotOffered(host, facts);
+  // A name that no repository knows may be misspelt, so its absence proves nothing.
   return { kind: listOfferedVersions(host, name).length > 0 ? 'not-installed' : 'unknown-package', ...facts };
 }
 

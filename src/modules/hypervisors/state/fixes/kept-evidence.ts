@@ -13,7 +13,10 @@ export function requirementKey({ fixedIn, mitigation }: RequiredFix): string {
   return fingerprint(JSON.stringify([fixedIn, mitigation?.check]));
 }
 
-/** A package that has been updated again since an earlier check still has at least the version that the boot started. */
+/**
+ * Fills in the versions with which the host booted, from an earlier check during the same boot. The host itself can no
+ * longer tell them for a package that has been updated since.
+ */
 export function withVersionsAtBoot(host: HostPackages, earlier: CheckedHost | undefined): HostPackages {
   if (earlier?.bootId !== host.bootId) return host;
   const { compare } = PACKAGE_MANAGERS[host.manager];

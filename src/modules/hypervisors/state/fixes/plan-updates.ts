@@ -1,4 +1,7 @@
-/** Decides what to install on a host, and which of its updates and open fixes are worth a drain. */
+/**
+ * Decides what to install on a host, and which of its updates and open fixes are worth a drain. The role of a package
+ * is kernel, QEMU, libvirt or microcode. Other packages have none.
+ */
 
 import { formatList } from '../../../../common/format.ts';
 import { matchesWildcard } from '../../../../common/text/wildcard.ts';
@@ -31,7 +34,7 @@ export interface UpdateRules {
   /** Patterns of the kernels that may be booted. An empty list allows all of them. */
   readonly kernels?: readonly string[];
   readonly fixes?: RequiredFixes;
-  /** The site has a standing rule, for which security updates of drivers must take effect too. */
+  /** The site has set `patchWithin`, the standing rule, under which security updates of drivers must take effect too. */
   readonly hasStandingRule?: boolean;
 }
 
@@ -84,7 +87,9 @@ export function chooseRemedy(fix: RequiredFix, verdict: FixVerdict, rules: Updat
   if (unmet.length === 0 || unmet.some(({ kind }) => kind === 'unfinished')) return undefined;
   if (unmet.every(awaitsBoot)) return 'reboot';
   if (unmet.every((finding) => awaitsBoot(finding) || canInstall(finding))) return 'install';
-  return verdict.isMitigated === false && fix.mitigation?.apply !== undefined ? 'mitigate' : undefined;
+  // `isMitigated` is undefined if the mitigation's check gave no usable answer.
+  const canMitigate = verdict.isMitigated === false && fix.mitigation?.apply !== undefined;
+  return canMitigate ? 'mitigate' : undefined;
 }
 
 export interface UpdatePlan {
@@ -128,6 +133,7 @@ export function planUpdates(host: JudgedHost, rules: UpdateRules, earlier?: Chec
     remedies[id] = remedy;
     signs.push({ code: `fix:${id}:${remedy}`, why: `the fix for ${id} ${REMEDIES[remedy]}` });
   }
+  // A pinned boot loader is reported only if it keeps out a kernel that the site wants, and starts a packaged kernel.
   const wantsNewestKernel = rules.hasStandingRule || selected.some((update) => update.kernel !== undefined);
   const isPackaged = host.kernels.some(({ release }) => release === host.nextKernel);
   const pinnedKernel = wantsNewestKernel && isPackaged && isKernelPinned(host) ? host.nextKernel : undefined;
@@ -174,6 +180,7 @@ function findDriverSigns(
   selected: readonly PendingUpdate[],
 ): RebootSign[] {
   const marksSecurity = repositories.kind === 'known' && repositories.marksSecurity;
+  // If the repositories do not mark security updates, every update counts as one.
   const pending = selected.filter(({ isSecurity }) => isSecurity || !marksSecurity);
   const notLoaded = installed.filter(({ installedAt }) => installedAt >= bootedAt);
   return [...pending, ...notLoaded]

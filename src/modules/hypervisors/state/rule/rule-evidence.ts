@@ -1,4 +1,4 @@
-/** The evidence for the standing rule in a period, with one row for each machine and update. */
+/** The evidence that `patchWithin` was met in a period, with one row for each machine and update. */
 import { z } from 'zod';
 import { byName } from '../../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../../common/record-type.ts';

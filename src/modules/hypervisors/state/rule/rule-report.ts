@@ -1,4 +1,4 @@
-/** The report on the standing rule. `status`, `why`, the console and the morning mail all show it. */
+/** The report on the standing rule, `patchWithin`. `status`, `why`, the console and the morning mail all show it. */
 
 import { formatCount, formatDay, formatDuration, formatList } from '../../../../common/format.ts';
 import type { LocalNow } from '../../../../common/time/parse-deadline.ts';

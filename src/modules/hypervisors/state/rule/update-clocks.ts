@@ -1,4 +1,9 @@
-/** Starts a clock for each security update that a host reports, and stops it when that version or a later one runs. */
+/**
+ * Measures how long each security update takes, for `patchWithin`. The clock of an update is its `firstSeen`. It starts
+ * when a host first reports the update, and stops when that version or a later one is running.
+ *
+ * An update has no `version` if the package manager holds it back without naming one.
+ */
 
 import { compareText } from '../../../../common/text/compare-text.ts';
 import { KERNEL, plainVersions } from '../../options/required-fixes.ts';
@@ -41,7 +46,7 @@ export function advanceClocks(before: readonly OpenUpdate[], host: HostPackages,
       .map((version) => ({ package: name, version, replaces: running, firstSeen: now.toISOString() }));
     for (const update of [...known, ...started]) {
       const stage = findStage(update, component);
-      // Nothing is known of an unnamed update but that it was held back, so it ends when it is no longer offered.
+      // An update without a version is dropped once complete package lists no longer show it.
       const isWithdrawn = stage === 'missing' && update.version === undefined && isComplete;
       if (running !== undefined && containsUpdate(running, update, component))
         stopped.push({ package: name, version: update.version, firstSeen: update.firstSeen, running });
@@ -68,7 +73,7 @@ export function findRolledBack(applied: readonly AppliedUpdate[], host: HostPack
   });
 }
 
-/** The clock goes on from the day on which the update was first seen. */
+/** Reopens an update that was rolled back, with its original `firstSeen`. `advanceClocks` then finds its real stage. */
 export function reopenUpdate({ package: name, version, running, firstSeen }: AppliedUpdate): OpenUpdate {
   return { package: name, version: version ?? running, firstSeen, stage: 'missing' };
 }
@@ -136,8 +141,8 @@ function kernelComponent(
 }
 
 /**
- * Returns the versions that need a clock, with undefined for an update that is held back unnamed. Such an update
- * always counts, as an installed one does, because neither shows whether it is a security update.
+ * Returns the versions that need a clock, with undefined for an update without a version. Only security updates need
+ * one. An update without a version and one that is already installed always count, because their kind is unknown.
  */
 function findUpdates(
   { name, running, installed, pending, compare }: Component,

@@ -30,12 +30,13 @@ export async function addUpdates(
 ): Promise<RebootNeed> {
   const { name, need, settings, refresh } = reported;
   const { updateProbe } = settings;
-  // If the site installs updates itself, its probe has already been run as a reason for a reboot.
+  // If the site's own commands install updates, `need` already includes the result of updateProbe.
   const checks = updateProbe === undefined || hasOwnInstallation(settings) ? [] : [updateProbe];
   const checked = await checkPackages(ctx, scope, { name, nextKernel: need.next, settings, refresh, checks });
   const plan = checked.kind === 'known' ? checked.plan : undefined;
   const updates = applyUpdateProbe(checked, settings);
 
+  // A sign is one reason for a reboot.
   const signs = [...(plan?.signs ?? [])];
   const wasUpdatedInThisBoot = (await scope.table(UPDATED_HOSTS).get(name))?.bootId === need.bootId;
   if (wasUpdatedInThisBoot && need.need === 'no') signs.push(WAS_UPDATED);
@@ -70,25 +71,28 @@ async function predictKernel(
   const hasUpdates = plan !== undefined && plan.selected.length > 0;
   const willRunCommand = settings.update !== undefined && (hasUpdates || settings.updateProbe === undefined);
   // What the site's own commands install is known only from a hypervisor on which they have already run.
+  // The sign 'update' comes from updateProbe, or from a package snapshot that has to be switched.
   if (willRunCommand || need.signs?.includes('update'))
     return (await table(KERNEL_UPDATES).get(need.next)) ?? need.next;
   return hasUpdates ? (plan.kernel ?? need.next) : undefined;
 }
 
-/** The site's probe can report an update that the package manager does not know, and is evidence where there is none. */
+/** Combines what the package manager has reported with the exit code of the site's own command, updateProbe. */
 function applyUpdateProbe(checked: CheckedPackages, settings: Settings): UpdateStatus {
   const { updateProbe: probe } = settings;
   const status: UpdateStatus =
     checked.kind === 'known' ? checked.plan.status : { kind: 'unknown', why: checked.why };
   if (probe === undefined) return status;
   const { checks = {} } = checked.kind === 'known' ? checked.host : checked;
-  // A site that installs updates itself has already run its probe as a reason for a reboot, so it counts as 0 here.
+  // If the site's own commands install updates, the need for a reboot includes the probe's result, so it counts as 0.
   const exit = hasOwnInstallation(settings) ? 0 : checks[probe];
   if (exit === undefined) return status;
+  // "Nothing is pending" counts only if the package manager has no answer of its own.
   if (exit === 0) return status.kind === 'unknown' ? { kind: 'none', listsAge: 0 } : status;
-  if (exit <= LAST_EXIT)
-    return status.kind === 'pending' ? { ...status, byProbe: true } : { kind: 'pending', byProbe: true };
-  return status.kind === 'pending' ? status : { kind: 'unknown', why: `updateProbe failed (exit ${exit})` };
+  const hasProbeFailed = exit > LAST_EXIT;
+  if (status.kind === 'pending') return hasProbeFailed ? status : { ...status, byProbe: true };
+  if (hasProbeFailed) return { kind: 'unknown', why: `updateProbe failed (exit ${exit})` };
+  return { kind: 'pending', byProbe: true };
 }
 
 function whyNotWorthADrain(
@@ -97,13 +101,15 @@ function whyNotWorthADrain(
   settings: Settings,
 ): string | undefined {
   const { install, before = [] } = settings;
-  if (checked.kind === 'unknown')
+  if (checked.kind === 'unknown') {
+    // A host without apt or dnf can still be rebooted, unless Nightshift has to install its updates.
     return checked.hasNoManager && install === undefined ? undefined : checked.why;
+  }
   const { host, plan } = checked;
-  // The commands in `before` bring new repositories.
+  // Unreadable repositories prevent an installation, unless the commands in `before` are going to replace them.
   if (install !== undefined && before.length === 0 && host.repositories.kind === 'unknown')
     return describeUpdates(host.repositories);
-  // The download before the drain waits for the lock by itself.
+  // A running installation is no obstacle if a download precedes the drain, because that waits for the package lock.
   const willDownload = plan.selected.length > 0 && !hasOwnInstallation(settings);
   const waitsForLock = willDownload && host.unfinished.length === 0;
   const newKernel = plan.kernel === undefined ? undefined : updatedKernel(host);

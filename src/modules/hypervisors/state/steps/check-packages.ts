@@ -61,6 +61,7 @@ export async function checkPackages(
 /** Returns false before the first survey, because until then any member of a cluster may be a hypervisor. */
 async function isController(ctx: Clients, { table }: CheckScope, name: string): Promise<boolean> {
   const options = ctx.optionsOf?.(ROLL_JOB);
+  // A controller is a member of a cluster of roll-services that is not a hypervisor. The first test spares a read.
   if (!controllersOf(options, []).includes(name)) return false;
   const hypervisors = [...(await table(LAST_SEEN).all(() => null)).keys()];
   return hypervisors.length > 0 && controllersOf(options, hypervisors).includes(name);

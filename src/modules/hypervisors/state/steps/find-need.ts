@@ -36,7 +36,8 @@ export async function findNeed(
   const openRequests = await readOpenRequests(scope, name, rebootedAt);
   const demands = { requests: [...openRequests.values()], maxUptimeDays: settings.maxUptimeDays, now: now() };
   const check = await beginCheck(ctx, scope, name);
-  // The boot is kept, so that views still know the kernel of a host that has answered but is not ready.
+  // `askNeed` calls `complete` only if the host has answered, so `boot` stays undefined otherwise. It is kept so that
+  // views still know the kernel of a host that has answered, but is not ready for its reboot.
   let boot: Pick<KnownNeed, 'running' | 'bootedAt'> | undefined;
   const complete = (reported: KnownNeed): Promise<RebootNeed> => {
     boot = { running: reported.running, bootedAt: reported.bootedAt };
@@ -77,6 +78,7 @@ export async function findNeedAgain(
   const seen = await scope.table(LAST_SEEN).get(name);
   if (seen?.answer === undefined || seen.answer.at > at) return need;
   const hasBooted = seen.answer.need !== 'unclear' && seen.answer.bootId !== need.bootId;
+  // A run with other options than the site's may judge the need differently, so it stores its answer only after a boot.
   if (hasBooted || !isTrial(ctx, ctx.options, 'need'))
     scope.table(LAST_SEEN).set(name, withAnswer(seen, { ...need, roles: seen.roles }, at));
   return need;

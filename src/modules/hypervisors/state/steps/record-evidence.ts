@@ -94,7 +94,7 @@ export function needsEvidence({ fixes = {}, patchWithin }: Clients): boolean {
   return Object.keys(fixes).length > 0 || patchWithin !== undefined;
 }
 
-/** Nova may leave a hypervisor out of its list for a while, which must not restart its clocks. */
+/** Nova may leave a hypervisor out of its list for a while, which must not restart the periods of its open updates. */
 const KEEP_UNLISTED_MS = 30 * DAY_MS;
 
 /** Forgets the fixes that are no longer configured, and the machines that have long been gone. */

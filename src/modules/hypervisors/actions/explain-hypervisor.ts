@@ -34,6 +34,8 @@ export async function whyHypervisor(
     explainHypervisor({ ...facts, status, seen, expectedBy: expectedBy(status, forecast, now) });
   const claim = (await listClaims(control, now)).find(({ hypervisor }) => hypervisor === name);
   if (claim === undefined) return story;
+
+  // A claim is the whole answer if no job has seen the hypervisor, and only a remark if its state is more urgent.
   const { by, reason, since, until } = claim;
   const claimNote = noteOf(
     { run: by, at: since },
@@ -46,7 +48,10 @@ export async function whyHypervisor(
   return withReport(story, { headline, sections: [...sections, remark] }, zone);
 }
 
-/** The run that is waiting or has failed knows the details. A campaign may have written a shorter note since. */
+/**
+ * Prefers the note of the run that is waiting for the hypervisor or has failed on it, because that note has the details.
+ * The latest note may be a shorter one that a campaign has written since.
+ */
 async function readResponsibleNote(
   { runs }: ExplainEngine,
   { label, run }: HypervisorStatus,

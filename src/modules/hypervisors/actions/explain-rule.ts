@@ -1,4 +1,4 @@
-/** Answers `why patching`, which is about the standing rule. */
+/** Answers `why patching`, which is about the standing rule for security updates, `patchWithin`. */
 
 import { noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';

@@ -24,6 +24,7 @@ export default {
     if (job !== REBOOT_JOB) return [];
     const { asked, listed, hypervisor } = await readServers(control, run);
     const agreed = (await control.row(WAITS, hypervisor))?.agreed ?? {};
+    // A question is offered under the name of its server only if that name cannot mean another server.
     const isUnique = ({ id, name }: NamedServer) =>
       isPlainName(name) &&
       [...asked, ...listed].every((other) => other.id === id || (other.name !== name && other.id !== name));
@@ -36,11 +37,7 @@ export default {
     if (job !== REBOOT_JOB) return undefined;
     const nameOrId = typed.startsWith(STOP_KEY_PREFIX) ? typed.slice(STOP_KEY_PREFIX.length) : typed;
     const { asked, listed } = await readServers(control, run);
-    // The owner of a server chooses its name, which could be the id of another server.
-    const withId = [...asked, ...listed].find(({ id }) => id === nameOrId);
-    const hasName = ({ name }: NamedServer) => name === nameOrId;
-    const withName = asked.some(hasName) ? asked.filter(hasName) : listed.filter(hasName);
-    const [server, ...namesakes] = withId === undefined ? withName : [withId];
+    const [server, ...namesakes] = matchServers(nameOrId, asked, listed);
     // The id of a server that is in no list yet can be given in advance.
     if (server === undefined && typed.startsWith(STOP_KEY_PREFIX)) return undefined;
     if (server === undefined) throw new RefusedError(describeUnknown(plainName(typed), asked));
@@ -59,7 +56,15 @@ interface NamedServer {
   readonly name: string;
 }
 
-/** The servers whose owners the run is asking, and all servers that were last seen on its hypervisor. */
+/** An id counts before a name, because an owner could name a server after the id of another one. */
+function matchServers(nameOrId: string, asked: readonly NamedServer[], listed: readonly NamedServer[]) {
+  const withId = [...asked, ...listed].find(({ id }) => id === nameOrId);
+  if (withId !== undefined) return [withId];
+  const hasName = ({ name }: NamedServer) => name === nameOrId;
+  return asked.some(hasName) ? asked.filter(hasName) : listed.filter(hasName);
+}
+
+/** `asked` has the servers whose owners the run is asking, and `listed` all that were last seen on its hypervisor. */
 async function readServers(control: RunControl, run: string) {
   const questions = [...(await control.rows(OWNER_QUESTIONS))].filter(([, question]) => question.run === run);
   const hypervisor = questions[0]?.[1].hypervisor ?? shortRunName(run);

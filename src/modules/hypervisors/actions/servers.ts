@@ -131,7 +131,10 @@ export async function whyServer(
   };
 }
 
-/** What the run that is waiting for the server has noted about the answer of its owner. */
+/**
+ * Reads the owner's answer from the table in the note of the run that is waiting for the server. That table has only the
+ * names of servers, so the result is empty if the name occurs twice.
+ */
 async function describeAnswer(
   runs: ExplainEngine['runs'],
   { name, hypervisor }: KnownServer,

@@ -78,14 +78,14 @@ export function describeAudit(audit: Audit, maxShown: number): StructuredReport 
   const checkedKinds = KINDS.filter((kind) => audit.unasked[kind] === undefined);
   const counts = checkedKinds
     .map((kind) => countFindings(audit, kind))
-    .filter(({ now: currentCount, gone }) => currentCount + gone > 0);
+    .filter(({ found, resolved }) => found + resolved > 0);
   const sheet = createSheet(
     { finding: 'finding', found: 'found', new: 'new', resolved: 'resolved' },
-    counts.map(({ kind, now: currentCount, fresh: newCount, gone }) => [
-      nameKind(kind, currentCount),
-      currentCount,
-      newCount,
-      gone,
+    counts.map(({ kind, found, newlyFound, resolved }) => [
+      nameKind(kind, found),
+      found,
+      newlyFound,
+      resolved,
     ]),
   );
   const unpatched = obstructedSections(audit.unpatched ?? [], new Date(audit.at));
@@ -112,36 +112,38 @@ export function auditSubject({ findings, gone }: Audit): string {
 function writeHeadline({ findings, gone, hypervisors, servers, unpatched = [] }: Audit): string {
   const newCount = findings.filter(({ isNew }) => isNew).length;
   const areAllNew = newCount === findings.length;
-  const newToMention = areAllNew ? 0 : newCount;
-  const noun = areAllNew ? 'new problem' : 'problem';
   const unpatchedCount = namesIn(unpatched).length;
-  const scopeClause =
-    hypervisors === 0
-      ? ''
-      : ` on ${formatCount(hypervisors, 'hypervisor')} with ${formatCount(servers, 'server')}`;
-  const none = unpatchedCount === 0 ? 'No problems were' : 'No other problems were';
+  const sentences: string[] = [];
+  if (unpatchedCount > 0)
+    sentences.push(
+      `${formatCount(unpatchedCount, 'hypervisor stays', 'hypervisors stay')} unpatched until somebody acts.`,
+    );
+
+  const noun = areAllNew ? 'new problem' : 'problem';
+  const noProblems = unpatchedCount === 0 ? 'No problems were' : 'No other problems were';
+  const problems =
+    findings.length === 0 ? noProblems : formatCount(findings.length, `${noun} was`, `${noun}s were`);
+  const scope = ` on ${formatCount(hypervisors, 'hypervisor')} with ${formatCount(servers, 'server')}`;
+  sentences.push(`${problems} found${hypervisors === 0 ? '' : scope}.`);
+
+  // If all problems are new, the previous sentence has said so.
+  const newToMention = areAllNew ? 0 : newCount;
   const changes = countStates([
     [newToMention, 'is new', 'are new'],
     [gone.length, 'earlier problem is resolved', 'earlier problems are resolved'],
   ]);
-  const noChange = !areAllNew && 'Nothing has changed since the last audit.';
-  return [
-    unpatchedCount > 0 &&
-      `${formatCount(unpatchedCount, 'hypervisor stays', 'hypervisors stay')} unpatched until somebody acts.`,
-    `${findings.length === 0 ? none : formatCount(findings.length, `${noun} was`, `${noun}s were`)} found${scopeClause}.`,
-    newToMention + gone.length > 0 ? `${changes}.` : noChange,
-  ]
-    .filter(Boolean)
-    .join(' ');
+  if (newToMention + gone.length > 0) sentences.push(`${changes}.`);
+  else if (!areAllNew) sentences.push('Nothing has changed since the last audit.');
+  return sentences.join(' ');
 }
 
 function countFindings({ findings, gone }: Audit, kind: AuditKind) {
   const current = findings.filter((finding) => finding.kind === kind);
   return {
     kind,
-    now: current.length,
-    fresh: current.filter(({ isNew }) => isNew).length,
-    gone: gone.filter((row) => row.kind === kind).length,
+    found: current.length,
+    newlyFound: current.filter(({ isNew }) => isNew).length,
+    resolved: gone.filter((row) => row.kind === kind).length,
   };
 }
 

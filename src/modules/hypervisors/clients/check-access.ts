@@ -38,6 +38,7 @@ async function checkGuests(login: HypervisorLogin): Promise<Connection[]> {
   const { name, host, options } = login;
   const probe = guestsProbe(options.listDomains);
   const fix = 'Check that libvirt is running, and that the SSH user can see all processes in /proc.';
+  // `runCheck` keeps only a sentence or an error, so the check passes its other results out through this object.
   const captured: { guests?: HostGuests; rule?: string } = {};
   const checked = await runCheck({ name: 'guests', address: ADDRESS_SETTINGS, fix }, async (signal) => {
     const guests = parseHostGuests(await host.run(probe, { signal, timeoutMs: COMMAND_MS }));
@@ -83,8 +84,9 @@ async function checkNextKernel(login: HypervisorLogin): Promise<Connection> {
     const answer = await host.run(needProbe(command), { signal, timeoutMs: COMMAND_MS });
     const next = parseNextKernel(answer);
     if ('kernel' in next && !next.isAssumed) return `${name} will boot kernel ${next.kernel} next`;
-    const needed = command === ASK_BOOT_LOADER ? sudoCommandOf(answer) : undefined;
-    const sudo = needed && (await askSudo(host, needed, signal));
+    // The built-in probe may have failed to read the boot loader only because a sudo rule is missing.
+    const sudoCommand = command === ASK_BOOT_LOADER ? sudoCommandOf(answer) : undefined;
+    const sudo = sudoCommand && (await askSudo(host, sudoCommand, signal));
     if (sudo?.isAllowed === false) advice.fix = howToAllow(login, [sudo]);
     if ('unknown' in next) throw new Error(`${name}: ${next.unknown}`);
     return `${name} is assumed to boot kernel ${next.kernel} next, because the GRUB menu cannot be read`;

@@ -42,6 +42,7 @@ interface Risk {
   readonly deadline?: number;
 }
 
+/** One deadline in the mail: that of `patchWithin`, of a required fix, or of the option `by`. */
 interface Topic extends Risk {
   readonly id: string;
   readonly section: ReportSection;
@@ -89,8 +90,11 @@ function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | 
   const text = summarizeFix(fix, view);
   const actions = [{ label: 'See each machine', command: `nightshift why ${id}`, path: fixPath(id) }];
   // The report of the night already names the hypervisors that have failed or do not answer.
-  const open = fix.open.filter(({ state, obstacles }) => state !== 'unknown' || obstacles.length === 0);
+  const isNamedElsewhere = ({ state, obstacles }: FixStatus['open'][number]) =>
+    state === 'unknown' && obstacles.length > 0;
+  const open = fix.open.filter((host) => !isNamedElsewhere(host));
   const { items = [], ...section } = fixSection({ ...fix, open }, view);
+  // A fix that was reported as met is not opened again by protected machines that have merely missed a check.
   const staysMet = fix.due.length === 0 && lastReport?.situation === metSituation(key);
   if (!isMet(fix) && !staysMet)
     return {
@@ -157,6 +161,7 @@ function ruleTopic(rule: RuleStatus, view: FleetView): Topic {
 function assessRisk(subjectStart: string, due: readonly DueMachine[], { now, zone }: LocalNow): Risk {
   const outlook = judgeDeadline(due, now.getTime());
   if (outlook === undefined || outlook.atRisk.length === 0) return { situation: 'fine' };
+  // A deadline that has passed or is blocked must not hide that a later one will be missed, too.
   const next = judgeNextDeadline(due, { now, zone });
   const risks = next?.kind === 'late' ? [outlook, next] : [outlook];
   return {

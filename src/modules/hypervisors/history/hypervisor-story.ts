@@ -59,9 +59,12 @@ export function explainHypervisor(facts: StoryFacts): SubjectNote {
   const { status, zone } = facts;
   // A note that the host could not be checked is ignored, because the status has the result of the latest check.
   const noted = facts.noted?.note.verdict === 'not checked' ? undefined : facts.noted;
+  // The note is current if it comes from the run that is responsible for the present state.
   const isCurrent = noted !== undefined && noted.run === status.run;
-  const verdict = status.state === 'unknown' && facts.seen.answer ? 'not checked' : stateName(status);
+  // The current note of a blocked hypervisor describes a wait that has not ended, so it is not part of the history.
   const isWaitNote = isCurrent && status.label === 'blocked';
+  const hasCheckFailed = status.state === 'unknown' && facts.seen.answer !== undefined;
+  const verdict = hasCheckFailed ? 'not checked' : stateName(status);
   const baseNote = noted ?? {
     run: status.run ?? '',
     at: status.seenAt,
@@ -86,7 +89,8 @@ function describePresent(
 ): StructuredReport {
   const { label, why, obstacles, roles } = status;
   const state = describeState(status);
-  // The note of a wait says that the hypervisor is disabled, and how to record an answer.
+  // The note of a wait already says that the hypervisor is disabled, and gives the commands to record an answer.
+  // The remarks and the obstacles below do not repeat either.
   const isWait = note?.verdict === 'waits' && note.until !== undefined;
   const checkedAt = label === 'failed' || isWait ? undefined : obstacles[0]?.checkedAt;
   const isDisabledMentioned =
@@ -101,7 +105,8 @@ function describePresent(
   const hasObstacles = obstacles.length > 0;
   // If an earlier release began the wait, only its note says which servers are in the way.
   const isWaitOnlyInNote = isWait && obstacles.every(({ code }) => code === 'unexplained');
-  // The obstacles say when each owner was notified, and from when each server may be restarted.
+  // The note's table of servers omits what the obstacles say: when each owner was notified, and from when each server
+  // may be restarted.
   const repeatedColumns = isWaitOnlyInNote ? ['notified'] : ['notified', 'from'];
   const sheet = note?.sheet && repeatedColumns.reduce(withoutColumn, note.sheet);
   return {

@@ -37,12 +37,13 @@ export function nightMail(
   const isQuietNight = due === undefined && !hasNews(result);
   if (isQuietNight && subjects.length === 0) return undefined;
   const isReminder = due === 'reminder' && !hasNews(result);
+  // The subject names the most urgent deadline, followed by the result of the night if there is one.
   const subjectOfNight = isReminder ? reminderSubject(result) : nightSubject(result, date);
   const deadlineSubjects = subjects.slice(0, 1);
   const summary = (isQuietNight ? deadlineSubjects : [...deadlineSubjects, subjectOfNight]).join('; ');
   const decisions = failingDrainsSections(result.outcomes.filter(({ name }) => undecided.includes(name)));
   const subject = decisions.length === 0 ? summary : `Your decision is needed: ${summary}`;
-  // Each deadline comes with its own forecast.
+  // Each deadline's section has its own forecast, so the general forecast is left out if there are any.
   const { headline, sections } = describeNight(
     deadlines?.sections.length ? { ...result, forecast: null } : result,
   );

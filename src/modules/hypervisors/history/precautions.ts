@@ -5,14 +5,17 @@ import type { PrecautionDetails } from '../names/precaution.ts';
 
 export interface Precaution {
   readonly title: string;
-  /** `in place`: this run has not undone it · `kept`: it is not meant to be undone · `failed`: taking or undoing it failed. */
+  /** It is `in place` until this run undoes it, `kept` if it is never undone, and `failed` if either step has failed. */
   readonly state: 'in place' | 'undone' | 'kept' | 'failed';
   readonly from: string;
   readonly to?: string | undefined;
   readonly why?: string | undefined;
 }
 
-/** Lists the precautions in the order in which they were taken. */
+/**
+ * Lists the precautions in the order in which they were taken. The `details` of a step name its precaution, and `does`
+ * says whether the step observes the earlier state, takes the precaution or undoes it.
+ */
 export function listPrecautions(journal: readonly JournalEntry[]): Precaution[] {
   const steps = journal
     .map(upgradeEarlierStep)
@@ -25,7 +28,9 @@ export function listPrecautions(journal: readonly JournalEntry[]): Precaution[] 
       if (precaution === 'silence') return [toPrecaution('Alertmanager silence', takeStep, undoStep)];
       if (precaution === 'hold-off') return [toPrecaution(`Hold-off "${name}"`, takeStep, undoStep)];
 
-      const title = nameRolePreparation(name, related.find(({ does }) => does === 'observe')?.step.value);
+      // Every other precaution prepares a role of the host, such as Ceph.
+      const stateBefore = related.find(({ does }) => does === 'observe')?.step.value;
+      const title = nameRolePreparation(name, stateBefore);
       if (title === undefined) return [];
       // Moving routers back would interrupt their traffic once more.
       const isKept = name === 'routers' && takeStep.state === 'done';

@@ -9,11 +9,12 @@ export function campaignProgress(
   fleet: readonly Pick<FleetTile, 'run' | 'state' | 'tone' | 'word'>[],
 ): BadgeCount[] {
   const { done = 0, total = 0 } = progress ?? {};
-  const { ended = [], open: inProgress = [] } = Object.groupBy(
-    fleet.filter(({ run }) => isInTree(run, id)).toReversed(),
-    ({ state }) => (state === 'in-progress' ? 'open' : 'ended'),
-  );
-  // The campaign counts a hypervisor a moment after the hypervisor's own run has ended.
+  // The fleet has the most urgent state first, and the bar has it last.
+  const touched = fleet.filter(({ run }) => isInTree(run, id)).toReversed();
+  const inProgress = touched.filter(({ state }) => state === 'in-progress');
+  const ended = touched.filter(({ state }) => state !== 'in-progress');
+  // `done` also counts the hypervisors that were not rebooted, whose tiles do not name this campaign. It can be too
+  // low, because the campaign counts a hypervisor a moment after the hypervisor's own run has ended.
   const notRebootedCount = Math.max(0, done - ended.length);
   const remainingCount = Math.max(0, total - ended.length - notRebootedCount - inProgress.length);
   return [

@@ -69,8 +69,10 @@ function countExposed(exposures: readonly Exposure[], { now, zone }: LocalNow): 
   }));
   const firstDay = localDay(Math.min(now.getTime(), ...spans.map(({ from }) => from)), zone);
   const lastDay = localDay(Math.min(now.getTime(), Math.max(...spans.map(({ to }) => to))), zone);
-  const count = (seenBy: number, openAt: number): number =>
-    new Set(spans.filter(({ from, to }) => from < seenBy && to >= openAt).map(({ name }) => name)).size;
+  const count = (foundBefore: number, stillExposedAt: number): number =>
+    new Set(
+      spans.filter(({ from, to }) => from < foundBefore && to >= stillExposedAt).map(({ name }) => name),
+    ).size;
   const points: DayPoint[] = [[addDays(firstDay, -1), count(endOfDay(firstDay, zone), 0)]];
   for (let day = firstDay; day <= lastDay; day = addDays(day, 1)) {
     const end = endOfDay(day, zone);

@@ -1,4 +1,4 @@
-/** The page of the standing rule: whether it will be met, what is open, and the evidence for a period. */
+/** The page of the standing rule, `patchWithin`: whether it will be met, what is open, and the evidence for a period. */
 
 import { formatDay, formatList } from '../../../common/format.ts';
 import { capitalised } from '../../../common/text/sentence.ts';

@@ -68,7 +68,9 @@ function listBars(entry: RebootEntry | DefragmentEntry, now: number): Bar[] {
   const phaseBars = (mark: string, { state, from, to }: Phase): Bar[] => {
     if (from === undefined) return [];
     const end = state === 'running' ? now : Date.parse(to ?? from);
-    return [[state === 'failed' && mark !== 'looking' ? 'check-failed' : mark, Date.parse(from), end]];
+    // A failed drain keeps its thin line, because the bars of its migrations show the failure.
+    const showsFailure = state === 'failed' && mark !== 'looking';
+    return [[showsFailure ? 'check-failed' : mark, Date.parse(from), end]];
   };
   const { drain, reboot, checks } = entry.phases;
   return [

@@ -156,7 +156,8 @@ function recordDecisions(histories: Map<string, BootHistory>, night: ShadowNight
     if (decision.kind === 'do') history.ours ??= { at, decision };
   };
   const wasPlanned = (name: string): boolean => histories.get(name)?.ours !== undefined;
-  // A hypervisor that an earlier night would have rebooted leaves its place to the next one.
+  // Dry runs reboot nothing, so each night plans the same hypervisors again. A real campaign would have finished those,
+  // and would have given their places to the first ones in `later`.
   const freedPlaces = order.filter(({ name }) => wasPlanned(name)).length;
   for (const { name, why, seconds } of order) record(name, { kind: 'do', why, seconds });
   const next = later.filter((name) => !wasPlanned(name));
@@ -189,11 +190,10 @@ function judgeEndedBoot(
 
 /** The case of a boot that is still running, as far as is known. */
 function judgeRunningBoot(name: string, { ours: firstPlanned, last, seenAt }: BootHistory): ShadowCase[] {
-  const relevant = firstPlanned ?? last;
-  if (relevant === undefined || last === undefined) return [];
-  const { decision, at } = relevant;
-  if (seenAt === undefined || seenAt <= at)
-    return [{ ...toCase(name, 'unseen', decision), ours: firstPlanned?.at }];
+  if (last === undefined) return [];
+  const { decision, at } = firstPlanned ?? last;
+  const wasSeenAfterDecision = seenAt !== undefined && seenAt > at;
+  if (!wasSeenAfterDecision) return [{ ...toCase(name, 'unseen', decision), ours: firstPlanned?.at }];
   const verdicts = { do: 'only we', later: 'open', wait: 'left', hold: 'left' } as const;
   return [{ ...toCase(name, verdicts[decision.kind], decision), ours: firstPlanned?.at }];
 }

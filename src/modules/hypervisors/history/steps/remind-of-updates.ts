@@ -26,6 +26,7 @@ export async function remindOfUpdates(
     async ({ table }) => {
       const lastReminder = await table(UPDATE_REMINDERS).get(CAMPAIGN_JOB);
       const isWeekOver = isReminderDue(lastReminder ?? night, night);
+      // A new week begins when the updates are first seen, and with every mail that lists them.
       if (lastReminder === undefined || isMailed || isWeekOver)
         table(UPDATE_REMINDERS).set(CAMPAIGN_JOB, night);
       return isWeekOver && !isMailed;

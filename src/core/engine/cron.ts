@@ -1,6 +1,7 @@
 /**
- * Creates runs from schedules. Every daemon checks the schedules; the schedule history in Redis ensures that
- * each instant of each schedule becomes exactly one run, or one entry that says why there is no run.
+ * Creates runs from schedules. An instant is a time at which a schedule is due. Every daemon checks the schedules, and
+ * two records in Redis make each instant become exactly one run, or one entry that says why there is no run: the ledger
+ * has the outcome of each instant, and the cursor is the time up to which the schedule has been handled.
  */
 
 import type { Redis } from 'ioredis';
@@ -67,11 +68,11 @@ export class Cron {
     const ledger = ledgerOf(job);
     const cursor = `${ledger} ${job.cron} ${job.zone}`;
     await redis.hsetnx(`${prefix}:cursor`, cursor, String(now.getTime()));
-    const seen = Number(await redis.hget(`${prefix}:cursor`, cursor));
-    const isOfWrongClock = await this.#isOfWrongClock(job, seen, now);
-    const longestAgo = now.getTime() - (isOfWrongClock ? LATE_MS : LONGEST_OUTAGE_MS);
-    const after = new Date(isOfWrongClock ? longestAgo : Math.max(seen, longestAgo));
-    const { value: planned, why } = attempt(() => planTick(job, { after, now }));
+    const cursorMs = Number(await redis.hget(`${prefix}:cursor`, cursor));
+    const isCursorFromWrongClock = await this.#isCursorFromWrongClock(job, cursorMs, now);
+    const longestAgo = now.getTime() - (isCursorFromWrongClock ? LATE_MS : LONGEST_OUTAGE_MS);
+    const after = new Date(isCursorFromWrongClock ? longestAgo : Math.max(cursorMs, longestAgo));
+    const { value: planned, why } = tryToEvaluate(() => planTick(job, { after, now }));
     if (planned === undefined) return this.#reportFault({ job: job.job, why }, { ledger, cursor });
     const outage = outageOf(planned);
     for (const { instant, missed } of planned) {
@@ -94,10 +95,14 @@ export class Cron {
     }
   }
 
-  /** A smaller step of the clock shows in instants that were recorded as missed although they are only due now. */
-  async #isOfWrongClock(job: CronJob, cursorMs: number, now: Date): Promise<boolean> {
+  /**
+   * Whether a daemon whose clock was ahead has written the cursor. If the cursor is only slightly in the future, the
+   * sign of that is an instant that is due only now, but is already recorded as missed.
+   */
+  async #isCursorFromWrongClock(job: CronJob, cursorMs: number, now: Date): Promise<boolean> {
     const aheadMs = cursorMs - now.getTime();
-    if (aheadMs <= 0 || aheadMs > FARTHEST_AHEAD_MS) return aheadMs > 0;
+    if (aheadMs <= 0) return false;
+    if (aheadMs > FARTHEST_AHEAD_MS) return true;
     const { redis, prefix } = this.#options;
     const history = `${prefix}:ledger:${ledgerOf(job)}`;
     const [due] = await redis.zrevrangebyscore(`${history}:order`, now.getTime(), now.getTime() - LATE_MS);
@@ -144,7 +149,7 @@ export class Cron {
   forecast(from: Date, count = 3): Instant[] {
     return this.#options.jobs
       .flatMap((job) => {
-        const { value: ahead = [] } = attempt(() => nextInstants(job, from, count));
+        const { value: ahead = [] } = tryToEvaluate(() => nextInstants(job, from, count));
         return ahead.map((at) => instantOf(job, at.toISOString()));
       })
       .toSorted((a, b) => compareText(a.at, b.at));
@@ -153,7 +158,7 @@ export class Cron {
   /** The jobs whose schedule cannot be evaluated. */
   faults(now: Date): ScheduleFault[] {
     return this.#options.jobs.flatMap((job) => {
-      const { value, why } = attempt(() => nextInstants(job, now, 1));
+      const { value, why } = tryToEvaluate(() => nextInstants(job, now, 1));
       return value === undefined ? [{ job: job.job, why }] : [];
     });
   }
@@ -172,7 +177,7 @@ type Attempted<T> =
   | { readonly value: T; readonly why?: never }
   | { readonly value?: never; readonly why: string };
 
-function attempt<T>(work: () => T): Attempted<T> {
+function tryToEvaluate<T>(work: () => T): Attempted<T> {
   try {
     return { value: work() };
   } catch (error) {

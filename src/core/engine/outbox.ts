@@ -152,8 +152,8 @@ export function toOutboxItems(
   const addresses = mail.to.filter((to) => !CHANNEL.test(to));
   const channels = mail.to.filter((to) => CHANNEL.test(to));
   const item = (to: readonly string[], suffix = ''): OutboxItem => {
-    const own = (shared: string): string => shared.replace('@', `${suffix}@`);
-    const ownThread = threadOf(headers.References?.split(' ').map(own) ?? []);
+    const withSuffix = (shared: string): string => shared.replace('@', `${suffix}@`);
+    const ownThread = threadOf(headers.References?.split(' ').map(withSuffix) ?? []);
     // The subject may contain text from outside, and a header must be a single line.
     const subject = mail.subject.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim();
     const outgoing: OutgoingMail = {
@@ -161,7 +161,7 @@ export function toOutboxItems(
       ...(receipt && to === addresses && { receipt }),
       subject,
       to,
-      messageId: own(messageId),
+      messageId: withSuffix(messageId),
       headers: { ...headers, ...ownThread },
     };
     return {
@@ -214,9 +214,9 @@ async function sendQueue(outbox: Outbox, way: QueueRef, pace: MailRate): Promise
   const counts: number[] = [];
   let failed: { readonly error: unknown } | undefined;
   const senders = new Set<Promise<void>>();
-  const begin = (): void => {
+  const addSender = (): void => {
     if (senders.size >= pace.atOnce || failed !== undefined) return;
-    const sender = sendBatches(outbox, way, { pace, begin })
+    const sender = sendBatches(outbox, way, { pace, addSender })
       .then(
         (sent) => void counts.push(sent),
         (error: unknown) => void (failed ??= { error }),
@@ -224,7 +224,7 @@ async function sendQueue(outbox: Outbox, way: QueueRef, pace: MailRate): Promise
       .finally(() => senders.delete(sender));
     senders.add(sender);
   };
-  begin();
+  addSender();
   while (senders.size > 0) await Promise.all(senders);
   if (failed !== undefined) throw failed.error;
   return counts.reduce((sum, count) => sum + count, 0);
@@ -240,7 +240,7 @@ interface TakenMail {
 }
 
 /**
- * Sends mails until none is due. Calls `begin` after each batch that it takes, since there may be more.
+ * Sends mails until none is due. Calls `addSender` after each batch that it takes, since there may be more.
  *
  * Each write to Redis is synced to disk, which takes about as long as sending a mail. Mails are therefore
  * taken in batches, and the next is sent while the previous one is settled.
@@ -248,37 +248,38 @@ interface TakenMail {
 async function sendBatches(
   outbox: Outbox,
   way: QueueRef,
-  { pace, begin }: { readonly pace: MailRate; readonly begin: () => void },
+  { pace, addSender }: { readonly pace: MailRate; readonly addSender: () => void },
 ): Promise<number> {
   let sent = 0;
   for (;;) {
     const at = momentNow();
     const mails = await take(outbox, way, pace);
     if (mails.length === 0) return sent;
-    begin();
-    const settling: Promise<unknown>[] = [];
-    const soon = (settled: Promise<unknown>): void => {
+    addSender();
+    const pendingWrites: Promise<unknown>[] = [];
+    const inBackground = (settled: Promise<unknown>): void => {
       // Awaited at the end of the batch.
       settled.catch(() => {});
-      settling.push(settled);
+      pendingWrites.push(settled);
     };
     let isPaused = false;
     for (const [i, mail] of mails.entries()) {
       const heldMs = passedMs(at, outbox.hideMs);
-      // Stop if sending is paused, or if the remaining mails might become visible to another sender before
-      // they are sent.
-      if (isPaused || heldMs > outbox.hideMs / (i === 0 ? 2 : 20)) {
+      // A mail must be sent before it becomes visible to other senders again. The first mail of a batch is
+      // allowed a longer delay, so that a slow Redis does not stop all progress.
+      const maxHeldMs = i === 0 ? outbox.hideMs / 2 : outbox.hideMs / 20;
+      if (isPaused || heldMs > maxHeldMs) {
         const ids = mails.slice(i).map(({ id }) => id);
-        // After that they become visible on their own, and another sender may have them.
-        if (heldMs < outbox.hideMs / 2) soon(outbox.call('give-back-mails', { ids, ...way }));
+        // Mails that were held for longer are not given back, because another sender may have taken them by now.
+        if (heldMs < outbox.hideMs / 2) inBackground(outbox.call('give-back-mails', { ids, ...way }));
         break;
       }
       const settlement = await send(outbox, mail);
-      soon(settle(outbox, way, { id: mail.id, settlement }));
+      inBackground(settle(outbox, way, { id: mail.id, settlement }));
       if (settlement.state === 'sent') sent += 1;
       isPaused = settlement.closedMs !== undefined;
     }
-    await Promise.all(settling);
+    await Promise.all(pendingWrites);
   }
 }
 

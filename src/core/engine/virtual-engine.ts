@@ -24,6 +24,7 @@ interface SimulatedWorld {
 export interface VirtualTime {
   /** In ms since 1970. */
   readonly startAt: number;
+  /** The simulated world whose time advances together with that of the engine. */
   readonly beside: SimulatedWorld;
 }
 
@@ -123,6 +124,7 @@ export async function openVirtualEngine<Clients extends object>(
     for (let idle = 0; idle < IDLE_TURNS; ) {
       await turn();
       signal?.throwIfAborted();
+      // A run is still working unless it is in a pause or is waiting for the simulated world.
       const isBusy = clock.busy > 0 || active.size > clock.pausing + beside.waiting;
       idle = isBusy ? 0 : idle + 1;
       // Without this, the loop would keep a core busy while Redis or a worker thread needs it.
@@ -157,8 +159,8 @@ export async function openVirtualEngine<Clients extends object>(
   /** Advances to the next event, but not beyond `upTo`; false if there is none. */
   async function jump(upTo: number): Promise<boolean> {
     // Events that nobody waits for are processed the next time the world is read.
-    const besideAt = beside.waiting > 0 ? beside.nextAt : undefined;
-    const next = Math.min(nextInstant, clock.nextAt ?? Infinity, besideAt ?? Infinity);
+    const worldEventAt = beside.waiting > 0 ? beside.nextAt : undefined;
+    const next = Math.min(nextInstant, clock.nextAt ?? Infinity, worldEventAt ?? Infinity);
     const at = Math.min(next, upTo);
     if (!Number.isFinite(at)) return false;
     beside.advance(at);

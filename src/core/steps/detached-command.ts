@@ -83,7 +83,7 @@ const REQUEST_TIMEOUT_MS = 60_000;
 const READ_TIMEOUT_MS = 30_000;
 const STOP_WITHIN_MS = 2 * 60_000;
 /** File systems allow no longer name. */
-const LONGEST_NAME = 255;
+const MAX_FILE_NAME_LENGTH = 255;
 const MAX_SHOWN_LENGTH = 200;
 /** Number of characters by which a command is found among others. */
 const SEARCH_LENGTH = 60;
@@ -120,6 +120,7 @@ export class Detached {
       timeoutMs: REQUEST_TIMEOUT_MS,
       signal: this.#scope.signal,
     });
+    // The words identify the try, in the format of `#tryId`.
     const [, since, startedMs] = words;
     if (state !== 'runs' && state !== 'ended') return { state: state === 'none' ? 'none' : 'unable' };
     return {
@@ -206,7 +207,8 @@ export class Detached {
           host,
           await this.#call(act, { timeoutMs, signal, onLine: onLineUnlessDelivered }),
         );
-        // The host speaks only for this request. Its disk may have failed since an earlier one.
+        // `unable` says only that this request has started nothing. If an earlier request may have started the command,
+        // its outcome is unknown.
         return end.state === 'unable' && mayHaveBegun ? { state: 'plain' } : end;
       } catch (error) {
         if (!isConnectionError(error)) throw error;
@@ -370,7 +372,7 @@ export function recordName(
   { idempotencyKey }: Pick<StepScope, 'idempotencyKey'>,
 ): string {
   const name = encodeURIComponent(idempotencyKey) + (tag === undefined ? '' : `.${tag}`);
-  if (name.length <= LONGEST_NAME) return name;
+  if (name.length <= MAX_FILE_NAME_LENGTH) return name;
   const digest = fingerprint(name);
-  return `${name.slice(0, LONGEST_NAME - digest.length - 1)}-${digest}`;
+  return `${name.slice(0, MAX_FILE_NAME_LENGTH - digest.length - 1)}-${digest}`;
 }

@@ -123,6 +123,24 @@ echo $code 1<>"$dir/exit"`;
  *   another one is still running, which then counts as this one.
  * - `stop` ends all processes of its session, and their descendants. If the try has not arrived yet, `stop` records it as
  *   stopped, so that a request that is still on its way starts nothing.
+ *
+ * `$begun` is the try in the record, and `$try` is that of this request. Each consists of three words, so a function
+ * that is called with `$begun $try` finds the first in `$1` to `$3` and the second in `$4` to `$6`. The functions are
+ * explained here, because comments inside the script would be sent with every command:
+ *
+ *     runs        whether the command is running
+ *     know        reads `$begun` from the record
+ *     same        whether both are the same try
+ *     again       whether both are tries of the same step, which no operator has had repeated in between
+ *     overtaken   whether the recorded try is later than the requested one
+ *     join        records the running command as the requested try
+ *     forestall   records a try that has not arrived yet as stopped
+ *     copy        prints the file `$1` from byte `$2` on, and sets `$size`
+ *     members     sets `$found` to the processes of `$sessions` and their descendants
+ *     await_end   exits the script if all of them end within `$1` seconds
+ *     signal      sends them the signal `$1`, through sudo as the user `$2` if necessary
+ *
+ * File descriptor 8 holds the lock on all records while one is created, and 9 holds the lock of the running command.
  */
 export const DETACHED = `
 printf '${HELLO}'

@@ -177,7 +177,7 @@ async function stop(
   const lastLines: string[] = [];
   const onLine = (_: string, line: string): void => void lastLines.push(line);
   const end = await detached.follow({ untilMs: 0, signal: scope.signal, onLine });
-  // Such a command only hands its work to a service, which goes on without it.
+  // A command with `classify` only hands its work to a service, which continues when the command is stopped.
   if (command.classify && (await command.classify({ state: 'lost', lastLines }, scope)) === undefined)
     return {
       kind: 'may-run',
@@ -199,16 +199,16 @@ async function waitForPrerequisites(command: RemoteCommand, scope: StepScope): P
   const signal = AbortSignal.any([scope.signal, scope.revoked]);
   let waitingFor: string | undefined;
   const checkOthers = async (): Promise<true | undefined> => {
-    let now: string | undefined;
+    let blocker: string | undefined;
     try {
-      now = await after(scope);
+      blocker = await after(scope);
     } catch (error) {
       signal.throwIfAborted();
       if (!isRetryable(error)) throw error;
-      now = joinClauses('a response', messageOf(error));
+      blocker = joinClauses('a response', messageOf(error));
     }
-    if (now !== undefined && now !== waitingFor) log.info(`waiting for ${now}`);
-    waitingFor = now;
+    if (blocker !== undefined && blocker !== waitingFor) log.info(`waiting for ${blocker}`);
+    waitingFor = blocker;
     return waitingFor === undefined ? true : undefined;
   };
   await poll(checkOthers, { everyMs: pollMs, withinMs: withinMinutes * MINUTE_MS, signal, timers });

@@ -6,6 +6,7 @@ import { parseJournal, type StepRecord } from './journal.ts';
 
 export interface AcquiredRun {
   readonly id: string;
+  /** A token that changes with each owner. Redis refuses every write that carries an older one. */
   readonly fence: string;
   /** Identifies the last decision of a person about it; empty if there was none. */
   readonly said: string;
@@ -41,7 +42,10 @@ export interface AcquiredRun {
   readonly journal: Map<string, StepRecord>;
 }
 
-/** The new fence, if `acquire-run` has found the run as this process parked it; the reply then has nothing else. */
+/**
+ * Returns the new fence if nobody has touched the run since this process parked it. `acquire-run` then replies with the
+ * fence alone, and the run continues from memory.
+ */
 export function fenceIfUntouched({ verdict, rest }: ScriptResult): string | undefined {
   return verdict === 'OK' && rest.length === 1 ? String(rest[0]) : undefined;
 }

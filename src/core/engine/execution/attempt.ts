@@ -1,6 +1,9 @@
 /**
  * Executes one attempt of a step. The start is journalled before any change is made, the attempt runs until it
  * finishes, times out or is stopped, and then its outcome is journalled.
+ *
+ * A running attempt can be ended in two ways. To *revoke* it asks the step to stop its effect and clean up, and the
+ * engine waits for that. To *stop* it abandons the step at once. See `StepScope.revoked` and `StepScope.signal`.
  */
 
 import { isPermanent } from '../../../common/errors.ts';
@@ -48,9 +51,9 @@ export class Attempts {
    * Controllers of every try so far, so that anything a finished try left running also stops when the run
    * leaves.
    */
-  readonly #stops: AbortController[] = [];
-  readonly #gone = new AbortController();
-  readonly #leaving = new AbortController();
+  readonly #stopControllers: AbortController[] = [];
+  readonly #runLeft = new AbortController();
+  readonly #handingOver = new AbortController();
   readonly #cancelling = new AbortController();
   #cancelled: string | undefined;
   /** Set once commands are to be stopped: the protected ones among them, each as `RUN/STEP`. */
@@ -81,11 +84,11 @@ export class Attempts {
   }
   /** Aborts when the run leaves this process. */
   get gone(): AbortSignal {
-    return this.#gone.signal;
+    return this.#runLeft.signal;
   }
   /** True once this process hands the run over. */
   get leaving(): boolean {
-    return this.#leaving.signal.aborted;
+    return this.#handingOver.signal.aborted;
   }
   get cancelled(): string | undefined {
     return this.#cancelled;
@@ -141,38 +144,38 @@ export class Attempts {
   }
 
   handOver(): void {
-    this.#leaving.abort();
+    this.#handingOver.abort();
     for (const [scope, { options }] of this.#runningTries) {
       if (options.effect !== 'once') scope.stop.abort(new Blocked(HANDED_OVER));
     }
   }
 
   leave(reason: Error): void {
-    this.#gone.abort(reason);
+    this.#runLeft.abort(reason);
     this.stopTries(reason);
   }
 
   /** Stops the running tries, and whatever the finished ones have left running. */
   stopTries(reason: Error): void {
-    for (const stop of this.#stops.splice(0)) stop.abort(reason);
+    for (const stop of this.#stopControllers.splice(0)) stop.abort(reason);
   }
 
   /** When a suspended process continues, a step may resume before the timer that ends the lease has fired. */
   #leaveIfLeaseExpired(): void {
-    if (this.#gone.signal.aborted || !this.#deps.lease.isOver) return;
+    if (this.#runLeft.signal.aborted || !this.#deps.lease.isOver) return;
     this.leave(new FenceLost(`the lease of ${this.#deps.runId} has expired`));
   }
 
   #assertLeaseHeld(): void {
     this.#leaveIfLeaseExpired();
-    this.#gone.signal.throwIfAborted();
+    this.#runLeft.signal.throwIfAborted();
   }
 
   /** Journals the intent before the effect. Throws if the step must not begin now. */
   async begin<T>(attempt: Attempt<T>): Promise<void> {
     const { key, options } = attempt;
-    this.#gone.signal.throwIfAborted();
-    if (this.#leaving.signal.aborted) throw new Blocked(HANDED_OVER);
+    this.#runLeft.signal.throwIfAborted();
+    if (this.#handingOver.signal.aborted) throw new Blocked(HANDED_OVER);
     if (this.#cancelled !== undefined && isRefusedAfterCancel(options)) throw this.cancellation();
     const record = recordOf(attempt, { state: 'begun', ...this.runningOf(attempt) });
     const { verdict, rest } = await this.#deps.call('begin-step', {
@@ -193,7 +196,7 @@ export class Attempts {
     }
     this.#deps.journal.set(key, record);
     // A handover during the call found nothing to stop. A `once` step has begun, so it is completed.
-    if (this.#leaving.signal.aborted && options.effect !== 'once') throw new Blocked(HANDED_OVER);
+    if (this.#handingOver.signal.aborted && options.effect !== 'once') throw new Blocked(HANDED_OVER);
     if (options.effect !== 'read')
       this.#deps.runLog.forStep(key, attempt.tries, { label: options.label, soon: true }).info('begins');
   }
@@ -225,12 +228,13 @@ export class Attempts {
       return { value: await Promise.race([acting, stopped.promise]) };
     } catch (error) {
       const wasStopped = scope.signal.aborted;
-      this.#gone.signal.throwIfAborted();
+      this.#runLeft.signal.throwIfAborted();
       if (wasStopped) return { error: scope.signal.reason };
       // A cancel does not stop a protected command, so an error says as much about it as it would otherwise.
-      const isIgnored = options.command?.protected && scope.revoked.reason instanceof Cancelled;
+      const isCancelIgnored = options.command?.protected && scope.revoked.reason instanceof Cancelled;
       return {
-        error: scope.revoked.aborted && !isIgnored && !isPermanent(error) ? scope.revoked.reason : error,
+        error:
+          scope.revoked.aborted && !isCancelIgnored && !isPermanent(error) ? scope.revoked.reason : error,
       };
     } finally {
       clearTimeout(timer);
@@ -292,10 +296,10 @@ export class Attempts {
   /** Pauses before the next try; a handover or a cancel ends the pause early. */
   async backOff<T>(retry: Retry, tries: number, options: StepOptions<T>): Promise<void> {
     const ms = withJitter(backoffMs(retry, tries), this.#timers.chance());
-    const interrupts = [this.#gone.signal, this.#leaving.signal];
+    const interrupts = [this.#runLeft.signal, this.#handingOver.signal];
     if (isRefusedAfterCancel(options)) interrupts.push(this.#cancelling.signal);
     await this.#timers.pause(ms, AbortSignal.any(interrupts)).catch(() => {});
-    this.#gone.signal.throwIfAborted();
+    this.#runLeft.signal.throwIfAborted();
   }
 
   /** Sets the time that the job sees to the end of this step. */
@@ -312,8 +316,8 @@ export class Attempts {
   /** Creates the scope of one try. */
   scope<T>(attempt: Attempt<T>): AttemptScope {
     const stop = new AbortController();
-    if (this.#gone.signal.aborted) stop.abort(this.#gone.signal.reason);
-    this.#stops.push(stop);
+    if (this.#runLeft.signal.aborted) stop.abort(this.#runLeft.signal.reason);
+    this.#stopControllers.push(stop);
     const signal = withCheck(stop.signal, () => this.#leaveIfLeaseExpired());
     return scopeOf(attempt, this.#deps, {
       stop,

@@ -76,7 +76,7 @@ type Parking = Omit<Block, 'lease' | 'slot'> & {
 };
 
 /** `result`: what the job returned, as JSON. */
-type BodyEnd = { readonly error: unknown; readonly result?: string | undefined };
+type JobEnd = { readonly error: unknown; readonly result?: string | undefined };
 
 interface StatusUpdate {
   notes: Record<string, string>;
@@ -89,25 +89,26 @@ export class Execution<Clients extends object> {
   readonly #run: AcquiredRun;
   readonly #deps: ExecutionDependencies;
   readonly #continuation: Continuation<Clients>;
-  readonly #check: ReplayCheck;
+  readonly #replayCheck: ReplayCheck;
   readonly #steps: Steps;
   readonly #waits: Waits;
   readonly #scheduled: ScheduledMails;
   #fence: string;
-  #bodyEnd: Promise<BodyEnd> | undefined;
+  #jobEnd: Promise<JobEnd> | undefined;
   #stopped = Promise.withResolvers<Parking | 'lost'>();
   #blocks: Block[] = [];
   /** For each of the blocks that is a wait, the function that checks it again. */
-  readonly #checksAgain: (() => void)[] = [];
+  readonly #waitRechecks: (() => void)[] = [];
   #isSuspended = false;
   /** The key of each run that it started, by run id. */
-  readonly #began = new Map<string, string>();
+  readonly #childKeysById = new Map<string, string>();
   /** How often the job has acquired each lease; a replay repeats the same number. */
-  readonly #leased = new Map<string, number>();
+  readonly #leaseCounts = new Map<string, number>();
+  /** The number of calls from the job into the engine that have not returned yet. */
   #inFlight = 0;
   /** The job has returned or thrown; none of its branches begins anything more. */
-  #over = false;
-  readonly #quiet = Promise.withResolvers<void>();
+  #hasJobReturned = false;
+  readonly #allCallsEnded = Promise.withResolvers<void>();
   #expired = false;
   /** The latest `AcquiredRun.interrupt` that this process has received. */
   #interrupt: string | undefined;
@@ -125,12 +126,12 @@ export class Execution<Clients extends object> {
     const { job, changed } = continuation;
     const changedTo = changed ? (job.version ?? 1) : undefined;
     this.#continuation = continuation;
-    this.#check = new ReplayCheck(journal, { changed, removedSteps: job.removedSteps });
+    this.#replayCheck = new ReplayCheck(journal, { changed, removedSteps: job.removedSteps });
     this.#scheduled = new ScheduledMails(run, deps);
     const afterPause = () => this.#postDueMails();
     this.#steps = new Steps(
       { ...deps, runId: id, resumes, acting, hasEnded: this.#hasEnded, journal, changedTo, afterPause },
-      this.#check,
+      this.#replayCheck,
     );
     const starter = () => starterOf(deps.redis, deps.prefix, id);
     this.#waits = new Waits({ ...deps, steps: this.#steps, runId: id, starter });
@@ -140,11 +141,11 @@ export class Execution<Clients extends object> {
 
   /** Runs the job to its end or next wait, whatever it does. Resolves with the outcome. */
   work(clients: () => Promise<Clients>): Promise<Outcome> {
-    this.#bodyEnd = this.#body(clients);
+    this.#jobEnd = this.#runJob(clients);
     return this.#untilStopped();
   }
 
-  /** Whether the run is parked with nothing but waits, and none of its branches has stirred since. */
+  /** Whether the run is parked only because of waits, and none of its branches has called the engine since. */
   get canResume(): boolean {
     return this.#isSuspended && this.#inFlight === 0 && !this.#steps.gone.aborted;
   }
@@ -160,18 +161,18 @@ export class Execution<Clients extends object> {
     this.#isSuspended = false;
     this.#stopped = Promise.withResolvers();
     this.#blocks = [];
-    for (const check of this.#checksAgain.splice(0)) check();
+    for (const check of this.#waitRechecks.splice(0)) check();
     return this.#untilStopped();
   }
 
   async #untilStopped(): Promise<Outcome> {
     try {
-      const end = await Promise.race([this.#bodyEnd!, this.#stopped.promise]);
+      const end = await Promise.race([this.#jobEnd!, this.#stopped.promise]);
       if (end === 'lost') return 'lost';
       if (this.#hasEnded && !this.#handingOver) return await this.#closeAgain();
       if (!('state' in end)) return await this.#end(end);
       const outcome = await this.#park(this.#withScheduledMails(end));
-      this.#isSuspended = end.state === 'waiting' && this.#checksAgain.length === this.#blocks.length;
+      this.#isSuspended = end.state === 'waiting' && this.#waitRechecks.length === this.#blocks.length;
       return outcome;
     } catch (error) {
       if (error instanceof FenceLost || error instanceof RedisDistrusted) return 'lost';
@@ -221,10 +222,13 @@ export class Execution<Clients extends object> {
   handOver(): void {
     this.#handingOver = true;
     this.#steps.handOver();
-    this.#settle();
+    this.#parkIfBlocked();
   }
 
-  /** Such a run is replayed only to reach its commands. It takes no leases, reports nothing and begins no step. */
+  /**
+   * Whether the run had already ended, and is replayed only to stop the commands that it left running. It then takes no
+   * leases, reports nothing and begins no step.
+   */
   get #hasEnded(): boolean {
     return this.#run.endedAs !== undefined;
   }
@@ -239,7 +243,7 @@ export class Execution<Clients extends object> {
     return state;
   }
 
-  async #body(clients: () => Promise<Clients>): Promise<BodyEnd> {
+  async #runJob(clients: () => Promise<Clients>): Promise<JobEnd> {
     try {
       const { job, options } = this.#continuation;
       const ctx = this.#context(parseOptions(this.#run.job, job.options, options));
@@ -254,8 +258,8 @@ export class Execution<Clients extends object> {
     } finally {
       while (this.#updating !== undefined) await this.#updating;
       // If one of several branches failed, the running steps of the others are completed and journalled.
-      this.#over = true;
-      if (this.#inFlight > 0) await this.#quiet.promise;
+      this.#hasJobReturned = true;
+      if (this.#inFlight > 0) await this.#allCallsEnded.promise;
     }
   }
 
@@ -308,10 +312,10 @@ export class Execution<Clients extends object> {
   async #start(key: string, { label, ...child }: ChildRequest & { attached: boolean }): Promise<string> {
     const { id: parent, acting } = this.#run;
     const id = childRunId(parent, key);
-    const other = this.#began.get(id);
+    const other = this.#childKeysById.get(id);
     if (other !== undefined && other !== key)
       throw new MisuseError(`"${other}" and "${key}" would both start the run ${id}; rename one of them`);
-    this.#began.set(id, key);
+    this.#childKeysById.set(id, key);
     const options = acting
       ? ({ effect: 'idempotent', disruptive: true } as const)
       : ({ effect: 'read' } as const);
@@ -339,8 +343,8 @@ export class Execution<Clients extends object> {
   // A dry run holds nothing, so it neither waits nor keeps others waiting.
   async #lease(name: string, why: string, mode?: { readonly shared: true }): Promise<void> {
     if (!this.#needsLeases) return;
-    const nth = (this.#leased.get(name) ?? 0) + 1;
-    this.#leased.set(name, nth);
+    const nth = (this.#leaseCounts.get(name) ?? 0) + 1;
+    this.#leaseCounts.set(name, nth);
     const { verdict, rest } = await this.#call('acquire-lease', { name, why, nth, ...mode });
     if (verdict === 'CANCELLED') throw new Cancelled(`cancelled by ${String(rest[0])}`);
     if (verdict !== 'WAIT') return;
@@ -351,7 +355,7 @@ export class Execution<Clients extends object> {
   }
 
   async #release(name: string): Promise<void> {
-    if (this.#needsLeases) await this.#call('release-lease', { name, nth: this.#leased.get(name) ?? 0 });
+    if (this.#needsLeases) await this.#call('release-lease', { name, nth: this.#leaseCounts.get(name) ?? 0 });
   }
 
   async #mail(key: string, mail: Mail, label?: string): Promise<void> {
@@ -399,14 +403,14 @@ export class Execution<Clients extends object> {
    * of the job.
    */
   async #guarded<T>(act: () => Promise<T>, onBlocked?: (block: Block) => unknown): Promise<T> {
-    if (this.#over) return new Promise<never>(() => {});
+    if (this.#hasJobReturned) return new Promise<never>(() => {});
     this.#inFlight += 1;
     try {
       const acting = act();
-      if (this.#check.held > 0) this.#settle();
+      if (this.#replayCheck.held > 0) this.#parkIfBlocked();
       return await acting;
     } catch (error) {
-      if (error instanceof Cancelled) this.#check.relax();
+      if (error instanceof Cancelled) this.#replayCheck.relax();
       if (error instanceof Blocked) {
         this.#blocks.push(error.block);
         onBlocked?.(error.block);
@@ -414,8 +418,8 @@ export class Execution<Clients extends object> {
       else throw error;
     } finally {
       this.#inFlight -= 1;
-      if (this.#over && this.#inFlight === 0) this.#quiet.resolve();
-      this.#settle();
+      if (this.#hasJobReturned && this.#inFlight === 0) this.#allCallsEnded.resolve();
+      this.#parkIfBlocked();
     }
     return new Promise<never>(() => {});
   }
@@ -424,20 +428,21 @@ export class Execution<Clients extends object> {
   async #waiting<T>(wait: () => Promise<T>): Promise<T> {
     for (;;) {
       const resumed = Promise.withResolvers<void>();
-      const checked = this.#guarded(wait, () => this.#checksAgain.push(resumed.resolve));
+      const checked = this.#guarded(wait, () => this.#waitRechecks.push(resumed.resolve));
       const found = await Promise.race([checked.then((value) => ({ value })), resumed.promise]);
       if (found) return found.value;
     }
   }
 
   /** Parks the run when something blocks it and nothing has been in flight for a turn of the event loop. */
-  #settle(): void {
+  #parkIfBlocked(): void {
     // A later block calls this again.
-    if (!this.#handingOver && this.#blocks.length === 0 && this.#check.held === 0) return;
+    if (!this.#handingOver && this.#blocks.length === 0 && this.#replayCheck.held === 0) return;
     setImmediate(() => {
-      // No branch is left that could reach the journalled steps which the held ones wait for.
-      if (this.#inFlight === this.#check.held) this.#check.release();
-      if (this.#inFlight > 0 || (this.#over && !this.#handingOver)) return;
+      // `ReplayCheck` holds a new step back until the replay has reached the journalled steps that it might repeat. If
+      // only such held steps are in flight, the replay cannot get any further.
+      if (this.#inFlight === this.#replayCheck.held) this.#replayCheck.release();
+      if (this.#inFlight > 0 || (this.#hasJobReturned && !this.#handingOver)) return;
       const parking = this.#handingOver ? HANDED_OVER : joinBlocks(this.#blocks);
       if (parking !== undefined) this.#stopped.resolve(parking);
     });
@@ -461,9 +466,12 @@ export class Execution<Clients extends object> {
     return (rest[0] as Outcome | undefined) ?? 'queued';
   }
 
-  async #end({ error, result }: BodyEnd): Promise<Outcome> {
+  async #end({ error, result }: JobEnd): Promise<Outcome> {
     const { definition } = this.#continuation;
-    const forgotten = error === undefined || this.#check.strict ? this.#check.forgotten : undefined;
+    // A forgotten step is in the journal, but the job has ended without calling it. An operator is asked about that
+    // once for each version of the job.
+    const forgotten =
+      error === undefined || this.#replayCheck.strict ? this.#replayCheck.forgotten : undefined;
     if (forgotten !== undefined && this.#run.endQuestioned !== definition) {
       const ends = error === undefined ? 'ends' : 'fails';
       const why = joinClauses(

@@ -108,6 +108,8 @@ export class Steps {
     this.#replayCheck.reach(key);
     const inputs = options.inputs === undefined ? undefined : digestOf(options.inputs);
     const record = journal.get(key);
+    // A new step of a changed job might be a journalled step under another key. It waits for the rest of the replay,
+    // and an operator is asked if the replay has still not reached that journalled step.
     if (record === undefined && this.#replayCheck.mightRepeat(options) !== undefined) {
       await this.#replayCheck.hold();
       const earlier = this.#replayCheck.mightRepeat(options);
@@ -155,6 +157,7 @@ export class Steps {
     const { effect, formerly = {}, command } = options;
     const mustStop = this.#attempts.isInterrupted(attempt);
     const hasWork = record === undefined || record.again || (record.state === 'begun' && !mustStop);
+    // A run that has ended is replayed only to stop its commands, so this branch of the job goes no further.
     if (this.#deps.hasEnded && hasWork) throw new Blocked({ state: 'waiting', why: 'nothing' });
     if (record === undefined || record.again) return this.#try(attempt);
     const isOnOtherMachine = record.machine !== undefined && record.machine !== options.machine;
@@ -226,7 +229,7 @@ export class Steps {
   /** Resolves a step whose owner is gone, according to its effect. */
   async #recoverAbandoned<T>(attempt: Attempt<T>): Promise<T> {
     const { effect } = attempt.options;
-    const hadTrace = this.#deps.journal.get(attempt.key)?.leavesTrace === true;
+    const alwaysLeavesTrace = this.#deps.journal.get(attempt.key)?.leavesTrace === true;
     const verdict = await this.#findOutcome(
       attempt,
       'the step started, but its process stopped before recording the outcome',
@@ -241,7 +244,8 @@ export class Steps {
           ended: true,
         });
       case 'unclear':
-        if (verdict.begun === false && hadTrace) return this.#try(attempt);
+        // The effect always leaves a trace and none was found, so the step never began and may run now.
+        if (verdict.begun === false && alwaysLeavesTrace) return this.#try(attempt);
         return this.#recordUnknown(attempt, verdict);
     }
   }
@@ -291,8 +295,9 @@ export class Steps {
       const verdict = await this.#findOutcome(attempt, why);
       if (verdict.happened === 'yes')
         return { value: await this.#attempts.done(attempt, verdict.value, verdict) };
-      const isUncertain = verdict.happened === 'unclear' || attempt.options.effect === 'once';
-      if (isUncertain && (isLastTry || attempt.options.effect === 'once')) {
+      const isUnclear = verdict.happened === 'unclear';
+      // A `once` step is never retried automatically. Other steps go to an operator only after their last try.
+      if (attempt.options.effect === 'once' || (isUnclear && isLastTry)) {
         const noSign = {
           evidence: `${why}; there is no sign that the step took effect`,
           ended: true,
@@ -301,7 +306,7 @@ export class Steps {
           value: await this.#recordUnknown(attempt, verdict.happened === 'unclear' ? verdict : noSign),
         };
       }
-      if ((isRetryable(error) || isUncertain) && !isLastTry) {
+      if ((isRetryable(error) || isUnclear) && !isLastTry) {
         this.#deps.runLog
           .forStep(attempt.key, attempt.tries, attempt.options)
           .warn('the step will be retried', { why });

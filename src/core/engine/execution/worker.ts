@@ -80,9 +80,10 @@ export class Worker<Clients extends object> {
   readonly #options: WorkerOptions<Clients>;
   readonly #active = new Map<string, Promise<Worked>>();
   readonly #executions = new Set<Execution<Clients>>();
+  /** Parked runs that stay in memory, so that they can continue without a replay when they wake up. */
   readonly #kept = new KeptRuns<LoadedRun<Clients>>();
   /** Runs that were lost because Redis did not respond, and not through their own fault. */
-  readonly #cutOff = new Set<string>();
+  readonly #lostToOutage = new Set<string>();
   #leaving = false;
   /**
    * When Redis last became reachable. For one lease after that, other owners may not have had a chance to
@@ -107,7 +108,7 @@ export class Worker<Clients extends object> {
     return this.#active.size;
   }
 
-  /** Number of those that leave no room for a new run. */
+  /** Number of runs being executed that count against the default limit; see `Execution.leavesRoom`. */
   get busy(): number {
     return this.active - [...this.#executions].filter(({ leavesRoom }) => leavesRoom).length;
   }
@@ -128,10 +129,10 @@ export class Worker<Clients extends object> {
       const fence = fenceIfUntouched(answer);
       if (kept !== undefined && fence !== undefined) {
         kept.tenure.fence = fence;
-        return await this.#own(kept, acquiredAt, () => kept.execution.resume(fence));
+        return await this.#workUnderLease(kept, acquiredAt, () => kept.execution.resume(fence));
       }
       // A message about a waiting run may be a duplicate.
-      if (kept !== undefined && answer.verdict === 'NOT_DUE') this.#keep(kept);
+      if (kept !== undefined && answer.verdict === 'NOT_DUE') this.#keepOrDiscard(kept);
       else kept?.discard();
       if (answer.verdict !== 'OK') return 'refused';
       const run = parseAcquired(id, answer);
@@ -148,6 +149,7 @@ export class Worker<Clients extends object> {
   /** Discards `kept` if it throws. */
   async #acquire(id: string, kept: LoadedRun<Clients> | undefined): Promise<ScriptResult> {
     const { call, node, timings, clock } = this.#options;
+    // After an outage of Redis, other owners get this long to renew their leases before their runs are taken.
     const patienceMs = Math.max(0, Math.ceil(timings.leaseMs - (performance.now() - this.#reachableSince)));
     try {
       const answer = await call('acquire-run', {
@@ -157,7 +159,7 @@ export class Worker<Clients extends object> {
         patienceMs,
         sinceMs: this.#options.sinceReconciledMs(),
         mostLosses: this.#options.mostLosses,
-        ...(this.#cutOff.delete(id) ? { cutOff: true } : {}),
+        ...(this.#lostToOutage.delete(id) ? { cutOff: true } : {}),
         ...(kept?.execution.canResume && { kept: { fence: kept.tenure.fence, said: kept.run.said } }),
       });
       if (answer.verdict === 'OK') clock.alarms?.clear(id);
@@ -253,7 +255,7 @@ export class Worker<Clients extends object> {
         runLog.close();
       },
     };
-    return this.#own(loaded, acquiredAt, () =>
+    return this.#workUnderLease(loaded, acquiredAt, () =>
       execution.work(() =>
         // The permissions of a run are those of its first ancestor, whose job its id begins with.
         clientsFor({
@@ -268,7 +270,7 @@ export class Worker<Clients extends object> {
   }
 
   /** Holds the lease of the run during `work`. */
-  async #own(
+  async #workUnderLease(
     loaded: LoadedRun<Clients>,
     acquiredAt: ClockReading,
     work: () => Promise<Outcome>,
@@ -284,7 +286,8 @@ export class Worker<Clients extends object> {
       const outcome = await work();
       if (outcome === 'lost') {
         const { overForMs } = lease;
-        if (overForMs >= 0 && overForMs < timings.renewMs) this.#cutOff.add(run.id);
+        // A process that notices the expiry at once was not stuck itself, so Redis must have been unreachable.
+        if (overForMs >= 0 && overForMs < timings.renewMs) this.#lostToOutage.add(run.id);
         const message =
           overForMs >= 0
             ? `the lease was not renewed for ${timings.leaseMs / 1000} s, because Redis did not respond or this process was suspended: another process may continue the run`
@@ -297,11 +300,11 @@ export class Worker<Clients extends object> {
       lease.giveUp();
       tenure.lease = undefined;
       this.#executions.delete(execution);
-      this.#keep(loaded);
+      this.#keepOrDiscard(loaded);
     }
   }
 
-  #keep(loaded: LoadedRun<Clients>): void {
+  #keepOrDiscard(loaded: LoadedRun<Clients>): void {
     if (loaded.execution.canResume && !this.#leaving) this.#kept.offer(loaded.run.id, loaded);
     else loaded.discard();
   }

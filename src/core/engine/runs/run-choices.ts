@@ -1,6 +1,7 @@
 /**
- * The choices that tell the work of a run from other work of its job, such as a full from an incremental backup. Only
- * a success of the same work ends a failure. Free text, such as a version, and lists of hosts are not choices.
+ * A failure of a job stays open until a later run succeeds at the same work. For example, a successful incremental
+ * backup does not close the failure of a full backup. Each run therefore stores its *choices*: the values that say
+ * which work it does. `repeats_work` in open-failures.lua compares them.
  */
 import { z } from 'zod';
 import { isMapping } from '../../../common/is-mapping.ts';
@@ -19,6 +20,15 @@ interface RunOrigin {
   readonly isYamlJob: boolean;
 }
 
+/**
+ * Returns the choices of a run, in one of two forms:
+ *
+ *     { machine: 'hv07' }                        for a job that works on one named machine
+ *     { 'option mode': '"full"', childKey }      for any other job
+ *
+ * An option is a choice if it has a fixed set of values, or if the job's schedules set it differently. Other options,
+ * such as a version or a list of hosts, are ignored.
+ */
 export function choicesOf(
   { options: schema, passesOn = [] }: Pick<Job, 'options' | 'passesOn'>,
   runOptions: Json,
@@ -38,9 +48,10 @@ export function choicesOf(
     return new Set(scheduledValues).size > 1 && scheduledValues.every(isScalar);
   };
   const choices = Object.entries(schema instanceof z.ZodObject ? schema.shape : {})
-    // The options that a job passes on are permissions, which a retry does not have.
+    // Options in `passesOn`, such as `outsideWindow`, grant a permission and do not select work. A retry runs without
+    // them, and must still close the failure.
     .filter(([name]) => !passesOn.includes(name))
-    .filter(([name, option]) => isChoice(option, isYamlJob) || differsBetweenSchedules(name))
+    .filter(([name, option]) => hasFixedValues(option, isYamlJob) || differsBetweenSchedules(name))
     .map(([name]) => [`option ${name}`, JSON.stringify(values[name] ?? null)] as const);
   return { ...Object.fromEntries(choices), childKey };
 }
@@ -49,8 +60,8 @@ function isScalar(value: Json | undefined): boolean {
   return typeof value !== 'object';
 }
 
-function isChoice(option: unknown, isYamlJob: boolean): boolean {
+function hasFixedValues(option: unknown, isYamlJob: boolean): boolean {
   if (option instanceof z.ZodDefault || option instanceof z.ZodOptional)
-    return isChoice(option.unwrap(), isYamlJob);
+    return hasFixedValues(option.unwrap(), isYamlJob);
   return option instanceof z.ZodEnum || (isYamlJob && option instanceof z.ZodBoolean);
 }

@@ -146,7 +146,7 @@ export class Runs {
       withChildren ? this.childIds(id) : [],
     ]);
     if (fields.state === undefined) return undefined;
-    const started = await this.#fields(children, CHILD_FIELDS);
+    const started = await this.#readFields(children, CHILD_FIELDS);
     const steps = [...parseJournal(Object.entries(journal).flat())].toSorted(([, a], [, b]) => a.n - b.n);
     const { report: reportText, ...others } = fields;
     const report = reportText === undefined ? undefined : (JSON.parse(reportText) as Report);
@@ -167,7 +167,7 @@ export class Runs {
 
   /** Those of these runs that exist, in the same order. Fast enough for thousands. */
   async briefs(ids: readonly string[]): Promise<RunBrief[]> {
-    const rows = await this.#fields(ids, BRIEF_FIELDS);
+    const rows = await this.#readFields(ids, BRIEF_FIELDS);
     return rows.flatMap((fields, i) => (fields.state === undefined ? [] : summaryOf(ids[i]!, fields)));
   }
 
@@ -187,7 +187,7 @@ export class Runs {
     return this.#redis.zrange(`${this.#prefix}:run:${id}:steps`, '0', '-1');
   }
 
-  #fields(ids: readonly string[], fields: readonly string[]): Promise<Record<string, string>[]> {
+  #readFields(ids: readonly string[], fields: readonly string[]): Promise<Record<string, string>[]> {
     return readHashes(
       this.#redis,
       ids.map((id) => `${this.#prefix}:run:${id}`),
@@ -206,7 +206,7 @@ export class Runs {
    * entries.
    */
   async isAbandoned(id: string): Promise<boolean> {
-    const [fields = {}] = await this.#fields([id], ['state', 'killed', 'outdated', 'lostData']);
+    const [fields = {}] = await this.#readFields([id], ['state', 'killed', 'outdated', 'lostData']);
     const { state, killed, lostData } = fields;
     if (state === undefined || isOutdated(fields)) return true;
     return isOver(knownState(state)) && (killed === '1' || lostData === '1');
@@ -239,11 +239,12 @@ export class Runs {
       !(topLevel && fields.parent !== undefined);
     const runs: RunSummary[] = [];
     let place = after;
-    const batch = state === undefined && acting === undefined && !topLevel ? Math.min(limit, BATCH) : BATCH;
+    const isFiltered = state !== undefined || acting !== undefined || topLevel;
+    const batch = isFiltered ? BATCH : Math.min(limit, BATCH);
     for (let reads = 0; reads < MAX_READS || runs.length === 0; reads += batch) {
-      const places = await this.#after(index, place, batch);
+      const places = await this.#placesAfter(index, place, batch);
       const possible = topLevel ? places.filter(({ id }) => !isChildRun(id)) : places;
-      const filterFields = await this.#fields(
+      const filterFields = await this.#readFields(
         possible.map(({ id }) => id),
         FILTER_FIELDS,
       );
@@ -259,10 +260,10 @@ export class Runs {
       if (places.length < batch) return { runs };
       place = places.at(-1);
     }
-    return withNext(runs, place);
+    return place === undefined ? { runs } : { runs, next: place };
   }
 
-  async #after(index: string, place: RunPlace | undefined, most: number): Promise<RunPlace[]> {
+  async #placesAfter(index: string, place: RunPlace | undefined, most: number): Promise<RunPlace[]> {
     const top = place?.atMs ?? '+inf';
     // Runs created within the same millisecond may be on both sides of the position.
     const same = place === undefined ? 0 : await this.#redis.zcount(index, top, top);
@@ -279,7 +280,12 @@ export class Runs {
     const text = await this.#redis.hget(`${this.#prefix}:why`, subject);
     if (text === null) return undefined;
     const { run, note, at } = JSON.parse(text) as { run: string; note: string; at: number };
-    return { run, at: iso(at), note: JSON.parse(note) as Note, ...(await this.#turns(subject)) };
+    return {
+      run,
+      at: iso(at),
+      note: JSON.parse(note) as Note,
+      ...(await this.#leaseHolderAndQueue(subject)),
+    };
   }
 
   /** What runs that made changes had noted about a subject before its latest note, newest first. */
@@ -292,13 +298,14 @@ export class Runs {
   }
 
   /** Who holds a lease, and who waits for it. Runs that have ended do not count. */
-  async #turns(lease: string): Promise<Pick<SubjectNote, 'held' | 'queue'>> {
+  async #leaseHolderAndQueue(lease: string): Promise<Pick<SubjectNote, 'held' | 'queue'>> {
     const key = `${this.#prefix}:lease:${lease}`;
     const [held, whys, flat] = await Promise.all([
       this.#redis.hgetall(key),
       this.#redis.hgetall(`${key}:why`),
       this.#redis.zrange(`${key}:queue`, '0', '-1', 'WITHSCORES'),
     ]);
+    // The reply alternates between a run and its score, which is the time at which it queued, in microseconds.
     const turns = flat.flatMap((run, i) =>
       i % 2 === 0 ? [{ run, why: whys[run] ?? '', since: iso(Number(flat[i + 1]) / 1000) }] : [],
     );
@@ -330,7 +337,7 @@ export class Runs {
   /** Ids of the unfinished child runs that are cancelled together with this one. */
   async openAttachedChildren(id: string): Promise<string[]> {
     const ids = await this.childIds(id);
-    const rows = await this.#fields(ids, ['state', 'attached']);
+    const rows = await this.#readFields(ids, ['state', 'attached']);
     return ids.filter((_, i) => rows[i]!.attached !== undefined && !isOver(knownState(rows[i]!.state)));
   }
 
@@ -355,7 +362,7 @@ export class Runs {
 
   /** The options of these runs, in the same order. */
   async optionsOf(ids: readonly string[]): Promise<(Readonly<Record<string, Json>> | null)[]> {
-    const rows = await this.#fields(ids, ['options']);
+    const rows = await this.#readFields(ids, ['options']);
     return rows.map(({ options = 'null' }) => JSON.parse(options) as Record<string, Json> | null);
   }
 }
@@ -411,10 +418,6 @@ function withConflict(steps: StepView[], fields: Record<string, string>): StepVi
       why: describeConflict(conflict),
     },
   ];
-}
-
-function withNext(runs: RunSummary[], next: RunPlace | undefined): RunPage {
-  return next === undefined ? { runs } : { runs, next };
 }
 
 function iso(ms: string | number): string {

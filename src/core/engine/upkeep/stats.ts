@@ -16,7 +16,7 @@ export interface Stats {
   /** Number of ended runs since installation. A run that was resumed can end more than once. */
   readonly ended: readonly RunCount[];
   readonly stepsUnderWay: number;
-  /** Runs waiting for a lease, countRuns once per lease. */
+  /** Runs waiting for a lease, counted once per lease. */
   readonly leaseWaits: number;
   readonly mailsWaiting: number;
   /** Running daemons. */

@@ -45,7 +45,7 @@ const PAUSE_MS = 2000;
 /** How long to retry an unreachable host before the command has started. */
 const REACH_MS = 6000;
 /** Minimum time that a host may be unreachable when the run is resumed. */
-const MIN_FIND_MS = 2 * 60_000;
+const MIN_WAIT_FOR_HOST_MS = 2 * 60_000;
 
 export function mayBeRunning({ state }: CommandOutcome): boolean {
   return state === 'plain' || state === 'unseen' || state === 'runs';
@@ -57,7 +57,7 @@ export class ActingCommand {
   readonly #tag: string;
   /** Outcome of the latest attempt, if this process has seen it. */
   #outcome: CommandOutcome | undefined;
-  #latestRun: Promise<unknown> | undefined;
+  #attemptEnded: Promise<unknown> | undefined;
   /** How many lines of the latest attempt this process has logged. */
   #logged = { stdout: 0, stderr: 0 };
 
@@ -70,7 +70,7 @@ export class ActingCommand {
   /** Starts the command unless it is still running. Throws if it did not end by itself. */
   run(scope: StepScope, input?: string): Promise<CommandResult> {
     const running = this.#run(scope, input);
-    this.#latestRun = running.catch(() => {});
+    this.#attemptEnded = running.catch(() => {});
     return running;
   }
 
@@ -82,7 +82,7 @@ export class ActingCommand {
   /** See `StepCommand.stop`. */
   async stop(scope: StepScope): Promise<StoppedCommand> {
     // An aborted attempt ends at once, and knows whether it has reached the host.
-    await this.#latestRun;
+    await this.#attemptEnded;
     const wasNeverSent = this.#outcome?.state === 'none' && scope.attempt === 1;
     const outcome = wasNeverSent ? ({ state: 'none' } as const) : await this.#stop(scope);
     this.#outcome = outcome;
@@ -142,11 +142,11 @@ export class ActingCommand {
    */
   async findOutcome(scope: StepScope): Promise<{ readonly outcome: CommandOutcome; readonly seen: boolean }> {
     if (this.#outcome !== undefined) return { outcome: this.#outcome, seen: true };
-    this.#outcome = await this.#find(scope);
+    this.#outcome = await this.#findOnHost(scope);
     return { outcome: this.#outcome, seen: false };
   }
 
-  async #find(scope: StepScope): Promise<CommandOutcome> {
+  async #findOnHost(scope: StepScope): Promise<CommandOutcome> {
     const { signal, timers, since, now, log } = scope;
     const { host, timeoutMs } = this.#request;
     const detached = this.#detached(scope);
@@ -162,7 +162,7 @@ export class ActingCommand {
           return undefined;
         }
       },
-      { everyMs: PAUSE_MS, withinMs: Math.max(MIN_FIND_MS, leftMs), signal, timers },
+      { everyMs: PAUSE_MS, withinMs: Math.max(MIN_WAIT_FOR_HOST_MS, leftMs), signal, timers },
     );
     if (found === undefined) return { state: 'unseen' };
     if (found.state === 'unable') return { state: 'plain' };
@@ -195,12 +195,13 @@ export class ActingCommand {
     const options = { untilMs, signal: AbortSignal.any([signal, revoked]), onLine };
     const end = await (begin ? detached.begin(options, REACH_MS) : detached.follow(options)).catch(
       (error: unknown): CommandEnd => {
+        // A revoked command is treated like one that has timed out, so that it is stopped below.
         if (signal.aborted || !revoked.aborted || error instanceof NotStarted) throw error;
         return { state: 'late' };
       },
     );
     if (end.state !== 'late') return end;
-    // The engine now calls `stop`.
+    // After a cancellation, the engine stops the command itself by calling `stop`.
     if (isCancelled(revoked.reason)) throw revoked.reason;
     log.info('stopping the command on its host', {
       why: revoked.aborted ? messageOf(revoked.reason) : 'the command timed out',

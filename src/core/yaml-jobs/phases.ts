@@ -28,14 +28,20 @@ export function phasesOf({ steps, targets }: Pick<Definition, 'steps' | 'targets
   return phases.length === 0 ? { phases: [{ once, each: [] }], after: [] } : { phases, after: once };
 }
 
-/** The closing steps that `finally` on the targets is meant to follow: those up to the last one that changes something. */
+/**
+ * Returns the steps after the last phase that should run before `finally` runs on the targets. These are all steps up
+ * to the last one that changes something.
+ */
 export function stepsBeforeCleanup(definition: Definition): readonly YamlStep[] {
   if (!definition.finally.some(({ each }) => each)) return [];
   const { after } = phasesOf(definition);
   return after.slice(0, after.findLastIndex(changes) + 1);
 }
 
-/** Whether the targets wait for `stepsBeforeCleanup`. In a rolling job, that would take them all out of service. */
+/**
+ * Whether `finally` on the targets waits for `stepsBeforeCleanup`. It does not wait in a rolling job, which works on a
+ * few targets at a time, because all targets would then be out of service at once.
+ */
 export function defersCleanup(definition: Definition, targetCount: number): boolean {
   const isRolling = paceOf(definition.targets, targetCount).places < targetCount;
   return stepsBeforeCleanup(definition).length > 0 && !isRolling;

@@ -69,6 +69,7 @@ function readStep(raw: RawStep, { all: rawSteps, hasTargets, parent }: ReadConte
     typeof keys.onError === 'object' ? StepWithHandler.safeParse(keys, { error: zodMessage }) : undefined;
   if (parsedHandler && parent)
     return fault('a step inside an error handler cannot have its own error handler', 'onError');
+  // The schema of a step type knows `onError` only as fail or continue. The handler's steps are parsed below.
   const keysWithoutHandler = parsedHandler
     ? { ...keys, onError: parsedHandler.data?.onError.continue ? 'continue' : 'fail' }
     : keys;
@@ -78,12 +79,13 @@ function readStep(raw: RawStep, { all: rawSteps, hasTargets, parent }: ReadConte
   const { name, on, when, forEach, onError } = data as CommonKeys;
   const action = kind.read(data as never, keys[type]);
   const label = name ?? `${parent ? `${parent.label}-on-error-` : LABEL_PREFIX[list]}${type}-${index + 1}`;
-  const runsOnTarget = (action.needsHost || type === 'wait') && on === undefined;
-  const withHandler = rawSteps.filter((other) => other === raw || other.parent === raw);
+  const defaultsToTarget = (action.needsHost || type === 'wait') && on === undefined;
+  const stepAndHandlerSteps = rawSteps.filter((other) => other === raw || other.parent === raw);
   const usesTarget =
-    runsOnTarget ||
+    defaultsToTarget ||
     action.perTarget === true ||
-    namesUnder('target', withHandler.map(templatesOf)).length > 0;
+    namesUnder('target', stepAndHandlerSteps.map(templatesOf)).length > 0;
+  // A step runs on each target if it or its handler uses the target. The steps of a handler follow their parent.
   const each = parent?.each ?? (hasTargets && usesTarget);
   const needsTarget = action.perTarget || (action.needsHost && on === undefined);
   if (hasTargets && !each && needsTarget)
@@ -108,6 +110,7 @@ function readStep(raw: RawStep, { all: rawSteps, hasTargets, parent }: ReadConte
   return { placed: [{ ...raw, step, kind }, ...handler.placed], faults: handler.faults };
 }
 
+/** Whether the template is only the text output of a step, such as `{{ steps.list.stdout }}`. */
 function isTextOutput(template: unknown): boolean {
   if (typeof template !== 'string') return false;
   const [root, , output] = soleNameIn(template)?.split('.') ?? [];

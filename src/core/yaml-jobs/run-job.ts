@@ -138,14 +138,14 @@ class JobExecution {
   /** Runs everything except cleanup. Resolves with the error that ends the run; undefined on success. */
   async #runSteps(refusal: string | undefined): Promise<unknown> {
     const { phases, after } = phasesOf(this.#definition);
-    if (refusal !== undefined) return this.#holdBack(refusal);
+    if (refusal !== undefined) return this.#skipRemainingWork(refusal);
     const whyNoTargetLeft = this.#whyNoTarget;
     if (whyNoTargetLeft !== undefined) return new PermanentError(whyNoTargetLeft, { code: 'no-target' });
     try {
       for (const [i, { once, each }] of phases.entries()) {
-        const stepRefusal = await this.#runOnce(once);
+        const stepRefusal = await this.#runSharedSteps(once);
         if (stepRefusal !== undefined) {
-          await this.#holdBack(stepRefusal);
+          await this.#skipRemainingWork(stepRefusal);
           return this.#errorForFailures();
         }
         this.#targets.share(outputsOf(once, this.#environment.values));
@@ -172,31 +172,34 @@ class JobExecution {
     }
   }
 
-  /** Like `#runOnce`, for the steps after the last phase. The targets clean up among them, unless they have done so already. */
+  /** Like `#runSharedSteps`, for the steps after the last phase. The targets clean up among them, unless they have done so already. */
   async #runClosingSteps(steps: readonly YamlStep[]): Promise<string | undefined> {
     const beforeCleanup = this.#selection.defersCleanup ? stepsBeforeCleanup(this.#definition) : [];
-    const refusal = await this.#runOnce(beforeCleanup);
+    const refusal = await this.#runSharedSteps(beforeCleanup);
     this.#targets.share(outputsOf(beforeCleanup, this.#environment.values));
     await this.#targets.complete();
-    return refusal ?? this.#runOnce(steps.slice(beforeCleanup.length));
+    return refusal ?? this.#runSharedSteps(steps.slice(beforeCleanup.length));
   }
 
-  /** Runs that an earlier release started have no `warnings`. They are exempt, so that they replay unchanged. */
+  /**
+   * Why the run must fail for lack of targets, if it must. A run that an earlier release started is recognised by its
+   * missing `warnings`, and is exempt so that it replays unchanged.
+   */
   get #whyNoTarget(): string | undefined {
     const { order, warnings } = this.#selection;
     const isAllowed = this.#definition.mayDoNothing || warnings === undefined;
     return order.length > 0 || isAllowed ? undefined : whyNoTarget(this.#results);
   }
 
-  async #holdBack(why: string): Promise<void> {
+  async #skipRemainingWork(why: string): Promise<void> {
     this.#heldBack = why;
     await this.#targets.stop(why);
   }
 
   /** Runs steps that are not per target. Resolves with the reason if a person has refused one. */
-  async #runOnce(steps: readonly YamlStep[]): Promise<string | undefined> {
+  async #runSharedSteps(steps: readonly YamlStep[]): Promise<string | undefined> {
     for (const step of steps) {
-      if (this.#isPointless(step)) {
+      if (this.#mustSkipWithoutTargets(step)) {
         this.#remarks.push(
           `${step.label} was not run, because no ${this.#results.noun} had finished the steps before it`,
         );
@@ -217,13 +220,14 @@ class JobExecution {
   }
 
   /**
-   * Nothing is changed or asked on behalf of targets that have all dropped out, but the run still reports. A step that an
-   * earlier release has begun is continued.
+   * Whether a step that runs once is skipped because every target has dropped out. Reports and read-only steps still
+   * run. So do all steps of a `keepGoing` job after a failure, and a step that the journal shows as begun.
    */
-  #isPointless(step: YamlStep): boolean {
+  #mustSkipWithoutTargets(step: YamlStep): boolean {
     if (!this.#targets.isNoneLeft || step.action.isReport || step.action.effect === 'read') return false;
     const hasFailures = this.#results.ends.some(({ verdict }) => verdict === 'failed');
-    return !(this.#definition.keepGoing && hasFailures) && !hasBegun(step, this.#environment);
+    if (this.#definition.keepGoing && hasFailures) return false;
+    return !hasBegun(step, this.#environment);
   }
 
   #errorForFailures(): Error | undefined {
@@ -245,7 +249,10 @@ class JobExecution {
     return new PermanentError('every step failed', { code: 'every-step-failed' });
   }
 
-  /** A resumed run would retry only the failed step, and report success although the steps before it were undone. */
+  /**
+   * Replaces the error with one that names no failed step, if earlier steps have been undone. The run then cannot be
+   * resumed. A resumed run would retry only the failed step, and report success without the work before it.
+   */
   #forbidResumeAfterRollback(error: unknown): unknown {
     if (!isFailure(error)) return error;
     const valuesOfRunAndTargets = [this.#environment.values, ...this.#targets.values.values()];

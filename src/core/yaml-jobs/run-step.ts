@@ -133,7 +133,10 @@ async function runIfNeeded(step: YamlStep, environment: StepEnvironment): Promis
     : step.action.work(at);
 }
 
-/** Declares the target and the name of each record. Those of a procedure, such as a reboot, are named after their phase. */
+/**
+ * Adds the target and the step's name to each journal record, for views by machine. If the step writes several records,
+ * as a reboot does, the additional ones are named after their phase.
+ */
 function withDisplay({ ctx, key: ownKey, target }: StepContext, name: string): StepContext['ctx'] {
   const placed = <T extends StepDisplay>(key: string, display: T): T => ({
     ...display,
@@ -187,6 +190,7 @@ export function hasEveryStepFailed(
   ofRun: Values,
   ofTargets: readonly Values[],
 ): boolean {
+  // If a step's handler has run to its end, the outcome of the handler's last step counts instead.
   const outcomes = steps.flatMap((step) =>
     (step.each ? ofTargets : [ofRun]).map(
       (values) =>
@@ -205,10 +209,12 @@ function leasesOf(
   { name, kind, access }: Target,
   sharesTargets = false,
 ): { name: string; isShared: boolean }[] {
-  const own = { name: kind === 'server' ? `server ${access?.keyName}` : `host ${name}`, isShared: false };
-  const asHypervisor = { name: `hypervisor ${name}`, isShared: kind === 'host' || sharesTargets };
-  if (kind === undefined) return [asHypervisor];
-  return [...(sharesTargets ? [] : [own]), ...(kind === 'host' ? [asHypervisor] : [])];
+  if (kind === 'server') return sharesTargets ? [] : [{ name: `server ${access?.keyName}`, isShared: false }];
+  if (kind === 'host') {
+    const asHypervisor = { name: `hypervisor ${name}`, isShared: true };
+    return sharesTargets ? [asHypervisor] : [{ name: `host ${name}`, isShared: false }, asHypervisor];
+  }
+  return [{ name: `hypervisor ${name}`, isShared: sharesTargets }];
 }
 
 export async function takeLease(

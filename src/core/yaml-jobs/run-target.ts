@@ -20,13 +20,13 @@ export interface TargetResult extends TargetEnd {
 export class TargetRun {
   readonly environment: StepEnvironment & { readonly target: Target };
   readonly #definition: Definition;
-  readonly #skips: string[] = [];
+  readonly #skipReasons: string[] = [];
   readonly #remarks: FailureText[] = [];
   /** Failures after which the job keeps going. */
   readonly #failures: FailureText[] = [];
   #hasStarted = false;
-  /** Names the last step that has changed the target, or that was broken off. */
-  #leftAt: string | undefined;
+  /** Says where the work would be left if it ended now. It is undefined as long as no step has changed the target. */
+  #whereWorkStopped: string | undefined;
 
   constructor(definition: Definition, environment: TargetRun['environment']) {
     this.#definition = definition;
@@ -48,12 +48,12 @@ export class TargetRun {
       try {
         const end = await runStep(step, environment, (text) => void this.#remarks.push(text));
         if (end.verdict === 'held') return this.unfinished(end);
-        if (end.verdict === 'skipped') this.#skips.push(end.why);
-        else if (changes(step)) this.#leftAt = `the work stopped after the step ${step.label}`;
+        if (end.verdict === 'skipped') this.#skipReasons.push(end.why);
+        else if (changes(step)) this.#whereWorkStopped = `the work stopped after the step ${step.label}`;
       } catch (error) {
         if (isCancelled(error)) {
           if (error instanceof Interrupted || (changes(step) && hasBegun(step, environment)))
-            this.#leftAt = `the work stopped during the step ${step.label}`;
+            this.#whereWorkStopped = `the work stopped during the step ${step.label}`;
           return { ...this.unfinished({ why: messageOf(error) }), error };
         }
         if (!isFailure(error)) throw error;
@@ -76,8 +76,8 @@ export class TargetRun {
     const { name } = this.environment.target;
     if (this.#failures.length > 0)
       return { name, verdict: 'failed', ...joinFailures([...this.#failures, cause]) };
-    if (this.#leftAt === undefined) return { name, verdict: 'held', why };
-    return { name, verdict: 'interrupted', why: joinClauses(this.#leftAt, why) };
+    if (this.#whereWorkStopped === undefined) return { name, verdict: 'held', why };
+    return { name, verdict: 'interrupted', why: joinClauses(this.#whereWorkStopped, why) };
   }
 
   /** The result if the run ends while the target waits for its next phase. */
@@ -92,8 +92,12 @@ export class TargetRun {
     const { name } = this.environment.target;
     if (this.#failures.length > 0)
       return { name, verdict: 'failed', ...joinFailures([...this.#failures, ...this.#remarks]) };
-    const verdict = this.#leftAt !== undefined || this.#skips.length === 0 ? 'done' : 'skipped';
-    const reasons = [...(verdict === 'skipped' ? this.#skips : []), ...this.#remarks.map(({ why }) => why)];
+    const neededNoChange = this.#whereWorkStopped === undefined && this.#skipReasons.length > 0;
+    const verdict = neededNoChange ? 'skipped' : 'done';
+    const reasons = [
+      ...(verdict === 'skipped' ? this.#skipReasons : []),
+      ...this.#remarks.map(({ why }) => why),
+    ];
     return { name, verdict, why: reasons.length === 0 ? NO_REMARKS : joinClauses(...reasons) };
   }
 

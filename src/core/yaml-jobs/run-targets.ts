@@ -45,6 +45,7 @@ export class TargetRuns {
     const { definition, chosen, environment } = options;
     this.#options = options;
     this.#ctx = environment.ctx;
+    // Targets that still await a decision in earlier runs may be down, so they use up part of `maxFailed`.
     const { undecided = 0 } = chosen;
     const pace = paceOf(definition.targets, chosen.order.length + undecided);
     this.#pace = { ...pace, maxFailed: Math.max(0, pace.maxFailed - undecided) };
@@ -86,7 +87,7 @@ export class TargetRuns {
     const wasStopped = this.#ctx.hasBegun(stopKey);
     let stopping: Promise<void> | undefined;
     const turns: Promise<void>[] = [];
-    await takeTurns(this.#open, {
+    await takeTurns(this.#unfinished, {
       ...this.#pace,
       hasBegun: (run) => this.#ctx.hasBegun(this.#startKey(run, phase)),
       mayStartMore: () => !wasStopped && this.#mayStartMore,
@@ -101,11 +102,12 @@ export class TargetRuns {
           ));
       },
     });
-    if (this.#isOnlyAsking) {
-      const names = this.#open.map(({ environment }) => environment.target.name);
+    if (this.#isOnlyAwaitingDecisions) {
+      const names = this.#unfinished.map(({ environment }) => environment.target.name);
       await giveUpTurn(this.#ctx, this.#options.definition, names);
     }
-    // Parks the run if a target has stepped aside. One that is only busy does not matter once the run has to stop.
+    // A target that has freed its slot is waiting for a lease or a decision, and awaiting it parks the run. A run that
+    // has to stop still waits for decisions, but not for leases.
     if (this.#undecided.size > 0 || this.#mayStartMore) await Promise.all(turns);
 
     const { maxFailed } = this.#pace;
@@ -117,12 +119,13 @@ export class TargetRuns {
     const why = cancelled?.message ?? whyTooManyFailed ?? this.#windowRefusal;
     if (why !== undefined) await this.stop(why);
     if (cancelled !== undefined || whyTooManyFailed === undefined) return cancelled;
+    // The run ends with the error of the first failure beyond the limit, so that it can be resumed at that step.
     return failed[maxFailed]?.error ?? new RunFailures(this.#options.definition.name, failed);
   }
 
   /** Ends all open targets. Those that have finished a phase run their cleanup. */
   async stop(why: string): Promise<void> {
-    for (const run of this.#open) {
+    for (const run of this.#unfinished) {
       const result = run.leftWaiting(why);
       this.#end(run, run.hasStarted ? await run.cleanUp(result, run.environment) : result);
     }
@@ -131,7 +134,9 @@ export class TargetRuns {
   /** Ends the targets whose cleanup was deferred. Like `stop`, it takes no leases, so that no other run can delay it. */
   async complete(): Promise<void> {
     await Promise.all(
-      this.#open.map(async (run) => this.#end(run, await run.cleanUp(run.completed(), run.environment))),
+      this.#unfinished.map(async (run) =>
+        this.#end(run, await run.cleanUp(run.completed(), run.environment)),
+      ),
     );
   }
 
@@ -167,7 +172,10 @@ export class TargetRuns {
     if (end !== undefined) this.#end(run, end);
   }
 
-  /** A job with several phases is not stopped by its window, because that would leave it half done. */
+  /**
+   * The key of the step that journals the start of a target. Only a job with a single phase checks its window there,
+   * because stopping between phases would leave the work half done.
+   */
   #startKey(run: TargetRun, { number, isLast }: PhaseOfTargets): string {
     const { name } = run.environment.target;
     if (number > 1 || !isLast) return `phase ${number} on ${name}`;
@@ -202,7 +210,7 @@ export class TargetRuns {
     this.#options.onChange(result);
   }
 
-  get #open(): TargetRun[] {
+  get #unfinished(): TargetRun[] {
     return this.#runs.filter((run) => !this.#results.has(run));
   }
 
@@ -218,8 +226,8 @@ export class TargetRuns {
   }
 
   /** Whether nothing is left but questions about targets that the job can do without. */
-  get #isOnlyAsking(): boolean {
-    const haveOthersEnded = this.#undecided.size > 0 && this.#open.length === this.#undecided.size;
+  get #isOnlyAwaitingDecisions(): boolean {
+    const haveOthersEnded = this.#undecided.size > 0 && this.#unfinished.length === this.#undecided.size;
     return haveOthersEnded && this.#mayStartMore && hasIndependentTargets(this.#options.definition);
   }
 

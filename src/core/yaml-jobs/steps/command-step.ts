@@ -205,14 +205,15 @@ async function findOutcome(
   const { values, host = '' } = at;
   const { outcome, seen } = await command.findOutcome(scope);
   // After a resume the exit code may be outdated: a repeated earlier step may have undone the effect.
-  if (outcome.state === 'ended' && !(scope.resumed && verify !== undefined)) {
+  const prefersProbe = scope.resumed && verify !== undefined;
+  if (outcome.state === 'ended' && !prefersProbe) {
     const found = await evaluate(outcome, step, at);
     if ('outputs' in found) return { happened: 'yes', value: found.outputs };
     if (retry === undefined) return { happened: 'failed', why: found.fault };
   }
   const { what, how } = command.describe(outcome, scope);
   const evidence = seen ? how : joinClauses(what, how);
-  let shown = '';
+  let probeFinding = '';
   if (verify !== undefined && outcome.state !== 'unseen') {
     const found = await runProbe(at, { probe: verify, host }, scope.signal).catch((error: unknown) => {
       throw Object.assign(new Error(joinClauses(messageOf(error), evidence), { cause: error }), {
@@ -220,12 +221,12 @@ async function findOutcome(
       });
     });
     if ('fits' in found) return { happened: 'yes', value: undefined };
-    shown = joinClauses(
+    probeFinding = joinClauses(
       `the check \`${formatCommand(wordsOf(verify.ssh, values))}\` does not confirm that the step took effect`,
       found.fault,
     );
   }
-  // A repeated command joins one that is still running, except where the host cannot tell.
+  // If the host has a record of a command that is still running, a repetition follows it instead of starting another.
   const mayRepeat = effect === 'idempotent' || (effect === 'verify' && !mayBeRunning(outcome));
   if (mayRepeat) return { happened: 'no' };
   const mayRecordHaveExpired = scope.now().getTime() - scope.since.getTime() > KEPT_DAYS * DAY_MS;
@@ -233,7 +234,7 @@ async function findOutcome(
   const hasNeverBegun = outcome.state === 'none' && !seen && !mayRecordHaveExpired;
   return {
     happened: 'unclear',
-    evidence: joinClauses(shown, evidence),
+    evidence: joinClauses(probeFinding, evidence),
     begun: hasNeverBegun ? false : undefined,
     ended: hasEnded ? true : undefined,
   };

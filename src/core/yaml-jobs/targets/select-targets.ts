@@ -27,7 +27,8 @@ export async function selectTargets(
   const { name, targets, targetVars, options } = definition;
   if (targets === undefined) return { order: [], held: [] };
   // A dry run of an unarmed job still shows all targets.
-  const armed = ctx.acting || ctx.armed !== false ? ctx.armed : true;
+  const isUnarmedDryRun = !ctx.acting && ctx.armed === false;
+  const armed = isUnarmedDryRun ? true : ctx.armed;
   const only = chosenHosts(options, ctx.options);
   const label = 'Select the targets';
   return ctx.step<TargetSelection>('targets', { effect: 'read', label }, async (scope) => {
@@ -62,7 +63,9 @@ export async function checkChosenHosts(
   if (fault !== undefined) throw new UserError(fault);
 }
 
-/** The hosts to which the run is limited, if it is. */
+/**
+ * The hosts to which the run is limited, if it is. A job that declares an option of that name itself is never limited.
+ */
 export function chosenHosts(
   declared: Definition['options'],
   options: Readonly<Record<string, unknown>>,
@@ -88,8 +91,9 @@ function resolveHosts(matching: readonly TargetCandidate[], only: readonly strin
     const host = plain ?? bracketed;
     if (host === undefined) return typedName;
     const named = [typedName, host].find((name) => matching.some(({ target }) => target.name === name));
-    const [atAddress, other] = matching.filter(({ target }) => target.access?.address === host);
-    return named ?? (other === undefined ? atAddress?.target.name : undefined) ?? typedName;
+    if (named !== undefined) return named;
+    const atAddress = matching.filter(({ target }) => target.access?.address === host);
+    return atAddress.length === 1 ? atAddress[0]!.target.name : typedName;
   });
 }
 

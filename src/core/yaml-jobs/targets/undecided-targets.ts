@@ -1,6 +1,7 @@
 /**
- * Keeps a question about some targets from holding up the others. A run that has nothing else left to do records those
- * targets and gives up its turn. Later runs skip the targets until that run has ended.
+ * A target is undecided if the outcome of a step on it is unknown, and an operator has been asked. This must not hold
+ * up the job on its other targets. A run that has nothing else left to do therefore records its undecided targets and
+ * lets the job's next run start. Later runs skip those targets until the asking run has ended.
  */
 import type { Context, StepScope } from '../../context.ts';
 import { defineTable } from '../../engine/table-name.ts';
@@ -28,8 +29,9 @@ export async function giveUpTurn(
 }
 
 /**
- * Skips the targets about which an earlier run of the job is still asking. A scheduled run also skips those that the
- * question of another job would make it wait for, if it can do without them.
+ * Skips the targets that are undecided in an earlier run of the same job. A scheduled run also skips those that are
+ * undecided in other jobs, instead of waiting for their leases, if that stays within `maxFailed` and its targets do not
+ * depend on each other.
  */
 export async function withoutUndecided(
   { order, held }: TargetSelection,

@@ -35,24 +35,24 @@ export interface FleetSeed {
 }
 
 /** Defaults for what the file does not contain. */
-const RUNNING = '6.1.0-18-amd64';
-const NEXT = '6.1.0-28-amd64';
-const NOBODY = 'unknown';
+const RUNNING_KERNEL = '6.1.0-18-amd64';
+const NEXT_KERNEL = '6.1.0-28-amd64';
+const UNKNOWN_PROJECT = 'unknown';
 const GIGABIT_MB = 125;
 
 /** Deterministic: the same file and seed give the same cloud, including ids. */
 export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handlers: Handlers): World {
-  const dice: RandomState = { chance: seed };
-  const { projects, users } = peopleOf(dice, fleet);
+  const random: RandomState = { chance: seed };
+  const { projects, users } = peopleOf(random, fleet);
   const flavors = new Map<string, SimulatedFlavor>();
-  const homes = new Map<string, SimulatedHypervisor>();
+  const hypervisorsByName = new Map<string, SimulatedHypervisor>();
   const devices = devicesOf(fleet);
   const pcpuIndex = fleet.extraResources.indexOf(PCPU);
   const cloudPace = { ...PACE, mbPerSecond: fleet.migrationGbps * GIGABIT_MB, ...pace };
   for (const [index, each] of fleet.hypervisors.entries())
-    homes.set(
+    hypervisorsByName.set(
       each.name,
-      hypervisorOf(dice, each, {
+      hypervisorOf(random, each, {
         index,
         at,
         pace: cloudPace,
@@ -66,9 +66,9 @@ export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handler
   const zones = new Set(fleet.hypervisors.flatMap(({ az }) => az ?? []));
   const lifetimes = lifetimesOf(agesOf(fleet, at));
   const ageOf = (each: FleetServer): number =>
-    isDeviceServer(each) ? drawLifeMs(dice, lifetimes) : drawInt(dice, 400 * DAY_MS);
+    isDeviceServer(each) ? drawLifeMs(random, lifetimes) : drawInt(random, 400 * DAY_MS);
   const servers = fleet.servers.map((each, index): SimulatedServer => {
-    const projectId = projectOf.get(each.project ?? NOBODY) ?? '';
+    const projectId = projectOf.get(each.project ?? UNKNOWN_PROJECT) ?? '';
     const group = groupOf.get(each.id);
     const createdAt =
       each.createdAt === undefined ? at - ageOf(each) : Math.min(at, Date.parse(each.createdAt));
@@ -93,31 +93,35 @@ export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handler
       locked: each.locked,
     };
   });
-  const byName = new Map([...flavors.values()].map((flavor) => [flavor.name, flavor]));
+  const flavorsByName = new Map([...flavors.values()].map((flavor) => [flavor.name, flavor]));
   const state: SimulatorState = {
     at,
-    chance: dice.chance,
+    chance: random.chance,
     pace: cloudPace,
     faults: noFaults(),
     lifetimes,
-    hypervisors: Object.fromEntries(homes),
+    hypervisors: Object.fromEntries(hypervisorsByName),
     servers: Object.fromEntries(servers.map((server) => [server.id, server])),
     migrations: [],
     actions: [],
     allocations: Object.fromEntries(
-      servers.map(({ id, host, flavor }) => [id, { host: host ?? '', ...sizesOf(byName.get(flavor)!) }]),
+      servers.map(({ id, host, flavor }) => [
+        id,
+        { host: host ?? '', ...sizesOf(flavorsByName.get(flavor)!) },
+      ]),
     ),
-    aggregates: aggregatesOf(dice, fleet, at),
+    aggregates: aggregatesOf(random, fleet, at),
     groups: fleet.groups.map((group): Group => ({ ...group, name: group.id, ...ownerOf(users) })),
     flavors: [...flavors.values()],
     projects,
     users,
     rowsPerPage: 1000,
-    image: drawUuid(dice),
+    image: drawUuid(random),
     events: [],
     serial: servers.length,
   };
-  state.chance = dice.chance;
+  // Building the state has drawn more random numbers, and the simulation must continue after them.
+  state.chance = random.chance;
   const world = new World(state, handlers);
   addObstacles(world, fleet);
   for (const server of servers)
@@ -127,7 +131,7 @@ export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handler
 }
 
 function hypervisorOf(
-  dice: RandomState,
+  random: RandomState,
   each: FleetHypervisor,
   {
     index,
@@ -136,16 +140,16 @@ function hypervisorOf(
     extra,
   }: { index: number; at: number; pace: SimulatedTimings; extra: Pick<SimulatedInventory, 'gpus' | 'pcpus'> },
 ): SimulatedHypervisor {
-  const { running, next } = each.kernel ?? { running: RUNNING, next: NEXT };
-  const bootedAt = at - 30 * DAY_MS - drawInt(dice, 60 * DAY_MS);
+  const { running, next } = each.kernel ?? { running: RUNNING_KERNEL, next: NEXT_KERNEL };
+  const bootedAt = at - 30 * DAY_MS - drawInt(random, 60 * DAY_MS);
   const { vcpus, ramMb, diskGb, cpuRatio, ramRatio, diskRatio } = each;
   const { reservedVcpus, reservedRamMb, reservedDiskGb } = each;
-  const since = each.up ? at - 3 * pace.heartbeatMs - drawInt(dice, pace.heartbeatMs) : null;
+  const since = each.up ? at - 3 * pace.heartbeatMs - drawInt(random, pace.heartbeatMs) : null;
   return {
     name: each.name,
     host: each.name,
-    id: drawUuid(dice),
-    serviceId: drawUuid(dice),
+    id: drawUuid(random),
+    serviceId: drawUuid(random),
     number: index + 1,
     cell: each.cell ?? 'cell1',
     stock: {
@@ -167,7 +171,7 @@ function hypervisorOf(
     changedAt: bootedAt,
     agent: { since, heardAt: bootedAt },
     power: each.up ? 'on' : 'off',
-    boot: { id: drawUuid(dice), at: bootedAt, kernel: running },
+    boot: { id: drawUuid(random), at: bootedAt, kernel: running },
     boots: 0,
     kernels: running === next ? [running] : [running, next],
   };
@@ -231,7 +235,7 @@ function agesOf({ servers, takenAt }: FleetFile, at: number): number[] {
 }
 
 function aggregatesOf(
-  dice: RandomState,
+  random: RandomState,
   { hypervisors, isolatedAggregates }: FleetFile,
   at: number,
 ): Aggregate[] {
@@ -252,16 +256,16 @@ function aggregatesOf(
       hosts,
       ...(isolatedAggregates.includes(name) && { isolated: true as const }),
     })),
-  ].map((each, index) => ({ ...each, number: index + 1, uuid: drawUuid(dice), createdAt }));
+  ].map((each, index) => ({ ...each, number: index + 1, uuid: drawUuid(random), createdAt }));
 }
 
 /** One owner per project, with an undeliverable address. */
-function peopleOf(dice: RandomState, { servers }: FleetFile): { projects: Project[]; users: User[] } {
-  const admin: Project = { id: drawHex(dice), name: 'admin' };
-  const names = [...new Set(servers.map(({ project = NOBODY }) => project))].toSorted();
-  const projects = names.map((name): Project => ({ id: drawHex(dice), name }));
+function peopleOf(random: RandomState, { servers }: FleetFile): { projects: Project[]; users: User[] } {
+  const admin: Project = { id: drawHex(random), name: 'admin' };
+  const names = [...new Set(servers.map(({ project = UNKNOWN_PROJECT }) => project))].toSorted();
+  const projects = names.map((name): Project => ({ id: drawHex(random), name }));
   const user = (name: string, projectId: string, email: string | null): User => ({
-    id: drawHex(dice),
+    id: drawHex(random),
     name,
     password: SIMULATOR_PASSWORD,
     email,

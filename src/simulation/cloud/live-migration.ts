@@ -1,4 +1,12 @@
-/** Live migrations, with the same steps, allocations and status changes as in Nova. */
+/**
+ * Live migrations, with the same steps, allocations and status changes as in Nova. Each step is the handler of an
+ * event, and schedules the next one with `world.plan`. A migration that succeeds takes these steps:
+ *
+ *     begin, claim (on the source), place (choose a destination), prepare, run (copy), arrive, finish
+ *
+ * `refuse` ends it before the copy, `fail` and `roll back` end it with the guest on the source, `lose` kills the guest
+ * during the migration, and `crash` kills it after its arrival.
+ */
 
 import { CPU_TRAIT } from '../../modules/openstack/fleet/migration-compatibility.ts';
 import { faultInMetadata, type MigrationFault } from './faults.ts';
@@ -58,7 +66,7 @@ export function abandonMigrations(world: World, server: string): void {
     if (migration.kind !== 'live-migration') world.unbook(migration.uuid);
     if (!IN_PROGRESS.includes(migration.status)) continue;
     enterStatus(world, migration, 'error');
-    wakeNext(world, migration.from);
+    startNextQueued(world, migration.from);
   }
 }
 
@@ -227,7 +235,7 @@ function recordFailedPreCheck({ failures, from }: SimulatedMigration, to: string
 function prepare(world: World, { of: uuid, with: to }: Event): void {
   const migration = world.migration(uuid);
   // Two migrations that end together wake the same queued migration. The second call passes its turn on.
-  if (to === undefined && migration.status !== 'queued') return wakeNext(world, migration.from);
+  if (to === undefined && migration.status !== 'queued') return startNextQueued(world, migration.from);
   if (!answers(world.hypervisor(migration.from))) {
     world.plan(1000, 'live prepare', uuid, to);
     return;
@@ -274,6 +282,7 @@ function run(world: World, { of: uuid }: Event): void {
   // Nova raises the pause every 75 seconds per GiB, and counts at least 2 GiB.
   const waitMs = fault === 'busy' ? 3 * 75_000 * Math.max(2, (ramMb + diskMb) / 1024) : 0;
   const slowMs = fault === 'saw-tooth' ? 2 * usualMs : usualMs + waitMs;
+  // A fault that is a number is the duration of the migration in seconds.
   const totalMs = typeof fault === 'number' ? fault * 1000 : slowMs;
   const diskMs = (totalMs * diskMb) / (memoryMb + diskMb);
   const canComplete = fault !== 'stuck' && fault !== 'never converges' && fault !== 'dies when forced';
@@ -301,6 +310,7 @@ function arrive(world: World, { of: uuid }: Event): void {
   const [from, to] = [world.nameOf(migration.from), world.nameOf(migration.to)];
   world.record({ what: 'moved', server: server.id, from, to });
   world.plan(2 * stepMs(world), 'live finish', uuid);
+  // Faults of guests are injected only on hypervisors that have been rebooted.
   if (world.hypervisor(migration.to).boots === 0) return;
   const harm = shouldFail(world, 'guest', { hypervisor: to, server });
   if (harm?.what === 'guest dies') world.plan((harm.seconds ?? 3) * 1000, 'live crash', server.id);
@@ -328,7 +338,7 @@ function finish(world: World, { of: uuid }: Event): void {
   if (fault === 'completed, not moved' && server !== undefined) server.task = null;
   enterStatus(world, migration, fault === 'failed, but moved' ? 'failed' : 'completed');
   recordEnd(world, migration);
-  wakeNext(world, from);
+  startNextQueued(world, from);
 }
 
 /** The guest has died and runs on neither host. */
@@ -361,7 +371,7 @@ function end(world: World, migration: SimulatedMigration, status: 'error' | 'fai
     server.updatedAt = world.now;
   }
   recordEnd(world, migration);
-  wakeNext(world, migration.from);
+  startNextQueued(world, migration.from);
 }
 
 /** Returns the allocation on the source to the server. */
@@ -371,7 +381,7 @@ function restoreAllocation(world: World, { uuid, server, from }: SimulatedMigrat
   if (sizes !== undefined) world.book(server, { host: from, ...sizes });
 }
 
-function wakeNext(world: World, from: string): void {
+function startNextQueued(world: World, from: string): void {
   const next = world.state.migrations.find(
     (migration) => migration.from === from && migration.status === 'queued' && !migration.aborting,
   );

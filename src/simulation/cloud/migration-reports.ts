@@ -20,7 +20,7 @@ const FIRST_REPORT_MS = 500;
 /** For this long, reports show the disk as complete and the memory still as 0 of 0. */
 const AFTER_DISK_MS = 2500;
 /** Duration of one pass over memory that was written in the meantime. */
-const WAVE_MS = 7000;
+const PASS_MS = 7000;
 
 export function progressOf(
   world: World,
@@ -37,8 +37,8 @@ export function progressOf(
 
 function diskReport({ now }: World, { disk, since: untilMs }: Copy): CopyReport {
   if (disk === undefined) return NOTHING;
-  const part = now >= untilMs ? 1 : (now - disk.since) / (untilMs - disk.since);
-  const done = Math.floor(disk.bytes * part);
+  const shareCopied = now >= untilMs ? 1 : (now - disk.since) / (untilMs - disk.since);
+  const done = Math.floor(disk.bytes * shareCopied);
   return { total: disk.bytes, done, left: disk.bytes - done };
 }
 
@@ -49,17 +49,18 @@ function memoryReport(
 ): CopyReport {
   const elapsedMs = world.now - since;
   // Memory that is written during the migration is copied again, so the remainder rises and falls.
-  const wave = (elapsedMs % WAVE_MS) / WAVE_MS;
+  const passProgress = (elapsedMs % PASS_MS) / PASS_MS;
   if (fault === 'never converges' || fault === 'dies when forced' || fault === 'busy') {
     // A guest whose whole memory is copied within Nova's longest pause would always converge.
     const bytesPerSecond = Math.min(world.state.pace.mbPerSecond * MIB, total / 4);
     const done = Math.floor((elapsedMs / 1000) * bytesPerSecond);
-    const pass = fault === 'busy' ? 0.18 * bytesPerSecond : 0.3 * total;
-    return { total, done, left: Math.max(total - done, Math.floor(pass * (1 - wave / 2))) };
+    // The amount that the guest dirties during one pass. The remainder stays between this and half of it.
+    const dirtyBytes = fault === 'busy' ? 0.18 * bytesPerSecond : 0.3 * total;
+    return { total, done, left: Math.max(total - done, Math.floor(dirtyBytes * (1 - passProgress / 2))) };
   }
-  const part = ms === null ? 0 : Math.min(1, elapsedMs / ms);
-  const done = Math.floor(total * part);
+  const shareCopied = ms === null ? 0 : Math.min(1, elapsedMs / ms);
+  const done = Math.floor(total * shareCopied);
   if (fault !== 'saw-tooth') return { total, done, left: total - done };
-  const left = Math.min(total, Math.floor(total * (1 - part) + total * 0.1 * (1 - wave)));
+  const left = Math.min(total, Math.floor(total * (1 - shareCopied) + total * 0.1 * (1 - passProgress)));
   return { total, done: 2 * done, left };
 }

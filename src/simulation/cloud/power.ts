@@ -8,6 +8,9 @@ import { drawUuid } from './random.ts';
 import type { Event, SimulatedHypervisor, SimulatedMigration } from './state.ts';
 import type { Handlers, World } from './world.ts';
 
+/** Nova's power state of a server that is shut down. */
+const POWER_SHUTDOWN = 4;
+
 /** Time of the latest heartbeat. The first one comes one interval after the service has started. */
 export function heardAt(world: World, { agent }: SimulatedHypervisor): number {
   if (agent.since === null) return agent.heardAt;
@@ -91,8 +94,13 @@ function boot(world: World, { of: host }: Event): void {
   const fault = faultOf(world, hypervisor);
   const kernel = fault === 'old kernel' ? hypervisor.boot.kernel : nextKernelOf(hypervisor);
   hypervisor.power = 'on';
-  const spoilt = fault === undefined ? {} : { fault };
-  hypervisor.boot = { id: drawUuid(world.state), at: world.now, kernel, ...spoilt };
+
+  hypervisor.boot = {
+    id: drawUuid(world.state),
+    at: world.now,
+    kernel,
+    ...(fault !== undefined && { fault }),
+  };
   hypervisor.boots += 1;
   if (fault === 'second service') hypervisor.serviceId = drawUuid(world.state);
   world.record({ what: 'booted', hypervisor: hypervisor.name, kernel });
@@ -120,7 +128,8 @@ function look(world: World, event: Event): void {
 function noticeDeadGuests(world: World, { of: host }: Event): void {
   for (const server of world.aboard(host)) {
     const { domain, vmState, task } = server;
-    if (domain?.running || (server.power === 4 && vmState !== 'active') || task !== null) continue;
+    const isKnownToBeDown = server.power === POWER_SHUTDOWN && vmState !== 'active';
+    if (domain?.running || isKnownToBeDown || task !== null) continue;
     if (vmState === 'active') {
       server.vmState = 'stopped';
       const request = `req-stop-${server.id}-${world.now}`;
@@ -133,7 +142,7 @@ function noticeDeadGuests(world: World, { of: host }: Event): void {
         at: world.now,
       });
     }
-    server.power = 4;
+    server.power = POWER_SHUTDOWN;
     server.updatedAt = world.now;
   }
 }

@@ -1,6 +1,7 @@
 /**
- * The story of the demo. One advisory was met last week, and tonight's campaign finishes the round for a second one. Two
- * hypervisors are left to the visitor: one boots the wrong kernel, and one waits for the owner of a GPU server.
+ * The story of the demo. The fix for one advisory was rolled out last week, and tonight's campaign finishes rolling out
+ * the fix for a second one. Two hypervisors are left to the visitor: one boots the wrong kernel, and one waits for the
+ * owner of a GPU server.
  *
  * The demo runs on the real clock, so that the console and commands in other processes agree. It is night because the
  * cloud is placed in the time zone where it is past 22:00, and the night is short because the machines are fast.
@@ -67,7 +68,7 @@ export function stageNight(state: SimulatorState, timesFaster: number): Simulato
   for (const host of hosts) host.boots = 0;
   const memoryOn = (name: string) =>
     Object.values(state.allocations).reduce((sum, { host, ramMb }) => sum + (host === name ? ramMb : 0), 0);
-  // The campaign takes them in about this order.
+  // The campaign reboots the emptiest hypervisors first. The second one is made to boot its old kernel.
   const [first, second] = hosts
     .filter(
       ({ boot, kernels, disabled, stock }) => boot.kernel !== kernels.at(-1) && !disabled && stock.gpus === 0,
@@ -75,6 +76,7 @@ export function stageNight(state: SimulatorState, timesFaster: number): Simulato
     .toSorted((a, b) => memoryOn(a.host) - memoryOn(b.host));
   if (second !== undefined) state.faults.reboots[second.name] = 'old kernel';
   const done = hosts.filter(({ boot, kernels }) => boot.kernel === kernels.at(-1));
+  // Three hypervisors also run Ceph, so that the first reboot shows how Nightshift handles it.
   for (const host of [first, ...done.slice(0, 2)]) if (host) host.setup = { services: ['ceph-osd'] };
   // Tonight's campaign installs the kernel itself.
   for (const host of hosts.filter((one) => !done.includes(one))) {

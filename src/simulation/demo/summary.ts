@@ -81,7 +81,7 @@ export function formatOutcome(outcome: DemoOutcome, view: OutcomeView): string[]
     ...sentences(describeWork(facts.summary), facts.fix && describeProtection(facts.fix, view)),
     ...facts.summary.notRebooted
       .toReversed()
-      .flatMap((group) => lines('  ', describeLeft(group, outcome, view))),
+      .flatMap((group) => lines('  ', describeNotRebooted(group, outcome, view))),
     ...sentences(
       ...leftOut,
       runs.some(({ state }) => state === 'needs-decision') && 'A run needs your decision.',
@@ -109,7 +109,7 @@ function describeProtection(fix: FixStatus, { zone, now }: OutcomeView): string 
   return `${asSentence(countProtected(fix))} ${fix.id} must be fixed by ${deadline}.`;
 }
 
-function describeLeft(
+function describeNotRebooted(
   { names, state, why }: NotRebooted,
   { facts, madeToFail }: DemoOutcome,
   { nightshift, staysOpen, replyLink }: OutcomeView,
@@ -126,10 +126,15 @@ function describeLeft(
       `${name} failed, and the demo has since repaired it. To return it to service, run:`,
       `${nightshift} resume ${name}`,
     ];
-  const silent = facts.asked.find(({ hasReplied }) => !hasReplied);
-  if (state === 'blocked' && replyLink !== undefined && silent && names.includes(silent.hypervisor))
+  const unansweredOwner = facts.asked.find(({ hasReplied }) => !hasReplied);
+  if (
+    state === 'blocked' &&
+    replyLink !== undefined &&
+    unansweredOwner &&
+    names.includes(unansweredOwner.hypervisor)
+  )
     return [
-      `${silent.hypervisor} is waiting for the owner of ${silent.server}. To answer as that owner, open:`,
+      `${unansweredOwner.hypervisor} is waiting for the owner of ${unansweredOwner.server}. To answer as that owner, open:`,
       replyLink,
     ];
   const verb = state === 'failed' ? 'failed' : `${isOne ? 'was' : 'were'} not rebooted`;

@@ -35,6 +35,7 @@ export class SimulatedHosts {
         currentCaller();
         const start = (command: readonly string[], detached: boolean): Promise<RunningCommand> =>
           this.#start(name, command, { ...options, detached });
+        // A detached command arrives as `sh -c DETACHED nightshift ARGUMENTS…`.
         const { result, endsAt } = await (argv[2] === DETACHED
           ? this.#detached.call(name, argv.slice(4), (command) => start(command, true))
           : start(argv, false));
@@ -46,13 +47,17 @@ export class SimulatedHosts {
     };
   }
 
+  /**
+   * Answers a command with the first stub that matches, or else with the simulated hypervisor. If neither knows the
+   * command, it is assumed to succeed. Each command is recorded as at most one effect.
+   */
   async #start(
     host: string,
     sent: readonly string[],
     { timeoutMs, input, detached }: CommandOptions & { readonly detached: boolean },
   ): Promise<RunningCommand> {
     const { world, inProcess } = this.#simulator;
-    const { effect: declared = 'once', name = '' } = currentCaller();
+    const { effect: effectOfStep = 'once', name = '' } = currentCaller();
     const argv = withoutLoader(sent, input, name);
     const command = argv.join(' ').replaceAll(/\s+/g, ' ').trim();
     const text = `${host}: ${command}`;
@@ -61,24 +66,24 @@ export class SimulatedHosts {
     );
     const stub = this.#recorder.choose(matching, host);
     const endsAt = world.now + (stub?.takes ?? (detached ? Math.min(DETACHED_MS, timeoutMs / 2) : 0));
-    const effect = stub?.effect ?? declared;
+    const effect = stub?.effect ?? effectOfStep;
     let isRecorded = false;
-    const record = (what = text, repeatable = effect === 'idempotent'): void => {
+    const recordOnce = (what = text, repeatable = effect === 'idempotent'): void => {
       if (!isRecorded) this.#recorder.record(what, { repeatable });
       isRecorded = true;
     };
 
     if (stub === undefined && Object.hasOwn(world.state.hypervisors, host)) {
       const hypervisor = inProcess.host(host, (change) =>
-        change === 'reboot' ? record(`${host}: reboot`, false) : record(),
+        change === 'reboot' ? recordOnce(`${host}: reboot`, false) : recordOnce(),
       );
       const result = await hypervisor.run(argv, { timeoutMs });
-      if (detached && effect !== 'read') record();
+      if (detached && effect !== 'read') recordOnce();
       if (result.exit === 0 || !UNSUPPORTED.test(result.stderr)) return { result, endsAt };
       this.#recorder.unsimulated.add(text);
     }
     if (stub === undefined) this.#recorder.assumed.add(text);
-    if (effect !== 'read') record();
+    if (effect !== 'read') recordOnce();
     const { exit, stdout, stderr } = stub ?? SUCCESS;
     return { result: { exit, stdout: stdout.replaceAll('$host', host), stderr }, endsAt };
   }

@@ -1,6 +1,7 @@
 /**
- * Estimates campaigns without playing them, by the projection that makes the morning's forecast. A dry run reads the
- * simulated cloud for it, so the planner gets the same input as in a rehearsal.
+ * Estimates a campaign without simulating its nights, with the same projection that forecasts real campaigns. A dry run
+ * reads the simulated cloud for it, so the planner gets the same input as in a rehearsal. The projection includes an
+ * adviser, which searches for settings that meet a deadline.
  */
 
 import { z } from 'zod';
@@ -174,8 +175,10 @@ async function projectCampaign(
   const scheduled = listStarts(campaign, from);
   // The first run waits for the end of a defragmentation.
   const starts = scheduled.map((start) => Math.max(start, world.now));
-  // No run can meet this date, so the adviser comes as close to it as it can.
+  // Without a deadline, the adviser is given one that has passed before the first night. It cannot meet that, so it
+  // suggests the fastest settings.
   const beforeFirstNight = noonAfter(scheduled[0] ?? from, campaign.zone) - DAY_MS;
+  // The search for advice is made only for hypervisors with a due date.
   const dueNames = input.wantsAdvice ? Object.keys(needs) : [];
   const due = Object.fromEntries(dueNames.map((name) => [name, deadline ?? beforeFirstNight]));
   const { maxFailed, customers, noticeHours } = options;

@@ -33,10 +33,10 @@ export function describeForecast(forecast: Forecast, zone: string): ForecastRepo
     ...(several && { courses: rehearsalsOf(courses, zone) }),
     unfinished: {
       columns: ['not finished', 'why', ...(several ? ['rehearsals'] : [])],
-      rows: reasonsOf(forecast).map(({ names, why, courses: in_ }) => [
+      rows: reasonsOf(forecast).map(({ names, why, courses: rehearsalCount }) => [
         formatList(names, NAMED),
         why,
-        ...(several ? [in_] : []),
+        ...(several ? [rehearsalCount] : []),
       ]),
     },
   };
@@ -46,7 +46,7 @@ function headlineOf(forecast: Forecast, zone: string): string {
   const { courses, left, nights } = forecast;
   const needed = courses[0]?.needed ?? 0;
   if (needed === 0) return 'No hypervisor needs a reboot.';
-  const head = `${formatCount(needed, 'hypervisor needs', 'hypervisors need')} a reboot.`;
+  const needSentence = `${formatCount(needed, 'hypervisor needs', 'hypervisors need')} a reboot.`;
   const finish = formatFinish(forecast, zone);
   const [only] = courses;
   if (courses.length === 1 && only !== undefined) {
@@ -56,17 +56,17 @@ function headlineOf(forecast: Forecast, zone: string): string {
         : `The rehearsal rebooted ${only.done} in ${formatCount(only.nights, 'night')}`;
     const rest = only.unfinished.length;
     if (isCutShort(only))
-      return `${head} ${done}, which leaves ${rest - only.blocked} to do. At this pace, the campaign ${finish}.${formatStuck(only.blocked, courses)}`;
-    return `${head} ${done}. The campaign ${finish}.${formatStuck(rest, courses)}`;
+      return `${needSentence} ${done}, which leaves ${rest - only.blocked} to do. At this pace, the campaign ${finish}.${describeRemaining(only.blocked, courses)}`;
+    return `${needSentence} ${done}. The campaign ${finish}.${describeRemaining(rest, courses)}`;
   }
   const basis = `The figures are the median and the 90th percentile of ${courses.length} rehearsals.`;
   const within = `${formatRange(nights)} ${nights.p90 === 1 ? 'night' : 'nights'}`;
   if (courses.some(isCutShort)) {
     const toDo = spreadOf(courses.map(({ unfinished, blocked }) => unfinished.length - blocked));
     const blocked = spreadOf(courses.map((rehearsal) => rehearsal.blocked)).p90;
-    return `${head} After ${within}, the campaign still has ${formatRange(toDo)} to do. At this pace, it ${finish}.${formatStuck(blocked, courses)} ${basis}`;
+    return `${needSentence} After ${within}, the campaign still has ${formatRange(toDo)} to do. At this pace, it ${finish}.${describeRemaining(blocked, courses)} ${basis}`;
   }
-  return `${head} The campaign runs for ${within} and ${finish}.${formatStuck(left.p90, courses)} ${basis}`;
+  return `${needSentence} The campaign runs for ${within} and ${finish}.${describeRemaining(left.p90, courses)} ${basis}`;
 }
 
 /** Whether the nights ran out while there were hypervisors that the campaign would still have reached. */
@@ -88,7 +88,7 @@ function formatFinish({ finished, courses }: Forecast, zone: string): string {
 }
 
 /** Names the states as the other views do. */
-function formatStuck(count: number, courses: readonly RehearsalOutcome[]): string {
+function describeRemaining(count: number, courses: readonly RehearsalOutcome[]): string {
   if (count === 0) return '';
   const states = new Set(courses.flatMap(({ unfinished }) => unfinished.flatMap(({ state }) => state ?? [])));
   const state = states.size === 0 ? 'unpatched' : [...states].toSorted(compareText).join(' or ');

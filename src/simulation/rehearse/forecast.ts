@@ -50,17 +50,22 @@ export interface Spread<T> {
 }
 
 export interface Forecast {
+  /** The outcome of each rehearsal. */
   readonly courses: readonly RehearsalOutcome[];
   /** When everything possible is done, ISO 8601 in UTC; extrapolated if the nights ran out; null for never. */
   readonly finished: Spread<string | null>;
   readonly nights: Spread<number>;
+  /** The number of hypervisors that were not finished. */
   readonly left: Spread<number>;
   readonly moves: Spread<number>;
   readonly movedGib: Spread<number>;
   readonly headroomShare: Spread<number>;
   readonly ownersMailed: Spread<number>;
   readonly calls: Spread<number>;
-  /** Hypervisors that some rehearsals did not finish, the most frequent first, each with one of its reasons. */
+  /**
+   * Hypervisors that some rehearsals did not finish, the most frequent first. Each has one of its reasons, and in
+   * `courses` the number of those rehearsals.
+   */
   readonly unfinished: readonly (Unfinished & { readonly courses: number })[];
 }
 

@@ -43,13 +43,15 @@ export async function runCampaignOn(
   const { engine, simulator } = environment;
   const { world } = simulator;
   const from = world.now;
-  const needed = inNeed(world).length;
-  let [night, quiet, calls] = [0, 0, 0];
-  const report = (current: number): void => progress(current, needed - inNeed(world).length, needed);
+  const needed = needingReboot(world).length;
+  let night = 0;
+  let quietNights = 0;
+  let operatorActions = 0;
+  const report = (current: number): void => progress(current, needed - needingReboot(world).length, needed);
   const tally = countOutcome(world, () => report(night + 1));
   let before = tally();
-  let isStill = false;
-  while (night < nights && !isStill && (night === 0 || inNeed(world).length > 0)) {
+  let hasStalled = false;
+  while (night < nights && !hasStalled && (night === 0 || needingReboot(world).length > 0)) {
     const first = engine.cron.forecast(new Date(world.now), 1)[0];
     if (first === undefined) break;
     await environment.play({
@@ -57,14 +59,15 @@ export async function runCampaignOn(
       ...(signal !== undefined && { signal }),
     });
     const actions = await simulateOperator(engine, world.state);
-    calls += actions;
+    operatorActions += actions;
     night += 1;
     const after = tally();
-    quiet = after.changes === before.changes ? quiet + 1 : 0;
+    quietNights = after.changes === before.changes ? quietNights + 1 : 0;
     before = after;
     // A person, another job or the end of a server may yet unblock a hypervisor.
-    const mayChange = actions > 0 || (site.schedules.length > 1 && quiet === 0) || isAnEndAwaited(world);
-    isStill = quiet === QUIET_NIGHTS || (!mayChange && (await areAllBlocked(engine)));
+    const mayChange =
+      actions > 0 || (site.schedules.length > 1 && quietNights === 0) || willBlockingServerEnd(world);
+    hasStalled = quietNights === QUIET_NIGHTS || (!mayChange && (await areAllBlocked(engine)));
     report(night);
   }
   const unfinished = await unfinishedOn(environment, site);
@@ -72,12 +75,12 @@ export async function runCampaignOn(
     (await engine.control.row(FORECASTS, CAMPAIGN_JOB))?.blocked ?? 0,
     unfinished.length,
   );
-  const whyUnfinished = isStill ? 'nothing changes' : 'no more nights';
-  const end = inNeed(world).length === 0 ? 'done' : whyUnfinished;
+  const whyUnfinished = hasStalled ? 'nothing changes' : 'no more nights';
+  const end = needingReboot(world).length === 0 ? 'done' : whyUnfinished;
   return {
     seed,
     from: new Date(from).toISOString(),
-    nights: night - (end === 'nothing changes' ? quiet : 0),
+    nights: night - (end === 'nothing changes' ? quietNights : 0),
     end,
     needed,
     done: needed - unfinished.length,
@@ -85,7 +88,7 @@ export async function runCampaignOn(
     blocked,
     ...figuresOf(tally()),
     ...(await mailsOf(environment, site)),
-    calls,
+    calls: operatorActions,
   };
 }
 
@@ -96,14 +99,14 @@ async function areAllBlocked({ control }: Environment['engine']): Promise<boolea
 }
 
 /** Whether a server on a disabled hypervisor will end soon enough for the rehearsal to see it. */
-function isAnEndAwaited(world: World): boolean {
+function willBlockingServerEnd(world: World): boolean {
   return world.state.events.some(({ what, of, at }) => {
     const host = what === 'server ends' ? world.server(of)?.host : undefined;
     return host != null && world.hypervisor(host).disabled && at < world.now + QUIET_NIGHTS * DAY_MS;
   });
 }
 
-function inNeed({ state }: World): SimulatedHypervisor[] {
+function needingReboot({ state }: World): SimulatedHypervisor[] {
   return Object.values(state.hypervisors).filter(({ boot, kernels }) => kernels.at(-1) !== boot.kernel);
 }
 
@@ -112,8 +115,8 @@ async function unfinishedOn({ engine, simulator }: Environment, site: RehearsedS
   const notBack = Object.values(simulator.world.state.hypervisors).filter(
     ({ disabled, boots, power }) => boots > 0 && (disabled || power === 'off'),
   );
-  const names = new Set([...inNeed(simulator.world), ...notBack].map(({ name }) => name));
-  const noTurn = joinClauses('the campaign had not reached it yet', ...(await whyNoTurn(engine)));
+  const names = new Set([...needingReboot(simulator.world), ...notBack].map(({ name }) => name));
+  const whyNotReached = joinClauses('the campaign had not reached it yet', ...(await whyPostponed(engine)));
   const statuses = await listHypervisors(engine, new Date(simulator.world.now), site.clientsOf(CAMPAIGN_JOB));
   const found = [...names].toSorted(byName).map(async (hypervisor): Promise<Unfinished> => {
     const status = statuses.find(({ name }) => name === hypervisor);
@@ -122,14 +125,14 @@ async function unfinishedOn({ engine, simulator }: Environment, site: RehearsedS
       return { hypervisor, why: obstacles, state: stateName(status) };
     }
     const latest = await engine.runs.why(`hypervisor ${hypervisor}`);
-    if (latest === undefined || rootJobOf(latest.run) !== REBOOTS) return { hypervisor, why: noTurn };
+    if (latest === undefined || rootJobOf(latest.run) !== REBOOTS) return { hypervisor, why: whyNotReached };
     return { hypervisor, why: describeVerdict(latest.note) };
   });
   return Promise.all(found);
 }
 
 /** The reasons that the last campaign reported. */
-async function whyNoTurn({ runs }: Environment['engine']): Promise<string[]> {
+async function whyPostponed({ runs }: Environment['engine']): Promise<string[]> {
   const [last] = await runs.list({ job: REBOOTS, limit: 1 });
   const report = last === undefined ? undefined : (await runs.get(last.id))?.report;
   const postponed = report?.sections?.find(({ key }) => key === 'postponed')?.items ?? [];

@@ -46,27 +46,27 @@ const OPERATORS = ['operators@rehearsal.invalid'];
  * applies. Throws `ConfigError`, and `UserError` that lists the jobs that cannot be rehearsed.
  */
 export async function readSite(config?: string, wanted?: readonly string[]): Promise<RehearsedSite> {
-  const ours = await ownJobs();
+  const builtInJobs = await ownJobs();
   const [own, example] = await Promise.all([readSettingsOfJobs(config), readSettingsOfJobs(EXAMPLE)]);
-  const theirs = own.jobsDir === undefined ? [] : await siteJobs(own.jobsDir);
-  const jobs = new Map([...ours, ...theirs]);
+  const jobsOfSite = own.jobsDir === undefined ? [] : await siteJobs(own.jobsDir);
+  const jobs = new Map([...builtInJobs, ...jobsOfSite]);
   const settings = new Map(
     (wanted ?? usualJobs(own)).flatMap((name) => {
       const found = settingsOf(findJob(jobs, name).name, own, example);
       return found?.schedule === undefined ? [] : [[name, { ...found, schedule: found.schedule }] as const];
     }),
   );
-  const idle = (wanted ?? []).filter((name) => !settings.has(name));
-  if (idle.length > 0) {
+  const unscheduled = (wanted ?? []).filter((name) => !settings.has(name));
+  if (unscheduled.length > 0) {
     const file = own.file ?? 'the configuration';
     throw new UserError(
-      `${formatList(idle)} cannot be rehearsed without a schedule: set \`schedule\` in ${file}`,
+      `${formatList(unscheduled)} cannot be rehearsed without a schedule: set \`schedule\` in ${file}`,
     );
   }
 
   const timezone = own.file === undefined ? example.timezone : own.timezone;
   const templates = openTemplates(await readTemplates(own.mailTemplates), timezone);
-  const timesOf = (job: string): JobSchedule => {
+  const scheduleOfJob = (job: string): JobSchedule => {
     const { armed, window, schedule } = settings.get(job) ?? {};
     const times = window === undefined ? undefined : (own.windows[window] ?? example.windows[window]);
     return {
@@ -93,13 +93,13 @@ export async function readSite(config?: string, wanted?: readonly string[]): Pro
       acting: true,
     })),
     clientsOf: (job) => {
-      const { armed, window } = timesOf(job);
+      const { armed, window } = scheduleOfJob(job);
       return {
         letter: async (name, facts) => templates.write(name, facts),
         operators: OPERATORS,
         armed,
         optionsOf: (name) => settings.get(name)?.options ?? {},
-        scheduleOf: timesOf,
+        scheduleOf: scheduleOfJob,
         ...(window && { window }),
       };
     },
@@ -179,8 +179,8 @@ function settingsOf(
   own: JobSettings,
   example: JobSettings,
 ): JobSettings['jobs'][string] | undefined {
-  const [theirs, usual] = [own.jobs[job], example.jobs[job]];
-  if (theirs?.schedule !== undefined || usual === undefined) return theirs;
-  const says = theirs !== undefined && Object.keys(theirs.options).length > 0;
-  return { ...usual, armed: theirs?.armed ?? false, ...(says && { options: theirs.options }) };
+  const [ofSite, ofExample] = [own.jobs[job], example.jobs[job]];
+  if (ofSite?.schedule !== undefined || ofExample === undefined) return ofSite;
+  const hasOwnOptions = ofSite !== undefined && Object.keys(ofSite.options).length > 0;
+  return { ...ofExample, armed: ofSite?.armed ?? false, ...(hasOwnOptions && { options: ofSite.options }) };
 }

@@ -1,4 +1,4 @@
-/** Nova's hypervisors API, with the servers on each. */
+/** Nova's hypervisors API, with the servers on each. `minor` is the request's microversion, such as 88 for 2.88. */
 
 import { answers, isUp } from '../power.ts';
 import type { SimulatedHypervisor } from '../state.ts';
@@ -17,11 +17,11 @@ import {
 } from './nova-call.ts';
 import { domainName } from './nova-rows.ts';
 
-export function hypervisorRoutes(world: World, as: SignedIn): Route[] {
+export function hypervisorRoutes(world: World, signedIn: SignedIn): Route[] {
   return [
-    ['GET', /^\/os-hypervisors(?:\/detail)?$/, as((call) => listHypervisors(world, call))],
-    ['GET', /^\/os-hypervisors\/([^/]+)$/, as((call, id) => showHypervisor(world, call, id))],
-    ['GET', /^\/os-hypervisors\/([^/]+)\/uptime$/, as(async (call, id) => showUptime(world, call, id))],
+    ['GET', /^\/os-hypervisors(?:\/detail)?$/, signedIn((call) => listHypervisors(world, call))],
+    ['GET', /^\/os-hypervisors\/([^/]+)$/, signedIn((call, id) => showHypervisor(world, call, id))],
+    ['GET', /^\/os-hypervisors\/([^/]+)\/uptime$/, signedIn(async (call, id) => showUptime(world, call, id))],
   ];
 }
 
@@ -44,7 +44,7 @@ async function listHypervisors(world: World, call: NovaRequest): Promise<Service
     },
     {
       most: pattern === null ? world.state.rowsPerPage : Infinity,
-      show: (row) => (isDetail ? wholeRow(world, call, row) : briefRow(world, call, row)),
+      show: (row) => (isDetail ? detailRow(world, call, row) : briefRow(world, call, row)),
     },
   );
 }
@@ -54,7 +54,7 @@ async function showHypervisor(world: World, call: NovaRequest, id: string): Prom
   await needCells(world, allCells(world));
   const hypervisor = findHypervisor(world, call, id);
   await askUptimes(world, call, [hypervisor]);
-  return { status: 200, body: { hypervisor: wholeRow(world, call, hypervisor) } };
+  return { status: 200, body: { hypervisor: detailRow(world, call, hypervisor) } };
 }
 
 /** `openstack hypervisor show` asks for this. */
@@ -101,7 +101,7 @@ function briefRow(world: World, { minor }: NovaRequest, hypervisor: SimulatedHyp
   };
 }
 
-function wholeRow(world: World, call: NovaRequest, hypervisor: SimulatedHypervisor): object {
+function detailRow(world: World, call: NovaRequest, hypervisor: SimulatedHypervisor): object {
   const { minor, query } = call;
   const { host, number, disabledReason, serviceId, boot } = hypervisor;
   const uptimeRow = { uptime: isUp(world, hypervisor) ? uptime(world.now - boot.at, world.now) : null };

@@ -11,20 +11,24 @@ import { reachServer } from './nova-servers.ts';
 
 const IN_PROGRESS: readonly MigrationStatus[] = ['queued', 'preparing', 'running', 'post-migrating'];
 
-export function migrationRoutes(world: World, as: SignedIn): Route[] {
+export function migrationRoutes(world: World, signedIn: SignedIn): Route[] {
   return [
-    ['GET', /^\/os-migrations$/, as((call) => listMigrations(world, call))],
-    ['GET', /^\/servers\/([^/]+)\/migrations$/, as((call, id) => listInProgress(world, call, id))],
+    ['GET', /^\/os-migrations$/, signedIn((call) => listMigrations(world, call))],
+    ['GET', /^\/servers\/([^/]+)\/migrations$/, signedIn((call, id) => listInProgress(world, call, id))],
     [
       'GET',
       /^\/servers\/([^/]+)\/migrations\/(\d+)$/,
-      as((call, ...ids) => showInProgress(world, call, ids)),
+      signedIn((call, ...ids) => showInProgress(world, call, ids)),
     ],
-    ['DELETE', /^\/servers\/([^/]+)\/migrations\/(\d+)$/, as((call, ...ids) => abort(world, call, ids))],
+    [
+      'DELETE',
+      /^\/servers\/([^/]+)\/migrations\/(\d+)$/,
+      signedIn((call, ...ids) => abort(world, call, ids)),
+    ],
     [
       'POST',
       /^\/servers\/([^/]+)\/migrations\/(\d+)\/action$/,
-      as((call, ...ids) => force(world, call, ids)),
+      signedIn((call, ...ids) => force(world, call, ids)),
     ],
   ];
 }
@@ -36,15 +40,16 @@ async function listMigrations(world: World, call: NovaRequest): Promise<ServiceR
   const { down, refused: isRefused } = await askCells(world);
   if (isRefused) throw crashed('TypeError');
   const filters = new Map(query);
-  const asked = (key: string, value: string | null) => (filters.get(key) ?? value) === value;
+  // A filter that the request does not set matches everything.
+  const matches = (key: string, value: string | null) => (filters.get(key) ?? value) === value;
   const instance = query.get('instance_uuid');
   const all = instance === null ? world.state.migrations : world.migrationsOf(instance);
   const rows = all.filter(
     (migration) =>
-      asked('status', migration.status) &&
-      asked('migration_type', migration.kind) &&
-      (asked('host', migration.from) || asked('host', migration.to)) &&
-      asked('source_compute', migration.from) &&
+      matches('status', migration.status) &&
+      matches('migration_type', migration.kind) &&
+      (matches('host', migration.from) || matches('host', migration.to)) &&
+      matches('source_compute', migration.from) &&
       world.server(migration.server) !== undefined &&
       !down.has(world.hypervisor(migration.from).cell),
   );
@@ -63,7 +68,7 @@ async function listMigrations(world: World, call: NovaRequest): Promise<ServiceR
 async function listInProgress(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   needAdmin(call, 'servers:migrations:index');
   await reachServer(world, call, id);
-  const rows = ofServer(world, id).filter(isInProgress);
+  const rows = liveMigrationsOf(world, id).filter(isInProgress);
   return { status: 200, body: { migrations: rows.map((migration) => progressRow(world, migration)) } };
 }
 
@@ -90,7 +95,7 @@ async function abort(
   needAdmin(call, 'servers:migrations:delete');
   const server = await reachServer(world, call, id);
   needMigrating(server, 'abort live migration');
-  const migration = need(world, id, number);
+  const migration = requireMigration(world, id, number);
   needStatus(migration, 'abort live migration', ['queued', 'preparing', 'running']);
   if (migration.aborting) return { status: 202 };
   recordAbort(world, call, migration);
@@ -106,7 +111,7 @@ async function force(
   needAdmin(call, 'servers:migrations:force_complete');
   const server = await reachServer(world, call, id);
   needMigrating(server, 'force_complete');
-  const migration = need(world, id, number);
+  const migration = requireMigration(world, id, number);
   needStatus(migration, 'force complete', ['running']);
   forceCompletion(world, migration);
   return { status: 202 };
@@ -116,7 +121,7 @@ function needMigrating({ id, task }: SimulatedServer, action: string): void {
   if (task !== 'migrating') throw refused(409, `Instance ${id} is in an invalid state for '${action}'`);
 }
 
-function need(world: World, id: string, number: string): SimulatedMigration {
+function requireMigration(world: World, id: string, number: string): SimulatedMigration {
   const migration = find(world, id, number);
   if (migration !== undefined) return migration;
   throw refused(404, `Migration ${number} not found for instance ${id}`);
@@ -132,12 +137,12 @@ function needStatus(
   throw refused(400, `${state} Cannot ${action} while the migration is in this state.`);
 }
 
-function ofServer(world: World, id: string): SimulatedMigration[] {
+function liveMigrationsOf(world: World, id: string): SimulatedMigration[] {
   return world.migrationsOf(id).filter(({ kind }) => kind === 'live-migration');
 }
 
 function find(world: World, id: string, number: string): SimulatedMigration | undefined {
-  return ofServer(world, id).find((migration) => migration.number === Number(number));
+  return liveMigrationsOf(world, id).find((migration) => migration.number === Number(number));
 }
 
 function isInProgress({ status }: SimulatedMigration): boolean {

@@ -46,7 +46,7 @@ class Exit extends Error {
 export async function runShell(session: ShellSession, text: string): Promise<number> {
   try {
     const script = parseCached(text);
-    return await runApart({ ...session, shell: { variables: new Map(), status: 0 } }, script);
+    return await runSubshell({ ...session, shell: { variables: new Map(), status: 0 } }, script);
   } catch (error) {
     if (!(error instanceof SyntaxFault)) throw error;
     session.streams.err(`sh: syntax error: ${error.message}\n`);
@@ -68,7 +68,7 @@ function parseCached(text: string): ShellScript {
 }
 
 /** Runs the script in a subshell, with its own variables and `exit`. */
-async function runApart(scope: ShellScope, script: ShellScript): Promise<number> {
+async function runSubshell(scope: ShellScope, script: ShellScript): Promise<number> {
   try {
     return await runScript({ ...scope, shell: copyOf(scope.shell) }, script);
   } catch (error) {
@@ -130,7 +130,7 @@ async function runCommand(scope: ShellScope, command: ShellCommand): Promise<num
     case 'group':
       return runScript(within, command.script);
     case 'apart':
-      return runApart(within, command.script);
+      return runSubshell(within, command.script);
     case 'if':
       for (const { when, run } of command.branches) {
         if ((await runScript(within, when)) === 0) return run.length === 0 ? 0 : runScript(within, run);
@@ -280,10 +280,11 @@ interface ExpandedWord {
 /** Expands a word to fields: unquoted parts are split at blanks and subject to globbing. */
 async function expand(scope: ShellScope, word: Word, { split }: { split: boolean }): Promise<string[]> {
   const fields: ExpandedWord[] = [];
-  let open = false;
+  /** Whether the next text continues the last field instead of starting a new one. */
+  let isInField = false;
   const add = (text: string, { quoted }: { quoted: boolean }) => {
-    if (!open) fields.push({ text: '', pieces: [], isPattern: false });
-    open = true;
+    if (!isInField) fields.push({ text: '', pieces: [], isPattern: false });
+    isInField = true;
     const field = fields.at(-1) as ExpandedWord;
     field.text += text;
     field.pieces.push({ text, quoted });
@@ -296,7 +297,7 @@ async function expand(scope: ShellScope, word: Word, { split }: { split: boolean
     }
     if ('variable' in part && part.variable === '@') {
       for (const [place, arg] of scope.args.slice(1).entries()) {
-        if (place > 0) open = false;
+        if (place > 0) isInField = false;
         add(arg, { quoted: true });
       }
       continue;
@@ -307,19 +308,19 @@ async function expand(scope: ShellScope, word: Word, { split }: { split: boolean
       const [first = '', ...others] = value.split(/\s+/);
       if (first !== '') add(first, { quoted: false });
       for (const other of others) {
-        open = false;
+        isInField = false;
         if (other !== '') add(other, { quoted: false });
       }
     }
   }
-  return fields.flatMap((field) => (split && field.isPattern ? filesLike(scope, field) : [field.text]));
+  return fields.flatMap((field) => (split && field.isPattern ? matchFiles(scope, field) : [field.text]));
 }
 
 /** The scripts contain few patterns. */
 const globOf = memoize(glob);
 const regExpOf = memoize((source: string) => new RegExp(source));
 
-function filesLike({ machine }: ShellScope, { text, pieces }: ExpandedWord): string[] {
+function matchFiles({ machine }: ShellScope, { text, pieces }: ExpandedWord): string[] {
   const pattern = pieces.map((piece) => (piece.quoted ? literal(piece.text) : globOf(piece.text))).join('');
   const fits = regExpOf(`^${pattern}$`);
   const found = [...machine.files().keys()].filter((file) => fits.test(file)).toSorted();
@@ -336,6 +337,6 @@ function valueOf({ shell, args }: ShellScope, name: string): string {
 async function outputOf(scope: ShellScope, script: ShellScript): Promise<string> {
   let output = '';
   const streams = { ...scope.streams, out: (text: string) => void (output += text) };
-  scope.shell.status = await runApart({ ...scope, streams }, script);
+  scope.shell.status = await runSubshell({ ...scope, streams }, script);
   return output.replace(/\n+$/, '');
 }

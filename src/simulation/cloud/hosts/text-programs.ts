@@ -60,7 +60,10 @@ function printf({ args: [format = '', ...values], streams }: ShellSession): numb
   return writeOut(streams, text);
 }
 
-/** Reads files only with `-sH`, which prefixes lines with the file name and ignores missing files. `-z` and `-m1` need it. */
+/**
+ * Filters standard input, or searches files if `-s` and `-H` are both given. Only the search of files supports `-z` and
+ * `-m1`. It ignores missing files, and prefixes each line with the name of its file.
+ */
 function grep({ args, machine, streams }: ShellSession): number {
   const isFlag = (arg: string): boolean => /^-(?:[vcEqFisHaz]+|m1)$/.test(arg);
   const flags = args.filter(isFlag).join('');
@@ -68,10 +71,10 @@ function grep({ args, machine, streams }: ShellSession): number {
   if (flags.includes('s') && flags.includes('H')) {
     const files = machine.files();
     const end = flags.includes('z') ? '\0' : '\n';
-    const fits = new RegExp(basic(pattern));
+    const regExp = new RegExp(basic(pattern));
     const found = rest.flatMap((file) =>
       lines(files.get(file) ?? '', end)
-        .filter((line) => fits.test(line))
+        .filter((line) => regExp.test(line))
         .slice(0, flags.includes('m1') ? 1 : undefined)
         .map((line) => `${file}:${line}${end}`),
     );
@@ -82,8 +85,8 @@ function grep({ args, machine, streams }: ShellSession): number {
     return rejectArguments(streams, 'grep', args);
   const expression = flags.includes('E') ? pattern : basic(pattern);
   const source = flags.includes('F') ? literal(pattern) : expression;
-  const fits = new RegExp(source, flags.includes('i') ? 'i' : '');
-  const found = lines(streams.in).filter((line) => fits.test(line) !== flags.includes('v'));
+  const regExp = new RegExp(source, flags.includes('i') ? 'i' : '');
+  const found = lines(streams.in).filter((line) => regExp.test(line) !== flags.includes('v'));
   if (flags.includes('c')) writeOut(streams, `${found.length}\n`);
   else if (!flags.includes('q')) writeOut(streams, unlines(found));
   return Number(found.length === 0);
@@ -91,15 +94,16 @@ function grep({ args, machine, streams }: ShellSession): number {
 
 /** Every host gets the same few expressions. */
 const parseSubstitution = memoize((expression: string) => {
-  const [, pattern, by, flags = ''] =
+  const [, pattern, substitute, flags = ''] =
     /^s\/((?:\\.|[^/\\])*)\/((?:\\.|[^/\\])*)\/([gp]*)$/.exec(expression) ?? [];
-  if (pattern === undefined || by === undefined) return undefined;
-  const fits = new RegExp(basic(pattern.replaceAll('\\/', '/')), flags.includes('g') ? 'g' : '');
-  const replacement = by
+  if (pattern === undefined || substitute === undefined) return undefined;
+  const regExp = new RegExp(basic(pattern.replaceAll('\\/', '/')), flags.includes('g') ? 'g' : '');
+  // Converts sed's replacement to that of JavaScript: `$` is escaped, and `\1` becomes `$1`.
+  const replacement = substitute
     .replaceAll('$', '$$$$')
     .replaceAll('\\/', '/')
     .replaceAll(/\\(\d)/g, '$$$1');
-  return { fits, replacement, flags };
+  return { regExp, replacement, flags };
 });
 
 /** `sed -n 's/…/…/p'` and `sed 's/…/…/'`. */
@@ -108,11 +112,11 @@ function sed({ args, streams }: ShellSession): number {
   const substitution = parseSubstitution(args.at(-1) ?? '');
   if (substitution === undefined || args.length !== (quiet ? 2 : 1))
     return rejectArguments(streams, 'sed', args);
-  const { fits, replacement, flags } = substitution;
+  const { regExp, replacement, flags } = substitution;
   for (const line of lines(streams.in)) {
-    const changed = line.replace(fits, replacement);
+    const changed = line.replace(regExp, replacement);
     if (!quiet) writeOut(streams, `${changed}\n`);
-    if (flags.includes('p') && line.search(fits) >= 0) writeOut(streams, `${changed}\n`);
+    if (flags.includes('p') && line.search(regExp) >= 0) writeOut(streams, `${changed}\n`);
   }
   return 0;
 }
@@ -141,9 +145,9 @@ function tr({ args, streams }: ShellSession): number {
     set.replaceAll('\\n', '\n').replaceAll('\\t', '\t').replaceAll('\\0', '\0').split('');
   if (args.length !== 2) return rejectArguments(streams, 'tr', args);
   const [from, to] = args[0] === '-d' ? [plain(args[1]), []] : [plain(args[0]), plain(args[1])];
-  const by = (letter: string) => {
+  const substitute = (letter: string) => {
     const place = from.indexOf(letter);
     return place === -1 ? letter : (to[Math.min(place, to.length - 1)] ?? '');
   };
-  return writeOut(streams, streams.in.split('').map(by).join(''));
+  return writeOut(streams, streams.in.split('').map(substitute).join(''));
 }

@@ -25,7 +25,6 @@ import { survey } from '../src/modules/hypervisors/campaign/steps/survey.ts';
 import { needSettings } from '../src/modules/hypervisors/options/need-options.ts';
 import { SHARED_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
-import type { RebootNeed } from '../src/modules/hypervisors/tables/reboot-need.ts';
 
 /** The findings of the last audit, by their `findingKey`. */
 const AUDIT = defineTable<KnownFinding>('audit');
@@ -77,13 +76,13 @@ async function askHostsForRebootNeeds(ctx: Ctx): Promise<HostAnswers> {
     survey(ctx, { ...readSiteRules(ctx), ...changedOptions(ctx), hosts: [] }),
   );
   if (!surveyed.ok) return { needs: {}, whyNoNeeds: surveyed.error.message };
-  const [first, ...others] = Object.values(surveyed.value);
+  const needs = Object.values(surveyed.value);
+  const isUnclearEverywhere = needs.length > 1 && needs.every(({ need }) => need === 'unclear');
   // A cause that all hosts share is reported once, not for each host.
-  if (first === undefined || others.length === 0 || Object.values(surveyed.value).some(isClear))
-    return { needs: surveyed.value };
+  if (!isUnclearEverywhere) return { needs: surveyed.value };
   return {
     needs: {},
-    whyNoNeeds: joinClauses('the next kernel could not be determined on any host', first.why),
+    whyNoNeeds: joinClauses('the next kernel could not be determined on any host', needs[0]!.why),
   };
 }
 
@@ -95,10 +94,6 @@ function changedOptions({ options }: Ctx): Partial<Ctx['options']> {
       ([name, value]) => JSON.stringify(value) !== JSON.stringify(defaults[name]),
     ),
   );
-}
-
-function isClear({ need }: RebootNeed): boolean {
-  return need !== 'unclear';
 }
 
 /** Stores what was found, and mails operators if option `mail` is set. */

@@ -35,28 +35,27 @@ export default defineJob({
   options: Options,
 
   async run(ctx) {
-    const cancelled = await awaitEnd(ctx);
+    const cancellation = await awaitEnd(ctx);
     const label = 'List the reserved hypervisors';
     const names = await ctx.step('reserved', { effect: 'read', label }, async (scope) => [
       ...(await stillReserved(scope, ctx.options.run)).names,
     ]);
-    const back: string[] = [];
-    const lost: Error[] = [];
+    const returned: string[] = [];
+    const errors: Error[] = [];
     for (const name of names) {
-      const result = await tryStep(() => giveBack(ctx, name));
-      if (!result.ok) lost.push(result.error);
-      else if (result.value) back.push(name);
+      const result = await tryStep(() => returnToService(ctx, name));
+      if (!result.ok) errors.push(result.error);
+      else if (result.value) returned.push(name);
     }
-    const [first] = lost;
-    if (first !== undefined) throw first;
+    if (errors.length > 0) throw errors[0];
     await endReserving(ctx, ctx.options.run);
     ctx.report({
       headline:
-        back.length === 0
+        returned.length === 0
           ? 'No hypervisor was still reserved.'
-          : `${formatCount(back.length, 'hypervisor')} returned to service: ${formatList(back)}.`,
+          : `${formatCount(returned.length, 'hypervisor')} returned to service: ${formatList(returned)}.`,
     });
-    if (cancelled !== undefined) throw cancelled;
+    if (cancellation !== undefined) throw cancellation;
   },
 });
 
@@ -78,12 +77,16 @@ async function awaitEnd(ctx: Ctx): Promise<Error | undefined> {
   }
 }
 
-/** A run that is about to reboot the hypervisor holds its lease, and soon takes it over or releases it. */
-async function giveBack(ctx: Ctx, name: string): Promise<boolean> {
+/**
+ * Returns whether the hypervisor is back in service. This waits for its lease, because a run that is about to reboot
+ * the hypervisor holds it, and soon takes the hypervisor over or releases it.
+ */
+async function returnToService(ctx: Ctx, name: string): Promise<boolean> {
   const subject = `hypervisor ${name}`;
   try {
     await ctx.lease(subject, 'returns it to service');
   } catch (error) {
+    // A cancelled run cannot wait for a lease, so it leaves the hypervisor to the run that holds it.
     if (!isCancelled(error)) throw error;
     ctx.note({ subject, verdict: 'left', why: 'another run is working on it' });
     return false;

@@ -65,8 +65,10 @@ export default defineJob({
     },
   },
 
-  run: (ctx) =>
-    ({ services: updateServices, system: updateSystem, reboots: listReboots })[ctx.options.phase](ctx),
+  run(ctx) {
+    const phases = { services: updateServices, system: updateSystem, reboots: listReboots };
+    return phases[ctx.options.phase](ctx);
+  },
 });
 
 async function updateServices(ctx: Ctx): Promise<void> {
@@ -81,10 +83,10 @@ async function updateServices(ctx: Ctx): Promise<void> {
     return preview(ctx, `The target version is ${version}`, next, (edpm) =>
       previewMinorUpdate(edpm, version, options),
     );
-  await checkThenReboot(ctx);
-  const tellCustomers = await announce(ctx, next, [API_EFFECT, NETWORK_EFFECT]);
+  await checkFollowUps(ctx);
+  const announceSuccess = await announce(ctx, next, [API_EFFECT, NETWORK_EFFECT]);
   const outcomeText = await updateEdpm(ctx, version, next);
-  await tellCustomers();
+  await announceSuccess();
   ctx.note({ subject: `update ${version}`, verdict: 'done', why: outcomeText });
   await reportAndStartReboots(ctx, { headline: `OpenStack ${outcomeText}.`, sections: [] }, (edpm) => [
     ...describeExclusions(edpm, updateTypeOf(edpm, options), options),
@@ -98,8 +100,8 @@ async function updateSystem(ctx: Ctx): Promise<void> {
   const next: Next = (edpm) => nextSystemAction(edpm, updateId, ctx.options);
   const remarks: Remarks = (edpm) => describeExclusions(edpm, 'update-system', ctx.options);
   if (!ctx.acting) return preview(ctx, 'This phase updates the system packages on the nodes', next, remarks);
-  await checkThenReboot(ctx);
-  const tellCustomers = await announce(ctx, next, [NETWORK_EFFECT]);
+  await checkFollowUps(ctx);
+  const announceSuccess = await announce(ctx, next, [NETWORK_EFFECT]);
   const startedAt = await readStartTime(ctx);
   ctx.note({ subject: `update ${updateId}`, verdict: 'done', why: await updateEdpm(ctx, updateId, next) });
   const nodes = await checkPackages(ctx, startedAt);
@@ -108,7 +110,7 @@ async function updateSystem(ctx: Ctx): Promise<void> {
   if (nodes.some(({ kind }) => kind === 'untouched')) {
     ctx.report({ ...result, code: 'no-effect' });
   } else {
-    if (failure === undefined) await tellCustomers();
+    if (failure === undefined) await announceSuccess();
     // The nodes that were updated get their reboot, whatever is left on the others.
     await reportAndStartReboots(ctx, result, remarks);
     if (isFromEarlierRelease(ctx)) return;
@@ -144,8 +146,11 @@ async function readStartTime(ctx: Ctx): Promise<Date> {
   return new Date(await ctx.step('start time', options, async ({ now }) => now().getTime()));
 }
 
-/** Fails if the requested reboots could not follow the update. Returns the lines for the dry run. */
-async function checkThenReboot(ctx: Ctx): Promise<readonly string[]> {
+/**
+ * Fails if the work that `thenReboot` or `thenRollServices` requests could not follow. Returns the lines for the dry
+ * run.
+ */
+async function checkFollowUps(ctx: Ctx): Promise<readonly string[]> {
   const key = 'reboots after the update';
   const rollServicesLines = await checkRollServices(ctx);
   if (!ctx.options.thenReboot || ctx.predates(key, 'stage 1')) return rollServicesLines;
@@ -182,6 +187,7 @@ async function reportAndStartReboots(ctx: Ctx, result: StructuredReport, remarks
   };
   ctx.report(report);
   const { thenReboot } = ctx.options;
+  // The campaign reboots only hypervisors. All other reboots are left to the operators.
   const isRebootLeft = nodes.some(({ need, isHypervisor }) => need !== 'no' && !(isHypervisor && thenReboot));
   if (isRebootLeft && ctx.operators.length > 0 && !ctx.predates('mail reboots left', 'start reboots'))
     await ctx.mail('reboots left', operatorMail(ctx, 'Nodes need attention after the EDPM update', report));
@@ -217,7 +223,7 @@ async function preview(ctx: Ctx, introduction: string, next: Next, remarks: Rema
     headline: `${introduction}. Next step: ${nextActionText}.`,
     sections: [
       { key: 'remarks', items: textItems(lines) },
-      { key: 'next', items: textItems(await checkThenReboot(ctx)) },
+      { key: 'next', items: textItems(await checkFollowUps(ctx)) },
       { key: 'customers', items: textItems([describeNotice(ctx.options)]) },
     ],
   });

@@ -1,6 +1,7 @@
 /**
- * Upgrade of a Backend.AI cluster, release by release: none may be skipped, and a line may be left only from its last
- * release. A person has to agree before it begins and before each major upgrade.
+ * Upgrade of a Backend.AI cluster in hops, each from one release to a later one. No release line, such as 24.09, may be
+ * skipped, and a line may be left only from its last release. A person has to agree before the upgrade begins and
+ * before each major hop.
  */
 
 import { PermanentError } from '../src/common/errors.ts';
@@ -32,7 +33,10 @@ type Inspection = {
   readonly forecast?: PathForecast;
 };
 
-/** For runs whose journal has no `entries`: they keep their path and their questions. Only the question for 24.12 named a downgrade. */
+/**
+ * Stands in for `entries` in a run that an earlier release of Nightshift began, so that the run keeps its hops and its
+ * questions. `takesBack` lists the releases whose question mentions a downgrade, which was then only 24.12.
+ */
 function entriesAsPlanned(hops: readonly Hop[]): MigrationPlan {
   const takesBack = hops.flatMap(({ to, major }) => (major && to.startsWith('24.12.') ? [to] : []));
   return { hops, takesBack };
@@ -65,19 +69,23 @@ export default defineJob({
       parts: await inspectInstallation(ctx, scope),
       published: await readPublishedReleases(ctx, scope),
     }));
-    const now = releaseOf(parts);
-    if ('refused' in now)
+    const installed = releaseOf(parts);
+    if ('refused' in installed)
       throw new PermanentError(
         joinClauses(
           'the upgrade was not started',
-          now.refused,
+          installed.refused,
           'If an earlier upgrade failed, resume its run. To find that run: nightshift runs --job upgrade-backend-ai',
         ),
       );
-    const path = planUpgradePath({ from: now.release, to: ctx.options.release }, published, ctx.options);
+    const path = planUpgradePath(
+      { from: installed.release, to: ctx.options.release },
+      published,
+      ctx.options,
+    );
     if ('refused' in path) throw new PermanentError(joinClauses('the upgrade was not started', path.refused));
     if (path.hops[0] === undefined)
-      return ctx.report({ headline: `Backend.AI ${now.release} is already installed.` });
+      return ctx.report({ headline: `Backend.AI ${installed.release} is already installed.` });
 
     const planning = { ...LONG_READ, label: 'Check the compute sessions and plan the upgrades' } as const;
     const seen = await ctx.step('look at what runs there', planning, async (scope): Promise<Inspection> => {

@@ -44,19 +44,20 @@ export async function listSubjects(engine: ExplainEngine, rawConfig: unknown): P
 }
 
 /**
- * Undefined for subjects that only runs know about. A module is asked before those that it builds on, which may add the
- * present state and the history of the same subject.
+ * Asks every module about the subject, and returns undefined if none knows it. A module is asked before the modules
+ * that it requires. The first answer counts, and later answers can add their present state and history to it.
  */
 export const explainSubject: Explain = async (engine, words, context) => {
   let known: SubjectNote | undefined;
   for (const explain of (await contributions('explain')).toReversed()) {
     const answer = await explain(engine, words, context);
-    known = known && answer ? combined(known, answer, context.config.timezone) : (known ?? answer);
+    known = known && answer ? mergeAnswers(known, answer, context.config.timezone) : (known ?? answer);
   }
   return known;
 };
 
-function combined(known: SubjectNote, base: SubjectNote, zone: string): SubjectNote {
+/** Puts the present state in `base` before that in `known`, if both are about the same kind of subject. */
+function mergeAnswers(known: SubjectNote, base: SubjectNote, zone: string): SubjectNote {
   const nounOf = ({ note }: SubjectNote) => note.subject.split(' ')[0];
   if (base.present === undefined || nounOf(known) !== nounOf(base)) return known;
   const [first, second] = [presentReport(base), presentReport(known)];

@@ -19,7 +19,7 @@ interface ParsedLogLine {
 
 const STEP_EVENTS = new Set(['begins', 'done', 'skipped']);
 const ROUTINE_MS = 1000;
-const KNOWN = new Set([
+const STANDARD_FIELDS = new Set([
   'time',
   'level',
   'job',
@@ -64,21 +64,21 @@ export function formatLogMessage(line: ParsedLogLine, labelOf: LabelOf = (key) =
 
 /** The label of the step, and the message with its fields. */
 export function formatLogParts(line: ParsedLogLine, labelOf: LabelOf): { step: string; text: string } {
-  // A step that waits is entered again each time that it wakes up, although nothing has failed. Stored logs mark the end of
-  // a step only by this word.
+  // The last line of a successful step gets no attempt number, because each wake-up of a waiting step counts as an
+  // attempt although nothing has failed. Stored logs mark that line only by the word 'done'.
   const isUneventful = line.level === 'info' && line.message === 'done';
-  const again = (line.try ?? 1) > 1 && !isUneventful ? ` (attempt ${line.try})` : '';
+  const attemptSuffix = (line.try ?? 1) > 1 && !isUneventful ? ` (attempt ${line.try})` : '';
   const text = [
     line.level === 'info' ? line.message : `${line.level}: ${line.message}`,
     ...Object.entries(line)
-      .filter(([name, value]) => !KNOWN.has(name) && !isNamedIn(line.message, value))
+      .filter(([name, value]) => !STANDARD_FIELDS.has(name) && !isNamedIn(line.message, value))
       .map(formatField),
   ]
     .map(toSingleLine)
     .filter((part) => part !== '')
     .join('  ');
   if (line.step === undefined) return { step: '', text };
-  return { step: toSingleLine((line.stepLabel ?? labelOf(line.step)) + again), text };
+  return { step: toSingleLine((line.stepLabel ?? labelOf(line.step)) + attemptSuffix), text };
 }
 
 /** A field such as `server` is for programs if the message already names its value. */
@@ -93,6 +93,7 @@ function isNamedIn(message: string, value: unknown): boolean {
 export function isRoutine(json: string, labelOf: LabelOf): boolean {
   const line = parseLine(json);
   if (line?.step === undefined || line.level !== 'info') return false;
+  // Nightshift's own steps have labels, whereas the steps of a site's job are usually called by their keys.
   const hasLabel = (line.stepLabel ?? labelOf(line.step)) !== line.step;
   const isChildWait = line.stepPhase === 'child-run';
   const isQuick = Number(line['tookMs'] ?? 0) < ROUTINE_MS;

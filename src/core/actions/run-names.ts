@@ -42,6 +42,7 @@ interface NamedRun {
 const MAX_CANDIDATES = 5;
 const NEWEST_TO_READ = 20;
 
+/** For each command that changes a run, whether the command can be applied to a given run. */
 const FITS_USE: Readonly<Record<Exclude<RunUse, 'read'>, (run: RunBrief, hasDaemon: boolean) => boolean>> = {
   // Without a daemon, resuming executes any unfinished run in the terminal.
   resume: (run, hasDaemon) =>
@@ -69,6 +70,7 @@ export async function findRun(
   const ids = allRuns.map(({ id }) => id);
   const prefixMatches = ids.filter((id) => id.startsWith(typed));
   if (prefixMatches.length === 1) return prefixMatches[0]!;
+  // The random end of an id, such as `3f2a`, need not be unique, so only a command that reads accepts it.
   const suffixMatch = use === 'read' ? ids.find((id) => id.endsWith(`-${typed}`)) : undefined;
   if (suffixMatch !== undefined) return suffixMatch;
   if (prefixMatches.length > 1)
@@ -166,6 +168,12 @@ async function runsCalled(
   );
 }
 
+/**
+ * Apart from `found`, these are the reasons to refuse a name:
+ * - `ambiguous`: Several runs fit.
+ * - `superseded`: The runs that fit have ended, and a later run has done their work.
+ * - `planned`: The runs that fit are waiting for their start time, and another run is probably meant.
+ */
 type Choice =
   | { readonly kind: 'found'; readonly id: string }
   | { readonly kind: 'ambiguous' | 'superseded' | 'planned'; readonly runs: readonly RunBrief[] };
@@ -177,11 +185,11 @@ async function chooseRun(
   use: RunUse,
   questionKey?: string,
 ): Promise<Choice | undefined> {
-  const latest: Choice | undefined = named[0] && { kind: 'found', id: named[0].id };
-  if (latest === undefined) return undefined;
+  if (named[0] === undefined) return undefined;
+  const latest: Choice = { kind: 'found', id: named[0].id };
   if (use === 'read') {
     const newest = await engine.runs.briefs(named.slice(0, NEWEST_TO_READ).map(({ id }) => id));
-    const meant = newest.find((run) => !isOvertaken(run, newest));
+    const meant = newest.find((run) => !isPlannedBehindOtherRun(run, newest));
     return meant === undefined ? latest : { kind: 'found', id: meant.id };
   }
 
@@ -193,7 +201,7 @@ async function chooseRun(
   const superseded = findSuperseded(runs, new Map(named.map(({ id, subject }) => [id, subject])));
   const current = fitting.filter(({ id }) => !superseded.has(id));
   if (current.length === 0) return { kind: 'superseded', runs: fitting };
-  const started = current.filter((run) => !isOvertaken(run, runs));
+  const started = current.filter((run) => !isPlannedBehindOtherRun(run, runs));
   if (started.length === 0) return { kind: 'planned', runs: current };
   const asking = started.filter(({ questions }) => questions?.some(({ key }) => key === questionKey));
   const candidates = asking.length > 0 ? asking : started;
@@ -203,7 +211,7 @@ async function chooseRun(
 }
 
 /** Whether a run is planned for later, and another one has been at work since. People then mean that other run. */
-function isOvertaken(run: RunBrief, runs: readonly RunBrief[]): boolean {
+function isPlannedBehindOtherRun(run: RunBrief, runs: readonly RunBrief[]): boolean {
   const isPlanned = ({ waiting }: RunBrief) => waiting?.code === 'start-time';
   const hasWorkedSince = ({ endedAt }: RunBrief) => endedAt === undefined || endedAt >= run.createdAt;
   return isPlanned(run) && runs.some((other) => !isPlanned(other) && hasWorkedSince(other));

@@ -31,19 +31,21 @@ export function statusSections(
   ].filter((item) => typeof item === 'object');
   const items = [...needs, ...ofModules.flatMap((section) => section.items ?? [])];
   const subjects = new Set(items.flatMap(({ subject }) => subject?.split(/,? /) ?? []));
-  // The wait of a hypervisor is part of its own item. Another run of a job that has an item is not.
-  const isExplained = (name: string, job: string) => name !== job && subjects.has(name);
-  const isAnybodyAwaited = ofModules.some((section) => section.key !== OVERVIEW && section.items?.length);
+  // A waiting child run, such as that for hv07, is not listed again if another section has an item about hv07.
+  // A top-level run is always listed, because an item about its job may concern a different run.
+  const hasOwnItem = (name: string, job: string) => name !== job && subjects.has(name);
+  const hasModuleItems = ofModules.some((section) => section.key !== OVERVIEW && section.items?.length);
   return [
     { key: OVERVIEW, items: overview },
-    needs.length === 0 && isAnybodyAwaited ? { key: 'needs' } : needsSection(needs),
+    // "Nothing needs attention" is left out if a module lists something, such as a wait for an owner.
+    needs.length === 0 && hasModuleItems ? { key: 'needs' } : needsSection(needs),
     runsSection('running', 'Running', running),
     runsSection('queued', 'Queued', queued),
     ...ofModules.filter(({ key }) => key !== OVERVIEW),
     runsSection(
       'waiting',
       'Waiting runs',
-      waiting.filter(({ run, job }) => !isExplained(shortRunName(run), job)),
+      waiting.filter(({ run, job }) => !hasOwnItem(shortRunName(run), job)),
     ),
   ];
 }

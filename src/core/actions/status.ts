@@ -1,10 +1,12 @@
 /** The operator action that summarizes the whole installation. It uses the same data as the console's start page. */
+
 import { type WindowState, windowAt } from '../../common/time/window.ts';
 import type { Config } from '../config/read-config.ts';
 import { type ConsoleModule, mainJobOf } from '../console/console-module.ts';
 import type { OperatorNeed } from '../console/needs.ts';
 import { overviewReader } from '../console/overview.ts';
 import { runLine } from '../console/parts/run-labels.ts';
+import type { RunBrief } from '../engine/runs/runs.ts';
 import { localDaemons } from '../installation/daemon-status.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { formatText } from '../reports/text.ts';
@@ -28,15 +30,17 @@ export const SHOW_STATUS = defineAction({
     const modules = await contributions('pages');
     const overview = await overviewReader(engine, config, modules)();
     const { open } = overview;
-    const needs = [...stoppedDaemons(config.stateDir), ...overview.needs];
+    const needs = [...daemonsNeedingRestart(config.stateDir), ...overview.needs];
     const { since, ...mode } = overview.mode;
     const parts = await Promise.all(modules.map(async (module) => module.status?.(context, overview) ?? []));
     const ofModules = parts.flat();
     const { current, next } = mainWindow(config, modules, now) ?? {};
     const opening = current ?? next;
+    // An open parent stands for its child runs, except for those that are queued for a worker.
+    const isListed = (run: RunBrief) => !open.has(run.parent ?? '') || run.waiting?.code === 'worker';
     const runsThatAre = (state: string) =>
       [...open.values()]
-        .filter((run) => !open.has(run.parent ?? '') || run.waiting?.code === 'worker')
+        .filter(isListed)
         .filter((run) => runStateName(run) === state)
         .map((run) => ({ run: run.id, job: run.job, acting: run.acting, text: runLine(run) }));
     // Daemons do not register in a Redis that lost data, so only those on this machine can be seen then.
@@ -83,8 +87,8 @@ export function mainWindow(
   return window && windowAt(window, timezone, now);
 }
 
-/** This process reports its own fault among the other needs. */
-function stoppedDaemons(stateDir: string): Need[] {
+/** Lists the other daemons on this machine whose private Redis has lost its files. `readNeeds` covers this process. */
+function daemonsNeedingRestart(stateDir: string): Need[] {
   return localDaemons(stateDir).flatMap(({ pid, storageFault }) =>
     storageFault === undefined || pid === process.pid
       ? []

@@ -26,17 +26,19 @@ export function deliveryOf(config: Config, sendMail: Deliver, signal: AbortSigna
     const wrapped = { ...mail, text: mail.wrappedText ?? mail.text };
     const link = publicUrl && mail.path ? publicUrl + mail.path : message.url;
     const [recipient = ''] = mail.to;
+    // A recipient such as `channel:ops` names an entry of `notifications`. Anything else is a plain mail address.
     const [, name] = /^(?:mail|channel|webhook):([\w-]+)$/.exec(recipient) ?? [];
     if (name === undefined) {
       const isForOperators = mail.to.some((address) => config.operators.mail.includes(address));
       return sendMail(isForOperators ? withLink(wrapped, link) : wrapped, done);
     }
-    const { entry, caKey } = entryOf(config, recipient, name);
+    const { entry, caKey } = findNotificationSettings(config, recipient, name);
     const cause = mail.cause ?? { event: 'report', job: rootJobOf(message.run ?? '') };
-    const subject = toSingleLine((await fill(entry.subject, message, cause)) || message.subject);
-    const ownText = await fill(entry.text, message, cause);
-    const text = ownText || message.text;
+    const subject = toSingleLine((await renderTemplate(entry.subject, message, cause)) || message.subject);
+    const templateText = await renderTemplate(entry.text, message, cause);
+    const text = templateText || message.text;
     if (entry.mail !== undefined) {
+      // The HTML part is dropped if a template replaces the text, because the two would then differ.
       const { html: _, ...plain } = { ...mail, text };
       const to = destinationsOf(config, cause).get(name) ?? entry.mail;
       return sendMail(withLink({ ...(entry.text ? plain : wrapped), to, subject }, link), done);
@@ -44,8 +46,11 @@ export function deliveryOf(config: Config, sendMail: Deliver, signal: AbortSigna
     await Promise.all(secretsIn(entry).map((secret) => secret.refresh()));
     const { callWebhook } = await import('./webhook.ts');
     const { type, settings } = chosenType<ChannelType>(CHANNEL_TYPES, entry);
-    const filled = { ...message, subject, text: ownText || (type.isChat && mail.chat) || text };
-    const request = type.request(settings, filled, { ...entry, body: await fill(entry.body, filled, cause) });
+    const filled = { ...message, subject, text: templateText || (type.isChat && mail.chat) || text };
+    const request = type.request(settings, filled, {
+      ...entry,
+      body: await renderTemplate(entry.body, filled, cause),
+    });
     await callWebhook({
       ...request,
       id: message.id,
@@ -56,7 +61,8 @@ export function deliveryOf(config: Config, sendMail: Deliver, signal: AbortSigna
   };
 }
 
-function entryOf(
+/** `caKey` is the configuration key of the CA file, for error messages. */
+function findNotificationSettings(
   { operators, notifications }: Config,
   recipient: string,
   name: string,
@@ -70,7 +76,7 @@ function entryOf(
   return { entry, caKey };
 }
 
-async function fill<T>(
+async function renderTemplate<T>(
   template: T | undefined,
   message: WebhookMessage,
   cause: MailCause,

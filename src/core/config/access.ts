@@ -9,12 +9,15 @@ import type { ResolveContext } from './secret.ts';
 /** Every permission includes reading everything. The third form allows changes to the named jobs and their runs. */
 export type Permission = 'read' | 'operate' | JobPermission;
 
-/** In a list of jobs, it stands for all that `operate` allows. Restricted jobs still have to be named. */
+/** In the list `operate`, this grants the same as the permission 'operate'. Restricted jobs still have to be named. */
 export const EVERYTHING = '*';
 
 interface JobPermission {
   readonly operate: readonly string[];
-  /** Requests may only narrow the configured options: of all these jobs, or of the listed ones if groups differ. */
+  /**
+   * Whether requests may only narrow the configured options. `true` applies to all jobs in `operate`. A list names the
+   * jobs to which it applies, and arises only when the permissions of several groups are combined.
+   */
   readonly withinScope?: boolean | readonly string[] | undefined;
 }
 
@@ -91,7 +94,9 @@ export type OidcConfig = z.output<ReturnType<typeof oidcSchema>>;
 /** A prefix length of 0 is refused, because it would let every visitor choose their own address. */
 export function proxyFault(proxy: string): string | undefined {
   const [, address = '', prefix = '1'] = /^([^/]+)(?:\/([1-9]\d*))?$/.exec(proxy) ?? [];
-  const bits = { 4: 32, 6: 128 }[isIP(address)] ?? 0;
+  const bitsByIpVersion: Record<number, number> = { 4: 32, 6: 128 };
+  // An invalid address has no bits, so even the default prefix of 1 is too long for it.
+  const bits = bitsByIpVersion[isIP(address)] ?? 0;
   return Number(prefix) <= bits ? undefined : 'must be an IP address, or a network such as 10.0.0.0/24';
 }
 

@@ -33,7 +33,7 @@ export interface ControlSettings {
   readonly notes: readonly string[];
 }
 
-const NEEDED = ['redis', 'stateDir'] as const;
+const REDIS_LOCATION_KEYS = ['redis', 'stateDir'] as const;
 
 /**
  * Throws `ConfigError` if it is not certain which Redis is meant, and `WrongUser` if this user may not read
@@ -46,10 +46,10 @@ export async function readControlSettings(options: {
 }): Promise<ControlSettings> {
   const { file, place, text } = await readFirst(options);
   const yaml = parseYaml(text);
-  const isWhole = yaml.faults.length === 0;
-  const data = isWhole ? (yaml.data ?? {}) : readPartially(text);
-  const unclear = (faults: readonly Fault[]) => new ConfigError(place, faults, WHAT_TO_DO);
-  if (data === undefined) throw unclear(yaml.faults);
+  const hasValidSyntax = yaml.faults.length === 0;
+  const data = hasValidSyntax ? (yaml.data ?? {}) : readPartially(text);
+  const cannotLocateRedis = (faults: readonly Fault[]) => new ConfigError(place, faults, WHAT_TO_DO);
+  if (data === undefined) throw cannotLocateRedis(yaml.faults);
 
   const bases = basesOf(file, options.cwd);
   const site = { env: options.env, cwd: bases.own, earlier: bases.earlier, jobs: {}, windows: [] };
@@ -62,16 +62,16 @@ export async function readControlSettings(options: {
     ...fault,
     line: yaml.lineOf(fault.path) ?? 1,
   }));
-  // The Redis recorded by the daemon is certain, even if the configuration has changed since.
-  const isRecorded = connection !== undefined && faults.every(({ path }) => path[0] === 'redis');
-  if (faults.length > 0 && !isRecorded) throw unclear(faults);
+  // A daemon records its Redis in the state directory. Faults in the section `redis` do not matter then.
+  const canUseDaemonRedis = connection !== undefined && faults.every(({ path }) => path[0] === 'redis');
+  if (faults.length > 0 && !canUseDaemonRedis) throw cannotLocateRedis(faults);
 
   const redisCa = valueIn(valueIn(data, 'redis'), 'ca');
   const jobsDir = valueIn(data, 'jobsDir');
   const publicUrl = valueIn(valueIn(data, 'http'), 'publicUrl');
   return {
     file,
-    data: isWhole ? data : undefined,
+    data: hasValidSyntax ? data : undefined,
     stateDir: state.path,
     redisUrl: read.value === undefined ? (connection?.redis ?? undefined) : read.value.redis.url?.reveal(),
     redisCa: typeof redisCa === 'string' ? locate(redisCa, site) : undefined,
@@ -84,7 +84,7 @@ export async function readControlSettings(options: {
 
 /** What is certain in a file with a syntax error: the location of Redis, and the time zone if possible. */
 function readPartially(text: string): Record<string, unknown> | undefined {
-  const needed = readSections(text, NEEDED);
+  const needed = readSections(text, REDIS_LOCATION_KEYS);
   return needed && { ...needed, timezone: readSections(text, ['timezone'])?.timezone };
 }
 
@@ -114,14 +114,14 @@ async function parse<Output>(
 /** Unknown keys that may be typos of keys that locate Redis. */
 async function typosIn(data: unknown, site: SchemaContext): Promise<Fault[]> {
   const suspects = Object.keys(typeof data === 'object' && data !== null ? data : {}).filter(
-    (key) => (didYouMean(key, NEEDED) ?? key) !== key,
+    (key) => (didYouMean(key, REDIS_LOCATION_KEYS) ?? key) !== key,
   );
-  // The whole schema, which is slow to load, is needed only to clear a suspect.
+  // The whole schema is slow to load, so it is loaded only if a key resembles one of these.
   if (suspects.length === 0) return [];
   const known = Object.keys((await configSchema(site)).shape);
   return suspects.flatMap((key) => {
     const meant = known.includes(key) ? undefined : didYouMean(key, known);
-    return NEEDED.some((needed) => needed === meant)
+    return REDIS_LOCATION_KEYS.some((needed) => needed === meant)
       ? [{ path: [key], message: `unknown key, did you mean \`${formatPath([meant!])}\`?` }]
       : [];
   });

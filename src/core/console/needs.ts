@@ -52,7 +52,7 @@ export async function readNeeds(
 ): Promise<OperatorNeed[]> {
   return [
     ...redisNeeds(engine),
-    ...(await heldScheduleNeeds(engine)),
+    ...(await pausedDaemonNeeds(engine)),
     ...openRuns.flatMap((run) => runNeeds(engine, run)).toSorted(byExpiry),
     ...moduleNeeds,
     ...(await orphanNeeds(engine)),
@@ -83,7 +83,7 @@ function redisNeeds({ doubt, newerFormat, storageFault }: Engine): OperatorNeed[
   ];
 }
 
-async function heldScheduleNeeds(engine: Engine): Promise<OperatorNeed[]> {
+async function pausedDaemonNeeds(engine: Engine): Promise<OperatorNeed[]> {
   return (await engine.heldSchedules()).map(({ daemon, why }) => ({
     tone: 'failed',
     headline: `The daemon ${daemon} is not starting scheduled runs`,
@@ -149,7 +149,10 @@ function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
   );
 }
 
-/** An orphan that a command can undo gets its card from the module of that command. */
+/**
+ * An orphan is a change that a lost or killed run has left behind. This lists those that must be undone by hand. For
+ * the others, the module that has the command to undo them adds the card.
+ */
 async function orphanNeeds(engine: Engine): Promise<OperatorNeed[]> {
   const manual = (await recordedOrphans(engine)).filter(({ command }) => command === undefined);
   return manual.map((orphan) => {
@@ -201,10 +204,11 @@ function failureNeed(
   const hasFailed = needsAttention(run) || targetsOfRun(run, 'failed').some((name) => targets.includes(name));
   const where = targets.length === 0 ? '' : ` on ${formatList(targets.toSorted(byName), 3)}`;
   const outcome = `${hasFailed ? 'failed' : 'was interrupted'}${where}`;
-  const series = health.state === 'failing' && health.run === run.id ? health : undefined;
-  const count = series && series.failures > 1 ? `${series.failures} runs have failed so far` : '';
+  const failureStreak = health.state === 'failing' && health.run === run.id ? health : undefined;
+  const count =
+    failureStreak && failureStreak.failures > 1 ? `${failureStreak.failures} runs have failed so far` : '';
   const lines = [error, count].filter((line) => line !== '');
-  // A run that has kept going after failures lists their targets in its error.
+  // A run that failed without a failed step has kept going after failures, and its error already names the targets.
   const mustNameTargets = targets.length > 0 && (run.state !== 'failed' || run.failedStep !== undefined);
   return {
     tone: hasFailed ? 'failed' : 'needs',
@@ -220,7 +224,7 @@ function failureNeed(
     otherwise: engine.cron.has(job)
       ? 'The job will not be tried again until its next scheduled run.'
       : 'The job will not be tried again.',
-    since: series?.since ?? run.endedAt,
+    since: failureStreak?.since ?? run.endedAt,
     run: run.id,
     source: [title, pathTo('runs', run.id)],
     forms: [
@@ -231,7 +235,9 @@ function failureNeed(
   };
 }
 
-/** A run that failed because child runs did needs nobody once operators have resumed them all with success. */
+/**
+ * Whether operators have resumed the failed child runs with success since this run ended. It then needs no attention.
+ */
 async function wasRepairedInChildren({ runs }: Engine, id: string): Promise<boolean> {
   const { children = [], endedAt = '' } = (await runs.get(id)) ?? {};
   const briefs = await runs.briefs(children.map((child) => child.id));

@@ -5,7 +5,7 @@ import { EVERYTHING, type Permission } from '../config/access.ts';
 
 /** `job` is undefined for changes that concern the whole installation, such as a freeze. */
 export function mayOperate(may: Permission, job: string | undefined): boolean {
-  return isGeneral(may) || (job !== undefined && jobsNamedBy(may).includes(job));
+  return mayOperateAll(may) || (job !== undefined && jobsNamedBy(may).includes(job));
 }
 
 /** The permission that applies to starting a job, or undefined if the job is restricted and `may` does not name it. */
@@ -15,10 +15,12 @@ export function permissionToStart(
   isRestricted: boolean,
 ): Permission | undefined {
   if (isRestricted && !jobsNamedBy(may).includes(job)) return undefined;
-  return isGeneral(may) && !(isRestricted && mustStayInScope(may, job)) ? 'operate' : may;
+  // The wildcard lifts `withinScope`, except for a restricted job, which the wildcard does not cover.
+  if (isRestricted && mustStayInScope(may, job)) return may;
+  return mayOperateAll(may) ? 'operate' : may;
 }
 
-function isGeneral(may: Permission): boolean {
+function mayOperateAll(may: Permission): boolean {
   return typeof may === 'string' ? may === 'operate' : may.operate.includes(EVERYTHING);
 }
 
@@ -42,9 +44,10 @@ export function permissionOfGroups(
 ): Permission | undefined {
   const granted = Object.entries(configured).flatMap(([group, may]) => (groups.includes(group) ? [may] : []));
   if (granted.length === 0) return undefined;
-  const general = granted.some(isGeneral) ? [EVERYTHING] : [];
+  const general = granted.some(mayOperateAll) ? [EVERYTHING] : [];
   const jobs = new Set(granted.flatMap(jobsNamedBy));
   if (jobs.size === 0) return general.length > 0 ? 'operate' : 'read';
+  // A job stays limited to its configured scope only if every group that names it has that limit.
   const withinScope = [...jobs].filter((job) =>
     granted.every((may) => !jobsNamedBy(may).includes(job) || mustStayInScope(may, job)),
   );
@@ -60,6 +63,6 @@ export function mustStayInScope(may: Permission, job: string): boolean {
 
 /** Completes "kim …". */
 export function formatPermission(may: Permission): string {
-  if (isGeneral(may)) return 'may operate';
+  if (mayOperateAll(may)) return 'may operate';
   return may === 'read' ? 'may only read' : `may only operate ${formatList(jobsNamedBy(may), 5)}`;
 }

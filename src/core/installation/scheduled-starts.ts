@@ -14,12 +14,12 @@ export function scheduledStarts(
     async startsWithin(ms, { now, table }) {
       const pause = await table(PAUSED_SCHEDULES).get(job);
       const pauseEnd = pause?.until === undefined ? Infinity : Date.parse(pause.until);
-      const from = pause === undefined ? 0 : pauseEnd;
+      const notBefore = pause === undefined ? 0 : pauseEnd;
       const due = dueInstants(
         { cron, zone },
         { after: now(), upTo: new Date(now().getTime() + ms), most: Infinity },
       );
-      return due.map((instant) => instant.getTime()).filter((start) => start >= from);
+      return due.map((instant) => instant.getTime()).filter((start) => start >= notBefore);
     },
   };
 }

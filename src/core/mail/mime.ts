@@ -36,22 +36,22 @@ export function newPartBudget(): PartBudget {
 
 export function mimeTree(
   raw: string,
-  { usual = 'text/plain', depth = 0, room = newPartBudget() } = {},
+  { defaultType = 'text/plain', depth = 0, room = newPartBudget() } = {},
 ): MimePart {
   const { head, body } = splitHeader(raw);
   const fields = fieldsOf(head);
-  const given = fields.get('content-type')?.[0] ?? usual;
-  const type = given.split(';', 1)[0]!.trim().toLowerCase() || usual;
+  const given = fields.get('content-type')?.[0] ?? defaultType;
+  const type = given.split(';', 1)[0]!.trim().toLowerCase() || defaultType;
   const boundary = type.startsWith('multipart/') ? parameter(given, 'boundary') : undefined;
-  const inner = {
-    usual: type === 'multipart/digest' ? 'message/rfc822' : 'text/plain',
+  const optionsOfParts = {
+    defaultType: type === 'multipart/digest' ? 'message/rfc822' : 'text/plain',
     depth: depth + 1,
     room,
   };
-  const isFull = depth >= DEEPEST || room.parts === 0;
-  const parts = boundary === undefined || isFull ? [] : splitParts(body, boundary, room.parts);
+  const isAtLimit = depth >= DEEPEST || room.parts === 0;
+  const parts = boundary === undefined || isAtLimit ? [] : splitParts(body, boundary, room.parts);
   room.parts -= parts.length;
-  return { raw, body, fields, type, parts: parts.map((part) => mimeTree(part, inner)) };
+  return { raw, body, fields, type, parts: parts.map((part) => mimeTree(part, optionsOfParts)) };
 }
 
 /** The part and all parts below it, parents first. */

@@ -5,15 +5,23 @@ import { widthOf, wrap } from './text-width.ts';
 const INDENT = '  ';
 const NO_BREAK = '\u00a0';
 /** Spaces at which a line would split something that is read or copied as one. */
-const INSIDE = [
+const UNBREAKABLE_SPACES = [
+  // Between backticks.
   /(?<=^[^`]*(?:`[^`]*`[^`]*)*`[^`]{0,60}) (?=[^`]*`)/,
+  // Between braces.
   /(?<=\{[^{}]{0,40}) (?=[^{}]{0,40}\})/,
+  // `Tue 24`
   /(?<=\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun)) (?=\d)/,
+  // `24 Nov` and `6 min`
   /(?<=\d) (?=(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|ms|s|min|h|[KMGT]iB)\b)/,
+  // `Nov 2026`
   /(?<=\d [A-Z][a-z]{2}) (?=\d{4}\b)/,
+  // `22:58 UTC`
   /(?<=\d\d:\d\d) (?=[A-Z]{3})/,
 ];
-const BETWEEN_WORDS = new RegExp(`(?<=\\S)(?= \\S)(?!${INSIDE.map(({ source }) => source).join('|')}) `);
+const BETWEEN_WORDS = new RegExp(
+  `(?<=\\S)(?= \\S)(?!${UNBREAKABLE_SPACES.map(({ source }) => source).join('|')}) `,
+);
 /** A word of a shell command, with its quoted parts. A flag keeps its value. */
 const ARGUMENT = /(?:--?[a-z][\w-]* (?!-))?(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|\S)+/g;
 /** The search for unbreakable parts is quadratic, and the output of a command can be a single huge line. */
@@ -58,6 +66,7 @@ export function fitCommand(lead: string, command: string, width: number): string
   const parts = (command.match(ARGUMENT) ?? []).map((part) =>
     widthOf(INDENT + part) > room ? allowBreaksIn(part) : part,
   );
+  // NUL marks the places where a line may be broken, because arguments can contain spaces.
   const rows = wrap(parts.join('\0'), { width: room, hang: INDENT.length, between: /\0/ });
   return rows.map(
     (row, i) => (i === 0 ? lead : ' '.repeat(widthOf(lead))) + row + (i < rows.length - 1 ? ' \\' : ''),

@@ -34,27 +34,29 @@ interface RunView {
 
 const STEP_STATES: Partial<Record<StepView['state'], string>> = { begun: 'in progress' };
 
-/** The parts are shown one after the other. The report of the job stays whole, because it may consist of lines. */
+/**
+ * Returns the parts to print, in order. The job's report is a part of its own, because it may consist of plain lines.
+ */
 export function describeRun(run: RunRecord, view: RunView): (string | Report)[] {
   const { report } = run;
-  const needs = pendingActions(run, view.labelOf).filter((need) => !isOfferedIn(run, need));
+  const needs = pendingActions(run, view.labelOf).filter((need) => !isOfferedInReport(run, need));
   const sections = [
     notesOf(run, view),
     ...(hasFinalReport(run) && !view.verbose ? [] : [childrenOf(run, view)]),
     stepsOf(run, view),
     { key: 'needs', state: 'needs you', items: needs } as const,
-    { key: 'particulars', items: particularsOf(run, view) },
+    { key: 'particulars', items: detailsOf(run, view) },
   ];
   return [
     { headline: formatState(run, view), sections: [] },
-    ...(report === undefined ? [] : ['', ...cautionAbout(run), report]),
+    ...(report === undefined ? [] : ['', ...warnOfOutdatedReport(run), report]),
     '',
     { headline: '', sections },
   ];
 }
 
 /** A report is not rewritten when its run waits, or when somebody resumes a child that had failed. */
-function cautionAbout({ state, children }: RunRecord): string[] {
+function warnOfOutdatedReport({ state, children }: RunRecord): string[] {
   if (state === 'waiting') return ['It wrote this report before its present wait:'];
   const hasNoFailedChild = children.length > 0 && children.every((child) => child.state !== 'failed');
   return state === 'failed' && hasNoFailedChild
@@ -62,7 +64,7 @@ function cautionAbout({ state, children }: RunRecord): string[] {
     : [];
 }
 
-/** Such a report says how each of its subjects and child runs has ended. */
+/** Whether the run has ended with a structured report, which says how each of its subjects and child runs has ended. */
 function hasFinalReport({ state, report }: RunRecord): boolean {
   return isOver(state) && report?.sections !== undefined;
 }
@@ -71,12 +73,12 @@ function formatState(run: RunRecord, { labelOf }: RunView): string {
   const { id, job, parent, acting, failedStep, error, cancel, report } = run;
   const name = `The ${acting ? 'run' : 'dry run'} ${parent === undefined ? `of ${job}` : `for ${shortRunName(id)}`}`;
   const step = failedStep === undefined ? '' : ` at the step "${labelOf(failedStep)}"`;
-  const isReported = error !== undefined && report !== undefined && beginsWith(report, error);
-  const isCancelSaid = cancel === undefined || error?.includes(cancel);
+  const isErrorInReport = error !== undefined && report !== undefined && beginsWith(report, error);
+  const mustMentionCancel = cancel !== undefined && !error?.includes(cancel);
   const sentences = [
     `${name} ${formatPredicate(run)}${step}`,
-    !isCancelSaid && `It ${isOver(run.state) ? 'was' : 'is being'} cancelled by ${cancel}`,
-    !isReported && error,
+    mustMentionCancel && `It ${isOver(run.state) ? 'was' : 'is being'} cancelled by ${cancel}`,
+    !isErrorInReport && error,
   ];
   return sentences
     .filter((sentence) => typeof sentence === 'string')
@@ -99,7 +101,7 @@ function formatPredicate({ id, state, waiting, questions }: RunRecord): string {
   return waiting === undefined ? `is ${state}` : `is waiting for ${waiting.for.replaceAll(idPrefix(id), '')}`;
 }
 
-function isOfferedIn({ id, report }: RunRecord, { actions = [] }: ReportItem): boolean {
+function isOfferedInReport({ id, report }: RunRecord, { actions = [] }: ReportItem): boolean {
   const offered =
     report?.sections?.flatMap(({ items = [] }) => items.flatMap((item) => item.actions ?? [])) ?? [];
   const shorten = (command = ''): string => command.replace(id, shortRunName(id));
@@ -109,7 +111,7 @@ function isOfferedIn({ id, report }: RunRecord, { actions = [] }: ReportItem): b
   );
 }
 
-function particularsOf(run: RunRecord, { now, verbose, schema }: RunView): ReportItem[] {
+function detailsOf(run: RunRecord, { now, verbose, schema }: RunView): ReportItem[] {
   const { id, createdAt, startedAt, endedAt, progress, waiting, owner, resumes, steps } = run;
   const began = reportText`${{ at: startedAt ?? createdAt }} by ${formatStarter(run)}`;
   const options = formatOptions(nonDefaultOptions(run.options, schema));
@@ -145,6 +147,7 @@ function notesOf(run: RunRecord, { verbose }: RunView): ReportSection {
   const isRepeated = ({ subject, verdict, why, until, code }: Note): boolean => {
     // The report of a YAML job has the result of each target.
     if (report !== undefined && code?.startsWith('target-')) return true;
+    // A final report covers the subjects that it names, and it need not name those that went well.
     const isCovered = verdictTone(verdict) === 'done' || words.has(subject.split(' ').at(-1)!);
     return (hasFinalReport(run) && isCovered) || (until === undefined && shown.includes(why));
   };

@@ -23,7 +23,7 @@ export interface HostGrid {
   readonly hosts: readonly HostRow[];
 }
 
-const VERDICTS = new Map<string | undefined, Badge>([
+const BADGES_BY_VERDICT = new Map<string | undefined, Badge>([
   ['needs you', { tone: 'failed', word: 'failed' }],
   ['done', { tone: 'done', word: 'succeeded' }],
   ['skipped', { tone: 'skipped', word: 'skipped' }],
@@ -32,8 +32,8 @@ const VERDICTS = new Map<string | undefined, Badge>([
 
 const INTERRUPTED: Badge = { tone: 'needs', word: 'interrupted' };
 
-/** These share the verdict of a failure. */
-const CODES = new Map<string | undefined, Badge>([
+/** Undecided and interrupted targets have the same verdict as failed ones, so the code of the note tells them apart. */
+const BADGES_BY_CODE = new Map<string | undefined, Badge>([
   [codeOfTarget('undecided'), RUN_BADGES['needs-decision']],
   [codeOfTarget('interrupted'), INTERRUPTED],
 ]);
@@ -42,7 +42,7 @@ const CODES = new Map<string | undefined, Badge>([
 function targetNotes({ notes }: Pick<RunDetails, 'notes'>) {
   return new Map(
     notes
-      .filter(({ verdict }) => VERDICTS.has(verdict))
+      .filter(({ verdict }) => BADGES_BY_VERDICT.has(verdict))
       .map((note) => [note.subject.slice(note.subject.indexOf(' ') + 1), note]),
   );
 }
@@ -58,31 +58,36 @@ export function hostGrid(
   // A very long list of targets is not in the journal itself. Its targets then appear as they end.
   const chosen = selection.value as { order?: { name: string }[] } | undefined;
   const names = [...(chosen?.order ?? []).map(({ name }) => name), ...notes.keys()].toSorted(byName);
-  const stepsOf = new Map(names.map((name) => [name, new Map<string, JournalEntry>()]));
+  const stepsByHost = new Map(names.map((name) => [name, new Map<string, JournalEntry>()]));
   const steps = new Set<string>();
   for (const entry of upgradeEarlierJournal(journal)) {
     const { name, phase, state, target = '' } = entry;
-    const own = stepsOf.get(target);
-    // An `unless` stands for its step only if it has skipped that step.
-    if (name === undefined || own === undefined || (phase === 'unless' && state !== 'skipped')) continue;
-    // Of several records, such as the items of `forEach`, a failure counts most and a skipped one least.
-    const earlier = own.get(name);
-    if (earlier === undefined || (earlier.state !== 'failed' && state !== 'skipped')) own.set(name, entry);
+    const stepsOfHost = stepsByHost.get(target);
+    // The `unless` check of a step is journalled separately. It fills the step's cell only if it has skipped the step.
+    if (name === undefined || stepsOfHost === undefined || (phase === 'unless' && state !== 'skipped'))
+      continue;
+    // A step can have several records, such as one for each item of `forEach`. The cell shows the latest, except that a
+    // failure is never replaced, and a skipped record replaces nothing.
+    const earlier = stepsOfHost.get(name);
+    if (earlier === undefined || (earlier.state !== 'failed' && state !== 'skipped'))
+      stepsOfHost.set(name, entry);
     steps.add(name);
   }
-  const hosts = [...stepsOf].map(([name, own]): HostRow => {
+  const hosts = [...stepsByHost].map(([name, stepsOfHost]): HostRow => {
     const note = notes.get(name);
     return {
       name,
       why: note?.why,
-      steps: own,
-      ...(CODES.get(note?.code) ?? VERDICTS.get(note?.verdict) ?? unfinished(run, own.size > 0)),
+      steps: stepsOfHost,
+      ...(BADGES_BY_CODE.get(note?.code) ??
+        BADGES_BY_VERDICT.get(note?.verdict) ??
+        badgeWithoutNote(run, stepsOfHost.size > 0)),
     };
   });
   return steps.size === 0 ? undefined : { steps: [...steps], hosts: hosts.toSorted(byUrgency) };
 }
 
-function unfinished({ state }: Pick<RunDetails, 'state'>, hasBegun: boolean): Badge {
+function badgeWithoutNote({ state }: Pick<RunDetails, 'state'>, hasBegun: boolean): Badge {
   if (!hasBegun) return { tone: 'next', word: 'not started' };
   return isOver(state) ? INTERRUPTED : { tone: 'running', word: 'running' };
 }

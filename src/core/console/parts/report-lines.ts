@@ -1,6 +1,9 @@
 /**
- * Shows a report that has only `lines`: one that an earlier release stored, or that a job wrote as text. Such lines are
- * indented, with two spaces after a label and a command at the end.
+ * Shows a report that has only `lines`: one that an earlier release stored, or that a job wrote as text. For example:
+ *
+ *     failed  hv07  It did not come back.     a verdict as label, a subject and a text
+ *       kernel  6.1.0-18                      a detail, at depth 1
+ *         nightshift resume hv07              a listed command, at depth 2
  */
 
 import { RUN_ID } from '../../../common/run-names.ts';
@@ -40,8 +43,8 @@ export function reportLines(lines: readonly string[]): Html {
   }
   const items = groups.map((group) =>
     isListedCommand(group[0]!)
-      ? html`<li class="indent-1"><details><summary>Commands</summary><ul>${group.map(item)}</ul></details></li>`
-      : group.map(item),
+      ? html`<li class="indent-1"><details><summary>Commands</summary><ul>${group.map(renderLine)}</ul></details></li>`
+      : group.map(renderLine),
   );
   return html`<ul class="body report">${items}</ul>`;
 }
@@ -55,6 +58,7 @@ export function richText(text: string): HtmlContent {
   return [words, start >= 0 && html`<code class="copy">${text.slice(start)}</code>`];
 }
 
+/** Splits `  label  text` at the two spaces after a label of up to 25 characters. The label is optional. */
 function parseLine(line: string): ReportLine {
   const [, indent = '', label, text = ''] =
     /^( *)(?:(\S.{0,24}?) {2,})?(.*)$/s.exec(shortened(line, 1000)) ?? [];
@@ -65,7 +69,7 @@ function isListedCommand({ depth, text }: ReportLine): boolean {
   return depth === 2 && COMMAND.test(text);
 }
 
-function item({ depth, label, text }: ReportLine): Html {
+function renderLine({ depth, label, text }: ReportLine): Html {
   const heading = label === undefined && badgeOfLabel(text);
   if (heading) return html`<li>${heading}</li>`;
   if (label === undefined || depth > 0)

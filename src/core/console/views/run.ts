@@ -65,28 +65,33 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
   const [parent] = await engine.runs.briefs(run.parent === undefined ? [] : [run.parent]);
   const journal = await engine.runs.journal(id);
   const labelOf = await stepLabeller(run.job, journal);
-  const own = (await runViewOf(visit.modules, run.job).sections?.(visit, run, journal)) ?? {};
+  const moduleSections = (await runViewOf(visit.modules, run.job).sections?.(visit, run, journal)) ?? {};
   const grid = hostGrid(run, journal);
   const trail = [
     link('/runs', 'Runs'),
-    own.trail && [' / ', own.trail],
+    moduleSections.trail && [' / ', moduleSections.trail],
     run.parent && [' / ', link(pathTo('runs', run.parent), parent ? runTitle(engine, parent) : 'Parent run')],
   ];
   const lead = html`${badge(runBadge(run))} ${!run.acting && html`<strong>This is a dry run, so it changes nothing.</strong> `}${error ? report?.headline : runLine(run)}`;
-  // A campaign that failed because of its hypervisors already has a card for each.
-  const isOnCards = needs.some(({ tone, lines, run: of }) =>
-    of === id ? lines.some((line) => line === error && line.length < 400) : tone === 'failed' && !failedStep,
+  // The error gets no notice if a card already shows it in full, or if the run failed only because child runs did,
+  // which have their own cards.
+  const ownNeeds = needs.filter((need) => need.run === id);
+  const childNeeds = needs.filter((need) => need.run !== id);
+  const isErrorOnOwnCard = ownNeeds.some(({ lines }) =>
+    lines.some((line) => line === error && line.length < 400),
   );
+  const isFailureOfChildren = !failedStep && childNeeds.some(({ tone }) => tone === 'failed');
+  const isErrorOnCard = isErrorOnOwnCard || isFailureOfChildren;
   const failure =
     error &&
-    !isOnCards &&
+    !isErrorOnCard &&
     notice(
       runBadge(run).tone,
       html`${failedStep && html`<strong>The step "${labelOf(failedStep)}" failed:</strong> `}${richText(asSentence(shortened(error, 4000)))}`,
     );
   const leftRunning = isOver(run.state) ? ownCommands(run) : [];
   const main = [
-    own.main,
+    moduleSections.main,
     await childrenCard(visit, id),
     report && Boolean(report.sheet ?? report.lines?.length) && card('Report', reportDetails(visit, report)),
     notes.length > 0 &&
@@ -96,8 +101,8 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
     await logCard(visit, id, labelOf),
   ];
   const side = [
-    own.side,
-    aboutCard(visit, run, isOnCards && !needs.some((need) => need.run === id)),
+    moduleSections.side,
+    aboutCard(visit, run, isErrorOnCard && ownNeeds.length === 0),
     await activityCard(visit, id),
   ];
   return {
@@ -112,7 +117,7 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
       run.progress &&
         !isOver(run.state) &&
         html`<div class="section">${shareBar(progressParts(visit, run))}</div>`,
-      own.wide,
+      moduleSections.wide,
       grid && (await hostsSection(visit, id, grid)),
       columns(main, side),
     ],
@@ -181,6 +186,7 @@ function stepsCard(visit: Visit, { steps, endedAt }: RunDetails, labelOf: (key: 
     withDetail(html`<span title="${step.key}">${labelOf(step.key)}</span>`, shortened(step.why ?? '', 400)),
     withDetail(badge(STEP_BADGES[step.state]), step.tries > 1 && formatCount(step.tries, 'attempt')),
     clockTime(step.startedAt, visit.zone),
+    // A step that a killed run left unfinished has no duration.
     (step.endedAt ?? !endedAt) && formatRuntime(step, visit.engine.clock.now()),
   ];
   const { key, state } = sorted[0]!;

@@ -5,7 +5,12 @@ import { describeServerCause } from '../hypervisors/state/describe-server-cause.
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from '../openstack/fleet/cloud.ts';
 import type { FleetFile, FleetGroup, FleetHypervisor, FleetServer } from '../openstack/fleet/fleet-file.ts';
 import { STAYS_BY_PREFERENCE } from '../openstack/fleet/fleet-file.ts';
-import { CPU_TRAIT, formatQemu, type MigrationRules } from '../openstack/fleet/migration-compatibility.ts';
+import {
+  CPU_TRAIT,
+  formatQemu,
+  type MigrationRules,
+  requiredZone,
+} from '../openstack/fleet/migration-compatibility.ts';
 import { minus, NOTHING, PCPU, plus } from '../openstack/fleet/resources.ts';
 
 /** What the cloud's APIs do not tell. */
@@ -104,8 +109,9 @@ export function withoutResting(fleet: FleetFile): FleetFile {
 }
 
 /**
- * The same fleet, in which servers move only between equal CPUs. A server cannot return from a newer CPU, so it would use
- * up for good the only room that the drains of that generation have.
+ * The same fleet, in which servers move only between equal CPUs. A server cannot return from a newer CPU, so it would
+ * permanently take up room that is needed to drain the newer hypervisors. A target must have all features of the source,
+ * so an invented feature that states their number rules out every target that has more.
  */
 export function withinCpuGenerations(fleet: FleetFile): FleetFile {
   const hypervisors = fleet.hypervisors.map((host) =>
@@ -183,7 +189,7 @@ function asServer(server: Server, home: Hypervisor, rules: Conversion): FleetSer
   const { id, hypervisor, size, locked, status, projectId, createdAt } = server;
   const { reach, isolatedAggregates, lastMoved = {} } = rules;
   const pinned = whyStays(server, home, rules);
-  const az = server.zone === undefined || !reach.crossAzAttach ? home.zone : (server.zone ?? undefined);
+  const az = requiredZone(server, home, reach);
   const aggregate = isolationOf(home.aggregates, isolatedAggregates);
   const movedAt = lastMoved[id];
   return {

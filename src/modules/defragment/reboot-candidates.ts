@@ -15,7 +15,10 @@ export interface RebootCandidatesInput {
   readonly admission: Admission;
 }
 
-/** Each is checked on its own: among those that a budget or ring admits, the campaign prefers empty ones. */
+/**
+ * Checks each hypervisor against the admission rules as if it were the only one. That is enough, because the campaign
+ * prefers empty hypervisors when a rule admits only some.
+ */
 export function rebootCandidates({ fleet, needs, holds, admission }: RebootCandidatesInput): string[] {
   const ready = fleet.hypervisors.filter(({ name, up, disabled }) => {
     const need = needs[name];
@@ -36,12 +39,16 @@ export function rebootCandidates({ fleet, needs, holds, admission }: RebootCandi
   });
 }
 
-/** An emptied hypervisor goes first, so under the campaign's `limit` it must not take the turn of a more urgent one. */
+/**
+ * Returns the hypervisors that may be emptied for a campaign that reboots only `limit` of them. The campaign starts with
+ * empty hypervisors, so emptying a less urgent one would displace a more urgent one.
+ */
 export function mostUrgent(names: readonly string[], urgencies: Urgencies, limit: number): string[] {
   const compare = (a: string, b: string): number => byUrgency(urgencies[a], urgencies[b]);
   const sorted = names.toSorted(compare);
   const firstLeftOut = sorted[limit];
   if (firstLeftOut === undefined) return [...names];
   const moreUrgent = names.filter((name) => compare(name, firstLeftOut) < 0);
+  // If the limit falls within the most urgent group, any member of that group will do.
   return moreUrgent.length > 0 ? moreUrgent : names.filter((name) => compare(name, firstLeftOut) === 0);
 }

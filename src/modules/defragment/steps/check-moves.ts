@@ -36,11 +36,12 @@ export type CheckedMoves = {
 };
 
 export interface CheckMovesInput {
+  /** Names this group of moves in the step key, as in `turn 1.3`. */
   readonly turn: string;
   /** The moves that may start now according to their order. */
   readonly moves: readonly PlannedMove[];
   /** Remaining moves up to the current wave. If given, the whole fleet is checked, else only each server. */
-  readonly whole?: Pick<RevalidateWaveInput, 'waves' | 'underWay' | 'next'>;
+  readonly fleetCheck?: Pick<RevalidateWaveInput, 'waves' | 'underWay' | 'next'>;
   /** When all hypervisors must be back in service. */
   readonly until: string;
 }
@@ -50,17 +51,17 @@ const CHECK_TIMEOUT_MS = 15 * 60_000;
 /** Checks the moves against the current state of the cloud. */
 export async function checkMoves(
   ctx: DefragmentContext,
-  { turn, moves, whole, until }: CheckMovesInput,
-  night: Pick<NightResult, 'stay'>,
+  { turn, moves, fleetCheck, until }: CheckMovesInput,
+  night: Pick<NightResult, 'reasonsToStay'>,
 ): Promise<CheckedMoves> {
   return ctx.step<CheckedMoves>(
     `check ${turn}`,
     { effect: 'read', timeoutMs: CHECK_TIMEOUT_MS, label: 'Check that the next migrations are still valid' },
     async (scope) => {
       const { servers, holds, dropped, misfits } =
-        whole === undefined
+        fleetCheck === undefined
           ? await checkEachServer(ctx, scope, moves)
-          : await checkFleet(ctx, scope, { whole, night });
+          : await checkFleet(ctx, scope, { fleetCheck, night });
       const rejectedIds = new Set([...dropped, ...misfits].map(({ id }) => id));
       const speeds = new Map(await scope.table(BANDWIDTH).all());
       const guests = [];
@@ -84,15 +85,18 @@ async function checkFleet(
   ctx: DefragmentContext,
   scope: StepScope,
   {
-    whole,
+    fleetCheck,
     night,
-  }: { readonly whole: NonNullable<CheckMovesInput['whole']>; readonly night: Pick<NightResult, 'stay'> },
+  }: {
+    readonly fleetCheck: NonNullable<CheckMovesInput['fleetCheck']>;
+    readonly night: Pick<NightResult, 'reasonsToStay'>;
+  },
 ): Promise<CheckedState> {
-  const sources = [...new Set(whole.waves.flat().map(({ from }) => from))];
-  const { fleet, file, holds } = await readSnapshot(ctx, scope, { stay: night.stay(), sources });
+  const sources = [...new Set(fleetCheck.waves.flat().map(({ from }) => from))];
+  const { fleet, file, holds } = await readSnapshot(ctx, scope, { stay: night.reasonsToStay(), sources });
   const { parallel, outPerHypervisor, inPerHypervisor, coolDownHours } = ctx.options;
   const limits = { parallel, outPerHypervisor, inPerHypervisor, coolDownHours };
-  const { dropped, misfits } = revalidateWave(file, { ...whole, limits });
+  const { dropped, misfits } = revalidateWave(file, { ...fleetCheck, limits });
   const servers = new Map(fleet.servers.map((server) => [server.id, server]));
   return {
     servers,

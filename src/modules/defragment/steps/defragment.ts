@@ -42,7 +42,9 @@ export async function defragment(ctx: DefragmentContext): Promise<void> {
 }
 
 function changesAnything({ plan, aim, emptyNow }: NightPlan): boolean {
-  return plan.moves > 0 || (aim.worth !== null && emptyNow.length > 0);
+  // A plan that aims at particular hypervisors also reserves those of them that are already empty.
+  const reservesEmptyHypervisors = aim.worth !== null && emptyNow.length > 0;
+  return plan.moves > 0 || reservesEmptyHypervisors;
 }
 
 /** Returns the refusal, if there is one. Releases the fleet while waiting for approval. Moves are checked again before they start. */
@@ -80,7 +82,7 @@ async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<vo
   night.reportProgress(ctx);
   const { until } = plan;
   const ending = { ...stop, ...(error !== undefined && { cancelled: true as const }) };
-  const summary = night.sum({
+  const summary = night.summarize({
     planned: plan.plan.moves,
     emptied,
     kept,
@@ -92,8 +94,7 @@ async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<vo
   await recordDefragmentation(ctx, emptied);
   await reportNight(ctx, summary);
   if (error !== undefined) throw error;
-  const [first] = summary.needAttention;
-  if (first !== undefined)
+  if (summary.needAttention.length > 0)
     throw new PermanentError(
       `these hypervisors are still disabled and need attention: ${formatList(summary.needAttention.map(({ name }) => name))}`,
     );
@@ -117,7 +118,7 @@ async function executeMoves(ctx: DefragmentContext, plan: NightPlan, night: Nigh
 
 async function reportNight(ctx: DefragmentContext, night: EmptiedNight): Promise<void> {
   ctx.report(describeEmptied(night));
-  // Under the standing rule, the campaign that follows sends the one mail of the night.
+  // With `patchWithin`, a scheduled campaign follows this run and sends the only mail of the night.
   const isRoutine =
     ctx.patchWithin !== undefined && ctx.trigger.kind === 'cron' && ctx.options.wanted === 'campaign';
   const mail = emptiedMail(ctx, night, { isRoutine });

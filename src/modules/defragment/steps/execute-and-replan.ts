@@ -27,10 +27,10 @@ export async function executeAndReplan(
   /** Consecutive plans by which no server has moved. */
   let futilePlans = 0;
   for (let round = 1; ; round += 1) {
-    const { moved } = night;
+    const movedBefore = night.moved;
     const { replan, ...stop } = await executeAndCheck(ctx, { plan, round, night, baseline });
     if (replan === undefined) return stop;
-    futilePlans = night.moved > moved ? 0 : futilePlans + 1;
+    futilePlans = night.moved > movedBefore ? 0 : futilePlans + 1;
     if (futilePlans === MAX_FUTILE_PLANS)
       return {
         stopped: joinClauses(`no server could be moved with ${MAX_FUTILE_PLANS} consecutive plans`, replan),
@@ -42,7 +42,7 @@ export async function executeAndReplan(
         before: first,
         movesLeft: Math.max(0, ctx.options.maxMoves - night.asked),
         abandoned: [...night.abandoned.keys()],
-        stay: Object.fromEntries([...night.failed].map(([id, { why }]) => [id, why])),
+        stay: night.reasonsToStay(),
       }),
     );
     if (!again.ok)
@@ -57,11 +57,11 @@ export async function executeAndReplan(
 
 async function executeAndCheck(
   ctx: DefragmentContext,
-  working: ExecutePlanInput,
+  input: ExecutePlanInput,
 ): ReturnType<typeof executePlan> {
-  const end = await executePlan(ctx, working);
+  const end = await executePlan(ctx, input);
   if (end.replan !== undefined || end.stopped !== undefined) return end;
-  const late = await findLateArrival(ctx, working);
+  const late = await findLateArrival(ctx, input);
   return late === null ? {} : { replan: late };
 }
 
@@ -75,7 +75,9 @@ async function findLateArrival(
   const found = await tryStep(() =>
     ctx.step(`look after plan ${round}`, { effect: 'read', label }, async () => {
       const { servers } = await ctx.cloud.trackedFleet();
-      const late = servers.find((one) => night.closed.has(one.hypervisor) && night.blocksEmptying(ctx, one));
+      const late = servers.find(
+        (one) => night.disabled.has(one.hypervisor) && night.blocksEmptying(ctx, one),
+      );
       return late === undefined ? null : `${late.name} arrived on ${late.hypervisor} before it was disabled`;
     }),
   );
@@ -88,7 +90,7 @@ async function releaseUnneeded(
   { night, plan, why }: { night: NightResult; plan: NightPlan; why: string },
 ): Promise<void> {
   const wanted = new Set([...plan.plan.emptied, ...plan.emptyNow]);
-  for (const name of [...night.closed].filter((each) => !wanted.has(each))) {
+  for (const name of [...night.disabled].filter((each) => !wanted.has(each))) {
     const ended = await endReservation(ctx, name, { run: ctx.runId, moved: night.movedOff(name) });
     night.recordRelease(ctx, name, { ended, why });
   }

@@ -1,5 +1,9 @@
 /**
  * Carries out one plan. Each migration starts as soon as the order allows, until all are done or the run has to stop.
+ *
+ * A round is the execution of one plan; a run needs several if it has to plan again. The planner groups the moves into
+ * waves that can run side by side, but a move need not wait for the whole wave before it. A turn checks and starts the
+ * moves that are free to start at one moment.
  */
 
 import { formatCount } from '../../../common/format.ts';
@@ -43,10 +47,11 @@ const CHECK_VALID_MS = 10 * 60_000;
 
 /** Throws when the run is cancelled. Always waits for migrations that have started. */
 export async function executePlan(ctx: DefragmentContext, input: ExecutePlanInput): Promise<PlanEnd> {
-  const { plan, night } = input;
+  const { night } = input;
+  const { moves: moveCount } = input.plan.plan;
   const { maxFailed } = ctx.options;
-  night.expect(night.done + plan.plan.moves);
-  if (plan.plan.moves > 0 && night.failed.size > maxFailed)
+  night.setExpectedMoves(night.done + moveCount);
+  if (moveCount > 0 && night.failed.size > maxFailed)
     return {
       stopped: `${formatCount(night.failed.size, 'migration')} failed, which is more than maxFailed=${maxFailed} allows`,
     };
@@ -78,9 +83,10 @@ class PlanExecution {
   readonly #order: MoveOrder<PlannedMove>;
   /** The final move of each server. Any earlier move of that server is temporary. */
   readonly #lastMoves: ReadonlySet<PlannedMove>;
-  /** Running moves by server. `#ended`: those that have ended but are not processed yet. */
-  readonly #underWay = new Map<string, Promise<EndedMove>>();
-  readonly #ended = new Map<string, EndedMove>();
+  /** By server: each move from its start until the journal has recorded its end. */
+  readonly #started = new Map<string, Promise<EndedMove>>();
+  /** Those of the started moves whose result has arrived. */
+  readonly #awaitingRecord = new Map<string, EndedMove>();
   #turn = 0;
   #waitCount = 0;
   /** Time of the last check of the whole fleet, and the last wave that it covered. */
@@ -92,6 +98,7 @@ class PlanExecution {
     this.#input = input;
     this.#order = new MoveOrder(plan.waves, {
       limits: ctx.options,
+      // Only one member of an application cluster moves at a time.
       apartAs: ({ server }) => clusters[server],
     });
     this.#lastMoves = new Set(new Map(plan.waves.flat().map((move) => [move.server, move])).values());
@@ -103,9 +110,9 @@ class PlanExecution {
       while (mayContinue(end)) {
         const moves = this.#order.next();
         if (moves.length === 0) break;
-        end = await this.#begin(moves);
+        end = await this.#takeTurn(moves);
       }
-      if (this.#underWay.size === 0) return end;
+      if (this.#started.size === 0) return end;
       const interruption = await this.#waitForAnyMove();
       if (mayContinue(end)) end = interruption;
       this.#input.night.reportProgress(this.#ctx);
@@ -113,11 +120,11 @@ class PlanExecution {
   }
 
   async waitForRunning(): Promise<void> {
-    await Promise.all(this.#underWay.values());
+    await Promise.all(this.#started.values());
   }
 
   /** A frozen run waits in the first step, before any check, so that it does not act on outdated state. */
-  async #begin(moves: readonly PlannedMove[]): Promise<PlanEnd> {
+  async #takeTurn(moves: readonly PlannedMove[]): Promise<PlanEnd> {
     const ctx = this.#ctx;
     const { plan, round, night, baseline } = this.#input;
     this.#turn += 1;
@@ -135,8 +142,8 @@ class PlanExecution {
       if (healthProblem !== null) return { stopped: healthProblem, red: true };
     }
     const { until } = plan;
-    const fleetCheck = isFleetCheckDue ? { whole: this.#remainingMovesUpTo(wave) } : {};
-    const checked = await tryStep(() => checkMoves(ctx, { turn, moves, until, ...fleetCheck }, night));
+    const fleetCheck = isFleetCheckDue ? this.#remainingMovesUpTo(wave) : undefined;
+    const checked = await tryStep(() => checkMoves(ctx, { turn, moves, until, fleetCheck }, night));
     if (!checked.ok)
       return { stopped: joinClauses('the next migrations could not be checked', checked.error.message) };
     if (isFleetCheckDue)
@@ -158,7 +165,7 @@ class PlanExecution {
     const ctx = this.#ctx;
     const { night } = this.#input;
     if (checked.stopped !== null) return { stopped: checked.stopped };
-    night.drop(ctx, checked.dropped);
+    night.recordDropped(ctx, checked.dropped);
     const dropped = checked.dropped.map(({ id }) => this.#drop(id));
     const [invalidMove] = checked.misfits;
     if (invalidMove !== undefined)
@@ -170,7 +177,7 @@ class PlanExecution {
       const guest = guests.get(move.server);
       if (guest === undefined) continue;
       this.#order.begin([move]);
-      this.#underWay.set(move.server, this.#follow(move, guest));
+      this.#started.set(move.server, this.#follow(move, guest));
     }
     return {};
   }
@@ -190,51 +197,51 @@ class PlanExecution {
     const { plan, night } = this.#input;
     const left = this.#order.left().flat();
     for (const name of hypervisorsToDisable(leaving, { emptied: plan.plan.emptied, left })) {
-      if (night.closed.has(name)) continue;
+      if (night.disabled.has(name)) continue;
       const reservation = await reserve(this.#ctx, name, plan.until);
       if (!reservation.ours) {
         night.abandoned.set(name, reservation.why);
         return `${name} is ${reservation.why}`;
       }
-      night.closed.add(name);
+      night.disabled.add(name);
     }
     return undefined;
   }
 
   async #follow(move: PlannedMove, guest: Guest): Promise<EndedMove> {
     const endedMove = await this.#move(move, guest).catch((error: unknown) => ({ move, error }));
-    this.#ended.set(move.server, endedMove);
+    this.#awaitingRecord.set(move.server, endedMove);
     return endedMove;
   }
 
   async #move(move: PlannedMove, guest: Guest): Promise<EndedMove> {
     const { from, to } = move;
     const { round, night } = this.#input;
-    night.ask(from, guest);
+    night.recordRequest(from, guest);
     const key = `move ${guest.id} to ${to}, wave ${round}.${this.#order.waveOf(move) + 1}`;
     const whyLate = (now: Date) => whyTooLate(this.#ctx, now, (move.seconds ?? 0) * 1000);
     const ended = await tryStep(() =>
       moveServer(this.#ctx, { guest, from, key, whyLate, onlyThere: true, settings: this.#ctx.options }),
     );
     if (!ended.ok) {
-      night.fail(this.#ctx, guest, ended.error.message);
+      night.recordFailure(this.#ctx, guest, ended.error.message);
       return { move, deviation: `${guest.name} could not be moved` };
     }
     // A step that an operator has decided has no value.
     const migrated = ended.value ?? { how: 'moved', to };
-    night.finish(this.#ctx, guest, migrated);
+    night.recordResult(this.#ctx, guest, migrated);
     const deviation = deviationOf(guest, migrated, to);
     return { move, migrated, ...(deviation !== undefined && { deviation }) };
   }
 
   /** Waits until at least one move has ended. Returns why the plan cannot be continued, if it cannot. */
   async #waitForAnyMove(): Promise<PlanEnd> {
-    await Promise.race(this.#underWay.values());
+    await Promise.race(this.#started.values());
     this.#waitCount += 1;
     const key = `over ${this.#input.round}.${this.#waitCount}`;
     const label = 'Record the finished migrations';
     const ids = await this.#ctx.step(key, { effect: 'idempotent', label }, async (scope) => {
-      const ended = [...this.#ended.values()].filter(({ error }) => error === undefined);
+      const ended = [...this.#awaitingRecord.values()].filter(({ error }) => error === undefined);
       await recordMoves(
         this.#ctx,
         scope,
@@ -242,9 +249,10 @@ class PlanExecution {
       );
       return ended.map(serverOf);
     });
-    if (ids.length === 0) await this.#throwError();
+    // At least one move has ended. If none was recorded, it ended with an error, such as a cancellation.
+    if (ids.length === 0) await this.#rethrowMoveError();
     // Moves that the journal records as ended are not repeated, so this resolves at once.
-    const endedMoves = await Promise.all(ids.map((id) => this.#underWay.get(id)!));
+    const endedMoves = await Promise.all(ids.map((id) => this.#started.get(id)!));
     for (const ended of endedMoves) this.#markEnded(ended);
     for (const { migrated } of endedMoves)
       if (migrated?.how === 'late' || migrated?.how === 'halted' || migrated?.how === 'lost')
@@ -254,15 +262,15 @@ class PlanExecution {
   }
 
   #markEnded({ move, deviation }: EndedMove): void {
-    this.#underWay.delete(move.server);
-    this.#ended.delete(move.server);
+    this.#started.delete(move.server);
+    this.#awaitingRecord.delete(move.server);
     if (deviation === undefined) this.#order.end(move);
     else this.#order.fail(move);
   }
 
-  async #throwError(): Promise<void> {
+  async #rethrowMoveError(): Promise<void> {
     await this.waitForRunning();
-    for (const { error } of this.#ended.values()) if (error !== undefined) throw error as Error;
+    for (const { error } of this.#awaitingRecord.values()) if (error !== undefined) throw error as Error;
   }
 
   /** Temporary moves are not recorded, or the cool-down would keep the server there. */

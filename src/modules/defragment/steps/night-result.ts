@@ -18,7 +18,7 @@ type NamedReason = { readonly name: string; readonly why: string };
 /** A replay of the run reproduces this state completely. */
 export class NightResult {
   /** Hypervisors that this run has disabled. */
-  readonly closed = new Set<string>();
+  readonly disabled = new Set<string>();
   /** Hypervisors that must not be emptied any more, and why. */
   readonly abandoned = new Map<string, string>();
   /** Servers whose migration failed, by id. */
@@ -31,8 +31,9 @@ export class NightResult {
   /** Hypervisors whose reservation this run has ended without needing an operator. */
   readonly back: NamedReason[] = [];
   readonly needAttention: NamedReason[] = [];
-  /** Migrations requested. `done`: migrations that have ended or are no longer needed. */
+  /** The number of migrations that were requested. */
   asked = 0;
+  /** The number of migrations that have ended or are no longer needed. */
   done = 0;
   moved = 0;
   movedMb = 0;
@@ -40,7 +41,7 @@ export class NightResult {
   readonly #movesBySource = new Map<string, Moved[]>();
 
   /** Sets the expected total number of migrations, for the progress display. */
-  expect(total: number): void {
+  setExpectedMoves(total: number): void {
     this.#total = total;
   }
 
@@ -48,13 +49,13 @@ export class NightResult {
     ctx.progress(this.done, Math.max(this.done, this.#total), 'moves');
   }
 
-  /** Why servers stay, by id. */
-  stay(): Record<string, string> {
+  /** A server whose migration has failed is not tried again. Returns the reasons by server id. */
+  reasonsToStay(): Record<string, string> {
     return Object.fromEntries([...this.failed].map(([id, { why }]) => [id, why]));
   }
 
   /** Call it before requesting the migration, so that a cleanup knows of the server. */
-  ask(from: string, { id, name, by, action }: Guest): void {
+  recordRequest(from: string, { id, name, by, action }: Guest): void {
     this.asked += 1;
     this.#movesBySource.set(from, [...this.movedOff(from), { id, name, by, action }]);
   }
@@ -63,10 +64,10 @@ export class NightResult {
     return this.#movesBySource.get(hypervisor) ?? [];
   }
 
-  finish(ctx: DefragmentContext, guest: Guest, ended: MoveResult): void {
+  recordResult(ctx: DefragmentContext, guest: Guest, ended: MoveResult): void {
     const name = serverName(guest);
     const subject = `server ${guest.name}`;
-    if (ended.how === 'lost') return this.fail(ctx, guest, ended.why);
+    if (ended.how === 'lost') return this.recordFailure(ctx, guest, ended.why);
     this.done += 1;
     const isSecondTry = this.#refused.delete(guest.id);
     if (ended.how === 'moved') {
@@ -78,11 +79,11 @@ export class NightResult {
       ctx.note({ subject, verdict: 'stays', why: ended.why });
     } else if (ended.how === 'late') ctx.note({ subject, verdict: 'stays', why: ended.why });
     else if (ended.how !== 'halted')
-      this.#recordDropped(ctx, { name, why: `the server was ${ended.how} in the meantime` });
+      this.#noteDropped(ctx, { name, why: `the server was ${ended.how} in the meantime` });
     this.reportProgress(ctx);
   }
 
-  fail(ctx: DefragmentContext, guest: Guest, why: string): void {
+  recordFailure(ctx: DefragmentContext, guest: Guest, why: string): void {
     this.done += 1;
     this.#refused.delete(guest.id);
     this.failed.set(guest.id, { name: serverName(guest), why });
@@ -91,9 +92,9 @@ export class NightResult {
   }
 
   /** Records servers that no longer have to move. */
-  drop(ctx: DefragmentContext, servers: readonly NamedReason[]): void {
+  recordDropped(ctx: DefragmentContext, servers: readonly NamedReason[]): void {
     this.done += servers.length;
-    for (const droppedServer of servers) this.#recordDropped(ctx, droppedServer);
+    for (const droppedServer of servers) this.#noteDropped(ctx, droppedServer);
   }
 
   recordRelease(
@@ -101,7 +102,7 @@ export class NightResult {
     name: string,
     { ended, why, verdict = 'given back' }: { ended: ReservationEnd; why: string; verdict?: string },
   ): void {
-    this.closed.delete(name);
+    this.disabled.delete(name);
     this.abandoned.set(name, why);
     const reason = 'why' in ended ? joinClauses(why, ended.why) : why;
     if (ended.to === 'a person') this.needAttention.push({ name, why: reason });
@@ -120,7 +121,7 @@ export class NightResult {
   }
 
   /** `emptied`: hypervisors emptied by this run; `kept`: those that stay disabled for the campaign. */
-  sum(
+  summarize(
     outcome: Pick<EmptiedNight, 'planned' | 'emptied' | 'kept' | 'until' | 'at'> & Partial<EmptiedNight>,
   ): EmptiedNight {
     const { moved, movedMb, avoided, dropped, back, needAttention } = this;
@@ -128,7 +129,7 @@ export class NightResult {
     return { moved, movedMb, failed, avoided, dropped, back, needAttention, ...outcome };
   }
 
-  #recordDropped(ctx: DefragmentContext, { name, why }: NamedReason): void {
+  #noteDropped(ctx: DefragmentContext, { name, why }: NamedReason): void {
     this.dropped.push({ name, why });
     ctx.note({ subject: `server ${name.split(' ')[0]}`, verdict: 'not moved', why });
   }

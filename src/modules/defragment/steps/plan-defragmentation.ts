@@ -64,7 +64,7 @@ export async function planDefragmentation(ctx: DefragmentContext): Promise<Night
   const night = await planStep(ctx, 'plan', async (scope) => {
     const snapshot = await readSnapshot(ctx, scope);
     return {
-      seen: snapshot,
+      snapshot,
       aim: aimOf(ctx, needs, snapshot, await readUrgencies(ctx, scope)),
       movesLeft: ctx.options.maxMoves,
       makeWay: ctx.options.makeWay,
@@ -88,7 +88,7 @@ export async function planAgain(
     const candidates = before.aim.worth ?? snapshot.fleet.hypervisors.map(({ name }) => name);
     const aim = { ...before.aim, worth: candidates.filter((name) => !abandoned.includes(name)) };
     // Continues what was started: whether it is worth the cost was decided by the first plan.
-    return { seen: snapshot, aim, movesLeft, makeWay: Infinity, until: before.until };
+    return { snapshot, aim, movesLeft, makeWay: Infinity, until: before.until };
   });
   noteAvoided(ctx, night);
   return night;
@@ -99,7 +99,7 @@ function noteAvoided(ctx: DefragmentContext, { avoided }: NightPlan): void {
 }
 
 interface PlanInput {
-  readonly seen: FleetState;
+  readonly snapshot: FleetState;
   readonly aim: Aim;
   readonly movesLeft: number;
   readonly makeWay: number;
@@ -115,7 +115,7 @@ async function planStep(
   const label = 'Plan the migrations';
   return ctx.step<NightPlan>(key, { effect: 'read', timeoutMs, label }, async (scope) => {
     const input = await readInput(scope);
-    const { seen: snapshot, aim, until } = input;
+    const { snapshot, aim, until } = input;
     const file = withinCpuGenerations(withoutResting(snapshot.file));
     const policy = policyOf(ctx, input);
     const plan = await runPlanner(ctx, scope, file, policy);
@@ -173,7 +173,7 @@ async function runPlanner(
 
 function policyOf(
   { options }: DefragmentContext,
-  { seen: snapshot, aim, movesLeft, makeWay }: PlanInput,
+  { snapshot, aim, movesLeft, makeWay }: PlanInput,
 ): DefragmentPolicy {
   const { parallel, outPerHypervisor, inPerHypervisor, coolDownHours, keepEmpty, seed, iterations } = options;
   const { most, worth } = aim;

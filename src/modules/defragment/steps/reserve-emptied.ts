@@ -43,14 +43,14 @@ export async function reserveEmptied(
   plan: NightPlan,
   { night, cancelled }: { readonly night: NightResult; readonly cancelled: boolean },
 ): Promise<ReservedHypervisors> {
-  const disabledByRun = [...night.closed];
+  const disabledByRun = [...night.disabled];
   // Hypervisors that were already empty are reserved only if the plan aims at particular hypervisors.
   const hasCandidateList = plan.aim.worth !== null;
   const alreadyEmpty =
-    hasCandidateList && !cancelled ? plan.emptyNow.filter((name) => !night.closed.has(name)) : [];
+    hasCandidateList && !cancelled ? plan.emptyNow.filter((name) => !night.disabled.has(name)) : [];
   if (disabledByRun.length === 0 && alreadyEmpty.length === 0) return { emptied: [], kept: [] };
   const decision = await tryStep(() =>
-    decideReservations(ctx, plan, { closed: disabledByRun, also: alreadyEmpty, cancelled }),
+    decideReservations(ctx, plan, { disabledByRun, alreadyEmpty, cancelled }),
   );
   if (!decision.ok) {
     for (const name of disabledByRun)
@@ -80,10 +80,10 @@ async function decideReservations(
   ctx: DefragmentContext,
   { until, aim }: NightPlan,
   {
-    closed: disabledByRun,
-    also: alreadyEmpty,
+    disabledByRun,
+    alreadyEmpty,
     cancelled,
-  }: { closed: readonly string[]; also: readonly string[]; cancelled: boolean },
+  }: { disabledByRun: readonly string[]; alreadyEmpty: readonly string[]; cancelled: boolean },
 ): Promise<ReservationDecision> {
   return ctx.step<ReservationDecision>(
     'what is empty',
@@ -102,7 +102,7 @@ async function decideReservations(
       const whyReserveNone = cancelled ? 'the run was cancelled' : whyExpired;
       const { keep, open: toEnable } =
         whyReserveNone === null
-          ? await chooseWithinCapacity(ctx, scope, { emptied, also: alreadyEmpty, most: aim.most })
+          ? await chooseWithinCapacity(ctx, scope, { emptied, alreadyEmpty, most: aim.most })
           : { keep: [], open: emptied.map((name) => ({ name, why: whyReserveNone })) };
       const unreserved = toEnable.filter(({ name }) => disabledByRun.includes(name));
       const notEmptied = [...whyNotEmptied].map(([name, why]) => ({ name, why }));
@@ -116,9 +116,9 @@ async function chooseWithinCapacity(
   scope: StepScope,
   {
     emptied,
-    also: alreadyEmpty,
+    alreadyEmpty,
     most,
-  }: { emptied: readonly string[]; also: readonly string[]; most: number | null },
+  }: { emptied: readonly string[]; alreadyEmpty: readonly string[]; most: number | null },
 ): Promise<EmptySelection> {
   const { fleet, file } = await readSnapshot(ctx, scope, { sources: [] });
   const occupied = new Set(
@@ -166,7 +166,7 @@ async function reserveAll(
 ): Promise<string[]> {
   const kept: string[] = [];
   for (const name of keep) {
-    const reservation = night.closed.has(name) ? { ours: true as const } : await reserve(ctx, name, until);
+    const reservation = night.disabled.has(name) ? { ours: true as const } : await reserve(ctx, name, until);
     const why = reservation.ours
       ? `it is empty and reserved for reboot-hypervisors until ${formatInstant(new Date(until), ctx.zone ?? 'UTC')}`
       : reservation.why;

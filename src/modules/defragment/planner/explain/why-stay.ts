@@ -9,7 +9,12 @@ import type { RaggedArray } from '../ragged-array.ts';
 /** The part of the policy that determines which servers stay. */
 export type StayPolicy = Pick<DefragmentPolicy, 'coolDownHours'>;
 
-/** The reason by server, phrased to fit into "cannot move (…)"; undefined if it can move. */
+/**
+ * Returns a reason for each server that fits into "cannot move (…)", or undefined if the server can move.
+ *
+ * Servers and hypervisors are identified by their indexes in the fleet, and `home` gives the hypervisor of each server.
+ * A unit is a set of servers that must move together: an affinity group, or a single server.
+ */
 export function whyServersStay(
   fleet: FleetFile,
   policy: StayPolicy,
@@ -20,31 +25,33 @@ export function whyServersStay(
   }: { readonly home: Int32Array; readonly units: RaggedArray; readonly unitOf: Int32Array },
 ): { readonly whyStays: (string | undefined)[]; readonly warnings: string[] } {
   const { servers, hypervisors } = fleet;
-  const alone = servers.map((server, s) => whyAlone(server, hypervisors[home[s]!]!.up, { fleet, policy }));
+  const ownReasons = servers.map((server, s) =>
+    findOwnReason(server, hypervisors[home[s]!]!.up, { fleet, policy }),
+  );
   const warnings: string[] = [];
-  const whyUnit = new Map<number, string>();
+  const unitReasons = new Map<number, string>();
   for (let unit = 0; unit < units.start.length - 1; unit++) {
     const members = units.items.subarray(units.start[unit], units.start[unit + 1]);
     if (members.length === 1) continue;
     if (members.some((s) => home[s] !== home[members[0]!])) {
-      whyUnit.set(unit, 'affinity group already split across hypervisors');
+      unitReasons.set(unit, 'affinity group already split across hypervisors');
       const names = [...members].map((s) => servers[s]!.id).join(', ');
       warnings.push(
         `an affinity group is already split across several hypervisors, so its members are not moved: ${names}`,
       );
       continue;
     }
-    const stays = members.find((s) => alone[s] !== undefined);
-    if (stays !== undefined) whyUnit.set(unit, `tied to ${servers[stays]!.id} by an affinity rule`);
+    const stays = members.find((s) => ownReasons[s] !== undefined);
+    if (stays !== undefined) unitReasons.set(unit, `tied to ${servers[stays]!.id} by an affinity rule`);
   }
   if (policy.coolDownHours > 0 && fleet.takenAt === undefined && servers.some((one) => one.lastMovedAt))
     warnings.push(
       'the fleet file has no takenAt field, so the planner cannot tell which servers were moved recently',
     );
-  return { whyStays: alone.map((why, s) => why ?? whyUnit.get(unitOf[s]!)), warnings };
+  return { whyStays: ownReasons.map((why, s) => why ?? unitReasons.get(unitOf[s]!)), warnings };
 }
 
-function whyAlone(
+function findOwnReason(
   server: FleetServer,
   isUp: boolean,
   { fleet, policy }: { readonly fleet: FleetFile; readonly policy: StayPolicy },

@@ -79,6 +79,7 @@ export function closedBy(
     const [missed] = Object.values(earlier?.missed ?? {});
     const closedAt = missed?.since ?? missed?.at ?? at;
     const outcome = current?.outcome ?? 'unlisted';
+    // `missedDue` is set once a scan from after the due date has shown the finding.
     const mayBeInTime = closedAt > finding.due && (earlier?.missedDue ?? '') < finding.due;
     return [
       {

@@ -42,6 +42,7 @@ export function nextNotice(
   owner: RememberedOwner,
   about: { readonly policy: Policy; readonly zone: string; readonly now: Date; readonly askedAt: string },
 ): NextNotice | { readonly none: string } {
+  // Decides as a run would. While the notice is held back, it skips to the end of that hold and decides again.
   let at = about.now;
   let why = 'the owner has no open findings';
   for (let holds = 0; holds < MAX_HOLDS; holds += 1) {

@@ -28,14 +28,20 @@ export interface NoticeClock {
   /** `20261127`: the current day in the policy's time zone. Nobody gets two notices of one kind in a day. */
   readonly period: string;
   readonly zone: string;
-  /** The record of a finding that is notified now; `first`: its first notification, if earlier; `since`: see `askedSince`. */
+  /**
+   * The times to store for a finding that is notified now. `first` is the time of its first notice, and `since` that of
+   * the notice that warned of the present deadline. Both default to now.
+   */
   readonly notifiedNow: (first?: string, since?: string) => NoticeTimes;
   /**
    * The deadline for an owner who was warned at that time. It is the due date if that leaves half of the time that the
    * rule allows. Otherwise it is no earlier than the end of the next working day.
    */
   readonly askedBy: (finding: DueFinding, notifiedAt: string) => string;
-  /** When an escalation step takes effect for a finding whose owner was warned at that time. */
+  /**
+   * When an escalation step takes effect. Its `at` is `first` for the time of the warning, a negative offset from the
+   * due date, or a positive offset from the owner's deadline (`askedBy`).
+   */
   readonly stepAt: (at: string, finding: DueFinding, notifiedAt: string) => number;
   /** When the next reminder is due; undefined for never. */
   readonly remindAt: (remind: string, notifiedAt: string) => number | undefined;
@@ -61,8 +67,9 @@ export function noticeClock(policy: Policy, siteZone: string, now: Date): Notice
   );
   const fairDeadline = memoize((grace: string | undefined) =>
     memoizePairs((due, notifiedAt) => {
-      const isInTime = grace !== undefined && Date.parse(due) - Date.parse(notifiedAt) >= graceMs(grace) / 2;
-      return isInTime || due > nextWorkingDay(notifiedAt) ? due : nextWorkingDay(notifiedAt);
+      const leavesHalfOfGrace =
+        grace !== undefined && Date.parse(due) - Date.parse(notifiedAt) >= graceMs(grace) / 2;
+      return leavesHalfOfGrace || due > nextWorkingDay(notifiedAt) ? due : nextWorkingDay(notifiedAt);
     }),
   );
   const askedBy: NoticeClock['askedBy'] = ({ due, rule }, notifiedAt) =>
@@ -118,6 +125,7 @@ function inQuietHours(
   if (quietHours === undefined || (quietHours.exceptCritical && urgency === 'critical')) return undefined;
   const { from, to } = quietHours;
   const wall = wallClockAt(now.getTime(), zone);
+  // The local time as HH:MM. Quiet hours that end before they begin span midnight.
   const time = new Date(wall).toISOString().slice(11, 16);
   const isQuiet = from < to ? from <= time && time < to : from <= time || time < to;
   if (!isQuiet) return undefined;

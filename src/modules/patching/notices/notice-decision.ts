@@ -1,4 +1,7 @@
-/** Decides which drafted notices are sent now, and why the others are held. */
+/**
+ * Decides which drafted notices are sent now, and why the others are held back. The `news` of a draft are its reasons to
+ * send a mail. Its `row` is the recipient's entry in the notice log, in which `told` lists the findings notified so far.
+ */
 
 import { formatCount } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
@@ -24,31 +27,31 @@ type HoldDecision = { readonly hold: Hold; readonly why: string; readonly until?
 /** The most urgent first. Owners who already had a mail today do not count towards the daily limit. */
 export function decideOn(drafts: readonly Draft[], context: DraftContext): NoticeDecision[] {
   const { log, clock, maxOwnersPerDay } = context;
-  let left = maxOwnersPerDay - writtenToday(log.entries(), clock);
+  let ownersLeftToday = maxOwnersPerDay - countOwnersMailedToday(log.entries(), clock);
   return drafts.toSorted(byUrgency).map((draft) => {
     const { key, to, nextAt } = draft;
-    const decided = kindFor(draft, context);
+    const decided = chooseKindOrHold(draft, context);
     const countsToday = !isContactRow(key) && sentToday(draft, clock).length === 0;
-    const rest = { key, to, nextAt };
+    const recipient = { key, to, nextAt };
     // The stored row is needed again once the relay accepts the notice.
-    if ('hold' in decided && decided.hold === 'undelivered') return { ...rest, ...decided };
-    if ('hold' in decided) return { ...rest, ...decided, ...rowOf(draft, draft.row, clock) };
-    if (countsToday && left <= 0) {
+    if ('hold' in decided && decided.hold === 'undelivered') return { ...recipient, ...decided };
+    if ('hold' in decided) return { ...recipient, ...decided, ...rowChange(draft, draft.row, clock) };
+    if (countsToday && ownersLeftToday <= 0) {
       const why = `the daily limit of ${formatCount(maxOwnersPerDay, 'owner')} was used up by more urgent notices`;
-      return { ...rest, hold: 'too many', why, ...rowOf(draft, draft.row, clock) };
+      return { ...recipient, hold: 'too many', why, ...rowChange(draft, draft.row, clock) };
     }
-    if (countsToday) left -= 1;
+    if (countsToday) ownersLeftToday -= 1;
     const send = noticeOf(draft, decided.kind, clock);
     return {
-      ...rest,
+      ...recipient,
       send,
       why: decided.why,
-      ...rowOf(draft, rowAfterNotice(draft.row, send, clock), clock),
+      ...rowChange(draft, rowAfterNotice(draft.row, send, clock), clock),
     };
   });
 }
 
-function kindFor(
+function chooseKindOrHold(
   draft: Draft,
   context: DraftContext,
 ): HoldDecision | { readonly kind: NoticeKind; readonly why: string } {
@@ -76,8 +79,10 @@ function extraKind(
   { policy }: DraftContext,
 ): NoticeKind | undefined {
   if (critical.length === 0 || !policy.digest.criticalImmediately) return undefined;
-  const own = mostImportantKind(critical);
-  return own === 'contact' ? undefined : [own, 'worse' as const].find((kind) => !sent.includes(kind));
+  const kind = mostImportantKind(critical);
+  if (kind === 'contact') return undefined;
+  if (!sent.includes(kind)) return kind;
+  return sent.includes('worse') ? undefined : 'worse';
 }
 
 function mostImportantKind(news: readonly NoticeReason[]): NoticeKind {
@@ -88,7 +93,7 @@ function sentToday({ row }: Pick<Draft, 'row'>, { period }: NoticeClock): Notice
   return NOTICE_KINDS.filter((kind) => row.sent[kind] === period);
 }
 
-function writtenToday(rows: Iterable<readonly [string, NoticeRow]>, clock: NoticeClock): number {
+function countOwnersMailedToday(rows: Iterable<readonly [string, NoticeRow]>, clock: NoticeClock): number {
   return [...rows].filter(([key, row]) => !isContactRow(key) && sentToday({ row }, clock).length > 0).length;
 }
 
@@ -111,8 +116,11 @@ function rowAfterNotice(
   { id, kind, servers }: PatchNotice,
   { period, notifiedNow }: NoticeClock,
 ): NoticeRow {
-  const over = new Map(servers.map(({ server, resolved }) => [server.id, resolved]));
-  const kept = keptOf(row, (server, finding) => !over.get(server)?.some((one) => one.id === finding));
+  const resolvedByServer = new Map(servers.map(({ server, resolved }) => [server.id, resolved]));
+  const kept = keptOf(
+    row,
+    (server, finding) => !resolvedByServer.get(server)?.some((one) => one.id === finding),
+  );
   const told: Record<string, NotifiedFindings[string]> = { ...kept.told };
   for (const { server, open } of servers) {
     if (open.length === 0) continue;
@@ -126,8 +134,8 @@ function rowAfterNotice(
   return { sent: { ...row.sent, [kind]: period }, ...thread, told };
 }
 
-/** The row, if it differs from the log. */
-function rowOf({ before }: Draft, row: NoticeRow, { period }: NoticeClock): Pick<NoticeDecision, 'row'> {
+/** What to write to the log: `row: null` deletes the entry, and no `row` leaves it as it is. */
+function rowChange({ before }: Draft, row: NoticeRow, { period }: NoticeClock): Pick<NoticeDecision, 'row'> {
   if (isSpent(row, period)) return before === undefined ? {} : { row: null };
   return row === before ? {} : { row };
 }
@@ -142,7 +150,7 @@ function byUrgency(a: Draft, b: Draft): number {
     urgencyOf(a) - urgencyOf(b) ||
     compareText(remindedOn(a), remindedOn(b)) ||
     compareText(firstDue(a), firstDue(b)) ||
-    size(b) - size(a) ||
+    countFindings(b) - countFindings(a) ||
     compareText(a.key, b.key)
   );
 }
@@ -161,6 +169,6 @@ function firstDue({ servers: [worst] }: Draft): string {
   return worst === undefined ? '9999' : dueOf(worst);
 }
 
-function size({ servers }: Draft): number {
+function countFindings({ servers }: Draft): number {
   return servers.reduce((sum, { open }) => sum + open.length, 0);
 }

@@ -64,7 +64,10 @@ export function afterDelivery(
   return { log, undelivered };
 }
 
-/** Deadlines and escalation count from the acceptance. `at` stays, because the mail says nothing about later events. */
+/**
+ * Moves the times from which deadlines and escalation count to when the relay accepted the mail. The time of the latest
+ * notice (`at`) stays, because the mail says nothing about what happened after it was written.
+ */
 function acceptedLate(row: NoticeRow, postedAt: string, acceptedAt: string): NoticeRow {
   const moved = (time: string) => (time === postedAt ? acceptedAt : time);
   return withTimes(row, ({ first, at, again }) => ({
@@ -74,7 +77,10 @@ function acceptedLate(row: NoticeRow, postedAt: string, acceptedAt: string): Not
   }));
 }
 
-/** Findings that only this notice named count as never notified. Of the others, only the first notice is certain. */
+/**
+ * Takes a notice that has not arrived out of the row. Findings that only this notice named count as never notified. The
+ * others fall back to the latest earlier notice whose time is stored: `again` if there is one, and otherwise `first`.
+ */
 function withoutNotice(row: NoticeRow, postedAt: string): NoticeRow {
   const earlier = keptOf(row, (server, finding) => findNoticeTimes(row, server, finding)?.first !== postedAt);
   return withTimes(earlier, (times) => {

@@ -24,6 +24,7 @@ export interface DraftContext extends NoticeRound {
   readonly clock: NoticeClock;
   readonly polledAtMs: number;
   readonly evaluated: ReadonlyMap<string, EvaluatedServer>;
+  /** Builds the entry with which a notice lists a finding. */
   readonly claim: ReturnType<typeof cachedNoticeFinding>;
 }
 
@@ -45,6 +46,7 @@ export interface Draft {
   /** The row without servers and findings that no longer exist. */
   readonly row: NoticeRow;
   readonly servers: readonly NoticeServer[];
+  /** The reasons to send it. */
   readonly news: readonly NoticeReason[];
   /** Why there is nothing to send if `news` is empty. */
   readonly idle: { readonly hold: Hold; readonly why: string };
@@ -59,13 +61,13 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], conte
   const { clock, policy } = context;
   const triggers: NoticeTrigger[] = [];
   const news: NoticeReason[] = [];
-  const servers = inPilot.map((one): NoticeServer => {
+  const servers = inPilot.map((ownedServer): NoticeServer => {
     const open: NoticeFinding[] = [];
     const resolved: EvaluatedFinding[] = [];
-    for (const finding of one.evaluated.findings) {
-      const notified = findNoticeTimes(row, one.server.id, finding.id);
-      const observed = observedAt(finding, one.evaluated, context.polledAtMs);
-      const about = { policy, clock, observed, answeredUntil: answeredUntil(finding, one) };
+    for (const finding of ownedServer.evaluated.findings) {
+      const notified = findNoticeTimes(row, ownedServer.server.id, finding.id);
+      const observed = observedAt(finding, ownedServer.evaluated, context.polledAtMs);
+      const about = { policy, clock, observed, answeredUntil: answeredUntil(finding, ownedServer) };
       const trigger = triggerOf(finding, notified, about);
       triggers.push(trigger);
       if ('quiet' in trigger) {
@@ -77,12 +79,13 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], conte
       if (kind === 'resolved') resolved.push(finding);
       else open.push(context.claim(finding, notified, kind));
       const critical = finding.rule?.critical === true && kind !== 'resolved';
-      news.push({ kind, critical, finding: finding.id, server: one.server.name, why });
+      news.push({ kind, critical, finding: finding.id, server: ownedServer.server.name, why });
     }
-    return { ...one, open: open.toSorted(byDue), resolved };
+    return { ...ownedServer, open: open.toSorted(byDue), resolved };
   });
   const nextAt = findNextNoticeTime(triggers);
-  // Resolved findings cause no mail while another is to come, which lists them. A missing scan may never come.
+  // Resolved findings get no mail of their own while an open finding will lead to one, because that mail lists them.
+  // A finding that is waiting for a scan does not count, because the scan may never happen.
   const allOpen = owned.flatMap(({ evaluated }) =>
     evaluated.stopped ? [] : evaluated.findings.filter(({ standing }) => standing === 'open'),
   );
@@ -137,9 +140,9 @@ export function cachedNoticeFinding(clock: NoticeClock) {
     const notifiedAt = askedSince(notified, finding, clock.at);
     const same = alike.find((each) => each.notifiedAt === notifiedAt && each.news === news);
     if (same !== undefined) return same;
-    const claim = { ...noticeFindingFor(finding, notified, clock), news };
-    known.set(finding, [...alike, claim]);
-    return claim;
+    const entry = { ...noticeFindingFor(finding, notified, clock), news };
+    known.set(finding, [...alike, entry]);
+    return entry;
   };
 }
 

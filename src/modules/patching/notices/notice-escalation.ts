@@ -53,7 +53,7 @@ export function contactDrafts(rowOf: RowOf, context: DraftContext): Draft[] {
     const to = context.contacts[owned.server.projectId];
     if (to === undefined || mailKey(to.email) === mailKey(owned.owner.email)) continue;
     // A reply pauses the escalation to contacts, but never that to operators.
-    const reached = reachedOf(owned, steps, { rowOf, context }).filter(
+    const reached = findEscalated(owned, steps, { rowOf, context }).filter(
       ({ finding }) => answeredUntil(finding, owned) <= context.now.getTime(),
     );
     if (reached.length === 0) continue;
@@ -91,12 +91,12 @@ function contactDraft(
 
 /** Servers that are escalated to operators; listed every day until resolved. */
 export function escalatedTo(
-  operators: readonly EscalationStep[],
+  operatorSteps: readonly EscalationStep[],
   rowOf: RowOf,
   context: DraftContext,
 ): Escalated[] {
   return context.owned.flatMap((owned): Escalated[] => {
-    const findings = reachedOf(owned, operators, { rowOf, context });
+    const findings = findEscalated(owned, operatorSteps, { rowOf, context });
     if (findings.length === 0) return [];
     const since = Math.min(...findings.map((one) => one.since));
     const propose = [
@@ -126,8 +126,11 @@ export function pastDeadline(
   });
 }
 
-/** Findings that the owner was notified of and that have reached one of the steps. After the deadline, it takes a scan. */
-function reachedOf(
+/**
+ * The findings that the owner was notified of and that have reached one of the steps. Once the deadline has passed, a
+ * finding counts only if a later scan still shows it.
+ */
+function findEscalated(
   { server, evaluated, owner }: ServerWithOwner,
   steps: readonly EscalationStep[],
   { rowOf, context }: { rowOf: RowOf; context: DraftContext },

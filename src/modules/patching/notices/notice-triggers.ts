@@ -11,6 +11,7 @@ export type NoticeTrigger =
   /** `nextAt` is the time of the next notice if nothing changes, in ms since 1970. */
   | { readonly quiet: QuietReason; readonly nextAt?: number };
 
+/** `over` means that the finding was resolved before its owner heard of it. `Hold` explains the other reasons. */
 export type QuietReason = 'grace' | 'answered' | 'exempt' | 'not shown' | 'over' | 'too new' | 'needs scan';
 
 /** Whether its owner can be asked about the finding: it is open, this poll shows it, and a rule matches it. */
@@ -38,36 +39,37 @@ export function triggerOf(
     return notified ? { news: 'resolved', why: 'is no longer found' } : { quiet: 'over' };
   if (standing === 'exempt') return { quiet: 'exempt' };
   if (!isNotifiable(finding)) return { quiet: 'not shown' };
-  const own = policy.escalation.filter(({ to }) => to.includes('owner'));
+  const ownerSteps = policy.escalation.filter(({ to }) => to.includes('owner'));
   const now = clock.now.getTime();
   if (answeredUntil > now)
     return quiet('answered', now, Number.isFinite(answeredUntil) ? [answeredUntil] : []);
   if (notified === undefined) {
     const waitEnd = waitsUntil(finding, observed, policy);
     if (waitEnd > now) return quiet('too new', now, [waitEnd]);
-    const moments = own.map(({ at }) => clock.stepAt(at, finding, clock.at));
+    const moments = ownerSteps.map(({ at }) => clock.stepAt(at, finding, clock.at));
     if (moments.some((at) => at <= now)) return { news: 'first', why: 'is new to this recipient' };
     return quiet('grace', now, [Math.min(...moments)]);
   }
   if (deadlineState(finding, notified, { clock, observed }) === 'needs scan') return { quiet: 'needs scan' };
-  const reached = own.filter((step) => isNew(step, finding, { notified, clock }));
+  const reached = ownerSteps.filter((step) => isNewlyReached(step, finding, { notified, clock }));
   if (reached.some(isEscalation)) return { news: 'escalated', why: 'has been escalated' };
   if (worseAt !== undefined && worseAt > notified.at)
     return { news: 'worse', why: 'now has an earlier deadline' };
   if (reopenedAt !== undefined && reopenedAt > notified.at) return { news: 'worse', why: 'has reappeared' };
   if (exemptionEndedAt > notified.at) return { news: 'reminder', why: 'is no longer exempt' };
   if (reached.length > 0) return { news: 'reminder', why: 'is due soon' };
-  // Rows store whole seconds.
-  if (answeredUntil >= Date.parse(notified.at) + 1000)
-    return { news: 'reminder', why: 'is still listed after a reply' };
+  // The log stores whole seconds, so the pause must have ended at least a second after the last notice.
+  const hasPauseEndedSinceNotice = answeredUntil >= Date.parse(notified.at) + 1000;
+  if (hasPauseEndedSinceNotice) return { news: 'reminder', why: 'is still listed after a reply' };
   const remindAt = clock.remindAt(rule!.remind, notified.at);
   if (remindAt !== undefined && remindAt <= now) return { news: 'reminder', why: 'is due for a reminder' };
   return quiet('grace', now, [
     ...(remindAt === undefined ? [] : [remindAt]),
-    ...own.map((step) => clock.stepAt(step.at, finding, askedSince(notified, finding, clock.at))),
+    ...ownerSteps.map((step) => clock.stepAt(step.at, finding, askedSince(notified, finding, clock.at))),
   ]);
 }
 
+/** No notice is due now. The next one is due at the earliest of the moments that are still ahead. */
 function quiet(why: QuietReason, now: number, moments: readonly number[]): NoticeTrigger {
   let next: number | undefined;
   for (const moment of moments) if (moment > now && moment < (next ?? Infinity)) next = moment;
@@ -75,13 +77,13 @@ function quiet(why: QuietReason, now: number, moments: readonly number[]): Notic
 }
 
 /** The step took effect after the owner was last notified. */
-function isNew(
+function isNewlyReached(
   { at }: EscalationStep,
   finding: EvaluatedFinding,
   { notified, clock }: { notified: NoticeTimes; clock: NoticeClock },
 ): boolean {
   const since = askedSince(notified, finding, clock.at);
-  // A notice that the relay accepted late counts from after it was written, but it was this step.
+  // The warning itself was the step `first`. If the relay accepted it late, its time would make the step look new.
   if (at === 'first' && since === (notified.again ?? notified.first)) return false;
   const moment = clock.stepAt(at, finding, since);
   return moment <= clock.now.getTime() && moment > Date.parse(notified.at);

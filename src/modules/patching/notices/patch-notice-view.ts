@@ -1,4 +1,7 @@
-/** Converts a notice to template data. Untrusted names are reduced to one line, and long lists are truncated. */
+/**
+ * Converts a notice to template data. Untrusted names are reduced to one line, and long lists are truncated. A task is a
+ * group of findings that the mail presents as one thing to do, and `askedBy` is the deadline that the owner is given.
+ */
 
 import { formatDay } from '../../../common/format.ts';
 import { memoize } from '../../../common/memoize.ts';
@@ -63,13 +66,13 @@ export function noticeData(
   const projectOf = (id: string) => plainName((Object.hasOwn(projects, id) ? projects[id] : undefined) ?? '');
   const proposed = new Set(round.policy.escalation.flatMap(({ propose = [] }) => propose));
   const measures = [...proposed].map((measure) => MEASURES[measure]);
-  const polledAt = instantOr(askedAt) || clock.at;
+  const polledAt = instantOrEmpty(askedAt) || clock.at;
   // Equal findings of many servers share one object, and so do their facts.
   const factsOf = memoize(findingFacts);
   const tasksOf = cachedTasks();
   const factsOfTask = memoize(taskFacts);
   const dayOf = memoize((time: string) => time && formatDay(new Date(time), clock.zone));
-  const reportTime = memoize(instantOr);
+  const reportTime = memoize(instantOrEmpty);
 
   return ({ kind, to, servers }) => {
     const asked = servers.filter(({ open }) => open.length > 0);
@@ -78,11 +81,11 @@ export function noticeData(
     const names = new Set(
       asked.map(({ server }) => projectOf(server.projectId)).filter((name) => name !== ''),
     );
-    const contacts = momentsOf(
+    const contacts = escalationTo(
       'projectContacts',
-      asked.filter((server) => hasContact(server) && !isOfOther(server, to)),
+      asked.filter((server) => hasContact(server) && !belongsToSomebodyElse(server, to)),
     );
-    const operators = momentsOf('operators', asked);
+    const operators = escalationTo('operators', asked);
     const described = asked.map((server) => {
       const facts = serverFacts(server, { to, askedBy });
       const findingIds = server.open.map(({ finding }) => finding.id);
@@ -114,7 +117,7 @@ export function noticeData(
       measures,
       deadlinesDiffer: asked.some(({ open }) => deadlineOf(open) !== askedBy),
       mixedRoles: servers.some(({ owner }) => owner.by !== to.by),
-      aboutOthers: servers.some((server) => isOfOther(server, to)),
+      aboutOthers: servers.some((server) => belongsToSomebodyElse(server, to)),
       mentioned: servers.length,
     };
   };
@@ -129,10 +132,10 @@ export function noticeData(
     } = listed;
     const findings = open.map(({ finding }) => finding);
     const deadline = deadlineOf(open);
-    const ofOther = isOfOther(listed, mail.to);
+    const ofOther = belongsToSomebodyElse(listed, mail.to);
     const tasks = tasksOf(findings).filter((task) => task.findings[0]!.kind !== 'silence');
     const others = tasks.slice(MAX_FULL_TASKS);
-    const sooner = new Set(open.filter(isSooner).map(({ finding }) => finding));
+    const sooner = new Set(open.filter(hasEarlierDeadline).map(({ finding }) => finding));
     const replies = ofOther ? [] : findings.map((finding) => replyTo(finding, listed));
     return {
       id: plainName(server.id),
@@ -176,8 +179,8 @@ export function noticeData(
     return contact !== undefined && mailKey(contact.email) !== mailKey(owner.email);
   }
 
-  /** When such readers are informed, and whether they already were. */
-  function momentsOf(reader: EscalationStep['to'][number], asked: readonly NoticeServer[]) {
+  /** `know` says whether these readers have already been informed. If not, `next` is when they will be, if ever. */
+  function escalationTo(reader: EscalationStep['to'][number], asked: readonly NoticeServer[]) {
     const steps = round.policy.escalation.filter(({ to }) => to.includes(reader));
     const moments = distinctFindings(asked).flatMap(({ finding, notifiedAt }) =>
       steps.map(({ at }) => clock.stepAt(at, finding, notifiedAt)),
@@ -190,7 +193,7 @@ export function noticeData(
 
 /** What the reader can answer by link. Project contacts do not answer for the servers of others. */
 export function questionIn({ to, servers }: PatchNotice): MailQuestion | undefined {
-  const asked = servers.filter((server) => server.open.length > 0 && !isOfOther(server, to));
+  const asked = servers.filter((server) => server.open.length > 0 && !belongsToSomebodyElse(server, to));
   if (asked.length === 0) return undefined;
   return {
     topic: 'patch',
@@ -244,15 +247,15 @@ function taskFacts(task: Task): Omit<ServerFacts['tasks'][number], 'sooner'> {
     name: taskName(task),
     text: describeTask(task),
     solution: solution === undefined ? '' : quote(solution, MAX_SOLUTION_LENGTH),
-    url: linkOr(url),
+    url: safeLinkOrEmpty(url),
   };
 }
 
-function isOfOther({ owner }: NoticeServer, reader: Owner): boolean {
+function belongsToSomebodyElse({ owner }: NoticeServer, reader: Owner): boolean {
   return mailKey(owner.email) !== mailKey(reader.email);
 }
 
-function isSooner({ finding: { worseAt = '', reopenedAt = '' }, news }: NoticeFinding): boolean {
+function hasEarlierDeadline({ finding: { worseAt = '', reopenedAt = '' }, news }: NoticeFinding): boolean {
   return news === 'worse' && worseAt >= reopenedAt;
 }
 
@@ -283,14 +286,14 @@ function findingFacts(listed: NoticeFinding): ServerFacts['findings'][number] {
     installed: versionOf(shown?.installed),
     fixed: shown?.noFix ? '' : versionOf(shown?.fixed),
     severity: severityIn(finding),
-    url: linkOr(shown?.url),
+    url: safeLinkOrEmpty(shown?.url),
     since,
     due: finding.due,
     overdue,
     askedBy,
     news: news ?? '',
     exploited: finding.exploited === true,
-    sooner: isSooner(listed),
+    sooner: hasEarlierDeadline(listed),
   };
 }
 
@@ -323,13 +326,13 @@ function exemptFacts({ server, evaluated: { findings } }: NoticeServer): PatchNo
 }
 
 /** Normalizes a feed's time to ISO 8601; empty if it is not valid. */
-function instantOr(text: string | undefined): string {
+function instantOrEmpty(text: string | undefined): string {
   const at = Date.parse(text ?? '');
   return Number.isNaN(at) ? '' : new Date(at).toISOString();
 }
 
 /** The URL if it is safe to click: https, no credentials before the host, not too long. Empty otherwise. */
-function linkOr(url: string | undefined): string {
+function safeLinkOrEmpty(url: string | undefined): string {
   return url !== undefined &&
     /^https:\/\/[\w.-]+(?::\d+)?(?:\/[\w./?=&%#+~:,;-]*)?$/.test(url) &&
     url.length <= 300

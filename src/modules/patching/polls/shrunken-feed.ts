@@ -62,16 +62,19 @@ export function detectShrinkage(
   // A feed that has lost its data cannot be told from one whose last servers were all patched on the same day.
   const hasEmptiedAtOnce = poll.hosts.length === 0 && shrinkage.before > 1 && baseline?.hosts !== 0;
   if (poll.leavesWhenPatched) return hasEmptiedAtOnce ? shrinkage : undefined;
-  const areAllGone = shrinkage.still === 0 && shrinkage.before > (poll.hosts.length === 0 ? 0 : 1);
+  // A single server may leave a list that still has other hosts.
+  const tolerated = poll.hosts.length === 0 ? 0 : 1;
+  const areAllGone = shrinkage.still === 0 && shrinkage.before > tolerated;
   // A missing server stays in `listedBefore` while it is stopped or ambiguous, so only a list that has changed counts.
-  if (isSuspicious(shrinkage, rule) || (areAllGone && poll.hosts.length < (baseline?.hosts ?? Infinity)))
-    return shrinkage;
+  const isListShorter = poll.hosts.length < (baseline?.hosts ?? Infinity);
+  if (isSuspicious(shrinkage, rule) || (areAllGone && isListShorter)) return shrinkage;
 
   if (baseline === undefined) return undefined;
   const isStillShown = (id: string, stored: TrackedFinding) =>
     hosts
       .get(id)
       ?.some(({ findings }) => stored.counted || findings.some((finding) => finding.id === stored.id));
+  // The list as a whole is questioned only if trusting it would close a finding.
   const wouldCloseFindings = servers.some(({ id }) =>
     storedFindings(id).some((stored) => stored.seenBy.includes(poll.feed) && !isStillShown(id, stored)),
   );

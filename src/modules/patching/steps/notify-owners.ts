@@ -68,8 +68,8 @@ const MAILS_AT_ONCE = 50;
  * Decides for every owner and sends the notices, unless this is a dry run. A resumed run decides again from the
  * current log, so nobody gets a second mail and nobody is left out.
  */
-export async function notifyOwners(ctx: Ctx, polls: PollCache, standing: PollSummary): Promise<Notified> {
-  const decisions = createDecisionCache(ctx, polls, standing);
+export async function notifyOwners(ctx: Ctx, polls: PollCache, pollSummary: PollSummary): Promise<Notified> {
+  const decisions = createDecisionCache(ctx, polls, pollSummary);
   const label = 'Decide who gets a notice';
   const decisionSummary = await ctx.step('decide', { effect: 'read', label }, async (scope) => {
     const decided = await decisions.decide(scope);
@@ -83,7 +83,7 @@ export async function notifyOwners(ctx: Ctx, polls: PollCache, standing: PollSum
     const posted: PostResult = await ctx.step(
       `tell ${n}`,
       { effect: 'idempotent', label: 'Queue the notices' },
-      async (scope) => post(ctx, scope, await decisions.decide(scope), standing),
+      async (scope) => post(ctx, scope, await decisions.decide(scope), pollSummary),
     );
     removeDone(decisions.decided, posted);
     sent.push(...posted.sent);
@@ -194,9 +194,9 @@ async function writeOwnerStatuses(ctx: Ctx, { table }: StepScope, decided: Decid
   const { notices, recipients } = decided;
   const statuses = notices.owners.map((decision) => ownerStatusOf(ctx, decision, decided));
   const queuedKeys = new Set(ctx.acting ? decided.queue.map(({ key }) => key) : []);
-  for (const [key, standing] of changedOwnerStatuses(known, statuses, recipients)) {
-    if (standing === null) table(PATCH_OWNERS).delete(key);
-    else if (!queuedKeys.has(key)) table(PATCH_OWNERS).set(key, standing);
+  for (const [key, status] of changedOwnerStatuses(known, statuses, recipients)) {
+    if (status === null) table(PATCH_OWNERS).delete(key);
+    else if (!queuedKeys.has(key)) table(PATCH_OWNERS).set(key, status);
   }
 }
 

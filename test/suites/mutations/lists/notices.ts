@@ -82,7 +82,7 @@ export const NOTICES = [
     ['test/modules/patching/notices/notices.test.ts'],
     [
       ['an address that has bounced gets further notices', 'if (bounced !== undefined)', 'if (false)'],
-      ['one more owner than the daily limit gets a notice', 'left <= 0', 'left < 0'],
+      ['one more owner than the daily limit gets a notice', 'ownersLeftToday <= 0', 'ownersLeftToday < 0'],
     ],
   ),
   ...mutantsOf(

@@ -30,7 +30,10 @@ export interface PakitiSettings extends PakitiServer {
   readonly now?: (() => Date) | undefined;
 }
 
-/** Leaves out only the hosts whose report is lost. PHP ends every list that reaches such a host. */
+/**
+ * A value for Pakiti's filter `activity` that is so long that it leaves out only the hosts whose report is lost. At such
+ * a host, a PHP error would end the list.
+ */
 const WITH_ANY_REPORT = '36500d';
 const NO_TAGS =
   'Pakiti has no enabled CVE tags, so it lists no hosts, however vulnerable they are. Tag the CVEs that matter in Pakiti, or import tags with its importCvesTags.php';

@@ -21,8 +21,9 @@ interface PakitiAnswers {
 }
 
 /**
- * After a PHP error the list ends with a whole row and status 200. So if the last rows of the previous list are gone,
- * their CVEs are queried one by one. Returns the fault if that finds a row which the list lacks. @throws HttpError
+ * Detects a list that is cut off. After a PHP error, it still ends with a whole row and has status 200. So this goes
+ * backwards through the end of the previous list, until it reaches a row that is still there. It queries the CVE of each
+ * vanished row separately, and returns a fault if that finds a row which the list lacks. @throws HttpError
  */
 export async function findCut(
   listing: Listing,
@@ -37,6 +38,7 @@ export async function findCut(
     const last = listOfCve.hosts.findLast((one) => listCves(one, listOfCve).includes(id));
     if (last === undefined) continue;
     const listed = findHost(last.hostname);
+    // A host that has a newer report in the list may have been patched.
     const isSuperseded = listed !== undefined && listed.lastReport > last.lastReport;
     if (!isSuperseded && !listCves(listed, listing).includes(id))
       return [
@@ -60,6 +62,7 @@ export async function findWithdrawn(
   return [...request.open].filter((id) => !tagged.has(id) || unchecked.has(id));
 }
 
+/** What the next poll needs for these checks: the last host of each CVE, and the CVEs that Pakiti has definitions for. */
 export function checkpointOf(
   { listing, pairs, packages }: PakitiAnswers,
   request: PollRequest,

@@ -1,4 +1,7 @@
-/** Texts of a Backend.AI upgrade for people: the plan, the questions, the manual steps, and the mails to users. */
+/**
+ * Texts of a Backend.AI upgrade for people: the plan, the questions, the manual steps, and the mails to users. A hop is
+ * one upgrade on the way to the requested release.
+ */
 
 import { formatCount, formatEstimate, formatList } from '../../common/format.ts';
 import { capitalised, endSentence } from '../../common/text/sentence.ts';
@@ -105,6 +108,7 @@ interface PlanFacts {
   readonly sessions: readonly ComputeSession[];
   /** The version that the first upgrade needs, if it is not the installed one. */
   readonly python: string | null;
+  /** The releases for which the database has to be downgraded first. */
   readonly takesBack?: readonly string[];
   readonly forecast?: PathForecast;
 }

@@ -21,8 +21,11 @@ export interface Comparison {
 }
 
 type PlayCheck = {
+  /** Why the command is left out. */
   readonly skip?: string;
+  /** Why the command cannot work. */
   readonly problem?: string;
+  /** What could not be checked. The command still runs. */
   readonly unchecked?: string;
 };
 
@@ -32,22 +35,25 @@ const NO_QUEUE_RESULT = '`osism migrate rabbitmq3to4 check` gave no result';
 const MIGRATION_SETTINGS =
   'In environments/kolla/configuration.yml, set om_rpc_vhost and om_notify_vhost to openstack, and remove om_enable_rabbitmq_quorum_queues';
 
-/** The commands as they are run on this manager, with a new survey wherever the last one may be out of date. */
+/**
+ * Returns the commands as they are run on this manager. The manager is surveyed again at the start and after each series
+ * of commands that may change it.
+ */
 export function prepare(commands: readonly OsismCommand[], { account }: Survey): readonly OsismCommand[] {
   return commands.map((command, n) => {
     const previous = commands[n - 1];
-    const isOutdated = previous === undefined || changesManager(previous);
+    const isOutdated = previous === undefined || mayChangeManager(previous);
     return {
       ...command,
       argv: command.operatorUser ? asOperator(account, command.argv) : command.argv,
-      surveyFirst: isOutdated && !changesManager(command) ? true : undefined,
+      surveyFirst: isOutdated && !mayChangeManager(command) ? true : undefined,
     };
   });
 }
 
 export function compare(commands: readonly OsismCommand[], survey: Survey): Comparison {
   const verdicts = commands.map((command) => checkCommand(command, survey));
-  const firstManagerChange = commands.findIndex(changesManager);
+  const firstManagerChange = commands.findIndex(mayChangeManager);
   const certainCount = firstManagerChange < 0 ? commands.length : firstManagerChange;
   const problems = verdicts.map(({ problem }) => problem);
   return {
@@ -65,8 +71,14 @@ export function dependsOnQueues({ name, when }: OsismCommand): boolean {
   return name === 'upgrade rabbitmq' || when === 'rabbitmq-migration';
 }
 
-function changesManager({ role, when }: OsismCommand): boolean {
-  return when === undefined && (role === undefined || role === 'configuration');
+/**
+ * The play `configuration` updates the repository, and a program that is not a play may do anything. A command with a
+ * condition never counts, because its condition has to be evaluated on a current survey.
+ */
+function mayChangeManager({ role, when }: OsismCommand): boolean {
+  if (when !== undefined) return false;
+  const isPlay = role !== undefined;
+  return !isPlay || role === 'configuration';
 }
 
 function whyNoAccess(
@@ -82,11 +94,12 @@ function whyNoAccess(
   return undefined;
 }
 
+/** Returns the first finding. Each check returns undefined if it has found nothing. */
 function checkCommand(command: OsismCommand, survey: Survey): PlayCheck {
   return (
     checkCondition(command, survey) ??
-    checkFix(command, survey) ??
-    checkTags(command, survey) ??
+    checkFixedTagsAreSet(command, survey) ??
+    checkNoTagPinsOldRelease(command, survey) ??
     (command.name === 'upgrade rabbitmq' ? checkQueues(survey) : undefined) ??
     checkRole(command, survey) ??
     {}
@@ -120,12 +133,15 @@ function checkCondition(
     : { problem: `the RabbitMQ migration is only partly configured. ${MIGRATION_SETTINGS}` };
 }
 
-function checkFix({ fixes = [] }: OsismCommand, survey: Survey): PlayCheck | undefined {
+function checkFixedTagsAreSet({ fixes = [] }: OsismCommand, survey: Survey): PlayCheck | undefined {
   const reasons = distinct(fixes.map((tag) => whyNotFixed(tag, survey)));
   return reasons.length === 0 ? undefined : { problem: formatList(reasons) };
 }
 
-function checkTags({ role, replacesContainers }: OsismCommand, survey: Survey): PlayCheck | undefined {
+function checkNoTagPinsOldRelease(
+  { role, replacesContainers }: OsismCommand,
+  survey: Survey,
+): PlayCheck | undefined {
   const problem = replacesContainers && role !== undefined ? whyPinned(role, survey) : undefined;
   return problem === undefined ? undefined : { problem };
 }
@@ -147,15 +163,25 @@ function checkRole(
   { role, environment, when }: OsismCommand,
   { roles, repository }: Survey,
 ): PlayCheck | undefined {
-  if (role === undefined || repository?.plays.includes(`${environment ?? 'custom'}/${role}`))
-    return undefined;
-  if (environment !== 'custom') {
-    if (roles === undefined) return { unchecked: `whether the roles exist: ${NO_ROLES}` };
-    if (roles.includes(role)) return undefined;
-  }
+  if (role === undefined) return undefined;
+  const mayBeBuiltIn = environment !== 'custom';
+  const isSitePlay = repository?.plays.includes(`${environment ?? 'custom'}/${role}`);
+  const isBuiltIn = mayBeBuiltIn && roles?.includes(role);
+  if (isSitePlay || isBuiltIn) return undefined;
+
+  // The role was not found, which proves nothing if a list could not be read.
+  if (mayBeBuiltIn && roles === undefined) return { unchecked: `whether the roles exist: ${NO_ROLES}` };
   if (repository === undefined)
     return { unchecked: `whether ${role} is one of your custom plays: ${NO_REPOSITORY}` };
   if (when === 'offered') return { skip: 'the manager does not offer this role' };
+  return explainUnlistedRole(role, environment, roles ?? []);
+}
+
+function explainUnlistedRole(
+  role: string,
+  environment: string | undefined,
+  roles: readonly string[],
+): PlayCheck {
   if (environment === 'custom')
     return { problem: `the playbook environments/custom/playbook-${role}.yml does not exist` };
   // With an environment, OSISM also runs roles that it does not list.
@@ -163,7 +189,7 @@ function checkRole(
     return {
       unchecked: `whether the role ${role} exists in the environment ${environment}: the manager does not list it`,
     };
-  const suggestion = didYouMean(role, roles ?? []);
+  const suggestion = didYouMean(role, roles);
   return {
     problem: `there is no role ${role} (${suggestion === undefined ? 'run `osism apply` to list the roles' : `did you mean ${suggestion}?`})`,
   };

@@ -5,8 +5,11 @@ import { REPOSITORY } from './survey.ts';
 export type NodeAnswers = Readonly<Record<string, readonly string[] | null>>;
 
 /**
- * For each running container: its name, its image, the newest image of the same repository and OpenStack release
- * that the node has pulled, and that release.
+ * Prints a line for each running container: its name, the id of its image, the id of the newest image of the same
+ * repository and OpenStack release that the node has pulled, and that release.
+ *
+ * After `set --`, $1 is the name, $2 the image id, $3 the image reference, and $4 the release, which may be missing.
+ * `docker images` lists the newest image first, and `%.12s` keeps only that first short id.
  */
 export const IMAGE_PROBE = `
 command -v docker >/dev/null || exit 0
@@ -35,7 +38,7 @@ done
 exit 0`;
 }
 
-/** Without the file, OSISM's workers get the vault password from this script too. */
+/** Passes its arguments to Ansible. Without .vault_pass, it gets the password from /ansible-vault.py, as OSISM does. */
 const RUN_ANSIBLE = `[ -e ${REPOSITORY}/environments/.vault_pass ] || export VAULT=/ansible-vault.py; exec /run-ansible.sh kolla "$@"`;
 
 /** The command for the manager that runs a probe on the nodes. `limit` may be quoted for OSISM's workers. */

@@ -18,6 +18,7 @@ export const COMPUTE_ROLES = ['common', 'prometheus', 'openvswitch', 'ovn', 'neu
 
 const OPENSTACK = ['openstack', '--os-cloud', 'admin'];
 const AGENT = `${OPENSTACK.join(' ')} network agent`;
+/** Deletes the Neutron agents of the host whose name is in $0. */
 const DELETE_AGENTS = `ids=$(${AGENT} list --host "$0" -f value -c ID); [ -z "$ids" ] || ${AGENT} delete $ids`;
 
 export function commandsToAdd(

@@ -30,12 +30,13 @@ interface Repository {
   readonly lacksVaultPassword: boolean;
 }
 
+/** Prints the SSH user, the owner of the repository, and `sudo` if the first has to and may act as the second. */
 export const ACCOUNT_PROBE = `
 user=$(id -un) && operator=$(stat -Lc %U ${REPOSITORY}) || exit
 [ "$user" != "$operator" ] && sudo -n -u "$operator" true && how=sudo
 echo "$user $operator $how"`;
 
-/** Prints only names and switches, no secrets. */
+/** Prints the site's playbooks, whether the vault password is missing, and a few settings. It prints no secrets. */
 export const REPOSITORY_PROBE = `
 cd ${REPOSITORY}/environments || exit
 ls */playbook-*.yml

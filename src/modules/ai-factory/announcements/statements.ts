@@ -9,6 +9,7 @@ const MAX_ANNOUNCEMENTS = 100;
 const MAX_LINKS = 20;
 
 const KINDS = ['withdrawal', 'correction', 'release'] as const satisfies readonly AnnouncementFacts['kind'][];
+/** How well the author is proven, best first. */
 const AUTHORS = ['signed', 'list', 'claimed', 'hint'] as const satisfies readonly Author[];
 
 /** The stored part of an announcement. */
@@ -50,7 +51,8 @@ export function addAnnouncement(
   known: readonly AnnouncementFacts[],
   added: AnnouncementFacts,
 ): readonly AnnouncementFacts[] {
-  // A withdrawal may repeat the words of one that an operator has lifted.
+  // A withdrawal is a duplicate only if it has the same Message-ID. Otherwise it would be lost if it repeated the words
+  // of a withdrawal that an operator has lifted.
   const candidates = known.filter(
     ({ kind, messageId }) => kind !== 'withdrawal' || messageId === added.messageId,
   );
@@ -67,9 +69,9 @@ export function authorOf({ source, author }: AnnouncementFacts): Author {
 }
 
 /** Entries of feeds are only hints, so they are left out as soon as there is a mail. */
-export function preferMails(statements: readonly AnnouncementFacts[]): readonly AnnouncementFacts[] {
-  const mails = statements.filter((statement) => authorOf(statement) !== 'hint');
-  return mails.length > 0 ? mails : statements;
+export function preferMails(announcements: readonly AnnouncementFacts[]): readonly AnnouncementFacts[] {
+  const mails = announcements.filter((announcement) => authorOf(announcement) !== 'hint');
+  return mails.length > 0 ? mails : announcements;
 }
 
 /** The combined links and checksum. Each comes from the announcement with the highest priority: signed ones first, then corrections. */
@@ -86,8 +88,8 @@ export interface CombinedOffer {
   readonly isOfNotes: boolean;
 }
 
-export function combineOffers(statements: readonly AnnouncementFacts[]): CombinedOffer {
-  const offers = preferMails(statements)
+export function combineOffers(announcements: readonly AnnouncementFacts[]): CombinedOffer {
+  const offers = preferMails(announcements)
     .filter(({ kind }) => kind !== 'withdrawal')
     .toSorted(byPriority);
   const preferredValue = (key: 'sha256' | 'checksumUrl' | 'notes' | 'upgradeGuide') =>
@@ -106,22 +108,22 @@ export function combineOffers(statements: readonly AnnouncementFacts[]): Combine
 }
 
 /** All announced checksums, each once. */
-export function sumsOf(statements: readonly AnnouncementFacts[]): readonly string[] {
-  const sums = preferMails(statements)
+export function sumsOf(announcements: readonly AnnouncementFacts[]): readonly string[] {
+  const sums = preferMails(announcements)
     .filter(({ kind }) => kind !== 'withdrawal')
     .flatMap(({ sha256 }) => (sha256 === undefined ? [] : [sha256]));
   return [...new Set(sums)].toSorted();
 }
 
 /** When the release was first announced, by the date of its mails or when they were read. */
-export function announcedAt(statements: readonly AnnouncementFacts[]): string | undefined {
-  const offers = preferMails(statements).filter(({ kind }) => kind !== 'withdrawal');
-  return (offers.length > 0 ? offers : statements).map(({ date, at }) => date ?? at).toSorted()[0];
+export function announcedAt(announcements: readonly AnnouncementFacts[]): string | undefined {
+  const offers = preferMails(announcements).filter(({ kind }) => kind !== 'withdrawal');
+  return (offers.length > 0 ? offers : announcements).map(({ date, at }) => date ?? at).toSorted()[0];
 }
 
 /** The content without sender and date, so that cross-posts are equal. */
-function serializeContent(statement: AnnouncementFacts): string {
-  const { messageId: _m, date: _d, at: _a, source, author, why: _w, text: _t, ...content } = statement;
+function serializeContent(announcement: AnnouncementFacts): string {
+  const { messageId: _m, date: _d, at: _a, source, author, why: _w, text: _t, ...content } = announcement;
   // A stored announcement has lost its undefined fields.
   const fields = Object.entries(content).filter(([, value]) => value !== undefined);
   return JSON.stringify([source.kind, author.state, ...fields.toSorted(byKey)]);

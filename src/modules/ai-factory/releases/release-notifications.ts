@@ -1,7 +1,7 @@
 /** Decides which mail about a release is due to operators: one for each event, and reminders. */
 
 import { HOUR_MS } from '../../../common/time/duration.ts';
-import { authorOf, combineOffers, preferMails } from '../announcements/statements.ts';
+import { authorOf, combineOffers } from '../announcements/statements.ts';
 import type { UpdatePlan } from '../update/plan-format.ts';
 import type { UpdateProgress } from '../update/update-progress.ts';
 import { type Occasion, type ReleaseMail, releaseMail } from './release-mail-text.ts';
@@ -26,8 +26,8 @@ export interface NotificationRequest {
   readonly remindAt: (last: Date) => Date | undefined;
 }
 
-/** `what`: identifies the mail in the release record (`mergeNotification`), and is its key. */
 export interface DueMail extends ReleaseMail {
+  /** Identifies the mail, as in `reminder 2`. The list `told` of the release holds those that were sent. */
   readonly what: string;
 }
 
@@ -79,7 +79,8 @@ function findNews({ release, now }: NotificationRequest): DueNotification | unde
       const what = `${state} ${shortChecksum}`.trimEnd();
       const { corrections } = basisOf(release);
       const wasNotified = told.some((sent) => sent.what === what);
-      return wasNotified && corrections > 0 && bundle?.basis.corrections === corrections
+      const wasCheckedAfterCorrection = corrections > 0 && bundle?.basis.corrections === corrections;
+      return wasNotified && wasCheckedAfterCorrection
         ? { what: `corrected ${corrections}`, occasion: 'corrected' }
         : { what, occasion: 'here' };
     }
@@ -88,10 +89,12 @@ function findNews({ release, now }: NotificationRequest): DueNotification | unde
     case 'announced': {
       if (hasBundle(release)) return undefined;
       // Release notes may still link to a bundle, and a mail may follow the entry of a feed.
-      const isComplete =
-        (soleComponentOf(release) !== undefined || combineOffers(announcements).notes === undefined) &&
-        preferMails(announcements).some((announcement) => authorOf(announcement) !== 'hint');
-      return !isComplete && isWithinDelay(since) ? undefined : { what: 'announced', occasion: 'here' };
+      const mayGetBundle =
+        soleComponentOf(release) === undefined && combineOffers(announcements).notes !== undefined;
+      const isOnlyInFeeds = announcements.every((announcement) => authorOf(announcement) === 'hint');
+      return (mayGetBundle || isOnlyInFeeds) && isWithinDelay(since)
+        ? undefined
+        : { what: 'announced', occasion: 'here' };
     }
   }
 }
@@ -135,7 +138,10 @@ function awaitsSecurityUpdate({ release, cases, installed }: NotificationRequest
   return hasBundle(release) || soleComponentOf(release) !== undefined || !cases.some(hasBundle);
 }
 
-/** A stored node OS release whose number is not one of the platform: no update of the platform would end its reminders. */
+/**
+ * Whether a release of the node OS is stored as one of the platform, although its major version shows that it has its
+ * own numbering. No update of the platform would ever end its reminders.
+ */
 function isMisfiled(release: ReleaseRecord, installed: string): boolean {
   if (lineOf(release) !== undefined || soleComponentOf(release) === undefined) return false;
   return parseVersion(release.version)?.major !== parseVersion(installed)?.major;

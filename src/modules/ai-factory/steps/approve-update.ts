@@ -51,9 +51,10 @@ export async function approveUpdate(
   };
   if (extended.refusal !== undefined) throw new PermanentError(extended.refusal);
   // An added component may bring a risk that the operator has not seen, such as a missing backup.
-  // The first reasons are those of the plan, which the operator has just answered.
+  // `agree` begins with the reasons in `plan.approval`, which the operator has just accepted. The risks follow them.
   const risks = extended.course.agree.slice(extended.plan.approval.length);
-  if (risks.every((risk) => steps.agree.includes(risk))) return extended;
+  const hasNewRisk = risks.some((risk) => !steps.agree.includes(risk));
+  if (!hasNewRisk) return extended;
   const secondAnswer = await askForApproval(ctx, 'update with more components', {
     ...extended,
     otherComponents: [],
@@ -99,13 +100,15 @@ export async function assertStillPlanned(
   return laterMails(release, view.mails);
 }
 
+/** The moment at which the update of one component or node may start. */
 interface Turn {
   /** The component or node that is next. */
   readonly subject: string;
-  /** The key of the step that follows. */
+  /** The key of the step that follows. It shows whether an older run has already passed this place. */
   readonly next: string;
   /** Waits for the window and the lease. `suffix` belongs at the end of the keys of its steps. */
   readonly enter: (suffix: string) => Promise<void>;
+  /** Releases what `enter` has taken, before the run waits for an approval. */
   readonly leave?: () => Promise<void>;
 }
 

@@ -221,8 +221,9 @@ function progressReporter(ctx: Ctx): (doneBytes: number, totalBytes: number | un
   return (doneBytes, totalBytes) => {
     const total = Math.ceil((totalBytes ?? doneBytes) / MIB);
     const done = doneBytes >= (totalBytes ?? 0) ? total : Math.floor(doneBytes / MIB);
-    const step = Math.max(1, Math.floor(total / 100));
-    const current = `${Math.ceil((total - done) / step)} ${total}`;
+    const mibPerPercent = Math.max(1, Math.floor(total / 100));
+    const percentLeft = Math.ceil((total - done) / mibPerPercent);
+    const current = `${percentLeft} ${total}`;
     if (current === lastReported) return;
     lastReported = current;
     ctx.progress(done, total, 'MiB');

@@ -104,11 +104,15 @@ async function observeEffect(
   return before === current ? 'unchanged' : 'changed';
 }
 
+/** A component has to change if an announcement or an operator has named it, or if its update causes downtime. */
 function mustChange({ isNamed, downtime }: PlanStep): boolean {
   return isNamed === true || downtime !== 'none';
 }
 
-/** Not every release has new guest images. Such a component is up to date if the bundle was seen to change another one. */
+/**
+ * Returns the part if it counts as updated, and nothing if an operator has to confirm it. A release need not change
+ * every component, such as the guest images. An unchanged one counts if the bundle was seen to change another.
+ */
 function updatedItems(part: PlanStep, effect: Effect, { plan }: Update, done: Done): readonly UpdateItem[] {
   if (effect === 'unchanged' && mustChange(part))
     throw new PermanentError(

@@ -9,9 +9,9 @@ import { asTyped } from '../../../common/text/shell-quote.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
 
 export type ComponentCheck =
-  /** May take as long as an update; passes if it exits with 0. */
+  /** A run of the vendor's setup script. It may take as long as an update, and passes if it exits with 0. */
   | { readonly by: 'setup'; readonly argv: readonly string[] }
-  /** Prints a list; `each`: allowed states of each row. */
+  /** A command that prints a table. `each` lists the values that its STATUS column may have. */
   | { readonly by: 'look'; readonly argv: readonly string[]; readonly each?: readonly string[] }
   | { readonly by: 'person'; readonly words: string };
 
@@ -20,8 +20,8 @@ type ListCheck = Extract<ComponentCheck, { by: 'look' }>;
 const SETUP = 'platform-setup.sh';
 const LISTERS = ['kubectl', 'openstack'];
 /** Separates columns; cells may contain single spaces. */
-const GAP = /\s{2,}/;
-const SHOWN = 5;
+const COLUMN_GAP = /\s{2,}/;
+const MAX_NAMED_ROWS = 5;
 
 export function readCheck(words: string): ComponentCheck {
   const [command = '', wanted] = words.split(/:\s+(.*)/s, 2);
@@ -45,10 +45,10 @@ export function whyFailed(
   const [head = '', ...rows] = stdout.split('\n').filter((line) => line.trim() !== '');
   if (rows.length === 0) return `${command} returned an empty list`;
   if (each === undefined) return undefined;
-  const columns = head.trim().split(GAP);
+  const columns = head.trim().split(COLUMN_GAP);
   if (!columns.includes('STATUS')) return `the output of ${command} has no STATUS column`;
-  const others = rows.flatMap((row) => {
-    const cells = row.trim().split(GAP);
+  const failingRows = rows.flatMap((row) => {
+    const cells = row.trim().split(COLUMN_GAP);
     const cell = (name: string): string => cells[columns.indexOf(name)] ?? '';
     const status = cell('STATUS');
     // A completed pod has no containers that could be ready.
@@ -56,7 +56,7 @@ export function whyFailed(
     if (each.includes(status) && unready === '') return [];
     return [`${[cell('NAMESPACE'), cell('NAME')].filter(Boolean).join('/')} is ${status}${unready}`];
   });
-  return others.length === 0 ? undefined : `${command}: ${formatList(others, SHOWN)}`;
+  return failingRows.length === 0 ? undefined : `${command}: ${formatList(failingRows, MAX_NAMED_ROWS)}`;
 }
 
 /** True for `1/1`, and if there is no such column. */

@@ -35,6 +35,7 @@ export function planUpdate(request: PlanRequest): UpdatePlan {
   const context = { ...request, installed, skipped };
   const { steps, assumes } = planSteps(context);
   const downtime = sumDowntime(steps, [release, ...skipped]);
+  // "No downtime" is not promised while the announcement mentions a component that the plan leaves out.
   const isUndecided = downtime.worst === 'none' && undecidedComponents(context, steps).length > 0;
   const unmetCondition = openConditions(context).find(({ isUnmet }) => isUnmet)?.condition;
   return {
@@ -105,7 +106,8 @@ function sumDowntime(steps: UpdatePlan['steps'], releases: readonly ReleaseRecor
     ...(asksForUnplannedWindow ? ['the maintenance window that the announcement asks for'] : []),
   ];
   const minuteRanges = windows.flatMap(({ minutes }) => (minutes === undefined ? [] : [minutes]));
-  if (asksForUnplannedWindow || minuteRanges.length < Math.max(1, windows.length)) return { worst, unknown };
+  const isTotalKnown = windows.length > 0 && minuteRanges.length === windows.length;
+  if (!isTotalKnown) return { worst, unknown };
   const sum = (bound: 0 | 1) => minuteRanges.reduce((total, span) => total + span[bound], 0);
   return { worst, windowMinutes: [sum(0), sum(1)], unknown };
 }

@@ -131,8 +131,8 @@ function listManualSteps({ before, gates, commands, verify, after }: PlanStep): 
   ];
 }
 
-/** `next`: shown if it only has to wait for the component before it. */
-function formatBegin(before: Date | undefined, begin: Date | undefined, next: string) {
+/** Returns `textIfNoWait` instead of a time if the part can start as early as the one before it. */
+function formatBegin(before: Date | undefined, begin: Date | undefined, textIfNoWait: string) {
   if (begin === undefined) return null;
-  return begin.getTime() === before?.getTime() ? next : { at: begin.toISOString() };
+  return begin.getTime() === before?.getTime() ? textIfNoWait : { at: begin.toISOString() };
 }

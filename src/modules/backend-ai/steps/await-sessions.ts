@@ -30,12 +30,12 @@ const WITHIN_MS = 60 * DAY_MS;
  * sessions; if the running ones take too long for the window, it accepts new ones again until the next window. `prefix`
  * begins the keys of its steps.
  */
-export async function awaitSessions(ctx: Ctx, prefix: string, quiet: SessionDrain): Promise<void> {
-  const needMs = downMs(quiet.hop, ctx.options);
+export async function awaitSessions(ctx: Ctx, prefix: string, drain: SessionDrain): Promise<void> {
+  const needMs = downMs(drain.hop, ctx.options);
   for (let window = 1; ; window += 1) {
     const key = `${prefix}${window === 1 ? '' : `, window ${window}`}`;
     if ((await whyOutside(ctx, `${key}: see whether it is time`, needMs)) !== null) {
-      await acceptSessions(ctx, `${key}: take new sessions until then`, quiet);
+      await acceptSessions(ctx, `${key}: take new sessions until then`, drain);
       await waitForWindow(ctx, `${key}: window`, needMs);
     }
     const options = {
@@ -44,7 +44,7 @@ export async function awaitSessions(ctx: Ctx, prefix: string, quiet: SessionDrai
       label: 'Stop accepting compute sessions',
     } as const;
     await ctx.step(`${key}: take no new sessions`, options, (scope) => freeze(ctx, scope));
-    if (await haveEnded(ctx, `${key}: sessions`, quiet)) return;
+    if (await haveEnded(ctx, `${key}: sessions`, drain)) return;
   }
 }
 

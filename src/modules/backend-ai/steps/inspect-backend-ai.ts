@@ -28,8 +28,11 @@ import {
 export const LONG_READ = { effect: 'read', timeoutMs: 30 * 60_000 } as const;
 const RESOLVE_MS = 20 * 60_000;
 
-/** Arguments: unit, environment and package of each part. */
-const LOOK = `
+/**
+ * Takes three arguments for each component: its systemd unit ($1), its Python environment ($2) and its package ($3).
+ * Prints a line `unit NAME` for each, followed by the state of the unit and the installed packages.
+ */
+const INSPECT_SCRIPT = `
 while [ $# -gt 0 ]; do
   [ -x "$2/bin/pip" ] || { echo "there is no Python environment in $2" >&2; exit 3; }
   echo "unit $1"
@@ -56,20 +59,24 @@ export async function inspectParts(
   all: readonly InstalledComponent[],
 ): Promise<readonly InspectedPart[]> {
   const hosts = [...Map.groupBy(all, ({ host }) => host)];
-  const looks = await onEach(hosts, async ([host, parts]) => {
-    const asked = parts.flatMap((part) => [unitOf(part), part.environment, packageOf(part.component)]);
-    const said = await outputOf(ctx, {
+  const partsByHost = await onEach(hosts, async ([host, parts]) => {
+    const scriptArguments = parts.flatMap((part) => [
+      unitOf(part),
+      part.environment,
+      packageOf(part.component),
+    ]);
+    const output = await outputOf(ctx, {
       host,
-      argv: asOwner(ctx, ['sh', '-c', LOOK, 'look', ...asked]),
+      argv: asOwner(ctx, ['sh', '-c', INSPECT_SCRIPT, 'look', ...scriptArguments]),
       scope,
     });
-    const each = said.split(/^unit .*$/m).slice(1);
-    return each.map((text, i) => readLook(parts[i]!, text));
+    const sections = output.split(/^unit .*$/m).slice(1);
+    return sections.map((text, i) => parseInspection(parts[i]!, text));
   });
-  return looks.flat();
+  return partsByHost.flat();
 }
 
-function readLook(part: InstalledComponent, text: string): InspectedPart {
+function parseInspection(part: InstalledComponent, text: string): InspectedPart {
   const runs = /^ActiveState=active$/m.test(text);
   const isSteady = runs && !/^NRestarts=[1-9]/m.test(text);
   return { ...part, ...readInstalled(text, packageOf(part.component)), runs, isSteady };
@@ -114,15 +121,16 @@ export function findRequiredPython(
   // Components that the release adds have no environment yet.
   const present = partsAt(ctx, from);
   const kept = partsAt(ctx, release).filter((part) => present.some((one) => isSamePart(one, part)));
-  const places = environmentsAt(release, kept, installed);
+  const environments = environmentsAt(release, kept, installed);
   const label = `Check that ${release} can be installed`;
   return ctx.step(`${release}: see whether it can be installed`, { ...LONG_READ, label }, async (scope) => {
-    const needs = await onEach(places, async (place) => {
-      const { host } = place;
-      const isFirst = place === places.find(({ packages }) => packages.join() === place.packages.join());
-      const argv = installing(ctx, place, {
+    const needs = await onEach(environments, async (environment) => {
+      const { host } = environment;
+      const isFirstWithThesePackages =
+        environment === environments.find(({ packages }) => packages.join() === environment.packages.join());
+      const argv = pipInstallCommand(ctx, environment, {
         release,
-        options: isFirst ? ['--dry-run'] : ['--dry-run', '--no-deps'],
+        options: isFirstWithThesePackages ? ['--dry-run'] : ['--dry-run', '--no-deps'],
       });
       const answer = await runShort(ctx, { host, argv, scope }, RESOLVE_MS);
       if (answer.exit === 0) return null;
@@ -134,7 +142,7 @@ export function findRequiredPython(
   });
 }
 
-export function installing(
+export function pipInstallCommand(
   ctx: Ctx,
   { environment, packages }: PythonEnvironment,
   { release, options = [] }: { readonly release: string; readonly options?: readonly string[] },

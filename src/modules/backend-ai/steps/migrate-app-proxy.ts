@@ -31,29 +31,33 @@ export async function forecastAppProxy(
 ): Promise<readonly number[]> {
   const shippedBy = packageReader(ctx, scope, COORDINATOR);
   const runsIn = (release: string) => coordinatorAt(ctx, release) !== undefined;
-  const now = runsIn(hops[0]!.from) ? await readHistory(ctx, scope, hops[0]!.from) : undefined;
+  const currentHistory = runsIn(hops[0]!.from) ? await readHistory(ctx, scope, hops[0]!.from) : undefined;
   const counts: number[] = [];
   for (const [i, hop] of hops.entries()) {
     if (!runsIn(hop.from)) {
       counts.push(runsIn(hop.to) ? (await shippedBy(hop.to)).revisions.length : 0);
       continue;
     }
-    const had = i === 0 && Array.isArray(now) ? now : wholeHistory((await shippedBy(hop.from)).revisions);
+    const appliedRevisions =
+      i === 0 && Array.isArray(currentHistory)
+        ? currentHistory
+        : wholeHistory((await shippedBy(hop.from)).revisions);
     const shipped = await shippedBy(hop.to);
-    migrationFor(hop, shipped, had);
-    counts.push(countNewRevisions(shipped, had));
+    // Throws if this upgrade could not migrate the database.
+    migrationFor(hop, shipped, appliedRevisions);
+    counts.push(countNewRevisions(shipped, appliedRevisions));
   }
   // A database that no upgrade changes need not be accessible.
-  if (now instanceof Error && counts.some((count) => count > 0)) throw now;
+  if (currentHistory instanceof Error && counts.some((count) => count > 0)) throw currentHistory;
   return counts;
 }
 
 /** How the database is migrated from its present state. Permanent error if that is not possible. */
 export async function planAppProxy(ctx: Ctx, scope: StepScope, hop: Hop): Promise<AppProxyMigration> {
   if (coordinatorAt(ctx, hop.from) === undefined) return {};
-  const had = await readHistory(ctx, scope, hop.from);
-  if (had instanceof Error) throw had;
-  return migrationFor(hop, await packageReader(ctx, scope, COORDINATOR)(hop.to), had);
+  const appliedRevisions = await readHistory(ctx, scope, hop.from);
+  if (appliedRevisions instanceof Error) throw appliedRevisions;
+  return migrationFor(hop, await packageReader(ctx, scope, COORDINATOR)(hop.to), appliedRevisions);
 }
 
 export function migrateAppProxy(ctx: Ctx, release: string, { gap }: AppProxyMigration): Promise<void> {
@@ -67,10 +71,15 @@ export function migrateAppProxy(ctx: Ctx, release: string, { gap }: AppProxyMigr
   );
 }
 
-function migrationFor(hop: Hop, shipped: ShippedMigrations, had: readonly string[]): AppProxyMigration {
-  const method = migrationMethodFor(shipped, had, []);
+function migrationFor(
+  hop: Hop,
+  shipped: ShippedMigrations,
+  appliedRevisions: readonly string[],
+): AppProxyMigration {
+  const method = migrationMethodFor(shipped, appliedRevisions, []);
   const why = whyNotMigratable(hop, method);
-  if (why === undefined) return method.by === 'gap' ? { gap: { ...method.gap, current: had[0]! } } : {};
+  if (why === undefined)
+    return method.by === 'gap' ? { gap: { ...method.gap, current: appliedRevisions[0]! } } : {};
   throw new PermanentError(
     joinClauses(
       'Backend.AI was not stopped, because the app proxy database cannot be migrated',
@@ -80,11 +89,12 @@ function migrationFor(hop: Hop, shipped: ShippedMigrations, had: readonly string
   );
 }
 
+/** Returns the error instead of throwing it, because it matters only if the database needs a migration. */
 async function readHistory(ctx: Ctx, scope: StepScope, release: string): Promise<string[] | PermanentError> {
   const command = alembic(ctx, release, UP_TO_NOW);
   const answer = await runShort(ctx, { ...command, scope });
-  const had = revisionsOf(answer.stdout);
-  if (answer.exit === 0 && had.length > 0) return [...had];
+  const appliedRevisions = revisionsOf(answer.stdout);
+  if (answer.exit === 0 && appliedRevisions.length > 0) return [...appliedRevisions];
   const why = answer.exit === 0 ? 'the database has no Alembic revision' : formatFailure(answer);
   return new PermanentError(
     joinClauses(

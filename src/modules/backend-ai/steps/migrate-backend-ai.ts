@@ -65,18 +65,18 @@ export async function readHistory(ctx: Ctx, scope: StepScope): Promise<readonly 
 export async function migrate(ctx: Ctx, migration: SchemaMigration): Promise<void> {
   const { to } = migration.hop;
   const label = `Find the revisions of ${to} that Alembic would skip`;
-  const lack = await ctx.step(`${to}: see what the database lacks`, { ...LONG_READ, label }, (scope) =>
+  const missing = await ctx.step(`${to}: see what the database lacks`, { ...LONG_READ, label }, (scope) =>
     findMissingRevisions(ctx, migration, scope),
   );
   const { host } = managerOf(ctx);
   const alembic: RunAlembic = ({ key, label }, ...args) =>
     runLong(ctx, `${to}: ${key}`, { label: `${to}: ${label}`, host, argv: asManager(ctx, 'alembic', args) });
-  if (typeof lack === 'string') {
-    await runLong(ctx, `${to}: migrate the database`, { host, argv: applying(ctx, lack) });
+  if (typeof missing === 'string') {
+    await runLong(ctx, `${to}: migrate the database`, { host, argv: applyMissingCommand(ctx, missing) });
     await alembic(STEPS.stampHead, 'stamp', '--purge', 'head');
     return;
   }
-  await upgradeToHead(alembic, lack === null ? undefined : { ...lack, current: migration.had[0]! });
+  await upgradeToHead(alembic, missing === null ? undefined : { ...missing, current: migration.had[0]! });
 }
 
 /** Applies the revisions of `gap`, which Alembic would skip, and then all after the `current` one. */
@@ -92,7 +92,11 @@ export async function upgradeToHead(
   await alembic(STEPS.upgrade, 'upgrade', 'head');
 }
 
-/** The release whose history tells `apply-missing-revisions` what is missing, or the missing revisions; null if none are. */
+/**
+ * Finds out how to apply the revisions that Alembic would skip, and returns null if there are none. Backend.AI ships
+ * dumps of the histories of earlier releases. If one fits the database, this returns the name of its release, for
+ * `apply-missing-revisions`. Otherwise it returns the gap, which Alembic has to fill.
+ */
 async function findMissingRevisions(
   ctx: Ctx,
   migration: SchemaMigration,
@@ -100,29 +104,33 @@ async function findMissingRevisions(
 ): Promise<string | Gap | null> {
   const { hop, published, had } = migration;
   const { host } = managerOf(ctx);
-  const now = await runShort(ctx, { host, argv: asManager(ctx, 'alembic', UP_TO_NOW), scope });
-  if (now.exit !== 0) {
-    const why = formatFailure(now);
-    if (/can't locate revision/i.test(why)) throw await refusal(ctx, migration, { scope, why });
+  const current = await runShort(ctx, { host, argv: asManager(ctx, 'alembic', UP_TO_NOW), scope });
+  if (current.exit !== 0) {
+    const why = formatFailure(current);
+    if (/can't locate revision/i.test(why)) throw await notMigratableError(ctx, migration, { scope, why });
     throw new PermanentError(joinClauses('the current revision of the database cannot be read', why));
   }
-  const history = historyOf(now.stdout);
+  const history = historyOf(current.stdout);
   const missing = missingOf(
     had,
     history.map(({ id }) => id),
   );
   if (missing.length === 0) return null;
-  let said = 'its dry run lists different revisions';
+  let whyNoDumpFits = 'its dry run lists different revisions';
   for (const dump of likelyDumps(hop.from, published)) {
-    const listed = await runShort(ctx, { host, argv: [...applying(ctx, dump), '--dry-run'], scope });
-    if (listed.exit !== 0) said = formatFailure(listed);
+    const listed = await runShort(ctx, {
+      host,
+      argv: [...applyMissingCommand(ctx, dump), '--dry-run'],
+      scope,
+    });
+    if (listed.exit !== 0) whyNoDumpFits = formatFailure(listed);
     else if (isRightDump(revisionsOf(listed.stdout + listed.stderr), { had, missing })) return dump;
   }
   const gap = gapOf(missing, history);
   if (gap !== undefined) return gap;
   const lacks = `Alembic would skip ${formatCount(missing.length, 'revision')} (${formatList(missing, 3)})`;
-  const why = `${lacks}, and apply-missing-revisions cannot fill the gap: ${said}`;
-  throw await refusal(ctx, migration, { scope, why });
+  const why = `${lacks}, and apply-missing-revisions cannot fill the gap: ${whyNoDumpFits}`;
+  throw await notMigratableError(ctx, migration, { scope, why });
 }
 
 /**
@@ -130,7 +138,7 @@ async function findMissingRevisions(
  * changed since. It names the downgrade to the last common revision, which only the old release can do, and says that
  * this destroys data.
  */
-async function refusal(
+async function notMigratableError(
   ctx: Ctx,
   { hop: { from, to }, had }: SchemaMigration,
   { scope, why }: { readonly scope: StepScope; readonly why: string },
@@ -144,23 +152,23 @@ async function refusal(
     `To go back to ${from}, follow the recovery file in the handback folder of the state directory`,
   );
   if (fork === undefined) return new PermanentError(what);
-  const lost = had.slice(0, had.indexOf(fork)).map((id) => subjectOf(id, history));
+  const lost = had.slice(0, had.indexOf(fork)).map((id) => describeRevision(id, history));
   const install = (release: string) =>
     asOwner(ctx, [`${environment}/bin/pip`, 'install', `backend.ai-manager==${release}`]);
-  const back = [install(from), asManager(ctx, 'alembic', ['downgrade', fork]), install(to)]
+  const downgradeCommands = [install(from), asManager(ctx, 'alembic', ['downgrade', fork]), install(to)]
     .map(asTyped)
     .join(' && ');
   return new PermanentError(
-    `${what}. Alternatively, you can downgrade the database to the last revision that both releases share, but this DESTROYS DATA. It reverts ${formatCount(lost.length, 'revision')} (${formatList(lost, 20)}), and permanently deletes everything in the tables and columns that they added. Do this only if you do not need that data and have made sure that the backup can be restored. Resume the run afterwards. To downgrade, run this on ${host}: ${back}`,
+    `${what}. Alternatively, you can downgrade the database to the last revision that both releases share, but this DESTROYS DATA. It reverts ${formatCount(lost.length, 'revision')} (${formatList(lost, 20)}), and permanently deletes everything in the tables and columns that they added. Do this only if you do not need that data and have made sure that the backup can be restored. Resume the run afterwards. To downgrade, run this on ${host}: ${downgradeCommands}`,
   );
 }
 
 /** The description of a revision, if the installed release knows it. */
-function subjectOf(id: string, history: string): string {
+function describeRevision(id: string, history: string): string {
   const subject = new RegExp(`-> ${id}\\b[^,\\n]*, (.+)$`, 'm').exec(history)?.[1];
   return subject === undefined ? id : `${id}: ${subject}`;
 }
 
-function applying(ctx: Ctx, dump: string): readonly string[] {
+function applyMissingCommand(ctx: Ctx, dump: string): readonly string[] {
   return asManager(ctx, 'backend.ai', ['mgr', 'schema', 'apply-missing-revisions', dump]);
 }

@@ -31,7 +31,7 @@ import {
 } from './ask-backend-ai.ts';
 import { awaitSessions, hasNewSessions, type SessionDrain } from './await-sessions.ts';
 import { awaitAnswers, findUnreachable } from './check-backend-ai-health.ts';
-import { inspectParts, installing, LONG_READ } from './inspect-backend-ai.ts';
+import { inspectParts, LONG_READ, pipInstallCommand } from './inspect-backend-ai.ts';
 import { type AppProxyMigration, migrateAppProxy, planAppProxy } from './migrate-app-proxy.ts';
 import { migrate, readHistory } from './migrate-backend-ai.ts';
 import { assertMigratable } from './preview-migration.ts';
@@ -51,7 +51,7 @@ export interface Upgrade extends SessionDrain {
 }
 
 type Checked = {
-  /** Parts that are not asked for their health. */
+  /** Components whose health URL was unreachable before the upgrade. Only their systemd state is checked afterwards. */
   readonly unasked: readonly InstalledComponent[];
   /** Absent if the app-proxy database stays as it is. */
   readonly appProxy?: AppProxyMigration;
@@ -69,6 +69,7 @@ const UNITS = { effect: 'idempotent', timeoutMs: 30 * 60_000 } as const;
 export async function upgradeOnce(ctx: Ctx, upgrade: Upgrade): Promise<readonly InstalledComponent[]> {
   const { hop, published, parts } = upgrade;
   const { to } = hop;
+  // `had` lists the Alembic revisions that the database had before the upgrade.
   const { had, unasked, appProxy } = await stopWhenIdle(ctx, upgrade);
   await restartOnFailure(ctx, hop, unasked, () => prepare(ctx, upgrade));
   await whileDown(hop, async () => {
@@ -149,14 +150,14 @@ function recheckInstallation(
 /** The backup and the manual steps. */
 async function prepare(ctx: Ctx, upgrade: Upgrade): Promise<void> {
   const { from, to } = upgrade.hop;
-  const way = `Backend.AI is down for the upgrade from ${from} to ${to}. The handback folder of the state directory has the commands to roll back without Nightshift`;
-  ctx.note({ subject: SUBJECT, verdict: 'stands still', why: way });
-  const saving = { host: managerOf(ctx).host, argv: ctx.options.backup };
-  const said = (await runLong(ctx, `${to}: back up the database`, saving)).at(-1) ?? 'no output';
+  const downtimeNote = `Backend.AI is down for the upgrade from ${from} to ${to}. The handback folder of the state directory has the commands to roll back without Nightshift`;
+  ctx.note({ subject: SUBJECT, verdict: 'stands still', why: downtimeNote });
+  const backupCommand = { host: managerOf(ctx).host, argv: ctx.options.backup };
+  const lastLine = (await runLong(ctx, `${to}: back up the database`, backupCommand)).at(-1) ?? 'no output';
   ctx.note({
     subject: SUBJECT,
     verdict: 'stands still',
-    why: `${way}. The database has been backed up: ${said}`,
+    why: `${downtimeNote}. The database has been backed up: ${lastLine}`,
   });
   if (upgrade.byHand.length > 0) await awaitManualSteps(ctx, upgrade);
 }
@@ -200,6 +201,7 @@ async function awaitManualSteps(
       await inspectParts(ctx, scope, partsAt(ctx, hop.to));
       await systemctl(ctx, 'stop', hop.to, scope);
     }
+    // Verifies a manual downgrade of the database. That takes the old release, which new Python environments lack.
     if (!takesBack || python !== null) return;
     const had = await readHistory(ctx, scope);
     await assertMigratable(ctx, scope, { hop, published, had, willDowngrade: false });
@@ -223,12 +225,14 @@ async function whileDown({ from, to }: Hop, act: () => Promise<void>): Promise<v
 }
 
 /** Installs everywhere, even if one installation fails. */
-async function install(ctx: Ctx, release: string, places: readonly PythonEnvironment[]): Promise<void> {
-  const ends = await onEach(places, (place) => {
-    const key = `${release}: install ${place.packages.join(' ')} on ${place.host}`;
-    return tryStep(() => runLong(ctx, key, { host: place.host, argv: installing(ctx, place, { release }) }));
+async function install(ctx: Ctx, release: string, environments: readonly PythonEnvironment[]): Promise<void> {
+  const outcomes = await onEach(environments, (environment) => {
+    const key = `${release}: install ${environment.packages.join(' ')} on ${environment.host}`;
+    return tryStep(() =>
+      runLong(ctx, key, { host: environment.host, argv: pipInstallCommand(ctx, environment, { release }) }),
+    );
   });
-  for (const end of ends) if (!end.ok) throw end.error;
+  for (const outcome of outcomes) if (!outcome.ok) throw outcome.error;
 }
 
 /** Permanent error if a component does not run this release, does not keep running, or does not answer. */
@@ -246,12 +250,13 @@ async function start(
     const asked = parts.filter((part) => !unasked.some((one) => isSamePart(one, part)));
     const silent = await awaitAnswers(ctx, scope, asked);
     const seen = await inspectParts(ctx, scope, parts);
-    const ill = seen.filter((part) => !part.isSteady || part.release !== release);
-    const first = ill[0] ?? silent[0]?.part;
+    const unhealthy = seen.filter((part) => !part.isSteady || part.release !== release);
+    const first = unhealthy[0] ?? silent[0]?.part;
     if (first !== undefined) {
       const lead = (parts: string): string =>
         `these components are unhealthy after starting ${release}: ${parts}`;
-      const problem = ill.length > 0 ? lead(formatParts(ill)) : describeHealthFaults(lead, silent);
+      const problem =
+        unhealthy.length > 0 ? lead(formatParts(unhealthy)) : describeHealthFaults(lead, silent);
       throw new PermanentError(
         `${problem}. For details, run journalctl --unit ${unitOf(first)} on ${first.host}`,
       );
@@ -283,11 +288,14 @@ async function systemctl(
 
 /** Commands that bring the old release back, whatever has been done until then. */
 function formatRollbackCommands(ctx: Ctx, { hop: { from, to }, parts }: Upgrade): readonly string[] {
-  const places = environmentsAt(from, partsAt(ctx, from), parts);
+  const environments = environmentsAt(from, partsAt(ctx, from), parts);
   const units = partsAt(ctx, from).map((part) => `ssh ${part.host} sudo systemctl start ${unitOf(part)}`);
   return [
     `# Backend.AI is down for the upgrade from ${from} to ${to}. If ${to} is already installed on any host, reinstall ${from}:`,
-    ...places.map((place) => `ssh ${place.host} ${installing(ctx, place, { release: from }).join(' ')}`),
+    ...environments.map(
+      (environment) =>
+        `ssh ${environment.host} ${pipInstallCommand(ctx, environment, { release: from }).join(' ')}`,
+    ),
     `# If ${to} has already changed a database, restore that database from the latest backup. Then start the components:`,
     ...units,
   ];

@@ -45,6 +45,7 @@ export async function updateEdpm(ctx: Ctx, version: string, next: Next): Promise
   for (let stage = 1; ; stage += 1) {
     const act = await awaitAction(ctx, { stage, version, next });
     switch (act.act) {
+      // 'nothing' means that the update is complete, and 'none' that it cannot continue.
       case 'nothing':
         return act.why;
       case 'none':
@@ -185,7 +186,7 @@ async function deploy(ctx: Ctx, deploying: Deploying): Promise<void> {
   const deployment = nameOf(version, act);
   let isCreated: boolean;
   try {
-    isCreated = await make(ctx, deployment, deploying);
+    isCreated = await createDeployment(ctx, deployment, deploying);
   } catch (error) {
     // The request may have succeeded although its response was lost.
     await awaitEnd(ctx, { stage, deployment });
@@ -195,12 +196,12 @@ async function deploy(ctx: Ctx, deploying: Deploying): Promise<void> {
 }
 
 /** Idempotent, because the name is derived from the purpose. False if the deployment is no longer due. */
-async function make(
+async function createDeployment(
   ctx: Ctx,
   name: string,
   { stage, version, act: { phase }, next }: Deploying,
 ): Promise<boolean> {
-  const made = await ctx.step<'not due' | undefined>(
+  const outcome = await ctx.step<'not due' | undefined>(
     `deploy ${phase} in stage ${stage}`,
     { effect: 'idempotent', disruptive: true, label: `Deploy ${phase} to the nodes` },
     async (scope) => {
@@ -229,7 +230,7 @@ async function make(
       return undefined;
     },
   );
-  return made !== 'not due';
+  return outcome !== 'not due';
 }
 
 interface Followed {
@@ -318,8 +319,8 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ende
 
 /** Warns that the wait may be unnecessary if a deployment has failed and its Jobs cannot be listed. */
 function permissionWarnings({ activeNodeSets, deployments }: EdpmState): readonly string[] {
-  const mayWork = deployments.some((one) => one.state === 'failed' && !isOver(one));
-  return activeNodeSets === undefined && mayWork ? [MISSING_PERMISSION] : [];
+  const mayStillRun = deployments.some((one) => one.state === 'failed' && !isOver(one));
+  return activeNodeSets === undefined && mayStillRun ? [MISSING_PERMISSION] : [];
 }
 
 /** A valid Kubernetes name: `nightshift-ovn-18-0-4-a1`. */

@@ -34,7 +34,10 @@ export async function withHealthCheck<T>(ctx: Context<unknown>, update: () => Pr
   return result;
 }
 
-/** The journal keeps the result of a check, so a resumed run passes the first verdict and makes a second check. */
+/**
+ * A resumed run gets the result of the first check from the journal. The failure is therefore a step of its own, which
+ * passes once an operator has resumed the run, and is followed by a second check.
+ */
 async function assertHealthy(ctx: Context<GateSettings>, baseline: Baseline): Promise<void> {
   const first = await whyUnhealthy(ctx, 'the cloud', baseline, 'health after the update');
   // `red` is the reason why the health check failed, or null if it passed.

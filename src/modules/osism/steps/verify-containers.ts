@@ -63,8 +63,11 @@ export async function verifyContainers(
     const comparison = { before: before?.answers ?? {}, after: after.answers, release: findRelease(after) };
     const services = done.flatMap(({ role, replacesContainers }) => (replacesContainers && role ? role : []));
     const effects = [...new Set(services)].map((service) => findEffect(service, comparison));
+    // Unchanged images are no failure if the earlier ones are unknown, if the run began in the middle of the
+    // sequence (`from`), or if it has updated the manager itself.
     const mayHaveChangedElsewhere =
       before === undefined || from !== undefined || String(before.versions) !== String(after.versions);
+    // A fix names exactly the services that need new images, whereas an upgrade may change only a few.
     const mustChange = isFix ? 'each' : 'any';
     const why = whyNotInstalled(effects, mayHaveChangedElsewhere ? 'none' : mustChange);
     if (why === undefined) return effects;

@@ -45,7 +45,7 @@ export function whyUnexpectedRestarts(
   return `${reasonsByName((names) => `the update was stopped, because services restarted unexpectedly on ${names}`, unexpected)}. ${now}. The option \`before\` made new packages available to all machines at once, and something bypassed the restart guard. To update one machine at a time, use {{ machine }} in the command. When all clusters are healthy, start a new run to continue`;
 }
 
-/** Polls until `look` returns a result. After `backWithinMinutes`, the run fails with the last reported problem. */
+/** Polls until `look` returns `seen`, and resolves with it. After `backWithinMinutes`, it fails with the last `fault`. */
 export async function pollClusters<T extends RollingPlan | UnitInvocations | boolean>(
   ctx: Context<Pick<RollSettings, 'backWithinMinutes' | 'pollSeconds'>>,
   { key, why }: { readonly key: string; readonly why: string },
@@ -57,13 +57,13 @@ export async function pollClusters<T extends RollingPlan | UnitInvocations | boo
   // The last poll has to come before the timeout of the engine.
   const wait = { why, withinMs: 2 * withinMs + 60_000, everyMs: pollSeconds * 1000, label };
   return ctx.waitUntil(key, wait, async (scope) => {
-    const looked = await look(scope);
-    if ('seen' in looked) return looked.seen;
-    scope.log.info(looked.fault);
+    const result = await look(scope);
+    if ('seen' in result) return result.seen;
+    scope.log.info(result.fault);
     const tookMs = scope.now().getTime() - scope.since.getTime();
     if (tookMs >= withinMs)
       throw new PermanentError(
-        `${looked.fault}. Nightshift gave up after waiting for ${formatDuration(tookMs)}. Fix the problem, then start a new run to continue`,
+        `${result.fault}. Nightshift gave up after waiting for ${formatDuration(tookMs)}. Fix the problem, then start a new run to continue`,
       );
     return undefined;
   });

@@ -133,11 +133,15 @@ function guard(ctx: Ctx, name: string, scope: StepScope, isLate = false): Promis
   return sendRequest(ctx, name, guardRequest(units, minutes), scope);
 }
 
+/** How long a guard lasts unless it is removed: the time limits of the commands and of the installation together. */
 function guardMinutes({ before, clusters, updateProbe, updateWithinMinutes }: RollSettings): number {
-  const offers = before.filter((offer) => !isForOneMachine(offer));
-  // The run ends these guards itself. The limit matters if it fails, and machines may then be slow.
-  const waits = updateProbe === undefined ? 1 : listMachines(clusters).length;
-  return offers.reduce((sum, { withinMinutes }) => sum + withinMinutes, waits * updateWithinMinutes);
+  const commandsForAll = before.filter((offer) => !isForOneMachine(offer));
+  // With a probe, the run waits for each machine in turn, and removes the guards itself as soon as all are done.
+  const waitCount = updateProbe === undefined ? 1 : listMachines(clusters).length;
+  return commandsForAll.reduce(
+    (sum, { withinMinutes }) => sum + withinMinutes,
+    waitCount * updateWithinMinutes,
+  );
 }
 
 /** Why the request failed; undefined if it succeeded. */

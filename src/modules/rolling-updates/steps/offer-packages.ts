@@ -1,6 +1,9 @@
 /**
  * Offers packages to the machines of clustered services, by commands on other hosts (option `before`): to one machine at
  * a time, or to all at once, while watching for services that restart by themselves.
+ *
+ * To offer packages is to make them available; the machine then installs them by itself. A machine that has not done so
+ * is recorded as late. A guard keeps its clustered services from being restarted when the packages finally arrive.
  */
 
 import { PermanentError } from '../../../common/errors.ts';
@@ -54,7 +57,7 @@ export async function offerTo(
 ): Promise<void> {
   const { clusters, pollSeconds } = ctx.options;
   // After the first command, the machine may already be restarting its services.
-  const whyNoMore = async (scope: StepScope) =>
+  const whyNotContinue = async (scope: StepScope) =>
     whyNotNow(clusters, await inspectClusters(ctx, scope), { name, begun: true });
   for (const [n, { on, run, withinMinutes }] of offersFor(ctx.options, name).entries()) {
     const command = { host: on, argv: run, withinMinutes, pollMs: pollSeconds * 1000 };
@@ -62,7 +65,7 @@ export async function offerTo(
     await runRemotely(ctx, first ? key : `${key}, command ${n + 1}`, {
       ...command,
       label: `Make new packages available to ${name} (command ${n + 1})`,
-      whyNot: first ? whyNot : whyNoMore,
+      whyNot: first ? whyNot : whyNotContinue,
     });
   }
   const offered = { name, offeredAt: ctx.now(), snapshot: selectedSnapshot(ctx.options) };
@@ -178,7 +181,7 @@ interface Offered {
   readonly name: string;
   readonly offeredAt: Date;
   readonly snapshot?: string;
-  /** Present if all machines were offered packages at once, and are guarded. */
+  /** The systemd invocations from before the offer. Only set if all machines got it at once, and are guarded. */
   readonly starts?: UnitInvocations;
 }
 
@@ -190,7 +193,8 @@ async function awaitPackages(ctx: Ctx, key: string, offered: Offered): Promise<v
   const { name, offeredAt, snapshot, starts } = offered;
   const limitMs = ctx.options.updateWithinMinutes * 60_000;
   const due = computeDueTime(ctx, offered);
-  const patienceMs = starts === undefined ? limitMs : Math.min(limitMs, GRACE_MS);
+  const areAllGuarded = starts !== undefined;
+  const patienceMs = areAllGuarded ? Math.min(limitMs, GRACE_MS) : limitMs;
   const label = `Wait for ${name} to install its packages`;
   await ctx.waitUntil(key, { ...waitForPackages(ctx.options), label }, async (scope) => {
     const unexpected = starts && whyUnexpectedRestarts(ctx, starts, await inspectClusters(ctx, scope));
@@ -199,10 +203,10 @@ async function awaitPackages(ctx: Ctx, key: string, offered: Offered): Promise<v
     const earlier = await late.get(name);
     if (earlier === undefined) {
       if ((await whyNoPackages(ctx, { name, snapshot }, scope)) === undefined) return true;
-      const mayGoOn = starts !== undefined && (await hasNotStarted(ctx, offered, scope));
-      if (!mayGoOn && scope.now().getTime() - offeredAt.getTime() < patienceMs) return undefined;
+      const canSkipWait = areAllGuarded && (await hasNotStarted(ctx, offered, scope));
+      if (!canSkipWait && scope.now().getTime() - offeredAt.getTime() < patienceMs) return undefined;
       // A guard would keep a package from starting the service that it has just stopped.
-      if (starts === undefined && (await isInstalling(ctx, name, scope))) return undefined;
+      if (!areAllGuarded && (await isInstalling(ctx, name, scope))) return undefined;
     }
     late.set(name, { due, snapshot: snapshot ?? earlier?.snapshot });
     return false;

@@ -29,7 +29,7 @@ export type ServicePlan = RollingPlan & Partial<Lateness>;
 /** The fingerprints of actions that did not help. The key is `MACHINE ACT`, or only `MACHINE` in older releases. */
 export const FUTILE_ACTIONS = defineTable<string>('restarts-in-vain');
 
-/** `offered`: machines that this run has already offered their packages. */
+/** `offered` names the machines for which this run has already run the `before` commands (see offers.ts). */
 export async function planServices(
   ctx: Ctx,
   scope: StepScope,
@@ -43,22 +43,22 @@ export async function planServices(
   const toOffer = await lackingSnapshot(ctx, scope, notOffered);
   const [health, locked] = await Promise.all([inspectClusters(ctx, scope), inspectSnapshots(ctx, scope)]);
   const observed = await surveyMembers(ctx, scope, health, machines);
-  const failing = await whyStillFailing(ctx, scope, machines);
+  const earlierFailure = await whyStillFailing(ctx, scope, machines);
   // A late machine is offered the wanted snapshot even if it is on it, in case another one was selected for it.
   const toOfferAgain = late.flatMap(({ name }) =>
     offered.includes(name) || toOffer.includes(name) ? [] : name,
   );
   const offers = planOffers(ctx.options, [...toOffer, ...toOfferAgain], { locked, late });
   const futileActions = await scope.table(FUTILE_ACTIONS).all();
-  const claimed = await readClaims(ctx, scope);
+  const whyMachineClaimed = await readClaims(ctx, scope);
   const whyHeld = (action: MachineAction) => {
     const { name, act, why } = action;
     const wasFutile = hasFingerprint(action, futileActions.get(`${name} ${act}`) ?? futileActions.get(name));
     const futile = wasFutile
       ? `${why}. The last ${act} did not fix this, so the machine needs manual attention`
       : undefined;
-    const notReady = act === 'reboot' ? (failing ?? observed.needs[name]?.obstacle) : undefined;
-    return claimed(name) ?? futile ?? notReady;
+    const notReady = act === 'reboot' ? (earlierFailure ?? observed.needs[name]?.obstacle) : undefined;
+    return whyMachineClaimed(name) ?? futile ?? notReady;
   };
   const plan = planRolling(clusters, observed, whyHeld, { ...offers, late });
   return {

@@ -20,7 +20,8 @@ import { askUpdates } from './install-packages.ts';
 type Ctx = Context<RollSettings>;
 
 /**
- * Surveys the named machines that are responding. Returns `observed` with their needs, and stores those for the views.
+ * Surveys the named machines that are responding, and returns `observed` with their needs. Whether they need a reboot is
+ * also stored for `status` and the console, unless this run has other options than the configured job.
  */
 export async function surveyMembers(
   ctx: Ctx,
@@ -33,17 +34,20 @@ export async function surveyMembers(
   const names = machines.filter((name) => observed.needs[name]?.bootId !== undefined);
   const settings = {
     ...controllerSettings(ctx.options),
+    // While a member is unhealthy, the callers repeat this every few seconds, so slow checks are left out.
     isPolling: findUnhealthy(clusters, observed).length > 0,
   };
-  const examined = restartsOnly ? {} : await examineMachines(ctx, scope, { names, settings });
+  const rebootNeeds = restartsOnly ? {} : await examineMachines(ctx, scope, { names, settings });
   if (hasConfiguredOptions(ctx))
-    for (const [name, need] of Object.entries(examined)) await recordController(scope, { name, need, at });
-  const needs = await mapByName(names, async (name) => {
-    const need =
-      (await findUpdate(ctx, name, scope.signal)) ?? (await toMachineNeed(ctx, scope, name, examined[name]));
-    return { ...need, bootId: observed.needs[name]?.bootId };
+    for (const [name, rebootNeed] of Object.entries(rebootNeeds))
+      await recordController(scope, { name, need: rebootNeed, at });
+  const machineNeeds = await mapByName(names, async (name) => {
+    const machineNeed =
+      (await findUpdate(ctx, name, scope.signal)) ??
+      (await toMachineNeed(ctx, scope, name, rebootNeeds[name]));
+    return { ...machineNeed, bootId: observed.needs[name]?.bootId };
   });
-  return { ...observed, needs: { ...observed.needs, ...needs } };
+  return { ...observed, needs: { ...observed.needs, ...machineNeeds } };
 }
 
 /** Returns undefined if this job has nothing to install on the machine. */
@@ -85,17 +89,17 @@ async function toMachineNeed(
 }
 
 /** Why a machine for which the job has nothing to do cannot be called up to date. */
-function whyUnpatched(
-  { install, update, before: offerCommands }: RollSettings,
-  { updates }: KnownNeed,
-): string | undefined {
+function whyUnpatched({ install, update, before }: RollSettings, { updates }: KnownNeed): string | undefined {
   if (updates === undefined || updates.kind === 'none') return undefined;
   if (updates.kind === 'unknown') return describeUpdates(updates);
   if (updates.pinnedKernel !== undefined || updates.unfinished !== undefined) return describeUpdates(updates);
-  if (install === undefined && update === undefined && offerCommands.length === 0)
+  // The commands in `before` provide packages, which the machines then install by themselves.
+  const providesPackages = before.length > 0;
+  if (install === undefined && update === undefined && !providesPackages)
     return joinClauses(describeUpdates(updates), 'To let this job install updates, set its option install');
-  // A machine that is late with offered packages is reported separately.
-  const { fixes = [], roles = [], held = [] } = updates;
-  const leftOut = offerCommands.length === 0 ? roles : held;
-  return fixes.length + leftOut.length > 0 ? describeUpdates(updates) : undefined;
+  // A package role is a kind of important package, such as the kernel or QEMU.
+  const { fixes: openFixes = [], roles: pendingRoles = [], held: heldBackRoles = [] } = updates;
+  // Provided packages may still be on their way, and late-machines.ts reports those. Held-back ones will never arrive.
+  const unpatchedRoles = providesPackages ? heldBackRoles : pendingRoles;
+  return openFixes.length + unpatchedRoles.length > 0 ? describeUpdates(updates) : undefined;
 }

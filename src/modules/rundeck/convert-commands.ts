@@ -34,12 +34,13 @@ const SEARCHES_PROCESSES = /\b(pgrep|pkill)\b/;
 /** What a shell expands in the arguments of a script. */
 const EXPANDED = /(?<!\S)~|[$`*?]/;
 const OPERATOR = /[|;&<>]/;
-const RAISES_ITSELF = /\b(sudo|su|runuser)\b.*\$\{?(0|BASH_SOURCE)\b/;
+/** A script that runs itself again, as in `exec sudo "$0"`. */
+const RESTARTS_AS_OTHER_USER = /\b(sudo|su|runuser)\b.*\$\{?(0|BASH_SOURCE)\b/;
 /** Rundeck leaves code without `#!` to the login shell. */
 const LOGIN_SHELL = ['bash'];
 
-export function convertCommand(line: string, to: CommandConversion): object {
-  const { variables, isLocal } = to;
+export function convertCommand(line: string, conversion: CommandConversion): object {
+  const { variables, isLocal } = conversion;
   refuseWindows(line);
   const [misplaced] = line.matchAll(IN_SCRIPT);
   if (misplaced)
@@ -49,7 +50,8 @@ export function convertCommand(line: string, to: CommandConversion): object {
   const command = line.trim();
   const names = namesIn(command, IN_COMMAND);
   const words = command.split(/ +/).map((word) => variables.fill(word));
-  const secrets = noteSecrets(names, to);
+  const secrets = noteSecrets(names, conversion);
+  // A plain command becomes a list of arguments. Any other command becomes a shell script.
   const isPlain =
     !NEEDS_SHELL.test(command.replaceAll(IN_COMMAND, 'x')) &&
     secrets.length === 0 &&
@@ -71,6 +73,7 @@ function asShellCode(command: string, variables: Variables): string {
     if (name.startsWith('unquoted')) return replacePasted(name, quoting, variables);
     if (quoting !== 'none') return expansionOf(name);
     const variable = environmentName(name);
+    // An empty value must disappear instead of becoming an empty argument.
     return variables.mayBeEmpty(name) ? `\${${variable}:+"$${variable}"}` : `"${expansionOf(name)}"`;
   });
 }
@@ -90,8 +93,8 @@ function noteSecrets(names: readonly string[], { variables, notes, place }: Comm
 }
 
 /** An inline script, or a script file on Rundeck's server. */
-export function convertScript(step: Fields, to: CommandConversion): object {
-  const { variables, notes, isLocal, place } = to;
+export function convertScript(step: Fields, conversion: CommandConversion): object {
+  const { variables, notes, isLocal, place } = conversion;
   const file = step.text('scriptfile');
   // In a script, @@ stands for @.
   const code = step
@@ -100,7 +103,7 @@ export function convertScript(step: Fields, to: CommandConversion): object {
     .replaceAll(RegExp(`@@|${IN_SCRIPT.source}`, 'g'), (found) => (found === '@@' ? LITERAL_AT : found));
   const line = step.text('args') ?? '';
   // `bash <` reads the script from its standard input, which comes to the same if there are no arguments.
-  const given = step
+  const givenInterpreter = step
     .text('scriptInterpreter')
     ?.replace(/\s*\$\{scriptfile\}\s*$/, '')
     .replace(/\s*<\s*$/, (redirection) => (line.trim() === '' ? '' : redirection));
@@ -110,28 +113,31 @@ export function convertScript(step: Fields, to: CommandConversion): object {
         `the step uses ${key}, which has no equivalent; pass the secrets in \`env\` or \`stdin\``,
       );
   step.ignore('fileExtension', ...(file === undefined ? ['expandTokenInScriptFile'] : []));
-  refuseWindows(given ?? '');
-  if (given === undefined && code?.startsWith('#!') === false) refuseWindows(code);
-  if (step.flag('interpreterArgsQuoted') && given)
+  refuseWindows(givenInterpreter ?? '');
+  const lacksShebang = code !== undefined && !code.startsWith('#!');
+  if (givenInterpreter === undefined && lacksShebang) refuseWindows(code);
+  if (step.flag('interpreterArgsQuoted') && givenInterpreter)
     throw new NotConvertible(
-      `the interpreter "${given}" takes the script as a quoted command, which is not supported; use the keys \`sudo\` and \`interpreter\` instead`,
+      `the interpreter "${givenInterpreter}" takes the script as a quoted command, which is not supported; use the keys \`sudo\` and \`interpreter\` instead`,
     );
   // The uploaded file is neither executable nor readable by other users, so sudo has to be the step's own.
-  const [sudo = '', user] = /^sudo(?: -u (\S+))?(?: |$)/.exec(given ?? '') ?? [];
-  const program = splitShellWords(given?.slice(sudo.length) ?? '');
-  if (/^-|^su$|=/.test(program[0] ?? '') || [OPERATOR, EXPANDED].some((syntax) => syntax.test(given ?? '')))
+  const [sudo = '', user] = /^sudo(?: -u (\S+))?(?: |$)/.exec(givenInterpreter ?? '') ?? [];
+  const program = splitShellWords(givenInterpreter?.slice(sudo.length) ?? '');
+  const startsWithFlagSuOrAssignment = /^-|^su$|=/.test(program[0] ?? '');
+  const hasShellSyntax = [OPERATOR, EXPANDED].some((syntax) => syntax.test(givenInterpreter ?? ''));
+  if (startsWithFlagSuOrAssignment || hasShellSyntax)
     throw new NotConvertible(
-      `the interpreter "${given}" cannot be converted; rewrite it with the keys \`sudo\` and \`interpreter\``,
+      `the interpreter "${givenInterpreter}" cannot be converted; rewrite it with the keys \`sudo\` and \`interpreter\``,
     );
-  const interpreter = program.length === 0 && code?.startsWith('#!') === false ? LOGIN_SHELL : program;
+  const interpreter = program.length === 0 && lacksShebang ? LOGIN_SHELL : program;
   const language = interpreter.join(' ') || (code?.split('\n', 1)[0] ?? '');
   const isShell = code !== undefined && SHELL.test(language);
-  const setArguments = argumentsAsCode(line, { isShell, hasSudo: sudo !== '' }, to);
+  const argumentPrelude = argumentsAsCode(line, { isShell, hasSudo: sudo !== '' }, conversion);
   const text =
     code &&
     withVariables(code, language, variables)
       .replaceAll(LITERAL_AT, '@')
-      .replace(/^(#!.*\n)?/, (first) => first + setArguments);
+      .replace(/^(#!.*\n)?/, (first) => first + argumentPrelude);
   if (file !== undefined) {
     const tokens = step.flag('expandTokenInScriptFile')
       ? ', and replace each @option.NAME@ in it with $RD_OPTION_NAME'
@@ -140,8 +146,8 @@ export function convertScript(step: Fields, to: CommandConversion): object {
       `${place}: the export does not contain ${file}; copy it from the Rundeck server${tokens}`,
     );
   }
-  const inLine = namesIn(line, IN_COMMAND);
-  if (setArguments === '' && inLine.some((name) => variables.mayBeEmpty(name)))
+  const namesInArguments = namesIn(line, IN_COMMAND);
+  if (argumentPrelude === '' && namesInArguments.some((name) => variables.mayBeEmpty(name)))
     notes.decisions.add(`${place}: an option without a value is passed as an empty argument`);
   return {
     script: {
@@ -149,10 +155,10 @@ export function convertScript(step: Fields, to: CommandConversion): object {
       ...(interpreter.length > 0 && { interpreter }),
       ...(isLocal && { local: true }),
     },
-    ...(setArguments === '' &&
+    ...(argumentPrelude === '' &&
       line.trim() && { args: splitShellWords(line).map((word) => variables.fill(word)) }),
     ...(sudo && { sudo: user ?? true }),
-    ...environmentOf(text ?? '', variables, [...namesIn(code ?? '', IN_SCRIPT), ...inLine]),
+    ...environmentOf(text ?? '', variables, [...namesIn(code ?? '', IN_SCRIPT), ...namesInArguments]),
   };
 }
 
@@ -163,7 +169,7 @@ export function convertScript(step: Fields, to: CommandConversion): object {
 function argumentsAsCode(
   line: string,
   { isShell, hasSudo }: { readonly isShell: boolean; readonly hasSudo: boolean },
-  to: CommandConversion,
+  conversion: CommandConversion,
 ): string {
   // Rundeck puts single quotes around an argument that contains a space.
   const quoted = line
@@ -175,9 +181,9 @@ function argumentsAsCode(
     throw new NotConvertible(
       `the script's arguments contain the shell syntax ${syntax}, but arguments are no longer interpreted by a shell; move that part into the script`,
     );
-  const hasSecret = namesIn(line, IN_COMMAND).some((name) => to.variables.isSecret(name));
+  const hasSecret = namesIn(line, IN_COMMAND).some((name) => conversion.variables.isSecret(name));
   return isShell && (syntax !== undefined || hasSecret)
-    ? `set -- ${asShellCode(quoted, to.variables)}\n`
+    ? `set -- ${asShellCode(quoted, conversion.variables)}\n`
     : '';
 }
 
@@ -192,7 +198,7 @@ function withVariables(code: string, language: string, variables: Variables): st
     throw new NotConvertible(
       `${placeholder[0]} can be converted only in scripts for sh, bash, ksh and Python; change the script to read the environment variable ${environmentName(placeholder[1]!)} instead`,
     );
-  if (placeholder && RAISES_ITSELF.test(code))
+  if (placeholder && RESTARTS_AS_OTHER_USER.test(code))
     throw new NotConvertible(
       `the script restarts itself with sudo, which drops the environment variable that replaces ${placeholder[0]}; add \`sudo: true\` to the step instead`,
     );

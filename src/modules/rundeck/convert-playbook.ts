@@ -110,7 +110,8 @@ function withVariables(playbook: string): string {
   if (parseYamlValue(playbook, { schema: 'failsafe' }) === undefined) throw refusal;
   const document = parseYamlDocuments(playbook, { schema: 'failsafe' }).documents[0]!;
   const toJinja = (text: string) => text.replaceAll(IN_COMMAND, (written) => `{{ ${variableFor(written)} }}`);
-  let [result, copied] = ['', 0];
+  let result = '';
+  let copiedUpTo = 0;
   visit(document, {
     Scalar(role, { value, range, type }, path) {
       const text = String(value);
@@ -121,11 +122,11 @@ function withVariables(playbook: string): string {
       const [from, to] = range!;
       const replaced =
         type === Scalar.PLAIN ? JSON.stringify(toJinja(text)) : toJinja(playbook.slice(from, to));
-      result += playbook.slice(copied, from) + replaced;
-      copied = to;
+      result += playbook.slice(copiedUpTo, from) + replaced;
+      copiedUpTo = to;
     },
   });
-  return result + playbook.slice(copied);
+  return result + playbook.slice(copiedUpTo);
 }
 
 function extraVarsOf(text: string, { variables }: CommandConversion): object {
@@ -156,11 +157,7 @@ function flagsOf(line: string, { variables }: CommandConversion): PlaybookFlags 
     else if (flag === '--tags' || flag === '-t')
       flags.tags = [...(flags.tags ?? []), ...listOf(words.shift())];
     else if (flag === '--skip-tags') flags.skipTags = [...(flags.skipTags ?? []), ...listOf(words.shift())];
-    else if (
-      (flag === '--extra-vars' || flag === '-e') &&
-      /^\w+=[^\s"']*( +\w+=[^\s"']*)*$/.test(words[0] ?? '') &&
-      !words[0]!.includes('{{')
-    )
+    else if ((flag === '--extra-vars' || flag === '-e') && isPlainAssignments(words[0] ?? ''))
       for (const [, name, value] of words.shift()!.matchAll(/(\w+)=(\S*)/g))
         flags.vars[name!] = variables.fill(value!);
     else if (!/^-v+$/.test(flag))
@@ -169,6 +166,11 @@ function flagsOf(line: string, { variables }: CommandConversion): PlaybookFlags 
       );
   }
   return flags;
+}
+
+/** True for `a=1 b=2`, without quotes or Jinja. */
+function isPlainAssignments(text: string): boolean {
+  return /^\w+=[^\s"']*( +\w+=[^\s"']*)*$/.test(text) && !text.includes('{{');
 }
 
 /** The value of `limit` for the step, and what that means for the playbook. */

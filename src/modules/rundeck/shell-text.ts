@@ -60,12 +60,17 @@ const ENDS_WORD = /[\s;&|<>()]/;
 /** With another separator, the shell splits a variable differently from pasted text. */
 const SETS_SEPARATOR = /\bIFS=(?!\S{0,20} +read\b)/;
 
-/** Reads the code once, and records the place and the word of each character. */
+/**
+ * Reads the code once, and records for each character how it is quoted and which word it belongs to. The characters of a
+ * word share one object, so a special character later in the word also marks the earlier ones as not plain.
+ */
 class ShellReader {
   readonly #code: string;
   readonly #places: { readonly place: Place; readonly word: Word }[] = [];
   readonly #open: Nesting[] = [];
+  /** Here-documents that were announced with `<<`, and whose text begins on a later line. */
   readonly #heredocs: RegExpExecArray[] = [];
+  /** The position of the last line with each text, which shows whether a here-document is ever closed. */
   readonly #lastLineWith: ReadonlyMap<string | undefined, number>;
   readonly #setsSeparator: boolean;
   #word: Word = { isPlain: true };
@@ -111,12 +116,13 @@ class ShellReader {
   }
 
   #enterHeredoc(): Place | undefined {
-    const [, quote, last] = this.#heredocs.shift() ?? [];
-    // Without that line, << was a shift.
-    if (last === undefined || (this.#lastLineWith.get(last) ?? -1) < this.#at) return undefined;
+    const [, quote, delimiter] = this.#heredocs.shift() ?? [];
+    // If no later line has the delimiter, << was an arithmetic shift.
+    if (delimiter === undefined || (this.#lastLineWith.get(delimiter) ?? -1) < this.#at) return undefined;
     const start = this.#at;
-    this.#take(RegExp(`[^]*?\\n\\t*${last}(?=\\n|$)`, 'y'));
+    this.#take(RegExp(`[^]*?\\n\\t*${delimiter}(?=\\n|$)`, 'y'));
     if (quote) return 'unknown';
+    // The shell expands variables in an unquoted here-document, so its text is read again, piece by piece.
     this.#open.push({ quoting: 'heredoc', end: this.#at, outerWord: this.#word });
     this.#at = start;
     return 'unknown';
@@ -151,6 +157,7 @@ class ShellReader {
     this.#word = this.#open.pop()!.outerWord;
   }
 
+  /** Consumes the text that the pattern matches at the current position, if any. */
   #take(pattern: RegExp): RegExpExecArray | null {
     pattern.lastIndex = this.#at;
     const match = pattern.exec(this.#code);

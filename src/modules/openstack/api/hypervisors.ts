@@ -1,4 +1,9 @@
-/** Nova's hypervisors and their compute services. */
+/**
+ * Nova's hypervisors and their compute services.
+ *
+ * A cell is called silent while it does not respond to Nova, whose lists then hang or are incomplete. Functions named
+ * `need…` throw instead of returning a missing or incomplete result.
+ */
 import { z } from 'zod';
 import type { ComputeService } from '../fleet/cloud.ts';
 import { OpenStackError, unlessGone } from './error.ts';

@@ -27,7 +27,10 @@ export type Shortage = Readonly<Resources> & {
   readonly outOfService: readonly string[];
 };
 
-/** Undefined if the free capacity that the guests can reach is enough in total. */
+/**
+ * Returns the largest shortage, or undefined if the free capacity that the guests can reach is enough in total. It
+ * compares the guests that must stay in their zone with that zone, and all guests with the whole cloud.
+ */
 export function findShortage(
   fleet: Fleet,
   from: Hypervisor,
@@ -36,26 +39,27 @@ export function findShortage(
 ): Shortage | undefined {
   const { cold = [], isolatedAggregates = [] } = question;
   const others = fleet.hypervisors.filter(({ name }) => name !== from.name);
-  const bound = guests.filter((guest) => requiredZone(guest, from, question) !== undefined);
+  const zoneBound = guests.filter((guest) => requiredZone(guest, from, question) !== undefined);
   const aggregates = enclosuresOf(from, question);
   const areas = [
-    { zone: from.zone, servers: bound, hosts: others.filter(({ zone }) => zone === from.zone) },
+    { zone: from.zone, servers: zoneBound, hosts: others.filter(({ zone }) => zone === from.zone) },
     { zone: undefined, servers: guests, hosts: others },
   ];
   const shortages = areas.flatMap(({ zone, servers, hosts }): Shortage[] => {
-    const anyCpu = hosts.filter((to) => canMigrateTo(from, to, whenCold(question)));
-    const { suitable = [], older = [] } = Object.groupBy(anyCpu, (to) =>
-      canMigrateTo(from, to, question) ? 'suitable' : 'older',
+    const coldTargets = hosts.filter((to) => canMigrateTo(from, to, whenCold(question)));
+    const { liveTargets = [], older = [] } = Object.groupBy(coldTargets, (to) =>
+      canMigrateTo(from, to, question) ? 'liveTargets' : 'older',
     );
-    const lacked = [...cpuOf(from)].filter((feature) => older.some((to) => !cpuOf(to).has(feature)));
-    if (older.some((to) => hasOlderQemu(to, from))) lacked.push(formatQemu(from.version));
+    const missingFeatures = [...cpuOf(from)].filter((feature) => older.some((to) => !cpuOf(to).has(feature)));
+    if (older.some((to) => hasOlderQemu(to, from))) missingFeatures.push(formatQemu(from.version));
     const outside = isolatedAggregates.filter(
       (name) => aggregates.length === 0 && hosts.some((to) => to.aggregates.includes(name)),
     );
     const live = servers.filter((server) => !cold.includes(server));
+    // The live migrations must fit on the compatible hypervisors, and all migrations together on those with any CPU.
     const demands = [
-      { movers: live, targets: suitable, cpu: lacked },
-      { movers: servers, targets: anyCpu, cpu: [] },
+      { movers: live, targets: liveTargets, cpu: missingFeatures },
+      { movers: servers, targets: coldTargets, cpu: [] },
     ];
     return demands.flatMap(({ movers, targets, cpu }) => {
       const missing = missingFor(movers, targets.filter(isServing));

@@ -81,12 +81,16 @@ function withProfile({ profile: name, ...entry }: Entry, context: EntryContext):
 /** Applies one of the listed regions with its `values`: the one in OS_REGION_NAME, or else the first. */
 function withRegion({ regions, ...entry }: Entry, { env, at, faults }: EntryContext): Entry {
   const named = entry['region_name'];
-  const listed = [regions || (typeof named === 'string' ? named.split(',') : named) || []]
+  // Without `regions`, `region_name` may itself list several regions, separated by commas.
+  const namedRegions = typeof named === 'string' ? named.split(',') : named;
+  const listed = [regions || namedRegions || []]
     .flat()
     .map((region): Entry => (typeof region === 'string' ? { name: region } : asMap(region)));
   if (listed.length === 0) return entry;
   // If `region_name` is set beside `regions`, openstacksdk ignores it. That would reboot hypervisors of another region.
-  const wanted = (regions && named) || (listed.length > 1 && env['OS_REGION_NAME']);
+  const chosenInFile = regions && named;
+  const chosenInEnvironment = listed.length > 1 && env['OS_REGION_NAME'];
+  const wanted = chosenInFile || chosenInEnvironment;
   const region = wanted ? listed.find(({ name }) => name === wanted) : listed[0];
   if (region?.['name'] !== undefined)
     return { ...merge(entry, asMap(region['values'])), region_name: region['name'] };

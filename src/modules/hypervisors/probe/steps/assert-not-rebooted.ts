@@ -9,8 +9,8 @@ import { askBoot } from './ask-host.ts';
 const PATIENCE_MS = 2 * 60_000;
 
 /**
- * Throws a permanent error if the host is no longer in the boot `bootId`, or does not answer. A resumed run passes,
- * because an operator has checked the host.
+ * Throws a permanent error if the host is no longer in the boot `bootId`, or does not answer. A run that is resumed
+ * after that error passes, because an operator has checked the host.
  */
 export async function assertNotRebooted(
   ctx: Context<{ readonly pollMs: number }>,
@@ -19,7 +19,7 @@ export async function assertNotRebooted(
 ): Promise<void> {
   const label = `Check that ${name} has not rebooted`;
   await ctx.step(`boot of ${name} before it is given back`, { effect: 'read', label }, async (scope) => {
-    const { signal, timers, attempt } = scope;
+    const { signal, timers, attempt, resumed } = scope;
     let whyUnreachable = '';
     const readBootId = async (): Promise<string | undefined> => {
       const boot = await askBoot(ctx, name, signal);
@@ -29,7 +29,8 @@ export async function assertNotRebooted(
     };
     const polling = { everyMs: ctx.options.pollMs, withinMs: PATIENCE_MS, signal, timers };
     const presentBootId = await poll(readBootId, polling);
-    if (presentBootId === bootId || attempt > 1) return;
+    const isCheckedByOperator = resumed && attempt > 1;
+    if (presentBootId === bootId || isCheckedByOperator) return;
     const problem =
       presentBootId === undefined
         ? `the host is no longer responding (${whyUnreachable})`

@@ -140,7 +140,7 @@ class ProjectedCampaign {
     const waitsForRoom = ({ after }: PlannedReboot) =>
       after !== undefined && after in this.#needs && !admitted.has(after);
     const input = {
-      fleet: this.#fleet,
+      fleet: this.#fleetSoFar(),
       needs: this.#needs,
       admission: { ...question.admission, window, budgets, ringDays },
       holds: { ...question.holds, records: this.#records, now: new Date(times.start) },
@@ -167,6 +167,14 @@ class ProjectedCampaign {
       budget.take(planned);
     }
     return [...admitted.values()];
+  }
+
+  /** A hypervisor that is disabled until its reboot is back in service afterwards, and must not pause a later ring. */
+  #fleetSoFar(): CampaignQuestion['fleet'] {
+    const hypervisors = this.#fleet.hypervisors.map((host) =>
+      this.#dates.has(host.name) ? { ...host, disabled: undefined } : host,
+    );
+    return { ...this.#fleet, hypervisors };
   }
 
   #recordReboot({ planned: { name }, took, end }: Outage): void {

@@ -16,6 +16,10 @@ import { describeCampaignForecast } from '../../../../src/modules/hypervisors/fo
 import { campaignSettings } from '../../../../src/modules/hypervisors/options/campaign-options.ts';
 import { advisoryAddress } from '../../../../src/modules/hypervisors/options/deadline-option.ts';
 import { type Exclusions, NO_HOLDS } from '../../../../src/modules/hypervisors/state/exclusions.ts';
+import {
+  type Reservations,
+  reservedReason,
+} from '../../../../src/modules/hypervisors/tables/reservations.ts';
 import type { Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { NOTHING } from '../../../../src/modules/openstack/fleet/resources.ts';
 import type { Lives } from '../../../../src/modules/openstack/fleet/server-lifetimes.ts';
@@ -45,6 +49,7 @@ interface Given {
   readonly lives?: Lives;
   /** Disable reasons by hypervisor. */
   readonly disabled?: Readonly<Record<string, string>>;
+  readonly reserved?: Reservations;
   readonly ended?: readonly string[];
   readonly waiting?: Readonly<Record<string, { run: string; since: string }>>;
 }
@@ -60,6 +65,7 @@ function forecast({
   lives = {},
   waiting = {},
   disabled = {},
+  reserved,
   ended = [],
   by = '25T12:00',
   scenario,
@@ -83,6 +89,7 @@ function forecast({
       needs: Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()])),
       armed: true,
       waiting,
+      reserved,
       ended,
       lives,
       devices: undefined,
@@ -339,6 +346,14 @@ describe('the forecast', () => {
     expect(forecast({ by: '24T12:00' }).lines[1]).toBe(
       'None of the changes that Nightshift tried meets the deadline, but this comes closest:',
     );
+  });
+
+  it('does not pause a later ring for a hypervisor that is only disabled until its reboot', () => {
+    const reserved = { run: 'night~1', until: iso('26T05:00'), forRestarts: true } as const;
+    const options = { rings: [{ hypervisors: 1 }, 'all'] };
+    const given = { options, disabled: { hv0: reservedReason(reserved) }, reserved: { hv0: reserved } };
+
+    expect(forecast({ ...given, by: '30T12:00' })).toMatchObject({ blocked: 0, onTime: true });
   });
 
   it('forecasts no end date while the circuit breaker is open', () => {

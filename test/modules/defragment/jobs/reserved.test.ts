@@ -8,6 +8,7 @@ import {
   endReserving,
   reserve,
 } from '../../../../src/modules/hypervisors/compute-service/steps/reserve.ts';
+import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { hypervisor } from '../../../support/builders.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
@@ -134,6 +135,23 @@ describe('a hypervisor reserved for a campaign', () => {
       },
       { subject: 'hypervisor hv2', verdict: 'left', why: 'disabled by somebody else: "disk swap, ask Kim"' },
     ]);
+  });
+
+  it('no longer shows a hypervisor as disabled once its reservation has ended', async () => {
+    const process = await open();
+    const { engine } = process;
+    await kept(process, ['hv1']);
+    await work(
+      process,
+      await engine.create({ job: 'reboot-hypervisors', options: QUICK, trigger, acting: false }),
+    );
+    const readReason = async () => (await engine.control.row(LAST_SEEN, 'hv1'))?.disabled;
+    expect(await readReason()).toContain('keep~1');
+
+    const options = { run: 'keep~1', until: PAST };
+    await work(process, await engine.create({ job: 'return-reserved', options, trigger, acting: true }));
+
+    expect(await readReason()).toBeUndefined();
   });
 
   it('a reserved hypervisor returns to service immediately if an operator cancels the run that waits for the reservation to end', async () => {

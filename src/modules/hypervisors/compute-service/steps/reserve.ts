@@ -11,6 +11,7 @@ import {
   type Reserved,
   reservedReason,
 } from '../../tables/reservations.ts';
+import { recordChange } from '../../tables/steps/record-seen.ts';
 import { describeCordon, handBackDisabled } from '../disable-reason.ts';
 import { assertWhole, type Cordon, type Moved, subjectOf } from './cordon.ts';
 
@@ -113,8 +114,11 @@ export async function endReservation(
     if (isReasonOf(row, disabled)) await ctx.cloud.uncordon(name);
     await ctx.handback.clear(subjectOf(name));
     rows.delete(name);
-    if (disabled === undefined || isReasonOf(row, disabled)) return { to: 'service' };
-    return { to: 'somebody else', why: describeCordon(disabled) };
+    const otherReason = isReasonOf(row, disabled) ? undefined : disabled;
+    await recordChange(scope, name, { disabled: otherReason, switchedAt: scope.now().toISOString() });
+    return otherReason === undefined
+      ? { to: 'service' }
+      : { to: 'somebody else', why: describeCordon(otherReason) };
   });
 }
 

@@ -10,6 +10,8 @@ export type ReportedPlan = RebootPlan & {
   readonly needs?: RebootPlanInput['needs'];
   /** The hypervisors that had obstacles when the plan was made. Journals of earlier releases lack it. */
   readonly obstructed?: readonly Obstructed[];
+  /** How long recent drains took, relative to their estimates by size. */
+  readonly drainFactor?: number;
 };
 
 /** The hypervisors of a plan that other runs have taken during the campaign, such as the waits of earlier nights. */

@@ -55,7 +55,7 @@ export function describePlan(
   plan: ReportedPlan,
   { limit, acting, now, fitting }: PlanFacts,
 ): StructuredReport {
-  const { order } = plan;
+  const { order, drainFactor = 1 } = plan;
   const obstructed = listObstructed(plan, now);
   const obstructedNames = new Set(namesIn(obstructed));
   const later = plan.later.filter((name) => !obstructedNames.has(name));
@@ -73,7 +73,7 @@ export function describePlan(
     guests,
     // After a failed drain, the full reason is shown, because it mentions that failure.
     givenBackAt === undefined ? (shortReason(plan.needs?.[name]) ?? why) : why,
-    guests === 0 ? null : formatEstimate(drainSeconds * 1000),
+    guests === 0 ? null : formatEstimate(drainSeconds * drainFactor * 1000),
     guests === 0 ? null : Math.round(ramMb / 1024 + diskGb),
   ]);
   const sections = [

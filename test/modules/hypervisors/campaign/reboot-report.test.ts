@@ -104,6 +104,12 @@ describe('describePlan', () => {
     );
   });
 
+  it('estimates the time of a drain from the measured ones', () => {
+    const { sheet } = describePlan({ ...plan, drainFactor: 0.5 }, DRY_RUN);
+
+    expect(sheet?.rows[1]).toContain('~3 min');
+  });
+
   it('shows which hypervisors are rebooted tonight, which are blocked and why, and which are postponed', () => {
     expect(withLines(describePlan(plan, DRY_RUN), 'UTC')).toMatchObject({
       headline:

@@ -3,6 +3,7 @@
 import { addSections, type ReportSection } from '../../../../core/reports/report.ts';
 import { previewGate } from '../../health/steps/await-health.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
+import { averagePace } from '../../reboot/plan/prediction.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
 import { whyAllStopped } from '../../state/exclusions.ts';
@@ -69,6 +70,7 @@ export async function planCampaign(ctx: Campaign, deadline?: number): Promise<Ca
       idle,
       avoid: plannerInput.avoid,
       obstructed,
+      drainFactor: averagePace(exclusions.records, 0).drainFactor,
       fixes,
       warnings,
     };

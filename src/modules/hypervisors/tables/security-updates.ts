@@ -22,6 +22,8 @@ export type UpdateClocks = {
   readonly open: readonly OpenUpdate[];
   /** When the package lists were refreshed. Absent if the pending updates are not completely known. */
   readonly listsAt?: string;
+  /** QEMU and libvirt run in a container, so their updates are not among these. */
+  readonly hasLibvirtContainer?: true;
 };
 
 export type AppliedUpdate = Omit<OpenUpdate, 'stage' | 'replaces'> & {

@@ -7,6 +7,7 @@ import type {
 } from '../../../../src/modules/hypervisors/probe/packages/host-packages.ts';
 import { checkedHost } from '../../../../src/modules/hypervisors/state/fixes/kept-evidence.ts';
 import { planUpdates } from '../../../../src/modules/hypervisors/state/fixes/plan-updates.ts';
+import { summarizeRule } from '../../../../src/modules/hypervisors/state/rule/rule-report.ts';
 import { type RuleState, ruleStatus } from '../../../../src/modules/hypervisors/state/rule/rule-status.ts';
 import { advanceClocks } from '../../../../src/modules/hypervisors/state/rule/update-clocks.ts';
 import { readSite } from '../../../../src/modules/hypervisors/state/site.ts';
@@ -175,14 +176,25 @@ it.each<[string, HostEvidence, RuleState]>([
   ],
   ['runs a kernel of its own', checkedOn(20, { ...host(1), runningKernel: undefined }), 'unknown'],
 ])('judges a controller that %s', (_, evidence, state) => {
+  expect(judgeController(evidence).machines[0]?.state).toBe(state);
+});
+
+it.each([
+  [undefined, '1 of 1 machine is patched.'],
+  ['libvirt', '1 of 1 machine is patched. QEMU and libvirt in containers are not checked.'],
+] as const)('says what it has checked on a host with the containers %s', (containers, summary) => {
+  const status = judgeController(checkedOn(20, { ...host(1), containers }));
+
+  expect(summarizeRule(status, { now: day(20), zone: 'UTC' })).toBe(summary);
+});
+
+function judgeController(evidence: HostEvidence) {
   const machine = {
     name: 'ctl1',
     isController: true,
     isOutOfService: false,
     obstacles: [],
     prospect: undefined,
-    evidence,
   };
-
-  expect(ruleStatus([machine], readSite({ patchWithin: '14d' }), day(20))?.machines[0]?.state).toBe(state);
-});
+  return ruleStatus([{ ...machine, evidence }], readSite({ patchWithin: '14d' }), day(20))!;
+}

@@ -66,10 +66,12 @@ export function summarizeRule({ machines, due }: RuleStatus, view: LocalNow): st
     .filter((state) => count(state) > 0)
     .map((state) => `${formatCount(count(state), 'is', 'are')} ${TITLES[state].toLowerCase()}`);
   const done = count('up-to-date');
+  const hasContainers = machines.some(({ evidence }) => evidence.answer?.updates?.hasLibvirtContainer);
   return [
     `${done} of ${countMachines(machines)} ${done === 1 || machines.length === 1 ? 'is' : 'are'} patched.`,
     others.length > 0 && `${formatList(others)}.`,
     describeDeadline(due, view),
+    hasContainers && 'QEMU and libvirt in containers are not checked.',
   ]
     .filter(Boolean)
     .join(' ');

@@ -57,7 +57,11 @@ export function advanceClocks(before: readonly OpenUpdate[], host: HostPackages,
     ? new Date(now.getTime() - packageLists.listsAge * 1000).toISOString()
     : undefined;
   return {
-    clocks: { open: open.toSorted((a, b) => compareText(a.firstSeen, b.firstSeen)), listsAt },
+    clocks: {
+      open: open.toSorted((a, b) => compareText(a.firstSeen, b.firstSeen)),
+      listsAt,
+      hasLibvirtContainer: host.containers === 'libvirt' || undefined,
+    },
     stopped,
   };
 }

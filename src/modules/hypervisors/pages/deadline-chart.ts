@@ -24,14 +24,16 @@ export interface Exposure {
 /** The chart shows at most this many days before today, and as many after it. */
 const MAX_DAYS = 30;
 
+/** `firstDay` is the day from which `exposures` are complete. */
 export function deadlineChart(
   { now, zone }: LocalNow,
   exposures: readonly Exposure[],
   due: readonly DueMachine[],
+  firstDay = '',
 ): HtmlContent {
   if (exposures.length === 0) return undefined;
   const today = localDay(now.getTime(), zone);
-  const actual = countExposed(exposures, { now, zone });
+  const actual = countExposed(exposures, { now, zone }).filter(([day]) => day >= firstDay);
   const latest = actual.at(-1)!;
   const forecast = countExpected(due, { now, zone });
   const outlook = judgeNextDeadline(due, { now, zone }) ?? judgeDeadline(due, now.getTime());

@@ -122,7 +122,7 @@ async function failedRebootNeeds(
     (await runs.briefs(failed.flatMap(({ run }) => run ?? []))).map((run) => [run.id, run]),
   );
   const claims = Object.fromEntries(
-    (await listClaims(control, new Date())).map((claim) => [claim.hypervisor, claim]),
+    (await listClaims(control, clock.now())).map((claim) => [claim.hypervisor, claim]),
   );
   const needs = failed.map(async (status): Promise<OperatorNeed> => {
     const { name, why, run = '' } = status;

@@ -76,7 +76,7 @@ export const rulePage: PageHandler = async (visit) => {
     title: TITLE,
     body: [
       heading(TITLE, { trail, lead: headline, aside: buttons(jobButton(visit, CAMPAIGN_JOB, 'Check now')) }),
-      deadlineChart(view, exposures, rule.due),
+      deadlineChart(view, exposures, rule.due, recent.from),
       card(
         'Machines',
         reportDetails(visit, {

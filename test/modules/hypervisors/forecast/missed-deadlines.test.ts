@@ -80,3 +80,9 @@ it('marks the coming deadline in the chart, although a machine is overdue', () =
 
   expect(JSON.stringify(chart)).toContain('Deadline 2 Jan');
 });
+
+it('shows no day in the chart for which the evidence is incomplete', () => {
+  const chart = JSON.stringify(deadlineChart(NOON, [{ name: 'gpu2', from: '1969-12-20' }], [], '1969-12-25'));
+
+  expect([chart.includes('24 Dec'), chart.includes('25 Dec')]).toEqual([false, true]);
+});

@@ -94,7 +94,10 @@ function describePresent(
   const isWait = note?.verdict === 'waits' && note.until !== undefined;
   const checkedAt = label === 'failed' || isWait ? undefined : obstacles[0]?.checkedAt;
   const isDisabledMentioned =
-    isWait || label === 'disabled' || label === 'failed' || obstacles.some(({ code }) => code === 'disabled');
+    isWait ||
+    label === 'disabled' ||
+    label === 'failed' ||
+    obstacles.some(({ code }) => code === 'disabled' || code === 'disabled-after-loss');
   const remarks: ReportText[] = [];
   if (seen.disabled !== undefined && !isDisabledMentioned)
     remarks.push('It is disabled in Nova, so no new servers are placed on it.');

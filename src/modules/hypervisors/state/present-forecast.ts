@@ -110,6 +110,8 @@ function adviseOnControllers(late: readonly DueMachine[]): ReportSection[] {
   if (late.length === 0) return [];
   const names = formatList([...new Set(late.map(({ name }) => name))]);
   const text = `The next scheduled run of ${ROLL_JOB} is too late for ${names}. Start that job earlier, or schedule it more often.`;
-  const actions = [{ label: 'Start it now', command: `nightshift run ${ROLL_JOB} --go` }];
+  const actions = [
+    { label: 'While its maintenance window is open, run', command: `nightshift run ${ROLL_JOB} --go` },
+  ];
   return [{ key: 'controllers', items: [{ text, actions }] }];
 }

@@ -3,6 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { formatText } from '../../../../src/core/reports/text.ts';
+import { lossReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
 import { whyReportIsDue } from '../../../../src/modules/hypervisors/history/reminders.ts';
 import type { Reason } from '../../../../src/modules/hypervisors/names/reason.ts';
 import type { ServerCause } from '../../../../src/modules/hypervisors/names/server-cause.ts';
@@ -216,6 +217,7 @@ describe('the overview', () => {
     ['an owner can clear', { obstacle: planned(LOCKED) }, false, true],
     ['an operator has disabled', { seen: { ...seen, disabled: 'disk' } }, false, true],
     ['only an operator can clear', { seen: { ...seen, up: false } }, true, true],
+    ['was disabled after a loss', { seen: { ...seen, disabled: lossReason('run~1') } }, true, true],
     ['waits for its ring', { obstacle: planned(RING) }, false, false],
   ])('decides when a hypervisor that %s needs attention', (_, facts, atOnce, afterAWeek) => {
     const [group] = groupObstructed([statusOf(facts)]);

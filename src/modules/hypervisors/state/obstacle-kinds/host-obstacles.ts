@@ -31,6 +31,7 @@ export interface ObservedHost {
 interface HostFacts {
   readonly 'not-armed': { readonly finding: string };
   readonly disabled: { readonly reason: string };
+  readonly 'disabled-after-loss': { readonly reason: string };
   readonly claimed: { readonly by: string; readonly until: string; readonly reason: string };
   readonly 'service-down': Record<string, never>;
   readonly 'need-unclear': { readonly finding: string };
@@ -60,9 +61,17 @@ export const HOST_OBSTACLES: { readonly [Code in keyof HostFacts]: HostObstacle<
   },
   disabled: {
     label: 'skipped',
-    find: ({ disabled }) => (disabled === undefined ? undefined : { reason: disabled }),
+    find: ({ disabled }) =>
+      disabled === undefined || isLossReason(disabled) ? undefined : { reason: disabled },
     describe: ({ reason }) => describeCordon(reason),
     advise: ({ reason }, name) => adviseOnDisabledHost(name, reason),
+  },
+  'disabled-after-loss': {
+    label: 'blocked',
+    find: ({ disabled = '' }) => (isLossReason(disabled) ? { reason: disabled } : undefined),
+    describe: () => 'it is disabled, because a server was lost on it',
+    advise: (_, name) =>
+      byOperator('Find the cause.', { label: 'When it is repaired, run', command: enableCommand(name) }),
   },
   claimed: {
     label: 'skipped',
@@ -107,8 +116,7 @@ function adviseOnDisabledHost(name: string, reason: string): Advice {
   const run = runOf(reason);
   if (run === undefined) return byOperator('Enable it in Nova when it is ready for service.');
   const show = { label: 'See the run', command: `nightshift show ${run}` };
-  if (rebootRunOf(reason) === undefined && !isLossReason(reason))
-    return byOperator('Find out whether that run still needs it.', show);
+  if (rebootRunOf(reason) === undefined) return byOperator('Find out whether that run still needs it.', show);
   const enable = { label: 'If it is healthy, run', command: enableCommand(name) };
   return byOperator('That run has ended, so check the hypervisor.', show, enable);
 }

@@ -52,7 +52,7 @@ export const RECORDED_OBSTACLES = {
         return { ...byOperator('Find the cause of the failures.', reset), since };
       }
       const nextStep =
-        'If this kernel is the cause, provide a newer one, which is rolled out without a reset.';
+        'If this kernel is the cause, provide a newer one, which this breaker does not hold back.';
       return { ...byOperator(nextStep, { label: 'Otherwise reset the breaker', command, path }), since };
     },
   },
@@ -75,7 +75,10 @@ export const RECORDED_OBSTACLES = {
   'kernel-pinned': {
     label: 'blocked',
     describe: ({ kernel }) => `its boot loader is pinned to the older kernel ${kernel}`,
-    advise: () => byOperator('Remove the pin, so that the newest kernel boots.'),
+    advise: () =>
+      byOperator(
+        'If the pin avoids a faulty kernel, keep it until a corrected one is available. Otherwise remove it.',
+      ),
   },
   'kernel-held': {
     label: 'blocked',

@@ -3,7 +3,6 @@
 import { formatArmed } from '../../common/dry-run.ts';
 import { formatDay, formatDuration, formatList } from '../../common/format.ts';
 import { HOUR_MS } from '../../common/time/duration.ts';
-import { listSchedules } from '../../core/config/job-schedules.ts';
 import type { Config } from '../../core/config/read-config.ts';
 import { nextInstants } from '../../core/engine/schedule.ts';
 import { CAMPAIGN_JOB, ROLL_JOB } from './names/jobs.ts';
@@ -36,18 +35,14 @@ function checkRule(config: Settings): string[] {
 
 /** Why the job does not act on every machine at least once in each period. */
 function findGap({ jobs, timezone }: Settings, job: string, periodMs: number): string | undefined {
-  const { armed = false, timezone: zone = timezone } = jobs[job] ?? {};
+  const { armed = false, schedule: cron, timezone: zone = timezone } = jobs[job] ?? {};
   if (armed === false) return `${job} is not armed`;
   if (armed !== true) return `${job} is armed only for ${formatArmed(armed)}`;
-  const schedules = listSchedules(jobs[job]);
-  if (schedules.length === 0) return `${job} has no schedule`;
-  const starts = schedules
-    .flatMap(({ cron }) => nextInstants({ cron, zone }, new Date(), STARTS_CHECKED).map(Number))
-    .toSorted((a, b) => a - b);
+  // Forecasts and the dates of restarts do not consider named schedules.
+  if (cron === undefined) return `${job} has no schedule in jobs.${job}.schedule`;
+  const starts = nextInstants({ cron, zone }, new Date(), STARTS_CHECKED).map(Number);
   // A day has 25 hours when the clocks go back.
-  const isTooRare = starts
-    .slice(1, STARTS_CHECKED)
-    .some((start, i) => start - starts[i]! > periodMs + HOUR_MS);
+  const isTooRare = starts.slice(1).some((start, i) => start - starts[i]! > periodMs + HOUR_MS);
   return isTooRare ? `the runs of ${job} are more than ${formatDuration(periodMs)} apart` : undefined;
 }
 

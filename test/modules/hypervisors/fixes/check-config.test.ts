@@ -32,6 +32,10 @@ test.each<[Partial<JobConfig>, string[]]>([
   [{ armed: false }, ['is not armed']],
   [{ armed: { aggregates: ['canary'] } }, ['is armed only for aggregate canary']],
   [{ schedule: undefined }, ['has no schedule']],
+  [
+    { schedule: undefined, schedules: { late: { schedule: '0 23 * * *', options: {} } } },
+    ['has no schedule in'],
+  ],
   [{ schedule: '0 22 1 * *' }, ['more than 14 days apart']],
   [{ options: {} }, ['installs no updates']],
 ])('warns if the campaign cannot meet the standing rule with %j', (change, warnings) => {

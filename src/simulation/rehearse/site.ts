@@ -67,12 +67,12 @@ export async function readSite(config?: string, wanted?: readonly string[]): Pro
   const timezone = own.file === undefined ? example.timezone : own.timezone;
   const templates = openTemplates(await readTemplates(own.mailTemplates), timezone);
   const scheduleOfJob = (job: string): JobSchedule => {
-    const { armed, window, schedule } = settings.get(job) ?? {};
+    const { armed, window, schedule, timezone: zone = timezone } = settings.get(job) ?? {};
     const times = window === undefined ? undefined : (own.windows[window] ?? example.windows[window]);
     return {
       armed: armed === undefined || armed === false ? true : armed,
       ...(window !== undefined && times !== undefined && { window: { name: window, times, zone: timezone } }),
-      ...scheduledStarts(job, schedule, timezone),
+      ...scheduledStarts(job, schedule, zone),
     };
   };
   const { text } = await readFirst({ path: config, env: process.env, cwd: process.cwd() });
@@ -83,10 +83,10 @@ export async function readSite(config?: string, wanted?: readonly string[]): Pro
     ...([...settings.keys()].some((job) => own.jobs[job]?.schedule === undefined) && { example: EXAMPLE }),
     jobs,
     operators: OPERATORS,
-    schedules: [...settings].map(([job, { schedule, overlap, options }]) => ({
+    schedules: [...settings].map(([job, { schedule, timezone: zone = timezone, overlap, options }]) => ({
       job,
       cron: schedule,
-      zone: timezone,
+      zone,
       overlap,
       catchUp: 'none',
       options,

@@ -49,6 +49,12 @@ jobs:
   });
 });
 
+it('a rehearsal starts a job in the time zone of that job', async () => {
+  const file = write('jobs: { reboot-hypervisors: { schedule: "0 21 * * *", timezone: Asia/Tokyo } }');
+
+  expect((await readSite(file, ['reboot-hypervisors'])).schedules).toMatchObject([{ zone: 'Asia/Tokyo' }]);
+});
+
 it('a rehearsal combines the configured options with the example schedule if no schedule is configured', async () => {
   const file = write('jobs: { reboot-hypervisors: { options: { limit: 3 } } }');
 

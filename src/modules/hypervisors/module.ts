@@ -14,7 +14,7 @@ export default defineModule({
   },
   clients: () => import('./clients/index.ts'),
   connectionChecks: () => import('./clients/connection-checks.ts'),
-  background: () => import('./orphans/clients/compare-with-nova.ts'),
+  background: () => import('./clients/background.ts'),
   oldHandback: () => import('./orphans/old-handback.ts'),
   personalTables: () => import('./tables/owner-notices.ts'),
   mailTemplates: () => import('./drain/mail-templates.ts'),

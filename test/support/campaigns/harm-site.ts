@@ -1,5 +1,6 @@
 /** A simulated cloud of equal hypervisors that all need a reboot, on which a test harms servers or acts as their owner. */
 import { onTestFinished } from 'vitest';
+import checkMovedServers from '../../../jobs/check-moved-servers.ts';
 import { BREAKERS } from '../../../src/core/breakers/breakers.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
@@ -48,7 +49,7 @@ export async function openHarmSite({
   );
   const file = { format: 'fleet/1', name: 'equal', migrationGbps: 10, groups: [], hypervisors, servers };
   const site = await openRehearsal(
-    { ...REBOOT_JOBS, ...DEFRAGMENT_JOBS, ...ON_DEMAND_JOBS },
+    { ...REBOOT_JOBS, ...DEFRAGMENT_JOBS, ...ON_DEMAND_JOBS, 'check-moved-servers': checkMovedServers },
     { seed, fleet: parseFleet(JSON.stringify(file), 'equal') },
     { armed: true, operators: ['ops@example.org'] },
   );

@@ -8,5 +8,7 @@ export const DRAIN_JOB = 'drain-hypervisor';
 
 export const RETURN_JOB = 'return-orphan';
 
+export const CHECK_JOB = 'check-moved-servers';
+
 /** Belongs to the module `rolling-updates`. Its option `clusters` names the site's controllers. */
 export const ROLL_JOB = 'roll-services';

@@ -86,7 +86,7 @@ export interface Server {
 }
 
 /** A server without what only Placement, Glance, Cinder and Manila know about it. */
-type ListedServer = Omit<Server, 'pinned' | 'coldMigration' | 'rejectedBy' | 'bareMetal'>;
+export type ListedServer = Omit<Server, 'pinned' | 'coldMigration' | 'rejectedBy' | 'bareMetal'>;
 
 /** The unnumbered request group of a flavor. Numbered groups stand for devices, and are left to Nova's scheduler. */
 export interface ExtraRequest {

@@ -13,7 +13,7 @@ import {
   handBackDisabled,
   lossReason,
 } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
-import watchNova from '../../../../src/modules/hypervisors/orphans/clients/compare-with-nova.ts';
+import { orphanWatch } from '../../../../src/modules/hypervisors/orphans/clients/compare-with-nova.ts';
 import { FakeAlertmanager, FakeSite } from '../../../support/fake-site.ts';
 import { openScene } from '../../../support/on-demand.ts';
 import { guestsOn, hv, takeOut } from '../../../support/play-night.ts';
@@ -130,13 +130,13 @@ describe('an orphaned hypervisor', () => {
       await giveBack();
       return new Map([['hv01', `nightshift ${RUN}: maintenance: disk swap`]]);
     }
-    const { periodicTasks } = watchNova({
-      config: { stateDir, dryRun: false, jobs: { 'drain-hypervisor': { armed: true } } },
+    const task = orphanWatch({
+      config: { stateDir },
       clientsOf: () => ({ cloud: { disableReasons } }),
       engine: () => engine,
     } as unknown as BackgroundContext);
 
-    await periodicTasks[0]!.work();
+    await task.work();
 
     expect(files()).not.toContain('hypervisor-hv01.txt');
   });
@@ -152,13 +152,13 @@ describe('an orphaned hypervisor', () => {
       onTestFinished(() => rmSync(stateDir, { recursive: true }));
       await handBackDisabled(handbackIn(handbackDir(stateDir), RUN), 'hv01', lossReason(RUN));
       const reasons = new Map(service === 'disabled' ? [['hv01', lossReason(RUN)]] : []);
-      const { periodicTasks } = watchNova({
-        config: { stateDir, dryRun: false, jobs: { 'drain-hypervisor': { armed: true } } },
+      const task = orphanWatch({
+        config: { stateDir },
         clientsOf: () => ({ cloud: { disableReasons: async () => reasons } }),
         engine: () => ({ runs: { state: async () => state, isAbandoned: async () => false } }),
       } as unknown as BackgroundContext);
 
-      await periodicTasks[0]!.work();
+      await task.work();
 
       expect(readdirSync(handbackDir(stateDir))).toHaveLength(count);
     },

@@ -18,6 +18,23 @@ export const HARM_GUARDS = [
       ['an old reset of the breaker covers a new loss', ' && breaker.since >= loss.noticedAt', ''],
     ],
   ),
+  ...mutantsOf(
+    `${DRAIN}/harm/clients/watch-between-runs.ts`,
+    ['test/modules/hypervisors/drain/watch-between-runs.test.ts'],
+    [
+      ['a coincidence raises an alarm', '.find(({ isBlamed }) => isBlamed)', '.at(0)'],
+      [
+        'the watch ends with the first server that has expired',
+        'watchList.values().every(',
+        'watchList.values().some(',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/probe/steps/assert-not-rebooted.ts',
+    ['test/modules/hypervisors/probe/steps/assert-not-rebooted.test.ts'],
+    [['a crash of the daemon lets a silent host pass', 'resumed && attempt > 1', 'attempt > 1']],
+  ),
   ...mutantsOf(`${DRAIN}/steps/guest.ts`, HARM, [
     [
       'a migration starts after a loss',

@@ -77,6 +77,16 @@ export function isWithinWatch(loss: NoticedLoss): boolean {
   return lostAtMs(loss) - Date.parse(loss.since) < WATCHED_FOR_MS;
 }
 
+/** Decides for each loss whether Nightshift's work is blamed. `earlier` are the losses that are already recorded. */
+export function judgeLosses(
+  found: readonly NoticedLoss[],
+  { earlier, watchedCount }: { readonly earlier: readonly LostServer[]; readonly watchedCount: number },
+): LostServer[] {
+  // Losses that passed as coincidences may add up to a pattern. Blamed ones have already opened the breakers.
+  const knownLosses = [...found, ...earlier.filter(({ isBlamed }) => !isBlamed)];
+  return found.map((loss) => ({ ...loss, isBlamed: isBlamedOnWork(loss, { knownLosses, watchedCount }) }));
+}
+
 /** The move or restart is blamed if the loss came soon after it, or if more servers were lost that day than chance explains. */
 export function isBlamedOnWork(
   loss: NoticedLoss,

@@ -8,9 +8,9 @@
  */
 import type { Engine } from '../../../../core/engine/engine.ts';
 import { isOver } from '../../../../core/engine/runs/runs.ts';
-import type { BackgroundContext, BackgroundWork } from '../../../../core/installation/background-work.ts';
+import type { PeriodicTask } from '../../../../core/engine/upkeep/periodic-tasks.ts';
+import type { BackgroundContext } from '../../../../core/installation/background-work.ts';
 import { handbackDir, handbackIn, readHandback } from '../../../../core/installation/handback.ts';
-import { mayDrain } from '../../../openstack/clients/may-drain.ts';
 import type { Cloud } from '../../../openstack/fleet/cloud.ts';
 import { handBackDisabled, isLossReason, runOf } from '../../compute-service/disable-reason.ts';
 import { RETURN_JOB } from '../../names/jobs.ts';
@@ -21,7 +21,7 @@ const EVERY_MS = 10_000;
 const TURNS_BETWEEN = 30;
 const TURNS_AFTER_FAILURE = 3;
 
-export default function watchNova({ config, clientsOf, engine }: BackgroundContext): BackgroundWork {
+export function orphanWatch({ config, clientsOf, engine }: BackgroundContext): PeriodicTask {
   const dir = handbackDir(config.stateDir);
   let askedEpoch: string | undefined;
   let comparedEpoch: string | undefined;
@@ -43,9 +43,7 @@ export default function watchNova({ config, clientsOf, engine }: BackgroundConte
     turnsToWait = TURNS_BETWEEN;
   }
 
-  const task = { what: "compare Nova's disable reasons with the known runs", everyMs: EVERY_MS, work };
-  // An installation that drains no hypervisors may have no cloud to ask.
-  return { periodicTasks: mayDrain(config) ? [task] : [], end: async () => {} };
+  return { what: "compare Nova's disable reasons with the known runs", everyMs: EVERY_MS, work };
 }
 
 /** Writes the missing hand-back files, and deletes those of orphans that somebody has enabled or taken over. */

@@ -1,7 +1,7 @@
 /**
  * Finds and records lost servers. A server is watched for some days after Nightshift has moved or restarted it. It is
  * lost if it shows a symptom, such as ERROR, that no action of a user explains. If the loss is blamed on Nightshift's
- * work (see `isBlamedOnWork`), circuit breakers open. All of this is for use inside a step.
+ * work (see `judgeLosses`), circuit breakers open. All of this is for use inside a step.
  */
 import { DAY_MS } from '../../../../../common/time/duration.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
@@ -16,13 +16,11 @@ import {
   type WatchedServer,
 } from '../../../tables/watched-servers.ts';
 import { describeLosses } from '../describe-harm.ts';
+import { inspectServers } from '../inspect-servers.ts';
 import {
-  findSymptom,
-  isBlamedOnWork,
-  isWithinWatch,
+  judgeLosses,
   type NoticedLoss,
   stopsMigrations,
-  unlessCausedByUser,
   type WatchSettings,
   watchMs,
 } from '../judge-servers.ts';
@@ -74,17 +72,13 @@ export async function updateLosses({ cloud }: Ctx, scope: Scope, settings: Watch
   const watchList = await scope.table(WATCHED_SERVERS).all();
   if (watchList.size === 0) return;
   const now = scope.now();
-  const found: NoticedLoss[] = [];
-  for (const server of await cloud.trackedServers()) {
-    const watched = watchList.get(server.id);
-    const symptomInNova = watched && findSymptom(watched, server, { now, settings });
-    if (watched === undefined || symptomInNova === undefined) continue;
-    const symptom = unlessCausedByUser(symptomInNova, await cloud.actions(server.id));
-    if (symptom !== undefined) found.push({ ...watched, symptom, noticedAt: now.toISOString() });
-    // Nova sets the task before it records the action, so a server with a task is looked at again.
-    else if (server.task === undefined) scope.table(WATCHED_SERVERS).delete(server.id);
-  }
-  const losses = found.filter(isWithinWatch);
+  const { losses, explained } = await inspectServers(watchList, {
+    servers: await cloud.trackedServers(),
+    readActions: ({ id }) => cloud.actions(id),
+    now,
+    settings,
+  });
+  for (const id of explained) scope.table(WATCHED_SERVERS).delete(id);
   if (losses.length === 0) lastCheckWithoutLoss.set(cloud, now.getTime());
   else await recordLosses(scope, losses, watchList.size);
 }
@@ -100,13 +94,9 @@ export async function recordLosses(
 ): Promise<LostServer[]> {
   const { table, log } = scope;
   const earlier = await table(LOST_SERVERS).all();
-  // Losses that passed as coincidences may add up to a pattern. Blamed ones have already opened the breakers.
-  const earlierCoincidences = earlier.values().filter(({ isBlamed }) => !isBlamed);
-  const knownLosses = [...found, ...earlierCoincidences];
   const lost: LostServer[] = [];
-  for (const noticed of found) {
-    const isBlamed = isBlamedOnWork(noticed, { knownLosses, watchedCount });
-    const loss = { ...noticed, isBlamed, kernel: await readNewKernel(scope, noticed) };
+  for (const judged of judgeLosses(found, { earlier: [...earlier.values()], watchedCount })) {
+    const loss = { ...judged, kernel: await readNewKernel(scope, judged) };
     lost.push(loss);
     table(WATCHED_SERVERS).delete(loss.id);
     // Another drain may have noticed and reported it a moment ago.

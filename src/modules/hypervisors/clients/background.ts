@@ -1,0 +1,13 @@
+/** What this module does in the daemon outside runs. */
+import type { BackgroundContext, BackgroundWork } from '../../../core/installation/background-work.ts';
+import { mayDrain } from '../../openstack/clients/may-drain.ts';
+import { harmWatch } from '../drain/harm/clients/watch-between-runs.ts';
+import { orphanWatch } from '../orphans/clients/compare-with-nova.ts';
+
+export default function startWatching(installation: BackgroundContext): BackgroundWork {
+  // An installation that drains nothing may have no cloud at all.
+  const periodicTasks = mayDrain(installation.config)
+    ? [orphanWatch(installation), harmWatch(installation)]
+    : [];
+  return { periodicTasks, end: async () => {} };
+}

@@ -1,0 +1,84 @@
+/** The daemon's watch over moved servers while no run is looking, in virtual time. */
+import { expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
+import type { BackgroundContext } from '../../../../src/core/installation/background-work.ts';
+import { harmWatch } from '../../../../src/modules/hypervisors/drain/harm/clients/watch-between-runs.ts';
+import { openStackCloud } from '../../../../src/modules/openstack/api/cloud.ts';
+import { readOpenStackSettings } from '../../../../src/modules/openstack/api/settings/settings.ts';
+import type { FaultRule } from '../../../../src/simulation/cloud/failures.ts';
+import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
+
+/** Two hypervisors have been rebooted, and the campaign has ended without a loss. */
+async function openAfterCampaign(faults: readonly FaultRule[], limit = 2) {
+  const site = await openHarmSite({ faults });
+  expect((await site.campaign({ limit })).state).toBe('succeeded');
+  const { env, inProcess } = site.simulator;
+  const nova = openStackCloud(readOpenStackSettings({ env, cwd: '/', home: '/' }), (request) =>
+    inProcess.exchange(request),
+  );
+  const requests: string[] = [];
+  const cloud = {
+    trackedServers: () => (requests.push('servers'), nova.trackedServers()),
+    actions: (id: string) => (requests.push('actions'), nova.actions(id)),
+  };
+  const task = harmWatch({
+    clientsOf: () => ({ cloud }),
+    engine: () => site.engine,
+  } as unknown as BackgroundContext);
+  return {
+    ...site,
+    requests,
+    alarms: async () => (await site.mails()).filter(({ subject }) => subject.includes('lost on')),
+    async watchFor(ms: number) {
+      for (let passed = 0; passed < ms; passed += task.everyMs) {
+        await task.work();
+        await site.pass(task.everyMs);
+      }
+    },
+  };
+}
+
+it('raises the alarm within minutes if guests die after the campaign has ended', async () => {
+  const site = await openAfterCampaign([{ what: 'guest dies', seconds: 3 * 3600 }]);
+  await site.pass(2 * HOUR_MS);
+
+  await site.watchFor(90 * MINUTE_MS);
+
+  const [firstDeath] = site.events('guest died');
+  const [check, ...more] = (await site.runs()).filter(({ job }) => job === 'check-moved-servers');
+  expect([check?.state, more]).toEqual(['succeeded', []]);
+  const breaker = await site.control.row(BREAKERS, 'reboot-hypervisors');
+  expect(Date.parse(breaker!.since) - firstDeath!.at).toBeLessThan(10 * MINUTE_MS);
+  expect(await site.alarms()).toMatchObject([{ text: expect.stringContaining(firstDeath!.server) }]);
+  expect(await site.openBreakers()).toEqual([expect.stringMatching(/^kernel /), 'reboot-hypervisors']);
+  expect(site.disabled()).toEqual([firstDeath!.hypervisor]);
+});
+
+it('leaves a single late shutdown to the next report, and asks Nova about each stopped server once', async () => {
+  const site = await openAfterCampaign([{ what: 'guest dies', seconds: 3 * 3600, when: { nth: 1 } }]);
+  await site.pass(4 * HOUR_MS);
+  const survivor = site
+    .events('moved')
+    .find(({ server }) => server !== site.events('guest died')[0]!.server)!;
+  site.actAsOwner(survivor.server, 'stop');
+  await site.pass(MINUTE_MS);
+
+  await site.watchFor(20 * MINUTE_MS);
+
+  expect([await site.alarms(), await site.openBreakers()]).toEqual([[], []]);
+  expect(site.requests.filter((request) => request === 'actions')).toHaveLength(2);
+});
+
+it('asks Nova only until five days after the last move', async () => {
+  const site = await openAfterCampaign([], 1);
+  await site.pass(4 * DAY_MS);
+  await site.campaign({ limit: 1 });
+
+  await site.pass(2 * DAY_MS);
+  await site.watchFor(MINUTE_MS);
+  await site.pass(4 * DAY_MS);
+  await site.watchFor(MINUTE_MS);
+
+  expect(site.requests).toEqual(['servers']);
+});

@@ -58,7 +58,7 @@ function addFixRoutes(app: App, { engine, config, ask }: ServerContext): void {
     findFix((await ask(() => readView(engine, { config, now: engine.clock.now() }))).fixes, id);
   const json = {
     operationId: 'fixEvidence',
-    summary: 'Show the evidence for a required fix, with one row for each hypervisor',
+    summary: 'Show the evidence for a required fix, with one row for each machine',
     params,
     response: { 200: FixEvidenceSchema, ...ERROR_RESPONSES },
   };

@@ -114,7 +114,7 @@ export const ACCEPT_REPLY = defineAction({
     return decide(replies, { verdict: 'accepted', why }, context);
   },
   description:
-    'Accepts a reply from a server owner. Accepting "more time" exempts the findings in the notice until the requested date. Accepting "you may stop it" only records that you will stop the server yourself. Nightshift never stops a server because of missing patches.',
+    'Accepts a reply from a server owner. Accepting "more time" exempts the findings in the notice until the requested date. Accepting "you may stop it" only records that you will stop the server yourself. Nightshift never stops a server because patches are missing inside it.',
   print({ topic, answer, server, time = '', group }, { zone }) {
     const when = formatInstant(new Date(time), zone);
     if (topic === 'reboot')

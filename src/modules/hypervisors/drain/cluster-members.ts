@@ -1,4 +1,9 @@
-/** Recognises servers that form a cluster, so that only one member at a time is migrated or stopped. */
+/**
+ * Recognises servers that form a cluster, so that only one member at a time is migrated or stopped.
+ *
+ * The first rule that matches a server is its class. The rule's `oneAtATime` says which servers of that class and
+ * project belong together: all (`true`), those whose names begin alike (`*`), or those with one value of a metadata key.
+ */
 
 import { formatList } from '../../../common/format.ts';
 import { matchesWildcard } from '../../../common/text/wildcard.ts';
@@ -9,16 +14,17 @@ import type { ClusterRule } from '../options/drain-options.ts';
 type ClusterServer = Pick<Server, 'name' | 'projectId' | 'metadata' | 'tags'>;
 
 export function classOf(server: ClusterServer, classes: readonly ClusterRule[]): ClusterRule | undefined {
-  return classes.find(
-    ({ name, metadata = {}, project, tag }) =>
-      (name === undefined || matchesWildcard(server.name, name)) &&
-      (project === undefined || server.projectId === project) &&
-      (tag === undefined || server.tags?.some((serverTag) => matchesWildcard(serverTag, tag)) === true) &&
-      Object.entries(metadata).every(([key, glob]) => {
-        const value = server.metadata[key];
-        return value !== undefined && matchesWildcard(value, glob);
-      }),
-  );
+  return classes.find((rule) => matchesRule(server, rule));
+}
+
+function matchesRule(server: ClusterServer, { name, metadata = {}, project, tag }: ClusterRule): boolean {
+  if (name !== undefined && !matchesWildcard(server.name, name)) return false;
+  if (project !== undefined && server.projectId !== project) return false;
+  if (tag !== undefined && !server.tags?.some((serverTag) => matchesWildcard(serverTag, tag))) return false;
+  return Object.entries(metadata).every(([key, glob]) => {
+    const value = server.metadata[key];
+    return value !== undefined && matchesWildcard(value, glob);
+  });
 }
 
 /** Name of the server's cluster, the same for every member: `cluster-api k8s-prod of project …`. Undefined if it has none. */
@@ -56,7 +62,8 @@ export function membersToWaitFor(
 ): Server[] {
   const cluster = clusterOf(server, classes);
   if (cluster === undefined) return [];
-  const mayBeStopped = isLive || classOf(server, classes)?.oneAtATime === true;
+  const isWholeClass = classOf(server, classes)?.oneAtATime === true;
+  const mayBeStopped = isLive || isWholeClass;
   return servers.filter(
     (other) =>
       other.id !== server.id && !isSettled(other, { mayBeStopped }) && clusterOf(other, classes) === cluster,

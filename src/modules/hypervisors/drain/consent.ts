@@ -39,7 +39,8 @@ export function findAnswer(
   reply?: OwnerReply,
 ): Answer | undefined {
   const ownPreference = ownPreferenceOf(server);
-  if (reply?.time !== undefined && recorded === undefined) {
+  // An operator's record overrides the owner's reply.
+  if (recorded === undefined && reply?.time !== undefined) {
     if (reply.answer === 'more-time')
       return { is: 'no', by: 'link', why: 'its owner replied that it must keep running', until: reply.time };
     if (!hasVeto(ownPreference))
@@ -180,8 +181,10 @@ function isToBeReminded(
   { question, notice, answer }: NoticeAndAnswer & { readonly question: ConsentRequest },
   now: Date,
 ): boolean {
-  if (notice === undefined || notice.email === null || notice.remindedAt !== undefined) return false;
-  if (answer !== undefined || question.remindAt === null) return false;
+  const wasMailed = notice !== undefined && notice.email !== null;
+  if (!wasMailed || answer !== undefined) return false;
+  const wasReminded = notice.remindedAt !== undefined;
+  if (wasReminded || question.remindAt === null) return false;
   return Date.parse(question.remindAt) <= now.getTime() && now.getTime() < Date.parse(question.deadline);
 }
 
@@ -202,9 +205,11 @@ export function judgeConsent(
   const noticeText = notice === undefined ? 'its owner has not been notified yet' : formatNotice(notice);
   if (answer === undefined) return { is: 'open', why: noticeText };
   if (notice === undefined) return { is: 'open', why: joinClauses(noticeText, answer.why) };
-  if (notice.email !== null && earliestAfter(notice, noticeHours) > now)
+  const isOwnerKnown = notice.email !== null;
+  if (isOwnerKnown && earliestAfter(notice, noticeHours) > now)
     return { is: 'open', why: `${noticeText}, and the notice period is not over` };
-  if (new Date(answer.from ?? 0) > now) return { is: 'open', why: answer.why };
+  const isAgreedForLater = new Date(answer.from ?? 0) > now;
+  if (isAgreedForLater) return { is: 'open', why: answer.why };
   return { is: 'agreed', answer };
 }
 

@@ -149,7 +149,7 @@ function neverCause({ metadata = {}, tags = [] }: Drained, says: string): Server
   return { code: 'policy-never', says, isSiteRule: ownPreferenceOf({ metadata, tags }) === undefined };
 }
 
-/** How a running server leaves, apart from its lock, or why it cannot. */
+/** How a running server leaves, apart from its lock, or why it cannot. A tie is what prevents its live migration. */
 function chooseWay(
   server: Drained,
   policy: DrainPolicy,
@@ -168,10 +168,10 @@ function chooseWay(
     }
     case 'cold':
     case 'stop':
-      if (!policy.allow[preference] && isAnswerInAdvance(server, policy))
-        return tie ?? { code: 'policy-needs-notice', says };
-      if (!policy.allow[preference])
+      if (!policy.allow[preference]) {
+        if (isAnswerInAdvance(server, policy)) return tie ?? { code: 'policy-needs-notice', says };
         return tieToAskAbout ?? { code: 'policy-not-allowed', way: preference, says };
+      }
       if (isPaused) return { code: 'paused', way: preference, says };
       return preference === 'stop' ? 'stop' : (whyNotCold(server, policy, tie) ?? 'cold');
     case 'ask':
@@ -255,10 +255,12 @@ export function needsDeviceElsewhere(server: Drained, policy: DrainPolicy): bool
 /** An agreement lapses when the owner withdraws it through the preference, or changes the state of the server. */
 function hasAgreed(server: Drained, policy: DrainPolicy): boolean {
   const agreement = policy.agreed?.[server.id ?? ''];
-  if (agreement?.by === 'notice') return !isProtected(server, policy);
-  if (agreement === undefined || !isCovered(server, agreement.askedIn)) return false;
+  if (agreement === undefined) return false;
+  if (agreement.by === 'notice') return !isProtected(server, policy);
+  if (!isCovered(server, agreement.askedIn)) return false;
   const own = ownPreferenceOf(server);
-  return agreement.by === 'owner' ? own?.preference === 'stop' : !hasVeto(own);
+  const wasGivenByPreference = agreement.by === 'owner';
+  return wasGivenByPreference ? own?.preference === 'stop' : !hasVeto(own);
 }
 
 /** Permits the restart of these servers as the last resort, for which a notice takes the place of consent. */

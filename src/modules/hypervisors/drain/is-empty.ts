@@ -41,12 +41,12 @@ export function checkEmpty({
   occupancy,
   host,
   tookMs,
-  known = [],
+  known: stale = [],
   toStop = [],
 }: EmptinessEvidence): Emptiness {
   const reasons = [
     ...reasonsByHost(host, toStop.length),
-    ...reasonsByRecords(withoutServers(occupancy, toStop), known),
+    ...reasonsByRecords(withoutServers(occupancy, toStop), stale),
   ];
   if (tookMs > ONE_MOMENT_MS) {
     reasons.push(`the check took ${Math.round(tookMs / 1000)} s, too long for a consistent result (30 s)`);
@@ -55,28 +55,28 @@ export function checkEmpty({
 }
 
 /** What Nova and Placement still have on it. Enough only for a host that was seen to be empty before it went down. */
-export function reasonsByRecords(occupancy: Occupancy, known: KnownRows): string[] {
+export function reasonsByRecords(occupancy: Occupancy, stale: KnownRows): string[] {
   return [
     ...reasonsByServers(occupancy),
-    ...reasonsByAllocations(occupancy, known),
-    ...reasonsByMigrations(occupancy, known),
+    ...reasonsByAllocations(occupancy, stale),
+    ...reasonsByMigrations(occupancy, stale),
   ];
 }
 
 /**
  * Why a hypervisor cannot become empty even if all these guests leave: a guest unknown to Nova, a resize that may
- * be reverted to it, or a migration that is stuck but not `known` to be stale. A host that cannot list its guests can
+ * be reverted to it, or a migration that is stuck but not known to be stale. A host that cannot list its guests can
  * never be shown to be empty.
  */
 export function whyCannotBeEmptied(
-  { occupancy, host, known = [] }: Pick<EmptinessEvidence, 'occupancy' | 'host' | 'known'>,
+  { occupancy, host, known: stale = [] }: Pick<EmptinessEvidence, 'occupancy' | 'host' | 'known'>,
   leaving: readonly { readonly id: string }[],
 ): string | undefined {
   const guestCount = leaving.length;
   const lasting = occupancy.migrations
     .filter(({ serverId }) => !leaving.some(({ id }) => id === serverId))
     .filter((migration) => isLasting(migration, occupancy.from));
-  const reasons = reasonsByMigrations({ ...occupancy, migrations: lasting }, known);
+  const reasons = reasonsByMigrations({ ...occupancy, migrations: lasting }, stale);
   if (!host.known) {
     reasons.push(host.why);
   } else if (host.domains.length > guestCount) {
@@ -118,7 +118,8 @@ function reasonsByHost(host: HostGuests, expected: number): string[] {
     ];
   }
   if (host.processes <= expected) return [];
-  const unknown = host.notAsked === undefined ? ', unknown to libvirt' : '';
+  const wasLibvirtAsked = host.notAsked === undefined;
+  const unknown = wasLibvirtAsked ? ', unknown to libvirt' : '';
   return [`${formatProcesses(host)} on the host${unknown}${formatUnlisted(host)}`];
 }
 

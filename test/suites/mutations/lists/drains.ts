@@ -51,7 +51,7 @@ export const DRAINS = [
       ],
       ['a host whose guests are unknown counts as empty', 'return [host.why];', 'return [];'],
       ['a cell that is down hides servers', 'unseen.length > 0', 'false'],
-      ['an open migration is overlooked', '...reasonsByMigrations(occupancy, known),', ''],
+      ['an open migration is overlooked', '...reasonsByMigrations(occupancy, stale),', ''],
       ['evidence from different moments is combined', 'tookMs > ONE_MOMENT_MS', 'false'],
     ],
   ),
@@ -152,8 +152,8 @@ export const DRAINS = [
       ['servers are moved off a host that cannot become empty', 'if (whyInVain !== undefined)', 'if (false)'],
       [
         'a server that cannot move is overlooked',
-        'leaving === undefined || blocked.length > 0',
-        'leaving === undefined',
+        'if (blocked.length > 0)',
+        "if (blocked.some(({ cause }) => cause.code === 'busy'))",
       ],
     ],
   ),
@@ -193,11 +193,7 @@ export const DRAINS = [
     'src/modules/hypervisors/drain/steps/cold-migrate.ts',
     [DRAIN_LOOKS],
     [
-      [
-        'a cluster loses a second member to a cold migration',
-        'refusal !== undefined || whyWaiting !== undefined',
-        'refusal !== undefined',
-      ],
+      ['a cluster loses a second member to a cold migration', 'if (whyWaiting !== undefined)', 'if (false)'],
       ["somebody else's cold migration is confirmed", 'latestRequest?.ours !== true', 'false'],
     ],
   ),
@@ -207,8 +203,8 @@ export const DRAINS = [
     [
       [
         'a server is stopped after the window',
-        'late !== undefined || whyWaiting !== undefined',
-        'whyWaiting !== undefined',
+        'if (late !== undefined)',
+        'if (late !== undefined && whyWaiting !== undefined)',
       ],
       ['a server is stopped that its owner has just locked', "decision.does !== 'stop'", 'false'],
       ['a server that keeps stopping is started again and again', 'if (acted.started)', 'if (false)'],

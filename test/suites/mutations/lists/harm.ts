@@ -64,7 +64,7 @@ export const HARM_GUARDS = [
     ],
   ),
   ...mutantsOf(`${DRAIN}/steps/move-server.ts`, HARM, [
-    ['the first guest is not watched', 'isFirstGuest || server.isGuestPaused', 'server.isGuestPaused'],
+    ['the first guest is not watched', '!isFirstGuest && !latest.isPaused', '!latest.isPaused'],
   ]),
   ...mutantsOf(
     `${DRAIN}/harm/steps/first-guest.ts`,

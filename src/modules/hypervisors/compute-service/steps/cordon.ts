@@ -3,9 +3,9 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatCount, formatList } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { poll } from '../../../../core/steps/pause.ts';
+import { pollUntil } from '../../../../core/steps/pause.ts';
 import { CLEANUP } from '../../../../core/steps/try-step.ts';
-import type { Server } from '../../../openstack/fleet/cloud.ts';
+import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
 import { isFinal } from '../../../openstack/fleet/is-final.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../names/reason.ts';
@@ -72,11 +72,12 @@ export async function disableInNova(
       const isFree = disabled === undefined || disabled === ctx.takenOver || isReserved;
       // An earlier attempt of this step may already have disabled the hypervisor.
       const isOurs = disabled === reason;
-      let why: string | undefined;
-      if (!isOurs) why = isFree ? await whyNot(scope) : describeCordon(disabled);
-      if (why !== undefined) {
-        scope.skipped(why);
-        return { ours: false, why };
+      if (!isOurs) {
+        const why = isFree ? await whyNot(scope) : describeCordon(disabled);
+        if (why !== undefined) {
+          scope.skipped(why);
+          return { ours: false, why };
+        }
       }
       if (reservation !== undefined) scope.table(RESERVED).delete(name);
       await recordChange(scope, name, { disabled: reason, switchedAt: scope.now().toISOString() });
@@ -163,9 +164,9 @@ export async function assertWhole(
   { signal, timers, resumed, table }: StepScope,
 ): Promise<void> {
   for (const { id, name } of moved) {
-    const check = async () => ((await isMoving(id)) ? undefined : 'over');
-    const settled = await poll(check, { everyMs: pollMs, withinMs: SETTLE_MS, signal, timers });
-    if (settled === undefined) throw new PermanentError(`the migration of ${name} did not finish in time`);
+    const polling = { everyMs: pollMs, withinMs: SETTLE_MS, signal, timers };
+    const hasSettled = await pollUntil(async () => !(await isMoving(cloud, id)), polling);
+    if (!hasSettled) throw new PermanentError(`the migration of ${name} did not finish in time`);
   }
   // Uses the names from before: Nova does not know the name of a server whose cell is down.
   const faultsByServer = await Promise.all(
@@ -188,12 +189,12 @@ export async function assertWhole(
       `the drain ${verb} ${count} broken: ${formatList(faults.map(({ text }) => text))}`,
     );
   }
+}
 
-  async function isMoving(id: string): Promise<boolean> {
-    const [latest] = await cloud.migrations(id);
-    if (latest !== undefined && latest.kind === 'live-migration' && !isFinal(latest)) return true;
-    return (await cloud.server(id))?.task === 'migrating';
-  }
+async function isMoving(cloud: Cloud, id: string): Promise<boolean> {
+  const [latest] = await cloud.migrations(id);
+  if (latest?.kind === 'live-migration' && !isFinal(latest)) return true;
+  return (await cloud.server(id))?.task === 'migrating';
 }
 
 function isBroken({ status }: Server, by: Moved['by']): boolean {

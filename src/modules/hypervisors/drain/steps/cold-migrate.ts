@@ -45,89 +45,114 @@ export async function migrateCold(ctx: Context<unknown>, move: GuestMove): Promi
         return status.kind === 'over' ? { happened: 'yes', value: status.value } : { happened: 'no' };
       },
     },
-    (scope) => moveCold(ctx, move, { scope, withinMs }),
+    (scope) => new ColdMigration(ctx, move, scope).run(withinMs + SETTLE_MS),
   );
 }
 
-async function moveCold(
-  ctx: Context<unknown>,
-  move: GuestMove,
-  { scope, withinMs }: { scope: MoveScope; withinMs: number },
-): Promise<Migrated> {
-  const { cloud } = ctx;
-  const { pollMs } = move.settings;
-  const { guest, from } = move;
-  const didNotLeave = `${guest.name} did not leave ${from}`;
-  const { signal, timers, revoked } = scope;
-  let whyPending = NOT_STARTED;
-  const whyClusterNotReady = watchCluster(ctx, move, scope);
-  const startedAt = scope.now();
-  let isRequested = false;
-  let isConfirmed = false;
+/** One try of the step: requests the migration, follows it, and confirms it. */
+class ColdMigration {
+  readonly #ctx: Context<unknown>;
+  readonly #move: GuestMove;
+  readonly #scope: MoveScope;
+  readonly #whyClusterNotReady: ReturnType<typeof watchCluster>;
+  #isRequested = false;
+  #isConfirmed = false;
+  /** The reason to give if the time runs out. */
+  #whyPending = NOT_STARTED;
 
-  const advance = async (): Promise<Migrated | undefined> => {
-    const status = await readMoveStatus(ctx, move);
+  constructor(ctx: Context<unknown>, move: GuestMove, scope: MoveScope) {
+    this.#ctx = ctx;
+    this.#move = move;
+    this.#scope = scope;
+    this.#whyClusterNotReady = watchCluster(ctx, move, scope);
+  }
+
+  async run(withinMs: number): Promise<Migrated> {
+    const { guest, settings } = this.#move;
+    const { signal, timers } = this.#scope;
+    const startedAt = this.#scope.now();
+    const ended = await poll(() => this.#advance(), { everyMs: settings.pollMs, withinMs, signal, timers });
+    if (ended === undefined)
+      throw new PermanentError(
+        joinClauses(`${this.#didNotLeave} within ${formatDuration(withinMs)}`, this.#whyPending),
+      );
+    if (ended.how === 'moved') logArrival(this.#scope, guest, { to: ended.to, startedAt });
+    else this.#scope.skipped('why' in ended ? ended.why : `it was ${ended.how} in the meantime`);
+    return ended;
+  }
+
+  /** Returns undefined to be called again. */
+  async #advance(): Promise<Migrated | undefined> {
+    const status = await readMoveStatus(this.#ctx, this.#move);
     switch (status.kind) {
+      case 'not-started':
+        return this.#isRequested ? undefined : this.#request();
+      case 'pending':
+        this.#whyPending = status.why;
+        return undefined;
+      case 'running':
+        await this.#follow(status.migration);
+        return undefined;
       case 'over':
         return status.value;
       case 'failed': {
-        const cause = status.migration
-          ? await explainFailure(ctx, status.migration, { signal, timers, pollMs })
-          : '';
-        throw new PermanentError(joinClauses(didNotLeave, status.why, cause));
+        const { signal, timers } = this.#scope;
+        const polling = { signal, timers, pollMs: this.#move.settings.pollMs };
+        const cause = status.migration ? await explainFailure(this.#ctx, status.migration, polling) : '';
+        throw new PermanentError(joinClauses(this.#didNotLeave, status.why, cause));
       }
-      case 'pending':
-        whyPending = status.why;
-        return undefined;
-      case 'running':
-        if (!guest.isStopped) await renewClaim(ctx, scope, status.migration);
-        whyPending = `its ${status.migration.kind} ${status.migration.id} is ${status.migration.status}`;
-        if (status.migration.status === 'finished' && !isConfirmed) await confirm(status.migration);
-        return undefined;
-      case 'not-started':
-        return isRequested ? undefined : request();
     }
-  };
+  }
 
-  const request = async (): Promise<Migrated | undefined> => {
-    const { id, name, isStopped } = guest;
-    const planned = guest.target ?? undefined;
-    revoked.throwIfAborted();
-    let whyWaiting = await whyClusterNotReady();
+  /** Requests the migration, unless it must wait. Returns a result only if it is no longer permitted. */
+  async #request(): Promise<Migrated | undefined> {
+    const [ctx, move, scope] = [this.#ctx, this.#move, this.#scope];
+    const { id, name, isStopped } = move.guest;
+    const planned = move.guest.target ?? undefined;
+    scope.revoked.throwIfAborted();
+
+    let whyWaiting = await this.#whyClusterNotReady();
     if (!isStopped)
       whyWaiting ??= await claimTarget(ctx, scope, { id, target: planned, settings: move.settings });
-    whyPending = whyWaiting ?? NOT_STARTED;
+    this.#whyPending = whyWaiting ?? NOT_STARTED;
     const refusal = (await haltedByHarm(ctx, move, scope)) ?? tooLateToMigrate(move, scope);
-    if (refusal !== undefined || whyWaiting !== undefined) return refusal;
+    if (refusal !== undefined) return refusal;
+    if (whyWaiting !== undefined) return undefined;
+
     const target = await avoidStoppedKernels(ctx, scope, move, { target: planned });
-    await cloud.coldMigrate(id, target);
-    isRequested = true;
+    await ctx.cloud.coldMigrate(id, target);
+    this.#isRequested = true;
     const message = isStopped
       ? `Migrating the stopped server ${name}.`
       : `Cold-migrating ${name}, which restarts it.`;
     scope.log.info(message, { server: name, to: target });
     return undefined;
-  };
+  }
 
-  const confirm = async (migration: Migration): Promise<void> => {
-    const server = await cloud.server(guest.id);
-    if (server?.status !== 'VERIFY_RESIZE' || server.task !== undefined) return;
-    const latestRequest = (await cloud.actions(guest.id)).find(({ action }) => action === 'migrate');
+  async #follow(migration: Migration): Promise<void> {
+    if (!this.#move.guest.isStopped) await renewClaim(this.#ctx, this.#scope, migration);
+    this.#whyPending = `its ${migration.kind} ${migration.id} is ${migration.status}`;
+    const awaitsConfirmation = migration.status === 'finished' && !this.#isConfirmed;
+    if (awaitsConfirmation) await this.#confirm(migration);
+  }
+
+  async #confirm({ to }: Migration): Promise<void> {
+    const { cloud } = this.#ctx;
+    const { id, name } = this.#move.guest;
+    const server = await cloud.server(id);
+    const canBeConfirmed = server?.status === 'VERIFY_RESIZE' && server.task === undefined;
+    if (!canBeConfirmed) return;
+    const latestRequest = (await cloud.actions(id)).find(({ action }) => action === 'migrate');
     if (latestRequest?.ours !== true)
       throw new PermanentError(
-        `${didNotLeave}, because somebody else has cold-migrated it and must confirm the migration`,
+        `${this.#didNotLeave}, because somebody else has cold-migrated it and must confirm the migration`,
       );
-    await cloud.confirmResize(guest.id);
-    isConfirmed = true;
-    scope.log.info(`Confirmed the migration of ${guest.name}.`, { server: guest.name, to: migration.to });
-  };
+    await cloud.confirmResize(id);
+    this.#isConfirmed = true;
+    this.#scope.log.info(`Confirmed the migration of ${name}.`, { server: name, to });
+  }
 
-  const ended = await poll(advance, { everyMs: pollMs, withinMs: withinMs + SETTLE_MS, signal, timers });
-  if (ended === undefined)
-    throw new PermanentError(
-      joinClauses(`${didNotLeave} within ${formatDuration(withinMs + SETTLE_MS)}`, whyPending),
-    );
-  if (ended.how === 'moved') logArrival(scope, guest, { to: ended.to, startedAt });
-  else scope.skipped('why' in ended ? ended.why : `it was ${ended.how} in the meantime`);
-  return ended;
+  get #didNotLeave(): string {
+    return `${this.#move.guest.name} did not leave ${this.#move.from}`;
+  }
 }

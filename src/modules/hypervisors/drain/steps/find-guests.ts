@@ -2,7 +2,7 @@
 
 import { formatCount } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { poll } from '../../../../core/steps/pause.ts';
+import { pollUntil } from '../../../../core/steps/pause.ts';
 import { usualSpeed } from '../../../openstack/fleet/bandwidth.ts';
 import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
 import type { ColdTargets } from '../../../openstack/fleet/free-devices.ts';
@@ -74,8 +74,7 @@ export async function findGuests(
     if (notOurs !== undefined) return { running: [], stuck: notOurs.facts.finding, code: notOurs.code };
 
     const { leaving, blocked } = await awaitIdleGuests(ctx, scope, name, settings);
-    if (leaving === undefined || blocked.length > 0)
-      return { running: [], stuck: describeBlockingServers(blocked) };
+    if (blocked.length > 0) return { running: [], stuck: describeBlockingServers(blocked) };
     // Later checks skip this, because the host may still show guests that have just left.
     if (look === 1 && leaving.length > 0) {
       const whyInVain = await whyDrainIsInVain(ctx, scope, { name, leaving, listDomains });
@@ -87,31 +86,37 @@ export async function findGuests(
   });
 }
 
-/**
- * Waits for operations on the servers to end. `leaving` are the guests that can leave, and is undefined after a
- * timeout. `blocked` are the servers that cannot leave, or that are still busy.
- */
+/** The servers of a hypervisor at one moment. */
+interface GuestReading {
+  /** The guests that can leave. */
+  readonly leaving: readonly Guest[];
+  /** The servers that cannot leave. If there are none, those that are busy with an operation. */
+  readonly blocked: readonly BlockedServer[];
+  /** Only busy servers are in the way. */
+  readonly mustWait: boolean;
+  readonly coldPlaces: ColdTargets | undefined;
+}
+
+/** Waits for operations on the servers to end. Returns the last reading, even if the time runs out. */
 async function awaitIdleGuests(
   ctx: Context<unknown>,
   { signal, timers, table }: StepScope,
   name: string,
   settings: DrainStepSettings,
-) {
+): Promise<GuestReading> {
   const mbPerSecond = usualSpeed((await table(BANDWIDTH).get(name)) ?? [], settings.mbPerSecond);
-  let blocked: readonly BlockedServer[] = [];
-  let knownPlaces: ColdTargets | undefined;
-  const check = async () => {
-    let seen = await readGuests(ctx, name, { mbPerSecond, settings, knownPlaces });
+  let latest: GuestReading | undefined;
+  const isWaitOver = async (): Promise<boolean> => {
+    const knownPlaces = latest?.coldPlaces;
+    latest = await readGuests(ctx, name, { mbPerSecond, settings, knownPlaces });
+    if (latest.mustWait) return false;
     // Free devices take lists of the whole cloud to find, so they are looked for again only when the wait is over.
-    if (knownPlaces !== undefined && !seen.mustWait)
-      seen = await readGuests(ctx, name, { mbPerSecond, settings });
-    knownPlaces = seen.coldPlaces;
-    blocked = seen.blocked;
-    return seen.mustWait ? undefined : seen.running;
+    if (knownPlaces !== undefined) latest = await readGuests(ctx, name, { mbPerSecond, settings });
+    return !latest.mustWait;
   };
   const withinMs = settings.migrateAtLeastSeconds * 1000;
-  const leaving = await poll(check, { everyMs: settings.pollMs, withinMs, signal, timers });
-  return { leaving, blocked };
+  await pollUntil(isWaitOver, { everyMs: settings.pollMs, withinMs, signal, timers });
+  return latest!;
 }
 
 async function chooseNextGuests(
@@ -121,23 +126,23 @@ async function chooseNextGuests(
   remaining: readonly Guest[],
 ): Promise<GuestsFound> {
   const lastResorts = (await readLastResorts(scope, settings.avoid)).filter((target) => target !== name);
-  const leaving = await Promise.all(
+  const withLastTries = await Promise.all(
     remaining.map(async (guest) => (lastTried.has(guest.id) ? guest : withLastTry(ctx, guest, settings))),
   );
-  const guests = selectLeastHarmful(await withFailedTargets(scope, name, leaving));
-  if (!mayStop && guests[0]?.by === 'stop')
-    return { running: [], toStop: guests.map(({ id }) => id), stuck: null };
+  const next = selectLeastHarmful(await withFailedTargets(scope, name, withLastTries));
+  const areOnlyStopsLeft = next[0]?.by === 'stop';
+  if (!mayStop && areOnlyStopsLeft) return { running: [], toStop: next.map(({ id }) => id), stuck: null };
+
   // A server with a device has only one place to go, so the others leave that room to it.
   const coldTargets = remaining.flatMap(({ by, target }) => (by === 'cold' ? (target ?? []) : []));
-  const running = await withTargets(ctx, guests, {
-    from: name,
-    settings,
-    failing: [...lastResorts, ...coldTargets],
-  });
+  const failing = [...lastResorts, ...coldTargets];
+  const running = await withTargets(ctx, next, { from: name, settings, failing });
   if (running.length > 0) scope.log.info(formatWork(running));
+
   // The links and the server groups of an empty hypervisor are free, so its campaign may start another parallel drain.
   const hasJustBecomeEmpty = running.length === 0 && !wasEmpty;
-  if (hasJustBecomeEmpty && settings.assigned !== undefined) await scope.signalParent();
+  const isParallelDrain = settings.assigned !== undefined;
+  if (hasJustBecomeEmpty && isParallelDrain) await scope.signalParent();
   return { running, later: remaining.length - running.length, stuck: null };
 }
 
@@ -184,8 +189,8 @@ async function readGuests(
     settings,
     knownPlaces,
   }: { mbPerSecond: number; settings: DrainStepSettings; knownPlaces?: ColdTargets | undefined },
-) {
-  const running: Guest[] = [];
+): Promise<GuestReading> {
+  const leaving: Guest[] = [];
   const unmovable: BlockedServer[] = [];
   const busy: BlockedServer[] = [];
   const rows = await readRows(ctx.cloud, name);
@@ -198,15 +203,16 @@ async function readGuests(
     else if (server !== undefined && decision.does !== 'stays') {
       const place = decision.does === 'cold' ? coldPlaces?.[server.id] : undefined;
       const target = place !== undefined && 'to' in place ? place.to : null;
-      running.push({ ...(await asGuest(ctx, server, decision.does, settings)), mbPerSecond, target });
+      leaving.push({ ...(await asGuest(ctx, server, decision.does, settings)), mbPerSecond, target });
     }
   }
   const mustWait = unmovable.length === 0 && busy.length > 0;
-  return { running, blocked: mustWait ? busy : unmovable, mustWait, coldPlaces };
+  return { leaving, blocked: mustWait ? busy : unmovable, mustWait, coldPlaces };
 }
 
 type OccupyingServer = Awaited<ReturnType<Cloud['occupancy']>>['servers'][number];
 
+/** `server` is absent if the row from Nova's list is all that the drain needs, or all that Nova can show. */
 type ServerRow = { readonly row: OccupyingServer; readonly server?: Server };
 
 /** Reads running servers in full, because Nova's list lacks locks, devices and drain policies. */

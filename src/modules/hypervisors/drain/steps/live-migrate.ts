@@ -36,6 +36,7 @@ import { recordArrival, recordFailedArrivals } from './record-arrivals.ts';
 import { moveDetails, moveStep, recordMove } from './record-move.ts';
 import { watchCluster } from './watch-cluster.ts';
 
+const NOT_STARTED = 'Nova accepted the request, but no migration started';
 const ABORT_MS = 3 * 60_000;
 /** Aborts are repeated after this many checks, because Nova silently loses those that come too early. */
 const CHECKS_PER_ABORT = 5;
@@ -115,13 +116,11 @@ export function timeLimitMs(
   return allowedMs(ramMb + diskGb * 1024, mbPerSecond, bounds);
 }
 
-/** The server is still on its source. `aborted` is undefined if no migration was running. */
-type Aborted = { readonly aborted: Migration | undefined };
-
-/** A migration can complete while it is being aborted, and the server can be deleted or stopped meanwhile. */
-function hasEndedAnyway(result: Migrated | Aborted): result is Migrated {
-  return 'how' in result;
-}
+type AbortResult =
+  /** The server is still on its source. `migration` is undefined if none was running. */
+  | { readonly kind: 'stayed'; readonly migration: Migration | undefined }
+  /** The migration has completed meanwhile, or the server was deleted or stopped. */
+  | { readonly kind: 'over'; readonly value: Migrated };
 
 /** One try of the step: requests migrations and follows them. */
 class LiveMigration {
@@ -132,10 +131,11 @@ class LiveMigration {
   /** Aborted when the step ends, or when an operator stops the run. */
   readonly #signal: AbortSignal;
   #isRequested = false;
-  /** The target of the latest request, or of the one that is waiting. It has no name if Nova chooses. */
-  #target: { readonly name?: string } | undefined;
+  /** Made once for each attempt, and kept while its request has to wait. Without a `target`, Nova's scheduler chooses. */
+  #choice: { readonly target: string | undefined } | undefined;
   readonly #whyClusterNotReady: ReturnType<typeof watchCluster>;
-  #whyPending = 'Nova accepted the request, but no migration started';
+  /** Why the server has not left, for a failure at a time when no migration is running. */
+  #whyPending = NOT_STARTED;
   #phase: MigrationState['phase'] = 'waits';
   #phaseSinceMs: number;
   #progress = NO_REPORTS;
@@ -167,6 +167,7 @@ class LiveMigration {
     return ended ?? this.#giveUp('its migration did not finish in time');
   }
 
+  /** Returns undefined to be called again, as do the methods whose result it passes on. */
   async #check(): Promise<Migrated | undefined> {
     const status = await this.#readStatus();
     let result: Migrated | undefined;
@@ -206,8 +207,8 @@ class LiveMigration {
     if (this.#phase === 'queued') {
       const refusal = (await this.#checkForHalt()) ?? tooLate(this.#move, this.#scope);
       if (refusal === undefined) return undefined;
-      const ended = await this.#abort();
-      return hasEndedAnyway(ended) ? ended : refusal;
+      const abort = await this.#abort();
+      return abort.kind === 'over' ? abort.value : refusal;
     }
     // The guest is not probed during a forced migration, which pauses it on purpose.
     const harm = this.#phase === 'runs' ? await this.#move.whyAbort?.(this.#scope) : undefined;
@@ -230,7 +231,7 @@ class LiveMigration {
     const halted = await this.#checkForHalt();
     if (halted !== undefined) return halted;
     const whyWaiting = (await this.#whyClusterNotReady()) ?? (await this.#chooseTarget());
-    const target = this.#target?.name;
+    const target = this.#choice?.target;
     // Choosing a target takes time, in which a server may have been lost.
     const refusal = (await this.#checkForHalt()) ?? tooLateToMigrate(this.#move, this.#scope);
     if (refusal !== undefined) return refusal;
@@ -242,7 +243,7 @@ class LiveMigration {
     }
     await this.#ctx.cloud.liveMigrate(guest.id, target);
     this.#isRequested = true;
-    this.#whyPending = 'Nova accepted the request, but no migration started';
+    this.#whyPending = NOT_STARTED;
     const where = target === undefined ? '' : ` to ${target}`;
     this.#scope.log.info(`Live-migrating ${guest.name}${where}.`, { server: guest.name, to: target });
     return undefined;
@@ -251,10 +252,10 @@ class LiveMigration {
   /** Returns why the guest must wait for its target, if it must. That time does not count as a stuck migration. */
   async #chooseTarget(): Promise<string | undefined> {
     const { guest, settings } = this.#move;
-    this.#target ??= { name: await this.#attempts.nextTarget() };
+    this.#choice ??= { target: await this.#attempts.nextTarget() };
     const why = await claimTarget(this.#ctx, this.#scope, {
       id: guest.id,
-      target: this.#target.name,
+      target: this.#choice.target,
       settings,
     });
     if (why !== undefined) this.#enterPhase('waits');
@@ -269,7 +270,7 @@ class LiveMigration {
   #startOver(ended: Migration): void {
     this.#attempts.end(ended);
     this.#isRequested = false;
-    this.#target = undefined;
+    this.#choice = undefined;
     this.#enterPhase('waits');
   }
 
@@ -285,7 +286,10 @@ class LiveMigration {
     const { log, timers } = this.#scope;
     // A failure in Nova's conductor looks like a refusal, but leaves the server in ERROR.
     const isIntact = (await this.#ctx.cloud.server(guest.id))?.status !== 'ERROR';
-    if (migration && isIntact && (await this.#attempts.mayRetry(migration))) {
+    const failure = [`${guest.name} did not leave ${from}`, why + this.#attempts.earlierAttempts];
+    if (migration === undefined) throw new PermanentError(joinClauses(...failure));
+
+    if (isIntact && (await this.#attempts.mayRetry(migration))) {
       this.#startOver(migration);
       const fields = { server: guest.name };
       if (isRefusal(migration))
@@ -293,17 +297,18 @@ class LiveMigration {
       else log.warn(`${guest.name} did not move. ${asSentence(why)} Trying another target.`, fields);
       return undefined;
     }
+
     const polling = { signal: this.#signal, timers, pollMs: this.#move.settings.pollMs };
-    const cause = migration ? await explainFailure(this.#ctx, migration, polling) : '';
-    if (migration && isIntact && isRefusal(migration) && onlyThere)
+    const cause = await explainFailure(this.#ctx, migration, polling);
+    if (isIntact && isRefusal(migration) && onlyThere)
       return { how: 'refused', why: joinClauses(`Nova refused to move it to ${guest.target}`, cause) };
-    const earlier = this.#attempts.earlierAttempts;
-    const hasBegun = migration && (!isRefusal(migration) || this.#attempts.hasBegunBefore);
-    // An abort by somebody else says nothing about the server.
-    const countsAgainstServer = migration !== undefined && migration.status !== 'cancelled';
-    const code: ObstacleCode = hasBegun ? 'migration-failed' : 'migration-refused';
-    const message = joinClauses(`${guest.name} did not leave ${from}`, why + earlier, cause);
-    throw new PermanentError(message, countsAgainstServer ? { code } : {});
+
+    const message = joinClauses(...failure, cause);
+    // An abort by somebody else says nothing about the server, so the error gets no code that would count against it.
+    if (migration.status === 'cancelled') throw new PermanentError(message);
+    const wasOnlyRefused = isRefusal(migration) && !this.#attempts.hasBegunBefore;
+    const code: ObstacleCode = wasOnlyRefused ? 'migration-refused' : 'migration-failed';
+    throw new PermanentError(message, { code });
   }
 
   /** Follows a migration. Its time limits count from when it is first seen running. */
@@ -341,8 +346,8 @@ class LiveMigration {
       this.#enterPhase('forced');
       return undefined;
     }
-    const ended = await this.#abort();
-    if (hasEndedAnyway(ended)) return ended;
+    const abort = await this.#abort();
+    if (abort.kind === 'over') return abort.value;
     this.#startOver(migration);
     return undefined;
   }
@@ -356,26 +361,25 @@ class LiveMigration {
   /** Aborts the migration. It may still complete. */
   async #giveUp(trouble: string, code?: ObstacleCode): Promise<Migrated> {
     const { guest, from } = this.#move;
-    const ended = await this.#abort();
-    if (hasEndedAnyway(ended)) return ended;
+    const abort = await this.#abort();
+    if (abort.kind === 'over') return abort.value;
     this.#scope.revoked.throwIfAborted();
-    const to = ended.aborted?.to === undefined ? '' : ` to ${ended.aborted.to}`;
-    const outcome = ended.aborted
+    const to = abort.migration?.to === undefined ? '' : ` to ${abort.migration.to}`;
+    const outcome = abort.migration
       ? `its migration${to} was aborted${this.#attempts.earlierAttempts}`
       : this.#whyPending;
     throw new PermanentError(joinClauses(`${guest.name} did not leave ${from}`, trouble, outcome), { code });
   }
 
-  /** Returns the aborted migration, if there was one, or the result if the server has left after all. */
-  async #abort(): Promise<Migrated | Aborted> {
+  async #abort(): Promise<AbortResult> {
     const { cloud } = this.#ctx;
     const { guest, from, settings } = this.#move;
     let checks = 0;
     let aborted: Migration | undefined;
-    const tryToAbort = async (): Promise<Migrated | Aborted | undefined> => {
+    const tryToAbort = async (): Promise<AbortResult | undefined> => {
       const status = await this.#readStatus();
-      if (status.kind === 'over') return status.value;
-      if (status.kind !== 'running') return { aborted };
+      if (status.kind === 'over') return status;
+      if (status.kind !== 'running') return { kind: 'stayed', migration: aborted };
       aborted = status.migration;
       if (checks === 0)
         this.#scope.log.info(`Aborting the migration of ${guest.name}.`, { server: guest.name });

@@ -3,7 +3,7 @@
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { poll } from '../../../../core/steps/pause.ts';
+import { pollUntil } from '../../../../core/steps/pause.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import {
   type Symptom,
@@ -23,17 +23,32 @@ import { findProbe, type Probe, respondsInTime, silenceTimer } from './probe-ser
 
 type Ctx = Context<unknown>;
 
-/** `lost`: the server was harmed on its source. Harm on its target ends as `halted`, because the source is not to blame. */
+/**
+ * `lost`: this server was lost on its source. `halted`: a server was lost elsewhere, so no further one may move. That
+ * includes the loss of this server on its target, for which the source is not to blame.
+ */
 export type MoveResult = Migrated | { readonly how: 'lost'; readonly why: string };
 
-/** The stored result of the check after a migration. */
+/** The result of the check after a migration. */
 type Finding =
-  /** The server is well. */
-  | null
-  /** The server was lost on its source, with this symptom. */
-  | string
-  /** The server was lost on its target. */
-  | { readonly halted: string };
+  | { readonly kind: 'no harm' }
+  | { readonly kind: 'lost on source'; readonly symptom: string }
+  | { readonly kind: 'lost on target'; readonly why: string };
+
+/** A `Finding` as journals store it; see `loadFinding`. */
+type StoredFinding = null | string | { readonly halted: string };
+
+/** `no evidence`: the server shows no symptom, but is deleted or not running. */
+type Health =
+  | { readonly kind: 'well' }
+  | { readonly kind: 'no evidence' }
+  | { readonly kind: 'harmed'; readonly symptom: Symptom };
+
+/** What Nova shows of the server at one moment. */
+type Sighting =
+  | { readonly kind: 'deleted' }
+  | { readonly kind: 'harmed'; readonly symptom: Symptom }
+  | { readonly kind: 'no symptom'; readonly isRunning: boolean; readonly isPaused: boolean };
 
 interface Observation {
   readonly settings: WatchSettings;
@@ -61,13 +76,16 @@ async function migrateAndCheck(ctx: Ctx, move: GuestMove): Promise<MoveResult> {
     migrate(ctx, { ...move, whyAbort: probe && silenceTimer(ctx, probe) }),
   );
   if (!migrated.ok) return checkAfterFailure(ctx, move, probe, migrated.error);
+  // The value is undefined if an operator has declared the step done.
   const ended = migrated.value;
   if (ended?.how === 'late' || ended?.how === 'halted') return ended;
   const isInDoubt = ended?.how === 'moved' && (ended.inError || ended.needsWatch);
-  const finding = probe || isInDoubt ? await checkServer(ctx, move, probe) : null;
-  if (finding === null) return ended;
-  if (isLostOnTarget(finding)) return { how: 'halted', why: finding.halted };
-  return { how: 'lost', why: `${guest.name} ${finding} after its migration` };
+  if (probe === undefined && !isInDoubt) return ended;
+
+  const finding = loadFinding(await checkServer(ctx, move, probe));
+  if (finding.kind === 'no harm') return ended;
+  if (finding.kind === 'lost on target') return { how: 'halted', why: finding.why };
+  return { how: 'lost', why: `${guest.name} ${finding.symptom} after its migration` };
 }
 
 /** Throws the error of the migration, unless the server was harmed as well. */
@@ -78,23 +96,28 @@ async function checkAfterFailure(
   error: Error,
 ): Promise<MoveResult> {
   const checked = await tryStep(() => checkServer(ctx, move, probe));
-  const finding = checked.ok ? checked.value : null;
-  if (finding === null) throw error;
-  if (isLostOnTarget(finding)) return { how: 'halted', why: finding.halted };
-  const why = probe ? `${error.message}; it ${finding}` : error.message;
+  if (!checked.ok) throw error;
+  const finding = loadFinding(checked.value);
+  if (finding.kind === 'no harm') throw error;
+  if (finding.kind === 'lost on target') return { how: 'halted', why: finding.why };
+
+  const why = probe ? `${error.message}; it ${finding.symptom}` : error.message;
   // Nova's conductor puts a server into ERROR if it cannot reach Neutron.
   const outage = findOutage(error.message);
   return { how: 'lost', why: outage === undefined ? why : joinClauses(why, `${outage} seems to be down`) };
 }
 
-function isLostOnTarget(finding: NonNullable<Finding>): finding is { readonly halted: string } {
-  return typeof finding !== 'string';
+function loadFinding(stored: StoredFinding): Finding {
+  if (stored === null) return { kind: 'no harm' };
+  if (typeof stored === 'string') return { kind: 'lost on source', symptom: stored };
+  return { kind: 'lost on target', why: stored.halted };
 }
 
-function checkServer(ctx: Ctx, move: GuestMove, probe: Probe | undefined): Promise<Finding> {
+function checkServer(ctx: Ctx, move: GuestMove, probe: Probe | undefined): Promise<StoredFinding> {
   const timeoutMs = watchMs(move.settings) + (probe?.lostAfterSeconds ?? 0) * 1000 + SLOW_ANSWERS_MS;
   const label = `Check ${move.guest.name} after its migration`;
-  return ctx.step<Finding>(`check after ${move.key}`, { effect: 'read', timeoutMs, label }, async (scope) => {
+  const options = { effect: 'read', timeoutMs, label } as const;
+  return ctx.step<StoredFinding>(`check after ${move.key}`, options, async (scope) => {
     const { id, name, wasPaused } = move.guest;
     const hypervisor = (await ctx.cloud.server(id))?.hypervisor;
     if (hypervisor === undefined) return null;
@@ -106,15 +129,15 @@ function checkServer(ctx: Ctx, move: GuestMove, probe: Probe | undefined): Promi
     const watched: WatchedServer = { id, name, work, hypervisor, since, run: ctx.runId, wasPaused };
 
     const health = await observe(ctx, scope, { settings: move.settings, watched, probe });
-    if (health === 'well' && hasLeft) {
+    if (health.kind === 'well' && hasLeft) {
       // The target has shown that it can run guests, so it may get more of them.
       scope.table(UNTRIED_HOSTS).delete(hypervisor);
       scope
         .table(WATCHED_SERVERS)
         .set(id, { ...storedWatch, ...watched, hasResponded: probe ? true : undefined });
     }
-    if (health === 'well' || health === 'no evidence') return null;
-    const symptom = unlessCausedByUser(health, await ctx.cloud.actions(id));
+    if (health.kind !== 'harmed') return null;
+    const symptom = unlessCausedByUser(health.symptom, await ctx.cloud.actions(id));
     const isDeleted = (await ctx.cloud.server(id)) === undefined;
     if (symptom === undefined || isDeleted) return null;
     const lost = await recordLosses(scope, [{ ...watched, symptom, noticedAt: scope.now().toISOString() }]);
@@ -122,35 +145,49 @@ function checkServer(ctx: Ctx, move: GuestMove, probe: Probe | undefined): Promi
   });
 }
 
+async function observe(ctx: Ctx, scope: StepScope, observation: Observation): Promise<Health> {
+  const { settings, probe } = observation;
+  const { signal, timers } = scope;
+  const sighting = await watchInNova(ctx, scope, observation);
+  if (sighting.kind === 'deleted') return { kind: 'no evidence' };
+  if (sighting.kind === 'harmed') return sighting;
+  if (probe && !(await respondsInTime(ctx, probe, { everyMs: settings.pollMs, signal, timers })))
+    return { kind: 'harmed', symptom: { kind: 'silent', address: probe.address } };
+  return sighting.isRunning ? { kind: 'well' } : { kind: 'no evidence' };
+}
+
 /**
- * Checks the server once, but follows the first guest of a rebooted hypervisor for the whole watch, and a paused guest
- * until it runs. `no evidence` means that the server shows no symptom, but is deleted or not running.
+ * Returns the last sighting. One is usually enough, but the first guest of a rebooted hypervisor is followed for the
+ * whole watch, and a paused guest until it runs.
  */
-async function observe(
-  ctx: Ctx,
-  scope: StepScope,
-  { settings, watched, probe }: Observation,
-): Promise<Symptom | 'well' | 'no evidence'> {
-  const { table, now, signal, timers, log } = scope;
-  const { id, name, work, hypervisor } = watched;
+async function watchInNova(ctx: Ctx, scope: StepScope, observation: Observation): Promise<Sighting> {
+  const { table, signal, timers, log } = scope;
+  const { name, work, hypervisor } = observation.watched;
   const isFirstGuest = work === 'moved' && (await table(UNTRIED_HOSTS).get(hypervisor)) !== undefined;
   if (isFirstGuest)
     log.info(`Watching ${name}, the first server on ${hypervisor} since its reboot.`, { server: name });
-  let isRunning = false;
-  const checkHealth = async () => {
-    const server = await ctx.cloud.server(id);
-    if (server === undefined) return 'no evidence';
-    isRunning = server.status === 'ACTIVE' && !server.isGuestPaused;
-    const symptom = findSymptom(watched, server, { now: now(), settings });
-    if (symptom !== undefined) return symptom;
-    const keepsWatching = isFirstGuest || server.isGuestPaused;
-    return keepsWatching ? undefined : 'settled';
+
+  let latest: Sighting | undefined;
+  const hasSeenEnough = async () => {
+    latest = await lookAtServer(ctx, scope, observation);
+    if (latest.kind !== 'no symptom') return true;
+    return !isFirstGuest && !latest.isPaused;
   };
-  const withinMs = watchMs(settings);
+  const withinMs = watchMs(observation.settings);
   const everyMs = Math.floor(withinMs / CHECKS_PER_WATCH) + 1;
-  const health = await poll(checkHealth, { everyMs, withinMs, signal, timers });
-  if (health !== undefined && health !== 'settled') return health;
-  if (probe && !(await respondsInTime(ctx, probe, { everyMs: settings.pollMs, signal, timers })))
-    return { kind: 'silent', address: probe.address };
-  return isRunning ? 'well' : 'no evidence';
+  await pollUntil(hasSeenEnough, { everyMs, withinMs, signal, timers });
+  return latest!;
+}
+
+async function lookAtServer(
+  ctx: Ctx,
+  { now }: StepScope,
+  { settings, watched }: Observation,
+): Promise<Sighting> {
+  const server = await ctx.cloud.server(watched.id);
+  if (server === undefined) return { kind: 'deleted' };
+  const symptom = findSymptom(watched, server, { now: now(), settings });
+  if (symptom !== undefined) return { kind: 'harmed', symptom };
+  const isPaused = server.isGuestPaused === true;
+  return { kind: 'no symptom', isRunning: server.status === 'ACTIVE' && !isPaused, isPaused };
 }

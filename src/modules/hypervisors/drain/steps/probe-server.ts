@@ -2,7 +2,7 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import type { Context } from '../../../../core/context.ts';
-import { type Polling, poll } from '../../../../core/steps/pause.ts';
+import { type Polling, pollUntil } from '../../../../core/steps/pause.ts';
 import type { MonitorRules } from '../../options/monitor-options.ts';
 import { fillCommand } from '../../options/site-command.ts';
 import { LAST_EXIT } from '../../probe/reboot-need.ts';
@@ -48,10 +48,13 @@ export function silenceTimer(ctx: Ctx, probe: Probe): (scope: MoveScope) => Prom
   let silentSinceMs: number | undefined;
   return async ({ signal, now }) => {
     // A probe that cannot be run says nothing about the server.
-    const isSilent = (await responds(ctx, probe, signal).catch(() => undefined)) === false;
-    silentSinceMs = isSilent ? (silentSinceMs ?? now().getTime()) : undefined;
-    if (silentSinceMs === undefined || now().getTime() - silentSinceMs < probe.abortAfterSeconds * 1000)
+    const seemsWell = await responds(ctx, probe, signal).catch(() => true);
+    if (seemsWell) {
+      silentSinceMs = undefined;
       return undefined;
+    }
+    silentSinceMs ??= now().getTime();
+    if (now().getTime() - silentSinceMs < probe.abortAfterSeconds * 1000) return undefined;
     return `it did not respond at ${probe.address} for ${probe.abortAfterSeconds} s`;
   };
 }
@@ -61,8 +64,8 @@ export async function respondsInTime(
   probe: Probe,
   polling: Omit<Polling, 'withinMs'>,
 ): Promise<boolean> {
-  const probeOnce = async () => ((await responds(ctx, probe, polling.signal)) ? true : undefined);
-  return (await poll(probeOnce, { ...polling, withinMs: probe.lostAfterSeconds * 1000 })) ?? false;
+  const withinMs = probe.lostAfterSeconds * 1000;
+  return pollUntil(() => responds(ctx, probe, polling.signal), { ...polling, withinMs });
 }
 
 async function responds(ctx: Ctx, probe: Probe, signal: AbortSignal): Promise<boolean> {

@@ -29,8 +29,16 @@ export async function readFailedDepartures({ table, now }: Scope): Promise<Faile
   return Object.fromEntries([...rows].filter(([, failed]) => isRecent(failed, now())));
 }
 
-/** The cause of a failed migration, or null if none is known. Only earlier releases have stored `source`. */
-type Cause = StubbornCode | NonNullable<FailedDeparture['outage']> | 'source' | null;
+/** The cause of a failed migration, as journals store it. */
+type Cause =
+  /** It has failed on an earlier night too. */
+  | StubbornCode
+  /** This service was down. */
+  | NonNullable<FailedDeparture['outage']>
+  /** Only earlier releases have stored this. */
+  | 'source'
+  /** No cause is known. */
+  | null;
 
 /** Returns the obstacle for a guest that did not leave. If its migration has failed, this also records that failure. */
 export async function recordFailedDeparture(
@@ -80,8 +88,9 @@ export async function withFailedTargets(
   for (const [id, failed] of await rows.all()) {
     const isHere = guests.some((guest) => guest.id === id);
     const hasFailedHere = failed.from === hypervisor;
-    const hasMovedSince = (hasFailedHere && !isHere) || (isHere && !hasFailedHere);
-    if (hasMovedSince || !isRecent(failed, now())) rows.delete(id);
+    const hasLeftSince = hasFailedHere && !isHere;
+    const hasArrivedSince = isHere && !hasFailedHere;
+    if (hasLeftSince || hasArrivedSince || !isRecent(failed, now())) rows.delete(id);
     else targets.set(id, failed.targets);
   }
   return guests.map((guest) => (guest.by === 'stop' ? guest : { ...guest, failedTo: targets.get(guest.id) }));

@@ -1,7 +1,7 @@
 /** Asks owners by mail whether their servers may be stopped: one mail per owner for all waiting hypervisors, and one reminder. */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
-import type { Owner, Server } from '../../../openstack/fleet/cloud.ts';
+import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { expectedEndOf, formatExpectedEnd } from '../../../openstack/fleet/server-lifetimes.ts';
 import type { ConsentRequest } from '../../../openstack/owners/linked-mail.ts';
@@ -63,24 +63,25 @@ async function storeAndSendQuestions(
   scope: StepScope,
   terms: ConsentTerms,
 ): Promise<RequestResult> {
-  const known = await scope.table(OWNER_QUESTIONS).all();
-  const ownQuestions = await storeOwnQuestions(ctx, scope, { terms, known });
-  const otherRunsQuestions = await readOtherQuestions(ctx, scope, known);
+  const storedQuestions = await scope.table(OWNER_QUESTIONS).all();
+  const ownQuestions = await storeOwnQuestions(ctx, scope, { terms, storedQuestions });
+  const otherRunsQuestions = await readOtherQuestions(ctx, scope, storedQuestions);
   const open = await readOpenQuestions(ctx, scope, [...ownQuestions, ...otherRunsQuestions]);
   // Questions of other runs are sent along only if they go to an owner whom this run asks, too.
   const isOwn = ({ question }: OpenQuestion) => question.run === ctx.runId;
-  const ownAddresses = new Set(open.filter(isOwn).flatMap(({ owner }) => listAddress(owner)));
-  const toSameOwners = open.filter(
-    (openQuestion) =>
-      isOwn(openQuestion) || listAddress(openQuestion.owner).some((address) => ownAddresses.has(address)),
+  const ownAddresses = new Set(
+    open.filter(isOwn).flatMap(({ owner }) => (owner ? [mailKey(owner.email)] : [])),
   );
+  const hasSameOwner = ({ owner }: OpenQuestion) =>
+    owner !== undefined && ownAddresses.has(mailKey(owner.email));
+  const toSameOwners = open.filter((openQuestion) => isOwn(openQuestion) || hasSameOwner(openQuestion));
 
   const at = scope.now().toISOString();
   const { digests, unowned } = findDueMails(toSameOwners, await readMailHistory(terms.rules, scope));
   for (const digest of digests) await sendDigest(ctx, scope, digest);
   for (const { server, question } of unowned)
     scope.table(OWNER_NOTICES).set(server.id, { email: null, by: null, at, run: question.run });
-  const isAnyNew = ownQuestions.some(({ server }) => known.get(server.id)?.run !== ctx.runId);
+  const isAnyNew = ownQuestions.some(({ server }) => storedQuestions.get(server.id)?.run !== ctx.runId);
   return isAnyNew || digests.length + unowned.length > 0 ? 'asked' : 'nothing';
 }
 
@@ -88,18 +89,21 @@ async function storeAndSendQuestions(
 async function storeOwnQuestions(
   ctx: Context<ConsentSettings>,
   scope: StepScope,
-  { terms, known }: { readonly terms: ConsentTerms; readonly known: ReadonlyMap<string, ConsentRequest> },
+  {
+    terms,
+    storedQuestions,
+  }: { readonly terms: ConsentTerms; readonly storedQuestions: ReadonlyMap<string, ConsentRequest> },
 ): Promise<ServerQuestion[]> {
-  const blockers = (await pinnedServers(ctx, terms.hypervisor, scope)) ?? [];
+  const pinned = (await pinnedServers(ctx, terms.hypervisor, scope)) ?? [];
   const refusals = Object.fromEntries(await scope.table(OWNER_REFUSALS).all());
   const lives = Object.fromEntries(await scope.table(LIVES).all());
   const findConsent = await readConsent(ctx, scope);
   const ownQuestions: ServerQuestion[] = [];
-  for (const { server, cause } of blockers.filter(({ isAskable }) => isAskable)) {
+  for (const { server, cause } of pinned.filter(({ isAskable }) => isAskable)) {
     const { answer } = await findConsent(server, ctx.runId);
     const refusal = standingRefusal(refusals, server.id, scope.now());
     if (refusal !== undefined && answer?.is !== 'yes') continue;
-    const stored = known.get(server.id);
+    const stored = storedQuestions.get(server.id);
     const outlook = formatExpectedEnd(expectedEndOf(lives, server, scope.now())) ?? null;
     const isStored = stored?.run === ctx.runId;
     const question = isStored
@@ -158,14 +162,14 @@ function createQuestion(
 async function readOtherQuestions(
   { cloud, options, runId }: Context<ConsentSettings>,
   { table }: StepScope,
-  known: ReadonlyMap<string, ConsentRequest>,
+  storedQuestions: ReadonlyMap<string, ConsentRequest>,
 ): Promise<ServerQuestion[]> {
   const relevant: ServerQuestion[] = [];
-  for (const [id, question] of known) {
+  for (const [id, question] of storedQuestions) {
     if (question.run === runId) continue;
     const { disabled } = await cloud.service(question.hypervisor);
-    if (disabled !== rebootReason(question.run)) {
-      // Its run has ended without cleaning up.
+    const isAbandoned = disabled !== rebootReason(question.run);
+    if (isAbandoned) {
       table(OWNER_QUESTIONS).delete(id);
       continue;
     }
@@ -203,10 +207,6 @@ export async function readOpenQuestions(
 export async function readMailHistory({ gatherMinutes }: OwnerRules, { table, now }: StepScope) {
   const mails = Object.fromEntries(await table(OWNER_MAILS).all());
   return { now: now(), mails, gatherMs: gatherMinutes * 60_000 };
-}
-
-function listAddress(owner: Owner | undefined): string[] {
-  return owner === undefined ? [] : [mailKey(owner.email)];
 }
 
 async function sendDigest(ctx: Context<ConsentSettings>, scope: StepScope, digest: Digest): Promise<void> {

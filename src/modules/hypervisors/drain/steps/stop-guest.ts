@@ -3,10 +3,10 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
-import type { Context } from '../../../../core/context.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { CLEANUP, tryStep } from '../../../../core/steps/try-step.ts';
-import type { Cloud } from '../../../openstack/fleet/cloud.ts';
+import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
 import { describeCordon, ownReason, runOf } from '../../compute-service/disable-reason.ts';
 import type { Moved } from '../../compute-service/steps/cordon.ts';
 import { describeServerCause } from '../../state/describe-server-cause.ts';
@@ -31,7 +31,15 @@ interface ToStart {
   readonly wasInError?: true;
 }
 
-const STARTED = 'started';
+/** Whether the server may be stopped now. */
+type Permission =
+  | { readonly kind: 'granted' }
+  | { readonly kind: 'wait'; readonly why: string }
+  | { readonly kind: 'late'; readonly result: TooLate };
+
+type StartResult = { readonly kind: 'started' } | { readonly kind: 'left'; readonly why: string };
+
+const DID_NOT_SHUT_DOWN = 'it did not shut down';
 const START_MS = 10 * 60_000;
 
 /**
@@ -50,7 +58,7 @@ const PREPARATIONS: ReadonlyMap<string, { method: 'unrescue' | 'unpause' | 'conf
  * whether we or somebody else stopped it. Permanent error when it keeps running.
  */
 export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise<Stopped | TooLate> {
-  const { guest, from } = move;
+  const { guest } = move;
   const withinMs = timeLimitMs(guest, move.settings);
   return moveStep<Stopped | TooLate>(
     ctx,
@@ -65,65 +73,105 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
         return how === undefined ? { happened: 'no' } : { happened: 'yes', value: { how } };
       },
     },
-    async (scope) => {
-      const { signal, revoked, timers, log } = scope;
-      const whyClusterNotReady = watchCluster(ctx, move, scope);
-      let isRequested = false;
-      let isPrepared = false;
-      let whyPending = 'it did not shut down';
-      const advanceShutdown = async (): Promise<Stopped | TooLate | undefined> => {
-        const how = await readShutdown(ctx.cloud, guest);
-        if (how !== undefined) return { how };
-        if (isRequested) return undefined;
-        // From here on it is completed even if the run is cancelled; the cleanup starts the server again.
-        revoked.throwIfAborted();
-        const server = await ctx.cloud.server(guest.id);
-        if (server === undefined) return { how: 'deleted' };
-        const preparation = PREPARATIONS.get(server.status);
-        if (preparation !== undefined && isPrepared) return undefined;
-        const decision = decideDrain(server, move.settings);
-        const problem =
-          'cause' in decision
-            ? `it ${describeServerCause(decision.cause).problem}`
-            : 'its drain policy has changed';
-        // The operation in progress may be the stop that an earlier worker of this run requested.
-        if (decision.does === 'waits') {
-          whyPending = problem;
-          return undefined;
-        }
-        if (decision.does !== 'stop')
-          throw new PermanentError(`${guest.name} was not stopped, because ${problem}`);
-        const whyWaiting = await whyClusterNotReady();
-        whyPending = whyWaiting ?? whyPending;
-        const late = tooLate(move, scope);
-        if (late !== undefined || whyWaiting !== undefined) return late;
-        const whyCalledOff = await whyRestartIsOff(ctx, scope, { ids: [guest.id], policy: move.settings });
-        if (whyCalledOff !== undefined) throw new PermanentError(whyCalledOff);
-        if (preparation !== undefined) {
-          await ctx.cloud[preparation.method](guest.id);
-          isPrepared = true;
-          whyPending = `it is still in the status ${server.status}`;
-          log.info(`${preparation.doing} ${guest.name}.`, { server: guest.name });
-          return undefined;
-        }
-        await ctx.handback.write(
-          handbackSubject(guest),
-          [`# ${guest.name} on ${from} was stopped for a reboot`, `openstack server start ${guest.id}`],
-          recoveryOf(from, { kind: 'stopped server', id: guest.id, name: guest.name, action: guest.action }),
-        );
-        await ctx.cloud.stop(guest.id);
-        isRequested = true;
-        whyPending = 'it did not shut down';
-        log.info(`Shutting down ${guest.name}.`, { server: guest.name });
-        return undefined;
-      };
-      const ended = await poll(advanceShutdown, { everyMs: move.settings.pollMs, withinMs, signal, timers });
-      if (ended === undefined)
-        throw new PermanentError(joinClauses(`${guest.name} was not stopped`, whyPending));
-      if (ended.how === 'late') scope.skipped(ended.why);
-      return ended;
-    },
+    (scope) => new Shutdown(ctx, move, scope).run(withinMs),
   );
+}
+
+/** One try of the step. It checks that the stop is permitted, prepares it if necessary, requests it, and waits. */
+class Shutdown {
+  readonly #ctx: Context<unknown>;
+  readonly #move: GuestMove;
+  readonly #scope: StepScope;
+  readonly #whyClusterNotReady: ReturnType<typeof watchCluster>;
+  /** What this try has last asked of Nova. */
+  #requested: 'nothing' | 'preparation' | 'stop' = 'nothing';
+  /** The reason to give if the time runs out. */
+  #whyPending = DID_NOT_SHUT_DOWN;
+
+  constructor(ctx: Context<unknown>, move: GuestMove, scope: StepScope) {
+    this.#ctx = ctx;
+    this.#move = move;
+    this.#scope = scope;
+    this.#whyClusterNotReady = watchCluster(ctx, move, scope);
+  }
+
+  async run(withinMs: number): Promise<Stopped | TooLate> {
+    const { guest, settings } = this.#move;
+    const { signal, timers } = this.#scope;
+    const ended = await poll(() => this.#advance(), { everyMs: settings.pollMs, withinMs, signal, timers });
+    if (ended === undefined)
+      throw new PermanentError(joinClauses(`${guest.name} was not stopped`, this.#whyPending));
+    if (ended.how === 'late') this.#scope.skipped(ended.why);
+    return ended;
+  }
+
+  /** Returns undefined to be called again. */
+  async #advance(): Promise<Stopped | TooLate | undefined> {
+    const { cloud } = this.#ctx;
+    const { guest } = this.#move;
+    const how = await readShutdown(cloud, guest);
+    if (how !== undefined) return { how };
+    // A requested stop is awaited even if the run is cancelled. The run's cleanup then starts the server again.
+    if (this.#requested === 'stop') return undefined;
+    this.#scope.revoked.throwIfAborted();
+
+    const server = await cloud.server(guest.id);
+    if (server === undefined) return { how: 'deleted' };
+    const isBeingPrepared = this.#requested === 'preparation' && PREPARATIONS.has(server.status);
+    if (isBeingPrepared) return undefined;
+
+    const permission = await this.#checkPermission(server);
+    if (permission.kind === 'late') return permission.result;
+    if (permission.kind === 'wait') this.#whyPending = permission.why;
+    else if (PREPARATIONS.has(server.status)) await this.#prepare(server.status);
+    else await this.#stop();
+    return undefined;
+  }
+
+  /** Throws a permanent error if the server must keep running. */
+  async #checkPermission(server: Server): Promise<Permission> {
+    const { guest, settings } = this.#move;
+    const decision = decideDrain(server, settings);
+    const problem =
+      'cause' in decision
+        ? `it ${describeServerCause(decision.cause).problem}`
+        : 'its drain policy has changed';
+    // The operation in progress may be the stop that an earlier worker of this run requested.
+    if (decision.does === 'waits') return { kind: 'wait', why: problem };
+    if (decision.does !== 'stop')
+      throw new PermanentError(`${guest.name} was not stopped, because ${problem}`);
+
+    const whyWaiting = await this.#whyClusterNotReady();
+    const late = tooLate(this.#move, this.#scope);
+    if (late !== undefined) return { kind: 'late', result: late };
+    if (whyWaiting !== undefined) return { kind: 'wait', why: whyWaiting };
+
+    const whyCalledOff = await whyRestartIsOff(this.#ctx, this.#scope, { ids: [guest.id], policy: settings });
+    if (whyCalledOff !== undefined) throw new PermanentError(whyCalledOff);
+    return { kind: 'granted' };
+  }
+
+  async #prepare(status: string): Promise<void> {
+    const { guest } = this.#move;
+    const { method, doing } = PREPARATIONS.get(status)!;
+    await this.#ctx.cloud[method](guest.id);
+    this.#requested = 'preparation';
+    this.#whyPending = `it is still in the status ${status}`;
+    this.#scope.log.info(`${doing} ${guest.name}.`, { server: guest.name });
+  }
+
+  async #stop(): Promise<void> {
+    const { guest, from } = this.#move;
+    await this.#ctx.handback.write(
+      handbackSubject(guest),
+      [`# ${guest.name} on ${from} was stopped for a reboot`, `openstack server start ${guest.id}`],
+      recoveryOf(from, { kind: 'stopped server', id: guest.id, name: guest.name, action: guest.action }),
+    );
+    await this.#ctx.cloud.stop(guest.id);
+    this.#requested = 'stop';
+    this.#whyPending = DID_NOT_SHUT_DOWN;
+    this.#scope.log.info(`Shutting down ${guest.name}.`, { server: guest.name });
+  }
 }
 
 /**
@@ -132,7 +180,7 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
  */
 async function startAgain(
   ctx: Context<{ readonly pollMs: number }>,
-  name: string,
+  hypervisor: string,
   guest: ToStart,
 ): Promise<void> {
   const { id } = guest;
@@ -142,69 +190,79 @@ async function startAgain(
     label: `Start ${guest.name} again`,
     details: { id, by: 'start' },
   };
-  const whyNotStarted = await ctx.step<string | null>(`start ${id} on ${name}`, options, async (scope) => {
-    const { signal, timers, log } = scope;
-    // This returns STARTED, or why the server is left as it is, or undefined to check again.
-    const advanceStart = async (): Promise<string | undefined> => {
-      const server = await ctx.cloud.server(id);
-      if (server === undefined) return 'it was deleted in the meantime';
-      if (server.task !== undefined) return undefined;
-      const acted = actionSinceStop(await ctx.cloud.actions(id), guest.action);
-      if (acted.is === 'nobody') return 'Nightshift did not stop it';
-      if (acted.is === 'somebody')
-        return `somebody has acted on it since (${acted.action}), so Nightshift did not start it`;
-      if (server.status === 'ACTIVE') return STARTED;
-      if (guest.wasInError && (acted.started || server.status !== 'SHUTOFF'))
-        return 'it was in ERROR before, and does not start';
-      if (server.status !== 'SHUTOFF') throw new PermanentError(`${guest.name} is in ${server.status}`);
-      if (acted.started) throw new PermanentError(`${guest.name} stopped again after it was started`);
-      await assertNotHeldByAnotherRun(ctx, name, guest);
-      await ctx.cloud.start(id);
-      log.info(`Starting ${guest.name} again.`, { server: guest.name });
-      return undefined;
-    };
-    const ended = await poll(advanceStart, {
-      everyMs: ctx.options.pollMs,
-      withinMs: START_MS,
-      signal,
-      timers,
-    });
+  const key = `start ${id} on ${hypervisor}`;
+  const whyNotStarted = await ctx.step<string | null>(key, options, async (scope) => {
+    const { signal, timers } = scope;
+    const polling = { everyMs: ctx.options.pollMs, withinMs: START_MS, signal, timers };
+    const ended = await poll(() => advanceStart(ctx, scope, hypervisor, guest), polling);
     if (ended === undefined) throw new PermanentError(`${guest.name} did not start in time`);
     await ctx.handback.clear(handbackSubject(guest));
-    if (ended === STARTED) {
-      if (!guest.wasInError)
-        watchServer(ctx, scope, { id, name: guest.name, work: 'restarted', hypervisor: name });
-      return null;
+    if (ended.kind === 'left') {
+      scope.skipped(ended.why);
+      return ended.why;
     }
-    scope.skipped(ended);
-    return ended;
+    if (!guest.wasInError) watchServer(ctx, scope, { id, name: guest.name, work: 'restarted', hypervisor });
+    return null;
   });
   ctx.note({
     subject: `server ${guest.name}`,
     verdict: whyNotStarted === null ? 'started again' : 'left',
-    why: whyNotStarted ?? `it was stopped for the reboot of ${name}`,
+    why: whyNotStarted ?? `it was stopped for the reboot of ${hypervisor}`,
   });
 }
 
+/** Requests the start if it is due. Returns undefined to be called again. */
+async function advanceStart(
+  ctx: Context<unknown>,
+  { log }: StepScope,
+  hypervisor: string,
+  guest: ToStart,
+): Promise<StartResult | undefined> {
+  const leave = (why: string): StartResult => ({ kind: 'left', why });
+  const server = await ctx.cloud.server(guest.id);
+  if (server === undefined) return leave('it was deleted in the meantime');
+  if (server.task !== undefined) return undefined;
+
+  const acted = actionSinceStop(await ctx.cloud.actions(guest.id), guest.action);
+  if (acted.is === 'nobody') return leave('Nightshift did not stop it');
+  if (acted.is === 'somebody')
+    return leave(`somebody has acted on it since (${acted.action}), so Nightshift did not start it`);
+  if (server.status === 'ACTIVE') return { kind: 'started' };
+
+  const isBroken = acted.started || server.status !== 'SHUTOFF';
+  if (isBroken && guest.wasInError) return leave('it was in ERROR before, and does not start');
+  if (server.status !== 'SHUTOFF') throw new PermanentError(`${guest.name} is in ${server.status}`);
+  if (acted.started) throw new PermanentError(`${guest.name} stopped again after it was started`);
+
+  await assertNotHeldByAnotherRun(ctx, hypervisor, guest);
+  await ctx.cloud.start(guest.id);
+  log.info(`Starting ${guest.name} again.`, { server: guest.name });
+  return undefined;
+}
+
 /** Another run that has the hypervisor may have stopped the server again, and somebody may be repairing the host. */
-async function assertNotHeldByAnotherRun(ctx: Context<unknown>, name: string, guest: ToStart): Promise<void> {
-  const { disabled = '' } = await ctx.cloud.service(name);
+async function assertNotHeldByAnotherRun(
+  ctx: Context<unknown>,
+  hypervisor: string,
+  guest: ToStart,
+): Promise<void> {
+  const { disabled = '' } = await ctx.cloud.service(hypervisor);
   const holder = runOf(disabled);
   if (holder !== undefined && holder !== runOf(ownReason(ctx)))
     throw new PermanentError(
-      `${guest.name} was not started, because ${name} is now ${describeCordon(disabled)}`,
+      `${guest.name} was not started, because ${hypervisor} is now ${describeCordon(disabled)}`,
     );
 }
 
 /** Starts every server that a drain has stopped. Tries all of them and returns the first error. */
 export async function startAllAgain(
   ctx: Context<{ readonly pollMs: number }>,
-  name: string,
+  hypervisor: string,
   touched: readonly Moved[],
 ): Promise<Error | undefined> {
   const errors: Error[] = [];
   for (const guest of touched.filter(({ by }) => by === 'stop')) {
-    const started = await tryStep(() => startAgain(ctx, name, guest));
+    const started = await tryStep(() => startAgain(ctx, hypervisor, guest));
     if (!started.ok) errors.push(started.error);
   }
   return errors[0];
@@ -222,7 +280,8 @@ export function formatStopped(touched: ReadonlyMap<string, Moved>): string | und
 async function readShutdown(cloud: Cloud, { id }: Pick<Guest, 'id'>): Promise<Stopped['how'] | undefined> {
   const server = await cloud.server(id);
   if (server === undefined) return 'deleted';
-  return decideDrain(server).does === 'stays' ? 'stopped' : undefined;
+  const isShutDown = decideDrain(server).does === 'stays';
+  return isShutDown ? 'stopped' : undefined;
 }
 
 function handbackSubject({ name, id }: { readonly name: string; readonly id: string }): string {

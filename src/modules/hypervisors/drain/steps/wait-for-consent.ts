@@ -1,4 +1,9 @@
-/** Waits until every server that cannot be moved has ended, or its owner has agreed to a stop and restart. */
+/**
+ * Waits until every server that cannot be moved has ended, or its owner has agreed to a stop and restart.
+ *
+ * The wait consists of rounds. Each round sends the mails that are due, and then checks the answers until there is
+ * something to send or to store. That ends the round, because a check that goes on waiting writes nothing.
+ */
 
 import { formatCount } from '../../../../common/format.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
@@ -100,9 +105,9 @@ export async function waitForConsent(
   for (let round = 1; ; round += 1) {
     const suffix = round === 1 ? '' : `, round ${round}`;
     const requestResult = await requestConsent(ctx, `tell the owners on ${name}${suffix}`, request);
-    // Mail is tried again only after an hour if the request has failed, or has sent nothing although mail was due.
-    const hasMailFailed: boolean = requestResult === 'failed' || (wasMailDue && requestResult === 'nothing');
-    const mailNotBefore: Date = new Date(ctx.now().getTime() + (hasMailFailed ? HOUR_MS : 0));
+    const hasSkippedDueMail: boolean = wasMailDue && requestResult === 'nothing';
+    const mailPauseMs: number = requestResult === 'failed' || hasSkippedDueMail ? HOUR_MS : 0;
+    const mailNotBefore: Date = new Date(ctx.now().getTime() + mailPauseMs);
     const waited = await tryStep(() =>
       ctx.waitUntil<WaitResult>(`answers of the owners on ${name}${suffix}`, wait, (scope) =>
         checkAnswers(ctx, name, {
@@ -191,19 +196,21 @@ async function checkAnswers(
   const { rules } = request;
   const reasonToGiveUp = await whyWaitIsPointless(ctx, name, scope);
   if (reasonToGiveUp !== undefined) return { is: 'over', ...storeReason(reasonToGiveUp) };
-  const blockers = await pollPinnedServers(ctx, name, scope);
-  if (blockers === undefined) return undefined;
-  const pinned = await readConsentStatuses(ctx, scope, { blockers: blockers.filter(isInTheWay), rules });
-  const notAgreed = pinned.filter(({ consent }) => consent.is !== 'agreed');
-  const remaining = pinned.map(({ server }) => server);
+  const pinned = await pollPinnedServers(ctx, name, scope);
+  const isCellDown = pinned === undefined;
+  if (isCellDown) return undefined;
+  const blockers = await readConsentStatuses(ctx, scope, { pinned: pinned.filter(isInTheWay), rules });
+
+  const remaining = blockers.map(({ server }) => server);
   const hasChanged = await recordWaitProgress(ctx, scope, {
     name,
     remaining,
-    agreed: listConsents(pinned, rules),
+    agreed: listConsents(blockers, rules),
   });
-  if (notAgreed.length === 0) return { is: 'free', agreed: pinned.flatMap(asAgreed) };
+  const haveAllAgreed = blockers.every(({ consent }) => consent.is === 'agreed');
+  if (haveAllAgreed) return { is: 'free', agreed: blockers.flatMap(asAgreed) };
   // New refusals are stored first. The next round then decides whether they end the wait.
-  const refused = pinned.flatMap(asRefused);
+  const refused = blockers.flatMap(asRefused);
   const newRefusals = refused.filter((refusal) => refusal.fresh);
   if (newRefusals.length > 0)
     return { is: 'refused', refused: newRefusals.map(({ fresh: _fresh, ...refusal }) => refusal) };
@@ -215,21 +222,21 @@ async function checkAnswers(
   if (scope.now() >= term.until) {
     const why = reasonsByName(
       (names) => `the wait ended with ${names} still running and no consent to a restart`,
-      withoutConsent(pinned),
+      withoutConsent(blockers),
     );
     return { is: 'over', why, code: 'waited-in-vain' };
   }
-  if (scope.now() >= mailNotBefore && (await isSomebodyToBeAsked(ctx, scope, { pinned, rules })))
+  if (scope.now() >= mailNotBefore && (await isSomebodyToBeAsked(ctx, scope, { blockers, rules })))
     return { is: 'untold' };
   if (hasChanged) return { is: 'changed' };
   await asCourtesy(scope, async () => {
-    const delayedMails = await readDelayedMails(ctx, scope, pinned);
-    const servers = pinned.map((blocker) =>
+    const delayedMails = await readDelayedMails(ctx, scope, blockers);
+    const servers = blockers.map((blocker) =>
       asInTheWay(blocker, rules, delayedMails.get(blocker.server.id)?.why),
     );
     onSeen(servers);
     await recordWait(ctx, scope, { name, ...term, servers });
-    noteServers(ctx, pinned, delayedMails);
+    noteServers(ctx, blockers, delayedMails);
   });
   return undefined;
 }
@@ -245,13 +252,13 @@ function isInTheWay({ decision }: Pinned): boolean {
 async function readConsentStatuses(
   ctx: ConsentContext,
   scope: StepScope,
-  { blockers, rules }: { readonly blockers: readonly Pinned[]; readonly rules: OwnerRules },
+  { pinned, rules }: { readonly pinned: readonly Pinned[]; readonly rules: OwnerRules },
 ): Promise<ServerConsent[]> {
   const { table, now } = scope;
   const findConsent = await readConsent(ctx, scope);
   const refusals = Object.fromEntries(await table(OWNER_REFUSALS).all());
   const questions = await table(OWNER_QUESTIONS).all();
-  const pinned = blockers.map(async ({ server, decision, cause, isAskable }): Promise<ServerConsent> => {
+  const blockers = pinned.map(async ({ server, decision, cause, isAskable }): Promise<ServerConsent> => {
     const { notice, answer } = await findConsent(server, ctx.runId);
     const why = describeServerCause(cause).label;
     const question = questions.get(server.id);
@@ -269,14 +276,14 @@ async function readConsentStatuses(
     const consent = judgeConsent({ answer, notice, refusal }, { now: now(), noticeHours: rules.noticeHours });
     return { server, why, isUnanswerable: false, askedIn, notice, answer, consent };
   });
-  return Promise.all(pinned);
+  return Promise.all(blockers);
 }
 
 function listConsents(
-  pinned: readonly ServerConsent[],
+  blockers: readonly ServerConsent[],
   { noticeHours }: OwnerRules,
 ): NonNullable<KnownWait['agreed']> {
-  const consents = pinned
+  const consents = blockers
     .filter(({ answer }) => answer?.is === 'yes')
     .map((blocker) => [blocker.server.id, { from: restartFrom(blocker, noticeHours) }] as const);
   return Object.fromEntries(consents.toSorted(([a], [b]) => compareText(a, b)));
@@ -301,8 +308,8 @@ function asRefused({ server: { id, name }, consent, answer }: ServerConsent) {
   return consent.is === 'refused' ? [{ id, name, why: consent.why, fresh: consent.fresh, until }] : [];
 }
 
-function withoutConsent(pinned: readonly ServerConsent[]) {
-  return pinned.flatMap(({ server, consent }) =>
+function withoutConsent(blockers: readonly ServerConsent[]) {
+  return blockers.flatMap(({ server, consent }) =>
     consent.is === 'agreed' ? [] : [{ name: server.name, why: consent.why }],
   );
 }
@@ -311,15 +318,18 @@ function withoutConsent(pinned: readonly ServerConsent[]) {
 async function isSomebodyToBeAsked(
   ctx: ConsentContext,
   scope: StepScope,
-  { pinned, rules }: { readonly pinned: readonly ServerConsent[]; readonly rules: OwnerRules },
+  { blockers, rules }: { readonly blockers: readonly ServerConsent[]; readonly rules: OwnerRules },
 ): Promise<boolean> {
   const storedQuestions = await scope.table(OWNER_QUESTIONS).all();
-  const askable = pinned.filter(({ isUnanswerable, consent }) => !isUnanswerable && consent.is !== 'refused');
+  const askable = blockers.filter(
+    ({ isUnanswerable, consent }) => !isUnanswerable && consent.is !== 'refused',
+  );
   const withQuestions = askable.map((blocker) => ({
     ...blocker,
     question: storedQuestions.get(blocker.server.id),
   }));
-  if (withQuestions.some(({ question }) => question?.run !== ctx.runId)) return true;
+  const isQuestionMissing = withQuestions.some(({ question }) => question?.run !== ctx.runId);
+  if (isQuestionMissing) return true;
   const pending = withQuestions.flatMap(({ server, question, notice, answer }) =>
     question !== undefined && mayBeDue(question, { notice, answer, now: scope.now() })
       ? [{ server, question }]
@@ -335,16 +345,17 @@ async function isSomebodyToBeAsked(
 
 /** Describes the server for the note about the wait. `whyLater` says why its owner cannot get another mail yet. */
 function asInTheWay(
-  pinned: ServerConsent,
+  blocker: ServerConsent,
   { noticeHours, gatherMinutes }: OwnerRules,
   whyLater: string | undefined,
 ): InTheWay {
-  const { server, why, isUnanswerable, notice, answer, consent } = pinned;
+  const { server, why, isUnanswerable, notice, answer, consent } = blocker;
   const asked =
     isUnanswerable && consent.is === 'open' ? consent.why : formatAnswer(consent, { answer, notice });
+  const isGathering = awaitsNotice(blocker) && gatherMinutes > 0;
   const gathering = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
   // The time of the restart is unknown until the owner has been notified.
-  const restartAt = notice && (restartFrom(pinned, noticeHours) ?? notice.at);
+  const restartAt = notice && (restartFrom(blocker, noticeHours) ?? notice.at);
   return {
     server,
     why,
@@ -352,7 +363,7 @@ function asInTheWay(
     asked,
     isOpen: !isUnanswerable && consent.is === 'open' && answer === undefined,
     agreed: answer?.is === 'yes' ? { from: restartAt } : undefined,
-    delay: whyLater ?? (awaitsNotice(pinned) && gatherMinutes > 0 ? gathering : undefined),
+    delay: whyLater ?? (isGathering ? gathering : undefined),
   };
 }
 
@@ -366,9 +377,9 @@ type DelayedMails = ReadonlyMap<string, ReturnType<typeof formatLater>>;
 async function readDelayedMails(
   ctx: ConsentContext,
   scope: StepScope,
-  pinned: readonly ServerConsent[],
+  blockers: readonly ServerConsent[],
 ): Promise<DelayedMails> {
-  const untold = pinned.filter(awaitsNotice).map(({ server }) => server);
+  const untold = blockers.filter(awaitsNotice).map(({ server }) => server);
   if (untold.length === 0) return new Map();
   const owners = await responsibleOwners(ctx, untold, await readReplies(scope));
   const mails = await scope.table(OWNER_MAILS).all();
@@ -385,10 +396,10 @@ async function readDelayedMails(
 /** Notes for each server whether its owner was notified, will be later, or is unknown. */
 function noteServers(
   ctx: ConsentContext,
-  pinned: readonly ServerConsent[],
+  blockers: readonly ServerConsent[],
   delayedMails: DelayedMails,
 ): void {
-  for (const { server, notice, isUnanswerable, consent } of pinned) {
+  for (const { server, notice, isUnanswerable, consent } of blockers) {
     if (isUnanswerable || consent.is === 'refused') continue;
     const note =
       notice === undefined

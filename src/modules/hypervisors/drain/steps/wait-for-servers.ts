@@ -1,4 +1,9 @@
-/** Waits, with the hypervisor out of service, until the servers on it that cannot be moved have ended. */
+/**
+ * Waits, with the hypervisor out of service, until the servers on it that cannot be moved have ended.
+ *
+ * The wait consists of rounds, and each round is a step. A step's writes to tables are stored only when it ends, so a
+ * round ends whenever there is progress to record, and the next one goes on waiting.
+ */
 
 import { formatCount } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
@@ -19,6 +24,14 @@ import type { ConsentSettings } from './request-consent.ts';
 import { dropQuestions, type Waited, waitForConsent } from './wait-for-consent.ts';
 
 type WaitSettings = ConsentSettings & CheckWaitSettings & { readonly waitDays: number };
+
+type RoundResult =
+  | { readonly kind: 'free' }
+  | { readonly kind: 'changed' }
+  | { readonly kind: 'gave-up'; readonly reason: StoredReason };
+
+/** A `RoundResult` as journals store it; see `loadRound`. */
+type StoredRound = true | 'changed' | StoredReason;
 
 /**
  * Parks the run until no server is pinned to the hypervisor. Checks every `waitPollSeconds` and occupies no worker
@@ -79,23 +92,33 @@ async function waitUntilServersEnd(ctx: Context<WaitSettings>, name: string, why
         obstacle: asReason(hasTimedOut ? 'waited-in-vain' : 'step-failed', waited.error.message),
       };
     }
-    if (waited.value === true) return { kind: 'over', agreed: {} };
-    if (waited.value !== 'changed') return { kind: 'gave-up', obstacle: loadReason(waited.value) };
+    const result = loadRound(waited.value);
+    if (result.kind === 'free') return { kind: 'over', agreed: {} };
+    if (result.kind === 'gave-up') return { kind: 'gave-up', obstacle: loadReason(result.reason) };
   }
 }
 
-/** Returns true once no server is in the way, undefined while the same ones are, or a reason to give up. */
+function loadRound(stored: StoredRound): RoundResult {
+  if (stored === true) return { kind: 'free' };
+  if (stored === 'changed') return { kind: 'changed' };
+  return { kind: 'gave-up', reason: stored };
+}
+
+/** Returns undefined to continue the round. */
 async function checkRemainingServers(
   ctx: Context<WaitSettings>,
   name: string,
   { scope, term }: { readonly scope: StepScope; readonly term: Term },
-): Promise<true | 'changed' | StoredReason | undefined> {
+): Promise<StoredRound | undefined> {
   const reasonToGiveUp = await whyWaitIsPointless(ctx, name, scope);
   if (reasonToGiveUp !== undefined) return storeReason(reasonToGiveUp);
   const pinned = await pollPinnedServers(ctx, name, scope);
-  if (pinned === undefined) return undefined;
-  const servers = pinned.flatMap(({ server, decision, cause, isAskable }) =>
-    decision.does === 'blocks' && isAskable ? [{ server, cause, why: describeServerCause(cause).label }] : [],
+  const isCellDown = pinned === undefined;
+  if (isCellDown) return undefined;
+  const servers = pinned.flatMap(({ server, decision, cause }) =>
+    decision.does === 'blocks' && decision.isAwaited
+      ? [{ server, cause, why: describeServerCause(cause).label }]
+      : [],
   );
   const hasChanged = await recordWaitProgress(ctx, scope, {
     name,

@@ -44,6 +44,7 @@ async function raiseAlarm(ctx: Ctx, scope: StepScope): Promise<void> {
 
 /** A hypervisor that Nightshift has not rebooted is left as it is, because no job may be armed for it. */
 async function disableRebooted(ctx: Ctx, scope: StepScope, lost: readonly LostServer[]): Promise<string[]> {
+  // A loss has a `kernel` only if its hypervisor was recently rebooted.
   const suspects = lost.filter(({ isBlamed, kernel }) => isBlamed && kernel !== undefined);
   const disabled: string[] = [];
   const hypervisors = [...new Set(suspects.map(({ hypervisor }) => hypervisor))];

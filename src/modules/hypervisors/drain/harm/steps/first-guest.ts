@@ -40,7 +40,9 @@ export async function claimTarget(
   const claims = getClaims(cloud);
   const nowMs = scope.now().getTime();
   const isCurrent = (atMs: number) => Math.abs(nowMs - atMs) < longestTrialMs(settings);
-  for (const [server, { atMs }] of claims) if (server === id || !isCurrent(atMs)) claims.delete(server);
+  // The server must not wait for its own earlier claim.
+  claims.delete(id);
+  for (const [server, { atMs }] of claims) if (!isCurrent(atMs)) claims.delete(server);
 
   const hasFirstGuest = (name: string) => {
     const arrivedAt = untried.get(name)?.firstGuestAt;
@@ -50,7 +52,8 @@ export async function claimTarget(
   const possibleTargets = untried.keys().filter((name) => target === undefined || name === target);
   const hostOnTrial = possibleTargets.find(hasFirstGuest);
   if (hostOnTrial !== undefined) return describeWait(hostOnTrial);
-  if (target === undefined || !untried.has(target)) return undefined;
+  const isFirstGuest = target !== undefined && untried.has(target);
+  if (!isFirstGuest) return undefined;
 
   claims.set(id, { target, atMs: nowMs });
   // Only Nova knows the migrations that other daemons have started.

@@ -5,7 +5,7 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { isSameHost } from '../../../common/names.ts';
 import { type CommandResult, lastWords } from '../../../core/hosts/host.ts';
 
-/** `ceph osd tree`. A `reweight` of 0 means that the OSD is out. */
+/** `ceph osd tree` */
 export const OsdTree = z.object({
   nodes: z.array(
     z.object({
@@ -51,6 +51,11 @@ export type CephDaemons = {
   readonly buckets: readonly string[];
 };
 
+/** Whether the cluster counts on this OSD. Ceph calls the others out. */
+function isIn({ reweight = 0 }: { readonly reweight?: number | undefined }): boolean {
+  return reweight > 0;
+}
+
 /** The daemons of some hosts together; undefined if Ceph knows none of the hosts. */
 export function findDaemons({ tree, nodes }: CephLayout, hosts: readonly string[]): CephDaemons | undefined {
   const isOurs = (name: string) => hosts.some((host) => isSameHost(name, host));
@@ -63,7 +68,7 @@ export function findDaemons({ tree, nodes }: CephLayout, hosts: readonly string[
   if (ourBuckets.length + ids.size + monitors.size === 0) return undefined;
   const osds = tree.nodes
     .filter(({ id, type }) => type === 'osd' && ids.has(id))
-    .filter(({ status, reweight = 0 }) => status === 'up' || reweight > 0)
+    .filter((osd) => osd.status === 'up' || isIn(osd))
     .map(({ id }) => id);
   const buckets = hostBuckets.filter(({ children }) => children.some((id) => osds.includes(id)));
   return { osds, monitors: [...monitors], buckets: buckets.map(({ name }) => name) };
@@ -79,10 +84,8 @@ export function whyNotRedundant(
   { osds: awayOsds, monitors }: Pick<CephDaemons, 'osds' | 'monitors'>,
 ): string | undefined {
   const { mgrmap, pgmap, quorum_names: quorum } = status;
-  // An OSD with a reweight of 0 is out, so the cluster no longer counts on it.
-  const down = layout.tree.nodes.filter(
-    ({ id, status, reweight }) => status === 'down' && reweight && !awayOsds.includes(id),
-  );
+  const expectedOsds = layout.tree.nodes.filter((node) => isIn(node) && !awayOsds.includes(node.id));
+  const down = expectedOsds.filter((osd) => osd.status === 'down');
   if (down.length > 0) return formatDown(down.map(({ name }) => name));
   const total = countMonitors(layout, status);
   if (new Set([...quorum, ...monitors]).size < total)

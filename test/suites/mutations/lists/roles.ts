@@ -155,7 +155,7 @@ export const ROLES = [
     [
       [
         'a host reboots after its maintenance in Masakari was ended',
-        'prepared !== undefined && !host.onMaintenance',
+        'isPrepared && !host.onMaintenance',
         'false',
       ],
     ],
@@ -186,7 +186,7 @@ export const ROLES = [
         'if (false)',
       ],
       ['any command covers a role', ' && hasRecipeFor(role.name, commands)', ''],
-      ['a command covers a check that has failed', ' && answer.isUnconfigured', ''],
+      ['a command covers a check that has failed', ' && refusal.isUnconfigured', ''],
     ],
   ),
   ...mutantsOf(

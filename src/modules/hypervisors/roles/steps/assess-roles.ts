@@ -138,15 +138,15 @@ async function askEachRole(
   const roles: DetectedRole[] = [];
   const reasons: string[] = [];
   for (const role of detected) {
-    const answer = role.leftToSite ? undefined : await askRole(ctx, scope, { name, role: role.name });
-    const isBlocked = answer !== undefined && !answer.awaitsReboot;
-    const isAssumed = isBlocked && answer.isUnconfigured && hasRecipeFor(role.name, commands);
-    roles.push(isAssumed ? { ...role, leftToSite: 'assumed' } : role);
-    if (isAssumed)
+    const refusal = role.leftToSite ? undefined : await askRole(ctx, scope, { name, role: role.name });
+    const blocksDrain = refusal !== undefined && !refusal.awaitsReboot;
+    const reliesOnSite = blocksDrain && refusal.isUnconfigured && hasRecipeFor(role.name, commands);
+    roles.push(reliesOnSite ? { ...role, leftToSite: 'assumed' } : role);
+    if (reliesOnSite)
       scope.log.warn(
         `Nightshift cannot check the role ${role.name} of ${name}, and relies on your holdOff or gate command for it. To confirm that, add ${role.name} to hostRoles.handledBySite.`,
       );
-    else if (isBlocked) reasons.push(answer.why);
+    else if (blocksDrain) reasons.push(refusal.why);
   }
   return { roles, blockedByRole: reasons.length > 0 ? joinClauses(...reasons) : undefined };
 }

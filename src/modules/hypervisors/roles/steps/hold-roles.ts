@@ -6,7 +6,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Json } from '../../../../core/engine/job.ts';
-import { poll } from '../../../../core/steps/pause.ts';
+import { pollUntil } from '../../../../core/steps/pause.ts';
 import { CLEANUP, tryStep } from '../../../../core/steps/try-step.ts';
 import { precautionDetails } from '../../names/precaution.ts';
 import type { DetectedRole, RoleName } from '../../names/roles.ts';
@@ -73,10 +73,14 @@ export class RoleHolds {
     if (this.#awayRow.roles.length === 0) return undefined;
     await ctx.lease(LEASE, `it is checking whether ${this.#name} can be taken down`);
     try {
-      const prepared = await tryStep(async () => (await this.#awaitTurn()) ?? this.#prepareEach());
-      return prepared.ok
-        ? prepared.value
-        : joinClauses('the host roles could not be prepared', prepared.error.message);
+      const attempt = await tryStep(async () => {
+        const whyRefused = (await this.#awaitTurn()) ?? undefined;
+        if (whyRefused === undefined) await this.#prepareEach();
+        return whyRefused;
+      });
+      return attempt.ok
+        ? attempt.value
+        : joinClauses('the host roles could not be prepared', attempt.error.message);
     } finally {
       await ctx.release(LEASE);
     }
@@ -150,24 +154,29 @@ export class RoleHolds {
       label: `Wait until the roles of ${this.#name} allow a reboot`,
     } as const;
     const why = await this.#ctx.step(`wait until ${this.#name} may go down`, options, async (scope) => {
-      let refusal: RoleAnswer | undefined;
-      let lastCheck: { readonly away: string; readonly againAt: number } | undefined;
-      const checkTurn = async () => {
-        const away = JSON.stringify(await this.#othersAway(scope));
-        const isRefusalCurrent = away === lastCheck?.away && scope.now().getTime() < lastCheck.againAt;
-        if (isRefusalCurrent) return undefined;
-        refusal = await this.#askWithRetries(scope);
-        lastCheck = { away, againAt: scope.now().getTime() + POLLS_DURING_REBOOT * this.#ctx.options.pollMs };
-        // Undefined keeps the poll going. Only a refusal that may end with another host's reboot is worth waiting for.
-        return refusal?.awaitsReboot ? undefined : true;
-      };
-      const signal = AbortSignal.any([scope.signal, scope.revoked]);
-      await poll(checkTurn, { ...scope, signal, everyMs: this.#everyMs, withinMs });
+      const refusal = await this.#askWhileOthersReboot(scope, withinMs);
       if (refusal === undefined) scope.table(AWAY).set(this.#name, this.#awayRow);
       return refusal?.why ?? null;
     });
     this.#isAway = why === null;
     return why;
+  }
+
+  /** Returns the last refusal, if any. Only one that may end with another host's reboot is worth waiting for. */
+  async #askWhileOthersReboot(scope: StepScope, withinMs: number): Promise<RoleAnswer | undefined> {
+    let latest: { refusal: RoleAnswer | undefined; othersAway: string; validUntilMs: number } | undefined;
+    const isDecided = async (): Promise<boolean> => {
+      const othersAway = JSON.stringify(await this.#othersAway(scope));
+      const isLatestValid = othersAway === latest?.othersAway && scope.now().getTime() < latest.validUntilMs;
+      if (isLatestValid) return false;
+      const refusal = await this.#askWithRetries(scope);
+      const validUntilMs = scope.now().getTime() + POLLS_DURING_REBOOT * this.#ctx.options.pollMs;
+      latest = { refusal, othersAway, validUntilMs };
+      return !refusal?.awaitsReboot;
+    };
+    const signal = AbortSignal.any([scope.signal, scope.revoked]);
+    await pollUntil(isDecided, { ...scope, signal, everyMs: this.#everyMs, withinMs });
+    return latest?.refusal;
   }
 
   #othersAway(scope: StepScope) {
@@ -176,7 +185,7 @@ export class RoleHolds {
     return Promise.all(this.#awayRow.roles.map(awayIn));
   }
 
-  async #prepareEach(): Promise<undefined> {
+  async #prepareEach(): Promise<void> {
     const [ctx, name] = [this.#ctx, this.#name];
     for (const role of this.#awayRow.roles) {
       const { preparation } = ROLES[role];
@@ -195,7 +204,6 @@ export class RoleHolds {
       const options = { effect: 'idempotent', disruptive: true, label, details } as const;
       await ctx.step(`prepare ${role} for ${name}`, options, (scope) => this.#apply(scope, role, state));
     }
-    return undefined;
   }
 
   async #apply(scope: StepScope, role: RoleName, state: Json): Promise<void> {
@@ -231,11 +239,11 @@ export class RoleHolds {
     findObjection: () => Promise<T | undefined>,
   ): Promise<T | undefined> {
     let objection: T | undefined;
-    const check = async () => {
+    const isClear = async () => {
       objection = await findObjection();
-      return objection === undefined ? 'clear' : undefined;
+      return objection === undefined;
     };
-    await poll(check, { signal, timers, everyMs: this.#everyMs, withinMs });
+    await pollUntil(isClear, { signal, timers, everyMs: this.#everyMs, withinMs });
     return objection;
   }
 

@@ -20,10 +20,11 @@ export const masakari: HostRole<WatchedHost> = {
     });
   },
 
-  async whyNot(call, prepared) {
+  async whyNot(call, state) {
     const host = await findEntry(call);
     if (host === undefined) return undefined;
-    if (prepared !== undefined && !host.onMaintenance)
+    const isPrepared = state !== undefined;
+    if (isPrepared && !host.onMaintenance)
       return { why: `somebody has taken ${call.name} out of maintenance in Masakari` };
     const recovering = await call.ctx.cloud.recoveringHosts(host.segmentId);
     if (recovering.length === 0) return undefined;
@@ -33,8 +34,9 @@ export const masakari: HostRole<WatchedHost> = {
   },
 
   async whyNotRecovered({ scope, settings }, host) {
+    if (host === null) return undefined;
     const waitedMs = scope.now().getTime() - scope.since.getTime();
-    const isNoticed = host === null || waitedMs >= settings.masakari.monitorSeconds * 1000;
+    const isNoticed = waitedMs >= settings.masakari.monitorSeconds * 1000;
     return isNoticed ? undefined : 'the Masakari host monitor may not have noticed yet that the host is back';
   },
 
@@ -54,8 +56,9 @@ export const masakari: HostRole<WatchedHost> = {
       if (host !== null) await ctx.cloud.setOnMaintenance(host, true);
     },
     async undo(call, host) {
+      if (host === null) return;
       // Masakari refuses even a request that changes nothing while it handles a failure.
-      const entry = host === null ? undefined : await findEntry(call);
+      const entry = await findEntry(call);
       if (entry?.onMaintenance) await call.ctx.cloud.setOnMaintenance(entry, false);
     },
   },

@@ -3,7 +3,7 @@
 import { formatCount, formatList } from '../../../../../common/format.ts';
 import { plainName, shortName } from '../../../../../common/names.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
-import { poll } from '../../../../../core/steps/pause.ts';
+import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { agentsOn, type Router, type RoutingAgent } from '../../../../openstack/fleet/host-services.ts';
 import { noneWithoutCloud } from '../../../../openstack/fleet/no-cloud.ts';
 import {
@@ -51,7 +51,8 @@ export const routers: HostRole<readonly RouterMove[]> = {
     const own = await call.ctx.cloud.routingAgents(call.name);
     // The checks after the reboot have required every agent that was alive before.
     const working = own.filter(({ kind, isWorking }) => kind !== 'gateway' && isWorking);
-    return [...(await findUnready(call, working)).values()][0];
+    const [firstReason] = (await findUnready(call, working)).values();
+    return firstReason;
   },
 
   preparation: {
@@ -114,9 +115,9 @@ async function whyAgentStays(
   agent: RoutingAgent,
   { remaining, isPrepared }: { remaining: readonly RoutingAgent[]; isPrepared: boolean },
 ): Promise<RoleRefusal | undefined> {
-  const { stranded, standIns } = await readStandIns(call, agent, remaining);
-  const unready = await findUnready(call, [...new Set(standIns.flat())]);
-  const unreadyStandIns = standIns.find((agents) => agents.every((standIn) => unready.has(standIn)));
+  const { stranded, standInsByRouter } = await readStandIns(call, agent, remaining);
+  const unready = await findUnready(call, [...new Set(standInsByRouter.flat())]);
+  const unreadyStandIns = standInsByRouter.find((agents) => agents.every((standIn) => unready.has(standIn)));
   if (unreadyStandIns !== undefined)
     return {
       why: joinClauses('no other host is ready to take over the routers', unready.get(unreadyStandIns[0]!)),
@@ -135,23 +136,23 @@ async function whyAgentStays(
 
 /**
  * A stand-in is a remaining agent that also hosts a router of this agent. Routers without one are `stranded`.
- * `standIns` has one list of agents for each of the other routers.
+ * `standInsByRouter` has one list for each of the other routers.
  */
 async function readStandIns(
   { ctx: { cloud } }: RoleCall,
   agent: RoutingAgent,
   remaining: readonly RoutingAgent[],
-): Promise<{ stranded: Router[]; standIns: RoutingAgent[][] }> {
+): Promise<{ stranded: Router[]; standInsByRouter: RoutingAgent[][] }> {
   const stranded: Router[] = [];
-  const standIns: RoutingAgent[][] = [];
+  const standInsByRouter: RoutingAgent[][] = [];
   for (const router of await cloud.routersOn(agent.id)) {
     const hosting = await cloud.agentsOfRouter(router.id);
     if (hosting === undefined) continue;
     const others = remaining.filter(({ id }) => hosting.includes(id));
     if (others.length === 0) stranded.push(router);
-    else standIns.push(others);
+    else standInsByRouter.push(others);
   }
-  return { stranded, standIns };
+  return { stranded, standInsByRouter };
 }
 
 /** Those of the agents that have not set up all their routers, each with the reason. */
@@ -186,12 +187,12 @@ async function waitForTargets(call: RoleCall, moves: readonly RouterMove[]): Pro
   const areReady = async () => {
     for (const host of hosts) {
       const unready = await findUnready(call, (await cloud.routingAgents(host)).filter(isTarget));
-      if (unready.size > 0) return undefined;
+      if (unready.size > 0) return false;
       hosts.delete(host);
     }
     return true;
   };
-  await poll(areReady, { ...call.scope, ...SETUP_POLLING });
+  await pollUntil(areReady, { ...call.scope, ...SETUP_POLLING });
 }
 
 /** Neutron gives a router that is not highly available a new agent only after it has left the old one. */

@@ -30,8 +30,8 @@ fi`;
 
 const PCI = '/sys/bus/pci/devices/([^/\\n]+)';
 
-/** Parses the probe's output, which may contain other lines. `exit` is the exit code of the site's command (`devices_exit`). */
-export function parseDevices(text: string, exit: string | undefined): HostDevices {
+/** Parses the probe's output, which may contain other lines. `siteExit` is undefined if the site has no command. */
+export function parseDevices(text: string, siteExit: string | undefined): HostDevices {
   const matchLines = (pattern: string): RegExpMatchArray[] => [
     ...text.matchAll(new RegExp(`^${pattern}$`, 'gm')),
   ];
@@ -56,7 +56,8 @@ export function parseDevices(text: string, exit: string | undefined): HostDevice
     ),
     mdevTypes: types.map(([, parent, type]) => `${parent} ${type}`).toSorted(),
     mdevs: mdevs.filter((uuid) => persistent.has(uuid)).toSorted(),
-    listed: exit === undefined ? undefined : matchLines('device:(.*)').map(([, line = '']) => line.trim()),
+    listed:
+      siteExit === undefined ? undefined : matchLines('device:(.*)').map(([, line = '']) => line.trim()),
   };
 }
 
@@ -87,11 +88,13 @@ function compare(name: string, count: number, differences: readonly Difference[]
 function changedPci(before: HostDevices['pci'], after: HostDevices['pci']): Difference[] {
   return Object.entries(before).flatMap(([address, previous]) => {
     const current = after[address];
+    if (previous === current) return [];
+    const [currentId] = current?.split(' ') ?? [];
     // A new kernel may bring a driver for a device that had none.
-    const [model] = current?.split(' ') ?? [];
-    if (previous === current || previous === model) return [];
+    const hasGainedDriver = previous === currentId;
+    if (hasGainedDriver) return [];
     const text = `PCI device ${address} (${previous}) ${current === undefined ? 'is missing' : `has changed to ${current}`}`;
-    const isSameDevice = previous.split(' ')[0] === model;
+    const isSameDevice = previous.split(' ')[0] === currentId;
     return [{ id: `${isSameDevice ? 'driver' : 'pci'}:${address}`, text }];
   });
 }

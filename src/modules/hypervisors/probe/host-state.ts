@@ -71,8 +71,8 @@ export function parseState({
 }: CommandResult): HostState | { readonly unknown: string } {
   const fields = parseLines(stdout);
   const detail = stderr.trim().split('\n')[0] || 'no output';
-  if (fields.get('state') !== 'told')
-    return { unknown: `the state of the host cannot be read (exit ${exit}): ${detail}` };
+  const hasRunToEnd = fields.get('state') === 'told';
+  if (!hasRunToEnd) return { unknown: `the state of the host cannot be read (exit ${exit}): ${detail}` };
   const devicesExit = fields.get('devices_exit');
   if (devicesExit !== undefined && devicesExit !== '0')
     return { unknown: `the command in the option "devices" failed (exit ${devicesExit}): ${detail}` };
@@ -98,7 +98,8 @@ function parseRestarting(text: string, uptimeSeconds: number): string[] {
     const unit = new Map([...block.matchAll(/^(\w+)=(.*)$/gm)].map(([, key, value]) => [key, value]));
     const ageSeconds = uptimeSeconds - Number(unit.get('ExecMainStartTimestampMonotonic')) / 1e6;
     const wasJustRestarted = Number(unit.get('NRestarts')) > 0 && ageSeconds < STABLE_SECONDS;
-    return wasJustRestarted || unit.get('SubState')?.startsWith('auto-restart') ? (unit.get('Id') ?? []) : [];
+    const isAboutToRestart = unit.get('SubState')?.startsWith('auto-restart');
+    return wasJustRestarted || isAboutToRestart ? (unit.get('Id') ?? []) : [];
   });
 }
 

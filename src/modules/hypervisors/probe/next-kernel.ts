@@ -53,9 +53,7 @@ const UNKNOWN = 'the kernel that will boot next is unknown';
 
 /** Parses the probe's output, which may contain other lines. */
 export function parseNextKernel({ stdout, stderr }: CommandResult): NextKernel {
-  const fields = parseLines(stdout);
-  const loader = fields.get('loader');
-  const next = fromLoader(loader, stdout, fields);
+  const next = fromLoader(stdout);
   if (next !== undefined) return next;
   const [complaint] = stderr.trim().split('\n');
   return {
@@ -67,10 +65,19 @@ export function parseNextKernel({ stdout, stderr }: CommandResult): NextKernel {
   };
 }
 
+function fromLoader(stdout: string): NextKernel | undefined {
+  const fields = parseLines(stdout);
+  if (fields.get('loader') === 'ostree') return fromOstree(stdout);
+  if (fields.get('loader') === 'grub') return fromGrub(stdout);
+  return fromCommand(fields);
+}
+
 /** grubby and the commands of sites print a version or the path of an image. */
 function fromCommand(fields: ReadonlyMap<string, string>): NextKernel | undefined {
+  if (fields.has('next_failed')) return undefined;
   const kernel = parseRelease(fields.get('next') ?? '');
-  return kernel === '' || /\s/.test(kernel) || fields.has('next_failed') ? undefined : { kernel };
+  const isOneWord = /^\S+$/.test(kernel);
+  return isOneWord ? { kernel } : undefined;
 }
 
 /** ostree lists its deployments in boot order. A reboot discards one that is locked (bootc: "download only"). */
@@ -155,15 +162,6 @@ export function sudoCommandOf({ stdout }: CommandResult): SudoCommand | undefine
   if (fields.get('loader') === 'ostree') return ['ostree', 'admin status'];
   if (fields.has('next_failed')) return ['grubby', '--default-kernel'];
   const config = fields.get('grub_config');
-  return config === undefined || linesAfter('grub_menu:', stdout).length > 0 ? undefined : ['cat', config];
-}
-
-function fromLoader(
-  loader: string | undefined,
-  stdout: string,
-  fields: ReadonlyMap<string, string>,
-): NextKernel | undefined {
-  if (loader === 'ostree') return fromOstree(stdout);
-  if (loader === 'grub') return fromGrub(stdout);
-  return fromCommand(fields);
+  const isMenuUnreadable = config !== undefined && linesAfter('grub_menu:', stdout).length === 0;
+  return isMenuUnreadable ? ['cat', config] : undefined;
 }

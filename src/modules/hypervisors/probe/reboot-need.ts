@@ -44,7 +44,8 @@ export function parseNeed(answer: CommandResult, demands?: RebootDemands): Reboo
   const updateProbeExit = Number(parseLines(answer.stdout).get('update') ?? 0);
   const { reasons = [], firmware = false } = demands ? demandsOn(boot, demands) : {};
   const evidence = [...signsOfNext(boot.running, next), ...signs];
-  if (updateProbeExit > 0 && updateProbeExit <= LAST_EXIT) evidence.push(UPDATE_PENDING);
+  const hasUpdateProbeFailed = updateProbeExit > LAST_EXIT;
+  if (updateProbeExit > 0 && !hasUpdateProbeFailed) evidence.push(UPDATE_PENDING);
   evidence.push(...reasons);
   const services = parseServices(answer.stdout);
   const hostFacts = {
@@ -57,8 +58,7 @@ export function parseNeed(answer: CommandResult, demands?: RebootDemands): Reboo
     const why = joinClauses(...evidence.map((sign) => sign.why));
     return { need: 'yes', why, signs: evidence.map(({ code }) => code), ...hostFacts };
   }
-  if (updateProbeExit > LAST_EXIT)
-    return { need: 'unclear', why: `updateProbe failed (exit ${updateProbeExit})` };
+  if (hasUpdateProbeFailed) return { need: 'unclear', why: `updateProbe failed (exit ${updateProbeExit})` };
   if (doubt !== undefined) return { need: 'unclear', why: doubt };
   return { need: 'no', why: `kernel ${boot.running} is running and ${bootsNext(next)}`, ...hostFacts };
 }

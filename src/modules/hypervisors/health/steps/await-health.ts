@@ -1,4 +1,7 @@
-/** Runs the health checks before each hypervisor, and waits a limited time for failed checks to pass. */
+/**
+ * Runs the health checks before each hypervisor, and waits a limited time for failed checks to pass. The checks together
+ * are the gate. The result of each is a `Signal`, which is green or red, and has nothing to do with an `AbortSignal`.
+ */
 
 import type { z } from 'zod';
 import { messageOf } from '../../../../common/errors.ts';
@@ -93,7 +96,7 @@ export async function previewGate(ctx: Site, name: string, signal: AbortSignal):
   return failure === undefined ? [] : [asSentence(`A real run would not start now, because ${failure}`)];
 }
 
-/** A complete check has failed, although the watched faults are gone. `untilMs` is the deadline of the whole wait. */
+/** The result of a round that does not end the wait. `untilMs` is the deadline of the whole wait. */
 type FailedRound = { readonly signals: readonly Signal[]; readonly untilMs: number };
 
 /**
@@ -126,7 +129,10 @@ async function waitForGreen(
         const isTimeUp = now().getTime() >= untilMs;
         const isPausing = now().getTime() < since.getTime() + pauseMs;
         if (isPausing && !isTimeUp) return undefined;
-        const partialReadings = await readSignals(ctx, name, { signal, only: collectFaults(latestSignals) });
+        const partialReadings = await readSignals(ctx, name, {
+          signal,
+          knownFaults: collectFaults(latestSignals),
+        });
         if (!isTimeUp && !isGreen(evaluateGate(partialReadings, gate, baseline))) return undefined;
         const allReadings = { ...partialReadings, ...(await askCloud(ctx, { signal })) };
         const allSignals = evaluateGate(allReadings, gate, baseline);
@@ -145,8 +151,8 @@ function isGreen(signals: readonly Signal[]): boolean {
 
 interface ReadOptions {
   readonly signal: AbortSignal;
-  /** OpenStack is asked only about these faults. */
-  readonly only?: CloudHealth;
+  /** If this is set, OpenStack is asked only whether these faults remain. */
+  readonly knownFaults?: CloudHealth;
 }
 
 async function readSignals(ctx: Site, name: string, options: ReadOptions): Promise<Readings> {
@@ -175,11 +181,11 @@ async function readSignals(ctx: Site, name: string, options: ReadOptions): Promi
   return { ...cloud, queries, commands, alerts };
 }
 
-async function askCloud(ctx: Site, { signal, only }: ReadOptions): Promise<Pick<Readings, 'cloud'>> {
+async function askCloud(ctx: Site, { signal, knownFaults }: ReadOptions): Promise<Pick<Readings, 'cloud'>> {
   if (!hasCloudChecks(ctx)) return {};
   const began = performance.now();
   const cloud = await askWithin(NOVA_MS, signal, async () => {
-    if (only !== undefined) return { health: await ctx.cloud.remainingFaults(only), tookMs: 0 };
+    if (knownFaults !== undefined) return { health: await ctx.cloud.remainingFaults(knownFaults), tookMs: 0 };
     return { health: await ctx.cloud.health(), tookMs: performance.now() - began };
   });
   return { cloud };

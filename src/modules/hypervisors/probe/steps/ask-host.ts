@@ -55,7 +55,8 @@ export async function askNeed(
     const firmwareExit = await askFirmware(ctx, name, settings, signal);
     if (firmwareExit > LAST_EXIT)
       return { need: 'unclear', why: `firmwareProbe failed (exit ${firmwareExit})` };
-    const reported = parseNeed(answer, demands && { ...demands, hasStagedFirmware: firmwareExit > 0 });
+    const hasStagedFirmware = firmwareExit > 0;
+    const reported = parseNeed(answer, demands && { ...demands, hasStagedFirmware });
     if (reported.need === 'unclear') return reported;
     // Later steps require the boot id that is read here, so they need not check the name of the machine again.
     const wrongHost = whyWrongHost(answer, name);
@@ -103,7 +104,7 @@ export async function askPackages(
   }
 }
 
-/** The exit code of the site's firmware probe; 0 without one. */
+/** The exit code of the site's firmware probe: 0 if no firmware is staged, or if the site has no such probe. */
 export async function askFirmware(
   ctx: Clients,
   name: string,
@@ -127,8 +128,9 @@ export async function whyKernelChanged(
 ): Promise<string | undefined> {
   try {
     const found = await askNextKernel(ctx.host(name), ctx.options, signal);
-    // The request itself handles a host that has rebooted in the meantime.
-    if (found.bootId !== undefined && found.bootId !== expected.bootId) return undefined;
+    // The request for the reboot handles this case itself.
+    const hasRebootedMeanwhile = found.bootId !== undefined && found.bootId !== expected.bootId;
+    if (hasRebootedMeanwhile) return undefined;
     if ('unfit' in found) return found.unfit;
     if (expected.next === undefined || found.next === expected.next) return undefined;
     return `the next kernel has changed from ${expected.next} to ${found.next} since the host was checked`;

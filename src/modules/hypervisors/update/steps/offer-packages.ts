@@ -6,7 +6,7 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { poll } from '../../../../core/steps/pause.ts';
+import { pollUntil } from '../../../../core/steps/pause.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
 import { offersFor } from '../../probe/package-snapshot.ts';
 import { askSnapshot } from '../../probe/steps/ask-snapshot.ts';
@@ -24,14 +24,15 @@ export async function offerPackages(ctx: Ctx, name: string): Promise<boolean> {
   const offers = offersFor({ before, snapshot }, name);
   if (offers.length === 0) return false;
   const label = `Check the packages of ${name}`;
-  const missing = await ctx.step(`packages of ${name}`, { effect: 'read', label }, (scope) =>
+  const whyOutdated = await ctx.step(`packages of ${name}`, { effect: 'read', label }, (scope) =>
     whyMissing(ctx, name, scope, { mustBeInstalled: true }),
   );
-  if (missing === null) return false;
+  if (whyOutdated === null) return false;
   for (const [n, offer] of offers.entries())
     await runLongSiteCommand(ctx, `offer packages to ${name}, command ${n + 1}`, offer);
 
-  const installsByItself = update === undefined && install === undefined;
+  // Without these options, the site's commands must also make the host install the packages.
+  const mustBeInstalled = update === undefined && install === undefined;
   const withinMs = updateWithinMinutes * MINUTE_MS;
   await ctx.step(
     `wait for the packages of ${name}`,
@@ -39,10 +40,11 @@ export async function offerPackages(ctx: Ctx, name: string): Promise<boolean> {
     async (scope) => {
       let why: string | null = null;
       const hasPackages = async () => {
-        why = await whyMissing(ctx, name, scope, { mustBeInstalled: installsByItself });
-        return why === null ? true : undefined;
+        why = await whyMissing(ctx, name, scope, { mustBeInstalled });
+        return why === null;
       };
-      if ((await poll(hasPackages, { everyMs: pollMs, withinMs, ...scope })) === undefined)
+      const isInTime = await pollUntil(hasPackages, { everyMs: pollMs, withinMs, ...scope });
+      if (!isInTime)
         throw new PermanentError(
           `new packages were made available to ${name} ${updateWithinMinutes} minutes ago, but ${why}`,
         );
@@ -60,8 +62,8 @@ async function whyMissing(
 ): Promise<string | null> {
   const host = ctx.host(name);
   const { updateProbe } = ctx.options;
-  const snapshot = await askSnapshot(host, ctx.options, signal);
-  if (snapshot !== undefined) return snapshot.why;
+  const snapshotMismatch = await askSnapshot(host, ctx.options, signal);
+  if (snapshotMismatch !== undefined) return snapshotMismatch.why;
   if (!mustBeInstalled || updateProbe === undefined) return null;
   const { exit } = await host.run(['sh', '-c', updateProbe], { timeoutMs: PROBE_MS, signal });
   return exit === 0 ? null : 'updateProbe reports that an update is pending';

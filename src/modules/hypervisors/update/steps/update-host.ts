@@ -56,7 +56,7 @@ export async function updateHost(ctx: Ctx, host: DrainedHost): Promise<Updated> 
       const found = await askNextBoot(ctx, name, scope);
       if ('unfit' in found && hasUpdates)
         throw new PermanentError(joinClauses(`${name} was updated, but must not be rebooted`, found.unfit));
-      recordUpdate(ctx, scope, host, 'next' in found ? found.next : undefined);
+      recordUpdate(ctx, scope, host, found);
       return found;
     },
   );
@@ -66,11 +66,12 @@ export async function updateHost(ctx: Ctx, host: DrainedHost): Promise<Updated> 
 function recordUpdate(
   { runId: run }: Ctx,
   { table }: StepScope,
-  { name, bootId, next }: DrainedHost,
-  kernel: string | undefined,
+  { name, bootId, next: kernelBefore }: DrainedHost,
+  updated: Updated,
 ): void {
-  table(UPDATED_HOSTS).set(name, { bootId, run, kernel: kernel ?? next });
-  if (kernel !== undefined) table(KERNEL_UPDATES).set(next, kernel);
+  const kernelAfter = 'unfit' in updated ? undefined : updated.next;
+  table(UPDATED_HOSTS).set(name, { bootId, run, kernel: kernelAfter ?? kernelBefore });
+  if (kernelAfter !== undefined) table(KERNEL_UPDATES).set(kernelBefore, kernelAfter);
 }
 
 /** Runs the command in the option `update`, unless `updateProbe` reports that there is nothing to do. */
@@ -86,10 +87,11 @@ async function runSiteUpdate(ctx: Ctx, name: string, command: string): Promise<v
     orPlainly: true,
   });
   const timeoutMs = timeFor({ withinMinutes }) + 2 * PROBE_MS;
-  const whyNotDone = async ({ signal }: StepScope): Promise<string | undefined> =>
-    updateProbe === undefined || (await probeSaysUpToDate(ctx, name, signal))
-      ? undefined
-      : `the update of ${name} succeeded, but updateProbe reports that an update is still pending`;
+  const whyNotDone = async ({ signal }: StepScope): Promise<string | undefined> => {
+    if (updateProbe === undefined) return undefined;
+    if (await probeSaysUpToDate(ctx, name, signal)) return undefined;
+    return `the update of ${name} succeeded, but updateProbe reports that an update is still pending`;
+  };
   await ctx.step<void>(
     `update ${name}`,
     {
@@ -103,10 +105,10 @@ async function runSiteUpdate(ctx: Ctx, name: string, command: string): Promise<v
       verifyTimeoutMs: timeoutMs,
       verify: async (scope) => {
         const outcome = await remote.verify(scope);
-        if (outcome.happened !== 'yes')
-          return (await probeSaysUpToDate(ctx, name, scope.signal))
-            ? { happened: 'yes', value: undefined }
-            : outcome;
+        if (outcome.happened !== 'yes') {
+          const isUpToDateAnyway = await probeSaysUpToDate(ctx, name, scope.signal);
+          return isUpToDateAnyway ? { happened: 'yes', value: undefined } : outcome;
+        }
         const why = await whyNotDone(scope);
         return why === undefined ? { happened: 'yes', value: undefined } : { happened: 'failed', why };
       },

@@ -60,7 +60,7 @@ export function describePlan(
   const obstructedNames = new Set(namesIn(obstructed));
   const later = plan.later.filter((name) => !obstructedNames.has(name));
   const plannedCount = order.filter(({ name }) => !obstructedNames.has(name)).length;
-  const tonightCount = Math.min(plannedCount, fitting || plannedCount);
+  const tonightCount = fitting ? Math.min(plannedCount, fitting) : plannedCount;
   const headline = formatHeadline('need', obstructed, [
     [tonightCount, `${acting ? 'will' : 'would'} be rebooted in this run`],
     [plannedCount - tonightCount, 'would probably not fit into the window'],
@@ -100,7 +100,8 @@ export function describeNight(night: CampaignResult): StructuredReport {
   const tally = tallyNight(night);
   const { unreached, byOthers } = tally;
   const isUnderWay = stopped === undefined && unreached.length > 0;
-  const [attention, ...obstacles] = obstructedSections(tally.obstructed, at);
+  // The first section has the hypervisors that failed on earlier nights. They join tonight's failures.
+  const [earlierFailures, ...obstacleSections] = obstructedSections(tally.obstructed, at);
   const disabled = newlyDisabled(night);
   const hasLostServer = ({ name }: RebootOutcome) =>
     night.servers?.lost.some(({ isBlamed, hypervisor }) => isBlamed && hypervisor === name);
@@ -108,7 +109,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
   const sections = [
     campaignSection('attention', [
       ...tally.failed.map(failureItem),
-      ...(attention?.items ?? []),
+      ...(earlierFailures?.items ?? []),
       ...(broken === undefined ? [] : [{ code: 'breaker-open', text: asSentence(broken) }]),
     ]),
     ...reviewSections(night.servers),
@@ -123,7 +124,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
     campaignSection('room', madeRoomItems(night.outcomes)),
     campaignSection('returned', tally.returned.map(outcomeItem)),
     campaignSection('upToDate', tally.upToDate.map(outcomeItem)),
-    ...obstacles,
+    ...obstacleSections,
     campaignSection('waits', waitItems(disabled, unstartedWaits)),
     campaignSection('toDo', [
       ...otherRunItems(byOthers, 'inProgress'),

@@ -13,13 +13,13 @@ import type { AssignedDrain, ParallelRules, ParallelState } from './parallel-sta
 /** What the drains under way still need. */
 interface Commitments {
   /** The fleet once their servers have moved, with their hypervisors disabled. */
-  readonly after: Fleet;
+  readonly futureFleet: Fleet;
   /** Hypervisors that still expect servers. */
   readonly busyTargets: ReadonlySet<string>;
   /** Maps each server group or cluster to the hypervisor whose drain stops a member, or has yet to move one. */
-  readonly disturbed: ReadonlyMap<string, string>;
+  readonly drainsByGroup: ReadonlyMap<string, string>;
   /** Number of migrations reserved on each link. */
-  readonly load: ReadonlyMap<string, number>;
+  readonly migrationsByLink: ReadonlyMap<string, number>;
 }
 
 type Planning = Commitments & ParallelRules & ParallelState & { readonly queue: readonly string[] };
@@ -39,29 +39,31 @@ export function drainPlanner(
 
 function findCommitments({ fleet, underWay }: ParallelState, rules: ParallelRules): Commitments {
   const drains = new Map(underWay.map((drain) => [drain.name, drain]));
+  const servers = [...fleet.servers];
   const arriving: Server[] = [];
-  const moving = new Set<AssignedDrain>();
-  const disturbed = new Map<string, string>();
-  const servers = fleet.servers.map((server) => {
+  const migratingDrains = new Set<AssignedDrain>();
+  const drainsByGroup = new Map<string, string>();
+  for (const [index, server] of fleet.servers.entries()) {
     const drain = drains.get(server.hypervisor);
-    const to = drain?.moves[server.id];
-    if (drain === undefined || (to === undefined && !drain.stops.includes(server.id))) return server;
-    for (const membership of listMemberships(server, fleet, rules)) disturbed.set(membership, drain.name);
-    if (to === undefined) return server;
-    const moved = { ...server, hypervisor: to, status: 'ACTIVE' };
-    moving.add(drain);
+    if (drain === undefined) continue;
+    const target = drain.moves[server.id];
+    if (target !== undefined || drain.stops.includes(server.id))
+      for (const group of listMemberships(server, fleet, rules)) drainsByGroup.set(group, drain.name);
+    if (target === undefined) continue;
+    const moved = { ...server, hypervisor: target, status: 'ACTIVE' };
+    servers[index] = moved;
     arriving.push(moved);
-    return moved;
-  });
+    migratingDrains.add(drain);
+  }
   // Placement may already count a running migration. Counting it twice errs on the safe side.
   const hypervisors = withArrivals(fleet.hypervisors, arriving).map((host) =>
     drains.has(host.name) ? { ...host, disabled: 'under way' } : host,
   );
   const busyTargets = new Set(arriving.map(({ hypervisor }) => hypervisor));
-  const load = new Map<string, number>();
-  for (const { links, atOnce } of moving)
-    for (const link of links) load.set(link, (load.get(link) ?? 0) + atOnce);
-  return { after: { ...fleet, hypervisors, servers }, busyTargets, disturbed, load };
+  const migrationsByLink = new Map<string, number>();
+  for (const { links, atOnce } of migratingDrains)
+    for (const link of links) migrationsByLink.set(link, (migrationsByLink.get(link) ?? 0) + atOnce);
+  return { futureFleet: { ...fleet, hypervisors, servers }, busyTargets, drainsByGroup, migrationsByLink };
 }
 
 /** Adds the arriving servers to the usage of their targets. The field `hypervisor` of each server names its target. */
@@ -80,11 +82,11 @@ function listMemberships(server: Server, { groups }: Fleet, { clusterOf }: Paral
 }
 
 function propose(name: string, planning: Planning): AssignedDrain | string {
-  const { after, policy, headroom } = planning;
-  const from = after.hypervisors.find((host) => host.name === name);
+  const { futureFleet, policy, headroom } = planning;
+  const from = futureFleet.hypervisors.find((host) => host.name === name);
   if (from === undefined) return 'it is no longer a hypervisor of this cloud';
   if (planning.busyTargets.has(name)) return 'another drain is moving servers to it';
-  const servers = after.servers.filter(({ hypervisor }) => hypervisor === name);
+  const servers = futureFleet.servers.filter(({ hypervisor }) => hypervisor === name);
   const obstacle = servers
     .map((server) => whyServerCannotLeaveNow(server, planning))
     .find((why) => why !== undefined);
@@ -99,12 +101,13 @@ function propose(name: string, planning: Planning): AssignedDrain | string {
   if (!room.found) return room.why;
   const { places } = room;
   const refusal =
-    whyNoHeadroom(after, from, { headroom, places }) ?? whyRoomIsNeeded(from, { servers, places }, planning);
+    whyNoHeadroom(futureFleet, from, { headroom, places }) ??
+    whyRoomIsNeeded(from, { servers, places }, planning);
   if (refusal !== undefined) return refusal;
 
   const targets = new Set(places.values());
   const spare = new Map(
-    after.hypervisors.flatMap((to) => (targets.has(to.name) ? spareBetween(from, to, planning) : [])),
+    futureFleet.hypervisors.flatMap((to) => (targets.has(to.name) ? spareBetween(from, to, planning) : [])),
   );
   return {
     name,
@@ -132,9 +135,9 @@ function whyRoomIsNeeded(
   { servers, places }: { readonly servers: readonly Server[]; readonly places: ReadonlyMap<string, string> },
   planning: Planning,
 ): string | undefined {
-  const { after, pending, policy, reach } = planning;
+  const { futureFleet, pending, policy, reach } = planning;
   const arriving = servers.map((server) => ({ ...server, hypervisor: places.get(server.id) ?? from.name }));
-  const usable = withArrivals(after.hypervisors, arriving).filter(
+  const usable = withArrivals(futureFleet.hypervisors, arriving).filter(
     ({ name }) => !(mustMoveOnce(planning) && pending.has(name)),
   );
   const targets = usable.filter(({ name }) => places.values().some((to) => to === name));
@@ -143,10 +146,10 @@ function whyRoomIsNeeded(
   );
   const nextPerGeneration = [...Map.groupBy(newerHosts, cpuOf).values()].map(([next]) => next!);
   const hostWithoutRoom = nextPerGeneration.find((host) => {
-    const guests = after.servers.filter(
+    const guests = futureFleet.servers.filter(
       (server) => server.hypervisor === host.name && decideDrain(server, policy).does === 'live',
     );
-    return !findRoom({ ...after, hypervisors: usable }, host, guests, reach).found;
+    return !findRoom({ ...futureFleet, hypervisors: usable }, host, guests, reach).found;
   });
   return hostWithoutRoom && `it would use room that ${hostWithoutRoom.name} needs, which has a newer CPU`;
 }
@@ -156,33 +159,42 @@ function whyRoomIsNeeded(
  * the zone is about to free some room, waiting costs little, so all enabled hypervisors of the zone are added, the
  * fullest first. Room on a newer CPU is lost for good, because a server never migrates back to an older one.
  */
-function listLaterDrains(from: Hypervisor, { after, queue, underWay }: Planning): Hypervisor[] {
-  const hosts = new Map(after.hypervisors.map((host) => [host.name, host]));
+function listLaterDrains(from: Hypervisor, { futureFleet, queue, underWay }: Planning): Hypervisor[] {
+  const hosts = new Map(futureFleet.hypervisors.map((host) => [host.name, host]));
   const tonight = queue.flatMap((name) => hosts.get(name) ?? []);
   const isRoomComing = underWay.some(({ name }) => hosts.get(name)?.zone === from.zone);
   if (!isRoomComing) return tonight;
-  const serving = after.hypervisors.filter(
+  const serving = futureFleet.hypervisors.filter(
     ({ zone, disabled }) => zone === from.zone && disabled === undefined,
   );
   return [...tonight, ...serving.toSorted((a, b) => b.used.ramMb - a.used.ramMb)];
 }
 
 function whyServerCannotLeaveNow(server: Server, planning: Planning): string | undefined {
-  const { after, policy, disturbed } = planning;
+  const { futureFleet, policy, drainsByGroup } = planning;
   const decision = decideDrain(server, policy);
   if (decision.does === 'stays') return undefined;
   if ('cause' in decision) return `${server.name} ${describeServerCause(decision.cause).problem}`;
   if (needsDeviceElsewhere(server, policy))
     return `${server.name} needs a free device, so its hypervisor is drained alone`;
-  const sharedGroup = listMemberships(server, after, planning).find((membership) =>
-    disturbed.has(membership),
+  const sharedGroup = listMemberships(server, futureFleet, planning).find((membership) =>
+    drainsByGroup.has(membership),
   );
-  return sharedGroup && `${sharedGroup} is already affected by the drain of ${disturbed.get(sharedGroup)}`;
+  return (
+    sharedGroup && `${sharedGroup} is already affected by the drain of ${drainsByGroup.get(sharedGroup)}`
+  );
 }
 
 /** The links between two hypervisors, with the number of further migrations that each can carry. */
-function spareBetween(from: Hypervisor, to: Hypervisor, { limits, load }: Planning): [string, number][] {
-  return [...linksBetween(from, to, limits)].map(([link, limit]) => [link, limit - (load.get(link) ?? 0)]);
+function spareBetween(
+  from: Hypervisor,
+  to: Hypervisor,
+  { limits, migrationsByLink }: Planning,
+): [string, number][] {
+  return [...linksBetween(from, to, limits)].map(([link, limit]) => [
+    link,
+    limit - (migrationsByLink.get(link) ?? 0),
+  ]);
 }
 
 /** Ranks the targets whose network links can carry another migration. A lower rank is better. */
@@ -215,18 +227,18 @@ function chooseTargets(
   { live, cold }: Record<'live' | 'cold', readonly Server[]>,
   planning: Planning,
 ): Room {
-  const { after, pending, reach } = planning;
+  const { futureFleet, pending, reach } = planning;
   const guests = [...live, ...cold];
   if (guests.length === 0) return { found: true, places: new Map() };
   const roomOn = (hypervisors: readonly Hypervisor[], ranks?: ReadonlyMap<string, number>): Room =>
-    findRoom({ ...after, hypervisors }, from, guests, {
+    findRoom({ ...futureFleet, hypervisors }, from, guests, {
       ...reach,
       cold,
       rankOf: (to) => ranks?.get(to) ?? 0,
     });
   const allowed = mustMoveOnce(planning)
-    ? after.hypervisors.filter(({ name }) => !pending.has(name))
-    : after.hypervisors;
+    ? futureFleet.hypervisors.filter(({ name }) => !pending.has(name))
+    : futureFleet.hypervisors;
   const ranked = rankTargets(from, allowed, planning);
   const ranks = new Map(ranked.map(({ to, rank }) => [to.name, rank]));
   for (const worst of [...new Set(ranked.map(({ rank }) => rank))].toSorted((a, b) => a - b)) {
@@ -243,7 +255,7 @@ function chooseTargets(
       found: false,
       why: 'its servers do not fit on the hypervisors that need no reboot (parallel.moveOnce)',
     };
-  const anywhere = roomOn(after.hypervisors);
+  const anywhere = roomOn(futureFleet.hypervisors);
   return anywhere.found ? { found: false, why: 'the network links to its targets are in use' } : anywhere;
 }
 

@@ -35,6 +35,8 @@ type Restart = Announcement & {
  * to the next night.
  */
 const MAX_PLANS = 4;
+/** A notice names the receipt of its mail, or has this value if no mail was sent. */
+const NO_RECEIPT = '';
 
 /**
  * Sleeps for the last minutes of any notice period that is about to end. Call it before planning. A notice that one
@@ -107,9 +109,10 @@ async function chooseRestarts(ctx: Campaign, scope: StepScope, night: CampaignPr
       ({ id }) => restartStatus(facts.get(id)!, 0, scope.now()).kind === 'barred',
     );
     // A notice without an owner makes later plans look the server up, and so learn that it must not be restarted.
-    for (const restart of barred) recordNotice(ctx, scope, { ...restart, owner: undefined }, '');
-    if (barred.length === 0 || round === MAX_PLANS)
-      return restarts.filter((entry) => barred.every(({ hypervisor }) => hypervisor !== entry.hypervisor));
+    for (const restart of barred) recordNotice(ctx, scope, { ...restart, owner: undefined }, NO_RECEIPT);
+    if (barred.length === 0) return restarts;
+    const barredHypervisors = new Set(barred.map(({ hypervisor }) => hypervisor));
+    if (round === MAX_PLANS) return restarts.filter(({ hypervisor }) => !barredHypervisors.has(hypervisor));
   }
 }
 

@@ -89,14 +89,17 @@ export async function chooseNext(
   if (busyHypervisor !== undefined) return drainAloneOrWait(`another run is working on ${busyHypervisor}`);
 
   // Nothing overtakes a hypervisor that has to make room, because the drains behind it depend on its reboot.
-  const barrier = candidates.findIndex(({ makesRoom, restartsForRoom }) => makesRoom || restartsForRoom);
-  if (barrier === 0) return drainAloneOrWait(`the servers of ${first} do not fit elsewhere as the cloud is`);
-  const beforeBarrier = barrier < 0 ? candidates : candidates.slice(0, barrier);
+  const roomMakerIndex = candidates.findIndex(
+    ({ makesRoom, restartsForRoom }) => makesRoom || restartsForRoom,
+  );
+  if (roomMakerIndex === 0)
+    return drainAloneOrWait(`the servers of ${first} do not fit elsewhere as the cloud is`);
+  const beforeRoomMaker = roomMakerIndex === -1 ? candidates : candidates.slice(0, roomMakerIndex);
 
   // The hypervisor that Nightshift itself runs on is never drained in parallel with others.
   const ownServer = ctx.options.self ?? ctx.ownServer;
   const ownHypervisor = fleet.servers.find(({ id }) => id === ownServer)?.hypervisor;
-  const [head, ...rest] = beforeBarrier.map(({ name }) => name).filter((name) => name !== ownHypervisor);
+  const [head, ...rest] = beforeRoomMaker.map(({ name }) => name).filter((name) => name !== ownHypervisor);
   if (head === undefined) return drainAloneOrWait(`Nightshift itself runs on ${ownHypervisor}`);
 
   const budgetsSince = budgetStart(window, scope.now()).getTime();
@@ -120,12 +123,13 @@ function whyAllDomainsFull(
   candidates: readonly PlannedReboot[],
   { night, running, rules }: Omit<Choice, 'queue'> & { readonly rules: ParallelRules },
 ): string | undefined {
+  if (running.length === 0) return undefined;
   const domains = new Map(night.plan.order.map((planned) => [planned.name, planned.domains]));
   const domainsOfOutages = running.map(({ name }) => domains.get(name) ?? []);
   const refusals = candidates.map(({ name }) =>
     whyTooManyOut(domains.get(name) ?? [], domainsOfOutages, rules),
   );
-  return running.length === 0 || refusals.includes(undefined) ? undefined : refusals[0];
+  return refusals.every((why) => why !== undefined) ? refusals[0] : undefined;
 }
 
 /** Asks Placement only about the servers of the chosen hypervisor, and chooses again if the answer rules out targets. */

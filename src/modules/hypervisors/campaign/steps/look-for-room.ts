@@ -27,15 +27,14 @@ export async function lookForRoom(
   if (lastRebootIndex < 0) return [];
   const leftOut = atEnd ? plan.held.filter(({ lacksRoom }) => lacksRoom).map(({ name }) => name) : [];
   // A hypervisor that was refused after the last reboot cannot have gained room since.
-  const only = [...putOffForRoom(outcomes.slice(0, lastRebootIndex)), ...leftOut];
+  const candidates = [...putOffForRoom(outcomes.slice(0, lastRebootIndex)), ...leftOut];
   // The step key also marks this check as done, so it is made only once after each reboot.
   const key = `look for room after ${outcomes[lastRebootIndex]!.name}${atEnd ? ', at the end' : ''}`;
-  if (only.length === 0 || turnsLeft(ctx, night) <= 0 || roomChecks.has(key)) return [];
+  if (candidates.length === 0 || turnsLeft(ctx, night) <= 0 || roomChecks.has(key)) return [];
   roomChecks.add(key);
-  return (await planAgain(ctx, night, { key, only })).map((planned) => {
-    night.newTurns.set(planned.name, (night.newTurns.get(planned.name) ?? 0) + 1);
-    return { ...planned, label: nextRunKey(night, planned.name) };
-  });
+  const withRoom = await planAgain(ctx, night, { key, only: candidates });
+  for (const { name } of withRoom) night.newTurns.set(name, (night.newTurns.get(name) ?? 0) + 1);
+  return withRoom.map((planned) => ({ ...planned, label: nextRunKey(night, planned.name) }));
 }
 
 /** The times at which notice periods end tonight, the earliest first. */

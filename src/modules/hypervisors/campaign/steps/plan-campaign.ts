@@ -5,7 +5,7 @@ import { previewGate } from '../../health/steps/await-health.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { averagePace } from '../../reboot/plan/prediction.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
-import type { RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
+import { isUnderWay, type RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
 import { whyAllStopped } from '../../state/exclusions.ts';
 import { fixSection } from '../../state/fixes/fix-report.ts';
 import { ALL_REBOOTS } from '../../state/reboot-breakers.ts';
@@ -102,8 +102,8 @@ function noteDecisions(ctx: Campaign, plan: CampaignPlan): void {
   for (const { name, why } of plan.left ?? [])
     ctx.note({ subject: `hypervisor ${name}`, verdict: 'needs you', why });
   // A run that is already waiting reports more detail itself.
-  for (const { name, why, run } of plan.waits)
-    if (run === undefined) ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', why });
+  for (const { name, why } of plan.waits.filter((wait) => !isUnderWay(wait)))
+    ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', why });
 }
 
 /**

@@ -54,7 +54,8 @@ export async function readQuestion(
   const isUnarmedDryRun = !ctx.acting && site.armed === false;
   const armed = isUnarmedDryRun ? true : site.armed;
   const holds = await readExclusions({ ...site, zone: ctx.zone }, scope, breakerRule(site.options));
-  const isWanted = (name: string) => needs[name]?.need === 'yes' && only?.includes(name) !== false;
+  const isWanted = (name: string) =>
+    needs[name]?.need === 'yes' && (only === undefined || only.includes(name));
   const trackedFleet = await withCandidates(ctx.cloud, await ctx.cloud.trackedFleet(), ({ hypervisor }) =>
     isWanted(hypervisor),
   );
@@ -124,14 +125,15 @@ async function readWaits(
 ) {
   const waiting: Record<string, KnownWait> = {};
   for (const [name, wait] of await table(WAITS).all()) if (!(await hasEnded(wait.run))) waiting[name] = wait;
-  const starting = new Map<string, string>();
+  const comingDisableReasons = new Map<string, string>();
   for (const [name, run] of started) {
     if (name in waiting || (await hasEnded(run))) continue;
     waiting[name] = { run, since: now().toISOString() };
-    starting.set(name, rebootReason(run));
+    comingDisableReasons.set(name, rebootReason(run));
   }
   const hypervisors = fleet.hypervisors.map((host) => {
-    const disabled = starting.get(host.name);
+    const disabled = comingDisableReasons.get(host.name);
+    // A reason that the hypervisor already has in Nova overwrites the coming one.
     return disabled === undefined ? host : { disabled, ...host };
   });
   return { fleet: { ...fleet, hypervisors }, waiting };

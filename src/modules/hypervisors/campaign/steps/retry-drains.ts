@@ -41,12 +41,12 @@ export async function retryDrains(
     if (refusal?.is === 'stopped') return toCampaignStop(refusal);
     if (admitted.length === 0) continue;
     const outcome = await readOutcome(ctx, name, await ctx.call(...describeChildRun(ctx, night, name)));
-    const broken = await recordOutcome(ctx, night, outcome);
+    const whyMustStop = await recordOutcome(ctx, night, outcome);
     night.report();
     const wasNotStarted = outcome.verdict === 'held';
     if (wasNotStarted) continue;
     if (outcome.cancelled || outcome.verdict === 'given back') await continueUnlessCancelled(ctx, key);
-    if (broken !== null) return { stopped: `the campaign stopped after ${name}`, broken };
+    if (whyMustStop !== null) return { stopped: `the campaign stopped after ${name}`, broken: whyMustStop };
   }
   return undefined;
 }

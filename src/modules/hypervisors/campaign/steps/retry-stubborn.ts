@@ -1,4 +1,5 @@
 /** Tries the servers whose live migration keeps failing once each night, because the cause may have gone away. */
+
 import { codeOf } from '../../../../common/errors.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
@@ -16,6 +17,7 @@ import {
 } from '../../drain/steps/record-departures.ts';
 import { takeBaseline, whyUnhealthy } from '../../health/steps/await-health.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
+import { isUnderWay } from '../../reboot/plan/reboot-plan.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import { stillPending } from '../campaign-progress.ts';
@@ -73,7 +75,7 @@ export async function retryStubborn(ctx: Campaign, night: CampaignNight): Promis
 
 /** Finds the hypervisors that only their servers keep from being drained. */
 function findBlocked({ options }: Campaign, { plan }: CampaignNight): Set<string> {
-  const waiting = plan.waits.filter(({ run }) => run !== undefined);
+  const runningWaits = plan.waits.filter(isUnderWay);
   const held = plan.held.filter(
     ({ isBlocked, reasons = [] }) =>
       isBlocked || reasons.some(({ code }) => code === 'stop-refused' || code === 'notice-period'),
@@ -81,7 +83,7 @@ function findBlocked({ options }: Campaign, { plan }: CampaignNight): Set<string
   // With `approveEach`, only the hypervisors whose wait is under way have been approved.
   const mayRetryOthers = !options.approveEach && plan.stubborn !== undefined;
   const otherBlocked = mayRetryOthers ? [...plan.waits, ...held] : [];
-  return new Set([...waiting, ...otherBlocked].map(({ name }) => name));
+  return new Set([...runningWaits, ...otherBlocked].map(({ name }) => name));
 }
 
 async function findRetries(
@@ -103,7 +105,8 @@ async function findRetries(
     if (server?.hypervisor !== from || decideDrain(server, settings).does !== 'live') continue;
     const { mbPerSecond } = settings;
     const guest = { ...(await asGuest(ctx, server, 'live', settings)), mbPerSecond, target: null, failedTo };
-    if (refusedSources.has(from) && refusedSources.size > 1) {
+    const isOneOfSeveralRefused = refusedSources.has(from) && refusedSources.size > 1;
+    if (isOneOfSeveralRefused) {
       // Nova's scheduler would only move servers between these blocked hypervisors, so each night names another target.
       const target = await chooseAnother(
         ctx,

@@ -31,7 +31,7 @@ import type { CampaignPlan } from './plan-campaign.ts';
 import { retryDrains, retryRemaining } from './retry-drains.ts';
 import { retryStubborn } from './retry-stubborn.ts';
 import { ParallelCampaign } from './run-parallel.ts';
-import { noteUnstartedWaits, startWaits, type WaitTurns } from './start-waits.ts';
+import { listStartedWaits, noteUnstartedWaits, startWaits, type WaitTurns } from './start-waits.ts';
 import { waitForStubborn } from './wait-for-stubborn.ts';
 
 /** The result of a campaign that has ended. `error` is the cancellation of its run. */
@@ -58,7 +58,7 @@ export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<Fi
     plan: night.plan,
     limit: ctx.options.limit,
     zone: ctx.zone ?? 'UTC',
-    startedWaits: [...turns].flatMap(([name, whyNot]) => (whyNot === null ? [name] : [])),
+    startedWaits: listStartedWaits(turns),
     waitRuns: night.waitRuns,
     announcedServers: night.announcedServers,
     outcomes: night.outcomes,
@@ -114,7 +114,8 @@ async function runNight(
     night.baseline = baseline.value;
     const retried = await retryStubborn(ctx, night);
     if (retried.stop !== undefined) return retried.stop;
-    for (const name of retried.freed) turns.set(name, 'a server that blocked it has now been migrated');
+    for (const name of retried.freed)
+      turns.set(name, { kind: 'not-started', why: 'a server that blocked it has now been migrated' });
 
     const waits = plan.waits.filter(({ name }) => !retried.freed.includes(name));
     const earlyWaits = waits.filter(({ startsFirst }) => startsFirst);
@@ -137,12 +138,12 @@ async function rebootHypervisors(ctx: Campaign, night: CampaignNight): Promise<C
   const parallel = ctx.options.parallel.hypervisors > 1 ? new ParallelCampaign(ctx, night) : undefined;
   const batches = batchesOf(night.plan.order, ctx.options.parallelEmpty);
   // Batches of several empty hypervisors have their own limits, so they run in turn even in a parallel campaign.
-  const { inTurn = [], together = [] } = Object.groupBy(batches, (batch) =>
-    parallel !== undefined && batch.length === 1 ? 'together' : 'inTurn',
+  const { inTurn = [], inParallel = [] } = Object.groupBy(batches, (batch) =>
+    parallel !== undefined && batch.length === 1 ? 'inParallel' : 'inTurn',
   );
   return (
     (await runInTurn(ctx, night, inTurn)) ??
-    (await parallel?.run(together.flat())) ??
+    (await parallel?.run(inParallel.flat())) ??
     (await runAfterNotices(ctx, night, parallel)) ??
     (await retryRemaining(ctx, night)) ??
     (await runThoseWithRoom(ctx, night))
@@ -242,9 +243,9 @@ async function runBatch(
   const finished = ended.filter((run) => run.status === 'fulfilled').map(({ value }) => value);
   let stop: CampaignStop | undefined;
   for (const outcome of finished) {
-    const broken = await recordOutcome(ctx, night, outcome);
-    if (broken !== null)
-      stop = { stopped: stop?.stopped ?? `the campaign stopped after ${outcome.name}`, broken };
+    const whyMustStop = await recordOutcome(ctx, night, outcome);
+    if (whyMustStop !== null)
+      stop = { stopped: stop?.stopped ?? `the campaign stopped after ${outcome.name}`, broken: whyMustStop };
   }
   night.report();
   const crashed = ended.find((run) => run.status === 'rejected');

@@ -97,9 +97,9 @@ export class ParallelCampaign {
 
   /** Waits for the runs under way until one of them has made room for more. Returns whether there is more to start. */
   async #refillQueue(): Promise<boolean> {
-    const isIdle = (): boolean => this.#stop === undefined && this.#queue.length === 0;
-    for (const { name } of this.#running) if (isIdle()) await this.#collect(name);
-    if (isIdle()) this.#queue = await lookForRoom(this.#ctx, this.#night, { atEnd: true });
+    const needsMoreWork = (): boolean => this.#stop === undefined && this.#queue.length === 0;
+    for (const { name } of this.#running) if (needsMoreWork()) await this.#collect(name);
+    if (needsMoreWork()) this.#queue = await lookForRoom(this.#ctx, this.#night, { atEnd: true });
     return this.#stop === undefined && this.#queue.length > 0;
   }
 
@@ -201,11 +201,15 @@ export class ParallelCampaign {
     const night = this.#night;
     const run = this.#running.find((entry) => entry.name === name)!;
     this.#running = this.#running.filter((entry) => entry !== run);
-    const broken = await recordOutcome(ctx, night, await readOutcome(ctx, name, await run.end()));
+    const whyMustStop = await recordOutcome(ctx, night, await readOutcome(ctx, name, await run.end()));
     night.report();
     // An earlier reason for stopping is kept, and the open breaker is added to it.
-    if (broken !== null)
-      this.#stop = { stopped: `the campaign stopped after ${name} failed`, ...this.#stop, broken };
+    if (whyMustStop !== null)
+      this.#stop = {
+        stopped: `the campaign stopped after ${name} failed`,
+        ...this.#stop,
+        broken: whyMustStop,
+      };
     const stopped = whyNoMoreDrains({ ...night, order: night.plan.order }, ctx.options.maxGivenBack);
     if (stopped !== null && this.#queue.length > 0) this.#stop ??= { stopped };
     // Once the queue is empty, second tries follow after the last hypervisor.

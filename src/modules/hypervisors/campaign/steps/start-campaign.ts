@@ -18,6 +18,10 @@ export const ThenReboot = z
     `After the update, start ${CAMPAIGN_JOB} for the updated hypervisors, with its configured options and in its next maintenance window`,
   );
 
+/** Journals store these values in place of the campaign's options if it is not started. */
+const NOT_ARMED = null;
+const NO_HOSTS = false;
+
 /** What a campaign after an update would cover. */
 export type RebootScope = {
   /** The updated hypervisors, by their names in Nova. */
@@ -58,16 +62,15 @@ export async function startCampaign(
   nodes: readonly string[] | undefined,
 ): Promise<string> {
   const stepOptions = { effect: 'read', label: 'Read the options of the reboot campaign' } as const;
-  // The journal stores null for a job that is not armed, and false if it covers no updated node.
   const options = await ctx.step<Json>('options of the reboot campaign', stepOptions, async () => {
-    if (ctx.scheduleOf?.(CAMPAIGN_JOB).armed === false) return null;
+    if (ctx.scheduleOf?.(CAMPAIGN_JOB).armed === false) return NOT_ARMED;
     const { hypervisors: hosts } = await readScope(ctx, nodes);
     // An empty list would mean every hypervisor.
-    if (hosts.length === 0) return false;
+    if (hosts.length === 0) return NO_HOSTS;
     return { ...configuredRules(ctx), hosts };
   });
-  if (options === null) return `No reboots were started, because ${CAMPAIGN_JOB} is not armed.`;
-  if (options === false)
+  if (options === NOT_ARMED) return `No reboots were started, because ${CAMPAIGN_JOB} is not armed.`;
+  if (options === NO_HOSTS)
     return `No reboots were started, because ${CAMPAIGN_JOB} covers none of the updated nodes.`;
   const window = ctx.scheduleOf?.(CAMPAIGN_JOB).window;
   if (window !== undefined) await waitUntilOpen(ctx, 'window of the reboot campaign', window, 0);

@@ -2,15 +2,27 @@
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
-import type { HeldHypervisor, PlannedWait, RebootPlan } from '../../reboot/plan/reboot-plan.ts';
+import {
+  type HeldHypervisor,
+  isUnderWay,
+  type PlannedWait,
+  type RebootPlan,
+} from '../../reboot/plan/reboot-plan.ts';
 import { nextRunKey } from '../campaign-progress.ts';
 import type { CampaignStop } from '../night-tally.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
 import type { CampaignNight } from './campaign-night.ts';
 import { describeChildRun } from './child-run.ts';
 
-/** The new waits that have had their turn, by hypervisor: null if it was started, otherwise why it was not. */
-export type WaitTurns = Map<string, string | null>;
+/** What became of each new wait, by hypervisor. A wait is absent until the campaign has got to it. */
+export type WaitTurns = Map<
+  string,
+  { readonly kind: 'started' } | { readonly kind: 'not-started'; readonly why: string }
+>;
+
+export function listStartedWaits(turns: WaitTurns): string[] {
+  return [...turns].filter(([, { kind }]) => kind === 'started').map(([name]) => name);
+}
 
 /** Starts the new waits among `waits`, and records them in `turns`. Returns what stops the campaign, if anything. */
 export async function startWaits(
@@ -18,16 +30,15 @@ export async function startWaits(
   night: CampaignNight,
   { waits, turns }: { readonly waits: readonly PlannedWait[]; readonly turns: WaitTurns },
 ): Promise<CampaignStop | undefined> {
-  for (const { name, why, run: existingRun } of waits) {
-    if (existingRun !== undefined) continue;
+  for (const { name, why } of waits.filter((wait) => !isUnderWay(wait))) {
     const candidate = { name, why, label: nextRunKey(night, name) };
     const { admitted, refusal } = await checkBeforeStart(ctx, night, [candidate], (_, whyNot) =>
-      turns.set(name, whyNot),
+      turns.set(name, { kind: 'not-started', why: whyNot }),
     );
     if (refusal !== undefined) return toCampaignStop(refusal);
     if (admitted.length === 0) continue;
     night.waitRuns.set(name, await ctx.start(...describeChildRun(ctx, night, name, { wait: true })));
-    turns.set(name, null);
+    turns.set(name, { kind: 'started' });
   }
   return undefined;
 }
@@ -38,12 +49,12 @@ export function noteUnstartedWaits(
   { waits }: RebootPlan,
   { turns, stopped }: { readonly turns: WaitTurns; readonly stopped: string | undefined },
 ): HeldHypervisor[] {
-  const unstarted = waits
-    .filter(({ name, run: existingRun }) => existingRun === undefined && turns.get(name) !== null)
-    .map(({ name }) => ({
-      name,
-      why: turns.get(name) ?? joinClauses('the campaign stopped first', stopped),
-    }));
+  const newWaits = waits.filter((wait) => !isUnderWay(wait));
+  const unstarted = newWaits.flatMap(({ name }) => {
+    const turn = turns.get(name);
+    if (turn === undefined) return [{ name, why: joinClauses('the campaign stopped first', stopped) }];
+    return turn.kind === 'started' ? [] : [{ name, why: turn.why }];
+  });
   for (const { name, why } of unstarted)
     ctx.note({ subject: `hypervisor ${name}`, verdict: 'held', code: 'blocked', why });
   return unstarted;

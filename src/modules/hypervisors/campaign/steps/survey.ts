@@ -57,9 +57,9 @@ export async function survey(
     if (ctx.acting && settings.hosts.length === 0) await closeSupersededBreakers(scope, controllers);
     await pruneEvidence(ctx, scope, [...allNames, ...controllers]);
     await recordServers(ctx, scope, { fleet, at });
-    // The result is undefined as long as at least one hypervisor could be checked.
     const failedChecks = noneChecked(needs);
-    if (failedChecks === undefined) return needs;
+    const wasAnyChecked = failedChecks === undefined;
+    if (wasAnyChecked) return needs;
     for (const note of notesOnUnchecked(failedChecks)) ctx.note(note);
     throw new PermanentError(formatNoneChecked(failedChecks));
   });

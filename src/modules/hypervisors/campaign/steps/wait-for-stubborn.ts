@@ -9,7 +9,7 @@ import type { CampaignStop } from '../night-tally.ts';
 import type { CampaignNight } from './campaign-night.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
 import { PLANNER, readQuestion } from './read-question.ts';
-import { startWaits, type WaitTurns } from './start-waits.ts';
+import { listStartedWaits, startWaits, type WaitTurns } from './start-waits.ts';
 
 /**
  * A server is "stubborn" if its live migration keeps failing. Call this at the end of a run. If the run has ended
@@ -22,11 +22,11 @@ export async function waitForStubborn(
 ): Promise<void> {
   const { plan, outcomes } = night;
   const blockedTonight = new Set(outcomes.flatMap(({ name, code }) => (isStubbornCode(code) ? [name] : [])));
-  const maxWaiting = ctx.options.maxWaiting - plan.waits.length;
+  const freeWaitSlots = ctx.options.maxWaiting - plan.waits.length;
+  if (blockedTonight.size === 0 || freeWaitSlots <= 0) return;
   // After a failed health check, an open breaker or many failed drains, the cloud is a likelier cause than the servers.
-  const cloudFault =
-    stop?.red || stop?.broken || whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack);
-  if (blockedTonight.size === 0 || maxWaiting <= 0 || cloudFault) return;
+  if (stop?.red || stop?.broken) return;
+  if (whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack) !== null) return;
 
   const pendingWithoutWait = new Set(stillPending(night)).difference(
     new Set(plan.waits.map(({ name }) => name)),
@@ -39,10 +39,11 @@ export async function waitForStubborn(
     ctx.step('plan the waits for stubborn servers', { effect: 'read', label }, async (scope) => {
       const plannerInput = {
         ...(await readQuestion(ctx, scope, { site: ctx, needs, deadline: plan.deadline })),
-        maxWaiting,
+        maxWaiting: freeWaitSlots,
       };
       const { waits, stubborn = [] } = await scope.compute(PLANNER, planReboots, plannerInput);
-      const due = waits.filter(({ name, startsFirst }) => blockedTonight.has(name) && (startsFirst || !stop));
+      const mayStart = stop === undefined ? waits : waits.filter(({ startsFirst }) => startsFirst);
+      const due = mayStart.filter(({ name }) => blockedTonight.has(name));
       return { waits: due, stubborn };
     }),
   );
@@ -53,9 +54,9 @@ export async function waitForStubborn(
     { ...night, plan: { ...plan, ...planned.value } },
     { waits: planned.value.waits, turns },
   );
+  const started = listStartedWaits(turns);
   for (const [index, outcome] of outcomes.entries()) {
-    const hasStarted = turns.get(outcome.name) === null;
-    if (!hasStarted) continue;
+    if (!started.includes(outcome.name)) continue;
     outcomes[index] = { ...outcome, isWaiting: true };
     ctx.note({ subject: `hypervisor ${outcome.name}`, verdict: 'waits', why: outcome.why });
   }

@@ -6,7 +6,7 @@
 
 import type { BlockingServer } from '../../names/reason.ts';
 import { endsByItself } from '../../state/present-reasons.ts';
-import type { HeldHypervisor, PlannedWait, RebootPlanInput } from './reboot-plan.ts';
+import { type HeldHypervisor, isUnderWay, type PlannedWait, type RebootPlanInput } from './reboot-plan.ts';
 
 /** Marks the waits in which the owners of all servers that cannot be moved have agreed to a restart. */
 export function markConsents({ waiting }: RebootPlanInput, waits: readonly PlannedWait[]): PlannedWait[] {
@@ -22,7 +22,7 @@ export function afterWaits(
   input: RebootPlanInput,
   waits: readonly PlannedWait[],
 ): RebootPlanInput | undefined {
-  const ending = waits.filter(({ run, hasConsent }) => run !== undefined && hasConsent);
+  const ending = waits.filter((wait) => isUnderWay(wait) && wait.hasConsent);
   if (ending.length === 0) return undefined;
   const names = new Set(ending.map(({ name }) => name));
   const stopped = new Set(ending.flatMap(listBlockingServers).map(({ id }) => id));
@@ -44,7 +44,8 @@ export function withLaterObstacles(
   held: readonly HeldHypervisor[],
 ): PlannedWait[] {
   return waits.map((wait) => {
-    const heldAfterWait = wait.run === undefined ? undefined : held.find(({ name }) => name === wait.name);
+    if (!isUnderWay(wait)) return wait;
+    const heldAfterWait = held.find(({ name }) => name === wait.name);
     const lastingReasons = heldAfterWait?.reasons?.filter((reason) => !endsByItself(reason)) ?? [];
     return lastingReasons.length === 0
       ? wait

@@ -24,31 +24,27 @@ export function budgetGate(
   budgets: readonly Budget[],
   spent: readonly BudgetCandidate[],
 ): Gate<BudgetCandidate> {
-  const before = tally(spent);
-  const planned = new Map<string, number>();
+  const triedByScope = new Map<string, number>();
+  const plannedByScope = new Map<string, number>();
+  for (const candidate of spent) countIn(triedByScope, candidate);
   return {
     code: 'budget',
     whyNot(candidate) {
       for (const { per, atMost } of budgets) {
         for (const scope of listScopes(candidate, per)) {
-          const [tried, more] = [before.get(scope) ?? 0, planned.get(scope) ?? 0];
-          if (tried + more >= atMost) return formatSpent({ scope, atMost, tried, planned: more });
+          const tried = triedByScope.get(scope) ?? 0;
+          const planned = plannedByScope.get(scope) ?? 0;
+          if (tried + planned >= atMost) return formatSpent({ scope, atMost, tried, planned });
         }
       }
       return undefined;
     },
-    take(candidate) {
-      for (const scope of [WHOLE_CLOUD, ...candidate.domains])
-        planned.set(scope, (planned.get(scope) ?? 0) + 1);
-    },
+    take: (candidate) => countIn(plannedByScope, candidate),
   };
 }
 
-function tally(candidates: readonly BudgetCandidate[]): Map<string, number> {
-  const counts = new Map<string, number>();
-  for (const { domains } of candidates)
-    for (const scope of [WHOLE_CLOUD, ...domains]) counts.set(scope, (counts.get(scope) ?? 0) + 1);
-  return counts;
+function countIn(counts: Map<string, number>, { domains }: BudgetCandidate): void {
+  for (const scope of [WHOLE_CLOUD, ...domains]) counts.set(scope, (counts.get(scope) ?? 0) + 1);
 }
 
 function listScopes({ domains }: BudgetCandidate, per: Budget['per']): readonly string[] {

@@ -36,6 +36,7 @@ import { predictSeconds } from './prediction.ts';
 import {
   asRoomMove,
   type HeldHypervisor,
+  isUnderWay,
   type LeftOut,
   type PlannedReboot,
   type PlannedWait,
@@ -44,7 +45,13 @@ import {
   type RoomMove,
 } from './reboot-plan.ts';
 import { drainFailed, sortForReboot } from './reboot-sort-order.ts';
-import { chooseWaits, knownWait, plannedWait, whyNoSecondWait, withEarlyStarts } from './reboot-waits.ts';
+import {
+  chooseWaits,
+  findRunningWait,
+  plannedWait,
+  whyNoSecondWait,
+  withEarlyStarts,
+} from './reboot-waits.ts';
 import { type Postponement, postponeForRestarts } from './restart-dates.ts';
 import { ROOM_LATER, RoomOrder } from './room-order.ts';
 import { movers, whyHeld, whyNoticeIsPending, whyRefused, whyServersBlock } from './why-held.ts';
@@ -66,14 +73,14 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const own = ownHypervisor(input);
   const room = new RoomOrder(input, sortForReboot(ready, { reserved: reservedNames, own }));
   const {
-    withPlaces: drainable,
+    drainable,
     waits,
     held: heldByObstacles,
   } = applyRoom(input, room, { ready, waits: blocked, held: excluded });
 
   // 3. Hold back those that have to wait for the date of a restart.
   const postponed = postponeForRestarts(input, room, drainable);
-  const { queue, notYet: heldForRestarts } = applyPostponements(input, drainable, postponed);
+  const { queue, heldForRestarts } = applyPostponements(input, drainable, postponed);
 
   // 4. Apply rings, window, budgets and limit. A ring must not wait for a hypervisor that needs the room of a later ring.
   const withRoomNow = queue.filter(({ after }) => after === undefined);
@@ -86,20 +93,17 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
     return { ...withRestarts(room, withRoom(input, room, estimate)), notBefore: postponed.get(name)?.until };
   });
 
-  // 5. Choose the blocked hypervisors to wait for. A wait that has a run is already under way.
-  const runningWaits = waits.filter(({ run }) => run !== undefined);
-  const newWaits = admit(
-    waits.filter(({ run }) => run === undefined),
-    [gates.rings],
-    waits.length,
-  );
+  // 5. Choose the blocked hypervisors to wait for.
+  const runningWaits = waits.filter(isUnderWay);
+  const newWaits = waits.filter((wait) => !isUnderWay(wait));
+  const admittedWaits = admit(newWaits, [gates.rings], waits.length);
   const {
     chosen,
     tooMany: heldByMaxWaiting,
     neededAsTargets: heldAsTargets,
-  } = chooseWaits(input, [...runningWaits, ...newWaits.order]);
+  } = chooseWaits(input, [...runningWaits, ...admittedWaits.order]);
 
-  const heldByRules = [...admitted.held, ...newWaits.held].map(({ name, code, why }) => ({
+  const heldByRules = [...admitted.held, ...admittedWaits.held].map(({ name, code, why }) => ({
     name,
     ...withWhy([{ code, facts: { finding: why } }], zone),
   }));
@@ -152,17 +156,15 @@ function classify(input: RebootPlanInput, serversByHost: ReadonlyMap<string, rea
     const need = needs[name];
     if (need === undefined || need.need === 'no' || only?.includes(name) === false) continue;
     const servers = serversByHost.get(name) ?? [];
-    const runningWait = knownWait(input, hypervisor);
+    const runningWait = findRunningWait(input, hypervisor);
     const blockingServers = whyServersBlock(input, servers);
-    const skipped =
-      runningWait === undefined ? findHeld(input, { hypervisor, need, servers, blockingServers }) : undefined;
-    if (runningWait !== undefined)
-      blocked.push({
-        name,
-        ...withWhy([blockingServers ?? { code: 'awaiting-turn', facts: {} }], zone),
-        ...runningWait,
-      });
-    else if (skipped !== undefined) excluded.push(skipped);
+    if (runningWait !== undefined) {
+      const reason: Reason = blockingServers ?? { code: 'awaiting-turn', facts: {} };
+      blocked.push({ name, ...withWhy([reason], zone), ...runningWait });
+      continue;
+    }
+    const held = findHeld(input, { hypervisor, need, servers, blockingServers });
+    if (held !== undefined) excluded.push(held);
     else if (blockingServers !== undefined)
       blocked.push(plannedWait(input, { hypervisor, whyBlocked: blockingServers, servers }));
     else ready.push(estimateReboot(input, { hypervisor, why: withRoles(need), servers }));
@@ -174,15 +176,15 @@ function applyPostponements(
   { lastResort, holds = NO_HOLDS }: RebootPlanInput,
   queue: readonly PlannedReboot[],
   postponed: ReadonlyMap<string, Postponement>,
-): { readonly queue: readonly PlannedReboot[]; readonly notYet: readonly HeldHypervisor[] } {
+): { readonly queue: readonly PlannedReboot[]; readonly heldForRestarts: readonly HeldHypervisor[] } {
   // A forecast covers later nights too, so it keeps the postponed hypervisors in the queue.
-  if (lastResort?.looksAhead) return { queue, notYet: [] };
-  const notYet = Array.from(postponed, ([name, { reason, lacksRoom }]) => ({
+  if (lastResort?.looksAhead) return { queue, heldForRestarts: [] };
+  const heldForRestarts = Array.from(postponed, ([name, { reason, lacksRoom }]) => ({
     name,
     ...withWhy([reason], holds.zone),
     lacksRoom,
   }));
-  return { queue: queue.filter(({ name }) => !postponed.has(name)), notYet };
+  return { queue: queue.filter(({ name }) => !postponed.has(name)), heldForRestarts };
 }
 
 /** Adds the servers that are restarted for lack of room to those that block the hypervisor. */
@@ -276,9 +278,8 @@ function applyRoom(
     ...heldFor(name, room.whyNever(name) ?? ROOM_LATER)!,
     lacksRoom: true as const,
   }));
-  const waitsWithoutRoom = waits.flatMap(({ name, run, reasons = [] }) => {
-    const isUnderWay = run !== undefined;
-    if (isUnderWay) return [];
+  const newWaits = waits.filter((wait) => !isUnderWay(wait));
+  const waitsWithoutRoom = newWaits.flatMap(({ name, reasons = [] }) => {
     const lacking = heldFor(name, room.whyNotNow(name));
     return lacking ? [{ ...lacking, reasons: [...lacking.reasons, ...reasons] }] : [];
   });
@@ -288,7 +289,7 @@ function applyRoom(
     return heldFor(hypervisor.name, room.whyNever(hypervisor.name)) ?? hypervisor;
   });
   return {
-    withPlaces: room.names.map((name) => withRoom(input, room, readyByName.get(name)!)),
+    drainable: room.names.map((name) => withRoom(input, room, readyByName.get(name)!)),
     waits: waits.filter(({ name }) => waitsWithoutRoom.every((wait) => wait.name !== name)),
     held: [...alreadyHeld, ...readyWithoutRoom, ...waitsWithoutRoom],
   };

@@ -130,6 +130,11 @@ export type PlannedWait = {
   readonly givenBackAt?: string;
 };
 
+/** Whether a run is already waiting. Otherwise the wait is new, and tonight's campaign has to start it. */
+export function isUnderWay({ run }: PlannedWait): boolean {
+  return run !== undefined;
+}
+
 /** A hypervisor that an ended run has left disabled for an operator, and that still is. */
 export type LeftOut = {
   readonly name: string;

@@ -1,6 +1,6 @@
 /**
  * Chooses the blocked hypervisors to wait for. During a wait, a run keeps the hypervisor disabled until the servers that
- * cannot be moved have ended, or their owners have agreed to a restart. Urgent waits go first, and then short ones.
+ * cannot be moved have ended, or their owners have agreed to a restart.
  */
 
 import { byName } from '../../../../common/names.ts';
@@ -15,11 +15,11 @@ import { byUrgency } from '../../state/urgency.ts';
 import { findAbandonedReboot } from '../../tables/reboots.ts';
 import type { KnownWait } from '../../tables/waits.ts';
 import { PlannedFleet } from './planned-fleet.ts';
-import type { PlannedReboot, PlannedWait, RebootPlanInput } from './reboot-plan.ts';
+import { isUnderWay, type PlannedReboot, type PlannedWait, type RebootPlanInput } from './reboot-plan.ts';
 import { drainFailed, lastFailureMs } from './reboot-sort-order.ts';
 
 /** Returns the wait that is keeping the hypervisor disabled, if there is one. */
-export function knownWait(
+export function findRunningWait(
   { waiting }: RebootPlanInput,
   { name, disabled }: Hypervisor,
 ): KnownWait | undefined {
@@ -75,8 +75,8 @@ const NEEDED_AS_TARGET: Reason = {
 };
 
 /**
- * The `chosen` waits go on or begin. `tooMany` are over the limit, and `neededAsTargets` would leave a drain without
- * room.
+ * Running waits always go on. New ones are taken in this order: those without a failed drain, then the most urgent, then
+ * those with the fewest idle days. `tooMany` are over the limit, and `neededAsTargets` would leave a drain without room.
  */
 export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[]) {
   const { maxWaiting, urgencies = {}, holds: { zone } = NO_HOLDS } = input;
@@ -87,14 +87,16 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
       (a.idleDays ?? UNKNOWN_DAYS) - (b.idleDays ?? UNKNOWN_DAYS) ||
       byName(a.name, b.name),
   );
-  const chosen = inOrder.filter(({ run }) => run !== undefined);
-  const newWaits = inOrder.filter(({ run }) => run === undefined);
-  const mayJoin = createRoomTest(input, chosen, newWaits.slice(0, Math.max(0, maxWaiting - chosen.length)));
+  const runningWaits = inOrder.filter(isUnderWay);
+  const newWaits = inOrder.filter((wait) => !isUnderWay(wait));
+  const freeSlots = Math.max(0, maxWaiting - runningWaits.length);
+  const leavesRoom = createRoomTest(input, runningWaits, newWaits.slice(0, freeSlots));
+  const chosen = [...runningWaits];
   const tooMany: PlannedWait[] = [];
   const neededAsTargets: PlannedWait[] = [];
   for (const wait of newWaits) {
     if (chosen.length >= maxWaiting) tooMany.push(wait);
-    else if (mayJoin(chosen, wait)) chosen.push(wait);
+    else if (leavesRoom([wait, ...chosen])) chosen.push(wait);
     else neededAsTargets.push(wait);
   }
   const hold = (held: readonly PlannedWait[], reason: Reason) =>
@@ -111,41 +113,36 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
 }
 
 /**
- * A waiting hypervisor is disabled, so it is no target for the others. Returns a test of whether one more may wait. If
- * too many did, their owners would agree to a restart for a drain that then finds no room.
+ * A waiting hypervisor is disabled, so it is no target for the others. If too many waited, their owners would agree to
+ * a restart for a drain that then finds no room. Returns a test of whether these hypervisors can all wait at once.
  */
 function createRoomTest(
   input: RebootPlanInput,
   runningWaits: readonly PlannedWait[],
   preferredNewWaits: readonly PlannedWait[],
-): (waiting: readonly PlannedWait[], next: PlannedWait) => boolean {
-  if (preferredNewWaits.length === 0 || runningWaits.length + preferredNewWaits.length < 2) return () => true;
+): (waits: readonly PlannedWait[]) => boolean {
+  const preferredWaits = [...runningWaits, ...preferredNewWaits];
+  if (preferredNewWaits.length === 0 || preferredWaits.length < 2) return () => true;
   const fleetDuring = (waits: readonly PlannedWait[]) =>
     fleetWithDisabled(input, new Set(waits.map(({ name }) => name)));
-  const fleetIfAllWait = fleetDuring(preferredNewWaits);
-  // Usually there is room for all of them, and one look is enough.
-  if (
-    [...runningWaits, ...preferredNewWaits].every(({ name }) => fleetIfAllWait.findDrain(name) !== undefined)
-  )
-    return () => true;
-  const presentFleet = fleetDuring([]);
+  // Usually there is room for all of them, and one simulation is enough.
+  const fleetIfAllWait = fleetDuring(preferredWaits);
+  if (preferredWaits.every(({ name }) => fleetIfAllWait.findDrain(name) !== undefined)) return () => true;
+  const presentFleet = fleetDuring(runningWaits);
   // A running wait that has no room even now is no reason to refuse a new one.
   const alreadyWithoutRoom = new Set(
     runningWaits.filter(({ name }) => presentFleet.findDrain(name) === undefined),
   );
-  return (waiting, next) => {
-    const fleet = fleetDuring([...waiting, next]);
-    return [next, ...waiting].every(
-      (wait) => alreadyWithoutRoom.has(wait) || fleet.findDrain(wait.name) !== undefined,
-    );
+  return (waits) => {
+    const fleet = fleetDuring(waits);
+    return waits.every((wait) => alreadyWithoutRoom.has(wait) || fleet.findDrain(wait.name) !== undefined);
   };
 }
 
-/** Returns the fleet with these hypervisors disabled as well. `disabled` holds the reason, and an empty one counts too. */
 function fleetWithDisabled(input: RebootPlanInput, names: ReadonlySet<string>): PlannedFleet {
   const { fleet } = input;
   const hypervisors = fleet.hypervisors.map((host) =>
-    names.has(host.name) ? { ...host, disabled: host.disabled ?? '' } : host,
+    names.has(host.name) ? { ...host, disabled: host.disabled ?? 'planned wait' } : host,
   );
   return new PlannedFleet({ ...input, fleet: { ...fleet, hypervisors } });
 }
@@ -161,7 +158,7 @@ export function withEarlyStarts(
   order: readonly PlannedReboot[],
 ): readonly PlannedWait[] {
   const { fleet, room } = input;
-  const newWaits = new Set(waits.flatMap(({ name, run }) => (run === undefined ? [name] : [])));
+  const newWaits = new Set(waits.filter((wait) => !isUnderWay(wait)).map(({ name }) => name));
   if (newWaits.size === 0 || order.length === 0) return waits;
   const tonight = new Set(order.map(({ name }) => name));
   const drained = fleet.hypervisors.filter(({ name }) => tonight.has(name));

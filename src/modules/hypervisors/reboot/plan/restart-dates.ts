@@ -60,10 +60,10 @@ export function postponeForRestarts(
     const mayRestartAll = servers.every(({ id }) => mayRestartNow(lastResort.statuses[id], now));
     if (roomConflict === undefined && mayRestartAll) continue;
 
-    const postponement =
-      roomConflict !== undefined && servers.length === 0
-        ? { until: roomConflict.until, reason: goesAfter(roomConflict.hypervisor), announcements: [] }
-        : scheduleRestarts(input, { name, servers, forRoom, calendar, notBefore: roomConflict?.until ?? 0 });
+    const onlyYieldsRoom = roomConflict !== undefined && servers.length === 0;
+    const postponement = onlyYieldsRoom
+      ? { until: roomConflict.until, reason: goesAfter(roomConflict.hypervisor), announcements: [] }
+      : scheduleRestarts(input, { name, servers, forRoom, calendar, notBefore: roomConflict?.until ?? 0 });
     postponed.set(name, postponement);
     if (roomConflict !== undefined || forRoom.length > 0) keptRoom.keep(name, postponement.until);
 
@@ -103,7 +103,8 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
   const spares = isUrgent ? otherCandidates : otherCandidates.slice(0, SPARE_SERVERS);
   const lacksNotice = (server: Server): boolean => notifiedAt(lastResort, server, from) === undefined;
   // Near a deadline, a server that has arrived since the first notices gets its own before it is needed.
-  const toNotify = isUrgent || servers.some(lacksNotice) ? [...servers, ...spares].filter(lacksNotice) : [];
+  const sendsNotices = isUrgent || servers.some(lacksNotice);
+  const toNotify = sendsNotices ? [...servers, ...spares].filter(lacksNotice) : [];
   const period = periodFrom(lastResort.nights, Math.max(from, endOfNewNotice(lastResort)));
   const isAboveCapacity = input.undrainable?.[name]?.code === 'above-capacity';
   const findCause = (server: Server): Announcement['cause'] => {
@@ -203,10 +204,8 @@ class KeptRoom {
     const takesRoomOf = (other: string): boolean =>
       !this.#reaches(other, name) && targets.some((target) => this.#reaches(other, target));
     return this.#kept
-      .filter(
-        (kept) =>
-          kept.until < lastNight && (targets.includes(kept.hypervisor) || takesRoomOf(kept.hypervisor)),
-      )
+      .filter(({ until }) => until < lastNight)
+      .filter(({ hypervisor }) => targets.includes(hypervisor) || takesRoomOf(hypervisor))
       .toSorted((a, b) => b.until - a.until)[0];
   }
 

@@ -1,4 +1,8 @@
-/** Rollout rings: a new kernel goes to a few hypervisors first, so that a bad one affects only those. */
+/**
+ * Rollout rings: a new kernel goes to a few hypervisors first, so that a bad one affects only those. With the rings
+ * `[{ hypervisors: 2 }, 'all']`, two hypervisors get it, and the others follow once those have run it for `ringDays`.
+ * No progress is stored: it is derived from the latest reboot of each hypervisor.
+ */
 
 import { formatCount, formatDay, formatDuration } from '../../../../common/format.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
@@ -38,10 +42,12 @@ interface Verified {
 /** Progress of a kernel's rollout: the completed rings and the current one. */
 interface Rollout {
   readonly kernel: string;
-  readonly done: readonly (readonly Verified[])[];
+  /** The members of each completed ring. */
+  readonly completed: readonly (readonly Verified[])[];
+  /** The current ring. Undefined once all are completed. */
   readonly ring: Ring | undefined;
   /** How many more hypervisors the current ring takes. */
-  left: number;
+  freePlaces: number;
 }
 
 /** Holds the hypervisors of later rings. Without rings it holds none. */
@@ -63,27 +69,27 @@ export function ringGate(rule: RingRule, world: RingWorld): Gate<{ readonly name
     },
     take({ name }) {
       const rollout = findRollout(name);
-      if (rollout !== undefined) rollout.left -= 1;
+      if (rollout !== undefined) rollout.freePlaces -= 1;
     },
   };
 }
 
 function traceRollout(kernel: string, rings: readonly Ring[], world: RingWorld): Rollout {
-  let verified = verifiedWith(kernel, world);
-  const done: (readonly Verified[])[] = [];
+  let inNoRing = verifiedWith(kernel, world);
+  const completed: (readonly Verified[])[] = [];
   for (const ring of rings) {
-    const members = listMembers(ring, verified);
+    const members = listMembers(ring, inNoRing);
     const isLast = ring === rings.at(-1);
     // A hypervisor whose drain failed does not keep the next ring from starting.
     const ready = world.ready.filter(
       (name) => isLast || findAbandonedReboot(world.records[name], world.needs[name]) === undefined,
     );
-    const left = countFreePlaces(ring, kernel, { ...world, ready, members });
-    if (left > 0) return { kernel, done, ring, left };
-    done.push(members);
-    verified = verified.filter((candidate) => !members.includes(candidate));
+    const freePlaces = countFreePlaces(ring, kernel, { ...world, ready, members });
+    if (freePlaces > 0) return { kernel, completed, ring, freePlaces };
+    completed.push(members);
+    inNoRing = inNoRing.filter((candidate) => !members.includes(candidate));
   }
-  return { kernel, done, ring: undefined, left: 0 };
+  return { kernel, completed, ring: undefined, freePlaces: 0 };
 }
 
 /**
@@ -133,25 +139,27 @@ function pendingKernel(need: RebootNeed | undefined): string | undefined {
 }
 
 function whyHeldByRing(
-  { kernel, done, ring, left }: Rollout,
+  { kernel, completed, ring, freePlaces }: Rollout,
   { rings, ringDays }: RingRule,
   world: RingWorld & { readonly name: string },
 ): string | undefined {
-  const ringNumber = done.length + 1;
+  const ringNumber = completed.length + 1;
   if (ring === undefined)
     return `it is not in any rollout ring of kernel ${kernel}; the last is ring ${rings.length}`;
-  const unhealthy = done.flatMap((members, i) =>
-    members.flatMap((member) => whyUnhealthy(member, kernel, world).map((why) => `${why} (ring ${i + 1})`)),
-  )[0];
-  if (unhealthy !== undefined)
-    return `ring ${ringNumber} of kernel ${kernel} is paused, because ${unhealthy}`;
+  for (const [index, members] of completed.entries()) {
+    const fault = members
+      .map((member) => whyUnhealthy(member, kernel, world))
+      .find((why) => why !== undefined);
+    if (fault !== undefined)
+      return `ring ${ringNumber} of kernel ${kernel} is paused, because ${fault} (ring ${index + 1})`;
+  }
   const startsAtMs =
-    Math.max(0, ...done.flat().map(({ record }) => Date.parse(record.at))) + ringDays * DAY_MS;
-  if (done.length > 0 && world.now.getTime() < startsAtMs) {
+    Math.max(0, ...completed.flat().map(({ record }) => Date.parse(record.at))) + ringDays * DAY_MS;
+  if (completed.length > 0 && world.now.getTime() < startsAtMs) {
     const days = formatDuration(ringDays * DAY_MS);
     return `ring ${ringNumber} of kernel ${kernel} starts on ${formatDay(new Date(startsAtMs), world.zone)}, after ring ${ringNumber - 1} has run that kernel for ${ringDays === 1 ? '1 day' : days}`;
   }
-  if (left > 0 && belongsToRing(ring, world)) return undefined;
+  if (freePlaces > 0 && belongsToRing(ring, world)) return undefined;
   return `it is in a later rollout ring of kernel ${kernel}, and ring ${ringNumber} (${formatRing(ring)}) comes first`;
 }
 
@@ -161,23 +169,23 @@ function belongsToRing(ring: Ring, { fleet, name }: RingWorld & { readonly name:
   return hypervisor?.aggregates.includes(ring.aggregate) === true;
 }
 
-/** Returns the first thing that has got worse since the hypervisor was verified, or an empty list. */
+/** Returns the first thing that has got worse since the hypervisor was verified. */
 function whyUnhealthy(
   { hypervisor }: Verified,
   kernel: string,
   { fleet, needs, lost = [] }: RingWorld,
-): readonly string[] {
+): string | undefined {
   const { name, up, disabled } = hypervisor;
-  if (!up) return [`the compute service of ${name} is down`];
-  if (disabled !== undefined) return [`${name} is ${describeCordon(disabled)}`];
+  if (!up) return `the compute service of ${name} is down`;
+  if (disabled !== undefined) return `${name} is ${describeCordon(disabled)}`;
   const need = needs[name];
   if (need !== undefined && need.need !== 'unclear' && need.running !== kernel)
-    return [`${name} is now running a different kernel, ${need.running}`];
+    return `${name} is now running a different kernel, ${need.running}`;
   // Most losses open the kernel's breaker. A single late one does not, so it is caught here.
-  const broken = fleet.servers.find(
+  const lostServer = fleet.servers.find(
     (server) => server.status === 'ERROR' && server.hypervisor === name && lost.includes(server.id),
   );
-  return broken === undefined ? [] : [`${broken.name} was lost on ${name}, and is still in ERROR`];
+  return lostServer && `${lostServer.name} was lost on ${name}, and is still in ERROR`;
 }
 
 function formatRing(ring: Ring): string {

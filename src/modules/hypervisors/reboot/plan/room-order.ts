@@ -33,6 +33,8 @@ export class RoomOrder {
   /** The hypervisors whose servers fit elsewhere as the fleet is. */
   readonly #withRoomNow: ReadonlySet<string>;
   readonly #drains: Map<string, PlannedDrain>;
+  /** Every hypervisor has room in the preferred order, so no simulated drains are kept. */
+  readonly #hasAmpleRoom: boolean;
 
   /** `queue` is in the preferred order, which is kept as far as room allows. */
   constructor(input: RoomInput, queue: readonly Candidate[]) {
@@ -40,13 +42,12 @@ export class RoomOrder {
     this.#input = input;
     this.#present = new PlannedFleet(input);
     this.#withRoomNow = new Set(names.filter((name) => this.#present.findDrain(name, 0) !== undefined));
-    const chosen = chooseOrder(input, queue, {
-      someLackRoom: this.#withRoomNow.size < names.length,
-      now: this.#present,
-    });
-    this.#afterwards = chosen?.afterwards ?? this.#present;
-    this.#drains = chosen?.drains ?? new Map();
-    this.names = chosen === undefined ? names : [...chosen.drains.keys()];
+    const someLackRoom = this.#withRoomNow.size < names.length;
+    const simulation = chooseOrder(input, queue, { someLackRoom, presentFleet: this.#present });
+    this.#hasAmpleRoom = simulation === undefined;
+    this.#afterwards = simulation?.afterwards ?? this.#present;
+    this.#drains = simulation?.drains ?? new Map();
+    this.names = simulation === undefined ? names : [...simulation.drains.keys()];
   }
 
   /** Returns the moves of other hypervisors' servers that precede the drain of this one. */
@@ -106,22 +107,21 @@ export class RoomOrder {
    */
   gate(limit: number): Gate<Candidate> {
     const { code, facts } = ROOM_LATER;
-    // The two are the same object if the constructor found that the order does not matter.
-    const hasAmpleRoom = this.#afterwards === this.#present;
-    if (hasAmpleRoom) return { code, whyNot: () => undefined, take: () => {} };
+    if (this.#hasAmpleRoom) return { code, whyNot: () => undefined, take: () => {} };
     const tonight = new PlannedFleet(this.#input);
     let taken = 0;
     let hasDeviated = false;
-    const find = (name: string) => {
+    const findTonightsDrain = (name: string) => {
       const isAsSimulated = !hasDeviated && this.names[taken] === name;
       if (isAsSimulated) return this.#drains.get(name);
       return tonight.findDrain(name) ?? tonight.findDrainWithRestarts(name, this.#restartableNow(name));
     };
     return {
       code,
-      whyNot: ({ name }) => (taken >= limit || find(name) !== undefined ? undefined : facts.finding),
+      whyNot: ({ name }) =>
+        taken >= limit || findTonightsDrain(name) !== undefined ? undefined : facts.finding,
       take: ({ name }) => {
-        const drain = find(name)!;
+        const drain = findTonightsDrain(name)!;
         tonight.reboot(name, drain);
         this.#drains.set(name, drain);
         hasDeviated ||= this.names[taken] !== name;
@@ -157,7 +157,7 @@ const TIGHT_MEMORY_SHARE = 0.75;
 function chooseOrder(
   input: RoomInput,
   queue: readonly Candidate[],
-  { someLackRoom, now: presentFleet }: { readonly someLackRoom: boolean; readonly now: PlannedFleet },
+  { someLackRoom, presentFleet }: { readonly someLackRoom: boolean; readonly presentFleet: PlannedFleet },
 ): Simulation | undefined {
   if (!someLackRoom && !hasTightZone(input.fleet)) return undefined;
   const groups = splitIntoGroups(queue);
@@ -208,20 +208,20 @@ function simulate(
     drains.set(name, drain);
     return true;
   };
-  let waiting: string[] = [];
+  let remaining: string[] = [];
   for (const group of groups) {
-    waiting.push(...group);
+    remaining.push(...group);
     // Each reboot makes room for others, so repeat until no further hypervisor can go.
-    for (let previousCount = Infinity; waiting.length < previousCount; ) {
-      previousCount = waiting.length;
-      waiting = waiting.filter((name) => !tryReboot(name, 0));
-      if (waiting.length < previousCount || !input.makeRoom) continue;
-      waiting = waiting.filter((name) => !tryReboot(name, input.makeRoom));
+    for (let previousCount = Infinity; remaining.length < previousCount; ) {
+      previousCount = remaining.length;
+      remaining = remaining.filter((name) => !tryReboot(name, 0));
+      if (remaining.length < previousCount || !input.makeRoom) continue;
+      remaining = remaining.filter((name) => !tryReboot(name, input.makeRoom));
     }
-    waiting = waiting.filter((name) => !(stuck.has(name) && tryWithRestarts(name)));
+    remaining = remaining.filter((name) => !(stuck.has(name) && tryWithRestarts(name)));
   }
   // The drains with restarts may have taken the room of other hypervisors, which then need restarts too.
-  if (stuck.size > 0) for (const name of waiting) tryWithRestarts(name);
+  if (stuck.size > 0) for (const name of remaining) tryWithRestarts(name);
   return { drains, afterwards };
 }
 

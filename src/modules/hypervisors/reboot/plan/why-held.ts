@@ -55,7 +55,8 @@ export function whyHeld(
 /** A hypervisor is waited for only if the policy allows waiting for every server that blocks it. */
 function whyNotAwaited(input: RebootPlanInput, servers: readonly Server[]): Reason | undefined {
   const reason = whyServersBlock(input, servers);
-  return reason?.facts.servers.every((server) => server.isAwaited) ? undefined : reason;
+  if (reason === undefined) return undefined;
+  return reason.facts.servers.every((server) => server.isAwaited) ? undefined : reason;
 }
 
 /** The servers that can neither leave nor stay; undefined when there are none. */
@@ -67,8 +68,8 @@ export function whyServersBlock(
   const blocking = servers.flatMap((server): BlockingServer[] => {
     const decision = decideDrain(server, policy);
     if (decision.does === 'stop' || decision.does === 'cold') return blockedByCluster(input, server, servers);
-    const isInTheWay = 'cause' in decision;
-    if (!isInTheWay) return [];
+    if (decision.does === 'live' || decision.does === 'stays') return [];
+    const { cause } = decision;
     const { id, name, projectId } = server;
     const expectedEnd = expectedEndOf(lives, server, holds.now);
     // The last resort restarts blocking servers in place. If one still blocks, something bars that restart, so the
@@ -76,11 +77,10 @@ export function whyServersBlock(
     const isLastResort = hasLastResort(input, server.hypervisor) && !(server.hypervisor in input.waiting);
     if (decision.does === 'blocks' && isLastResort) {
       const bar = whyBarred(input, server, unmovable(input, servers));
-      return [
-        { id, name, projectId, cause: decision.cause, canAsk: false, isAwaited: false, bar, ...expectedEnd },
-      ];
+      return [{ id, name, projectId, cause, canAsk: false, isAwaited: false, bar, ...expectedEnd }];
     }
-    const { cause, canAsk, isAwaited } = { canAsk: false, isAwaited: false, ...decision };
+    const canAsk = decision.does === 'blocks' && decision.canAsk;
+    const isAwaited = decision.does === 'blocks' && decision.isAwaited;
     const hasAgreed = hasAgreedInAdvance(server, policy) ? true : undefined;
     return [{ id, name, projectId, cause, canAsk, isAwaited, hasAgreed, ...expectedEnd }];
   });
@@ -111,8 +111,9 @@ export function whyRefused(
 ): Reason | undefined {
   const refused = servers.flatMap((server) => {
     const refusal = standingRefusal(notice?.refusals ?? {}, server.id, holds.now);
-    if (refusal === undefined || !isAwaited(server, policy) || ownPreferenceOf(server)?.preference === 'stop')
-      return [];
+    if (refusal === undefined || !isAwaited(server, policy)) return [];
+    const allowsStopNow = ownPreferenceOf(server)?.preference === 'stop';
+    if (allowsStopNow) return [];
     return [
       { id: server.id, name: server.name, why: refusal.why, askAgainAt: askedAgainAt(refusal).toISOString() },
     ];

@@ -8,10 +8,14 @@ export interface Candidate {
   readonly name: string;
   /** Why it needs a reboot. */
   readonly why: string;
-  /** The estimate for its drain. Absent for a wait, which only disables the hypervisor now. */
+  /** The estimate for its drain. Absent if it is only disabled now: for a wait, or until an announced restart. */
   readonly drainSeconds?: number;
   /** Identifies this try in the keys of steps, such as `hv07, round 3`. Default: its name. */
   readonly label?: string;
+}
+
+export function isDrainedNow({ drainSeconds }: Candidate): boolean {
+  return drainSeconds !== undefined;
 }
 
 /** A refusal that may concern other hypervisors too. */

@@ -14,15 +14,15 @@ import { windowCheck } from './window.ts';
 const START_CHECKS: readonly StartCheck[] = [stopRequestCheck, windowCheck, approvalCheck, healthCheck];
 
 /**
- * All checks are made once. If one of them has waited, those whose results expire are then repeated. The suffix is part
- * of the keys of their steps.
+ * All checks are made once. If one of them has waited, those whose results expire are then repeated. `keySuffix` gives
+ * the step of a repeated check its own key.
  */
 const SEQUENCE = [
-  ...START_CHECKS.map((check) => ({ check, isRepeat: false, suffix: '' })),
+  ...START_CHECKS.map((check) => ({ check, isRepeat: false, keySuffix: '' })),
   ...START_CHECKS.filter((check) => check.repeatAfterWait).map((check) => ({
     check,
     isRepeat: true,
-    suffix: ', after its gate',
+    keySuffix: ', after its gate',
   })),
 ];
 
@@ -70,9 +70,9 @@ async function runCheck(
   position: number,
 ): Promise<CheckResult> {
   const { name, label = name } = candidate;
-  const [current, ...later] = SEQUENCE.slice(position).map(({ check, suffix }) => ({
+  const [current, ...later] = SEQUENCE.slice(position).map(({ check, keySuffix }) => ({
     check,
-    key: check.key(label + suffix, candidate),
+    key: check.key(label + keySuffix, candidate),
     applies: check.applies?.(ctx, { candidate, night }) ?? true,
   }));
   if (!current?.applies) return { is: 'passed' };

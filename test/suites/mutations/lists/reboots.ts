@@ -12,7 +12,7 @@ export const REBOOTS = [
     [
       [
         'a hypervisor that somebody has just enabled is rebooted',
-        'return seen.notOurs;',
+        'return evidence.notOurs;',
         'return undefined;',
       ],
       ['a reboot begins during a freeze', 'disruptive: true,', ''],

@@ -27,12 +27,8 @@ export const ROLES = [
     'src/modules/hypervisors/reboot/steps/readiness.ts',
     ['test/modules/hypervisors/nights/readiness.test.ts', SECOND_LOOKS, CONTROLLERS],
     [
-      [
-        'a host that cannot list its guests is planned',
-        "return { need: 'unclear', why: guests.why, unfit: true, running, bootedAt }",
-        'return need',
-      ],
-      ['a host is drained without the right to reboot', 'reboot === REBOOT ?', 'false ?'],
+      ['a host that cannot list its guests is planned', 'return notReady(guests.why)', 'return need'],
+      ['a host is drained without the right to reboot', 'reboot === DEFAULT_REBOOT_COMMAND ?', 'false ?'],
       ['a host is drained without the right to install', 'willInstall ?', 'false ?'],
       ['a host boots a kernel that nobody has checked', '(await whyBootFallsShort(ctx, scope, boot)) ??', ''],
       [

@@ -18,13 +18,17 @@ import { eventsOf, type MaintenanceEvent } from '../maintenance-events.ts';
 import { describeMaintenance, describeReminder } from '../maintenance-report.ts';
 import { notifyOperators, publish } from './maintenance-status.ts';
 
-/** With `error`, the hypervisor must stay disabled. With `takenOver`, somebody has changed it in Nova. */
 export type MaintenanceEnd =
-  | { readonly why: string }
-  | { readonly error: Error }
-  | { readonly takenOver: string };
+  | { readonly kind: 'passed'; readonly why: string }
+  /** The hypervisor must stay disabled. */
+  | { readonly kind: 'failed'; readonly error: Error }
+  /** Somebody has enabled the hypervisor in Nova, or changed its reason. */
+  | { readonly kind: 'taken-over'; readonly why: string };
 
-/** What ends a wait. `takenOver`: somebody has enabled the hypervisor in Nova, or changed its reason. */
+const STILL_OPEN = { kind: 'open' } as const;
+type Progress = MaintenanceEnd | typeof STILL_OPEN;
+
+/** What ends a wait. Journals store it, so its shape must not change. */
 type Wakeup =
   | { readonly due: MaintenanceEvent['what'] }
   | { readonly change: MaintenanceChange }
@@ -47,10 +51,7 @@ export function holdMaintenance(
   return new OpenMaintenance(ctx, maintenance, emptied).run();
 }
 
-/**
- * The methods return undefined for as long as the maintenance goes on. In the state 'needs you', `until: null` means that
- * no end is scheduled, so the maintenance lasts until an operator ends it.
- */
+/** In the state 'needs you', `until: null` means that the maintenance lasts until an operator ends it. */
 class OpenMaintenance {
   readonly #ctx: Ctx;
   readonly #name: string;
@@ -68,34 +69,34 @@ class OpenMaintenance {
   }
 
   async run(): Promise<MaintenanceEnd> {
-    let end = await this.#begin();
-    while (end === undefined) end = await this.#next();
-    return end;
+    let progress = await this.#begin();
+    while (progress.kind === 'open') progress = await this.#next();
+    return progress;
   }
 
-  async #begin(): Promise<MaintenanceEnd | undefined> {
+  async #begin(): Promise<Progress> {
     const { until } = this.#maintenance;
     const { problem } = this.#emptied;
-    if (problem !== null) return this.#announce({ state: 'needs you', until: null, problem });
+    if (problem !== null) return this.#stayOpen({ state: 'needs you', until: null, problem });
     const endsAfterCommands = until === null;
     if (endsAfterCommands) return this.#tryToEnd('the maintenance commands succeeded');
-    return this.#announce({ state: 'empty', until, problem });
+    return this.#stayOpen({ state: 'empty', until, problem });
   }
 
-  async #next(): Promise<MaintenanceEnd | undefined> {
+  async #next(): Promise<Progress> {
     const wakeup = await this.#wait();
-    if (wakeup === undefined) return undefined;
+    if (wakeup === undefined) return STILL_OPEN;
     if ('cancelledBy' in wakeup) return this.#cancel(`cancelled by ${wakeup.cancelledBy}`);
-    if ('takenOver' in wakeup) return wakeup;
+    if ('takenOver' in wakeup) return { kind: 'taken-over', why: wakeup.takenOver };
     if ('problem' in wakeup)
-      return this.#announce({ state: 'needs you', until: this.#maintenance.until, ...wakeup });
+      return this.#stayOpen({ state: 'needs you', until: this.#maintenance.until, ...wakeup });
     if ('change' in wakeup) {
       const { by, until } = wakeup.change;
       this.#lastChange = wakeup.change;
       const isRequestToEndNow = until === null;
       return isRequestToEndNow
         ? this.#tryToEnd(`ended by ${by}`)
-        : this.#announce({ state: 'empty', until, problem: null });
+        : this.#stayOpen({ state: 'empty', until, problem: null });
     }
     if (wakeup.due === 'end') return this.#tryToEnd('ended as planned');
     this.#events.shift();
@@ -104,7 +105,7 @@ class OpenMaintenance {
       this.#key('reminder'),
       describeReminder(this.#maintenance, this.#ctx.zone),
     );
-    return undefined;
+    return STILL_OPEN;
   }
 
   /**
@@ -152,13 +153,13 @@ class OpenMaintenance {
     const { problem } = this.#maintenance;
     if (problem === null) return this.#check(cause);
     const next = `Once the hypervisor is repaired, enable it with: ${enableCommand(this.#name)}`;
-    return { error: new PermanentError(joinClauses(problem, cause, next)) };
+    return { kind: 'failed', error: new PermanentError(joinClauses(problem, cause, next)) };
   }
 
-  async #tryToEnd(cause: string): Promise<MaintenanceEnd | undefined> {
+  async #tryToEnd(cause: string): Promise<Progress> {
     const end = await this.#check(cause);
-    return 'error' in end
-      ? this.#announce({ state: 'needs you', until: null, problem: end.error.message })
+    return end.kind === 'failed'
+      ? this.#stayOpen({ state: 'needs you', until: null, problem: end.error.message })
       : end;
   }
 
@@ -169,18 +170,20 @@ class OpenMaintenance {
     const checks = await tryStep(() =>
       verifyHost(this.#ctx, this.#name, compared, { key: this.#key(`check ${this.#name}`) }),
     );
-    if (!checks.ok) return { error: checks.error };
+    if (!checks.ok) return { kind: 'failed', error: checks.error };
     const stepKeySuffix = ` (${this.#steps})`;
     const error = await this.#emptied.held.roles.awaitRecovery(stepKeySuffix);
-    return error ? { error } : { why: `${cause}, all ${checks.value.length} checks passed` };
+    if (error !== undefined) return { kind: 'failed', error };
+    return { kind: 'passed', why: `${cause}, all ${checks.value.length} checks passed` };
   }
 
-  async #announce(status: Pick<Maintenance, 'state' | 'until' | 'problem'>): Promise<undefined> {
+  /** Stores the new status, schedules its reminder and its end, and tells the operators. */
+  async #stayOpen(status: Pick<Maintenance, 'state' | 'until' | 'problem'>): Promise<typeof STILL_OPEN> {
     const ctx = this.#ctx;
     await this.#update(status);
     this.#events = eventsOf(status.until, ctx.now(), ctx.options.remindMinutes);
     await notifyOperators(ctx, this.#key('status'), describeMaintenance(this.#maintenance, ctx.zone));
-    return undefined;
+    return STILL_OPEN;
   }
 
   async #update(status: Partial<Maintenance> & Pick<Maintenance, 'state'>): Promise<void> {

@@ -51,6 +51,11 @@ interface Changes {
 
 type DrainedState = ExpectedHost & Pick<Maintenance, 'staying'>;
 
+type DrainResult =
+  /** `expected` is the state that the hypervisor must be in again at the end. */
+  | { readonly kind: 'drained'; readonly expected: DrainedState }
+  | { readonly kind: 'obstructed'; readonly why: string };
+
 const CHECK_EMPTY = 'check that it is empty';
 
 /** Plans the maintenance and reports its effect. */
@@ -60,9 +65,9 @@ export async function previewMaintenance(ctx: Ctx, maintenance: Maintenance): Pr
   const staleRecords = await checkStaleRecords(ctx, name);
   return ctx.step('plan', { effect: 'read', label: 'Plan the maintenance' }, async (scope) => {
     const plan = await planMaintenance(ctx, maintenance, scope);
-    const refuse = (held: string): MaintenancePlan => {
-      ctx.report(describeRefusal(name, held, plan.effects));
-      return { ...plan, held };
+    const refuse = (why: string): MaintenancePlan => {
+      ctx.report(describeRefusal(name, why, plan.effects));
+      return { ...plan, held: why };
     };
     if ('held' in plan) return refuse(plan.held);
     if (staleRecords !== undefined) return refuse(staleRecords.facts.finding);
@@ -117,7 +122,8 @@ async function disable(ctx: Ctx, maintenance: Maintenance): Promise<HypervisorRe
     await restoreReason(ctx, name);
     return abortAndEnable(ctx, name, { why: disabled.error.message, moved: [] });
   }
-  return disabled.value && skipHypervisor({ ctx, name }, disabled.value);
+  const obstacle = disabled.value;
+  return obstacle === undefined ? undefined : skipHypervisor({ ctx, name }, obstacle);
 }
 
 /**
@@ -158,8 +164,8 @@ async function drainAndHold(
     await notifyOfCampaign(ctx, campaign).catch(ignoreCancellation);
     const emptied = await tryStep(() => drainForMaintenance(ctx, maintenance, { touched, held }));
     if (!emptied.ok) return await abandon(emptied.error.message);
-    if (typeof emptied.value === 'string') return await abandon(emptied.value);
-    expected = emptied.value;
+    if (emptied.value.kind === 'obstructed') return await abandon(emptied.value.why);
+    expected = emptied.value.expected;
   } catch (error) {
     if (!isCancelled(error)) throw error;
     return { ...(await abandon(error.message)), error };
@@ -185,10 +191,10 @@ async function endMaintenance(
 ): Promise<HypervisorResult> {
   const moved = [...touched.values()];
   const releaseError = await releaseHolds(ctx, name, held);
-  if ('error' in end)
+  if (end.kind === 'failed')
     return failed(name, end.error, joinClauses(formatStopped(touched), releaseError?.message));
-  if ('takenOver' in end) {
-    const why = joinClauses('the checks were skipped', end.takenOver);
+  if (end.kind === 'taken-over') {
+    const why = joinClauses('the checks were skipped', end.why);
     const ended = await leaveToOthers(ctx, name, { why, touched });
     return releaseError === undefined ? ended : failed(name, releaseError, ended.why);
   }
@@ -221,12 +227,15 @@ async function leaveToOthers(
   return ended.ok ? { name, verdict: 'done', why } : failed(name, ended.error, why);
 }
 
-/** Returns the state that the hypervisor must be in again at the end, or why it is not ready for maintenance. */
+function obstructed(why: string): DrainResult {
+  return { kind: 'obstructed', why };
+}
+
 async function drainForMaintenance(
   ctx: Ctx,
   { hypervisor: name, until }: Maintenance,
   { touched, held }: Changes,
-): Promise<DrainedState | string> {
+): Promise<DrainResult> {
   const { options } = ctx;
   const allow = { ...options.allow, stop: options.allow.stop && options.stopServers };
   const whyOver = (now: Date): string | undefined =>
@@ -241,21 +250,21 @@ async function drainForMaintenance(
     onProgress: (done, total) => ctx.progress(done, total, 'servers moved'),
   });
   const migrationObstacle = await drain.migrateServers();
-  if (migrationObstacle !== undefined) return migrationObstacle.facts.finding;
+  if (migrationObstacle !== undefined) return obstructed(migrationObstacle.facts.finding);
   // No server is shut down for a maintenance that a role of the host refuses.
   const mustStop = drain.toStop.length > 0;
   if (mustStop) {
     const stopObstacle = (await holdOff(ctx, name, held)) ?? (await drain.stopRemainingServers());
-    if (stopObstacle !== undefined) return stopObstacle.facts.finding;
+    if (stopObstacle !== undefined) return obstructed(stopObstacle.facts.finding);
   }
   const whyServerStayed = options.moveStopped
     ? await moveStopped(ctx, name, { touched, whyLate })
     : undefined;
-  if (whyServerStayed !== undefined) return whyServerStayed;
+  if (whyServerStayed !== undefined) return obstructed(whyServerStayed);
   const state = await noteState(ctx, name);
   // If servers had to be stopped, the other systems were already paused above.
   const holdOffObstacle = mustStop ? undefined : await holdOff(ctx, name, held);
-  if (holdOffObstacle !== undefined) return holdOffObstacle.facts.finding;
+  if (holdOffObstacle !== undefined) return obstructed(holdOffObstacle.facts.finding);
   const servicesOrRefusal = await ctx.step(CHECK_EMPTY, { effect: 'read' }, async (scope) => {
     const refusal = await held.roles.whyNotNow(scope);
     if (refusal !== undefined) return refusal;
@@ -270,5 +279,6 @@ async function drainForMaintenance(
     await handBackExpected(ctx, name, { ...state, serviceId, agents });
     return found;
   });
-  return typeof servicesOrRefusal === 'string' ? servicesOrRefusal : { ...state, ...servicesOrRefusal };
+  if (typeof servicesOrRefusal === 'string') return obstructed(servicesOrRefusal);
+  return { kind: 'drained', expected: { ...state, ...servicesOrRefusal } };
 }

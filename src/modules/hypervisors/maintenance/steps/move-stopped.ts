@@ -14,7 +14,7 @@ export async function moveStopped(
   from: string,
   { touched, whyLate }: { readonly touched: Map<string, Moved> } & Pick<GuestMove, 'whyLate'>,
 ): Promise<string | undefined> {
-  const stopped = await ctx.step<Guest[] | string>(
+  const guestsOrRefusal = await ctx.step<Guest[] | string>(
     `stopped servers of ${from}`,
     { effect: 'read', label: `List the stopped servers on ${from}` },
     async () => {
@@ -35,8 +35,8 @@ export async function moveStopped(
       return guests;
     },
   );
-  if (typeof stopped === 'string') return stopped;
-  for (const guest of stopped) {
+  if (typeof guestsOrRefusal === 'string') return guestsOrRefusal;
+  for (const guest of guestsOrRefusal) {
     const { id, name, by, action } = guest;
     // A server that this maintenance has stopped must still be started at the end.
     if (!touched.has(id)) touched.set(id, { id, name, by, action });

@@ -93,13 +93,15 @@ export async function planMaintenance(
   scope: StepScope,
 ): Promise<MaintenancePlan> {
   const { hypervisor: name } = maintenance;
+  // A maintenance reboots nothing, so the right to reboot is not checked.
   const settings = { ...ctx.options, reboot: undefined };
   const need = await checkReadiness(ctx, scope, { name, need: await askHost(ctx, name, scope), settings });
   const fleet = asTakenOver(await ctx.cloud.trackedFleet([name]), name, ctx.takenOver);
   const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
   const holds = await readOthersExclusions(ctx, scope);
   // An unarmed job still shows what it would do.
-  const armed = ctx.acting ? ctx.armed : ctx.armed || true;
+  const isUnarmedDryRun = !ctx.acting && ctx.armed === false;
+  const armed = isUnarmedDryRun ? true : ctx.armed;
   // Breakers of single kernels do not apply, because no kernel is booted.
   const campaign = await planOne(ctx, { name, armed, need, fleet, holds: { ...holds, breakers: {} } }, scope);
   const projects = await ctx.cloud.projectNames([...new Set(servers.map(({ projectId }) => projectId))]);
@@ -114,11 +116,10 @@ export async function planMaintenance(
   const [planned] = campaign.order;
   if (planned === undefined || need.need === 'unclear') return { ...preview, held: whyNotPlanned(campaign) };
   const { drainSeconds } = planned;
-  const held =
+  const whyPostponed =
     whyLimited(ctx, name, { fleet, holds }) ?? whyNoTime(ctx, maintenance, scope.now(), drainSeconds * 1000);
-  return held === undefined
-    ? { ...preview, bootId: need.bootId, drainSeconds, roles: need.roles }
-    : { ...preview, held };
+  if (whyPostponed !== undefined) return { ...preview, held: whyPostponed };
+  return { ...preview, bootId: need.bootId, drainSeconds, roles: need.roles };
 }
 
 /** The fleet as the planner should see it: the operator's own reason no longer keeps the hypervisor from being drained. */

@@ -235,10 +235,10 @@ async function beginCommand(
     const why = await runBefore(ctx, name, { command, held, scope });
     if (why === undefined) return null;
     scope.skipped(why);
-    // If the first attempt was refused, there is nothing to undo. Otherwise an earlier attempt may have taken effect.
-    const undone = scope.attempt === 1;
-    if (undone) scope.table(HELD_OFF).delete(rowKey(name, command));
-    return { why, undone };
+    // If this is not the first attempt, an earlier one may have taken effect.
+    const hasNothingToUndo = scope.attempt === 1;
+    if (hasNothingToUndo) scope.table(HELD_OFF).delete(rowKey(name, command));
+    return { why, undone: hasNothingToUndo };
   });
   if (refused === null) return undefined;
   if (refused.undone) held.commands.pop();

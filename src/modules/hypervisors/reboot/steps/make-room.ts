@@ -31,6 +31,13 @@ type CheckedMove =
   | { readonly kind: 'ready'; readonly guest: Guest }
   | { readonly kind: 'outdated'; readonly why: string };
 
+type MoveResult =
+  | { readonly kind: 'done' }
+  /** The server is intact, but is not where the plan has it. */
+  | { readonly kind: 'replan' }
+  /** This ends the work on the hypervisor. */
+  | { readonly kind: 'obstructed'; readonly obstacle: Reason<ObstacleCode> };
+
 /** A move that has failed, or a new server that has taken the gap, costs one round. */
 const MAX_ROUNDS = 4;
 
@@ -61,9 +68,8 @@ export async function makeRoomForDrain(downtime: Downtime): Promise<Reason<Obsta
       return asReason('no-room', `${MAX_ROUNDS} attempts to make room for its servers have failed`);
     for (const move of plan.value.moves) {
       const result = await carryOutMove(downtime, move, round);
-      if (result === 'done') continue;
-      const isObstacle = result !== 'failed';
-      if (isObstacle) return result;
+      if (result.kind === 'done') continue;
+      if (result.kind === 'obstructed') return result.obstacle;
       // The next round plans without moving this server to make room.
       staying.push(move.id);
       break;
@@ -118,12 +124,11 @@ async function planRoom(
   return { kind: 'moves', moves };
 }
 
-/** `failed`: the server is intact, but is not where the plan has it. An obstacle ends the work on the hypervisor. */
-async function carryOutMove(
-  downtime: Downtime,
-  move: RoomMove,
-  round: number,
-): Promise<'done' | 'failed' | Reason<ObstacleCode>> {
+function obstructed(code: ObstacleCode, finding: string): MoveResult {
+  return { kind: 'obstructed', obstacle: asReason(code, finding) };
+}
+
+async function carryOutMove(downtime: Downtime, move: RoomMove, round: number): Promise<MoveResult> {
   const { ctx, name, agreed, touched, movedForRoom } = downtime;
   const { id, from, to } = move;
   const key = `migrate ${id} off ${from}, room ${round}`;
@@ -135,8 +140,8 @@ async function carryOutMove(
     ),
   );
   if (!checked.ok)
-    return asReason('step-failed', joinClauses(`${move.name} could not be checked`, checked.error.message));
-  if (checked.value.kind === 'outdated') return 'failed';
+    return obstructed('step-failed', joinClauses(`${move.name} could not be checked`, checked.error.message));
+  if (checked.value.kind === 'outdated') return { kind: 'replan' };
 
   const moved = { id, name: move.name, by: 'live', action: null } as const;
   const { guest } = checked.value;
@@ -151,17 +156,18 @@ async function carryOutMove(
       whyLate: (now, takesMs) => whyTooLateToReboot(downtime, now, takesMs),
     }),
   );
-  if (!migrated.ok) return 'failed';
+  if (!migrated.ok) return { kind: 'replan' };
   // A step that an operator has declared done has no value.
   const outcome = migrated.value ?? { how: 'moved', to };
-  if (outcome.how === 'late') return asReason('drain-stopped', formatLate(outcome.why));
-  if (outcome.how === 'halted') return asReason('server-lost', outcome.why);
+  if (outcome.how === 'late') return obstructed('drain-stopped', formatLate(outcome.why));
+  if (outcome.how === 'halted') return obstructed('server-lost', outcome.why);
   if (outcome.how === 'lost') {
     touched.set(id, { ...moved, lost: outcome.why });
-    return asReason('drain-stopped', outcome.why);
+    return obstructed('drain-stopped', outcome.why);
   }
   if (outcome.how === 'moved' && from !== name) movedForRoom.push(move.name);
-  return outcome.how === 'moved' && outcome.to === to ? 'done' : 'failed';
+  const isAtTarget = outcome.how === 'moved' && outcome.to === to;
+  return isAtTarget ? { kind: 'done' } : { kind: 'replan' };
 }
 
 /**
@@ -181,19 +187,17 @@ async function checkMove(
   const server = await ctx.cloud.server(id);
   if (server?.hypervisor !== from) return outdated(`${serverName} is no longer on ${from}`);
   const isOnOtherHypervisor = from !== name;
-  if (
-    decideDrain(server, { ...ctx.options, agreed }).does !== 'live' ||
-    (isOnOtherHypervisor && server.locked)
-  )
+  const mayMigrate = decideDrain(server, { ...ctx.options, agreed }).does === 'live';
+  if (!mayMigrate || (isOnOtherHypervisor && server.locked))
     return outdated(`${serverName} may no longer be live-migrated`);
   const { claims, now } = await readExclusions(ctx, scope);
-  const claimed = [from, to].find((host) => currentClaim(claims, host, now) !== undefined);
-  if (isOnOtherHypervisor && claimed !== undefined) return outdated(`somebody has claimed ${claimed}`);
-  if (isOnOtherHypervisor && (await ctx.cloud.service(from)).disabled !== undefined)
-    return outdated(`somebody has disabled ${from}`);
-
-  if (isOnOtherHypervisor)
+  if (isOnOtherHypervisor) {
+    const claimed = [from, to].find((host) => currentClaim(claims, host, now) !== undefined);
+    if (claimed !== undefined) return outdated(`somebody has claimed ${claimed}`);
+    if ((await ctx.cloud.service(from)).disabled !== undefined)
+      return outdated(`somebody has disabled ${from}`);
     scope.log.info(`Moving ${serverName} from ${from} to ${to} to make room.`, { server: serverName });
+  }
   const mbPerSecond = usualSpeed((await scope.table(BANDWIDTH).get(from)) ?? [], ctx.options.mbPerSecond);
   const guest = { ...(await asGuest(ctx, server, 'live', ctx.options)), mbPerSecond, target: to };
   return { kind: 'ready', guest };

@@ -1,6 +1,9 @@
 /**
  * Whether a machine may go down, be it a hypervisor or a controller. Surveys, `check-config --connect`, the start of a
  * drain and the moment before a reboot all ask here, and an unknown answer always blocks. For use inside a step.
+ *
+ * The answer is stored in the machine's `RebootNeed`. A failed check turns the need 'yes' into 'unclear' with `unfit`
+ * set, and a role that objects sets `blockedByRole`. `whyNotReady` reads both.
  */
 
 import { mapWithLimit } from '../../../../common/concurrency-limit.ts';
@@ -10,7 +13,7 @@ import type { Host } from '../../../../core/hosts/host.ts';
 import { isAtRest } from '../../drain/is-empty.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
-import { REBOOT } from '../../options/reboot-options.ts';
+import { REBOOT as DEFAULT_REBOOT_COMMAND } from '../../options/reboot-options.ts';
 import { askGuests, whyOf } from '../../probe/steps/ask-host.ts';
 import { askRightToInstall, askRightToReboot } from '../../probe/steps/ask-rights.ts';
 import { askState, type StateSettings } from '../../probe/steps/ask-state.ts';
@@ -33,7 +36,7 @@ interface Examination {
 
 const AT_ONCE = 16;
 
-/** What each machine needs, by name. `whyNotReady` tells from a need what is in the way. */
+/** Returns the need of each machine, by name. */
 export async function examineMachines(
   ctx: Clients,
   scope: CheckScope,
@@ -41,7 +44,7 @@ export async function examineMachines(
 ): Promise<Record<string, RebootNeed>> {
   const needs = await mapWithLimit(names, AT_ONCE, async (name) => {
     const need = await findNeed(ctx, name, scope, { settings, refresh: refreshed?.has(name) });
-    return [name, await checkAccess(ctx, scope, { name, need, settings })] as const;
+    return [name, await checkPrerequisites(ctx, scope, { name, need, settings })] as const;
   });
   return assessRoles(ctx, scope, Object.fromEntries(needs), settings);
 }
@@ -59,7 +62,7 @@ export async function checkReadiness(
   candidate: Candidate,
 ): Promise<RebootNeed> {
   const { name, settings } = candidate;
-  const need = await checkAccess(ctx, scope, candidate);
+  const need = await checkPrerequisites(ctx, scope, candidate);
   return (await assessRoles(ctx, scope, { [name]: need }, settings))[name]!;
 }
 
@@ -82,28 +85,31 @@ export async function whyNotReadyNow(
 ): Promise<string | undefined> {
   return (
     (await whyBootFallsShort(ctx, scope, boot)) ??
-    (await whyForbidden(ctx.host(boot.name), { reboot: ctx.options.reboot }, scope.signal)) ??
+    (await whySudoRefuses(ctx.host(boot.name), { reboot: ctx.options.reboot }, scope.signal)) ??
     (await whyNewRole(ctx, scope, boot.name, roles.known)) ??
     roles.whyNotNow(scope)
   );
 }
 
 /** A machine that is to go down must show its guests, and accept the commands that follow the drain. */
-async function checkAccess(
+async function checkPrerequisites(
   ctx: Clients,
   { signal }: CheckScope,
   { name, need, settings }: Candidate,
 ): Promise<RebootNeed> {
   if (need.need !== 'yes') return need;
   const { running, bootedAt } = need;
+  const notReady = (why: string): RebootNeed => ({ need: 'unclear', why, unfit: true, running, bootedAt });
   const guests = await askGuests(ctx, name, settings.listDomains, signal);
-  if (!guests.known) return { need: 'unclear', why: guests.why, unfit: true, running, bootedAt };
-  const { reboot, install, update } = settings;
-  const willInstall = install !== undefined && update === undefined && need.kernelAfterUpdate !== undefined;
+  if (!guests.known) return notReady(guests.why);
+  const { reboot, install, update: ownUpdateCommand } = settings;
+  const usesPackageManager = install !== undefined && ownUpdateCommand === undefined;
+  const willBeUpdated = need.kernelAfterUpdate !== undefined;
+  const willInstall = usesPackageManager && willBeUpdated;
   const why =
-    (await whyForbidden(ctx.host(name), { reboot, willInstall }, signal)) ??
+    (await whySudoRefuses(ctx.host(name), { reboot, willInstall }, signal)) ??
     (await whyDevicesUnknown(ctx, { name, need, settings }, signal));
-  if (why !== undefined) return { need: 'unclear', why, unfit: true, running, bootedAt };
+  if (why !== undefined) return notReady(why);
   return { ...need, guests: Math.max(guests.domains.length, guests.processes) };
 }
 
@@ -124,14 +130,15 @@ async function whyDevicesUnknown(
   return isDeviceInUse ? undefined : state.unknown;
 }
 
-async function whyForbidden(
+async function whySudoRefuses(
   host: Host,
   { reboot, willInstall }: { readonly reboot?: string; readonly willInstall?: boolean },
   signal: AbortSignal,
 ): Promise<string | undefined> {
   try {
     const rights = [
-      reboot === REBOOT ? await askRightToReboot(host, signal) : undefined,
+      // A site's own command cannot be tested without rebooting the host.
+      reboot === DEFAULT_REBOOT_COMMAND ? await askRightToReboot(host, signal) : undefined,
       willInstall ? await askRightToInstall(host, signal) : undefined,
     ];
     const missing = rights.flatMap((right) => (right?.isAllowed === false ? [right.rule] : []));

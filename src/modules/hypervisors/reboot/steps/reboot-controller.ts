@@ -41,7 +41,8 @@ interface ControllerReboot {
 /** Returns the error that is to end the run. The preparations of the roles are undone in any case. */
 export async function rebootController(ctx: Ctx, reboot: ControllerReboot): Promise<Error | undefined> {
   const before = await checkController(ctx, reboot);
-  if (before === null) return reboot.awaitBack();
+  const isAlreadyRebooted = before === null;
+  if (isAlreadyRebooted) return reboot.awaitBack();
   const roles = new RoleHolds(ctx, reboot.name, before);
   let failure: Error | undefined;
   try {
@@ -106,7 +107,8 @@ async function takeDown(
 
   const host = { name, bootId, next: before.next };
   // Apply the mitigations of required fixes before the reboot, if there are any.
-  const goal = await setUpdateGoal(ctx, host, false);
+  const refreshesLists = false;
+  const goal = await setUpdateGoal(ctx, host, refreshesLists);
   const fixes = goal?.fixes ?? [];
   if (goal !== null && fixes.length > 0) await finishUpdate(ctx, host, goal);
 

@@ -107,9 +107,9 @@ export async function whyNotEmpty(
   try {
     // Stale records in Nova and Placement belong to no guest, so those that an earlier check has found are ignored.
     let staleKeys = (await table(BOOKS).get(name)) ?? [];
-    let seen = await readEvidence(ctx, name, signal);
+    let evidence = await readEvidence(ctx, name, signal);
     // Nova leaks an allocation if a server is deleted during its migration, so the drain itself may have left one.
-    const mayHaveLeaked = reasonsByAllocations(seen.occupancy, staleKeys).length > 0;
+    const mayHaveLeaked = reasonsByAllocations(evidence.occupancy, staleKeys).length > 0;
     if (mayHaveLeaked) {
       const stale = await findStaleRecords(ctx, name, { table });
       noteStaleRecords(ctx, name, stale);
@@ -117,12 +117,12 @@ export async function whyNotEmpty(
     }
     // Evidence that took too long to collect is not valid, but one slow answer should not waste a drain. It is often
     // the first, for which systemd has to start libvirt.
-    const wasTooSlow = seen.tookMs > ONE_MOMENT_MS;
-    if (mayHaveLeaked || wasTooSlow) seen = await readEvidence(ctx, name, signal);
-    const verdict = checkEmpty({ ...seen, known: staleKeys, toStop });
+    const wasTooSlow = evidence.tookMs > ONE_MOMENT_MS;
+    if (mayHaveLeaked || wasTooSlow) evidence = await readEvidence(ctx, name, signal);
+    const verdict = checkEmpty({ ...evidence, known: staleKeys, toStop });
     if (!verdict.empty) return asReason('not-empty', joinClauses(...verdict.reasons));
     // The hypervisor stays empty only as long as it is disabled under this run's reason.
-    return seen.notOurs;
+    return evidence.notOurs;
   } catch (error) {
     signal.throwIfAborted();
     const why = joinClauses('its records in Nova and Placement cannot be read', messageOf(error));
@@ -177,27 +177,27 @@ async function didReboot(
 ): Promise<Verdict<Rebooted>> {
   const { stopWithinSeconds, pollMs } = ctx.options;
   const shutdownTimeout = timers.after(stopWithinSeconds * 1000);
-  let evidence = '';
-  const seen = await poll(
+  let lastObservation = '';
+  const result = await poll(
     async () => {
       const boot = await askBoot(ctx, name, signal);
       if ('away' in boot) {
-        evidence = `${name} is not responding: ${boot.away}`;
+        lastObservation = `${name} is not responding: ${boot.away}`;
         return undefined;
       }
       if (boot.bootId !== bootId) return 'rebooted';
-      evidence = `${name} is still responding with its old boot ID ${bootId}`;
-      return shutdownTimeout.aborted ? 'answers' : undefined;
+      lastObservation = `${name} is still responding with its old boot ID ${bootId}`;
+      return shutdownTimeout.aborted ? 'never went down' : undefined;
     },
     { everyMs: pollMs, withinMs: backWithinMinutes * 60_000, signal, timers },
   );
-  if (seen === 'rebooted') return { happened: 'yes', value: { asked: true } };
+  if (result === 'rebooted') return { happened: 'yes', value: { asked: true } };
   const campaignOutlook = ctx.options.assigned
     ? 'will continue with other hypervisors unless you stop it'
     : 'will not start another hypervisor until you decide';
   // True whether or not the request took effect.
   const situation = `the hypervisor is empty and disabled (by nightshift), and the campaign ${campaignOutlook}`;
-  const why = joinClauses('it is unknown whether the host has rebooted', evidence);
+  const why = joinClauses('it is unknown whether the host has rebooted', lastObservation);
   ctx.note({ subject: `hypervisor ${name}`, verdict: 'needs you', code: 'failed', why });
-  return { happened: 'unclear', evidence: joinClauses(evidence, situation) };
+  return { happened: 'unclear', evidence: joinClauses(lastObservation, situation) };
 }

@@ -16,7 +16,7 @@ type TurnSettings = RebootSettings & AssignedSettings & { readonly gated?: boole
 
 /**
  * Waits until no other run is draining or rebooting a hypervisor. The obstacle is a health check of the cloud that has
- * begun to fail since this run joined the queue.
+ * begun to fail since this run joined the queue. Without `guests`, the hypervisor is assumed not to be empty.
  */
 export async function takeTurn(
   { ctx, name }: HypervisorWork<TurnSettings>,

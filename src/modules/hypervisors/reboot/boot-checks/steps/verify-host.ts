@@ -63,9 +63,8 @@ export async function verifyHost(
     );
     const checks = last === undefined ? [] : allChecks(expected, last);
     // After an early end, the other checks have not failed: they had no time to pass.
-    const conclusiveChecks = checks.filter(
-      ({ ok, saw }) => ok || whyHopeless === undefined || saw === whyHopeless,
-    );
+    const conclusiveChecks =
+      whyHopeless === undefined ? checks : checks.filter(({ ok, saw }) => ok || saw === whyHopeless);
     scope.describe({ answeredAt, checks: conclusiveChecks } satisfies VerificationDetails);
     if (hasPassed) {
       scope.table(UNTRIED_HOSTS).set(name, {});
@@ -82,6 +81,9 @@ export async function verifyHost(
 
 /** What has been seen of a host since the wait for it began. */
 interface Watch {
+  /** The host's latest answer, which may be from its old boot or say that it is away. */
+  boot?: BootObservation['boot'];
+  /** The latest full observation, which includes Nova and Neutron. */
   last?: HostObservation;
   /** When the host first answered from a new boot. */
   answeredAt?: string;
@@ -104,11 +106,10 @@ async function watchBoot(
   const extraPauseMs = Math.max(0, Math.min(3 * pollMs, ASK_NOVA_EVERY_MS) - pollMs);
   const shutdownTimeout = timers.after(stopWithinSeconds * 1000);
   const watch: Watch = { boots: new Set(), hasPassed: false };
-  let boot: BootObservation['boot'] | undefined;
-
   const isDecided = async () => {
     if (watch.last !== undefined) await timers.pause(extraPauseMs, signal);
-    boot = await askBoot(ctx, name, signal);
+    const boot = await askBoot(ctx, name, signal);
+    watch.boot = boot;
     // Until the host is back, Nova has nothing useful to report.
     if (hasRebooted(expected, boot)) {
       watch.answeredAt ??= scope.now().toISOString();
@@ -122,6 +123,7 @@ async function watchBoot(
   if (await pollUntil(isDecided, { everyMs: pollMs, withinMs, signal, timers })) return watch;
 
   // The error about a host that has not come back also says what Nova knows.
+  const { boot } = watch;
   if (boot !== undefined && !hasRebooted(expected, boot))
     watch.last = await observe(ctx, { name, expected, before: watch.last, boot }, scope);
   return watch;

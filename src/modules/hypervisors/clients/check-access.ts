@@ -4,7 +4,7 @@ import { formatCount } from '../../../common/format.ts';
 import { type Connection, runCheck, skipped } from '../../../core/connections/check.ts';
 import type { Host } from '../../../core/hosts/host.ts';
 import { ASK_BOOT_LOADER } from '../options/need-options.ts';
-import { REBOOT } from '../options/reboot-options.ts';
+import { REBOOT as DEFAULT_REBOOT_COMMAND } from '../options/reboot-options.ts';
 import type { SiteRules } from '../options/site-rules.ts';
 import { guestsProbe, type HostGuests, parseHostGuests } from '../probe/host-guests.ts';
 import { LIBVIRT_PLACES } from '../probe/libvirt-places.ts';
@@ -79,19 +79,17 @@ async function checkNextKernel(login: HypervisorLogin): Promise<Connection> {
   const { name, host, options } = login;
   const command = options.nextKernel;
   const fix = "Check the host's boot loader, and the option nextKernel of reboot-hypervisors.";
-  const advice: { fix?: string } = {};
-  const checked = await runCheck({ name: 'next kernel', address: ADDRESS_SETTINGS, fix }, async (signal) => {
+  return checkWithAdvice({ name: 'next kernel', address: ADDRESS_SETTINGS, fix }, async (signal, advise) => {
     const answer = await host.run(needProbe(command), { signal, timeoutMs: COMMAND_MS });
     const next = parseNextKernel(answer);
     if ('kernel' in next && !next.isAssumed) return `${name} will boot kernel ${next.kernel} next`;
     // The built-in probe may have failed to read the boot loader only because a sudo rule is missing.
     const sudoCommand = command === ASK_BOOT_LOADER ? sudoCommandOf(answer) : undefined;
     const sudo = sudoCommand && (await askSudo(host, sudoCommand, signal));
-    if (sudo?.isAllowed === false) advice.fix = howToAllow(login, [sudo]);
+    if (sudo?.isAllowed === false) advise(howToAllow(login, [sudo]));
     if ('unknown' in next) throw new Error(`${name}: ${next.unknown}`);
     return `${name} is assumed to boot kernel ${next.kernel} next, because the GRUB menu cannot be read`;
   });
-  return { ...checked, ...advice };
 }
 
 async function checkReboot(login: HypervisorLogin): Promise<Connection> {
@@ -101,40 +99,51 @@ async function checkReboot(login: HypervisorLogin): Promise<Connection> {
     address: ADDRESS_SETTINGS,
     fix: 'Check that the SSH user can run sudo.',
   };
-  if (options.reboot !== REBOOT)
+  if (options.reboot !== DEFAULT_REBOOT_COMMAND)
     return skipped(
       check.name,
       'the custom command in the option "reboot" cannot be tested without rebooting the host',
     );
-  const advice: { fix?: string } = {};
-  const checked = await runCheck(check, async (signal) => {
+  return checkWithAdvice(check, async (signal, advise) => {
     const answer = await askRightToReboot(login.host, signal);
     if (answer.isAllowed) return `${user} is allowed to reboot ${name}; no reboot was requested`;
-    advice.fix = howToAllow(login, [answer]);
+    advise(howToAllow(login, [answer]));
     throw new Error(`sudo does not allow ${user} to reboot ${name} without a password`);
   });
-  return { ...checked, ...advice };
 }
 
 /** Only with the option `install`. */
 async function checkInstall(login: HypervisorLogin): Promise<Connection[]> {
   const { name, user, host, options } = login;
   if (options.install === undefined) return [];
-  const advice: { fix?: string } = {};
   const check = {
     name: 'right to install',
     address: ADDRESS_SETTINGS,
     fix: 'The option install needs apt or dnf on the host.',
   };
-  const checked = await runCheck(check, async (signal) => {
+  const checked = await checkWithAdvice(check, async (signal, advise) => {
     const right = await askRightToInstall(host, signal);
     if (right === undefined) throw new Error(`${name} has neither apt nor dnf`);
     if (right.isAllowed)
       return `${user} is allowed to run ${right.program} on ${name}; nothing was installed`;
-    advice.fix = `This rule amounts to root access. ${howToAllow(login, [right])}`;
+    advise(`This rule amounts to root access. ${howToAllow(login, [right])}`);
     throw new Error(`sudo does not allow ${user} to install packages on ${name} without a password`);
   });
-  return [{ ...checked, ...advice }];
+  return [checked];
+}
+
+/** Like `runCheck`, but the probe may call `advise` to give a more specific fix, even if the check passes. */
+async function checkWithAdvice(
+  check: Parameters<typeof runCheck>[0],
+  probe: (signal: AbortSignal, advise: (fix: string) => void) => Promise<string>,
+): Promise<Connection> {
+  const advice: { fix?: string } = {};
+  const checked = await runCheck(check, (signal) =>
+    probe(signal, (fix) => {
+      advice.fix = fix;
+    }),
+  );
+  return { ...checked, ...advice };
 }
 
 function howToAllow({ user }: HypervisorLogin, answers: readonly SudoAnswer[]): string {

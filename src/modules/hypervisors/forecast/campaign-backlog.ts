@@ -158,10 +158,13 @@ function findWhenFree(input: CampaignQuestion, name: string): number {
 /** Returns 0 if the drain need not wait for a notice to the owner of this server. */
 function endOfNotice(input: CampaignQuestion, server: Server, nextRun: number): number {
   const { notice, policy, holds } = input;
-  if (!notice?.noticeHours || !['stop', 'cold'].includes(decideDrain(server, policy).does)) return 0;
+  if (!notice?.noticeHours) return 0;
+  const isInterrupted = ['stop', 'cold'].includes(decideDrain(server, policy).does);
+  if (!isInterrupted) return 0;
   const sentNotice = standingNotice(notice.notices, server.id, holds);
   if (sentNotice === undefined) return nextRun + notice.noticeHours * HOUR_MS;
-  return sentNotice.email === null ? 0 : earliestAfter(sentNotice, notice.noticeHours).getTime();
+  const isOwnerKnown = sentNotice.email !== null;
+  return isOwnerKnown ? earliestAfter(sentNotice, notice.noticeHours).getTime() : 0;
 }
 
 /** Returns the servers that cannot leave blocked hypervisors, and the planner's input if their owners shut them down. */

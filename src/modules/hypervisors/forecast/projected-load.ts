@@ -27,6 +27,9 @@ interface Target {
   readonly rank: number;
 }
 
+/** Sorts behind every real rank. */
+const UNRANKED = Number.POSITIVE_INFINITY;
+
 export class ProjectedLoad {
   readonly #question: CampaignQuestion;
   readonly #hosts = new Map<string, LoadedHost>();
@@ -78,7 +81,7 @@ export class ProjectedLoad {
     const { reach } = this.#question.room ?? ANY_ROOM;
     const targets = [...this.#hosts.values()]
       .filter((host) => host !== source && canMigrateTo(from, host.hypervisor, reach))
-      .map((host) => ({ host, free: host.free, rank: rankTarget(host.hypervisor.name) ?? Infinity }));
+      .map((host) => ({ host, free: host.free, rank: rankTarget(host.hypervisor.name) ?? UNRANKED }));
     for (const guest of source.guests.toSorted((a, b) => b.size.ramMb - a.size.ramMb)) {
       const mayLeaveZone = guest.zone === null && reach.crossAzAttach;
       let best: Target | undefined;
@@ -86,7 +89,8 @@ export class ProjectedLoad {
         const { host, free } = candidate;
         const isZoneAllowed = mayLeaveZone || host.hypervisor.zone === from.zone;
         if (!isZoneAllowed || !fits(guest.size, free)) continue;
-        if (!isBetter(candidate, best) || guest.rejectedBy?.includes(host.hypervisor.name)) continue;
+        if (!isBetter(candidate, best)) continue;
+        if (guest.rejectedBy?.includes(host.hypervisor.name)) continue;
         if (missingTraits(guest, { from, to: host.hypervisor }).length === 0) best = candidate;
       }
       if (best === undefined) continue;
@@ -101,5 +105,5 @@ export class ProjectedLoad {
 function isBetter(target: Target, best: Target | undefined): boolean {
   if (best === undefined) return true;
   if (target.rank !== best.rank) return target.rank < best.rank;
-  return target.rank === Infinity ? target.free.ramMb > best.free.ramMb : target.free.ramMb < best.free.ramMb;
+  return target.rank === UNRANKED ? target.free.ramMb > best.free.ramMb : target.free.ramMb < best.free.ramMb;
 }

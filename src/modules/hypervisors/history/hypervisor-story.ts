@@ -58,23 +58,23 @@ const REBOOT_ENDS: Readonly<Record<RebootRecord['verdict'], string>> = {
 export function explainHypervisor(facts: StoryFacts): SubjectNote {
   const { status, zone } = facts;
   // A note that the host could not be checked is ignored, because the status has the result of the latest check.
-  const noted = facts.noted?.note.verdict === 'not checked' ? undefined : facts.noted;
+  const latest = facts.noted?.note.verdict === 'not checked' ? undefined : facts.noted;
   // The note is current if it comes from the run that is responsible for the present state.
-  const isCurrent = noted !== undefined && noted.run === status.run;
+  const isCurrent = latest !== undefined && latest.run === status.run;
   // The current note of a blocked hypervisor describes a wait that has not ended, so it is not part of the history.
   const isWaitNote = isCurrent && status.label === 'blocked';
   const hasCheckFailed = status.state === 'unknown' && facts.seen.answer !== undefined;
   const verdict = hasCheckFailed ? 'not checked' : stateName(status);
-  const baseNote = noted ?? {
+  const baseNote = latest ?? {
     run: status.run ?? '',
     at: status.seenAt,
     note: { subject: `hypervisor ${status.name}`, verdict, why: status.why },
     queue: [],
   };
   return {
-    ...withReport(baseNote, describePresent(facts, isCurrent ? noted.note : undefined), zone),
+    ...withReport(baseNote, describePresent(facts, isCurrent ? latest.note : undefined), zone),
     isCurrent,
-    history: listHistory({ ...facts, noted: isWaitNote ? undefined : noted }),
+    history: listHistory({ ...facts, noted: isWaitNote ? undefined : latest }),
   };
 }
 

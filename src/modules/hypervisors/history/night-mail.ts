@@ -33,14 +33,15 @@ export function nightMail(
   result: CampaignResult,
   { date, moves, due, undecided = [], deadlines, ...site }: MailFacts,
 ): Mail | undefined {
-  const { subjects = [], attachments = [] } = deadlines ?? {};
+  const { subjects: deadlineSubjects = [], attachments = [] } = deadlines ?? {};
   const isQuietNight = due === undefined && !hasNews(result);
-  if (isQuietNight && subjects.length === 0) return undefined;
+  if (isQuietNight && deadlineSubjects.length === 0) return undefined;
   const isReminder = due === 'reminder' && !hasNews(result);
   // The subject names the most urgent deadline, followed by the result of the night if there is one.
   const subjectOfNight = isReminder ? reminderSubject(result) : nightSubject(result, date);
-  const deadlineSubjects = subjects.slice(0, 1);
-  const summary = (isQuietNight ? deadlineSubjects : [...deadlineSubjects, subjectOfNight]).join('; ');
+  const subjectParts = deadlineSubjects.slice(0, 1);
+  if (!isQuietNight) subjectParts.push(subjectOfNight);
+  const summary = subjectParts.join('; ');
   const decisions = failingDrainsSections(result.outcomes.filter(({ name }) => undecided.includes(name)));
   const subject = decisions.length === 0 ? summary : `Your decision is needed: ${summary}`;
   // Each deadline's section has its own forecast, so the general forecast is left out if there are any.

@@ -50,13 +50,14 @@ export function initialize(options: InitOptions, tokenHash: string): Initialized
     );
   const stateDir = chooseStateDir(file);
   const owner = ownerOf(stateDir);
-  const service = isRoot && owner?.uid !== 0 ? owner : undefined;
-  const cloud = chooseCloud(options.cloud, service);
-  const login = chooseLogin(options.sshKey, service);
+  const serviceAccount = isRoot && owner?.uid !== 0 ? owner : undefined;
+  const cloud = chooseCloud(options.cloud, serviceAccount);
+  const login = chooseLogin(options.sshKey, serviceAccount);
+  const needsNewKey = login === undefined;
   const newKey = join(dirname(file), 'id_ed25519');
-  const needsOwnKnownHosts = service !== undefined || !existsSync(join(homedir(), '.ssh'));
+  const needsOwnKnownHosts = serviceAccount !== undefined || !existsSync(join(homedir(), '.ssh'));
   const knownHosts = needsOwnKnownHosts ? join(dirname(file), 'known_hosts') : undefined;
-  const user = options.sshUser || (service ? 'nightshift' : userInfo().username);
+  const user = options.sshUser || (serviceAccount ? 'nightshift' : userInfo().username);
   const ssh = { user, ...(login ?? { key: `file:${newKey}` }), knownHosts };
   const text = formatStarter({
     reference: REFERENCE,
@@ -68,7 +69,7 @@ export function initialize(options: InitOptions, tokenHash: string): Initialized
   });
   try {
     mkdirSync(dirname(file), { recursive: true });
-    if (login === undefined) createKey(newKey, service);
+    if (needsNewKey) createKey(newKey, serviceAccount);
     if (knownHosts && !existsSync(knownHosts)) createReadable(knownHosts, '');
     createReadable(file, text);
   } catch (error) {
@@ -78,10 +79,9 @@ export function initialize(options: InitOptions, tokenHash: string): Initialized
   }
 
   const todo = [];
-  if (cloud === undefined) todo.push(cloudAdvice(service));
-  if (login === undefined)
-    todo.push(`Add ${newKey}.pub to the authorized_keys of ${user} on every hypervisor.`);
-  return { file, text, todo, isForService: service !== undefined };
+  if (cloud === undefined) todo.push(cloudAdvice(serviceAccount));
+  if (needsNewKey) todo.push(`Add ${newKey}.pub to the authorized_keys of ${user} on every hypervisor.`);
+  return { file, text, todo, isForService: serviceAccount !== undefined };
 }
 
 /** For files without secrets: the service must be able to read them, whatever the umask is. */
@@ -102,17 +102,17 @@ function localZone(): string {
 }
 
 /** The cloud that the `openstack` client would use here. Never guesses between several. */
-function chooseCloud(wanted: string | undefined, service: ServiceAccount): Starter['cloud'] {
-  const environment = service ? { env: {}, cwd: SYSTEM_STATE, home: SYSTEM_STATE } : cloudChoiceOf();
+function chooseCloud(wanted: string | undefined, serviceAccount: ServiceAccount): Starter['cloud'] {
+  const environment = serviceAccount ? { env: {}, cwd: SYSTEM_STATE, home: SYSTEM_STATE } : cloudChoiceOf();
   const named = wanted ?? (process.env.OS_CLOUD || undefined);
-  if (named === undefined && !service && process.env.OS_AUTH_URL) return undefined;
+  if (named === undefined && !serviceAccount && process.env.OS_AUTH_URL) return undefined;
   const faults = new SettingFaults();
   const found = readClouds(environment, faults);
   if (faults.lines.length > 0) throw new UserError(faults.lines.join('\n'));
   if (found === undefined) {
     if (named === undefined) return undefined;
     throw new UserError(
-      `Found no clouds.yaml for the cloud ${named}. Put it in ${service ? '' : '~/.config/openstack or '}/etc/openstack.`,
+      `Found no clouds.yaml for the cloud ${named}. Put it in ${serviceAccount ? '' : '~/.config/openstack or '}/etc/openstack.`,
     );
   }
   const names = [...found.clouds.keys()];
@@ -123,8 +123,8 @@ function chooseCloud(wanted: string | undefined, service: ServiceAccount): Start
   );
 }
 
-function cloudAdvice(service: ServiceAccount): string {
-  if (service)
+function cloudAdvice(serviceAccount: ServiceAccount): string {
+  if (serviceAccount)
     return 'Put a clouds.yaml with admin credentials in /etc/openstack, and make it readable by the user that runs the Nightshift service.';
   return process.env.OS_AUTH_URL
     ? 'Nightshift will use the cloud from your OS_* variables, so source the same openrc file in every new shell.'
@@ -134,14 +134,14 @@ function cloudAdvice(service: ServiceAccount): string {
 /** What `ssh` would log in with; undefined if there is nothing. */
 function chooseLogin(
   key: string | undefined,
-  service: ServiceAccount,
+  serviceAccount: ServiceAccount,
 ): { key: string } | { agent: string } | undefined {
   if (key !== undefined) {
     if (key.endsWith('.pub') || !statSync(key, { throwIfNoEntry: false })?.isFile())
       throw new UserError(`--ssh-key: ${key} is not a private key file.`);
     return { key: `file:${resolve(key)}` };
   }
-  if (service) return undefined;
+  if (serviceAccount) return undefined;
   if (process.env.SSH_AUTH_SOCK) return { agent: 'env:SSH_AUTH_SOCK' };
   const usersKey = ['id_ed25519', 'id_ecdsa', 'id_rsa']
     .map((name) => join(homedir(), '.ssh', name))
@@ -149,10 +149,10 @@ function chooseLogin(
   return usersKey === undefined ? undefined : { key: `file:${usersKey}` };
 }
 
-function createKey(file: string, service: ServiceAccount): void {
+function createKey(file: string, serviceAccount: ServiceAccount): void {
   if (existsSync(file)) return;
   const pair = generateKeyPair('nightshift');
   writeFileSync(file, pair.private, { flag: 'wx', mode: 0o600 });
   writeFileSync(`${file}.pub`, `${pair.public}\n`);
-  if (service) chownSync(file, service.uid, service.gid);
+  if (serviceAccount) chownSync(file, serviceAccount.uid, serviceAccount.gid);
 }

@@ -109,7 +109,7 @@ interface BootHistory {
   bootId?: string;
   running?: string;
   /** The first night in which Nightshift would have rebooted the hypervisor. */
-  ours?: DatedDecision;
+  firstPlanned?: DatedDecision;
   /** The decision of the latest night. */
   last?: DatedDecision;
   /** When the boot was last observed. */
@@ -153,9 +153,9 @@ function recordDecisions(histories: Map<string, BootHistory>, night: ShadowNight
     const history = histories.get(name) ?? {};
     histories.set(name, history);
     history.last = { at, decision };
-    if (decision.kind === 'do') history.ours ??= { at, decision };
+    if (decision.kind === 'do') history.firstPlanned ??= { at, decision };
   };
-  const wasPlanned = (name: string): boolean => histories.get(name)?.ours !== undefined;
+  const wasPlanned = (name: string): boolean => histories.get(name)?.firstPlanned !== undefined;
   // Dry runs reboot nothing, so each night plans the same hypervisors again. A real campaign would have finished those,
   // and would have given their places to the first ones in `later`.
   const freedPlaces = order.filter(({ name }) => wasPlanned(name)).length;
@@ -170,7 +170,7 @@ function recordDecisions(histories: Map<string, BootHistory>, night: ShadowNight
 /** The case of a boot that operators have ended. */
 function judgeEndedBoot(
   name: string,
-  { ours: firstPlanned, last, running, seenAt }: BootHistory,
+  { firstPlanned, last, running, seenAt }: BootHistory,
   { observation, boot }: { observation: BootsAtTime; boot: Boot },
 ): ShadowCase[] {
   const { bootedAt } = boot;
@@ -189,7 +189,7 @@ function judgeEndedBoot(
 }
 
 /** The case of a boot that is still running, as far as is known. */
-function judgeRunningBoot(name: string, { ours: firstPlanned, last, seenAt }: BootHistory): ShadowCase[] {
+function judgeRunningBoot(name: string, { firstPlanned, last, seenAt }: BootHistory): ShadowCase[] {
   if (last === undefined) return [];
   const { decision, at } = firstPlanned ?? last;
   const wasSeenAfterDecision = seenAt !== undefined && seenAt > at;

@@ -78,7 +78,8 @@ function toGroup(members: readonly MachineStatus[]): Obstructed {
 }
 
 /** Sorts the oldest time first, and an unknown one last. */
-function byAge(a = 'unknown', b = 'unknown'): number {
+function byAge(a: string | undefined, b: string | undefined): number {
+  if (a === undefined || b === undefined) return Number(a === undefined) - Number(b === undefined);
   return compareText(a, b);
 }
 

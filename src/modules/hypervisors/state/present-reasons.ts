@@ -18,7 +18,7 @@ export function listReasons(facts: StoredFacts): Reason[] {
   // An open breaker is shown only if nothing else needs a person. It replaces the reasons that end by themselves.
   const breaker = findOpenBreaker(facts);
   const lasting = reasons.filter((reason) => !endsByItself(reason));
-  const needsNobodyElse = lasting.every((reason) => hasConsent(reason, facts));
+  const needsNobodyElse = lasting.every((reason) => isSettledWait(reason, facts));
   if (breaker !== undefined && needsNobodyElse) return [...lasting, breaker];
 
   // An earlier failed drain is mentioned only if there is no other reason.
@@ -38,9 +38,10 @@ export function endsByItself(reason: Reason): boolean {
   return isLaterTurn(reason) || reason.code === 'notice-period' || reason.code === 'restart-planned';
 }
 
-/** Whether the reason is a wait in which every owner has already agreed. */
-function hasConsent({ code, facts }: Reason, { wait }: StoredFacts): boolean {
-  if (code !== 'servers-block') return code === 'awaiting-turn';
+/** Whether the reason is a wait that no server blocks any more, or in which every owner has already agreed. */
+function isSettledWait({ code, facts }: Reason, { wait }: StoredFacts): boolean {
+  if (code === 'awaiting-turn') return true;
+  if (code !== 'servers-block') return false;
   return facts.servers.every(({ id, hasAgreed }) => hasAgreed || wait?.agreed?.[id] !== undefined);
 }
 

@@ -73,12 +73,16 @@ export function readSite(source: SiteSource): Site {
     zone,
     fixes,
     patchWithinMs: patchWithin === undefined ? undefined : durationMs(patchWithin),
-    // A campaign that is not armed at all shows what it would do.
-    armed: scheduleOf?.(CAMPAIGN_JOB).armed || true,
+    armed: assumeArmed(scheduleOf?.(CAMPAIGN_JOB).armed),
     rules: readSiteRules(source),
     roll: readRollSettings(source),
     fingerprints: optionsOf && takeFingerprints(source),
   };
+}
+
+/** A job that is not armed at all counts as armed everywhere. It shows what it would do, and arming it outdates nothing. */
+function assumeArmed(armed: Armed = false): Armed {
+  return armed === false ? true : armed;
 }
 
 const RollOptions = z.object({
@@ -116,8 +120,7 @@ function takeFingerprints(source: SiteSource): Fingerprints {
 function serializeSchedule({ scheduleOf }: SiteSource, job: string): string {
   const { armed, cron, window } = scheduleOf?.(job) ?? {};
   const { open, startBy, backBy, days } = window?.times ?? {};
-  // As in `readSite`, a job that is not armed counts as armed everywhere, so that arming it outdates no forecast.
-  return JSON.stringify([armed || true, cron, open, startBy, backBy, days]);
+  return JSON.stringify([assumeArmed(armed), cron, open, startBy, backBy, days]);
 }
 
 function serializeOptions(options: object, judgement: Judgement): string {

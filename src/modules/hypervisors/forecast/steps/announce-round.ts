@@ -1,4 +1,7 @@
-/** Tells customers once about a round of reboots, which takes several nightly runs, and once about its end. */
+/**
+ * A round is the series of nightly runs that reboots all hypervisors that need it. Customers get one mail before it and
+ * one at its end. The announced round is stored, so that the runs in between send nothing.
+ */
 
 import { formatDay, formatInstant } from '../../../../common/format.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
@@ -62,12 +65,8 @@ export async function announceRound(ctx: Campaign, plan: CampaignPlan): Promise<
       addresses: (await findCustomers(ctx, customers)).addresses,
       hosts: ctx.options.hosts,
     };
-    await sendAnnouncement(
-      ctx,
-      scope,
-      toNotice(round, customers),
-      writeAnnouncement(ctx, round, roundStart === openRound?.from),
-    );
+    const isExtended = roundStart === openRound?.from;
+    await sendAnnouncement(ctx, scope, toNotice(round, customers), writeAnnouncement(ctx, round, isExtended));
     scope.table(ANNOUNCED_ROUNDS).set(CAMPAIGN_JOB, round);
     return round.from;
   });
@@ -102,12 +101,13 @@ export async function closeRound(ctx: Campaign, plan: CampaignPlan, night: Campa
   const closeOrHandOn = async (scope: StepScope): Promise<void> => {
     const round = await readOpenRound(scope);
     if (round === undefined || !coversRound(ctx, round)) return;
-    const ending = await findEnding(ctx, scope, plan, night);
-    if (ending === undefined) {
+    const roundState = await judgeRound(ctx, scope, plan, night);
+    if (roundState === 'continues') {
       withdrawClosingMail(scope, toNotice(round, customers));
       scope.table(ANNOUNCED_ROUNDS).set(CAMPAIGN_JOB, { ...round, endsWithRun: undefined });
     } else {
-      await sendClosingMail(ctx, scope, toNotice(round, customers), ending);
+      const mail = roundState === 'complete' ? 'complete' : ENDED_EARLY;
+      await sendClosingMail(ctx, scope, toNotice(round, customers), mail);
       scope.table(ANNOUNCED_ROUNDS).delete(CAMPAIGN_JOB);
     }
   };
@@ -128,21 +128,20 @@ const ENDED_EARLY = plainMail('Cloud maintenance has ended for now', [
   'We have ended the restarts of our hosts for now, although some hosts are left. We will write again before we continue.',
 ]);
 
-/** Returns 'complete', or the mail for a round that ends early, or undefined if the round continues. */
-async function findEnding(
+async function judgeRound(
   ctx: Campaign,
   scope: StepScope,
   plan: CampaignPlan,
   night: CampaignResult,
-): Promise<'complete' | PlainMail | undefined> {
+): Promise<'continues' | 'complete' | 'ends early'> {
   const isBreakerOpen = plan.stopped !== null || night.broken !== undefined;
-  if (isBreakerOpen || (night.cancelled && !hasSchedule(ctx))) return ENDED_EARLY;
+  if (isBreakerOpen || (night.cancelled && !hasSchedule(ctx))) return 'ends early';
   const { outcomes, obstructed, waitRuns } = night;
   const rebooted = new Set(outcomes.flatMap(({ name, verdict }) => (verdict === 'done' ? name : [])));
   const needs = Object.fromEntries(Object.entries(plan.needs).filter(([name]) => !rebooted.has(name)));
   const { remaining, finishAt } = await makeForecast(ctx, scope, { site: ctx, needs, obstructed, waitRuns });
   if (remaining === 0) return 'complete';
-  return finishAt === null ? ENDED_EARLY : undefined;
+  return finishAt === null ? 'ends early' : 'continues';
 }
 
 /**

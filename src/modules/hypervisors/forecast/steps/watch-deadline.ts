@@ -66,19 +66,19 @@ async function reportDaily(ctx: Watch, deadline: number): Promise<void> {
 
     const { forecast, kernels } = assessed.value;
     progress = assessed.value.progress;
-    const sendLastReport = (finish: number | undefined) => {
+    const sendLastReport = ({ finish }: { finish: number | undefined }) => {
       const { met, report } = compareForecasts(forecasts, { finish, deadline, zone });
       return send(met ? 'met' : 'missed', addSections(report, kernelSection(kernels)));
     };
+    const lastRebootAt = progress.lastAt;
     if (forecast.remaining > 0) {
       forecasts.push(forecast);
-      if (isLongOverdue) return sendLastReport(undefined);
+      if (isLongOverdue) return sendLastReport({ finish: undefined });
       await send(forecastSubject(forecast), toReport(forecast));
-    } else {
-      if (progress.lastAt !== null) return sendLastReport(progress.lastAt);
+    } else if (lastRebootAt === null) {
       await send('nothing to reboot', NOTHING_YET);
       if (now > deadline) return;
-    }
+    } else return sendLastReport({ finish: lastRebootAt });
     await awaitMorning(ctx, day + 1);
   }
 }

@@ -23,23 +23,23 @@ const TURNS_AFTER_FAILURE = 3;
 
 export function orphanWatch({ config, clientsOf, engine }: BackgroundContext): PeriodicTask {
   const dir = handbackDir(config.stateDir);
-  let askedEpoch: string | undefined;
-  let comparedEpoch: string | undefined;
+  // An epoch lasts until an operator accepts that Redis has lost data.
+  let epochOfLastTry: string | undefined;
+  let epochOfLastSuccess: string | undefined;
   let turnsToWait = 0;
 
   async function work(): Promise<void> {
-    // `doubt` is set after Redis has lost data, and `epoch` changes when an operator accepts that loss.
-    const { doubt, epoch } = engine();
-    turnsToWait = epoch === askedEpoch ? turnsToWait - 1 : 0;
-    if (doubt !== undefined || turnsToWait > 0) return;
-    const hasComparedInThisEpoch = epoch === comparedEpoch;
+    const { doubt: unacceptedDataLoss, epoch } = engine();
+    const isNewEpoch = epoch !== epochOfLastTry;
+    turnsToWait = isNewEpoch ? 0 : turnsToWait - 1;
+    if (unacceptedDataLoss !== undefined || turnsToWait > 0) return;
+    const hasComparedInThisEpoch = epoch === epochOfLastSuccess;
     if (hasComparedInThisEpoch && (await orphanedHypervisors(engine(), dir)).length === 0) return;
-
-    askedEpoch = epoch;
+    epochOfLastTry = epoch;
     // This shorter pause applies if the comparison throws.
     turnsToWait = TURNS_AFTER_FAILURE;
     await compareWithNova(engine(), clientsOf(RETURN_JOB).cloud, dir);
-    comparedEpoch = epoch;
+    epochOfLastSuccess = epoch;
     turnsToWait = TURNS_BETWEEN;
   }
 
@@ -55,9 +55,10 @@ async function compareWithNova(engine: Pick<Engine, 'runs'>, cloud: Cloud, dir: 
     if (runOf(reasons.get(hypervisor) ?? '') !== run) await handbackIn(dir, run).clear(subject);
   for (const [name, reason] of reasons) {
     const run = runOf(reason);
-    if (run === undefined || existingFiles.some((file) => file.hypervisor === name && file.run === run))
-      continue;
-    if (await engine.runs.isAbandoned(run)) await handBackDisabled(handbackIn(dir, run), name, reason);
+    if (run === undefined) continue;
+    const hasFile = existingFiles.some((file) => file.hypervisor === name && file.run === run);
+    if (!hasFile && (await engine.runs.isAbandoned(run)))
+      await handBackDisabled(handbackIn(dir, run), name, reason);
   }
 }
 

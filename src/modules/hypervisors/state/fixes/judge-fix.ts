@@ -59,17 +59,17 @@ function unlistedSystemFinding(system: string): FixFinding {
 /** QEMU and libvirt in a container are judged by the line for the container's distribution. */
 function judgePackages(fix: RequiredFix, host: JudgedHost): FixFinding[] {
   const image = host.libvirtContainer?.image;
-  // The place of a package is either the container's image or the host. Each has its own distribution.
+  // A package is installed either in the container's image or on the host. Each has its own distribution.
   const locate = (name: string) =>
     image !== undefined && virtualisationRole(name) !== undefined ? image : host;
-  const places = new Set(listPackageNames(fix).map(locate));
-  return [...places].flatMap((place) => {
-    const ofSystem = listRequiredVersions(fix, place.system);
-    const required = ofSystem.filter(([name]) => locate(name) === place);
-    const isImageUnlisted = place.system !== host.system && required.length === 0;
-    if (ofSystem.length === 0 || isImageUnlisted) return unlistedSystemFinding(place.system);
+  const installations = new Set(listPackageNames(fix).map(locate));
+  return [...installations].flatMap((installation) => {
+    const listedForSystem = listRequiredVersions(fix, installation.system);
+    const required = listedForSystem.filter(([name]) => locate(name) === installation);
+    const isImageUnlisted = installation.system !== host.system && required.length === 0;
+    if (listedForSystem.length === 0 || isImageUnlisted) return unlistedSystemFinding(installation.system);
     return required.map(([name, listed]) => {
-      const fixed = { manager: place.manager, listed };
+      const fixed = { manager: installation.manager, listed };
       return name === KERNEL ? judgeKernel(fixed, host) : judgePackage(name, fixed, host);
     });
   });

@@ -84,11 +84,12 @@ function applyUpdateProbe(checked: CheckedPackages, settings: Settings): UpdateS
     checked.kind === 'known' ? checked.plan.status : { kind: 'unknown', why: checked.why };
   if (probe === undefined) return status;
   const { checks = {} } = checked.kind === 'known' ? checked.host : checked;
-  // If the site's own commands install updates, the need for a reboot includes the probe's result, so it counts as 0.
-  const exit = hasOwnInstallation(settings) ? 0 : checks[probe];
+  const exit = checks[probe];
+  // With the site's own installation, an update that the probe finds is already part of the need for a reboot.
+  const reportsNothingMore = hasOwnInstallation(settings) || exit === 0;
+  // That counts only if the package manager has no answer of its own.
+  if (reportsNothingMore) return status.kind === 'unknown' ? { kind: 'none', listsAge: 0 } : status;
   if (exit === undefined) return status;
-  // "Nothing is pending" counts only if the package manager has no answer of its own.
-  if (exit === 0) return status.kind === 'unknown' ? { kind: 'none', listsAge: 0 } : status;
   const hasProbeFailed = exit > LAST_EXIT;
   if (status.kind === 'pending') return hasProbeFailed ? status : { ...status, byProbe: true };
   if (hasProbeFailed) return { kind: 'unknown', why: `updateProbe failed (exit ${exit})` };
@@ -107,8 +108,8 @@ function whyNotWorthADrain(
   }
   const { host, plan } = checked;
   // Unreadable repositories prevent an installation, unless the commands in `before` are going to replace them.
-  if (install !== undefined && before.length === 0 && host.repositories.kind === 'unknown')
-    return describeUpdates(host.repositories);
+  const needsRepositories = install !== undefined && before.length === 0;
+  if (needsRepositories && host.repositories.kind === 'unknown') return describeUpdates(host.repositories);
   // A running installation is no obstacle if a download precedes the drain, because that waits for the package lock.
   const willDownload = plan.selected.length > 0 && !hasOwnInstallation(settings);
   const waitsForLock = willDownload && host.unfinished.length === 0;

@@ -36,15 +36,20 @@ export async function findNeed(
   const openRequests = await readOpenRequests(scope, name, rebootedAt);
   const demands = { requests: [...openRequests.values()], maxUptimeDays: settings.maxUptimeDays, now: now() };
   const check = await beginCheck(ctx, scope, name);
-  // `askNeed` calls `complete` only if the host has answered, so `boot` stays undefined otherwise. It is kept so that
-  // views still know the kernel of a host that has answered, but is not ready for its reboot.
+  // The boot is kept so that views still know the kernel of a host that has answered, but is not ready for its reboot.
   let boot: Pick<KnownNeed, 'running' | 'bootedAt'> | undefined;
-  const complete = (reported: KnownNeed): Promise<RebootNeed> => {
+  const onAnswer = (reported: KnownNeed): Promise<RebootNeed> => {
     boot = { running: reported.running, bootedAt: reported.bootedAt };
     return addUpdates(ctx, scope, { name, need: reported, settings, refresh });
   };
-  const need = await askNeed(ctx, name, settings, { signal, demands, packages: settings, complete });
-  if (boot === undefined) check.recordFailure({ kind: 'no-answer', detail: causeOf(need) });
+  const need = await askNeed(ctx, name, settings, {
+    signal,
+    demands,
+    packages: settings,
+    complete: onAnswer,
+  });
+  const hasAnswered = boot !== undefined;
+  if (!hasAnswered) check.recordFailure({ kind: 'no-answer', detail: causeOf(need) });
   for (const [key, request] of openRequests)
     if (need.need !== 'unclear' && isFulfilled(request, need)) table(REBOOT_REQUESTS).delete(key);
   return need.need === 'unclear' ? { ...need, ...boot } : need;

@@ -1,4 +1,10 @@
-/** Stores what a check has observed on a machine. A slow check never replaces the result of one that began later. */
+/**
+ * Stores what a check has observed on a machine. The row has the time at which the check began, and `setUnlessOlder`
+ * compares those times, so a slow check never replaces the result of one that began later.
+ *
+ * For `patchWithin`, each security update has a "clock", which starts when the machine first reports the update. The
+ * update is "open" until it is in effect, and "applied" from then on.
+ */
 
 import { DAY_MS, durationMs } from '../../../../common/time/duration.ts';
 import type { Clients } from '../../../../core/context.ts';
@@ -33,7 +39,7 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
   const { answer: earlier, at: earlierAt = '', failure: earlierFailure } = (await rows?.get(name)) ?? {};
   const recent = ctx.patchWithin === undefined ? undefined : await scope.table(RECENT_UPDATES).get(name);
   const now = scope.now();
-  // This check is later than the stored one, even if the clock has been set back since.
+  // If the system time has been set back, this check takes the stored time. Otherwise it would be dropped as older.
   const at = earlierAt > now.toISOString() ? earlierAt : now.toISOString();
   return {
     earlier,
@@ -62,7 +68,7 @@ interface CheckedUpdates {
 /** This many updates of a machine cover several months, which is longer than hosts keep their old kernels. */
 const RECENT_UPDATES_KEPT = 30;
 
-/** Moves the updates that are running now to the permanent record, takes back those that were undone, and returns the open ones. */
+/** Records the updates that have taken effect, reopens those that were rolled back, and returns the open ones. */
 function recordUpdates(
   { patchWithin }: Clients,
   { table, now }: CheckScope,
@@ -70,8 +76,12 @@ function recordUpdates(
 ): UpdateClocks | undefined {
   if (patchWithin === undefined) return undefined;
   const rolledBack = findRolledBack(recent, host);
-  const { clocks, stopped } = advanceClocks([...rolledBack.map(reopenUpdate), ...open], host, now());
-  const applied = stopped.map((update) => ({
+  const { clocks, stopped: nowInEffect } = advanceClocks(
+    [...rolledBack.map(reopenUpdate), ...open],
+    host,
+    now(),
+  );
+  const applied = nowInEffect.map((update) => ({
     ...update,
     machine: name,
     due: new Date(dueDate(update, durationMs(patchWithin))).toISOString(),
@@ -107,8 +117,10 @@ export async function pruneEvidence(
   for (const id of (await table(FIX_WATCHES).all()).keys())
     if (!Object.hasOwn(fixes, id)) table(FIX_WATCHES).delete(id);
   const listed = new Set(machines);
-  for (const [name, at] of await table(FIX_EVIDENCE).all((row) => Date.parse(row.at ?? '') || 0)) {
-    const isGone = !listed.has(name) && now().getTime() - at > KEEP_UNLISTED_MS;
+  // Only the time of each row is kept, to save memory. A row without one counts as very old.
+  const toCheckTime = ({ at = '' }: { readonly at?: string }): number => Date.parse(at) || 0;
+  for (const [name, checkedAt] of await table(FIX_EVIDENCE).all(toCheckTime)) {
+    const isGone = !listed.has(name) && now().getTime() - checkedAt > KEEP_UNLISTED_MS;
     if (!isGone && needsEvidence(ctx)) continue;
     table(FIX_EVIDENCE).delete(name);
     table(RECENT_UPDATES).delete(name);

@@ -69,11 +69,12 @@ export class Cron {
     const cursor = `${ledger} ${job.cron} ${job.zone}`;
     await redis.hsetnx(`${prefix}:cursor`, cursor, String(now.getTime()));
     const cursorMs = Number(await redis.hget(`${prefix}:cursor`, cursor));
-    const isCursorFromWrongClock = await this.#isCursorFromWrongClock(job, cursorMs, now);
-    const longestAgo = now.getTime() - (isCursorFromWrongClock ? LATE_MS : LONGEST_OUTAGE_MS);
-    const after = new Date(isCursorFromWrongClock ? longestAgo : Math.max(cursorMs, longestAgo));
-    const { value: planned, why } = tryToEvaluate(() => planTick(job, { after, now }));
-    if (planned === undefined) return this.#reportFault({ job: job.job, why }, { ledger, cursor });
+    const after = (await this.#isCursorFromWrongClock(job, cursorMs, now))
+      ? new Date(now.getTime() - LATE_MS)
+      : new Date(Math.max(cursorMs, now.getTime() - LONGEST_OUTAGE_MS));
+    const plan = tryToEvaluate(() => planTick(job, { after, now }));
+    if (!plan.ok) return this.#reportFault({ job: job.job, why: plan.why }, { ledger, cursor });
+    const planned = plan.value;
     const outage = outageOf(planned);
     for (const { instant, missed } of planned) {
       const run = formatRunId(job.job, instant, job.name === undefined ? '' : `.${job.name}`);
@@ -149,8 +150,8 @@ export class Cron {
   forecast(from: Date, count = 3): Instant[] {
     return this.#options.jobs
       .flatMap((job) => {
-        const { value: ahead = [] } = tryToEvaluate(() => nextInstants(job, from, count));
-        return ahead.map((at) => instantOf(job, at.toISOString()));
+        const ahead = tryToEvaluate(() => nextInstants(job, from, count));
+        return ahead.ok ? ahead.value.map((at) => instantOf(job, at.toISOString())) : [];
       })
       .toSorted((a, b) => compareText(a.at, b.at));
   }
@@ -158,8 +159,8 @@ export class Cron {
   /** The jobs whose schedule cannot be evaluated. */
   faults(now: Date): ScheduleFault[] {
     return this.#options.jobs.flatMap((job) => {
-      const { value, why } = tryToEvaluate(() => nextInstants(job, now, 1));
-      return value === undefined ? [{ job: job.job, why }] : [];
+      const next = tryToEvaluate(() => nextInstants(job, now, 1));
+      return next.ok ? [] : [{ job: job.job, why: next.why }];
     });
   }
 }
@@ -173,15 +174,13 @@ function instantOf({ job, name }: CronJob, at: string): Instant {
   return { job, ...(name !== undefined && { schedule: name }), at };
 }
 
-type Attempted<T> =
-  | { readonly value: T; readonly why?: never }
-  | { readonly value?: never; readonly why: string };
+type Attempted<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly why: string };
 
 function tryToEvaluate<T>(work: () => T): Attempted<T> {
   try {
-    return { value: work() };
+    return { ok: true, value: work() };
   } catch (error) {
-    return { why: messageOf(error) };
+    return { ok: false, why: messageOf(error) };
   }
 }
 

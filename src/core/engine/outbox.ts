@@ -151,14 +151,15 @@ export function toOutboxItems(
   };
   const addresses = mail.to.filter((to) => !CHANNEL.test(to));
   const channels = mail.to.filter((to) => CHANNEL.test(to));
-  const item = (to: readonly string[], suffix = ''): OutboxItem => {
+  // Each channel gets its own Message-IDs, which have `suffix` before the @.
+  const itemFor = (to: readonly string[], suffix: string, ownReceipt?: Mail['receipt']): OutboxItem => {
     const withSuffix = (shared: string): string => shared.replace('@', `${suffix}@`);
     const ownThread = threadOf(headers.References?.split(' ').map(withSuffix) ?? []);
     // The subject may contain text from outside, and a header must be a single line.
     const subject = mail.subject.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim();
     const outgoing: OutgoingMail = {
       ...mail,
-      ...(receipt && to === addresses && { receipt }),
+      ...(ownReceipt && { receipt: ownReceipt }),
       subject,
       to,
       messageId: withSuffix(messageId),
@@ -171,10 +172,11 @@ export function toOutboxItems(
       ...(reportsFailure && { reportsFailure }),
     };
   };
+  const isOnlyForChannels = addresses.length === 0 && channels.length > 0;
   return [
-    ...(addresses.length > 0 || channels.length === 0 ? [item(addresses)] : []),
+    ...(isOnlyForChannels ? [] : [itemFor(addresses, '', receipt)]),
     ...channels.map((to): OutboxItem => {
-      const channelItem = item([to], `.${to.replace(':', '-')}`);
+      const channelItem = itemFor([to], `.${to.replace(':', '-')}`);
       // `mail:NAME` stands for addresses, so it shares the pace and the outages of the mail server.
       return to.startsWith('mail:') ? channelItem : { ...channelItem, way: CHANNELS };
     }),
@@ -192,13 +194,13 @@ export function threadOf(messageIds: readonly string[]): Record<string, string> 
  * do so at once.
  */
 export async function sendDue(outbox: Outbox): Promise<number> {
-  const ways = await Promise.allSettled([
+  const queues = await Promise.allSettled([
     sendQueue(outbox, {}, outbox.pace),
     sendQueue(outbox, { way: CHANNELS }, { atOnce: 1 }),
   ]);
-  const failed = ways.find(({ status }) => status === 'rejected');
+  const failed = queues.find(({ status }) => status === 'rejected');
   if (failed?.status === 'rejected') throw failed.reason;
-  return ways.reduce((sum, way) => sum + (way.status === 'fulfilled' ? way.value : 0), 0);
+  return queues.reduce((sum, sent) => sum + (sent.status === 'fulfilled' ? sent.value : 0), 0);
 }
 
 /** Selects a queue; empty for the queue of mails. */
@@ -210,13 +212,13 @@ interface QueueRef {
  * Sends what is due in one queue: one after another if there is little, with more concurrent senders if there
  * is more.
  */
-async function sendQueue(outbox: Outbox, way: QueueRef, pace: MailRate): Promise<number> {
+async function sendQueue(outbox: Outbox, queue: QueueRef, pace: MailRate): Promise<number> {
   const counts: number[] = [];
   let failed: { readonly error: unknown } | undefined;
   const senders = new Set<Promise<void>>();
   const addSender = (): void => {
     if (senders.size >= pace.atOnce || failed !== undefined) return;
-    const sender = sendBatches(outbox, way, { pace, addSender })
+    const sender = sendBatches(outbox, queue, { pace, addSender })
       .then(
         (sent) => void counts.push(sent),
         (error: unknown) => void (failed ??= { error }),
@@ -247,13 +249,13 @@ interface TakenMail {
  */
 async function sendBatches(
   outbox: Outbox,
-  way: QueueRef,
+  queue: QueueRef,
   { pace, addSender }: { readonly pace: MailRate; readonly addSender: () => void },
 ): Promise<number> {
   let sent = 0;
   for (;;) {
-    const at = momentNow();
-    const mails = await take(outbox, way, pace);
+    const takenAt = momentNow();
+    const mails = await take(outbox, queue, pace);
     if (mails.length === 0) return sent;
     addSender();
     const pendingWrites: Promise<unknown>[] = [];
@@ -262,22 +264,22 @@ async function sendBatches(
       settled.catch(() => {});
       pendingWrites.push(settled);
     };
-    let isPaused = false;
+    let isQueuePaused = false;
     for (const [i, mail] of mails.entries()) {
-      const heldMs = passedMs(at, outbox.hideMs);
+      const heldMs = passedMs(takenAt, outbox.hideMs);
       // A mail must be sent before it becomes visible to other senders again. The first mail of a batch is
       // allowed a longer delay, so that a slow Redis does not stop all progress.
       const maxHeldMs = i === 0 ? outbox.hideMs / 2 : outbox.hideMs / 20;
-      if (isPaused || heldMs > maxHeldMs) {
+      if (isQueuePaused || heldMs > maxHeldMs) {
         const ids = mails.slice(i).map(({ id }) => id);
         // Mails that were held for longer are not given back, because another sender may have taken them by now.
-        if (heldMs < outbox.hideMs / 2) inBackground(outbox.call('give-back-mails', { ids, ...way }));
+        if (heldMs < outbox.hideMs / 2) inBackground(outbox.call('give-back-mails', { ids, ...queue }));
         break;
       }
       const settlement = await send(outbox, mail);
-      inBackground(settle(outbox, way, { id: mail.id, settlement }));
+      inBackground(settle(outbox, queue, { id: mail.id, settlement }));
       if (settlement.state === 'sent') sent += 1;
-      isPaused = settlement.closedMs !== undefined;
+      isQueuePaused = settlement.closedMs !== undefined;
     }
     await Promise.all(pendingWrites);
   }
@@ -286,11 +288,11 @@ async function sendBatches(
 /** Takes one sender's share of the mails that are due, longest due first. */
 async function take(
   { call, hideMs }: Outbox,
-  way: QueueRef,
+  queue: QueueRef,
   { perMinute, atOnce }: MailRate,
 ): Promise<readonly TakenMail[]> {
   const limits = { most: BATCH, lines: atOnce, ...(perMinute !== undefined && { perMinute }) };
-  const { verdict, rest } = await call('take-mail', { ...way, ...limits, hideMs });
+  const { verdict, rest } = await call('take-mail', { ...queue, ...limits, hideMs });
   if (verdict !== 'OK') return [];
   return (rest as [string, string, number, number, string][]).map(([id, body, tries, unknowns, done]) => ({
     id,
@@ -321,16 +323,16 @@ async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promis
 /** The stored state of a mail is a code and its reason, as in `refused: …`. Earlier releases read it too. */
 function outcomeOf({ state, retryMs, closedMs }: Settlement): Pick<MailReceipt, 'state' | 'why'> {
   if (state === 'sent') return { state: 'accepted' };
-  const isFinal = (retryMs ?? closedMs) === undefined;
+  const isFinal = retryMs === undefined && closedMs === undefined;
   return { state: isFinal ? 'refused' : 'waiting', why: state.replace(/^\w+: /, '') };
 }
 
 async function settle(
   { call, log }: Outbox,
-  way: QueueRef,
+  queue: QueueRef,
   { id, settlement }: { readonly id: string; readonly settlement: Settlement },
 ): Promise<void> {
-  await call('settle-mail', { id, ...way, ...settlement });
+  await call('settle-mail', { id, ...queue, ...settlement });
   const { state, retryMs, closedMs } = settlement;
   if (state === 'sent') return;
   if (closedMs !== undefined)

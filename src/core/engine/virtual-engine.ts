@@ -81,7 +81,7 @@ function batchWrites({ status, stream }: Redis): void {
 /** See `Engine.open`. The caller closes its `engine`. */
 export async function openVirtualEngine<Clients extends object>(
   options: Omit<EngineOptions<Clients>, 'clock' | 'timings'>,
-  { startAt, beside }: VirtualTime,
+  { startAt, beside: world }: VirtualTime,
 ): Promise<VirtualEngine<Clients>> {
   const clock = virtualClock(startAt);
   const active = new Map<string, Promise<unknown>>();
@@ -125,7 +125,7 @@ export async function openVirtualEngine<Clients extends object>(
       await turn();
       signal?.throwIfAborted();
       // A run is still working unless it is in a pause or is waiting for the simulated world.
-      const isBusy = clock.busy > 0 || active.size > clock.pausing + beside.waiting;
+      const isBusy = clock.busy > 0 || active.size > clock.pausing + world.waiting;
       idle = isBusy ? 0 : idle + 1;
       // Without this, the loop would keep a core busy while Redis or a worker thread needs it.
       if (clock.busy > 0) await clock.settled();
@@ -156,14 +156,14 @@ export async function openVirtualEngine<Clients extends object>(
     }
   }
 
-  /** Advances to the next event, but not beyond `upTo`; false if there is none. */
+  /** Advances to the next event or to `upTo`, whichever is first. Returns whether it has reached an event. */
   async function jump(upTo: number): Promise<boolean> {
     // Events that nobody waits for are processed the next time the world is read.
-    const worldEventAt = beside.waiting > 0 ? beside.nextAt : undefined;
+    const worldEventAt = world.waiting > 0 ? world.nextAt : undefined;
     const next = Math.min(nextInstant, clock.nextAt ?? Infinity, worldEventAt ?? Infinity);
     const at = Math.min(next, upTo);
     if (!Number.isFinite(at)) return false;
-    beside.advance(at);
+    world.advance(at);
     for (const run of clock.moveTo(at)) await engine.control.wake(run);
     if (nextInstant <= at) await tick();
     return next <= upTo;
@@ -187,7 +187,9 @@ export async function openVirtualEngine<Clients extends object>(
         if (failure !== undefined) throw failure.error;
         if (await startDue()) continue;
         if (run !== undefined && ended.has(run) && !active.has(run)) return;
-        if (when?.() || !(await jump(upTo))) return;
+        if (when?.()) return;
+        const hasReachedEvent = await jump(upTo);
+        if (!hasReachedEvent) return;
       }
     },
   };

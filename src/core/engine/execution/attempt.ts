@@ -86,21 +86,21 @@ export class Attempts {
   get gone(): AbortSignal {
     return this.#runLeft.signal;
   }
-  /** True once this process hands the run over. */
-  get leaving(): boolean {
+  get isHandingOver(): boolean {
     return this.#handingOver.signal.aborted;
   }
   get cancelled(): string | undefined {
     return this.#cancelled;
   }
-  /** True while the function of a step is running. */
-  get acting(): boolean {
+  get isStepRunning(): boolean {
     return this.#runningTries.size > 0;
   }
 
   /** True while steps are running, and all of them only watch a command. */
   get isWatching(): boolean {
-    return this.acting && this.#runningTries.values().every(({ options }) => options.command !== undefined);
+    return (
+      this.isStepRunning && this.#runningTries.values().every(({ options }) => options.command !== undefined)
+    );
   }
 
   cancel(why: string): void {
@@ -113,17 +113,16 @@ export class Attempts {
   interrupt(confirmed: readonly string[]): void {
     this.#confirmedStops = new Set([...(this.#confirmedStops ?? []), ...confirmed]);
     for (const [scope, attempt] of this.#runningTries) {
-      if (this.isInterrupted(attempt)) scope.stop.abort(this.cancellation());
+      if (this.mustStopCommand(attempt)) scope.stop.abort(this.cancellation());
     }
   }
 
   /** True after `cancel --now` or the time limit. */
-  get interrupting(): boolean {
+  get isStoppingCommands(): boolean {
     return this.#confirmedStops !== undefined;
   }
 
-  /** Whether the step has a command that is to be stopped. */
-  isInterrupted<T>({ key, options: { command }, isStopping }: Attempt<T>): boolean {
+  mustStopCommand<T>({ key, options: { command }, isStopping }: Attempt<T>): boolean {
     if (command === undefined || this.#confirmedStops === undefined || isStopping) return false;
     return !command.protected || this.#confirmedStops.has(`${this.#deps.runId}/${key}`);
   }
@@ -220,22 +219,20 @@ export class Attempts {
     this.#runningTries.set(scope, attempt as Attempt<never>);
     try {
       scope.signal.throwIfAborted();
-      if (this.isInterrupted(attempt)) throw this.cancellation();
-      const acting = guarded(
+      if (this.mustStopCommand(attempt)) throw this.cancellation();
+      const running = guarded(
         () => this.#assertLeaseHeld(),
         () => fn(scope),
       );
-      return { value: await Promise.race([acting, stopped.promise]) };
+      return { value: await Promise.race([running, stopped.promise]) };
     } catch (error) {
       const wasStopped = scope.signal.aborted;
       this.#runLeft.signal.throwIfAborted();
       if (wasStopped) return { error: scope.signal.reason };
       // A cancel does not stop a protected command, so an error says as much about it as it would otherwise.
       const isCancelIgnored = options.command?.protected && scope.revoked.reason instanceof Cancelled;
-      return {
-        error:
-          scope.revoked.aborted && !isCancelIgnored && !isPermanent(error) ? scope.revoked.reason : error,
-      };
+      const isCausedByRevocation = scope.revoked.aborted && !isCancelIgnored && !isPermanent(error);
+      return { error: isCausedByRevocation ? scope.revoked.reason : error };
     } finally {
       clearTimeout(timer);
       scope.signal.removeEventListener('abort', stop);
@@ -281,11 +278,11 @@ export class Attempts {
       ...(writes.length === 0 ? {} : { writes }),
       ...(mails.length === 0 ? {} : { mails }),
       ...(blob === undefined ? {} : { blob: String(n) }),
-      ...(attempt.options.command && this.interrupting && { extendsGrace: true }),
+      ...(attempt.options.command && this.isStoppingCommands && { extendsGrace: true }),
     };
     await this.#deps.call('finish-step', args, blob);
     this.#deps.journal.set(key, record);
-    this.passed(record);
+    this.advanceTimePast(record);
     // The journal already has the outcome, so the run does not wait for its log.
     const log = this.#deps.runLog.forStep(key, attempt.tries, { ...displayOf(record), soon: true });
     const fields = { tookMs: Date.parse(endedAt) - Date.parse(attempt.startedAt), ...whyOf(ending) };
@@ -303,7 +300,7 @@ export class Attempts {
   }
 
   /** Sets the time that the job sees to the end of this step. */
-  passed(record: StepRecord): void {
+  advanceTimePast(record: StepRecord): void {
     if (record.endedAt !== undefined) this.#now = new Date(record.endedAt);
   }
 

@@ -75,7 +75,7 @@ type Parking = Omit<Block, 'lease' | 'slot'> & {
   readonly endQuestioned?: string;
 };
 
-/** `result`: what the job returned, as JSON. */
+/** `error` is undefined if the job has returned. `result` is what it returned, as JSON. */
 type JobEnd = { readonly error: unknown; readonly result?: string | undefined };
 
 interface StatusUpdate {
@@ -170,9 +170,10 @@ export class Execution<Clients extends object> {
       const end = await Promise.race([this.#jobEnd!, this.#stopped.promise]);
       if (end === 'lost') return 'lost';
       if (this.#hasEnded && !this.#handingOver) return await this.#closeAgain();
-      if (!('state' in end)) return await this.#end(end);
+      if (!isParking(end)) return await this.#end(end);
       const outcome = await this.#park(this.#withScheduledMails(end));
-      this.#isSuspended = end.state === 'waiting' && this.#waitRechecks.length === this.#blocks.length;
+      const areAllBlocksWaits = this.#waitRechecks.length === this.#blocks.length;
+      this.#isSuspended = end.state === 'waiting' && areAllBlocksWaits;
       return outcome;
     } catch (error) {
       if (error instanceof FenceLost || error instanceof RedisDistrusted) return 'lost';
@@ -215,7 +216,7 @@ export class Execution<Clients extends object> {
    * nothing is running, and the run waits for Redis, which knows its owner.
    */
   lapse(): void {
-    if (this.#steps.acting) this.lose();
+    if (this.#steps.isStepRunning) this.lose();
   }
 
   /** Hands the run over to its next owner, as soon as no `once` step is running. */
@@ -406,9 +407,9 @@ export class Execution<Clients extends object> {
     if (this.#hasJobReturned) return new Promise<never>(() => {});
     this.#inFlight += 1;
     try {
-      const acting = act();
+      const pending = act();
       if (this.#replayCheck.held > 0) this.#parkIfBlocked();
-      return await acting;
+      return await pending;
     } catch (error) {
       if (error instanceof Cancelled) this.#replayCheck.relax();
       if (error instanceof Blocked) {
@@ -429,20 +430,22 @@ export class Execution<Clients extends object> {
     for (;;) {
       const resumed = Promise.withResolvers<void>();
       const checked = this.#guarded(wait, () => this.#waitRechecks.push(resumed.resolve));
-      const found = await Promise.race([checked.then((value) => ({ value })), resumed.promise]);
-      if (found) return found.value;
+      // If the wait blocks, `checked` never settles, and the loop continues only when the run is resumed.
+      const finished = await Promise.race([checked.then((value) => ({ value })), resumed.promise]);
+      if (finished) return finished.value;
     }
   }
 
   /** Parks the run when something blocks it and nothing has been in flight for a turn of the event loop. */
   #parkIfBlocked(): void {
-    // A later block calls this again.
-    if (!this.#handingOver && this.#blocks.length === 0 && this.#replayCheck.held === 0) return;
+    const mayHaveToPark = this.#handingOver || this.#blocks.length > 0 || this.#replayCheck.held > 0;
+    if (!mayHaveToPark) return;
     setImmediate(() => {
       // `ReplayCheck` holds a new step back until the replay has reached the journalled steps that it might repeat. If
       // only such held steps are in flight, the replay cannot get any further.
       if (this.#inFlight === this.#replayCheck.held) this.#replayCheck.release();
-      if (this.#inFlight > 0 || (this.#hasJobReturned && !this.#handingOver)) return;
+      const isAboutToEnd = this.#hasJobReturned && !this.#handingOver;
+      if (this.#inFlight > 0 || isAboutToEnd) return;
       const parking = this.#handingOver ? HANDED_OVER : joinBlocks(this.#blocks);
       if (parking !== undefined) this.#stopped.resolve(parking);
     });
@@ -451,9 +454,10 @@ export class Execution<Clients extends object> {
   async #park({ wakeInMs, questions = [], ...parking }: Parking): Promise<Outcome> {
     const isMismatch = parking.conflict !== undefined || parking.endQuestioned !== undefined;
     const machine = parking.conflict?.machine;
-    const daemon =
+    const whichDaemon =
       machine === undefined ? 'whose version of the job matches the steps of this run' : `on ${machine}`;
-    if (isMismatch && (await this.#deps.decline(`a daemon ${daemon}`))) return 'waiting';
+    if (isMismatch && (await this.#deps.decline(`a daemon ${whichDaemon}`))) return 'waiting';
+    // A simulated clock has alarms, and wakes the run itself. Otherwise Redis gets the time.
     const { alarms } = this.#deps.clock;
     if (wakeInMs !== undefined) alarms?.set(this.#run.id, wakeInMs);
     const { rest } = await this.#call('park-run', {
@@ -507,13 +511,17 @@ export class Execution<Clients extends object> {
   }
 }
 
+function isParking(end: JobEnd | Parking): end is Parking {
+  return 'state' in end;
+}
+
 /**
  * Combines the blocks of all branches: any of them may end the wait, and one that needs a person takes
  * precedence.
  */
 function joinBlocks(allBlocks: readonly Block[]): Parking | undefined {
   // A branch that waits for its turn has not been replayed completely, so a conflict may still resolve itself.
-  const isQueued = allBlocks.some(({ lease, slot }) => (lease ?? slot) !== undefined);
+  const isQueued = allBlocks.some(({ lease, slot }) => lease !== undefined || slot !== undefined);
   const blocks = isQueued ? allBlocks.filter(({ conflict }) => conflict === undefined) : allBlocks;
   const first =
     blocks.find(({ state }) => state === 'needs-decision') ??

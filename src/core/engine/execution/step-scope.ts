@@ -14,6 +14,7 @@ import { openComputeThread } from './worker-thread.ts';
 export interface StepDependencies {
   readonly runId: string;
   readonly resumes: number;
+  /** False in a dry run. */
   readonly acting: boolean;
   /** See `AcquiredRun.endedAs`. */
   readonly hasEnded: boolean;

@@ -1,6 +1,17 @@
 /**
- * Executes one step. A finished step returns its result from the journal, an interrupted step is handled according
- * to its declared effect, and a failed step is retried if the error is retryable.
+ * Executes one step. What happens depends on the state of the step's record in the journal:
+ *
+ *     no record       The step is tried, and retried after retryable errors.
+ *     done, skipped   The stored result is returned.
+ *     failed          The stored error is thrown.
+ *     begun           Its owner stopped midway. `verify`, if there is one, checks whether the step took effect. Without
+ *                     one, a `read` or `idempotent` step is tried again, and a `once` step becomes unknown.
+ *     unknown         The run waits for an operator's decision.
+ *
+ * If an operator has asked to repeat the step (`record.again`), it is tried whatever its state.
+ *
+ * A step's `command` keeps running on its host when the step is abandoned. A cancelled step therefore ends only after
+ * `#stopCommand` has stopped the command. A *protected* command, such as a package upgrade, needs a confirmation for that.
  */
 
 import { codeOf, isPermanent, isRetryable, messageOf } from '../../../common/errors.ts';
@@ -26,8 +37,10 @@ import type { StepDependencies } from './step-scope.ts';
 
 /** A dry run is watched by a person and easily repeated, so it retries less. */
 const DRY_RUN_TRIES = 2;
+/** Suspends a branch of a run that has already ended. Such a run is closed again instead of waiting. */
+const END_OF_BRANCH = { state: 'waiting', why: 'nothing' } as const;
 
-/** The results of `#findOutcome` that still need a decision. */
+/** What `#findOutcome` returns. It throws if the step has failed. `writes` are those that `verify` has made. */
 type StepOutcome<T> = Exclude<Verdict<T>, { happened: 'failed' }> & { readonly writes?: TableWrite[] };
 
 export class Steps {
@@ -56,9 +69,8 @@ export class Steps {
   get cancelled(): string | undefined {
     return this.#attempts.cancelled;
   }
-  /** True while the function of a step is running. */
-  get acting(): boolean {
-    return this.#attempts.acting;
+  get isStepRunning(): boolean {
+    return this.#attempts.isStepRunning;
   }
 
   /** See `Attempts.isWatching`. */
@@ -66,22 +78,22 @@ export class Steps {
     return this.#attempts.isWatching;
   }
 
-  /** Revokes running disruptions; no new one begins. */
+  /** The run was cancelled: running disruptive steps are asked to stop and clean up, and no new one begins. */
   cancel(why: string): void {
     this.#attempts.cancel(why);
   }
 
-  /** Stops the commands of a cancelled run. Of the protected ones, it stops only those in `confirmed`. */
+  /** After `cancel --now` or the time limit: also stops running commands, but protected ones only if `confirmed`. */
   interrupt(confirmed: readonly string[]): void {
     this.#attempts.interrupt(confirmed);
   }
 
-  /** Revokes running disruptions; their steps are resumed after the thaw. */
+  /** Nightshift was halted: running disruptive steps stop as in `cancel`, but are resumed after the thaw. */
   halt(why: string): void {
     this.#attempts.halt(why);
   }
 
-  /** No further step begins. Running steps are abandoned, except `once` steps, which may finish. */
+  /** This process gives up the run: no step begins, and running steps are abandoned unless their effect is `once`. */
   handOver(): void {
     this.#attempts.handOver();
   }
@@ -102,8 +114,8 @@ export class Steps {
     const { journal } = this.#deps;
     const { effect, formerly = {} } = options;
     // Remote effects are named after the key, so a renamed step keeps the one that it began with.
-    const key =
-      !journal.has(name) && formerly.key !== undefined && journal.has(formerly.key) ? formerly.key : name;
+    const formerKey = formerly.key !== undefined && journal.has(formerly.key) ? formerly.key : undefined;
+    const key = journal.has(name) ? name : (formerKey ?? name);
     this.#registerStep(key, options);
     this.#replayCheck.reach(key);
     const inputs = options.inputs === undefined ? undefined : digestOf(options.inputs);
@@ -133,21 +145,24 @@ export class Steps {
       if (!(error instanceof Cancelled) || journal.get(key)?.state !== 'begun') throw error;
       return await this.#stopCommand(attempt, command, error);
     } finally {
-      if (journal.get(key) !== record) this.#reportIfSettled(attempt, command);
+      const wasOnlyReplayed = journal.get(key) === record;
+      if (!wasOnlyReplayed) this.#reportIfSettled(attempt, command);
     }
   }
 
+  /** Tells the command that the journal has its final outcome, so that its host need not keep its own record. */
   #reportIfSettled<T>({ key, n, tries, startedAt, options }: Attempt<T>, command: StepCommand): void {
     const { journal, runId } = this.#deps;
     const state = journal.get(key)?.state;
     if (state !== 'done' && state !== 'failed') return;
-    const mayBeResumed = (step: StepRecord) =>
+    // If the run is resumed at an earlier step, all `verify` steps after that one are verified again.
+    const isEarlierAndUnfinished = (step: StepRecord) =>
       step.n < n && step.state !== 'done' && step.state !== 'skipped';
     command.onSettled?.({
       idempotencyKey: `${runId}/${key}`,
       attempt: tries,
       since: new Date(startedAt),
-      mayBeVerifiedAgain: options.effect === 'verify' && journal.values().some(mayBeResumed),
+      mayBeVerifiedAgain: options.effect === 'verify' && journal.values().some(isEarlierAndUnfinished),
     });
   }
 
@@ -155,32 +170,31 @@ export class Steps {
   async #continue<T>(attempt: Attempt<T>, record: StepRecord | undefined): Promise<T> {
     const { key, options, inputs } = attempt;
     const { effect, formerly = {}, command } = options;
-    const mustStop = this.#attempts.isInterrupted(attempt);
-    const hasWork = record === undefined || record.again || (record.state === 'begun' && !mustStop);
+    const mustStop = this.#attempts.mustStopCommand(attempt);
+    const mustTry = record === undefined || record.again === true;
+    const mustRecover = record?.state === 'begun' && !mustStop;
     // A run that has ended is replayed only to stop its commands, so this branch of the job goes no further.
-    if (this.#deps.hasEnded && hasWork) throw new Blocked({ state: 'waiting', why: 'nothing' });
-    if (record === undefined || record.again) return this.#try(attempt);
+    if (this.#deps.hasEnded && (mustTry || mustRecover)) throw new Blocked(END_OF_BRANCH);
+    if (mustTry) return this.#try(attempt);
     const isOnOtherMachine = record.machine !== undefined && record.machine !== options.machine;
+    const hasSameEffect = record.effect === effect || record.effect === formerly.effect;
     const hasSameInputs =
       record.inputs === inputs ||
       (formerly.inputs !== undefined && record.inputs === digestOf(formerly.inputs));
-    if ((record.effect !== effect && record.effect !== formerly.effect) || !hasSameInputs)
-      throw blockedBy({ key, effect, inputs, earlier: key });
+    if (!hasSameEffect || !hasSameInputs) throw blockedBy({ key, effect, inputs, earlier: key });
     switch (record.state) {
       case 'done':
       case 'skipped':
         return (await this.#replay(key, record)) as T;
       case 'failed':
-        this.#attempts.passed(record);
+        this.#attempts.advanceTimePast(record);
         throw record.interrupted ? new Interrupted(record.why) : new StepFailed(key, record);
-      case 'unknown':
-        if (command === undefined || !record.running || !mustStop || isOnOtherMachine)
-          return this.#throwUndecided(key, record.why ?? '');
-        return this.#stopCommand(
-          { ...attempt, startedAt: record.startedAt },
-          command,
-          this.#attempts.cancellation(),
-        );
+      case 'unknown': {
+        const canStopHere = command !== undefined && record.running !== undefined && !isOnOtherMachine;
+        if (!mustStop || !canStopHere) return this.#throwUndecided(key, record.why ?? '');
+        const earlierAttempt = { ...attempt, startedAt: record.startedAt };
+        return this.#stopCommand(earlierAttempt, command, this.#attempts.cancellation());
+      }
       case 'begun':
         if (isOnOtherMachine) throw blockedBy({ key, effect, inputs, earlier: key, machine: record.machine });
         if (mustStop) throw this.#attempts.cancellation();
@@ -190,8 +204,8 @@ export class Steps {
 
   /** Stops the command of a cancelled step, and journals what became of it. */
   async #stopCommand<T>(attempt: Attempt<T>, command: StepCommand, cause: Cancelled): Promise<T> {
-    // Without a confirmation, a protected command is cancelled only where it is not running.
-    const mayStop = !command.protected || this.#attempts.isInterrupted(attempt);
+    // Without a confirmation, the step of a protected command is cancelled only while that command is not running.
+    const mayStop = !command.protected || this.#attempts.mustStopCommand(attempt);
     if (!mayStop) return this.#recordInterruption(attempt, this.#deps.sanitize(cause.message));
     attempt.isStopping = true;
     const { kind, text } = await this.#askToStop(attempt, command);
@@ -264,23 +278,18 @@ export class Steps {
       const result = await this.#attempts.act(attempt, scope);
       if ('value' in result) return this.#attempts.done(attempt, result.value, scope);
 
-      const settled = await this.#afterError(attempt, {
-        error: result.error,
-        last: attempt.tries >= lastTry,
-      });
-      if (settled !== undefined) return settled.value;
+      const next = await this.#afterError(attempt, result.error, { isLastTry: attempt.tries >= lastTry });
+      if (next.kind === 'done') return next.value;
       await this.#attempts.backOff(retry, attempt.tries, attempt.options);
     }
   }
 
-  /**
-   * Journals the failure and throws, or returns a value if the step took effect after all, or undefined to
-   * try again.
-   */
+  /** Returns `done` if the step took effect despite the error. Throws if it has failed or its outcome is unknown. */
   async #afterError<T>(
     attempt: Attempt<T>,
-    { error, last: isLastTry }: { error: unknown; last: boolean },
-  ): Promise<{ value: T } | undefined> {
+    error: unknown,
+    { isLastTry }: { isLastTry: boolean },
+  ): Promise<{ kind: 'done'; value: T } | { kind: 'retry' }> {
     const why = this.#deps.sanitize(messageOf(error));
     if (error instanceof Blocked) throw error;
     if (error instanceof Halted)
@@ -294,7 +303,7 @@ export class Steps {
     if (!isPermanent(error)) {
       const verdict = await this.#findOutcome(attempt, why);
       if (verdict.happened === 'yes')
-        return { value: await this.#attempts.done(attempt, verdict.value, verdict) };
+        return { kind: 'done', value: await this.#attempts.done(attempt, verdict.value, verdict) };
       const isUnclear = verdict.happened === 'unclear';
       // A `once` step is never retried automatically. Other steps go to an operator only after their last try.
       if (attempt.options.effect === 'once' || (isUnclear && isLastTry)) {
@@ -302,15 +311,13 @@ export class Steps {
           evidence: `${why}; there is no sign that the step took effect`,
           ended: true,
         } as const;
-        return {
-          value: await this.#recordUnknown(attempt, verdict.happened === 'unclear' ? verdict : noSign),
-        };
+        return await this.#recordUnknown(attempt, verdict.happened === 'unclear' ? verdict : noSign);
       }
       if ((isRetryable(error) || isUnclear) && !isLastTry) {
         this.#deps.runLog
           .forStep(attempt.key, attempt.tries, attempt.options)
           .warn('the step will be retried', { why });
-        return undefined;
+        return { kind: 'retry' };
       }
     }
     const tries = attempt.tries === 1 ? '' : ` (attempt ${attempt.tries})`;
@@ -331,9 +338,10 @@ export class Steps {
     if (effect === 'read' || (effect === 'idempotent' && verify === undefined)) return { happened: 'no' };
     if (verify === undefined) return { happened: 'unclear', evidence: known };
     const retry: Retry = { ...RETRY, ...stepRetry };
+    // Only disruptive steps are revoked, and `verifyStops` asks that `verify` is revoked like the step itself.
     const disruptive = attempt.options.verifyStops === true && attempt.options.disruptive === true;
     for (let tries = 1; ; tries += 1) {
-      if (this.#attempts.leaving) throw new Blocked(HANDED_OVER);
+      if (this.#attempts.isHandingOver) throw new Blocked(HANDED_OVER);
       const scope = this.#attempts.scope(attempt);
       const options = {
         effect: 'read',
@@ -376,9 +384,13 @@ export class Steps {
 
   #throwUndecided(key: string, evidence: string): never {
     const { effect, running, interrupted } = this.#deps.journal.get(key)!;
-    // A person who was asked about the command, and then cancels without `--now`, has decided to leave it alone.
-    const awaitsCommand = running !== undefined && (interrupted || this.#attempts.interrupting);
-    if (this.#attempts.cancelled !== undefined && !awaitsCommand) {
+    const isCancelled = this.#attempts.cancelled !== undefined;
+    // A cancelled run normally ends without a decision. It asks all the same if the command may still be running, and
+    // the cancellation came during the command or demands that commands stop. An operator who was asked first, and then
+    // cancels without `--now`, has decided to leave the command alone.
+    const wantsCommandStopped = interrupted === true || this.#attempts.isStoppingCommands;
+    const awaitsCommand = running !== undefined && wantsCommandStopped;
+    if (isCancelled && !awaitsCommand) {
       const InDoubt = effect === 'once' ? CancelledInDoubt : Cancelled;
       throw new InDoubt(
         joinClauses(
@@ -390,23 +402,16 @@ export class Steps {
     }
     const { runId, resumes, mailHost, askOperators } = this.#deps;
     const mail = askOperators(key, evidence);
+    const messageId = messageIdOf(runId, `decide ${key}`, mailHost, resumes);
     throw new Blocked({
       state: 'needs-decision',
       why: joinClauses(`an operator to decide whether "${key}" took effect`, evidence),
-      ...(mail === undefined
-        ? {}
-        : {
-            mails: toOutboxItems(mail, {
-              run: runId,
-              messageId: messageIdOf(runId, `decide ${key}`, mailHost, resumes),
-              host: mailHost,
-            }),
-          }),
+      ...(mail && { mails: toOutboxItems(mail, { run: runId, messageId, host: mailHost }) }),
     });
   }
 
   async #replay(key: string, record: StepRecord): Promise<Json | undefined> {
-    this.#attempts.passed(record);
+    this.#attempts.advanceTimePast(record);
     const { redis, prefix, runId } = this.#deps;
     const blob =
       record.blob === undefined ? null : await redis.getBuffer(`${prefix}:run:${runId}:blob:${record.n}`);

@@ -83,31 +83,24 @@ export class Waits {
       ...(value && { value }),
       ...(notBy && { notBy }),
     };
-    const unanswered = checkAnswer(asked, {
+    const defaultAnswer = checkAnswer(asked, {
       answer: otherwise,
       by: 'nobody',
       why: 'nobody answered in time',
     });
-    if ('fault' in unanswered || (secondPerson && otherwise === 'yes'))
+    if ('fault' in defaultAnswer || (secondPerson && otherwise === 'yes'))
       throw new MisuseError(
         `question "${key}" cannot default to yes, because it requires a value or approval by a second person`,
       );
     const mail = askApproval(key, { ...question, about });
+    const messageId = messageIdOf(runId, `approve ${key}`, mailHost);
     const wait: PendingWait<Answered> = {
       asked,
       why: `an answer to "${question.question}"`,
       withinMs: question.withinMs,
       everyMs: AT_LEAST_EVERY_MS,
-      otherwise: () => unanswered,
-      ...(mail === undefined
-        ? {}
-        : {
-            mails: toOutboxItems(mail, {
-              run: runId,
-              messageId: messageIdOf(runId, `approve ${key}`, mailHost),
-              host: mailHost,
-            }),
-          }),
+      otherwise: () => defaultAnswer,
+      ...(mail && { mails: toOutboxItems(mail, { run: runId, messageId, host: mailHost }) }),
     };
     return this.until(`approval ${key}`, wait, async ({ log }) => {
       const storedAnswer = await answerTo(key);
@@ -155,7 +148,8 @@ export class Waits {
         joinClauses(describeCancellation(steps.cancelled), `The run was waiting for ${why}`),
       );
     }
-    const leftMs = since.getTime() + withinMs - clock.now().getTime();
+    const untilMs = since.getTime() + withinMs;
+    const leftMs = untilMs - clock.now().getTime();
     if (leftMs <= 0) {
       if (otherwise !== undefined) return otherwise();
       throw new PermanentError(`timed out after ${formatDuration(withinMs)} waiting for ${why}`);
@@ -165,14 +159,14 @@ export class Waits {
       throw new MisuseError(
         `the wait for ${why} has no valid duration (withinMs: ${withinMs}, everyMs: ${everyMs}); give numbers of milliseconds`,
       );
-    const until =
-      Number.isFinite(leftMs) && asked ? { until: new Date(since.getTime() + withinMs).toISOString() } : {};
+    const hasDeadline = Number.isFinite(leftMs);
+    const until = hasDeadline && asked ? { until: new Date(untilMs).toISOString() } : {};
     throw new Blocked({
       state: 'waiting',
       why,
       ...(code && { code }),
       sinceMs: since.getTime(),
-      ...(Number.isFinite(leftMs) ? { untilMs: since.getTime() + withinMs } : {}),
+      ...(hasDeadline && { untilMs }),
       wakeInMs: Math.ceil(clock.realMs(Math.min(everyMs, leftMs, AT_LEAST_EVERY_MS))),
       ...(mails === undefined ? {} : { mails }),
       ...(asked && { questions: [{ ...asked, ...until }] }),

@@ -1,4 +1,7 @@
-/** Executes runs in this process: acquires them, renews their leases, and passes on cancel, halt and deadline. */
+/**
+ * Executes runs in this process: acquires them, renews their leases, and passes on cancel, halt and deadline. A run that
+ * parks may be *kept* in memory. If nobody else touches it until it wakes up, it continues without a replay.
+ */
 import type { Redis } from 'ioredis';
 import { messageOf } from '../../../common/errors.ts';
 import { rootJobOf } from '../../../common/run-names.ts';
@@ -80,7 +83,6 @@ export class Worker<Clients extends object> {
   readonly #options: WorkerOptions<Clients>;
   readonly #active = new Map<string, Promise<Worked>>();
   readonly #executions = new Set<Execution<Clients>>();
-  /** Parked runs that stay in memory, so that they can continue without a replay when they wake up. */
   readonly #kept = new KeptRuns<LoadedRun<Clients>>();
   /** Runs that were lost because Redis did not respond, and not through their own fault. */
   readonly #lostToOutage = new Set<string>();
@@ -136,10 +138,10 @@ export class Worker<Clients extends object> {
       else kept?.discard();
       if (answer.verdict !== 'OK') return 'refused';
       const run = parseAcquired(id, answer);
-      const found = await continuationOf(run, this.#options);
-      return await ('lacks' in found
-        ? this.#giveBack(run, found.lacks)
-        : this.#execute(run, found, acquiredAt));
+      const continuation = await continuationOf(run, this.#options);
+      return await ('lacks' in continuation
+        ? this.#giveBack(run, continuation.lacks)
+        : this.#execute(run, continuation, acquiredAt));
     } catch (error) {
       if (error instanceof FenceLost || error instanceof RedisDistrusted) return 'refused';
       throw error;
@@ -286,12 +288,12 @@ export class Worker<Clients extends object> {
       const outcome = await work();
       if (outcome === 'lost') {
         const { overForMs } = lease;
+        const hasExpired = overForMs >= 0;
         // A process that notices the expiry at once was not stuck itself, so Redis must have been unreachable.
-        if (overForMs >= 0 && overForMs < timings.renewMs) this.#lostToOutage.add(run.id);
-        const message =
-          overForMs >= 0
-            ? `the lease was not renewed for ${timings.leaseMs / 1000} s, because Redis did not respond or this process was suspended: another process may continue the run`
-            : 'this process has stopped updating the run, because another process took it over or Redis has lost data';
+        if (hasExpired && overForMs < timings.renewMs) this.#lostToOutage.add(run.id);
+        const message = hasExpired
+          ? `the lease was not renewed for ${timings.leaseMs / 1000} s, because Redis did not respond or this process was suspended: another process may continue the run`
+          : 'this process has stopped updating the run, because another process took it over or Redis has lost data';
         runLog.log.warn(message);
         log.warn(message, { run: run.id });
       }

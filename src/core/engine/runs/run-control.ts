@@ -302,6 +302,7 @@ export class RunControl {
     const checkedAnswer = openQuestion === undefined ? answer : checkAnswer(openQuestion, answer);
     if ('fault' in checkedAnswer)
       throw new RefusedError(`${checkedAnswer.fault}; the answer was not recorded`);
+    // An answer that was given before the question was asked may not fit it, and is then replaced.
     const isEarlierInvalid =
       openQuestion &&
       earlier !== null &&
@@ -431,10 +432,11 @@ export class RunControl {
     };
   }
 
-  async #amend(id: string, expect: string, change: object): Promise<void> {
+  /** Changes the journal, unless the run has had another owner since `fence` was read. */
+  async #amend(id: string, fence: string, change: object): Promise<void> {
     const { verdict, rest } = await this.#options.call('amend-journal', {
       run: id,
-      expect,
+      expect: fence,
       nonce: randomUUID(),
       ...change,
     });
@@ -455,23 +457,17 @@ function rewind(
   failedStep: string | undefined,
 ): { records: Record<string, string>; drop: string[] } {
   const failed = failedStep === undefined ? undefined : journal.get(failedStep);
-  if (failed === undefined) return { records: {}, drop: [] };
-  const later = [...journal].filter(([, record]) => record.n > failed.n);
-  const again = [[failedStep ?? '', { ...failed, again: true }] as const];
-  // These may have been the cleanup after the failure, which is not needed if the step succeeds now.
-  const kept = later
-    .filter(([, { effect }]) => effect === 'verify' || effect === 'once')
-    .map(
-      ([key, record]) =>
-        [
-          key,
-          { ...record, state: record.effect === 'verify' ? 'begun' : record.state, optional: true },
-        ] as const,
-    );
-  const drop = later
-    .filter(([, { effect }]) => effect === 'read' || effect === 'idempotent')
-    .map(([key]) => key);
-  return { records: serialized([...again, ...kept]), drop };
+  if (failedStep === undefined || failed === undefined) return { records: {}, drop: [] };
+  const records: [string, StepRecord][] = [[failedStep, { ...failed, again: true }]];
+  const drop: string[] = [];
+  for (const [key, record] of [...journal].filter(([, { n }]) => n > failed.n)) {
+    const { effect } = record;
+    if (effect === 'read' || effect === 'idempotent') drop.push(key);
+    // These are optional, because they may have been the cleanup after the failure, which a success makes unnecessary.
+    if (effect === 'verify') records.push([key, { ...record, state: 'begun', optional: true }]);
+    if (effect === 'once') records.push([key, { ...record, optional: true }]);
+  }
+  return { records: serialized(records), drop };
 }
 
 function serialized(records: readonly (readonly [string, StepRecord])[]): Record<string, string> {

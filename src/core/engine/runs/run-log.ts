@@ -63,51 +63,51 @@ export class RunLogs {
   open(job: string, run: string): RunLog {
     try {
       mkdirSync(this.#dir, { recursive: true, mode: 0o700 });
-      return this.#on(openSync(this.#path(run), 'a', 0o600), job, run);
+      return this.#logTo(openSync(this.#path(run), 'a', 0o600), job, run);
     } catch (error) {
       const none: Log = { info() {}, warn() {}, error() {} };
       return { log: none, forStep: () => none, lost: messageOf(error), close() {} };
     }
   }
 
-  #on(file: number, job: string, run: string): RunLog {
-    let open = true;
+  #logTo(file: number, job: string, run: string): RunLog {
+    let isOpen = true;
     let pending: object[] = [];
-    let failed = false;
-    let sharing: NodeJS.Timeout | undefined;
-    const put = (lines: readonly object[]): void => {
+    let hasReportedError = false;
+    let shareTimer: NodeJS.Timeout | undefined;
+    const append = (lines: readonly object[]): void => {
       try {
         writeSync(file, lines.map((line) => `${this.#redact(JSON.stringify(line))}\n`).join(''));
       } catch (error) {
-        if (!failed)
+        if (!hasReportedError)
           this.#options.log?.error('the log of a run cannot be written', { run, why: messageOf(error) });
-        failed = true;
+        hasReportedError = true;
       }
       if (this.#options.shared === undefined) return;
-      sharing ??= setTimeout(() => {
-        sharing = undefined;
+      shareTimer ??= setTimeout(() => {
+        shareTimer = undefined;
         void this.share(run);
       }, SHARE_AFTER_MS).unref();
     };
     const flush = (): void => {
       if (pending.length === 0) return;
-      put(pending);
+      append(pending);
       pending = [];
     };
     this.#flushes.add(flush);
-    const bound = (fields: object, { soon = false } = {}): Log => {
+    const logWith = (fields: object, { soon = false } = {}): Log => {
       const write = (level: string, message: string, extra: object = {}): void => {
         const line = { time: new Date(), level, job, run, ...fields, message, ...extra };
         // Work that was not awaited may log after the file was closed, when its descriptor may belong to
         // another file or socket.
-        if (!open) return;
+        if (!isOpen) return;
         if (soon) {
           if (pending.length === 0) setImmediate(flush);
           pending.push(line);
           return;
         }
         flush();
-        put([line]);
+        append([line]);
       };
       return {
         info: (message, extra) => write('info', message, extra),
@@ -116,13 +116,13 @@ export class RunLogs {
       };
     };
     return {
-      log: bound({}),
+      log: logWith({}),
       forStep: (step, attempt, { label, phase, target, soon = false } = {}) =>
-        bound({ step, stepLabel: label, stepPhase: phase, stepTarget: target, try: attempt }, { soon }),
+        logWith({ step, stepLabel: label, stepPhase: phase, stepTarget: target, try: attempt }, { soon }),
       close: () => {
         flush();
         this.#flushes.delete(flush);
-        open = false;
+        isOpen = false;
         closeSync(file);
       },
     };

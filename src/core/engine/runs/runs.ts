@@ -146,7 +146,7 @@ export class Runs {
       withChildren ? this.childIds(id) : [],
     ]);
     if (fields.state === undefined) return undefined;
-    const started = await this.#readFields(children, CHILD_FIELDS);
+    const childFields = await this.#readFields(children, CHILD_FIELDS);
     const steps = [...parseJournal(Object.entries(journal).flat())].toSorted(([, a], [, b]) => a.n - b.n);
     const { report: reportText, ...others } = fields;
     const report = reportText === undefined ? undefined : (JSON.parse(reportText) as Report);
@@ -154,7 +154,7 @@ export class Runs {
       ...summaryOf(id, others),
       ...(report && { ...headlineOf(report), report }),
       ...(fields.result === undefined ? {} : { result: JSON.parse(fields.result) as Json }),
-      children: started.flatMap((child, i) => childOf(children[i]!, child)),
+      children: childFields.flatMap((child, i) => childOf(children[i]!, child)),
       notes: notes.map((note) => JSON.parse(note) as Note),
       steps: withConflict(
         steps.map(([key, record]) => viewOf(key, record)),
@@ -266,8 +266,8 @@ export class Runs {
   async #placesAfter(index: string, place: RunPlace | undefined, most: number): Promise<RunPlace[]> {
     const top = place?.atMs ?? '+inf';
     // Runs created within the same millisecond may be on both sides of the position.
-    const same = place === undefined ? 0 : await this.#redis.zcount(index, top, top);
-    const limit = ['LIMIT', 0, most + same] as const;
+    const tiedCount = place === undefined ? 0 : await this.#redis.zcount(index, top, top);
+    const limit = ['LIMIT', 0, most + tiedCount] as const;
     const flat = await this.#redis.zrevrangebyscore(index, top, '-inf', 'WITHSCORES', ...limit);
     const places = flat.flatMap((id, i) => (i % 2 === 0 ? [{ id, atMs: Number(flat[i + 1]) }] : []));
     const isAfter = (one: RunPlace): boolean =>
@@ -306,21 +306,21 @@ export class Runs {
       this.#redis.zrange(`${key}:queue`, '0', '-1', 'WITHSCORES'),
     ]);
     // The reply alternates between a run and its score, which is the time at which it queued, in microseconds.
-    const turns = flat.flatMap((run, i) =>
+    const queued = flat.flatMap((run, i) =>
       i % 2 === 0 ? [{ run, why: whys[run] ?? '', since: iso(Number(flat[i + 1]) / 1000) }] : [],
     );
-    if (held.run !== undefined)
-      turns.unshift({ run: held.run, why: held.why ?? '', since: iso(held.since ?? 0) });
+    const holder =
+      held.run === undefined
+        ? undefined
+        : { run: held.run, why: held.why ?? '', since: iso(held.since ?? 0) };
+    const turns = holder === undefined ? queued : [holder, ...queued];
     const states = await Promise.all(turns.map(({ run }) => this.state(run)));
     const isOpen = ({ run }: LeaseTurn) => {
       const state = states[turns.findIndex((turn) => turn.run === run)];
       return state !== undefined && !isOver(state);
     };
-    const [first, ...rest] = turns;
-    const queue = (held.run === undefined ? turns : rest).filter(isOpen);
-    return held.run !== undefined && first !== undefined && isOpen(first)
-      ? { held: first, queue }
-      : { queue };
+    const queue = queued.filter(isOpen);
+    return holder !== undefined && isOpen(holder) ? { held: holder, queue } : { queue };
   }
 
   /** For each lease, the run that holds it. */
@@ -455,6 +455,7 @@ function headlineOf({ headline, code }: Report): Pick<RunSummary, 'headline' | '
 
 function summaryOf(id: string, fields: Record<string, string>): RunSummary {
   const { startedAt, endedAt, progress, cancel, error, failedStep, owner, parent } = fields;
+  const isFromNewerRelease = knownState(fields.state) !== fields.state;
   return {
     id,
     job: fields.job ?? '',
@@ -472,14 +473,12 @@ function summaryOf(id: string, fields: Record<string, string>): RunSummary {
     ...(fields.state === 'waiting' && fields.questions !== undefined
       ? { questions: JSON.parse(fields.questions) as RunQuestion[] }
       : {}),
-    ...(knownState(fields.state) === fields.state
-      ? {}
-      : {
-          waiting: {
-            for: `a newer version of Nightshift that supports the state "${fields.state}"`,
-            since: iso(fields.waitingSince ?? fields.createdAt ?? 0),
-          },
-        }),
+    ...(isFromNewerRelease && {
+      waiting: {
+        for: `a newer version of Nightshift that supports the state "${fields.state}"`,
+        since: iso(fields.waitingSince ?? fields.createdAt ?? 0),
+      },
+    }),
     ...(parent === undefined ? {} : { parent }),
     ...(fields.report === undefined ? {} : headlineOf(JSON.parse(fields.report) as Report)),
     ...(fields.killed === '1' && { killed: true }),

@@ -90,6 +90,7 @@ export class Retention {
   async #forgetRuns(keptMs: number): Promise<number> {
     const { call, redis, prefix, isLeaving } = this.#options;
     let forgotten = 0;
+    // Runs that had to stay remain at the start of the list, so the next batch begins after them.
     let keptCount = 0;
     while (forgotten < MAX_PER_TURN && !isLeaving()) {
       // A run created later cannot have ended before.
@@ -179,7 +180,9 @@ export class Retention {
       for (const [j, { run, at }] of batch.entries()) {
         const state = states[j];
         const isOld = now - at.getTime() > keep.logsDays * DAY_MS;
-        if (state !== undefined && !(isOver(state) && isOld)) continue;
+        const isRunDeleted = state === undefined;
+        const mayDelete = isRunDeleted || (isOver(state) && isOld);
+        if (!mayDelete) continue;
         await logs.forget(run);
         forgotten += 1;
       }

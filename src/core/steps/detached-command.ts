@@ -3,6 +3,9 @@
  *
  * It is never started while it is still running there. The owner of the run follows it to its end, reads both
  * of its streams as they are written, and can end it together with its children.
+ *
+ * Each request to the host runs the shell script `DETACHED`, which keeps a *record* of the command in a
+ * folder there. The first line that the script prints is its answer, such as `nightshift runs 1 SINCE STARTED`.
  */
 
 import { CallError, isRetryable, messageOf, PermanentError } from '../../common/errors.ts';
@@ -215,7 +218,8 @@ export class Detached {
         mayHaveBegun ||= error.sent !== false;
         if (signal.aborted && !mayHaveBegun) throw new NotStarted(error);
         signal.throwIfAborted();
-        const mustGiveUp = !error.retryable || now().getTime() >= (mayHaveBegun ? untilMs : reachUntilMs);
+        const retryUntilMs = mayHaveBegun ? untilMs : reachUntilMs;
+        const mustGiveUp = !error.retryable || now().getTime() >= retryUntilMs;
         if (mustGiveUp && mayHaveBegun) return { state: 'late' };
         if (mustGiveUp) throw new NotStarted(error);
         log.warn(
@@ -242,7 +246,8 @@ export class Detached {
       onLine: onLine && withoutMarkers(onLine),
     });
     const [first = ''] = result.stdout.split('\n', 1);
-    if (first.trim() === HELLO.trim()) throw connectionLost(host);
+    const hasEndedBeforeAnswer = first.trim() === HELLO.trim();
+    if (hasEndedBeforeAnswer) throw connectionLost(host);
     const [state = '', ...words] = first.slice(HELLO.length).split(' ');
     if (!first.startsWith(HELLO) || !ANSWERS[act].includes(state)) throw notUnderstood(host, result);
     return { state, words, result: { ...result, stdout: result.stdout.slice(first.length + 1) } };
@@ -255,8 +260,9 @@ export class Detached {
     if (act === 'look' || act === 'follow') return ['', '', '', ''];
     if (act === 'stop') return [this.#tryId, '', '', '', sudoUser ?? ''];
     const streams = streamsApart ? 'apart' : '';
-    const storage = `${outputBytes} ${takeSettledRecords(host)}`;
-    return [this.#tryId, input ? 'input' : streams, onlyOnce ? 'once' : '', storage, ...argv];
+    const streamMode = input ? 'input' : streams;
+    const limitAndSettled = `${outputBytes} ${takeSettledRecords(host)}`;
+    return [this.#tryId, streamMode, onlyOnce ? 'once' : '', limitAndSettled, ...argv];
   }
 }
 
@@ -303,12 +309,12 @@ function notUnderstood(host: string, { exit, stdout, stderr }: CommandResult): E
 
 /** Passes on only the lines of the command itself. */
 function withoutMarkers(onLine: FollowOptions['onLine']): FollowOptions['onLine'] {
-  let isFirst = true;
+  let isAnswerLine = true;
   let pendingBlankLines = 0;
   return (stream, line) => {
     if (stream === 'stdout') {
-      if (!isFirst) onLine(stream, line);
-      isFirst = false;
+      if (!isAnswerLine) onLine(stream, line);
+      isAnswerLine = false;
     } else if (line === '') {
       // The end marker is preceded by an empty line of its own.
       pendingBlankLines += 1;

@@ -130,8 +130,9 @@ export function remoteStep(ctx: Context<unknown>, command: RemoteCommand): Remot
     },
     async verify(scope) {
       const outcome = await follow(ctx, command, { scope });
-      if (outcome.state === 'none' || (outcome.state === 'ended' && outcome.exit !== 0 && repeatable))
-        return { happened: 'no' };
+      if (outcome.state === 'none') return { happened: 'no' };
+      const hasFailed = outcome.state === 'ended' && outcome.exit !== 0;
+      if (hasFailed && repeatable) return { happened: 'no' };
       if (outcome.exit === 0) return { happened: 'yes', value: outcome.lastLines.slice(-KEPT_LINES) };
       const hasEnded = outcome.state === 'ended' || outcome.state === 'lost';
       return {
@@ -150,8 +151,9 @@ export function remoteStep(ctx: Context<unknown>, command: RemoteCommand): Remot
       const outcome = await follow(ctx, command, { scope, begin: true });
       if (outcome.exit === 0) return outcome.lastLines.slice(-KEPT_LINES);
       const why = formatEnd(command, outcome, scope);
-      // While it runs its outcome is unknown: `verify` checks once more, then a person decides.
-      throw outcome.state === 'runs' || outcome.state === 'plain' ? new Error(why) : new PermanentError(why);
+      const mayBeRunning = outcome.state === 'runs' || outcome.state === 'plain';
+      // After an error that is not permanent, `verify` checks once more, and then a person decides.
+      throw mayBeRunning ? new Error(why) : new PermanentError(why);
     },
   };
 }
@@ -176,6 +178,7 @@ async function stop(
   }
   const lastLines: string[] = [];
   const onLine = (_: string, line: string): void => void lastLines.push(line);
+  // With a deadline in the past, this only reads the output of the command that has ended.
   const end = await detached.follow({ untilMs: 0, signal: scope.signal, onLine });
   // A command with `classify` only hands its work to a service, which continues when the command is stopped.
   if (command.classify && (await command.classify({ state: 'lost', lastLines }, scope)) === undefined)

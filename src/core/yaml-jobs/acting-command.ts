@@ -27,7 +27,7 @@ import { settleRecord } from '../steps/settled-records.ts';
 import { isCancelled } from '../steps/try-step.ts';
 import { type CommandRequest, runCommand } from './run-command.ts';
 
-/** How the command ended, as far as that can be known. */
+/** How the command ended, as far as that can be known. `describe` puts each state into words. */
 export type CommandOutcome =
   | Exclude<CommandEnd, { state: 'late' | 'unable' }>
   /** `runs`: it could not be killed; `unseen`: the host does not respond. */
@@ -104,7 +104,8 @@ export class ActingCommand {
     using output = new OutputLog(scope.log, this.#ctx.outputBytes);
     const linesToSkip = { ...this.#logged };
     const onLine: FollowOptions['onLine'] = (stream, line) => {
-      if (linesToSkip[stream]-- <= 0) output.onLine(stream, line);
+      if (linesToSkip[stream] > 0) linesToSkip[stream] -= 1;
+      else output.onLine(stream, line);
     };
     const end = await detached.follow({ untilMs: 0, signal: scope.signal, onLine });
     return end.state === 'ended' || end.state === 'lost' || end.state === 'none' ? end : { state: 'stopped' };
@@ -121,7 +122,8 @@ export class ActingCommand {
       if (!(error instanceof NotStarted)) throw error;
       this.#outcome = { state: 'none' };
       scope.revoked.throwIfAborted();
-      throw once || !error.retryable ? new PermanentError(error.message, { cause: error }) : error;
+      const mayRetry = error.retryable && !once;
+      throw mayRetry ? error : new PermanentError(error.message, { cause: error });
     });
     if (end.state === 'unable') {
       this.#outcome = { state: 'plain' };
@@ -137,13 +139,15 @@ export class ActingCommand {
   }
 
   /**
-   * Finds out how the command ended; follows it to its end if it is still running. `seen` is true if this process already
-   * knew the outcome and has reported it.
+   * Finds out how the command ended; follows it to its end if it is still running. `wasKnown` is true if this process
+   * already knew the outcome and has reported it.
    */
-  async findOutcome(scope: StepScope): Promise<{ readonly outcome: CommandOutcome; readonly seen: boolean }> {
-    if (this.#outcome !== undefined) return { outcome: this.#outcome, seen: true };
+  async findOutcome(
+    scope: StepScope,
+  ): Promise<{ readonly outcome: CommandOutcome; readonly wasKnown: boolean }> {
+    if (this.#outcome !== undefined) return { outcome: this.#outcome, wasKnown: true };
     this.#outcome = await this.#findOnHost(scope);
-    return { outcome: this.#outcome, seen: false };
+    return { outcome: this.#outcome, wasKnown: false };
   }
 
   async #findOnHost(scope: StepScope): Promise<CommandOutcome> {
@@ -196,7 +200,8 @@ export class ActingCommand {
     const end = await (begin ? detached.begin(options, REACH_MS) : detached.follow(options)).catch(
       (error: unknown): CommandEnd => {
         // A revoked command is treated like one that has timed out, so that it is stopped below.
-        if (signal.aborted || !revoked.aborted || error instanceof NotStarted) throw error;
+        const isOnlyRevoked = revoked.aborted && !signal.aborted;
+        if (!isOnlyRevoked || error instanceof NotStarted) throw error;
         return { state: 'late' };
       },
     );

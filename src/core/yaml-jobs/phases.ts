@@ -1,6 +1,18 @@
-/** Divides the steps of a job into phases. All targets finish a phase before the next phase starts. */
+/**
+ * Divides the steps of a job into phases. All targets finish a phase before the next phase starts. For example:
+ *
+ *     announce   once    phase 1
+ *     stop       each    phase 1
+ *     migrate    once    phase 2
+ *     upgrade    each    phase 2
+ *     switch     once    after the phases, and makes a change
+ *     mail       once    after the phases
+ *
+ * A target normally runs its `finally` steps as soon as it has finished its last phase. If a later step makes a change, as
+ * `switch` does, the targets defer their cleanup until that step has run.
+ */
 import type { Definition, YamlStep } from './definition.ts';
-import { changes } from './run-step.ts';
+import { changes as makesChanges } from './run-step.ts';
 import { paceOf } from './targets/targets.ts';
 
 export interface Phase {
@@ -18,36 +30,34 @@ export function phasesOf({ steps, targets }: Pick<Definition, 'steps' | 'targets
   const phases: { once: YamlStep[]; each: YamlStep[] }[] = [];
   let once: YamlStep[] = [];
   for (const step of steps) {
-    if (!step.each) once.push(step);
-    else if (phases.length > 0 && once.length === 0 && !targets?.stepByStep) phases.at(-1)!.each.push(step);
-    else {
-      phases.push({ once, each: [step] });
-      once = [];
+    if (!step.each) {
+      once.push(step);
+      continue;
     }
+    const lastPhase = phases.at(-1);
+    const continuesPhase = lastPhase !== undefined && once.length === 0 && !targets?.stepByStep;
+    if (continuesPhase) lastPhase.each.push(step);
+    else phases.push({ once, each: [step] });
+    once = [];
   }
   return phases.length === 0 ? { phases: [{ once, each: [] }], after: [] } : { phases, after: once };
 }
 
-/**
- * Returns the steps after the last phase that should run before `finally` runs on the targets. These are all steps up
- * to the last one that changes something.
- */
+/** The steps that a deferred cleanup waits for: those after the phases, up to the last one that makes a change. */
 export function stepsBeforeCleanup(definition: Definition): readonly YamlStep[] {
   if (!definition.finally.some(({ each }) => each)) return [];
   const { after } = phasesOf(definition);
-  return after.slice(0, after.findLastIndex(changes) + 1);
+  return after.slice(0, after.findLastIndex(makesChanges) + 1);
 }
 
-/**
- * Whether `finally` on the targets waits for `stepsBeforeCleanup`. It does not wait in a rolling job, which works on a
- * few targets at a time, because all targets would then be out of service at once.
- */
+/** A rolling job works on a few targets at a time. If it deferred their cleanup, all would be out of service at once. */
 export function defersCleanup(definition: Definition, targetCount: number): boolean {
-  const isRolling = paceOf(definition.targets, targetCount).places < targetCount;
+  const { places: targetsAtOnce } = paceOf(definition.targets, targetCount);
+  const isRolling = targetsAtOnce < targetCount;
   return stepsBeforeCleanup(definition).length > 0 && !isRolling;
 }
 
-/** The warning for a job that does not wait for `stepsBeforeCleanup` once it has enough targets. */
+/** Warns that a job which should defer its cleanup becomes a rolling job if it has many targets. */
 export function earlyCleanupWarnings(definition: Definition): string[] {
   const step = stepsBeforeCleanup(definition).at(-1);
   const { pool, batch } = definition.targets ?? {};
@@ -62,5 +72,5 @@ export function earlyCleanupWarnings(definition: Definition): string[] {
 export function hasIndependentTargets(definition: Definition): boolean {
   const { phases, after } = phasesOf(definition);
   const closing = [...after, ...definition.onError, ...definition.finally].filter(({ each }) => !each);
-  return phases.length === 1 && !closing.some(changes);
+  return phases.length === 1 && !closing.some(makesChanges);
 }

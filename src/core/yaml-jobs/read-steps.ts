@@ -55,14 +55,14 @@ function readStep(raw: RawStep, { all: rawSteps, hasTargets, parent }: ReadConte
     faults: faults.map((stepFault) => ({ ...stepFault, path: [...raw.path, ...stepFault.path] })),
   });
   const fault = (message: string, ...path: string[]) => invalid([{ path, message }]);
-  const [type, ...otherTypes] = Object.keys(keys).filter((key) => Object.hasOwn(STEP_TYPES, key));
-  if (type === undefined) return fault(typeFault(Object.keys(keys)));
+  const [typeName, ...otherTypes] = Object.keys(keys).filter((key) => Object.hasOwn(STEP_TYPES, key));
+  if (typeName === undefined) return fault(typeFault(Object.keys(keys)));
   if (otherTypes.length > 0)
-    return fault(`has several types (${[type, ...otherTypes].join(', ')}); a step can have only one`);
-  const kind = STEP_TYPES[type]!;
-  const place = parent === undefined ? list : 'onError';
-  if (place !== 'steps' && kind.whyNotInCleanup !== undefined)
-    return fault(`is not allowed in \`${place}\`: ${kind.whyNotInCleanup}`, type);
+    return fault(`has several types (${[typeName, ...otherTypes].join(', ')}); a step can have only one`);
+  const stepType = STEP_TYPES[typeName]!;
+  const ownList = parent === undefined ? list : 'onError';
+  if (ownList !== 'steps' && stepType.whyNotInCleanup !== undefined)
+    return fault(`is not allowed in \`${ownList}\`: ${stepType.whyNotInCleanup}`, typeName);
 
   if (Array.isArray(keys.onError)) return fault('must be fail, continue or { steps: […] }', 'onError');
   const parsedHandler =
@@ -73,13 +73,14 @@ function readStep(raw: RawStep, { all: rawSteps, hasTargets, parent }: ReadConte
   const keysWithoutHandler = parsedHandler
     ? { ...keys, onError: parsedHandler.data?.onError.continue ? 'continue' : 'fail' }
     : keys;
-  const { data, error } = kind.schema.safeParse(keysWithoutHandler, { error: zodMessage });
+  const { data, error } = stepType.schema.safeParse(keysWithoutHandler, { error: zodMessage });
   if (error || parsedHandler?.error) return invalid([...issuesOf(error), ...issuesOf(parsedHandler?.error)]);
 
   const { name, on, when, forEach, onError } = data as CommonKeys;
-  const action = kind.read(data as never, keys[type]);
-  const label = name ?? `${parent ? `${parent.label}-on-error-` : LABEL_PREFIX[list]}${type}-${index + 1}`;
-  const defaultsToTarget = (action.needsHost || type === 'wait') && on === undefined;
+  const action = stepType.read(data as never, keys[typeName]);
+  const label =
+    name ?? `${parent ? `${parent.label}-on-error-` : LABEL_PREFIX[list]}${typeName}-${index + 1}`;
+  const defaultsToTarget = (action.needsHost || typeName === 'wait') && on === undefined;
   const stepAndHandlerSteps = rawSteps.filter((other) => other === raw || other.parent === raw);
   const usesTarget =
     defaultsToTarget ||
@@ -88,6 +89,7 @@ function readStep(raw: RawStep, { all: rawSteps, hasTargets, parent }: ReadConte
   // A step runs on each target if it or its handler uses the target. The steps of a handler follow their parent.
   const each = parent?.each ?? (hasTargets && usesTarget);
   const needsTarget = action.perTarget || (action.needsHost && on === undefined);
+  // This can happen only in the handler of a step that runs once.
   if (hasTargets && !each && needsTarget)
     return fault(
       `has no target, because the step ${parent?.label} runs only once; add \`${action.perTarget ? 'limit' : 'on'}\` to this step`,
@@ -107,7 +109,7 @@ function readStep(raw: RawStep, { all: rawSteps, hasTargets, parent }: ReadConte
     handler: handler.placed.map(({ step }) => step),
     continueOnError: onError === 'continue',
   };
-  return { placed: [{ ...raw, step, kind }, ...handler.placed], faults: handler.faults };
+  return { placed: [{ ...raw, step, kind: stepType }, ...handler.placed], faults: handler.faults };
 }
 
 /** Whether the template is only the text output of a step, such as `{{ steps.list.stdout }}`. */

@@ -25,7 +25,7 @@ import { isFailure } from './steps/step-type.ts';
 import { selectTargets } from './targets/select-targets.ts';
 import { describeTargets, RunFailures, whyNoTarget } from './targets/target-report.ts';
 import { noteOf, type TargetResults } from './targets/target-results.ts';
-import { formatWhere, nounOf, type TargetSelection } from './targets/targets.ts';
+import { formatWhere, isFromEarlierRelease, nounOf, type TargetSelection } from './targets/targets.ts';
 import type { Values } from './template.ts';
 
 type Ctx = Context<Readonly<Record<string, unknown>>>;
@@ -36,10 +36,10 @@ export async function runYamlJob(ctx: Ctx, definition: Definition): Promise<Held
   await checkGrants(ctx, definition);
   const chosen = await selectTargets(ctx, definition, values);
   if (!ctx.acting) return dryRun(ctx, { definition, chosen, values });
-  // The time at the end of a step is the same in every replay.
-  const refusal = await checkWindow(ctx, definition, 'window at the start');
+  const windowRefusal = await checkWindow(ctx, definition, 'window at the start');
+  // The date is taken from the end of that step, so it is the same in every replay.
   const valuesWithDate = new Map([...values, ['run.date', dateOf(ctx)]]);
-  return new JobExecution(ctx, { definition, chosen, values: valuesWithDate }).run(refusal);
+  return new JobExecution(ctx, { definition, chosen, values: valuesWithDate }).run(windowRefusal);
 }
 
 /** Returns why the maintenance window allows no start now. This step exists even without a window, so that every replay finds it. */
@@ -72,7 +72,7 @@ class JobExecution {
   readonly #filterText: string | undefined;
   /** Why the window or a person kept the job from doing its work. */
   #heldBack: string | undefined;
-  /** See `TargetResults`. */
+  /** The label of the step that runs once, if the run was cancelled there. */
   #stoppedAt: string | undefined;
 
   constructor(
@@ -101,10 +101,10 @@ class JobExecution {
     });
   }
 
-  /** `refusal` says why the window allows no start. A target that the run leaves untouched gets the verdict 'held'. */
-  async run(refusal: string | undefined): Promise<HeldBack | void> {
+  /** `windowRefusal` says why the window allows no start. A target that the run leaves untouched gets the verdict 'held'. */
+  async run(windowRefusal: string | undefined): Promise<HeldBack | void> {
     for (const { name, why } of this.#selection.held) this.#record({ name, verdict: 'held', why });
-    const error = this.#forbidResumeAfterRollback(await this.#runSteps(refusal));
+    const error = this.#forbidResumeAfterRollback(await this.#runSteps(windowRefusal));
     this.#ctx.report(describeTargets(this.#results));
     const cleanupFailures = await this.#cleanUp(error);
     this.#remarks.push(...cleanupFailures.map(({ why }) => why));
@@ -136,9 +136,9 @@ class JobExecution {
   }
 
   /** Runs everything except cleanup. Resolves with the error that ends the run; undefined on success. */
-  async #runSteps(refusal: string | undefined): Promise<unknown> {
+  async #runSteps(windowRefusal: string | undefined): Promise<unknown> {
     const { phases, after } = phasesOf(this.#definition);
-    if (refusal !== undefined) return this.#skipRemainingWork(refusal);
+    if (windowRefusal !== undefined) return this.#skipRemainingWork(windowRefusal);
     const whyNoTargetLeft = this.#whyNoTarget;
     if (whyNoTargetLeft !== undefined) return new PermanentError(whyNoTargetLeft, { code: 'no-target' });
     try {
@@ -161,8 +161,10 @@ class JobExecution {
       const closingRefusal = await this.#runClosingSteps(after);
       if (closingRefusal !== undefined) this.#remarks.push(closingRefusal);
       const ends = [...this.#resultsByTarget.values()];
-      if (ends.every(({ verdict }) => verdict === 'held' || verdict === 'interrupted'))
-        this.#heldBack = ends.at(-1)?.why;
+      const isEveryTargetUnfinished = ends.every(
+        ({ verdict }) => verdict === 'held' || verdict === 'interrupted',
+      );
+      if (isEveryTargetUnfinished) this.#heldBack = ends.at(-1)?.why;
       return this.#errorForFailures() ?? this.#errorIfEveryStepFailed();
     } catch (error) {
       if (!isFailure(error) && !isCancelled(error)) throw error;
@@ -181,14 +183,11 @@ class JobExecution {
     return refusal ?? this.#runSharedSteps(steps.slice(beforeCleanup.length));
   }
 
-  /**
-   * Why the run must fail for lack of targets, if it must. A run that an earlier release started is recognised by its
-   * missing `warnings`, and is exempt so that it replays unchanged.
-   */
+  /** Why the run must fail for lack of targets, if it must. */
   get #whyNoTarget(): string | undefined {
-    const { order, warnings } = this.#selection;
-    const isAllowed = this.#definition.mayDoNothing || warnings === undefined;
-    return order.length > 0 || isAllowed ? undefined : whyNoTarget(this.#results);
+    const { targets, mayDoNothing } = this.#definition;
+    if (targets === undefined || this.#selection.order.length > 0) return undefined;
+    return mayDoNothing || isFromEarlierRelease(this.#selection) ? undefined : whyNoTarget(this.#results);
   }
 
   async #skipRemainingWork(why: string): Promise<void> {
@@ -239,11 +238,9 @@ class JobExecution {
   /** `onError: continue` tolerates a failure, but a run in which nothing worked has not succeeded. */
   #errorIfEveryStepFailed(): Error | undefined {
     const { steps, mayDoNothing } = this.#definition;
-    if (
-      mayDoNothing ||
-      !hasEveryStepFailed(steps, this.#environment.values, [...this.#targets.values.values()])
-    )
-      return undefined;
+    if (mayDoNothing) return undefined;
+    const valuesOfTargets = [...this.#targets.values.values()];
+    if (!hasEveryStepFailed(steps, this.#environment.values, valuesOfTargets)) return undefined;
     for (const end of this.#results.ends)
       if (end.verdict === 'done') this.#record({ ...end, verdict: 'failed' });
     return new PermanentError('every step failed', { code: 'every-step-failed' });

@@ -52,17 +52,18 @@ export async function whyNotNeeded(
   const label = `Check whether ${keyOf(step, environment)} is needed`;
   const display = { label, phase: 'unless', name: step.label, target: environment.target?.name };
   const options = { effect: 'read', timeoutMs: 2 * PROBE_TIMEOUT_MS, ...display } as const;
-  const found = await environment.ctx.step<string | null>(
+  const whySkipped = await environment.ctx.step<string | null>(
     `unless ${keyOf(step, environment)}`,
     options,
     async (scope) => {
-      const seen = await runProbe({ ...environment, ctx }, { probe: unless, host }, scope.signal);
-      if ('fault' in seen) return null;
-      scope.skipped(seen.fits);
-      return seen.fits;
+      const probed = await runProbe({ ...environment, ctx }, { probe: unless, host }, scope.signal);
+      const isNeeded = 'fault' in probed;
+      if (isNeeded) return null;
+      scope.skipped(probed.fits);
+      return probed.fits;
     },
   );
-  return found ?? undefined;
+  return whySkipped ?? undefined;
 }
 
 /** Throws if the step fails, unless its `onError` is `continue`: then calls `remark` with the failure. */
@@ -94,10 +95,10 @@ export async function runStep(
 async function runForEachItem(step: YamlStep, environment: StepEnvironment): Promise<StepEnd> {
   if (step.forEach === undefined) return runIfNeeded(step, environment);
   const words = step.forEach.flatMap((template) => fillWords(template, environment.values));
+  const firstKey = `${keyOf(step, environment)} #1`;
   // Earlier releases took a whole output as one item, and their runs continue that way.
-  const first = `${keyOf(step, environment)} #1`;
-  const byLine =
-    step.loopsOverLines && !isInJournal(first, environment) && !isInJournal(`unless ${first}`, environment);
+  const hasBegunAsList = isInJournal(firstKey, environment) || isInJournal(`unless ${firstKey}`, environment);
+  const byLine = step.loopsOverLines && !hasBegunAsList;
   const items = byLine ? words.flatMap(linesOf) : words;
   let last: StepEnd = { verdict: 'skipped', why: 'the forEach list is empty' };
   for (const [i, item] of items.entries()) {

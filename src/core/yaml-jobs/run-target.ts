@@ -37,6 +37,10 @@ export class TargetRun {
     return this.#hasStarted;
   }
 
+  get #isChanged(): boolean {
+    return this.#whereWorkStopped !== undefined;
+  }
+
   /** Runs the steps of one phase. Resolves with the result if the target cannot go on. */
   async runSteps(
     steps: readonly YamlStep[],
@@ -76,7 +80,7 @@ export class TargetRun {
     const { name } = this.environment.target;
     if (this.#failures.length > 0)
       return { name, verdict: 'failed', ...joinFailures([...this.#failures, cause]) };
-    if (this.#whereWorkStopped === undefined) return { name, verdict: 'held', why };
+    if (!this.#isChanged) return { name, verdict: 'held', why };
     return { name, verdict: 'interrupted', why: joinClauses(this.#whereWorkStopped, why) };
   }
 
@@ -92,7 +96,7 @@ export class TargetRun {
     const { name } = this.environment.target;
     if (this.#failures.length > 0)
       return { name, verdict: 'failed', ...joinFailures([...this.#failures, ...this.#remarks]) };
-    const neededNoChange = this.#whereWorkStopped === undefined && this.#skipReasons.length > 0;
+    const neededNoChange = !this.#isChanged && this.#skipReasons.length > 0;
     const verdict = neededNoChange ? 'skipped' : 'done';
     const reasons = [
       ...(verdict === 'skipped' ? this.#skipReasons : []),
@@ -103,9 +107,9 @@ export class TargetRun {
 
   /** Runs `onError` if the target has failed, then `finally`. Their failures become part of the result. */
   async cleanUp(result: TargetResult, environment: StepEnvironment): Promise<TargetResult> {
-    const { onError, finally: last } = this.#definition;
+    const { onError, finally: finallySteps } = this.#definition;
     const hasFailed = result.verdict === 'failed';
-    const steps = [...(hasFailed ? onError : []), ...last].filter(({ each }) => each);
+    const steps = [...(hasFailed ? onError : []), ...finallySteps].filter(({ each }) => each);
     const faults = await runCleanupSteps(steps, environment, hasFailed ? result : undefined);
     if (faults.length === 0) return result;
     const isComplete = result.verdict === 'done' || result.verdict === 'skipped';

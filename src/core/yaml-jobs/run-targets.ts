@@ -11,7 +11,7 @@ import { releaseLease, type StepEnvironment, takeLease } from './run-step.ts';
 import { type TargetResult, TargetRun } from './run-target.ts';
 import { takeTurns } from './take-turns.ts';
 import { RunFailures } from './targets/target-report.ts';
-import { paceOf, type TargetSelection, withTargetValues } from './targets/targets.ts';
+import { isFromEarlierRelease, paceOf, type TargetSelection, withTargetValues } from './targets/targets.ts';
 import { giveUpTurn } from './targets/undecided-targets.ts';
 import type { Values } from './template.ts';
 
@@ -29,6 +29,10 @@ interface PhaseOfTargets {
   readonly steps: readonly YamlStep[];
   readonly number: number;
   readonly isLast: boolean;
+}
+
+function isOnlyPhase({ number, isLast }: PhaseOfTargets): boolean {
+  return number === 1 && isLast;
 }
 
 export class TargetRuns {
@@ -118,7 +122,8 @@ export class TargetRuns {
         : undefined;
     const why = cancelled?.message ?? whyTooManyFailed ?? this.#windowRefusal;
     if (why !== undefined) await this.stop(why);
-    if (cancelled !== undefined || whyTooManyFailed === undefined) return cancelled;
+    if (cancelled !== undefined) return cancelled;
+    if (whyTooManyFailed === undefined) return undefined;
     // The run ends with the error of the first failure beyond the limit, so that it can be resumed at that step.
     return failed[maxFailed]?.error ?? new RunFailures(this.#options.definition.name, failed);
   }
@@ -166,36 +171,37 @@ export class TargetRuns {
     this.#windowRefusal ??= refusal;
     if (refusal !== undefined) return releaseLease(environment, target);
     const endsNow = phase.isLast && !this.#options.chosen.defersCleanup;
-    const result = (await run.runSteps(phase.steps, environment)) ?? (endsNow ? run.completed() : undefined);
-    const end = result && (await run.cleanUp(result, environment));
+    const earlyResult = await run.runSteps(phase.steps, environment);
+    // Without a result, the target waits for its next phase or for its deferred cleanup.
+    const result = earlyResult ?? (endsNow ? run.completed() : undefined);
+    const finalResult = result && (await run.cleanUp(result, environment));
     await releaseLease(environment, target);
-    if (end !== undefined) this.#end(run, end);
+    if (finalResult !== undefined) this.#end(run, finalResult);
   }
 
   /**
    * The key of the step that journals the start of a target. Only a job with a single phase checks its window there,
    * because stopping between phases would leave the work half done.
    */
-  #startKey(run: TargetRun, { number, isLast }: PhaseOfTargets): string {
+  #startKey(run: TargetRun, phase: PhaseOfTargets): string {
     const { name } = run.environment.target;
-    if (number > 1 || !isLast) return `phase ${number} on ${name}`;
-    const isFromEarlierRelease = this.#options.chosen.warnings === undefined;
-    if (!isFromEarlierRelease) return `window from ${name}`;
+    if (!isOnlyPhase(phase)) return `phase ${phase.number} on ${name}`;
+    if (!isFromEarlierRelease(this.#options.chosen)) return `window from ${name}`;
     // Earlier releases journalled one start for each batch.
     const position = this.#runs.indexOf(run);
-    return `window from ${this.#runs[position - (position % this.#pace.places)]!.environment.target.name}`;
+    const firstOfBatch = this.#runs[position - (position % this.#pace.places)]!;
+    return `window from ${firstOfBatch.environment.target.name}`;
   }
 
   /** Resolves with why the target may not start, or with undefined if it may. */
   #start(run: TargetRun, phase: PhaseOfTargets): Promise<string | undefined> {
     const key = this.#startKey(run, phase);
-    const isOnlyPhase = phase.number === 1 && phase.isLast;
     const { name } = run.environment.target;
     const label = `Start phase ${phase.number} on ${name}`;
     if (!this.#starts.has(key))
       this.#starts.set(
         key,
-        isOnlyPhase ? this.#options.whyNotNow(key, name) : this.#recordMilestone(key, label, name),
+        isOnlyPhase(phase) ? this.#options.whyNotNow(key, name) : this.#recordMilestone(key, label, name),
       );
     return this.#starts.get(key)!;
   }

@@ -117,7 +117,7 @@ async function runCommandStep(step: CommandStep, at: StepContext): Promise<StepE
   const { ctx, key, values, host = '', isCleanup } = at;
   const { effect = DEFAULT_EFFECT, retry, timeout: timeoutMs = DEFAULT_TIMEOUT_MS } = step;
   const words = wordsOf(step.words, values);
-  const hasInput = (step.upload ?? step.env ?? step.stdin ?? step.cwd) !== undefined;
+  const hasInput = [step.upload, step.env, step.stdin, step.cwd].some((part) => part !== undefined);
   const argv = [...buildSudoPrefix(step), ...(hasInput ? withLoader(words) : words)];
   const makesChanges = effect !== 'read';
   const onlyOnce = effect === 'once';
@@ -203,7 +203,7 @@ async function findOutcome(
 ): Promise<Verdict<StepOutputs | void>> {
   const { verify, retry } = step;
   const { values, host = '' } = at;
-  const { outcome, seen } = await command.findOutcome(scope);
+  const { outcome, wasKnown } = await command.findOutcome(scope);
   // After a resume the exit code may be outdated: a repeated earlier step may have undone the effect.
   const prefersProbe = scope.resumed && verify !== undefined;
   if (outcome.state === 'ended' && !prefersProbe) {
@@ -212,7 +212,7 @@ async function findOutcome(
     if (retry === undefined) return { happened: 'failed', why: found.fault };
   }
   const { what, how } = command.describe(outcome, scope);
-  const evidence = seen ? how : joinClauses(what, how);
+  const evidence = wasKnown ? how : joinClauses(what, how);
   let probeFinding = '';
   if (verify !== undefined && outcome.state !== 'unseen') {
     const found = await runProbe(at, { probe: verify, host }, scope.signal).catch((error: unknown) => {
@@ -231,7 +231,7 @@ async function findOutcome(
   if (mayRepeat) return { happened: 'no' };
   const mayRecordHaveExpired = scope.now().getTime() - scope.since.getTime() > KEPT_DAYS * DAY_MS;
   const hasEnded = !mayBeRunning(outcome) && outcome.state !== 'none';
-  const hasNeverBegun = outcome.state === 'none' && !seen && !mayRecordHaveExpired;
+  const hasNeverBegun = outcome.state === 'none' && !wasKnown && !mayRecordHaveExpired;
   return {
     happened: 'unclear',
     evidence: joinClauses(probeFinding, evidence),

@@ -29,12 +29,16 @@ export async function selectTargets(
   // A dry run of an unarmed job still shows all targets.
   const isUnarmedDryRun = !ctx.acting && ctx.armed === false;
   const armed = isUnarmedDryRun ? true : ctx.armed;
-  const only = chosenHosts(options, ctx.options);
+  const namedHosts = chosenHosts(options, ctx.options);
   const label = 'Select the targets';
   return ctx.step<TargetSelection>('targets', { effect: 'read', label }, async (scope) => {
     const candidates = await listCandidates(ctx, targets);
     const matching = filterCandidates(candidates, targets, values);
-    const chosen = chooseTargets(only ? narrow(matching, only, name) : matching, armed, targetVars);
+    const chosen = chooseTargets(
+      namedHosts ? narrow(matching, namedHosts, name) : matching,
+      armed,
+      targetVars,
+    );
     const isScheduled = ctx.trigger.kind === 'cron';
     const { order, held, undecided } = await withoutUndecided(chosen, { definition, isScheduled }, scope);
     const limited = order.slice(0, targets.limit);
@@ -54,12 +58,12 @@ export async function checkChosenHosts(
   { name, targets, options: declared }: Definition,
   options: Readonly<Record<string, unknown>>,
 ): Promise<void> {
-  const only = chosenHosts(declared, options);
-  if (targets === undefined || only === undefined) return;
+  const namedHosts = chosenHosts(declared, options);
+  if (targets === undefined || namedHosts === undefined) return;
   // If the machines cannot be listed now, the run tries again and reports the reason.
   const candidates = await listCandidates(clients, targets).catch(() => undefined);
   const fault =
-    candidates && whyNotAmong(filterCandidates(candidates, targets, optionValues(options)), only, name);
+    candidates && whyNotAmong(filterCandidates(candidates, targets, optionValues(options)), namedHosts, name);
   if (fault !== undefined) throw new UserError(fault);
 }
 
@@ -75,18 +79,18 @@ export function chosenHosts(
 
 function narrow(
   matching: readonly TargetCandidate[],
-  only: readonly string[],
+  namedHosts: readonly string[],
   job: string,
 ): TargetCandidate[] {
-  const fault = whyNotAmong(matching, only, job);
+  const fault = whyNotAmong(matching, namedHosts, job);
   if (fault !== undefined) throw new PermanentError(fault);
-  const wanted = new Set(resolveHosts(matching, only));
+  const wanted = new Set(resolveHosts(matching, namedHosts));
   return matching.filter(({ target }) => wanted.has(target.name));
 }
 
 /** Monitoring systems write `web01:9100` or `192.0.2.7:9100`. Such a label stands for the one target with that name or address. */
-function resolveHosts(matching: readonly TargetCandidate[], only: readonly string[]): string[] {
-  return only.map((typedName) => {
+function resolveHosts(matching: readonly TargetCandidate[], namedHosts: readonly string[]): string[] {
+  return namedHosts.map((typedName) => {
     const [, plain, bracketed] = /^(?:([^:]+)|\[(.+)\]):\d+$/.exec(typedName) ?? [];
     const host = plain ?? bracketed;
     if (host === undefined) return typedName;
@@ -99,11 +103,11 @@ function resolveHosts(matching: readonly TargetCandidate[], only: readonly strin
 
 function whyNotAmong(
   matching: readonly TargetCandidate[],
-  only: readonly string[],
+  namedHosts: readonly string[],
   job: string,
 ): string | undefined {
   const names = new Set(matching.map(({ target }) => target.name));
-  const unknown = resolveHosts(matching, only).filter((name) => !names.has(name));
+  const unknown = resolveHosts(matching, namedHosts).filter((name) => !names.has(name));
   if (unknown.length === 0) return undefined;
   const meant = unknown.length === 1 ? didYouMean(unknown[0]!, [...names]) : undefined;
   const guess = meant === undefined ? '' : ` Did you mean ${meant}?`;

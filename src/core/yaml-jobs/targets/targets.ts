@@ -154,6 +154,11 @@ export type TargetSelection = {
   readonly undecided?: number;
 };
 
+/** For a job with targets: whether an earlier release began the run. Its replay must behave as that release did. */
+export function isFromEarlierRelease({ warnings }: TargetSelection): boolean {
+  return warnings === undefined;
+}
+
 /** The candidates that match `where` and none of `except`, sorted by name. */
 export function filterCandidates(
   candidates: readonly TargetCandidate[],
@@ -166,7 +171,10 @@ export function filterCandidates(
     ({ facts }) => wanted.holds(facts) && !exclusions.some((exclusion) => exclusion.holds(facts)),
   );
   return [...Map.groupBy(matching, ({ target }) => target.name).values()]
-    .map(([first, other]) => (other === undefined ? first! : { ...first!, unusable: first!.ambiguous }))
+    .map((namesakes) => {
+      const first = namesakes[0]!;
+      return namesakes.length === 1 ? first : { ...first, unusable: first.ambiguous };
+    })
     .toSorted((a, b) => byName(a.target.name, b.target.name));
 }
 
@@ -198,7 +206,8 @@ export function chooseTargets(
   const projects = typeof armed === 'object' && 'projects' in armed ? armed.projects : [];
   for (const { target, facts, unusable } of matching) {
     const isInProject = projects.some((project) => facts.project?.includes(project));
-    const why = (isInProject ? undefined : whyNotArmed(armed, facts.aggregate ?? [])) ?? unusable;
+    const whyUnarmed = isInProject ? undefined : whyNotArmed(armed, facts.aggregate ?? []);
+    const why = whyUnarmed ?? unusable;
     const vars = Object.entries(facts.vars ?? {}).filter(([name]) => usedVars.includes(name));
     if (why !== undefined) held.push({ name: target.name, why });
     else order.push(vars.length === 0 ? target : { ...target, vars: Object.fromEntries(vars) });

@@ -23,33 +23,33 @@ export function deliveryOf(config: Config, sendMail: Deliver, signal: AbortSigna
   return async (mail, done) => {
     const { publicUrl } = config.http;
     const message = messageOf(mail, publicUrl);
-    const wrapped = { ...mail, text: mail.wrappedText ?? mail.text };
+    const wrappedMail = { ...mail, text: mail.wrappedText ?? mail.text };
     const link = publicUrl && mail.path ? publicUrl + mail.path : message.url;
     const [recipient = ''] = mail.to;
     // A recipient such as `channel:ops` names an entry of `notifications`. Anything else is a plain mail address.
     const [, name] = /^(?:mail|channel|webhook):([\w-]+)$/.exec(recipient) ?? [];
     if (name === undefined) {
       const isForOperators = mail.to.some((address) => config.operators.mail.includes(address));
-      return sendMail(isForOperators ? withLink(wrapped, link) : wrapped, done);
+      return sendMail(isForOperators ? withLink(wrappedMail, link) : wrappedMail, done);
     }
     const { entry, caKey } = findNotificationSettings(config, recipient, name);
     const cause = mail.cause ?? { event: 'report', job: rootJobOf(message.run ?? '') };
     const subject = toSingleLine((await renderTemplate(entry.subject, message, cause)) || message.subject);
     const templateText = await renderTemplate(entry.text, message, cause);
-    const text = templateText || message.text;
     if (entry.mail !== undefined) {
       // The HTML part is dropped if a template replaces the text, because the two would then differ.
-      const { html: _, ...plain } = { ...mail, text };
+      const { html: _, ...templatedMail } = { ...mail, text: templateText || message.text };
       const to = destinationsOf(config, cause).get(name) ?? entry.mail;
-      return sendMail(withLink({ ...(entry.text ? plain : wrapped), to, subject }, link), done);
+      return sendMail(withLink({ ...(entry.text ? templatedMail : wrappedMail), to, subject }, link), done);
     }
     await Promise.all(secretsIn(entry).map((secret) => secret.refresh()));
     const { callWebhook } = await import('./webhook.ts');
     const { type, settings } = chosenType<ChannelType>(CHANNEL_TYPES, entry);
-    const filled = { ...message, subject, text: templateText || (type.isChat && mail.chat) || text };
-    const request = type.request(settings, filled, {
+    const chatText = type.isChat ? mail.chat : undefined;
+    const channelMessage = { ...message, subject, text: templateText || chatText || message.text };
+    const request = type.request(settings, channelMessage, {
       ...entry,
-      body: await renderTemplate(entry.body, filled, cause),
+      body: await renderTemplate(entry.body, channelMessage, cause),
     });
     await callWebhook({
       ...request,

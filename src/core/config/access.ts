@@ -93,11 +93,11 @@ export type OidcConfig = z.output<ReturnType<typeof oidcSchema>>;
 
 /** A prefix length of 0 is refused, because it would let every visitor choose their own address. */
 export function proxyFault(proxy: string): string | undefined {
-  const [, address = '', prefix = '1'] = /^([^/]+)(?:\/([1-9]\d*))?$/.exec(proxy) ?? [];
-  const bitsByIpVersion: Record<number, number> = { 4: 32, 6: 128 };
-  // An invalid address has no bits, so even the default prefix of 1 is too long for it.
-  const bits = bitsByIpVersion[isIP(address)] ?? 0;
-  return Number(prefix) <= bits ? undefined : 'must be an IP address, or a network such as 10.0.0.0/24';
+  const [, address = '', prefix] = /^([^/]+)(?:\/([1-9]\d*))?$/.exec(proxy) ?? [];
+  const ipVersion = isIP(address);
+  const isAddress = ipVersion !== 0;
+  const fitsPrefix = prefix === undefined || Number(prefix) <= (ipVersion === 4 ? 32 : 128);
+  return isAddress && fitsPrefix ? undefined : 'must be an IP address, or a network such as 10.0.0.0/24';
 }
 
 /** A token or a user of the console, with their permission. */

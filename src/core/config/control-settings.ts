@@ -55,15 +55,15 @@ export async function readControlSettings(options: {
   const site = { env: options.env, cwd: bases.own, earlier: bases.earlier, jobs: {}, windows: [] };
   const typos = await typosIn(data, site);
   const state = findState(stateDirIn(data), bases, file);
-  const { connection } = state;
-  const env = withDaemonRedis(options.env, valueIn(valueIn(data, 'redis'), 'url'), connection);
-  const read = await parse(connectionSchema({ ...site, env, stateDir: state.path }), data);
-  const faults = [...typos, ...read.faults].map((fault) => ({
+  // A daemon records its Redis in the state directory.
+  const { connection: daemonConnection } = state;
+  const env = withDaemonRedis(options.env, valueIn(valueIn(data, 'redis'), 'url'), daemonConnection);
+  const configured = await parse(connectionSchema({ ...site, env, stateDir: state.path }), data);
+  const faults = [...typos, ...configured.faults].map((fault) => ({
     ...fault,
     line: yaml.lineOf(fault.path) ?? 1,
   }));
-  // A daemon records its Redis in the state directory. Faults in the section `redis` do not matter then.
-  const canUseDaemonRedis = connection !== undefined && faults.every(({ path }) => path[0] === 'redis');
+  const canUseDaemonRedis = daemonConnection !== undefined && faults.every(({ path }) => path[0] === 'redis');
   if (faults.length > 0 && !canUseDaemonRedis) throw cannotLocateRedis(faults);
 
   const redisCa = valueIn(valueIn(data, 'redis'), 'ca');
@@ -73,7 +73,10 @@ export async function readControlSettings(options: {
     file,
     data: hasValidSyntax ? data : undefined,
     stateDir: state.path,
-    redisUrl: read.value === undefined ? (connection?.redis ?? undefined) : read.value.redis.url?.reveal(),
+    redisUrl:
+      configured.value === undefined
+        ? (daemonConnection?.redis ?? undefined)
+        : configured.value.redis.url?.reveal(),
     redisCa: typeof redisCa === 'string' ? locate(redisCa, site) : undefined,
     timezone: (await parse(timezoneSchema(site), data)).value?.timezone ?? 'UTC',
     jobsDir: typeof jobsDir === 'string' ? locate(jobsDir, site) : undefined,
@@ -113,9 +116,11 @@ async function parse<Output>(
 
 /** Unknown keys that may be typos of keys that locate Redis. */
 async function typosIn(data: unknown, site: SchemaContext): Promise<Fault[]> {
-  const suspects = Object.keys(typeof data === 'object' && data !== null ? data : {}).filter(
-    (key) => (didYouMean(key, REDIS_LOCATION_KEYS) ?? key) !== key,
-  );
+  const keys = Object.keys(typeof data === 'object' && data !== null ? data : {});
+  const suspects = keys.filter((key) => {
+    const similarKey = didYouMean(key, REDIS_LOCATION_KEYS);
+    return similarKey !== undefined && similarKey !== key;
+  });
   // The whole schema is slow to load, so it is loaded only if a key resembles one of these.
   if (suspects.length === 0) return [];
   const known = Object.keys((await configSchema(site)).shape);

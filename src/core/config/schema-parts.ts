@@ -91,7 +91,7 @@ export function signInFaults(
   ctx: z.core.$RefinementCtx,
 ): void {
   const fault = (key: string, message: string) => ctx.addIssue({ code: 'custom', path: [key], message });
-  if (!user !== !password) fault('user', 'must be set together with password');
+  if (Boolean(user) !== Boolean(password)) fault('user', 'must be set together with password');
   if (token && user) fault('token', 'cannot be combined with user and password');
 }
 
@@ -102,9 +102,12 @@ export function apiFaults(
 ): void {
   signInFaults(given, ctx);
   const { url, token, password, insecure } = given;
-  if (insecure || !(token || password) || form.webFault(url) === undefined) return;
-  const advice =
-    insecure === undefined ? '' : '; use https, or set `insecure: true` if the network is trusted';
+  const hasCredentials = Boolean(token || password);
+  if (insecure || !hasCredentials) return;
+  const isSafeUrl = form.webFault(url) === undefined;
+  if (isSafeUrl) return;
+  const offersInsecure = insecure !== undefined;
+  const advice = offersInsecure ? '; use https, or set `insecure: true` if the network is trusted' : '';
   const message = `${url} is not encrypted, so credentials would be sent in plain text${advice}`;
   ctx.addIssue({ code: 'custom', path: ['url'], message });
 }

@@ -22,7 +22,10 @@ const Tags = z
 
 const IMPLICIT_GROUPS = new Set(['all', 'ungrouped']);
 
-/** For the hosts in `configured`, which have an entry in `ssh.addresses`, the settings under `ssh` replace Jinja expressions. */
+/**
+ * Only Ansible can evaluate Jinja expressions, so a host whose connection variables contain one is unusable. The hosts in
+ * `configured` have an entry in `ssh.addresses`. For them, such variables are ignored instead.
+ */
 export function hostsOfAnsible(
   inventory: string,
   output: unknown,
@@ -39,7 +42,7 @@ export function hostsOfAnsible(
   const memberships = Object.keys(groups).flatMap((group) =>
     [...new Set(listMembers(group))].map((name) => ({ name, group })),
   );
-  return [...Map.groupBy(memberships, ({ name }) => name)].map(([name, own]) => {
+  return [...Map.groupBy(memberships, ({ name }) => name)].map(([name, membershipsOfHost]) => {
     const raw = _meta?.hostvars[name] ?? {};
     const vars = Object.fromEntries(
       Object.entries(raw).flatMap(([key, value]) => {
@@ -47,14 +50,14 @@ export function hostsOfAnsible(
         return data === undefined ? [] : [[key, data]];
       }),
     );
-    const plain = Object.fromEntries(Object.entries(vars).filter(([, value]) => !isJinja(value)));
+    const varsWithoutJinja = Object.fromEntries(Object.entries(vars).filter(([, value]) => !isJinja(value)));
     return {
       name,
       inventories: [inventory],
-      groups: own.map(({ group }) => group).filter((group) => !IMPLICIT_GROUPS.has(group)),
+      groups: membershipsOfHost.map(({ group }) => group).filter((group) => !IMPLICIT_GROUPS.has(group)),
       tags: Tags.parse(raw.nightshift_tags),
-      vars: plain,
-      ...readAccess(name, configured.has(name) ? plain : vars),
+      vars: varsWithoutJinja,
+      ...readAccess(name, configured.has(name) ? varsWithoutJinja : vars),
     };
   });
 }

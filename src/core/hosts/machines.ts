@@ -44,8 +44,9 @@ async function readHostFiles({ inventories }: Pick<Config, 'inventories'>): Prom
 
 async function readHostFile(inventory: string, file: string): Promise<InventoryHost[]> {
   const text = await readDataFile(file);
-  // Nightshift's own format needs no module to be loaded.
-  for (const read of /^hosts:/m.test(text) ? [] : await contributions('hostFiles')) {
+  const isOwnFormat = /^hosts:/m.test(text);
+  const readersOfModules = isOwnFormat ? [] : await contributions('hostFiles');
+  for (const read of readersOfModules) {
     const hosts = read({ inventory, file, text });
     if (hosts !== undefined) return hosts;
   }

@@ -120,17 +120,18 @@ function fieldsOf(head: string): HeaderFields {
 function splitParts(body: string, boundary: string, most: number): string[] {
   const parts: string[] = [];
   const mark = `--${boundary}`;
-  let from = -1;
+  let partStart: number | undefined;
   for (let at = lineStart(body, mark, 0); at !== -1; at = lineStart(body, mark, at + mark.length)) {
     const end = body.indexOf('\n', at);
     const rest = body.slice(at + mark.length, end === -1 ? body.length : end);
     if (!/^(?:--)?[ \t]*\r?$/.test(rest.slice(0, 200))) continue;
-    if (from !== -1) parts.push(body.slice(from, at).replace(/\r?\n$/, ''));
-    if (rest.startsWith('--') || end === -1 || parts.length >= most) return parts;
-    from = end + 1;
+    if (partStart !== undefined) parts.push(body.slice(partStart, at).replace(/\r?\n$/, ''));
+    const isLastBoundary = rest.startsWith('--') || end === -1;
+    if (isLastBoundary || parts.length >= most) return parts;
+    partStart = end + 1;
   }
   // The closing boundary is missing.
-  return from === -1 ? parts : [...parts, body.slice(from)];
+  return partStart === undefined ? parts : [...parts, body.slice(partStart)];
 }
 
 function lineStart(body: string, mark: string, from: number): number {

@@ -1,4 +1,7 @@
-/** Separates the output of a command from what its host prints at login and logout, by the markers of `loginCommand`. */
+/**
+ * Separates the output of a command from what its host prints at login and logout. `loginCommand` prints markers around
+ * it, and the exit code on stdout: `Welcome!<MARK stdout>the output</MARK 0>Goodbye!`
+ */
 import { Output } from './ssh-output.ts';
 
 /** Number of characters to keep of the text before and after the command. */
@@ -18,9 +21,14 @@ export class MarkedOutput {
     this.#output = new Output(onLine);
   }
 
-  /** What the host has printed, as long as the command has not begun. */
-  get loginText(): string | undefined {
-    return this.#part === 'login' ? this.#pending : undefined;
+  /** Whether the opening marker has arrived. */
+  get hasCommandBegun(): boolean {
+    return this.#part !== 'login';
+  }
+
+  /** What the host has printed so far. It is discarded when the command begins. */
+  get loginText(): string {
+    return this.hasCommandBegun ? '' : this.#pending;
   }
 
   /** The exit code of the command, once the closing marker of stdout has arrived. */

@@ -49,6 +49,11 @@ export interface SshLogin {
   readonly jumpHosts: SharedConnections<SshConnection>;
 }
 
+/** The private key that an inventory names for a host. */
+export type InventoryKey =
+  | { readonly kind: 'usable'; readonly key: ParsedKey }
+  | { readonly kind: 'unusable'; readonly why: string };
+
 export interface SshEndpoint {
   /** Name for messages. */
   readonly name: string;
@@ -57,8 +62,7 @@ export interface SshEndpoint {
   readonly port: number;
   /** See `HostAccess.keyName`. */
   readonly keyName?: string;
-  /** The key that an inventory names for this host, or why it cannot be used. */
-  readonly ownKey?: ParsedKey | string;
+  readonly inventoryKey?: InventoryKey;
   /** It is a jump host, so its errors affect all hosts and name it. */
   readonly isJump?: true;
   /** A sentence to add if the host cannot be reached. */
@@ -121,13 +125,14 @@ async function useJumpHost(
   }
 }
 
+/** What ssh2 has reported through its callbacks. It explains a failure afterwards. */
 interface LoginEvents {
-  refusal?: SshError;
-  agent?: Error;
+  hostKeyRefusal?: SshError;
+  agentError?: Error;
   error?: Error;
   closed: boolean;
-  /** The methods of login with which the host would have continued. */
-  wanted?: readonly string[] | null;
+  /** The login methods that the host still accepted after the last attempt. */
+  acceptedMethods?: readonly string[] | null;
 }
 
 async function connectHop(
@@ -150,7 +155,7 @@ async function connectHop(
   // Keep this listener: a late error without one would end the process.
   client.on('error', (error: Error & { level?: string }) => {
     // If the agent fails, ssh2 tries the other methods, and reports an error only if all fail.
-    if (error.level === 'agent') seen.agent = error;
+    if (error.level === 'agent') seen.agentError = error;
     else ready.reject((seen.error ??= error));
   });
   client.once('close', () => {
@@ -178,14 +183,14 @@ async function connectHop(
   client.connect({
     sock: socket,
     username: to.user,
-    authHandler: (wanted) => {
-      seen.wanted = wanted;
+    authHandler: (acceptedMethods) => {
+      seen.acceptedMethods = acceptedMethods;
       return methods.shift() ?? false;
     },
     algorithms: { serverHostKey: algorithms },
     hostVerifier: (key: Buffer) => {
-      seen.refusal = checkHostKey(key);
-      return seen.refusal === undefined;
+      seen.hostKeyRefusal = checkHostKey(key);
+      return seen.hostKeyRefusal === undefined;
     },
     readyTimeout: login.connectTimeoutMs,
     keepaliveInterval: login.keepaliveMs,
@@ -197,7 +202,7 @@ async function connectHop(
   } catch (error) {
     connection.end();
     if (signal.aborted) throw error;
-    if (seen.refusal !== undefined) throw seen.refusal;
+    if (seen.hostKeyRefusal !== undefined) throw seen.hostKeyRefusal;
     throw explainFailure(error, to, login, seen);
   }
 }
@@ -239,11 +244,11 @@ export async function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>)
 
 function listLoginMethods(
   { key, agent }: SshLogin,
-  { user: username, ownKey }: SshEndpoint,
+  { user: username, inventoryKey }: SshEndpoint,
 ): (PublicKeyAuthMethod | AgentAuthMethod)[] {
   const methods: (PublicKeyAuthMethod | AgentAuthMethod)[] = [];
   if (key) methods.push({ type: 'publickey', username, key });
-  if (typeof ownKey === 'object') methods.push({ type: 'publickey', username, key: ownKey });
+  if (inventoryKey?.kind === 'usable') methods.push({ type: 'publickey', username, key: inventoryKey.key });
   if (agent) methods.push({ type: 'agent', username, agent });
   return methods;
 }
@@ -317,7 +322,7 @@ function explainFailure(
   error: unknown,
   to: SshEndpoint,
   login: SshLogin,
-  { agent: agentError, wanted }: LoginEvents,
+  { agentError, acceptedMethods }: LoginEvents,
 ): SshError {
   const level = error instanceof Error && 'level' in error ? error.level : undefined;
   const code = level === 'client-timeout' ? 'ETIMEDOUT' : undefined;
@@ -331,14 +336,14 @@ function explainFailure(
   const why = messageOf(error);
 
   if (level === 'client-authentication' || /authentication failures/i.test(why)) {
-    if (wanted?.length && !wanted.includes('publickey'))
+    if (acceptedMethods?.length && !acceptedMethods.includes('publickey'))
       return failed(
-        `requires a login of ${to.user} by ${wanted.join(' or ')}, which Nightshift does not support. Allow that user to log in with a public key alone`,
+        `requires a login of ${to.user} by ${acceptedMethods.join(' or ')}, which Nightshift does not support. Allow that user to log in with a public key alone`,
         false,
       );
-    const unusedKey = typeof to.ownKey === 'string' ? ` ${to.ownKey}` : '';
-    const shown = [
-      typeof to.ownKey === 'object' && 'the key that the inventory names',
+    const unusedKey = to.inventoryKey?.kind === 'unusable' ? ` ${to.inventoryKey.why}` : '';
+    const offeredKeys = [
+      to.inventoryKey?.kind === 'usable' && 'the key that the inventory names',
       login.key && `the key ${fingerprint(login.key.getPublicSSH())}`,
       login.agent &&
         (agentError
@@ -346,7 +351,7 @@ function explainFailure(
           : `the keys of the SSH agent at ${login.agent}`),
     ];
     return failed(
-      `refused the login of ${to.user} with ${shown.filter(Boolean).join(' or ')} ("${why}"). Check that the public key is in that user's authorized_keys file on the host. User certificates are not supported.${unusedKey}`,
+      `refused the login of ${to.user} with ${offeredKeys.filter(Boolean).join(' or ')} ("${why}"). Check that the public key is in that user's authorized_keys file on the host. User certificates are not supported.${unusedKey}`,
       false,
     );
   }

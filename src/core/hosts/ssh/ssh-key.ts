@@ -5,7 +5,7 @@ import { homedir } from 'node:os';
 import ssh2, { type ParsedKey } from 'ssh2';
 import { messageOf } from '../../../common/errors.ts';
 import type { HostAccess } from '../host.ts';
-import { SshError } from './ssh-connection.ts';
+import { type InventoryKey, SshError } from './ssh-connection.ts';
 
 /** Slow for an encrypted key: up to a second. @throws SshError */
 export function parsePrivateKey(key: string | Buffer, passphrase: string | undefined): ParsedKey {
@@ -23,16 +23,22 @@ export function parsePrivateKey(key: string | Buffer, passphrase: string | undef
   return parsed;
 }
 
-/** The key that an inventory names for a host, or a sentence about why it is not used. The site's key may still work. */
-export async function readOwnKey(access: HostAccess = {}): Promise<ParsedKey | string | undefined> {
+/** Undefined if the inventory names no key for the host. An unusable key is no error, because the site's key may work. */
+export async function readInventoryKey(access: HostAccess = {}): Promise<InventoryKey | undefined> {
   const { keyFile, storedKey } = access;
-  if (keyFile === undefined && storedKey)
-    return `The inventory names ${storedKey} in another program's key storage, which Nightshift cannot read.`;
+  if (keyFile === undefined && storedKey) {
+    const why = `The inventory names ${storedKey} in another program's key storage, which Nightshift cannot read.`;
+    return { kind: 'unusable', why };
+  }
   if (keyFile === undefined) return undefined;
   try {
-    return parsePrivateKey(await readFile(keyFile.replace(/^~(?=\/)/, homedir())), undefined);
+    const text = await readFile(keyFile.replace(/^~(?=\/)/, homedir()));
+    return { kind: 'usable', key: parsePrivateKey(text, undefined) };
   } catch (error) {
-    return `The key ${keyFile} from the inventory was not used: ${messageOf(error)}.`;
+    return {
+      kind: 'unusable',
+      why: `The key ${keyFile} from the inventory was not used: ${messageOf(error)}.`,
+    };
   }
 }
 

@@ -20,7 +20,7 @@ import {
   type SshRoute,
   unlessAborted,
 } from './ssh-connection.ts';
-import { parsePrivateKey, readOwnKey } from './ssh-key.ts';
+import { parsePrivateKey, readInventoryKey } from './ssh-key.ts';
 import { jumpsOf, type RouteSettings, routeTo } from './ssh-route.ts';
 
 export { SshError } from './ssh-connection.ts';
@@ -102,7 +102,7 @@ export function sshHosts(settings: SshSettings): SshHosts {
       const route = routeTo(name, settings, access);
       return {
         async run(argv, options) {
-          const to = { ...route.to, ownKey: await readOwnKey(access) };
+          const to = { ...route.to, inventoryKey: await readInventoryKey(access) };
           return run({ ...route, to }, argv, options);
         },
       };
@@ -114,11 +114,16 @@ export function sshHosts(settings: SshSettings): SshHosts {
 interface SshCommand extends Pick<CommandOptions, 'onLine' | 'input'> {
   readonly argv: readonly string[];
   readonly stop: AbortSignal;
-  /** See `loginCommand`. */
+  /** A random word that makes the markers around the output unique. */
   readonly mark: string;
 }
 
-/** If `stop` aborts, terminates the command and throws the reason. */
+/**
+ * The command runs inside a wrapper, which prints a marker before its output, and another with its exit code afterwards.
+ * The wrapper itself exits with 0, so the exit code of the SSH session says only whether the wrapper has run.
+ *
+ * If `stop` aborts, terminates the command and throws the reason.
+ */
 async function execute(connection: SshConnection, command: SshCommand): Promise<CommandResult> {
   const { argv, stop, input } = command;
   const channel = await begin(connection, command);
@@ -137,11 +142,11 @@ async function execute(connection: SshConnection, command: SshCommand): Promise<
     }
     const printed = { stdout: stdout.end(), stderr: stderr.end() };
     if (stdout.exit !== undefined) return { exit: stdout.exit, ...printed };
-    if (stdout.loginText === undefined || stderr.loginText === undefined)
+    if (stdout.hasCommandBegun || stderr.hasCommandBegun)
       throw outcomeUnknown(connection.to, argv, 'the session ended without the exit code of the command');
+    // No marker has arrived, so either the login was refused or the output went elsewhere.
     const loginOutput = toShortLine([stdout.loginText, stderr.loginText]).trim();
     const answer = loginOutput === '' ? 'The host printed nothing' : `The host printed "${loginOutput}"`;
-    // A session that has run the command ends with 0, even if the command failed and its output was diverted.
     if (sessionExit > 0) throw sessionRefused(connection.to, answer);
     throw outcomeUnknown(connection.to, argv, joinClauses('the answer was not understood', answer));
   } catch (error) {
@@ -204,9 +209,9 @@ function notSent(to: SshEndpoint, argv: readonly string[], why: string, cause: u
   });
 }
 
-/** The command on one line for messages, cut if it is long. */
-function toShortLine(argv: readonly string[]): string {
-  const words = argv.join(' ').replaceAll(/\s+/g, ' ');
+/** Joins the parts into one line for messages, and cuts it if it is long. */
+function toShortLine(parts: readonly string[]): string {
+  const words = parts.join(' ').replaceAll(/\s+/g, ' ');
   return words.length > 200 ? `${words.slice(0, 200)}…` : words;
 }
 

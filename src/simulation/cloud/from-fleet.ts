@@ -264,19 +264,19 @@ function peopleOf(random: RandomState, { servers }: FleetFile): { projects: Proj
   const admin: Project = { id: drawHex(random), name: 'admin' };
   const names = [...new Set(servers.map(({ project = UNKNOWN_PROJECT }) => project))].toSorted();
   const projects = names.map((name): Project => ({ id: drawHex(random), name }));
-  const user = (name: string, projectId: string, email: string | null): User => ({
+  const user = (name: string, projectId: string, role: User['role']): User => ({
     id: drawHex(random),
     name,
     password: SIMULATOR_PASSWORD,
-    email,
+    email: role === 'admin' ? null : `${name}@owners.invalid`,
     projectId,
-    role: email === null ? 'admin' : 'member',
+    role,
   });
   return {
     projects: [admin, ...projects],
     users: [
-      user('admin', admin.id, null),
-      ...projects.map(({ id }, index) => user(`owner-${index + 1}`, id, `owner-${index + 1}@owners.invalid`)),
+      user('admin', admin.id, 'admin'),
+      ...projects.map(({ id }, index) => user(`owner-${index + 1}`, id, 'member')),
     ],
   };
 }

@@ -103,16 +103,16 @@ async function run(
   const ended = execute(world, hypervisor, { argv, onChange, detached, stop: stop.signal });
   // The result of an interrupted command is ignored.
   ended.catch(() => undefined);
-  const cut = interruptionOf(world, hypervisor, { timeoutMs, signal });
+  const interruption = interruptionOf(world, hypervisor, { timeoutMs, signal });
   try {
-    const result = await Promise.race([ended, cut.why]);
-    if (typeof result === 'string') throw outcomeUnknown(name, argv, result);
+    const result = await Promise.race([ended, interruption.happened]);
+    if ('whyInterrupted' in result) throw outcomeUnknown(name, argv, result.whyInterrupted);
     for (const stream of ['stdout', 'stderr'] as const)
       for (const line of result[stream].split('\n').slice(0, -1)) onLine?.(stream, line);
     return result;
   } finally {
     stop.abort(ENDED);
-    cut.forget();
+    interruption.stopWatching();
     hooks.after();
   }
 }
@@ -150,22 +150,23 @@ function interruptionOf(
   world: World,
   hypervisor: SimulatedHypervisor,
   { timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal | undefined },
-): { readonly why: Promise<string>; forget(): void } {
+): { readonly happened: Promise<{ whyInterrupted: string }>; stopWatching(): void } {
   const { boots } = hypervisor;
   const until = world.now + timeoutMs;
-  let forgotten = false;
+  let isWatching = true;
   const isDown = () => hypervisor.power === 'off' || hypervisor.boots !== boots;
-  const over = () => forgotten || isDown() || signal?.aborted === true || world.now >= until;
-  const why = world.until(over, until).then(() => {
+  const over = () => !isWatching || isDown() || signal?.aborted === true || world.now >= until;
+  const describe = (): string => {
     if (isDown()) return 'the connection broke';
     return signal?.aborted === true ? 'it was cancelled' : `timed out after ${timeoutMs / 1000} s`;
-  });
+  };
+  const happened = world.until(over, until).then(() => ({ whyInterrupted: describe() }));
   const look = (): void => world.look();
   signal?.addEventListener('abort', look, { once: true });
   return {
-    why,
-    forget() {
-      forgotten = true;
+    happened,
+    stopWatching() {
+      isWatching = false;
       signal?.removeEventListener('abort', look);
       look();
     },

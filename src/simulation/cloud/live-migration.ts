@@ -234,8 +234,10 @@ function recordFailedPreCheck({ failures, from }: SimulatedMigration, to: string
 /** A compute service migrates a limited number of guests at a time; others are queued. */
 function prepare(world: World, { of: uuid, with: to }: Event): void {
   const migration = world.migration(uuid);
+  // The events of `startNextQueued` name no destination, because the migration already has one.
+  const isWakeUp = to === undefined;
   // Two migrations that end together wake the same queued migration. The second call passes its turn on.
-  if (to === undefined && migration.status !== 'queued') return startNextQueued(world, migration.from);
+  if (isWakeUp && migration.status !== 'queued') return startNextQueued(world, migration.from);
   if (!answers(world.hypervisor(migration.from))) {
     world.plan(1000, 'live prepare', uuid, to);
     return;
@@ -281,9 +283,9 @@ function run(world: World, { of: uuid }: Event): void {
   const usualMs = ((memoryMb + diskMb) / world.state.pace.mbPerSecond) * 1000;
   // Nova raises the pause every 75 seconds per GiB, and counts at least 2 GiB.
   const waitMs = fault === 'busy' ? 3 * 75_000 * Math.max(2, (ramMb + diskMb) / 1024) : 0;
-  const slowMs = fault === 'saw-tooth' ? 2 * usualMs : usualMs + waitMs;
+  const computedMs = fault === 'saw-tooth' ? 2 * usualMs : usualMs + waitMs;
   // A fault that is a number is the duration of the migration in seconds.
-  const totalMs = typeof fault === 'number' ? fault * 1000 : slowMs;
+  const totalMs = typeof fault === 'number' ? fault * 1000 : computedMs;
   const diskMs = (totalMs * diskMb) / (memoryMb + diskMb);
   const canComplete = fault !== 'stuck' && fault !== 'never converges' && fault !== 'dies when forced';
   migration.copy = {

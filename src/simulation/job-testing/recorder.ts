@@ -45,14 +45,10 @@ export function traced(job: Job<z.ZodType, Clients>): Job<z.ZodType, Clients> {
         job.run({
           ...ctx,
           // `verify` is expected to read; only the function of the step has the declared effect.
-          step: (key, options, fn) =>
-            within(
-              key,
-              'read',
-              () =>
-                ctx.step(key, options, (scope) => within(key, options.effect, () => fn(scope), options.name)),
-              options.name,
-            ),
+          step(key, options, fn) {
+            const act: typeof fn = (scope) => within(key, options.effect, () => fn(scope), options.name);
+            return within(key, 'read', () => ctx.step(key, options, act), options.name);
+          },
           waitUntil: (key, wait, look) => within(key, 'read', () => ctx.waitUntil(key, wait, look)),
         }),
       );

@@ -72,6 +72,7 @@ export async function openEstimator(
 ): Promise<Estimator> {
   const simulator = openFleetSimulator(fleet, { seed, at: from, pace: REHEARSED_PACE });
   const { world } = simulator;
+  // Each call of `estimate` runs the job below, which takes its input from these variables and leaves its result there.
   let site = initialSite;
   let needs: CampaignQuestion['needs'] | undefined;
   let isDefragmented = false;
@@ -82,6 +83,7 @@ export async function openEstimator(
     options: z.strictObject({}),
     async run(ctx) {
       needs ??= await survey(ctx, readSiteRules(ctx));
+      const isFirstEstimate = latestAssessment === undefined;
       const input = {
         needs,
         world,
@@ -90,7 +92,7 @@ export async function openEstimator(
         isolated: fleet.isolatedAggregates,
         concurrency: site.concurrency,
         deadline: firstDeadline(site, from),
-        wantsAdvice: latestAssessment === undefined,
+        wantsAdvice: isFirstEstimate,
       };
       await ctx.step('estimate', { effect: 'read', timeoutMs: DAY_MS }, async (scope) => {
         latestAssessment = await projectCampaign(ctx, scope, input);

@@ -50,23 +50,23 @@ function headlineOf(forecast: Forecast, zone: string): string {
   const finish = formatFinish(forecast, zone);
   const [only] = courses;
   if (courses.length === 1 && only !== undefined) {
-    const done =
+    const doneClause =
       only.done === 0
         ? 'The rehearsal rebooted none'
         : `The rehearsal rebooted ${only.done} in ${formatCount(only.nights, 'night')}`;
-    const rest = only.unfinished.length;
+    const unfinishedCount = only.unfinished.length;
     if (isCutShort(only))
-      return `${needSentence} ${done}, which leaves ${rest - only.blocked} to do. At this pace, the campaign ${finish}.${describeRemaining(only.blocked, courses)}`;
-    return `${needSentence} ${done}. The campaign ${finish}.${describeRemaining(rest, courses)}`;
+      return `${needSentence} ${doneClause}, which leaves ${unfinishedCount - only.blocked} to do. At this pace, the campaign ${finish}.${describeRemaining(only.blocked, courses)}`;
+    return `${needSentence} ${doneClause}. The campaign ${finish}.${describeRemaining(unfinishedCount, courses)}`;
   }
   const basis = `The figures are the median and the 90th percentile of ${courses.length} rehearsals.`;
-  const within = `${formatRange(nights)} ${nights.p90 === 1 ? 'night' : 'nights'}`;
+  const duration = `${formatRange(nights)} ${nights.p90 === 1 ? 'night' : 'nights'}`;
   if (courses.some(isCutShort)) {
     const toDo = spreadOf(courses.map(({ unfinished, blocked }) => unfinished.length - blocked));
     const blocked = spreadOf(courses.map((rehearsal) => rehearsal.blocked)).p90;
-    return `${needSentence} After ${within}, the campaign still has ${formatRange(toDo)} to do. At this pace, it ${finish}.${describeRemaining(blocked, courses)} ${basis}`;
+    return `${needSentence} After ${duration}, the campaign still has ${formatRange(toDo)} to do. At this pace, it ${finish}.${describeRemaining(blocked, courses)} ${basis}`;
   }
-  return `${needSentence} The campaign runs for ${within} and ${finish}.${describeRemaining(left.p90, courses)} ${basis}`;
+  return `${needSentence} The campaign runs for ${duration} and ${finish}.${describeRemaining(left.p90, courses)} ${basis}`;
 }
 
 /** Whether the nights ran out while there were hypervisors that the campaign would still have reached. */

@@ -1,4 +1,8 @@
-/** Asks the adviser of the dry run for better settings for a simulated cloud, and rehearses the campaign with them. */
+/**
+ * Recommends settings for a campaign. An *estimate* is a quick calculation, and a *rehearsal* runs the real jobs on a
+ * simulated cloud. The site's own settings and the advised ones are both estimated, but only the advised ones are
+ * rehearsed. If there is nothing to advise, the site's own are rehearsed.
+ */
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
 import { ParallelSchema } from '../../modules/hypervisors/options/parallel-options.ts';
 import type { Advice } from '../../modules/hypervisors/tables/forecasts.ts';
@@ -8,9 +12,11 @@ import type { Forecast, Spread } from './forecast.ts';
 import { inWorkspace, type RehearsalHooks, type RehearsalOptions, rehearse } from './rehearse.ts';
 import { campaignOptionsOf, type Options } from './site.ts';
 
-interface Estimated {
-  /** The changes in words. The list is empty for the site's own settings. */
+/** One set of settings, and how the campaign is estimated to go with them. */
+interface Variant {
+  /** One phrase for each change, such as "name the isolated aggregates". Empty for the site's own settings. */
   readonly names: readonly string[];
+  /** The values that override the site's configuration, by the full path of their key. */
   readonly settings: Advice;
   readonly estimate: Estimate;
 }
@@ -18,12 +24,12 @@ interface Estimated {
 /** Only a rehearsal can measure these. */
 type Measured = 'moves' | 'movedGib' | 'headroomShare' | 'ownersMailed' | 'calls';
 
-export interface Trial extends Estimated {
-  /** The options of the campaign that differ from the site's. */
+export interface Trial extends Variant {
+  /** The part of `settings` that sets options of the campaign, by the name of the option. */
   readonly changes: Options;
   /** The number of hypervisors that may be out of service at once. */
   readonly atOnce: number;
-  /** For all trials but the best, this is the estimate in the form of a forecast without `courses`. */
+  /** The result of the rehearsal. A trial that was not rehearsed has its estimate here, and null for what is measured. */
   readonly forecast: Omit<Forecast, Measured> & Record<Measured, Spread<number | null>>;
 }
 
@@ -33,13 +39,13 @@ export interface Recommendation {
   /** The index of the trial that was rehearsed. */
   readonly best: number;
   readonly rehearsal: Forecast;
-  /** What a dry run says if the site's own settings miss its deadline. */
+  /** The lines of text that a dry run prints if the site's own settings miss its deadline. */
   readonly advice: readonly string[];
 }
 
 export interface RecommendHooks extends RehearsalHooks {
   /** Called before the rehearsal. */
-  readonly rehearsing?: (names: Trial['names']) => void;
+  readonly rehearsing?: (changeDescriptions: readonly string[]) => void;
 }
 
 /** Throws like `rehearse`. */
@@ -48,7 +54,7 @@ export async function recommend(
   hooks: RecommendHooks = {},
 ): Promise<Recommendation> {
   const { site } = options;
-  const { estimated, advice } = await inWorkspace(hooks.signal, async (workspace) => {
+  const { variants, advice } = await inWorkspace(hooks.signal, async (workspace) => {
     const estimator = await openEstimator(options, workspace);
     try {
       return await askAdviser(options, estimator);
@@ -56,33 +62,33 @@ export async function recommend(
       await estimator.close();
     }
   });
-  const best = estimated.at(-1)!;
+  const best = variants.at(-1)!;
   hooks.rehearsing?.(best.names);
   const rehearsal = await rehearse({ ...options, site: applyAdvice(site, best.settings) }, hooks);
-  const trials = estimated.map((trial) => {
-    const changes = listAdvisedOptions(site, trial.settings);
+  const trials = variants.map((variant) => {
+    const changes = listAdvisedOptions(site, variant.settings);
     const parallel = ParallelSchema.parse(changes.parallel ?? campaignOptionsOf(site).parallel ?? {});
-    const forecast = trial === best ? rehearsal : asForecast(trial.estimate);
-    return { ...trial, changes, atOnce: parallel.hypervisors, forecast };
+    const forecast = variant === best ? rehearsal : asForecast(variant.estimate);
+    return { ...variant, changes, atOnce: parallel.hypervisors, forecast };
   });
   return { trials, best: trials.length - 1, rehearsal, advice };
 }
 
 async function askAdviser({ fleet, site }: RehearsalOptions, estimator: Estimator) {
   const { estimate, suggestion, advice } = await estimator.estimate(site);
-  const estimated: Estimated[] = [{ names: [], settings: {}, estimate }];
-  const names = [...(suggestion?.changes ?? [])];
-  const settings = { ...suggestion?.settings };
+  const variants: Variant[] = [{ names: [], settings: {}, estimate }];
+  const changeDescriptions = [...(suggestion?.changes ?? [])];
+  const overrides = { ...suggestion?.settings };
   // Only a fleet file tells which aggregates Nova isolates. A campaign that does not know them wastes attempts.
   if (fleet.isolatedAggregates.length > 0 && campaignOptionsOf(site).isolatedAggregates === undefined) {
-    names.push('name the isolated aggregates');
-    settings[`jobs.${CAMPAIGN_JOB}.options.isolatedAggregates`] = fleet.isolatedAggregates;
+    changeDescriptions.push('name the isolated aggregates');
+    overrides[`jobs.${CAMPAIGN_JOB}.options.isolatedAggregates`] = fleet.isolatedAggregates;
   }
-  if (names.length > 0) {
-    const advised = await estimator.estimate(applyAdvice(site, settings));
-    estimated.push({ names, settings, estimate: advised.estimate });
+  if (changeDescriptions.length > 0) {
+    const advised = await estimator.estimate(applyAdvice(site, overrides));
+    variants.push({ names: changeDescriptions, settings: overrides, estimate: advised.estimate });
   }
-  return { estimated, advice };
+  return { variants, advice };
 }
 
 function asForecast({ nights, nightsWithFailures, finished, left }: Estimate): Trial['forecast'] {

@@ -51,11 +51,13 @@ export async function runCampaignOn(
   const tally = countOutcome(world, () => report(night + 1));
   let before = tally();
   let hasStalled = false;
-  while (night < nights && !hasStalled && (night === 0 || needingReboot(world).length > 0)) {
-    const first = engine.cron.forecast(new Date(world.now), 1)[0];
-    if (first === undefined) break;
+  while (night < nights && !hasStalled) {
+    // The first night is played even if no hypervisor needs a reboot.
+    if (night > 0 && needingReboot(world).length === 0) break;
+    const nextStart = engine.cron.forecast(new Date(world.now), 1)[0];
+    if (nextStart === undefined) break;
     await environment.play({
-      upTo: noonAfter(Date.parse(first.at), site.timezone),
+      upTo: noonAfter(Date.parse(nextStart.at), site.timezone),
       ...(signal !== undefined && { signal }),
     });
     const actions = await simulateOperator(engine, world.state);
@@ -65,8 +67,8 @@ export async function runCampaignOn(
     quietNights = after.changes === before.changes ? quietNights + 1 : 0;
     before = after;
     // A person, another job or the end of a server may yet unblock a hypervisor.
-    const mayChange =
-      actions > 0 || (site.schedules.length > 1 && quietNights === 0) || willBlockingServerEnd(world);
+    const mayOtherJobHelp = site.schedules.length > 1 && quietNights === 0;
+    const mayChange = actions > 0 || mayOtherJobHelp || willBlockingServerEnd(world);
     hasStalled = quietNights === QUIET_NIGHTS || (!mayChange && (await areAllBlocked(engine)));
     report(night);
   }

@@ -75,12 +75,13 @@ export async function readSite(config?: string, wanted?: readonly string[]): Pro
       ...scheduledStarts(job, schedule, zone),
     };
   };
+  const usesExample = [...settings.keys()].some((job) => own.jobs[job]?.schedule === undefined);
   const { text } = await readFirst({ path: config, env: process.env, cwd: process.cwd() });
   return {
     timezone,
     deadlines: parseSite(parseYaml(text).data, timezone),
     concurrency: own.engine.concurrency ?? Infinity,
-    ...([...settings.keys()].some((job) => own.jobs[job]?.schedule === undefined) && { example: EXAMPLE }),
+    ...(usesExample && { example: EXAMPLE }),
     jobs,
     operators: OPERATORS,
     schedules: [...settings].map(([job, { schedule, timezone: zone = timezone, overlap, options }]) => ({

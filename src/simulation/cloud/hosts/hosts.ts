@@ -87,6 +87,7 @@ export async function openHosts(
 
 interface SshHooks {
   readonly keys: SshKeys;
+  /** Called before and after each command. */
   readonly before: () => void;
   readonly after: () => void;
 }
@@ -182,20 +183,22 @@ class Listener {
     };
     channel.on('error', () => undefined);
     before();
+    // The client wraps each command in a script that prints markers around its output. They are imitated here.
     if (mark !== undefined) {
       channel.stderr.write(`<${mark} stderr>`);
       channel.write(`Authorised use only\n<${mark} stdout>`);
     }
-    const ended = await runShell(session, command).catch((error: unknown) => {
+    const exit = await runShell(session, command).catch((error: unknown) => {
       if (signal.aborted) return undefined;
       throw error;
     });
     after();
     if (signal.reason === GONE) return;
-    if (ended === undefined) channel.exit(String(signal.reason));
-    else if (mark === undefined) channel.exit(ended);
+    const wasSignalled = exit === undefined;
+    if (wasSignalled) channel.exit(String(signal.reason));
+    else if (mark === undefined) channel.exit(exit);
     else {
-      channel.write(`</${mark} ${ended}>`);
+      channel.write(`</${mark} ${exit}>`);
       channel.exit(0);
     }
     channel.end();

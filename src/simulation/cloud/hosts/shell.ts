@@ -93,21 +93,24 @@ async function runScript(scope: ShellScope, script: ShellScript): Promise<number
 }
 
 async function runPipeline(scope: ShellScope, { commands, negated }: Pipeline): Promise<number> {
-  const last = commands.length - 1;
+  const isSingleCommand = commands.length === 1;
   let input = scope.streams.in;
   let status = 0;
-  for (const [place, command] of commands.entries()) {
-    if (last === 0) status = await runCommand(scope, command);
-    else {
-      let output = '';
-      const out = place === last ? scope.streams.out : (text: string) => void (output += text);
-      const apart = { ...scope, shell: copyOf(scope.shell), streams: { ...scope.streams, in: input, out } };
-      status = await runCommand(apart, command).catch((error: unknown) => {
-        if (error instanceof Exit) return error.status;
-        throw error;
-      });
-      input = output;
+  for (const [index, command] of commands.entries()) {
+    if (isSingleCommand) {
+      status = await runCommand(scope, command);
+      break;
     }
+    // Each command of a longer pipeline runs in a subshell, and reads the whole output of the one before it.
+    let output = '';
+    const isLast = index === commands.length - 1;
+    const out = isLast ? scope.streams.out : (text: string) => void (output += text);
+    const subshell = { ...scope, shell: copyOf(scope.shell), streams: { ...scope.streams, in: input, out } };
+    status = await runCommand(subshell, command).catch((error: unknown) => {
+      if (error instanceof Exit) return error.status;
+      throw error;
+    });
+    input = output;
   }
   return negated ? Number(status === 0) : status;
 }
@@ -144,7 +147,7 @@ async function runSimple(
   scope: ShellScope,
   { words, assigns }: Extract<ShellCommand, { kind: 'simple' }>,
 ): Promise<number> {
-  const before = scope.shell.status;
+  const previousStatus = scope.shell.status;
   const [name, ...args] = await expandAll(scope, words);
   for (const { name: variable, value } of assigns) {
     scope.shell.variables.set(variable, (await expand(scope, value, { split: false })).join(''));
@@ -152,7 +155,7 @@ async function runSimple(
   // The status of an assignment is that of the last command substitution in it.
   if (name === undefined)
     return assigns.some(({ value }) => value.some((part) => 'script' in part)) ? scope.shell.status : 0;
-  if (name === 'exit') throw new Exit(Number(args[0] ?? before) & 255);
+  if (name === 'exit') throw new Exit(Number(args[0] ?? previousStatus) & 255);
   if (name === 'exec') {
     if (args.length === 0) return 0;
     throw new Exit(await runProgram(scope, args));

@@ -60,28 +60,32 @@ function printf({ args: [format = '', ...values], streams }: ShellSession): numb
   return writeOut(streams, text);
 }
 
-/**
- * Filters standard input, or searches files if `-s` and `-H` are both given. Only the search of files supports `-z` and
- * `-m1`. It ignores missing files, and prefixes each line with the name of its file.
- */
-function grep({ args, machine, streams }: ShellSession): number {
+/** `grep -sH PATTERN FILE…`, with `-z` and `-m1`. It ignores missing files, and prefixes each line with its file. */
+function grepFiles(
+  { machine, streams }: ShellSession,
+  { flags, pattern, paths }: { flags: string; pattern: string; paths: readonly string[] },
+): number {
+  const files = machine.files();
+  const end = flags.includes('z') ? '\0' : '\n';
+  const regExp = new RegExp(basic(pattern));
+  const found = paths.flatMap((path) =>
+    lines(files.get(path) ?? '', end)
+      .filter((line) => regExp.test(line))
+      .slice(0, flags.includes('m1') ? 1 : undefined)
+      .map((line) => `${path}:${line}${end}`),
+  );
+  writeOut(streams, found.join(''));
+  return Number(found.length === 0);
+}
+
+/** Filters standard input, unless both `-s` and `-H` are given. */
+function grep(session: ShellSession): number {
+  const { args, streams } = session;
   const isFlag = (arg: string): boolean => /^-(?:[vcEqFisHaz]+|m1)$/.test(arg);
   const flags = args.filter(isFlag).join('');
-  const [pattern = '', ...rest] = args.filter((arg) => !isFlag(arg));
-  if (flags.includes('s') && flags.includes('H')) {
-    const files = machine.files();
-    const end = flags.includes('z') ? '\0' : '\n';
-    const regExp = new RegExp(basic(pattern));
-    const found = rest.flatMap((file) =>
-      lines(files.get(file) ?? '', end)
-        .filter((line) => regExp.test(line))
-        .slice(0, flags.includes('m1') ? 1 : undefined)
-        .map((line) => `${file}:${line}${end}`),
-    );
-    writeOut(streams, found.join(''));
-    return Number(found.length === 0);
-  }
-  if (rest.length > 0 || /[sHzm]/.test(flags) || pattern.startsWith('-'))
+  const [pattern = '', ...paths] = args.filter((arg) => !isFlag(arg));
+  if (flags.includes('s') && flags.includes('H')) return grepFiles(session, { flags, pattern, paths });
+  if (paths.length > 0 || /[sHzm]/.test(flags) || pattern.startsWith('-'))
     return rejectArguments(streams, 'grep', args);
   const expression = flags.includes('E') ? pattern : basic(pattern);
   const source = flags.includes('F') ? literal(pattern) : expression;

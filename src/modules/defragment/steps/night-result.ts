@@ -14,6 +14,8 @@ import type { EmptiedNight } from '../defragment-report.ts';
 import type { DefragmentContext } from './defragment-options.ts';
 
 type NamedReason = { readonly name: string; readonly why: string };
+/** `name` is the label that `serverName` gives, such as `my db 3f2a…`, or the id if the server no longer exists. */
+type DroppedServer = NamedReason & { readonly id: string };
 
 /** A replay of the run reproduces this state completely. */
 export class NightResult {
@@ -65,21 +67,35 @@ export class NightResult {
   }
 
   recordResult(ctx: DefragmentContext, guest: Guest, ended: MoveResult): void {
-    const name = serverName(guest);
+    const label = serverName(guest);
     const subject = `server ${guest.name}`;
     if (ended.how === 'lost') return this.recordFailure(ctx, guest, ended.why);
     this.done += 1;
     const isSecondTry = this.#refused.delete(guest.id);
-    if (ended.how === 'moved') {
-      this.moved += 1;
-      this.movedMb += guest.ramMb;
-      if (isSecondTry) ctx.note({ subject, verdict: 'moved', why: `to ${ended.to}, on the second attempt` });
-    } else if (ended.how === 'refused') {
-      this.#refused.set(guest.id, { name, why: ended.why });
-      ctx.note({ subject, verdict: 'stays', why: ended.why });
-    } else if (ended.how === 'late') ctx.note({ subject, verdict: 'stays', why: ended.why });
-    else if (ended.how !== 'halted')
-      this.#noteDropped(ctx, { name, why: `the server was ${ended.how} in the meantime` });
+    switch (ended.how) {
+      case 'moved':
+        this.moved += 1;
+        this.movedMb += guest.ramMb;
+        if (isSecondTry)
+          ctx.note({ subject, verdict: 'moved', why: `to ${ended.to}, on the second attempt` });
+        break;
+      case 'refused':
+        this.#refused.set(guest.id, { name: label, why: ended.why });
+        ctx.note({ subject, verdict: 'stays', why: ended.why });
+        break;
+      case 'late':
+        ctx.note({ subject, verdict: 'stays', why: ended.why });
+        break;
+      case 'halted':
+        break;
+      case 'deleted':
+      case 'stopped':
+        this.#noteDropped(ctx, {
+          id: guest.id,
+          name: label,
+          why: `the server was ${ended.how} in the meantime`,
+        });
+    }
     this.reportProgress(ctx);
   }
 
@@ -92,7 +108,7 @@ export class NightResult {
   }
 
   /** Records servers that no longer have to move. */
-  recordDropped(ctx: DefragmentContext, servers: readonly NamedReason[]): void {
+  recordDropped(ctx: DefragmentContext, servers: readonly DroppedServer[]): void {
     this.done += servers.length;
     for (const droppedServer of servers) this.#noteDropped(ctx, droppedServer);
   }
@@ -105,14 +121,14 @@ export class NightResult {
     this.disabled.delete(name);
     this.abandoned.set(name, why);
     const reason = 'why' in ended ? joinClauses(why, ended.why) : why;
-    if (ended.to === 'a person') this.needAttention.push({ name, why: reason });
+    const needsOperator = ended.to === 'a person';
+    if (needsOperator) this.needAttention.push({ name, why: reason });
     else
       this.back.push({
         name,
         why: ended.to === 'taken' ? `${why}; another run has taken over the hypervisor` : reason,
       });
-    const about = { subject: `hypervisor ${name}`, why: reason };
-    ctx.note({ ...about, verdict: ended.to === 'a person' ? 'needs you' : verdict });
+    ctx.note({ subject: `hypervisor ${name}`, why: reason, verdict: needsOperator ? 'needs you' : verdict });
   }
 
   /** Whether the server keeps its hypervisor from being empty. */
@@ -129,8 +145,11 @@ export class NightResult {
     return { moved, movedMb, failed, avoided, dropped, back, needAttention, ...outcome };
   }
 
-  #noteDropped(ctx: DefragmentContext, { name, why }: NamedReason): void {
-    this.dropped.push({ name, why });
-    ctx.note({ subject: `server ${name.split(' ')[0]}`, verdict: 'not moved', why });
+  #noteDropped(ctx: DefragmentContext, { id, name: label, why }: DroppedServer): void {
+    this.dropped.push({ name: label, why });
+    // The journal has only the label, but notes are filed under the name alone.
+    const idSuffix = serverName({ name: '', id });
+    const name = label.endsWith(idSuffix) ? label.slice(0, -idSuffix.length) : label;
+    ctx.note({ subject: `server ${name}`, verdict: 'not moved', why });
   }
 }

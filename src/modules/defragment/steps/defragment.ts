@@ -19,8 +19,8 @@ import { takeBaseline } from '../../hypervisors/health/steps/await-health.ts';
 import { announceMoves } from '../../hypervisors/reboot/steps/notify-of-plan.ts';
 import { describeEmptied, describeRefusal, type EmptiedNight, emptiedMail } from '../defragment-report.ts';
 import type { DefragmentContext } from './defragment-options.ts';
-import { executeAndReplan } from './execute-and-replan.ts';
-import type { StopReason } from './execute-plan.ts';
+import { executeAndReplan, type StopReason } from './execute-and-replan.ts';
+
 import { NightResult } from './night-result.ts';
 import { type NightPlan, planDefragmentation } from './plan-defragmentation.ts';
 import { recordDefragmentation } from './record-defragmentation.ts';
@@ -71,17 +71,17 @@ async function askForApproval(
   return undefined;
 }
 
-type NightEnd = StopReason & { readonly error?: Error };
+type NightEnd = StopReason & { readonly cancellation?: Error };
 
 async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<void> {
   const night = new NightResult();
-  const { error, ...stop } = await executeMoves(ctx, plan, night);
+  const { cancellation, ...stop } = await executeMoves(ctx, plan, night);
   const servers = await reviewServers(ctx);
-  const { emptied, kept } = await reserveEmptied(ctx, plan, { night, cancelled: error !== undefined });
+  const { emptied, kept } = await reserveEmptied(ctx, plan, { night, cancelled: cancellation !== undefined });
   await endReserving(ctx, ctx.runId);
   night.reportProgress(ctx);
   const { until } = plan;
-  const ending = { ...stop, ...(error !== undefined && { cancelled: true as const }) };
+  const ending = { ...stop, ...(cancellation !== undefined && { cancelled: true as const }) };
   const summary = night.summarize({
     planned: plan.plan.moves,
     emptied,
@@ -93,7 +93,7 @@ async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<vo
   });
   await recordDefragmentation(ctx, emptied);
   await reportNight(ctx, summary);
-  if (error !== undefined) throw error;
+  if (cancellation !== undefined) throw cancellation;
   if (summary.needAttention.length > 0)
     throw new PermanentError(
       `these hypervisors are still disabled and need attention: ${formatList(summary.needAttention.map(({ name }) => name))}`,
@@ -111,7 +111,7 @@ async function executeMoves(ctx: DefragmentContext, plan: NightPlan, night: Nigh
       return { stopped: joinClauses('the initial health check failed', baseline.error.message), red: true };
     return await executeAndReplan(ctx, plan, { night, baseline: baseline.value });
   } catch (error) {
-    if (isCancelled(error)) return { stopped: error.message, error };
+    if (isCancelled(error)) return { stopped: error.message, cancellation: error };
     throw error;
   }
 }

@@ -7,9 +7,15 @@ import { tryStep } from '../../../core/steps/try-step.ts';
 import { endReservation } from '../../hypervisors/compute-service/steps/reserve.ts';
 import type { Baseline } from '../../hypervisors/health/health-check.ts';
 import type { DefragmentContext } from './defragment-options.ts';
-import { type ExecutePlanInput, executePlan, type StopReason } from './execute-plan.ts';
+import { type ExecutePlanInput, executePlan, type PlanStatus } from './execute-plan.ts';
 import type { NightResult } from './night-result.ts';
 import { type NightPlan, planAgain } from './plan-defragmentation.ts';
+
+/** For the summary of the night. It is empty unless the run stopped early, and `red` marks a failed health check. */
+export interface StopReason {
+  readonly stopped?: string;
+  readonly red?: true;
+}
 
 /**
  * Plans can become outdated, and Nova can refuse migrations. The run stops if this many plans in a row move no server.
@@ -28,14 +34,19 @@ export async function executeAndReplan(
   let futilePlans = 0;
   for (let round = 1; ; round += 1) {
     const movedBefore = night.moved;
-    const { replan, ...stop } = await executeAndCheck(ctx, { plan, round, night, baseline });
-    if (replan === undefined) return stop;
+    const status = await executeAndCheck(ctx, { plan, round, night, baseline });
+    if (status.kind === 'on-plan') return {};
+    if (status.kind === 'stopped')
+      return status.isUnhealthy ? { stopped: status.why, red: true } : { stopped: status.why };
     futilePlans = night.moved > movedBefore ? 0 : futilePlans + 1;
     if (futilePlans === MAX_FUTILE_PLANS)
       return {
-        stopped: joinClauses(`no server could be moved with ${MAX_FUTILE_PLANS} consecutive plans`, replan),
+        stopped: joinClauses(
+          `no server could be moved with ${MAX_FUTILE_PLANS} consecutive plans`,
+          status.why,
+        ),
       };
-    ctx.log.info('making a new plan for the remaining migrations', { why: replan });
+    ctx.log.info('making a new plan for the remaining migrations', { why: status.why });
     const again = await tryStep(() =>
       planAgain(ctx, {
         round: round + 1,
@@ -49,20 +60,17 @@ export async function executeAndReplan(
       return { stopped: joinClauses('the remaining migrations could not be planned', again.error.message) };
     plan = again.value;
     night.avoided = plan.avoided;
-    await releaseUnneeded(ctx, { night, plan, why: replan });
+    await releaseUnneeded(ctx, { night, plan, why: status.why });
     if (plan.stopped !== null) return { stopped: plan.stopped };
     if (plan.plan.moves === 0) return {};
   }
 }
 
-async function executeAndCheck(
-  ctx: DefragmentContext,
-  input: ExecutePlanInput,
-): ReturnType<typeof executePlan> {
-  const end = await executePlan(ctx, input);
-  if (end.replan !== undefined || end.stopped !== undefined) return end;
-  const late = await findLateArrival(ctx, input);
-  return late === null ? {} : { replan: late };
+async function executeAndCheck(ctx: DefragmentContext, input: ExecutePlanInput): Promise<PlanStatus> {
+  const status = await executePlan(ctx, input);
+  if (status.kind !== 'on-plan') return status;
+  const lateArrival = await findLateArrival(ctx, input);
+  return lateArrival === null ? status : { kind: 'replan', why: lateArrival };
 }
 
 /** A server that arrived just before its hypervisor was disabled, as a reason to plan again; null if there is none. */

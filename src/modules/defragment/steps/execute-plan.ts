@@ -25,15 +25,13 @@ import type { NightResult } from './night-result.ts';
 import { recordMoves } from './past-moves.ts';
 import type { NightPlan } from './plan-defragmentation.ts';
 
-/** Why execution ended early; empty when it did not. */
-export interface StopReason {
-  readonly stopped?: string;
-  /** This is set if a failed health check was the reason. */
-  readonly red?: true;
-}
+/** Whether the remaining moves can go ahead as planned, need a new plan, or must not start at all. */
+export type PlanStatus =
+  | { readonly kind: 'on-plan' }
+  | { readonly kind: 'replan'; readonly why: string }
+  | { readonly kind: 'stopped'; readonly why: string; readonly isUnhealthy?: true };
 
-/** `replan`: why the remaining moves have to be planned again. */
-export type PlanEnd = StopReason & { readonly replan?: string };
+const ON_PLAN: PlanStatus = { kind: 'on-plan' };
 
 export interface ExecutePlanInput {
   readonly plan: NightPlan;
@@ -46,14 +44,15 @@ export interface ExecutePlanInput {
 const CHECK_VALID_MS = 10 * 60_000;
 
 /** Throws when the run is cancelled. Always waits for migrations that have started. */
-export async function executePlan(ctx: DefragmentContext, input: ExecutePlanInput): Promise<PlanEnd> {
+export async function executePlan(ctx: DefragmentContext, input: ExecutePlanInput): Promise<PlanStatus> {
   const { night } = input;
   const { moves: moveCount } = input.plan.plan;
   const { maxFailed } = ctx.options;
   night.setExpectedMoves(night.done + moveCount);
   if (moveCount > 0 && night.failed.size > maxFailed)
     return {
-      stopped: `${formatCount(night.failed.size, 'migration')} failed, which is more than maxFailed=${maxFailed} allows`,
+      kind: 'stopped',
+      why: `${formatCount(night.failed.size, 'migration')} failed, which is more than maxFailed=${maxFailed} allows`,
     };
   const execution = new PlanExecution(ctx, input);
   try {
@@ -104,17 +103,18 @@ class PlanExecution {
     this.#lastMoves = new Set(new Map(plan.waves.flat().map((move) => [move.server, move])).values());
   }
 
-  async run(): Promise<PlanEnd> {
-    let end: PlanEnd = {};
+  async run(): Promise<PlanStatus> {
+    let status: PlanStatus = ON_PLAN;
     for (;;) {
-      while (mayContinue(end)) {
+      while (status.kind === 'on-plan') {
         const moves = this.#order.next();
         if (moves.length === 0) break;
-        end = await this.#takeTurn(moves);
+        status = await this.#takeTurn(moves);
       }
-      if (this.#started.size === 0) return end;
-      const interruption = await this.#waitForAnyMove();
-      if (mayContinue(end)) end = interruption;
+      if (this.#started.size === 0) return status;
+      const statusAfterMoves = await this.#waitForAnyMove();
+      // The first reason to leave the plan is the one that is reported.
+      if (status.kind === 'on-plan') status = statusAfterMoves;
       this.#input.night.reportProgress(this.#ctx);
     }
   }
@@ -124,7 +124,7 @@ class PlanExecution {
   }
 
   /** A frozen run waits in the first step, before any check, so that it does not act on outdated state. */
-  async #takeTurn(moves: readonly PlannedMove[]): Promise<PlanEnd> {
+  async #takeTurn(moves: readonly PlannedMove[]): Promise<PlanStatus> {
     const ctx = this.#ctx;
     const { plan, round, night, baseline } = this.#input;
     this.#turn += 1;
@@ -133,19 +133,22 @@ class PlanExecution {
     const at = await ctx.step(`begin ${turn}`, options, async ({ now }) => now().toISOString());
     const needMs = Math.max(0, ...moves.map(({ seconds = 0 }) => seconds)) * 1000;
     const whyOutsideWindow = await whyOutside(ctx, `window before ${turn}`, needMs);
-    if (whyOutsideWindow !== null) return { stopped: whyOutsideWindow };
+    if (whyOutsideWindow !== null) return { kind: 'stopped', why: whyOutsideWindow };
     const wave = Math.max(...moves.map((move) => this.#order.waveOf(move)));
     const isFleetCheckDue =
       wave > this.#lastFleetCheck.wave || Date.parse(at) - this.#lastFleetCheck.at > CHECK_VALID_MS;
     if (isFleetCheckDue) {
       const { red: healthProblem } = await whyUnhealthy(ctx, moves[0]!.from, baseline, `gate before ${turn}`);
-      if (healthProblem !== null) return { stopped: healthProblem, red: true };
+      if (healthProblem !== null) return { kind: 'stopped', why: healthProblem, isUnhealthy: true };
     }
     const { until } = plan;
     const fleetCheck = isFleetCheckDue ? this.#remainingMovesUpTo(wave) : undefined;
     const checked = await tryStep(() => checkMoves(ctx, { turn, moves, until, fleetCheck }, night));
     if (!checked.ok)
-      return { stopped: joinClauses('the next migrations could not be checked', checked.error.message) };
+      return {
+        kind: 'stopped',
+        why: joinClauses('the next migrations could not be checked', checked.error.message),
+      };
     if (isFleetCheckDue)
       this.#lastFleetCheck = {
         wave: Math.max(wave, this.#lastFleetCheck.wave),
@@ -161,17 +164,20 @@ class PlanExecution {
     return { waves: left.slice(0, last + 1), underWay: this.#order.underWay, next: left[last + 1] ?? [] };
   }
 
-  async #startValid(moves: readonly PlannedMove[], checked: CheckedMoves): Promise<PlanEnd> {
+  async #startValid(moves: readonly PlannedMove[], checked: CheckedMoves): Promise<PlanStatus> {
     const ctx = this.#ctx;
     const { night } = this.#input;
-    if (checked.stopped !== null) return { stopped: checked.stopped };
+    if (checked.stopped !== null) return { kind: 'stopped', why: checked.stopped };
     night.recordDropped(ctx, checked.dropped);
     const dropped = checked.dropped.map(({ id }) => this.#drop(id));
     const [invalidMove] = checked.misfits;
     if (invalidMove !== undefined)
-      return { replan: joinClauses(`${invalidMove.name} can no longer move as planned`, invalidMove.why) };
-    const abandoned = await this.#disableSources([...moves, ...dropped]);
-    if (abandoned !== undefined) return { replan: abandoned };
+      return {
+        kind: 'replan',
+        why: joinClauses(`${invalidMove.name} can no longer move as planned`, invalidMove.why),
+      };
+    const whyNotDisabled = await this.#disableSources([...moves, ...dropped]);
+    if (whyNotDisabled !== undefined) return { kind: 'replan', why: whyNotDisabled };
     const guests = new Map(checked.guests.map((guest) => [guest.id, guest]));
     for (const move of moves) {
       const guest = guests.get(move.server);
@@ -179,7 +185,7 @@ class PlanExecution {
       this.#order.begin([move]);
       this.#started.set(move.server, this.#follow(move, guest));
     }
-    return {};
+    return ON_PLAN;
   }
 
   /** Drops the first remaining move of the server. */
@@ -231,11 +237,11 @@ class PlanExecution {
     const migrated = ended.value ?? { how: 'moved', to };
     night.recordResult(this.#ctx, guest, migrated);
     const deviation = deviationOf(guest, migrated, to);
-    return { move, migrated, ...(deviation !== undefined && { deviation }) };
+    return { move, migrated, deviation };
   }
 
-  /** Waits until at least one move has ended. Returns why the plan cannot be continued, if it cannot. */
-  async #waitForAnyMove(): Promise<PlanEnd> {
+  /** Waits until at least one move has ended, and records it in the journal. */
+  async #waitForAnyMove(): Promise<PlanStatus> {
     await Promise.race(this.#started.values());
     this.#waitCount += 1;
     const key = `over ${this.#input.round}.${this.#waitCount}`;
@@ -256,9 +262,9 @@ class PlanExecution {
     for (const ended of endedMoves) this.#markEnded(ended);
     for (const { migrated } of endedMoves)
       if (migrated?.how === 'late' || migrated?.how === 'halted' || migrated?.how === 'lost')
-        return { stopped: migrated.why };
-    const replan = endedMoves.find(({ deviation }) => deviation !== undefined)?.deviation;
-    return replan === undefined ? {} : { replan };
+        return { kind: 'stopped', why: migrated.why };
+    const why = endedMoves.find(({ deviation }) => deviation !== undefined)?.deviation;
+    return why === undefined ? ON_PLAN : { kind: 'replan', why };
   }
 
   #markEnded({ move, deviation }: EndedMove): void {
@@ -292,8 +298,4 @@ function deviationOf({ name }: Guest, migrated: MoveResult, to: string): string 
 
 function serverOf({ move }: EndedMove): string {
   return move.server;
-}
-
-function mayContinue({ stopped, replan }: PlanEnd): boolean {
-  return stopped === undefined && replan === undefined;
 }

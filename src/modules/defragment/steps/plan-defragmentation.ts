@@ -60,22 +60,23 @@ export interface ReplanInput {
 
 /** Read-only. Throws a permanent error when the plan fails its check. */
 export async function planDefragmentation(ctx: DefragmentContext): Promise<NightPlan> {
-  const needs = ctx.options.wanted === 'campaign' ? await readRebootNeeds(ctx) : null;
-  const night = await planStep(ctx, 'plan', async (scope) => {
+  const campaignNeeds = ctx.options.wanted === 'campaign' ? await readRebootNeeds(ctx) : null;
+  const nightPlan = await planStep(ctx, 'plan', async (scope) => {
     const snapshot = await readSnapshot(ctx, scope);
     return {
       snapshot,
-      aim: aimOf(ctx, needs, snapshot, await readUrgencies(ctx, scope)),
+      aim: aimOf(ctx, campaignNeeds, snapshot, await readUrgencies(ctx, scope)),
       movesLeft: ctx.options.maxMoves,
       makeWay: ctx.options.makeWay,
       until: reservationEnd(ctx, scope),
     };
   });
   // The verdict 'held' means that the plan leaves the hypervisor in use.
-  for (const { name, why } of night.held) ctx.note({ subject: `hypervisor ${name}`, verdict: 'held', why });
-  noteAvoided(ctx, night);
-  ctx.report(describeMoves(night));
-  return night;
+  for (const { name, why } of nightPlan.held)
+    ctx.note({ subject: `hypervisor ${name}`, verdict: 'held', why });
+  noteAvoided(ctx, nightPlan);
+  ctx.report(describeMoves(nightPlan));
+  return nightPlan;
 }
 
 /** Plans on the current fleet with the same goal. */
@@ -83,15 +84,15 @@ export async function planAgain(
   ctx: DefragmentContext,
   { round, before, movesLeft, abandoned, stay }: ReplanInput,
 ): Promise<NightPlan> {
-  const night = await planStep(ctx, `plan ${round}`, async (scope) => {
+  const nightPlan = await planStep(ctx, `plan ${round}`, async (scope) => {
     const snapshot = await readSnapshot(ctx, scope, { stay, sources: [] });
     const candidates = before.aim.worth ?? snapshot.fleet.hypervisors.map(({ name }) => name);
     const aim = { ...before.aim, worth: candidates.filter((name) => !abandoned.includes(name)) };
     // Continues what was started: whether it is worth the cost was decided by the first plan.
     return { snapshot, aim, movesLeft, makeWay: Infinity, until: before.until };
   });
-  noteAvoided(ctx, night);
-  return night;
+  noteAvoided(ctx, nightPlan);
+  return nightPlan;
 }
 
 function noteAvoided(ctx: DefragmentContext, { avoided }: NightPlan): void {
@@ -211,16 +212,22 @@ async function readRebootNeeds(ctx: DefragmentContext): Promise<Readonly<Record<
 /** For a campaign, the aim is its `limit` of hypervisors, among those that it could reboot if they were empty. */
 function aimOf(
   ctx: DefragmentContext,
-  needs: Readonly<Record<string, RebootNeed>> | null,
+  campaignNeeds: Readonly<Record<string, RebootNeed>> | null,
   { fleet, file, holds, keptByOthers }: FleetState,
   urgencies: Urgencies,
 ): Aim {
   const { wanted } = ctx.options;
   const minusReserved = (most: number): number => Math.max(0, most - keptByOthers);
-  if (needs === null) return { most: typeof wanted === 'number' ? minusReserved(wanted) : null, worth: null };
+  const isForCampaign = campaignNeeds !== null;
+  if (!isForCampaign) return { most: typeof wanted === 'number' ? minusReserved(wanted) : null, worth: null };
   const options = readSiteRules(ctx);
   const excluded = new Set(file.hypervisors.flatMap(({ name, enabled }) => (enabled ? [] : [name])));
-  const candidates = rebootCandidates({ fleet, needs, holds, admission: admissionOf({ options }) });
+  const candidates = rebootCandidates({
+    fleet,
+    needs: campaignNeeds,
+    holds,
+    admission: admissionOf({ options }),
+  });
   const worth = mostUrgent(
     candidates.filter((name) => !excluded.has(name)),
     urgencies,

@@ -25,6 +25,7 @@ import { readPastMoves } from './past-moves.ts';
 export interface FleetState {
   /** Hypervisors that this run has disabled count as enabled. */
   readonly fleet: Fleet;
+  /** The same fleet in the format of the planner, with all constraints applied. */
   readonly file: FleetFile;
   readonly holds: Exclusions;
   /** Hypervisors that other runs keep empty for the campaign. */
@@ -66,7 +67,8 @@ export async function readSnapshot(
   );
   const fleet = withoutReservations(liveFleet, ownReservations);
   // A job that is not armed at all still plans for all hypervisors, to show what it would do.
-  const armed = ctx.acting || ctx.armed !== false ? ctx.armed : true;
+  const isUnarmedDryRun = !ctx.acting && ctx.armed === false;
+  const armed = isUnarmedDryRun ? true : ctx.armed;
   const pastMoves = await readPastMoves(ctx, scope);
   const successfulMoves = pastMoves.filter(({ refused }) => refused === undefined);
   // Uses the same clock as the recorded moves.

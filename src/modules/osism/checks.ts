@@ -42,11 +42,11 @@ const MIGRATION_SETTINGS =
 export function prepare(commands: readonly OsismCommand[], { account }: Survey): readonly OsismCommand[] {
   return commands.map((command, n) => {
     const previous = commands[n - 1];
-    const isOutdated = previous === undefined || mayChangeManager(previous);
+    const isSurveyOutdated = previous === undefined || mayChangeManager(previous);
     return {
       ...command,
       argv: command.operatorUser ? asOperator(account, command.argv) : command.argv,
-      surveyFirst: isOutdated && !mayChangeManager(command) ? true : undefined,
+      surveyFirst: isSurveyOutdated && !mayChangeManager(command) ? true : undefined,
     };
   });
 }
@@ -54,14 +54,14 @@ export function prepare(commands: readonly OsismCommand[], { account }: Survey):
 export function compare(commands: readonly OsismCommand[], survey: Survey): Comparison {
   const verdicts = commands.map((command) => checkCommand(command, survey));
   const firstManagerChange = commands.findIndex(mayChangeManager);
-  const certainCount = firstManagerChange < 0 ? commands.length : firstManagerChange;
+  const countBeforeChange = firstManagerChange < 0 ? commands.length : firstManagerChange;
   const problems = verdicts.map(({ problem }) => problem);
   return {
     problems: distinct([
       ...commands.map((command) => whyNoAccess(command, survey)),
-      ...problems.slice(0, certainCount),
+      ...problems.slice(0, countBeforeChange),
     ]),
-    warnings: distinct(problems.slice(certainCount)),
+    warnings: distinct(problems.slice(countBeforeChange)),
     unchecked: distinct(verdicts.map(({ unchecked }) => unchecked)),
     skipped: verdicts.map(({ skip }) => skip ?? null),
   };
@@ -85,9 +85,10 @@ function whyNoAccess(
   { operatorUser, argv }: OsismCommand,
   { account, repository }: Survey,
 ): string | undefined {
+  const canActAsOperator = account?.user === account?.operator || account?.maySudo;
   if (operatorUser && account === undefined)
     return `${NO_REPOSITORY}, so Nightshift cannot determine OSISM's operator user`;
-  if (operatorUser && account !== undefined && account.user !== account.operator && !account.maySudo)
+  if (operatorUser && account !== undefined && !canActAsOperator)
     return `only the user ${account.operator} can update the manager. Add \`${account.user} ALL=(${account.operator}) NOPASSWD: ALL\` to the sudoers file on the manager`;
   if (repository?.lacksVaultPassword && argv.some((word) => word.includes('.vault_pass')))
     return `your secrets are encrypted, but ${REPOSITORY}/environments/.vault_pass is missing. Create this file with the vault password, or as a script that prints the password`;

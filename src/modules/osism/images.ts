@@ -37,8 +37,9 @@ interface Container {
 export function findEffect(service: string, { before, after, release }: ImageComparison): ServiceEffect {
   const [earlier, running] = [listContainers(service, before), listContainers(service, after)];
   const earlierImages = new Map(earlier.map(({ key, image }) => [key, image]));
+  const answeredBefore = (host: string) => Boolean(before[host]);
   const isReplaced = ({ host, key, image }: Container) =>
-    Boolean(before[host]) && earlierImages.get(key) !== image;
+    answeredBefore(host) && earlierImages.get(key) !== image;
   // A node with a stale mirror pulls nothing, and keeps an image that other nodes have left.
   const supersededImages = new Set(running.filter(isReplaced).map(({ key }) => earlierImages.get(key)));
   const hasSuccessor = ({ image, newestImage }: Container) =>
@@ -69,8 +70,8 @@ export function whyNotInstalled(
     return `the containers of ${formatPlaces(unknown)} are no longer running, or could not be inspected. Check those nodes, and resume the run`;
   if (absent && (mustChange === 'each' || absent.length === effects.length))
     return `the update of ${formatServices(absent)} matched no host. Check the option \`limit\` and the inventory, and start a new run`;
-  const hasNoEffect = mustChange === 'each' || (mustChange === 'any' && replaced === undefined);
-  if (unchanged && hasNoEffect)
+  const lacksRequiredChange = mustChange === 'each' || (mustChange === 'any' && replaced === undefined);
+  if (unchanged && lacksRequiredChange)
     return `the containers of ${formatServices(unchanged)} run the same images as before. Unless an earlier run has installed this update, check the tags in images.yml and the registry, and start a new run`;
   return undefined;
 }

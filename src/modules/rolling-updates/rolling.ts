@@ -79,8 +79,8 @@ export function planRolling(
   const held: HeldMachine[] = [...withheld];
   for (const name of listMachines(services)) {
     const { needs, why, bootId } = observed.needs[name]!;
-    // A machine that does not answer cannot install packages.
-    const offer = bootId === undefined ? undefined : offers[name];
+    const isResponding = bootId !== undefined;
+    const offer = isResponding ? offers[name] : undefined;
     const lateMachine = offer === undefined ? late.find((machine) => machine.name === name) : undefined;
     if (lateMachine !== undefined) {
       held.push({ name, why: joinClauses('it has not installed its packages', lateMachine.why) });
@@ -91,9 +91,9 @@ export function planRolling(
     const whySkipped = preferred && whyHeld(preferred);
     if (needs === 'unclear') held.push({ name, why });
     if (whySkipped !== undefined) held.push({ name, why: whySkipped });
-    // If the reboot is skipped, services that run old code are still restarted.
-    const action =
-      whySkipped !== undefined && preferred?.act === 'reboot' ? planRestart(observed, name) : preferred;
+    // Services that run old code are still restarted.
+    const isRebootSkipped = whySkipped !== undefined && preferred?.act === 'reboot';
+    const action = isRebootSkipped ? planRestart(observed, name) : preferred;
     if (action !== undefined && whyHeld(action) === undefined) actions.set(name, action);
   }
   const { order, held: waits } = rollingOrder(clusters, [...actions.keys()]);

@@ -40,9 +40,9 @@ export function withdrawalReason({ text }: Pick<MailText, 'text'>, version: stri
   const at = withdrawalPattern(version, 'text').exec(text)?.index;
   if (at === undefined) return '';
   const begin = text.lastIndexOf('\n', at) + 1;
-  const [words = ''] = text.slice(begin, begin + MAX_REASON_LENGTH).split(/\S*:\/\/|\n\s*\n/, 1);
-  const wholeSentences = /^[^]*[.!?](?=\s|$)/.exec(words)?.[0];
-  return plainName(wholeSentences ?? words, MAX_REASON_LENGTH);
+  const [excerpt = ''] = text.slice(begin, begin + MAX_REASON_LENGTH).split(/\S*:\/\/|\n\s*\n/, 1);
+  const wholeSentences = /^[^]*[.!?](?=\s|$)/.exec(excerpt)?.[0];
+  return plainName(wholeSentences ?? excerpt, MAX_REASON_LENGTH);
 }
 
 /** The versions that a text calls withdrawn in passing: `replaces the withdrawn 4.1.1`, `4.1.1, which was withdrawn`. */

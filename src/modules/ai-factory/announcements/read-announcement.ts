@@ -21,6 +21,8 @@ import { releaseLinks } from './release-links.ts';
 
 const MAX_REFUSED_LINKS = 100;
 const MAX_REASONS = 6;
+/** Stands in for the version when a mail names none. */
+const NO_VERSION = 'none';
 const UNKNOWN_SENDER = 'the sender is not listed under `senders` in the channel file';
 
 /**
@@ -67,7 +69,7 @@ function readSingleMail(mail: AnnouncementMail, channel: Channel, within: 'list'
   const releases = namedReleases(words, channel);
   const mentionsProduct = namesProduct(words.subject, channel) || namesProduct(words.text, channel);
   const evaluateRelease = ({ line, version }: NamedRelease): Announcement => {
-    const kind = mailKindOf(words, version ?? 'none');
+    const kind = mailKindOf(words, version ?? NO_VERSION);
     const context = {
       mail,
       words: partAbout(words, version, releases),
@@ -108,10 +110,9 @@ function forOperators(
   { subject, body }: MailText,
   { role, faults, isPosted }: MailSource,
 ): Pick<Announcement, 'text' | 'passOn' | 'untrusted'> {
-  if (role === 'announcer' && faults.length === 0)
-    return { text: ownWords(`${subject}\n\n${body}`), passOn: 'it is from a trusted sender' };
-  if (role !== 'announcer' && !isPosted) return {};
-  return asUntrusted(mail, role === 'announcer' ? faults.join('; ') : UNKNOWN_SENDER);
+  if (role !== 'announcer') return isPosted ? asUntrusted(mail, UNKNOWN_SENDER) : {};
+  if (faults.length > 0) return asUntrusted(mail, faults.join('; '));
+  return { text: ownWords(`${subject}\n\n${body}`), passOn: 'it is from a trusted sender' };
 }
 
 function asUntrusted(mail: AnnouncementMail, why: string): Pick<Announcement, 'passOn' | 'untrusted'> {
@@ -145,8 +146,8 @@ function whyIgnored(context: MailContext): string | undefined {
   const { mail, words, source, version, kind, mentionsProduct, channel } = context;
   const noise = whyNoAnnouncement(mail, words, source);
   if (noise !== undefined) return noise;
-  if (isReply(mail, words, source) && (kind === 'release' || source.role !== 'announcer'))
-    return formatReply(words, source, channel);
+  const isAnnouncersAmendment = kind !== 'release' && source.role === 'announcer';
+  if (isReply(mail, words, source) && !isAnnouncersAmendment) return formatReply(words, source, channel);
   if (source.role === 'stranger') {
     const looksLikeAnnouncement = mentionsProduct && (version !== undefined || words.links.length > 0);
     return looksLikeAnnouncement ? undefined : 'the mail is not from a trusted sender';
@@ -167,8 +168,8 @@ function whyUnclear({
 }: MailContext): string | undefined {
   const isPlatform = line === undefined;
   if (!mentionsProduct && isPlatform) return `the mail does not mention ${channel.products[0]}`;
-  if (version === undefined)
-    return isPlatform || kind !== 'release' ? 'the mail does not name a release' : undefined;
+  const mayLackVersion = !isPlatform && kind === 'release';
+  if (version === undefined) return mayLackVersion ? undefined : 'the mail does not name a release';
   const series = isPlatform ? seriesIn(words.subject, channel) : undefined;
   // "Host OS 2027.1.2 for AI Factory 4.1" is not a release of AI Factory.
   const isOtherProduct =
@@ -181,7 +182,7 @@ function whyUnclear({
 /** Evaluates a mail that claims to be an announcement. */
 function evaluateClaim(context: MailContext): Announcement {
   const { mail, words, source, version, kind, line, channel } = context;
-  const links = releaseLinks(words.links, version ?? 'none', channel);
+  const links = releaseLinks(words.links, version ?? NO_VERSION, channel);
   const attached = attachedBundles(mail);
   const refusalReasons = [...new Set([...links.refusedOffers, ...attached.map(({ why }) => why)])];
   const commonFields = {
@@ -248,9 +249,11 @@ function findFaults({ mail, source, words, line, version }: MailContext): readon
       'the archive hides the sender’s address, as Mailman 2 does. Use the list’s raw mbox file, or subscribe a mailbox to the list',
     ];
   if (source.role === 'stranger') return [UNKNOWN_SENDER, ...source.faults];
-  const isContradictory =
-    source.faults.length === 0 && line === undefined && subjectContradictsSignedText(words, version);
-  return isContradictory ? ['the subject and the signed text name different releases'] : source.faults;
+  if (source.faults.length > 0) return source.faults;
+  const isPlatform = line === undefined;
+  return isPlatform && subjectContradictsSignedText(words, version)
+    ? ['the subject and the signed text name different releases']
+    : [];
 }
 
 /** Fields that every mail has, including those that announce nothing. */

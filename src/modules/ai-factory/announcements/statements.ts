@@ -74,6 +74,11 @@ export function preferMails(announcements: readonly AnnouncementFacts[]): readon
   return mails.length > 0 ? mails : announcements;
 }
 
+/** An offer is an announcement that may link to a bundle or give its checksum: a release or a correction. */
+function listOffers(announcements: readonly AnnouncementFacts[]): AnnouncementFacts[] {
+  return preferMails(announcements).filter(({ kind }) => kind !== 'withdrawal');
+}
+
 /** The combined links and checksum. Each comes from the announcement with the highest priority: signed ones first, then corrections. */
 export interface CombinedOffer {
   readonly url?: string;
@@ -89,9 +94,7 @@ export interface CombinedOffer {
 }
 
 export function combineOffers(announcements: readonly AnnouncementFacts[]): CombinedOffer {
-  const offers = preferMails(announcements)
-    .filter(({ kind }) => kind !== 'withdrawal')
-    .toSorted(byPriority);
+  const offers = listOffers(announcements).toSorted(byPriority);
   const preferredValue = (key: 'sha256' | 'checksumUrl' | 'notes' | 'upgradeGuide') =>
     offers.find((offer) => offer[key] !== undefined)?.[key];
   const decisive = offers.find(({ sha256 }) => sha256 !== undefined) ?? offers[0];
@@ -109,15 +112,13 @@ export function combineOffers(announcements: readonly AnnouncementFacts[]): Comb
 
 /** All announced checksums, each once. */
 export function sumsOf(announcements: readonly AnnouncementFacts[]): readonly string[] {
-  const sums = preferMails(announcements)
-    .filter(({ kind }) => kind !== 'withdrawal')
-    .flatMap(({ sha256 }) => (sha256 === undefined ? [] : [sha256]));
+  const sums = listOffers(announcements).flatMap(({ sha256 }) => (sha256 === undefined ? [] : [sha256]));
   return [...new Set(sums)].toSorted();
 }
 
 /** When the release was first announced, by the date of its mails or when they were read. */
 export function announcedAt(announcements: readonly AnnouncementFacts[]): string | undefined {
-  const offers = preferMails(announcements).filter(({ kind }) => kind !== 'withdrawal');
+  const offers = listOffers(announcements);
   return (offers.length > 0 ? offers : announcements).map(({ date, at }) => date ?? at).toSorted()[0];
 }
 

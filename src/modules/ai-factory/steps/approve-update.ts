@@ -25,19 +25,19 @@ export type Approved = Delivered & { readonly approvedMails: Set<string> };
 
 const DECLINE_IF_UNANSWERED = { withinMs: 14 * DAY_MS, otherwise: 'no' } as const;
 
-/** Returns the plan with the components that the operator has added, or why the update must not start. */
-export async function approveUpdate(
-  ctx: Ctx,
-  planned: Update,
-): Promise<Update | { readonly declined: string }> {
+/** An approved update includes the components that the operator has added. */
+type Approval =
+  | { readonly kind: 'approved'; readonly update: Update }
+  | { readonly kind: 'declined'; readonly why: string };
+export async function approveUpdate(ctx: Ctx, planned: Update): Promise<Approval> {
   const { key, course: steps, otherComponents = [] } = planned;
-  // `agree` lists the reasons why an operator has to approve the update.
-  if (steps.agree.length === 0) return planned;
+  const reasonsToAsk = steps.agree;
+  if (reasonsToAsk.length === 0) return { kind: 'approved', update: planned };
   const answered = await askForApproval(ctx, 'update', planned);
-  if (answered.answer === 'no') return { declined: describeRefusal(answered) };
+  if (answered.answer === 'no') return { kind: 'declined', why: describeRefusal(answered) };
   const requestedComponents = String(answered.value).split(/[, ]+/);
   const added = otherComponents.filter((id) => requestedComponents.includes(id));
-  if (added.length === 0) return planned;
+  if (added.length === 0) return { kind: 'approved', update: planned };
 
   await ctx.lease(ANNOUNCEMENTS, 'adding components to a plan');
   await ctx.step('add the approved components', { effect: 'read' }, async ({ table, now }) => {
@@ -53,13 +53,15 @@ export async function approveUpdate(
   // An added component may bring a risk that the operator has not seen, such as a missing backup.
   // `agree` begins with the reasons in `plan.approval`, which the operator has just accepted. The risks follow them.
   const risks = extended.course.agree.slice(extended.plan.approval.length);
-  const hasNewRisk = risks.some((risk) => !steps.agree.includes(risk));
-  if (!hasNewRisk) return extended;
+  const hasNewRisk = risks.some((risk) => !reasonsToAsk.includes(risk));
+  if (!hasNewRisk) return { kind: 'approved', update: extended };
   const secondAnswer = await askForApproval(ctx, 'update with more components', {
     ...extended,
     otherComponents: [],
   });
-  return secondAnswer.answer === 'yes' ? extended : { declined: describeRefusal(secondAnswer) };
+  return secondAnswer.answer === 'yes'
+    ? { kind: 'approved', update: extended }
+    : { kind: 'declined', why: describeRefusal(secondAnswer) };
 }
 
 function askForApproval(
@@ -104,8 +106,8 @@ export async function assertStillPlanned(
 interface Turn {
   /** The component or node that is next. */
   readonly subject: string;
-  /** The key of the step that follows. It shows whether an older run has already passed this place. */
-  readonly next: string;
+  /** If the journal has this step but no check of the mails, an older run has already passed this place. */
+  readonly nextStepKey: string;
   /** Waits for the window and the lease. `suffix` belongs at the end of the keys of its steps. */
   readonly enter: (suffix: string) => Promise<void>;
   /** Releases what `enter` has taken, before the run waits for an approval. */
@@ -122,7 +124,7 @@ export async function awaitApprovedTurn(ctx: Ctx, update: Approved, turn: Turn):
     const suffix = round === 1 ? '' : ` in round ${round}`;
     await turn.enter(suffix);
     const key = `mails before ${turn.subject}${suffix}`;
-    if (ctx.predates(key, turn.next)) return;
+    if (ctx.predates(key, turn.nextStepKey)) return;
     const label = `Check for new mails from the vendor before ${turn.subject}`;
     const unread = await ctx.step(key, { effect: 'read', label }, async (scope) =>
       (await assertStillPlanned(ctx, update, scope)).filter(({ id }) => !approvedMails.has(id)),

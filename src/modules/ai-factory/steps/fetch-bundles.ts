@@ -8,7 +8,7 @@ import type { Context, StepScope } from '../../../core/context.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
 import { type Announcement, DOWNLOAD_CONDITIONS } from '../announcements/announcement.ts';
 import { mergeBundle, mergeWait } from '../announcements/merge-announcements.ts';
-import { combineOffers, preferMails } from '../announcements/statements.ts';
+import { preferMails } from '../announcements/statements.ts';
 import type { AbsentBundle, Bundles, ObtainedBundle } from '../bundles/bundle.ts';
 import { isNeeded, neededReleases } from '../releases/needed-releases.ts';
 import { RELEASES, type ReleaseRecord, releaseKey } from '../releases/release-record.ts';
@@ -48,12 +48,14 @@ const AWAIT_NOTES_MS = 7 * DAY_MS;
  */
 export async function fetchBundles(ctx: Ctx, clients: ReleaseClients): Promise<readonly Error[]> {
   const label = 'Find the bundles to download';
-  const { notes, bundles } = await ctx.step('look at the releases', { effect: 'read', label }, (scope) =>
-    findDueWork(scope, { site: clients.site, mayDeliver: ctx.acting && clients.site.delivers }),
+  const { notes: keysToRead, bundles: keysToFetch } = await ctx.step(
+    'look at the releases',
+    { effect: 'read', label },
+    (scope) => findDueWork(scope, { site: clients.site, mayDeliver: ctx.acting && clients.site.delivers }),
   );
-  for (const key of notes) await readNotes(ctx, clients, key);
+  for (const key of keysToRead) await readNotes(ctx, clients, key);
   const errors: Error[] = [];
-  for (const key of bundles) errors.push(...(await fetchAndDeliver(ctx, clients, key)));
+  for (const key of keysToFetch) errors.push(...(await fetchAndDeliver(ctx, clients, key)));
   return errors;
 }
 
@@ -63,7 +65,7 @@ async function findDueWork(
 ): Promise<{ readonly notes: string[]; readonly bundles: string[] }> {
   const wanted = neededReleases(await siteViewOf(scope, site));
   const now = scope.now();
-  const withUnreadNotes = wanted.filter((release) => unreadNotes(release, now) !== undefined);
+  const withUnreadNotes = wanted.filter((release) => announcementWithUnreadNotes(release, now) !== undefined);
   // Bundles that the notes reveal are fetched by the same run.
   const candidates = wanted.filter((release) => hasBundle(release) || withUnreadNotes.includes(release));
   // A bundle that may not exist yet must not displace one that does. So the limit `keeps` applies separately to
@@ -82,10 +84,12 @@ async function findDueWork(
 }
 
 /** The announcement whose notes have to be read, because it links no bundle. */
-function unreadNotes(release: ReleaseRecord, now: Date): (Announcement & { notes: string }) | undefined {
+function announcementWithUnreadNotes(
+  release: ReleaseRecord,
+  now: Date,
+): (Announcement & { notes: string }) | undefined {
   const isRecent = now.getTime() - Date.parse(release.since) < AWAIT_NOTES_MS;
-  if (release.state !== 'announced' || !isRecent || combineOffers(release.announcements).url !== undefined)
-    return undefined;
+  if (release.state !== 'announced' || !isRecent || hasBundle(release)) return undefined;
   const { product, version, level } = release;
   const announcement = preferMails(release.announcements).find(
     ({ kind, notes, download }) =>
@@ -101,12 +105,12 @@ async function readNotes(ctx: Ctx, { announcements, site }: ReleaseClients, key:
   const label = `Read the release notes of ${key}`;
   await ctx.step(`read the notes of ${key}`, { effect: 'read', label }, async (scope) => {
     const release = await scope.table(RELEASES).get(key);
-    const announcement = release && unreadNotes(release, scope.now());
+    const announcement = release && announcementWithUnreadNotes(release, scope.now());
     if (announcement === undefined) return scope.skipped('the release notes have already been read');
-    const statement = release!.announcements.find(({ messageId }) => messageId === announcement.messageId)!;
+    const stored = release!.announcements.find(({ messageId }) => messageId === announcement.messageId)!;
     try {
       const page = await site.page(announcement.notes, scope.signal);
-      await storeAnnouncements(scope, [await announcements.completed(announcement, page)], statement.source);
+      await storeAnnouncements(scope, [await announcements.completed(announcement, page)], stored.source);
     } catch (error) {
       scope.signal.throwIfAborted();
       if (!hasRetryHint(error)) throw error;

@@ -63,16 +63,16 @@ export async function runUpdate(ctx: Ctx, planned: Update): Promise<void> {
   const { plan, course: steps, bundle, refusal, before } = planned;
   if (refusal !== undefined || bundle === undefined)
     throw new PermanentError(refusal ?? 'the release has no bundle');
-  // Only manual steps are left to check. A corrected plan may need a new approval, though.
-  if (steps.parts.every((part) => isStepDone(before, part)) && planned.correctedAt === undefined)
-    return conclude(ctx, planned);
+  const hasOnlyManualStepsLeft = steps.parts.every((part) => isStepDone(before, part));
+  const mayNeedNewApproval = planned.correctedAt !== undefined;
+  if (hasOnlyManualStepsLeft && !mayNeedNewApproval) return conclude(ctx, planned);
   await prepareBastion(ctx, 'make ready', { ...planned, bundle });
   reportPreview(ctx, planned);
-  const approved = await approveUpdate(ctx, planned);
-  if ('declined' in approved)
-    return ctx.report({ headline: `${nameOf(plan)} was not installed. ${asSentence(approved.declined)}` });
-  await updateParts(ctx, { ...approved, bundle });
-  await conclude(ctx, approved);
+  const approval = await approveUpdate(ctx, planned);
+  if (approval.kind === 'declined')
+    return ctx.report({ headline: `${nameOf(plan)} was not installed. ${asSentence(approval.why)}` });
+  await updateParts(ctx, { ...approval.update, bundle });
+  await conclude(ctx, approval.update);
 }
 
 async function updateParts(ctx: Ctx, planned: Delivered): Promise<void> {

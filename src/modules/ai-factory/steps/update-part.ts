@@ -30,16 +30,16 @@ const COMMAND_MINUTES = 6 * 60;
 
 /** Waits until the part may start, and holds the lease `fleet` from then on. Fails if the part may not start at all. */
 export async function awaitStart(ctx: Ctx, part: PlanStep, update: Approved): Promise<void> {
-  const next = `make ready for ${part.component}`;
+  const nextStepKey = `make ready for ${part.component}`;
   // The maintenance of each node takes its own turn.
   const needsLease = part.nodes === undefined;
   await awaitApprovedTurn(ctx, update, {
     subject: part.component,
-    next,
+    nextStepKey,
     enter: async (suffix) => (needsLease ? acquireFleetLease(ctx, part, suffix) : undefined),
     leave: async () => (needsLease ? ctx.release(FLEET) : undefined),
   });
-  await prepareBastion(ctx, next, update);
+  await prepareBastion(ctx, nextStepKey, update);
 }
 
 /** Returns all components that are done. Fails with the error of the command or check that failed. */
@@ -87,7 +87,7 @@ async function updateNodes(ctx: Ctx, part: PlanStep, update: Approved): Promise<
   }
   for (const node of nodes) {
     const enter = (suffix: string) => awaitNodeWindow(ctx, `window for ${node}${suffix}`);
-    await awaitApprovedTurn(ctx, update, { subject: node, next: `start ${node}`, enter });
+    await awaitApprovedTurn(ctx, update, { subject: node, nextStepKey: `start ${node}`, enter });
     await provisionNode(ctx, node, { bundle, reason: `${part.name} of ${plan.version}` });
     await record(nodeItem(part, node));
   }
@@ -113,10 +113,11 @@ export async function prepareBastion(ctx: Ctx, key: string, update: Delivered): 
 async function acquireFleetLease(ctx: Ctx, part: PlanStep, suffix: string): Promise<void> {
   const { component, name } = part;
   if (!needsWindow(part)) return ctx.lease(FLEET, `updating ${name}`);
-  for (let turn = 1; ; turn += 1) {
-    await waitForWindow(ctx, `window for ${component}, ${turn}${suffix}`, windowMs(part));
+  for (let attempt = 1; ; attempt += 1) {
+    await waitForWindow(ctx, `window for ${component}, ${attempt}${suffix}`, windowMs(part));
     await ctx.lease(FLEET, `updating ${name}`);
-    if ((await whyOutside(ctx, `time for ${component}, ${turn}${suffix}`, windowMs(part))) === null) return;
+    const whyClosed = await whyOutside(ctx, `time for ${component}, ${attempt}${suffix}`, windowMs(part));
+    if (whyClosed === null) return;
     await ctx.release(FLEET);
   }
 }

@@ -59,18 +59,17 @@ export async function verifyPart(ctx: Ctx, part: PlanStep, update: Delivered): P
   return ctx.step(`prove ${component}`, options, async (scope) => {
     const bastion = { bundle: update.bundle, envFile, signal: scope.signal };
     const wait = { everyMs: pollSeconds * 1000, withinMs, ...scope };
-    let effect: Effect = 'unknown';
-    await poll(async () => {
-      effect = await observeEffect(ctx, part, update, scope);
-      const isChangeMissing = effect === 'unchanged' && mustChange(part);
-      return isChangeMissing ? undefined : true;
-    }, wait);
-    let failure: string | undefined;
-    const hasPassed = await poll(async () => {
-      failure = await firstFailedCheck(ctx, part, bastion);
-      return failure === undefined ? true : undefined;
-    }, wait);
-    if (hasPassed === undefined)
+    const effect = await observeUntil(
+      () => observeEffect(ctx, part, update, scope),
+      (observed) => !isChangeMissing(part, observed),
+      wait,
+    );
+    const failure = await observeUntil(
+      () => firstFailedCheck(ctx, part, bastion),
+      (why) => why === undefined,
+      wait,
+    );
+    if (failure !== undefined)
       throw new PermanentError(
         joinClauses(
           `the update commands for ${name} succeeded, but its checks were still failing after ${settleMinutes} min`,
@@ -80,6 +79,20 @@ export async function verifyPart(ctx: Ctx, part: PlanStep, update: Delivered): P
     const { done } = (await scope.table(RELEASE_UPDATES).get(update.key))!;
     return recordDone(update, updatedItems(part, effect, update, done), scope);
   });
+}
+
+/** Returns the first observation that is good, or the last one if the time runs out. */
+async function observeUntil<T>(
+  observe: () => Promise<T>,
+  isGood: (observed: T) => boolean,
+  wait: Parameters<typeof poll>[1],
+): Promise<T> {
+  let latest!: T;
+  await poll(async () => {
+    latest = await observe();
+    return isGood(latest) ? true : undefined;
+  }, wait);
+  return latest;
 }
 
 /** The effect is also `changed` if an operator has confirmed the component, or if its checks are all the evidence there is. */
@@ -105,8 +118,9 @@ async function observeEffect(
 }
 
 /** A component has to change if an announcement or an operator has named it, or if its update causes downtime. */
-function mustChange({ isNamed, downtime }: PlanStep): boolean {
-  return isNamed === true || downtime !== 'none';
+function isChangeMissing({ isNamed, downtime }: PlanStep, effect: Effect): boolean {
+  const mustChange = isNamed === true || downtime !== 'none';
+  return mustChange && effect === 'unchanged';
 }
 
 /**
@@ -114,7 +128,7 @@ function mustChange({ isNamed, downtime }: PlanStep): boolean {
  * every component, such as the guest images. An unchanged one counts if the bundle was seen to change another.
  */
 function updatedItems(part: PlanStep, effect: Effect, { plan }: Update, done: Done): readonly UpdateItem[] {
-  if (effect === 'unchanged' && mustChange(part))
+  if (isChangeMissing(part, effect))
     throw new PermanentError(
       `the update commands for ${part.name} succeeded, but had no visible effect: \`${asTyped(part.versions?.[0] ?? [])}\` prints the same as before. If you have checked that ${part.name} is at ${plan.version}, run \`${confirmCommand(plan.version, [part])}\`, and then resume the run`,
       { code: NO_EFFECT },

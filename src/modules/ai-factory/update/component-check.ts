@@ -24,14 +24,16 @@ const COLUMN_GAP = /\s{2,}/;
 const MAX_NAMED_ROWS = 5;
 
 export function readCheck(words: string): ComponentCheck {
-  const [command = '', wanted] = words.split(/:\s+(.*)/s, 2);
+  const [command = '', expectation] = words.split(/:\s+(.*)/s, 2);
   const argv = command.split(/\s+/);
   const [program = ''] = argv;
-  if (program === SETUP && wanted === undefined) return { by: 'setup', argv };
-  const [, each] = /^each is (.+)$/.exec(wanted ?? '') ?? [];
-  if (!LISTERS.includes(program) || (wanted !== undefined && each === undefined))
-    return { by: 'person', words };
-  return { by: 'look', argv, ...(each !== undefined && { each: each.split(/, | or /) }) };
+  if (program === SETUP && expectation === undefined) return { by: 'setup', argv };
+  if (!LISTERS.includes(program)) return { by: 'person', words };
+  if (expectation === undefined) return { by: 'look', argv };
+  const [, statuses] = /^each is (.+)$/.exec(expectation) ?? [];
+  return statuses === undefined
+    ? { by: 'person', words }
+    : { by: 'look', argv, each: statuses.split(/, | or /) };
 }
 
 /** Undefined if the check passes. An empty list fails, because the updated component is missing then. */

@@ -83,7 +83,8 @@ export function whyNoUpdate(
 ): string | undefined {
   const unusable = NOT_TO_BE_USED[state];
   if (unusable !== undefined) return joinClauses(unusable, why);
-  const order = installed === undefined ? -1 : compareVersions(installed, version);
+  if (installed === undefined) return undefined;
+  const order = compareVersions(installed, version);
   if (order === 0) return `${version} is already installed`;
   if (order > 0)
     return `the installed version ${installed} is newer, and a downgrade to ${version} is not possible`;

@@ -14,7 +14,7 @@ import { asManager, type Ctx, managerOf, onEach, outputOf, partsIn, SUBJECT } fr
 export interface SessionDrain {
   readonly hop: Hop;
   /** Key of the question to which a person may answer yes at any time, to stop waiting for running sessions. */
-  readonly consent: string;
+  readonly skipWaitKey: string;
   /** The manager already refused new sessions before the run started, so it keeps refusing them afterwards. */
   readonly wasFrozen: boolean;
 }
@@ -44,19 +44,19 @@ export async function awaitSessions(ctx: Ctx, prefix: string, drain: SessionDrai
       label: 'Stop accepting compute sessions',
     } as const;
     await ctx.step(`${key}: take no new sessions`, options, (scope) => freeze(ctx, scope));
-    if (await haveEnded(ctx, `${key}: sessions`, drain)) return;
+    if (await awaitEndWithinWindow(ctx, `${key}: sessions`, drain)) return;
   }
 }
 
 /** False if the rest of the window has become too short. */
-function haveEnded(ctx: Ctx, key: string, { hop, consent }: SessionDrain): Promise<boolean> {
+function awaitEndWithinWindow(ctx: Ctx, key: string, { hop, skipWaitKey }: SessionDrain): Promise<boolean> {
   const label = 'Wait for compute sessions to end';
   const wait = { why: 'compute sessions to end', withinMs: WITHIN_MS, everyMs: LOOK_EVERY_MS, label };
   return ctx.waitUntil(key, wait, async (scope) => {
     if (whyTooLate(ctx, scope.now(), downMs(hop, ctx.options)) !== undefined) return false;
-    const sessions = await listBlockingSessions(ctx, scope, consent);
+    const sessions = await listBlockingSessions(ctx, scope, skipWaitKey);
     if (sessions.length === 0) return true;
-    const approve = `nightshift approve ${ctx.runId} '${consent}' --answer yes --reason '…'`;
+    const approve = `nightshift approve ${ctx.runId} '${skipWaitKey}' --answer yes --reason '…'`;
     ctx.note({
       subject: SUBJECT,
       verdict: 'waits',
@@ -75,7 +75,7 @@ function haveEnded(ctx: Ctx, key: string, { hop, consent }: SessionDrain): Promi
 export async function hasNewSessions(
   ctx: Ctx,
   scope: StepScope,
-  { hop, consent }: SessionDrain,
+  { hop, skipWaitKey }: SessionDrain,
 ): Promise<boolean> {
   const late = whyTooLate(ctx, scope.now(), downMs(hop, ctx.options));
   if (late !== undefined)
@@ -85,7 +85,7 @@ export async function hasNewSessions(
         late,
       ),
     );
-  const sessions = await listBlockingSessions(ctx, scope, consent);
+  const sessions = await listBlockingSessions(ctx, scope, skipWaitKey);
   if (sessions.length === 0) return false;
   if (scope.attempt === 1) return true;
   throw new PermanentError(
@@ -96,10 +96,10 @@ export async function hasNewSessions(
 async function listBlockingSessions(
   ctx: Ctx,
   scope: StepScope,
-  consent: string,
+  skipWaitKey: string,
 ): Promise<readonly ComputeSession[]> {
-  const said = await scope.answer(consent);
-  return said?.answer === 'yes' ? [] : listSessions(ctx, scope);
+  const answered = await scope.answer(skipWaitKey);
+  return answered?.answer === 'yes' ? [] : listSessions(ctx, scope);
 }
 
 export async function listSessions(ctx: Ctx, scope: StepScope): Promise<readonly ComputeSession[]> {
@@ -112,8 +112,12 @@ export async function listSessions(ctx: Ctx, scope: StepScope): Promise<readonly
 
 /** Whether the manager refuses new sessions. */
 export async function isFrozen(ctx: Ctx, scope: StepScope): Promise<boolean> {
-  const said = await outputOf(ctx, { host: managerOf(ctx).host, argv: etcd(ctx, ['get', STATUS]), scope });
-  return said.split('\n').at(-1) === 'frozen';
+  const etcdOutput = await outputOf(ctx, {
+    host: managerOf(ctx).host,
+    argv: etcd(ctx, ['get', STATUS]),
+    scope,
+  });
+  return etcdOutput.split('\n').at(-1) === 'frozen';
 }
 
 async function freeze(ctx: Ctx, scope: StepScope): Promise<void> {

@@ -39,8 +39,8 @@ export async function forecastAppProxy(
       continue;
     }
     const appliedRevisions =
-      i === 0 && Array.isArray(currentHistory)
-        ? currentHistory
+      i === 0 && currentHistory?.kind === 'read'
+        ? currentHistory.revisions
         : wholeHistory((await shippedBy(hop.from)).revisions);
     const shipped = await shippedBy(hop.to);
     // Throws if this upgrade could not migrate the database.
@@ -48,16 +48,16 @@ export async function forecastAppProxy(
     counts.push(countNewRevisions(shipped, appliedRevisions));
   }
   // A database that no upgrade changes need not be accessible.
-  if (currentHistory instanceof Error && counts.some((count) => count > 0)) throw currentHistory;
+  if (currentHistory?.kind === 'unreadable' && counts.some((count) => count > 0)) throw currentHistory.error;
   return counts;
 }
 
 /** How the database is migrated from its present state. Permanent error if that is not possible. */
 export async function planAppProxy(ctx: Ctx, scope: StepScope, hop: Hop): Promise<AppProxyMigration> {
   if (coordinatorAt(ctx, hop.from) === undefined) return {};
-  const appliedRevisions = await readHistory(ctx, scope, hop.from);
-  if (appliedRevisions instanceof Error) throw appliedRevisions;
-  return migrationFor(hop, await packageReader(ctx, scope, COORDINATOR)(hop.to), appliedRevisions);
+  const history = await readHistory(ctx, scope, hop.from);
+  if (history.kind === 'unreadable') throw history.error;
+  return migrationFor(hop, await packageReader(ctx, scope, COORDINATOR)(hop.to), history.revisions);
 }
 
 export function migrateAppProxy(ctx: Ctx, release: string, { gap }: AppProxyMigration): Promise<void> {
@@ -89,19 +89,24 @@ function migrationFor(
   );
 }
 
-/** Returns the error instead of throwing it, because it matters only if the database needs a migration. */
-async function readHistory(ctx: Ctx, scope: StepScope, release: string): Promise<string[] | PermanentError> {
+/** An unreadable history matters only if the database needs a migration, so the caller decides whether to throw. */
+type History =
+  | { readonly kind: 'read'; readonly revisions: readonly string[] }
+  | { readonly kind: 'unreadable'; readonly error: PermanentError };
+
+async function readHistory(ctx: Ctx, scope: StepScope, release: string): Promise<History> {
   const command = alembic(ctx, release, UP_TO_NOW);
   const answer = await runShort(ctx, { ...command, scope });
   const appliedRevisions = revisionsOf(answer.stdout);
-  if (answer.exit === 0 && appliedRevisions.length > 0) return [...appliedRevisions];
+  if (answer.exit === 0 && appliedRevisions.length > 0) return { kind: 'read', revisions: appliedRevisions };
   const why = answer.exit === 0 ? 'the database has no Alembic revision' : formatFailure(answer);
-  return new PermanentError(
+  const error = new PermanentError(
     joinClauses(
       `Backend.AI was not stopped, because the app proxy database needs a migration but cannot be read on ${command.host} with ${ctx.options.appProxyAlembic} (the \`appProxyAlembic\` option)`,
       why,
     ),
   );
+  return { kind: 'unreadable', error };
 }
 
 /** Runs in the folder of its configuration, which may contain relative paths. */

@@ -1,4 +1,9 @@
-/** Migrates the database of a Backend.AI cluster to the release that was installed for its manager. */
+/**
+ * Migrates the database of a Backend.AI cluster to the release that was installed for its manager.
+ *
+ * Alembic applies only the revisions after the current one. If the database had A and C, and the new release has A, B,
+ * C and D, it would skip B. Such missing revisions have to be applied separately.
+ */
 
 import { PermanentError } from '../../../common/errors.ts';
 import { formatCount, formatList } from '../../../common/format.ts';
@@ -56,27 +61,40 @@ export async function readHistory(ctx: Ctx, scope: StepScope): Promise<readonly 
   return revisionsOf(await outputOf(ctx, { host: managerOf(ctx).host, argv, scope }));
 }
 
-/**
- * If the release has revisions that Alembic would skip, its command `apply-missing-revisions` applies them and all later
- * ones. That leaves several version marks in the database, which Alembic rejects, so they are replaced by one. If the
- * command does not know what is missing, the missing revisions are applied first, provided that they are consecutive.
- * Otherwise this fails before anything is migrated.
- */
+type MigrationPlan =
+  /** Nothing is missing. */
+  | { readonly kind: 'upgrade' }
+  /** Backend.AI ships dumps of earlier histories. This one fits the database, so `apply-missing-revisions` can use it. */
+  | { readonly kind: 'apply-missing'; readonly dump: string }
+  /** No dump fits, but the missing revisions are consecutive, so Alembic can apply them first. */
+  | { readonly kind: 'fill-gap'; readonly gap: Gap };
+
+/** The form in which journals store a `MigrationPlan`. */
+type StoredPlan = string | Gap | null;
+
+function toMigrationPlan(stored: StoredPlan): MigrationPlan {
+  if (stored === null) return { kind: 'upgrade' };
+  return typeof stored === 'string'
+    ? { kind: 'apply-missing', dump: stored }
+    : { kind: 'fill-gap', gap: stored };
+}
+
+/** Fails before anything is migrated if the missing revisions cannot be applied. */
 export async function migrate(ctx: Ctx, migration: SchemaMigration): Promise<void> {
   const { to } = migration.hop;
   const label = `Find the revisions of ${to} that Alembic would skip`;
-  const missing = await ctx.step(`${to}: see what the database lacks`, { ...LONG_READ, label }, (scope) =>
-    findMissingRevisions(ctx, migration, scope),
+  const stored = await ctx.step(`${to}: see what the database lacks`, { ...LONG_READ, label }, (scope) =>
+    planMigration(ctx, migration, scope),
   );
   const { host } = managerOf(ctx);
   const alembic: RunAlembic = ({ key, label }, ...args) =>
     runLong(ctx, `${to}: ${key}`, { label: `${to}: ${label}`, host, argv: asManager(ctx, 'alembic', args) });
-  if (typeof missing === 'string') {
-    await runLong(ctx, `${to}: migrate the database`, { host, argv: applyMissingCommand(ctx, missing) });
-    await alembic(STEPS.stampHead, 'stamp', '--purge', 'head');
-    return;
-  }
-  await upgradeToHead(alembic, missing === null ? undefined : { ...missing, current: migration.had[0]! });
+  const plan = toMigrationPlan(stored);
+  if (plan.kind === 'upgrade') return upgradeToHead(alembic, undefined);
+  if (plan.kind === 'fill-gap') return upgradeToHead(alembic, { ...plan.gap, current: migration.had[0]! });
+  await runLong(ctx, `${to}: migrate the database`, { host, argv: applyMissingCommand(ctx, plan.dump) });
+  // That command also applies all later revisions, but leaves several version marks, which Alembic rejects.
+  await alembic(STEPS.stampHead, 'stamp', '--purge', 'head');
 }
 
 /** Applies the revisions of `gap`, which Alembic would skip, and then all after the `current` one. */
@@ -92,16 +110,7 @@ export async function upgradeToHead(
   await alembic(STEPS.upgrade, 'upgrade', 'head');
 }
 
-/**
- * Finds out how to apply the revisions that Alembic would skip, and returns null if there are none. Backend.AI ships
- * dumps of the histories of earlier releases. If one fits the database, this returns the name of its release, for
- * `apply-missing-revisions`. Otherwise it returns the gap, which Alembic has to fill.
- */
-async function findMissingRevisions(
-  ctx: Ctx,
-  migration: SchemaMigration,
-  scope: StepScope,
-): Promise<string | Gap | null> {
+async function planMigration(ctx: Ctx, migration: SchemaMigration, scope: StepScope): Promise<StoredPlan> {
   const { hop, published, had } = migration;
   const { host } = managerOf(ctx);
   const current = await runShort(ctx, { host, argv: asManager(ctx, 'alembic', UP_TO_NOW), scope });

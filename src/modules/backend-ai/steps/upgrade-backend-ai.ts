@@ -45,7 +45,7 @@ export interface Upgrade extends SessionDrain {
   /** Manual steps, to be done once everything is stopped. */
   readonly byHand: readonly string[];
   /** `byHand` includes a downgrade of the database. */
-  readonly takesBack: boolean;
+  readonly needsDowngrade: boolean;
   /** If set, `byHand` includes new Python environments, so the old release is no longer installed afterwards. */
   readonly python: string | null;
 }
@@ -129,20 +129,20 @@ async function checkComponents(ctx: Ctx, key: string, { hop, forecast }: Upgrade
 function recheckInstallation(
   ctx: Ctx,
   key: string,
-  { hop, published, takesBack }: Upgrade,
+  { hop, published, needsDowngrade }: Upgrade,
 ): Promise<readonly string[]> {
   const { from, to } = hop;
   const label = 'Check the installed release and the database';
   return ctx.step(key, { ...LONG_READ, label }, async (scope) => {
-    const now = releaseOf(await inspectParts(ctx, scope, partsAt(ctx, from)));
-    if ('refused' in now)
-      throw new PermanentError(joinClauses(`the upgrade to ${to} was not started`, now.refused));
-    if (now.release !== from)
+    const installed = releaseOf(await inspectParts(ctx, scope, partsAt(ctx, from)));
+    if ('refused' in installed)
+      throw new PermanentError(joinClauses(`the upgrade to ${to} was not started`, installed.refused));
+    if (installed.release !== from)
       throw new PermanentError(
-        `the upgrade to ${to} was not started. It was planned from ${from}, but ${now.release} is now installed`,
+        `the upgrade to ${to} was not started. It was planned from ${from}, but ${installed.release} is now installed`,
       );
     const had = await readHistory(ctx, scope);
-    await assertMigratable(ctx, scope, { hop, published, had, willDowngrade: takesBack });
+    await assertMigratable(ctx, scope, { hop, published, had, willDowngrade: needsDowngrade });
     return had;
   });
 }
@@ -183,7 +183,7 @@ async function restartOnFailure<T>(
 
 async function awaitManualSteps(
   ctx: Ctx,
-  { hop, parts, byHand, takesBack, python, published }: Upgrade,
+  { hop, parts, byHand, needsDowngrade, python, published }: Upgrade,
 ): Promise<void> {
   const question = manualStepsQuestion(hop, byHand);
   const withinMs = downMs(hop, ctx.options);
@@ -201,8 +201,9 @@ async function awaitManualSteps(
       await inspectParts(ctx, scope, partsAt(ctx, hop.to));
       await systemctl(ctx, 'stop', hop.to, scope);
     }
-    // Verifies a manual downgrade of the database. That takes the old release, which new Python environments lack.
-    if (!takesBack || python !== null) return;
+    // Verifying a manual downgrade of the database takes the old release, which new Python environments lack.
+    const isOldReleaseInstalled = python === null;
+    if (!needsDowngrade || !isOldReleaseInstalled) return;
     const had = await readHistory(ctx, scope);
     await assertMigratable(ctx, scope, { hop, published, had, willDowngrade: false });
   });
@@ -248,15 +249,15 @@ async function start(
     await scope.timers.pause(ctx.options.settleSeconds * 1000, scope.signal);
     const parts = partsAt(ctx, release);
     const asked = parts.filter((part) => !unasked.some((one) => isSamePart(one, part)));
-    const silent = await awaitAnswers(ctx, scope, asked);
+    const healthFaults = await awaitAnswers(ctx, scope, asked);
     const seen = await inspectParts(ctx, scope, parts);
     const unhealthy = seen.filter((part) => !part.isSteady || part.release !== release);
-    const first = unhealthy[0] ?? silent[0]?.part;
+    const first = unhealthy[0] ?? healthFaults[0]?.part;
     if (first !== undefined) {
       const lead = (parts: string): string =>
         `these components are unhealthy after starting ${release}: ${parts}`;
       const problem =
-        unhealthy.length > 0 ? lead(formatParts(unhealthy)) : describeHealthFaults(lead, silent);
+        unhealthy.length > 0 ? lead(formatParts(unhealthy)) : describeHealthFaults(lead, healthFaults);
       throw new PermanentError(
         `${problem}. For details, run journalctl --unit ${unitOf(first)} on ${first.host}`,
       );

@@ -54,7 +54,7 @@ async function upgradeEach(
   { python: firstPython, takesBack, ...cluster }: InitialState,
 ): Promise<StructuredReport> {
   const { forecast } = cluster;
-  // The key of the question with which an operator can end the wait for sessions.
+  // Both are renewed with each approval, and last for the minor upgrades that it covers.
   let skipWaitKey = '';
   let closeMaintenance: CloseMaintenance | undefined;
   const reopen = async (release: string): Promise<void> => {
@@ -65,7 +65,8 @@ async function upgradeEach(
   for (const [i, hop] of hops.entries()) {
     const python = i === 0 ? firstPython : await findRequiredPython(ctx, hop, cluster.parts);
     const byHand = manualStepsFor(hop, python, takesBack, forecast);
-    if (i === 0 || hop.major) {
+    const needsApproval = i === 0 || hop.major;
+    if (needsApproval) {
       if (i > 0) await reopen(hop.from);
       const question = approvalQuestion(hops.slice(i), { byHand, minutes: ctx.options, forecast });
       const about = cluster.parts.map(({ component, host }) => `${component} on ${host}`);
@@ -80,9 +81,9 @@ async function upgradeEach(
       ...cluster,
       hop,
       byHand,
-      consent: skipWaitKey,
+      skipWaitKey,
       python,
-      takesBack: needsDowngrade,
+      needsDowngrade,
     });
     ctx.progress(i + 1, hops.length, 'upgrades');
   }

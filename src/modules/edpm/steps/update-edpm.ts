@@ -2,6 +2,8 @@
  * The steps of an EDPM update. They create the deployments that openstack-operator is waiting for, and monitor each
  * deployment until Ansible has finished on every node. Until then, no other run may change the nodes, even if this run
  * fails or is cancelled.
+ *
+ * The run repeatedly reads the cluster and asks `next` for one action, such as a deployment. Each action is a stage.
  */
 
 import { PermanentError } from '../../../common/errors.ts';
@@ -184,23 +186,24 @@ interface Deploying extends Stage {
 async function deploy(ctx: Ctx, deploying: Deploying): Promise<void> {
   const { stage, version, act } = deploying;
   const deployment = nameOf(version, act);
-  let isCreated: boolean;
+  let exists: boolean;
   try {
-    isCreated = await createDeployment(ctx, deployment, deploying);
+    exists = await ensureDeployment(ctx, deployment, deploying);
   } catch (error) {
     // The request may have succeeded although its response was lost.
     await awaitEnd(ctx, { stage, deployment });
     throw error;
   }
-  if (isCreated) await follow(ctx, { stage, deployment });
+  if (exists) await follow(ctx, { stage, deployment });
 }
 
 /** Idempotent, because the name is derived from the purpose. False if the deployment is no longer due. */
-async function createDeployment(
+async function ensureDeployment(
   ctx: Ctx,
   name: string,
   { stage, version, act: { phase }, next }: Deploying,
 ): Promise<boolean> {
+  // The journal stores no value if the deployment exists.
   const outcome = await ctx.step<'not due' | undefined>(
     `deploy ${phase} in stage ${stage}`,
     { effect: 'idempotent', disruptive: true, label: `Deploy ${phase} to the nodes` },
@@ -213,7 +216,8 @@ async function createDeployment(
         return undefined;
       }
       const closed = whyClosed(ctx, scope);
-      if (closed !== undefined || due.act !== 'deploy' || nameOf(version, due) !== name) {
+      const isStillDue = due.act === 'deploy' && nameOf(version, due) === name;
+      if (closed !== undefined || !isStillDue) {
         scope.skipped(closed ?? `the next step has changed to: ${formatNextAction(due)}`);
         return 'not due';
       }
@@ -279,16 +283,16 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ende
     const { since, now, cancelled } = scope;
     const edpm = await readEdpmState(ctx, scope, [deployment]);
     const isLate = now().getTime() - since.getTime() >= stageWithinHours * HOUR_MS;
-    const end = endOf(edpm, deployment, isLate);
-    if (!('waitsFor' in end))
+    const progress = endOf(edpm, deployment, isLate);
+    if (!('waitsFor' in progress))
       return {
-        ...end,
+        ...progress,
         at: now().toISOString(),
         logs: oc(edpm, logsOf(deployment)),
         ...(cancelled !== undefined && { cancelled }),
       };
     waitsFor = joinClauses(
-      end.waitsFor,
+      progress.waitsFor,
       cancelled === undefined ? undefined : 'The run was cancelled, but the deployment is still running',
       ...permissionWarnings(edpm),
     );

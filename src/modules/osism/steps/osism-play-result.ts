@@ -12,7 +12,7 @@ const QUERY_TIMEOUT_MS = 60_000;
 const MAX_MISSED_CHECKS = 3;
 const HISTORY = '/share/ansible-execution-history.json';
 
-/** Classifies the result of one `osism apply` on the manager. */
+/** Classifies the result of one `osism apply` on the manager. While the result is undefined, the caller asks again. */
 export function playResult(manager: Host): ClassifyResult {
   let missedChecks = 0;
   return async (commandResult, { signal, log }) => {

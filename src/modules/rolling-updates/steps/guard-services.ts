@@ -32,7 +32,7 @@ export function knowsWhenInstalled({ update, updateProbe }: RollSettings): boole
  * Guards all machines, or extends their guards, just before a command offers them packages. Returns why the command must
  * not be run.
  */
-export async function whyNotGuarded(ctx: Ctx, scope: StepScope): Promise<string | undefined> {
+export async function guardAllMachines(ctx: Ctx, scope: StepScope): Promise<string | undefined> {
   const machines = listMachines(ctx.options.clusters);
   const until = new Date(scope.now().getTime() + guardMinutes(ctx.options) * 60_000);
   await ctx.handback.write(SUBJECT, [
@@ -73,8 +73,13 @@ export async function allowRestarts(ctx: Ctx): Promise<void> {
   const stillGuarded = await ctx.step('allow restarts', { effect: 'idempotent', label }, (scope) =>
     endGuards(ctx, scope),
   );
-  const why = 'on all machines that are not waiting for packages';
-  if (stillGuarded === '') return ctx.note({ subject: SUBJECT, verdict: 'allowed', why });
+  const areAllRemoved = stillGuarded === '';
+  if (areAllRemoved)
+    return ctx.note({
+      subject: SUBJECT,
+      verdict: 'allowed',
+      why: 'on all machines that are not waiting for packages',
+    });
   ctx.note({
     subject: SUBJECT,
     verdict: 'partly refused',
@@ -162,8 +167,8 @@ async function sendRequest(
 
 async function collectFailures(
   names: readonly string[],
-  sendRequest: (name: string) => Promise<string | undefined>,
+  request: (name: string) => Promise<string | undefined>,
 ): Promise<readonly HeldMachine[]> {
-  const results = await Promise.all(names.map(async (name) => ({ name, why: await sendRequest(name) })));
+  const results = await Promise.all(names.map(async (name) => ({ name, why: await request(name) })));
   return results.flatMap(({ name, why }) => (why === undefined ? [] : [{ name, why }]));
 }

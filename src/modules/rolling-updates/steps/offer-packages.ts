@@ -21,11 +21,11 @@ import {
   allowRestarts,
   endGuard,
   endGuards,
+  guardAllMachines,
   guardLateMachine,
   knowsWhenInstalled,
   lateHandback,
   noteGuards,
-  whyNotGuarded,
 } from './guard-services.ts';
 import { inspectClusters } from './inspect-clusters.ts';
 import { isIdle, isInstalling, whyNoPackages } from './inspect-packages.ts';
@@ -123,30 +123,31 @@ export async function offerToAll(ctx: Ctx): Promise<UnitInvocations | undefined>
   if (ctx.predates('clusters before the packages', 'before 1')) return finishUnguardedOffer(ctx);
   const starts = await awaitHealthyClusters(ctx, 'clusters before the packages');
   const whyNot = async (scope: StepScope) => {
-    const late = whyTooLate(ctx, scope.now(), ctx.options.backWithinMinutes * 60_000);
-    if (late !== undefined && !scope.resumed) return late;
+    const whyLate = whyTooLate(ctx, scope.now(), ctx.options.backWithinMinutes * 60_000);
+    if (whyLate !== undefined && !scope.resumed) return whyLate;
     const observed = await inspectClusters(ctx, scope);
     const sick = findUnhealthy(clusters, observed);
     return (
       whyUnexpectedRestarts(ctx, starts, observed) ??
       (sick.length === 0 ? undefined : describeUnhealthy(sick)) ??
-      whyNotGuarded(ctx, scope)
+      guardAllMachines(ctx, scope)
     );
   };
-  const first = before.findIndex((offer) => !isForOneMachine(offer));
+  const firstIndex = before.findIndex((offer) => !isForOneMachine(offer));
   for (const [n, offer] of before.entries()) {
     const { on, run, withinMinutes } = offer;
     if (isForOneMachine(offer)) continue;
     const command = { host: on, argv: run, withinMinutes, pollMs: pollSeconds * 1000 };
     const notStarted = async (scope: StepScope) => {
       // Once a command has been started, packages may be on their way.
-      if (n === first && scope.attempt === 1) await endGuards(ctx, scope);
+      if (n === firstIndex && scope.attempt === 1) await endGuards(ctx, scope);
     };
     await runRemotely(ctx, `before ${n + 1}`, { ...command, label: labelOfferToAll(n), whyNot, notStarted });
     noteGuards(ctx);
   }
   const offeredAt = ctx.now();
-  if (update === undefined && updateProbe !== undefined)
+  const installsByItself = update === undefined;
+  if (installsByItself && updateProbe !== undefined)
     for (const name of listMachines(clusters))
       await awaitPackages(ctx, `packages of ${name}`, { name, offeredAt, starts });
   if (knowsWhenInstalled(ctx.options)) await allowRestarts(ctx);
@@ -196,11 +197,12 @@ async function awaitPackages(ctx: Ctx, key: string, offered: Offered): Promise<v
   const areAllGuarded = starts !== undefined;
   const patienceMs = areAllGuarded ? Math.min(limitMs, GRACE_MS) : limitMs;
   const label = `Wait for ${name} to install its packages`;
+  // The wait ends with true if the machine has its packages, and with false if it is late.
   await ctx.waitUntil(key, { ...waitForPackages(ctx.options), label }, async (scope) => {
     const unexpected = starts && whyUnexpectedRestarts(ctx, starts, await inspectClusters(ctx, scope));
     if (unexpected !== undefined) throw new PermanentError(unexpected);
-    const late = scope.table(LATE_MACHINES);
-    const earlier = await late.get(name);
+    const lateMachines = scope.table(LATE_MACHINES);
+    const earlier = await lateMachines.get(name);
     if (earlier === undefined) {
       if ((await whyNoPackages(ctx, { name, snapshot }, scope)) === undefined) return true;
       const canSkipWait = areAllGuarded && (await hasNotStarted(ctx, offered, scope));
@@ -208,7 +210,7 @@ async function awaitPackages(ctx: Ctx, key: string, offered: Offered): Promise<v
       // A guard would keep a package from starting the service that it has just stopped.
       if (!areAllGuarded && (await isInstalling(ctx, name, scope))) return undefined;
     }
-    late.set(name, { due, snapshot: snapshot ?? earlier?.snapshot });
+    lateMachines.set(name, { due, snapshot: snapshot ?? earlier?.snapshot });
     return false;
   });
 }

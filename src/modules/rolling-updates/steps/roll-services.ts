@@ -64,28 +64,28 @@ export async function rollServices(ctx: Ctx, initialInvocations?: UnitInvocation
     });
     const { late = [], caughtUp = [] } = plan;
     await updateGuards(ctx, `guards in turn ${turnNumber}`, { late, caughtUp });
-    const [turn] = plan.order;
-    if (turn === undefined) {
+    const [action] = plan.order;
+    if (action === undefined) {
       if (late.every(({ overdue }) => overdue)) return { done, plan };
       await awaitLateMachines(ctx, `late machines in turn ${turnNumber}`);
       continue;
     }
-    const stopped = await whyOutside(ctx, `window before turn ${turnNumber}`, estimateTurnMs(ctx, turn));
+    const stopped = await whyOutside(ctx, `window before turn ${turnNumber}`, estimateTurnMs(ctx, action));
     if (stopped !== null) {
       await awaitHealthyClusters(ctx, `clusters when the window ends, in turn ${turnNumber}`);
       return { done, plan: { ...plan, sick: [] }, stopped };
     }
-    const failure = await takeTurn(ctx, turn, turnNumber);
+    const failure = await takeTurn(ctx, action, turnNumber);
     if (failure !== undefined) throw failure;
     if (initialInvocations !== undefined && !knowsWhenInstalled(ctx.options))
-      await guardAgain(ctx, turn.name, `guard ${turn.name} after turn ${turnNumber}`);
-    done.push(turn);
+      await guardAgain(ctx, action.name, `guard ${action.name} after turn ${turnNumber}`);
+    done.push(action);
     // This run has restarted the machine's services, so their new invocations are no surprise.
-    knownInvocations = invocations && { ...invocations, [turn.name]: {} };
+    knownInvocations = invocations && { ...invocations, [action.name]: {} };
     ctx.note({
-      subject: `machine ${turn.name}`,
+      subject: `machine ${action.name}`,
       verdict: 'done',
-      why: `the ${actionName(turn.act)} is done. Before it, the check had found: "${turn.why}"`,
+      why: `the ${actionName(action.act)} is done. Before it, the check had found: "${action.why}"`,
     });
     await ctx.sleep(
       `settle after turn ${turnNumber}`,
@@ -133,19 +133,19 @@ async function nextPlan(
 }
 
 /** Carries out the action and waits for the machine to recover. Returns an error if the run has to end. */
-async function takeTurn(ctx: Ctx, turn: MachineAction, turnNumber: number): Promise<Error | undefined> {
-  const { name, act } = turn;
+async function takeTurn(ctx: Ctx, action: MachineAction, turnNumber: number): Promise<Error | undefined> {
+  const { name, act } = action;
   const key = `${act} ${name} in turn ${turnNumber}`;
   const whyNot = async (scope: StepScope) =>
-    whyNoLongerAllowed(ctx, turn, scope, await inspectClusters(ctx, scope));
+    whyNoLongerAllowed(ctx, action, scope, await inspectClusters(ctx, scope));
   if (act === 'reboot') {
     const reboot = ctx.predates(`look at ${name} in turn ${turnNumber}`, key)
       ? finishEarlierReboot
       : rebootController;
     return reboot(rebootContext(ctx, turnNumber), {
-      ...turn,
+      ...action,
       whyNot,
-      awaitBack: () => awaitBack(ctx, turn, turnNumber),
+      awaitBack: () => awaitBack(ctx, action, turnNumber),
     });
   }
   if (act === 'offer') await offerTo(ctx, name, { key, whyNot });
@@ -159,8 +159,8 @@ async function takeTurn(ctx: Ctx, turn: MachineAction, turnNumber: number): Prom
     disruptive: true,
     label: `Restart the services on ${name}`,
   } as const;
-  if (act === 'restart') await ctx.step(key, options, (scope) => restart(ctx, turn, scope));
-  return awaitBack(ctx, turn, turnNumber);
+  if (act === 'restart') await ctx.step(key, options, (scope) => restart(ctx, action, scope));
+  return awaitBack(ctx, action, turnNumber);
 }
 
 /** Appends the number of the turn to every step key, because one run may reboot a machine twice. */
@@ -173,13 +173,13 @@ function rebootContext(ctx: Ctx, turnNumber: number) {
 
 async function restart(
   ctx: Ctx,
-  turn: Extract<MachineAction, { act: 'restart' }>,
+  action: Extract<MachineAction, { act: 'restart' }>,
   scope: StepScope,
 ): Promise<void> {
-  const { name, units } = turn;
+  const { name, units } = action;
   const observed = await inspectClusters(ctx, scope);
-  if (whyNotDone(observed, turn) === undefined) return scope.skipped('the restart has already happened');
-  const refusal = await whyNoLongerAllowed(ctx, turn, scope, observed);
+  if (whyNotDone(observed, action) === undefined) return scope.skipped('the restart has already happened');
+  const refusal = await whyNoLongerAllowed(ctx, action, scope, observed);
   if (refusal !== undefined)
     throw new PermanentError(joinClauses(`the restart of ${name} was not started`, refusal));
   const request = restartRequest(units);
@@ -197,28 +197,28 @@ async function restart(
  */
 async function whyNoLongerAllowed(
   ctx: Ctx,
-  turn: MachineAction,
+  action: MachineAction,
   scope: StepScope,
   observed: ClusterState,
 ): Promise<string | undefined> {
-  const { name } = turn;
+  const { name } = action;
   // If an operator resumed the run after a refusal, nothing has been started yet.
   const begun = scope.attempt > 1 && !scope.resumed;
-  const whyLate = scope.resumed ? undefined : whyTooLate(ctx, scope.now(), estimateTurnMs(ctx, turn));
+  const whyLate = scope.resumed ? undefined : whyTooLate(ctx, scope.now(), estimateTurnMs(ctx, action));
   const whyClaimed = await readClaims(ctx, scope);
   return whyLate ?? whyClaimed(name) ?? whyNotNow(ctx.options.clusters, observed, { name, begun });
 }
 
 /** Returns an error if the action had no effect. */
-async function awaitBack(ctx: Ctx, turn: MachineAction, turnNumber: number): Promise<Error | undefined> {
-  const { name, act, why } = turn;
+async function awaitBack(ctx: Ctx, action: MachineAction, turnNumber: number): Promise<Error | undefined> {
+  const { name, act, why } = action;
   const wait = {
     key: `${name} back in turn ${turnNumber}`,
     why: `${name} and its clusters to be healthy again`,
   };
   const hadNoEffect = await pollClusters(ctx, wait, async (scope) => {
     const observed = await inspectClusters(ctx, scope);
-    const fault = whyNotBack(ctx.options.clusters, observed, turn);
+    const fault = whyNotBack(ctx.options.clusters, observed, action);
     if (fault !== undefined)
       return {
         fault: joinClauses(`${name} has not recovered from its ${actionName(act)}`, fault),
@@ -227,10 +227,10 @@ async function awaitBack(ctx: Ctx, turn: MachineAction, turnNumber: number): Pro
       act === 'restart'
         ? planRestart(observed, name)
         : planNextAction(await surveyMembers(ctx, scope, observed, [name]), name);
-    if (next === undefined || !isSameAction(next, turn)) return { seen: false };
-    const fingerprint = fingerprintAction(next);
+    const isStillNeeded = next !== undefined && isSameAction(next, action);
+    const fingerprint = isStillNeeded ? fingerprintAction(next) : undefined;
     if (fingerprint !== undefined) scope.table(FUTILE_ACTIONS).set(`${name} ${act}`, fingerprint);
-    return { seen: true };
+    return { seen: isStillNeeded };
   });
   if (!hadNoEffect) return undefined;
   return new PermanentError(

@@ -57,13 +57,14 @@ export async function fetchFile(
   const part = await PartialDownload.open(file, formatUrl(url), signal);
   try {
     for (let tries = 1, requests = 1; ; tries += 1, requests += 1) {
-      const before = part.bytes;
+      const bytesBefore = part.bytes;
       const outcome = await attempt(url, part, options);
-      if (outcome === 'complete') return { bytes: part.bytes, sha256: await part.finish() };
-      if (outcome === 'absent') return undefined;
-      if (part.bytes > before) tries = 0;
-      const afterMs = outcome.againInMs ?? pauseMs(tries);
-      if (tries >= MAX_TRIES || requests >= MAX_REQUESTS || afterMs > LONGEST_PAUSE_MS) throw outcome;
+      if (outcome.kind === 'complete') return { bytes: part.bytes, sha256: await part.finish() };
+      if (outcome.kind === 'absent') return undefined;
+      if (part.bytes > bytesBefore) tries = 0;
+      const afterMs = outcome.error.againInMs ?? pauseMs(tries);
+      const isExhausted = tries >= MAX_TRIES || requests >= MAX_REQUESTS;
+      if (isExhausted || afterMs > LONGEST_PAUSE_MS) throw outcome.error;
       await sleep(afterMs, undefined, { signal });
     }
   } catch (error) {
@@ -74,12 +75,13 @@ export async function fetchFile(
   }
 }
 
-/** Sends one request. Returns a `BundleError` if another try may succeed, and throws any other error. */
-async function attempt(
-  url: URL,
-  part: PartialDownload,
-  options: FetchOptions,
-): Promise<'complete' | 'absent' | BundleError> {
+type Outcome =
+  | { readonly kind: 'complete' }
+  | { readonly kind: 'absent' }
+  | { readonly kind: 'retry'; readonly error: BundleError };
+
+/** Sends one request. Throws if another try cannot succeed. */
+async function attempt(url: URL, part: PartialDownload, options: FetchOptions): Promise<Outcome> {
   const { mirror, signal } = options;
   const { bytes, etag } = part.known;
   if (bytes === 0 && part.bytes > 0) await part.restart(undefined);
@@ -93,7 +95,7 @@ async function attempt(
   } catch (error) {
     signal.throwIfAborted();
     const failure = networkError(error, url);
-    if (failure instanceof BundleError && failure.retryable) return failure;
+    if (failure instanceof BundleError && failure.retryable) return { kind: 'retry', error: failure };
     throw failure;
   }
 }
@@ -105,31 +107,31 @@ interface Transfer {
   readonly options: FetchOptions;
 }
 
-async function handleResponse(
-  meaning: Meaning,
-  transfer: Transfer,
-): Promise<'complete' | 'absent' | BundleError> {
+async function handleResponse(meaning: Meaning, transfer: Transfer): Promise<Outcome> {
   const { url, part } = transfer;
   const explain = (why: string) => joinClauses(`${formatUrl(url)} cannot be downloaded`, why);
   switch (meaning.kind) {
     case 'complete':
     case 'absent':
-      return meaning.kind;
+      return { kind: meaning.kind };
     case 'never':
       throw new BundleError(explain(meaning.why), { retryable: false });
     case 'later':
-      return new BundleError(explain(meaning.why), { retryable: true, againInMs: meaning.afterMs });
+      return {
+        kind: 'retry',
+        error: new BundleError(explain(meaning.why), { retryable: true, againInMs: meaning.afterMs }),
+      };
     case 'restart':
       await part.restart(undefined);
-      return new BundleError(explain(meaning.why), { retryable: true });
+      return { kind: 'retry', error: new BundleError(explain(meaning.why), { retryable: true }) };
     case 'whole':
       await part.restart(meaning.etag);
       await receive(meaning.total, transfer);
-      return 'complete';
+      return { kind: 'complete' };
     case 'append':
       if (part.bytes === 0) await part.restart(meaning.etag);
       await receive(meaning.total, transfer);
-      return 'complete';
+      return { kind: 'complete' };
   }
 }
 

@@ -120,19 +120,12 @@ export function convertScript(step: Fields, conversion: CommandConversion): obje
     throw new NotConvertible(
       `the interpreter "${givenInterpreter}" takes the script as a quoted command, which is not supported; use the keys \`sudo\` and \`interpreter\` instead`,
     );
-  // The uploaded file is neither executable nor readable by other users, so sudo has to be the step's own.
-  const [sudo = '', user] = /^sudo(?: -u (\S+))?(?: |$)/.exec(givenInterpreter ?? '') ?? [];
-  const program = splitShellWords(givenInterpreter?.slice(sudo.length) ?? '');
-  const startsWithFlagSuOrAssignment = /^-|^su$|=/.test(program[0] ?? '');
-  const hasShellSyntax = [OPERATOR, EXPANDED].some((syntax) => syntax.test(givenInterpreter ?? ''));
-  if (startsWithFlagSuOrAssignment || hasShellSyntax)
-    throw new NotConvertible(
-      `the interpreter "${givenInterpreter}" cannot be converted; rewrite it with the keys \`sudo\` and \`interpreter\``,
-    );
+  const { program, hasSudo, user } = parseInterpreter(givenInterpreter ?? '');
   const interpreter = program.length === 0 && lacksShebang ? LOGIN_SHELL : program;
   const language = interpreter.join(' ') || (code?.split('\n', 1)[0] ?? '');
   const isShell = code !== undefined && SHELL.test(language);
-  const argumentPrelude = argumentsAsCode(line, { isShell, hasSudo: sudo !== '' }, conversion);
+  const argumentPrelude = argumentsAsCode(line, { isShell, hasSudo }, conversion);
+  const passesArguments = argumentPrelude === '';
   const text =
     code &&
     withVariables(code, language, variables)
@@ -147,7 +140,7 @@ export function convertScript(step: Fields, conversion: CommandConversion): obje
     );
   }
   const namesInArguments = namesIn(line, IN_COMMAND);
-  if (argumentPrelude === '' && namesInArguments.some((name) => variables.mayBeEmpty(name)))
+  if (passesArguments && namesInArguments.some((name) => variables.mayBeEmpty(name)))
     notes.decisions.add(`${place}: an option without a value is passed as an empty argument`);
   return {
     script: {
@@ -155,11 +148,27 @@ export function convertScript(step: Fields, conversion: CommandConversion): obje
       ...(interpreter.length > 0 && { interpreter }),
       ...(isLocal && { local: true }),
     },
-    ...(argumentPrelude === '' &&
+    ...(passesArguments &&
       line.trim() && { args: splitShellWords(line).map((word) => variables.fill(word)) }),
-    ...(sudo && { sudo: user ?? true }),
+    ...(hasSudo && { sudo: user ?? true }),
     ...environmentOf(text ?? '', variables, [...namesIn(code ?? '', IN_SCRIPT), ...namesInArguments]),
   };
+}
+
+/**
+ * Splits `sudo -u app python3` into its parts. The uploaded file is neither executable nor readable by other users, so
+ * sudo has to be the step's own.
+ */
+function parseInterpreter(given: string) {
+  const [sudoPrefix = '', user] = /^sudo(?: -u (\S+))?(?: |$)/.exec(given) ?? [];
+  const program = splitShellWords(given.slice(sudoPrefix.length));
+  const startsWithFlagSuOrAssignment = /^-|^su$|=/.test(program[0] ?? '');
+  const hasShellSyntax = [OPERATOR, EXPANDED].some((syntax) => syntax.test(given));
+  if (startsWithFlagSuOrAssignment || hasShellSyntax)
+    throw new NotConvertible(
+      `the interpreter "${given}" cannot be converted; rewrite it with the keys \`sudo\` and \`interpreter\``,
+    );
+  return { program, hasSudo: sudoPrefix !== '', user };
 }
 
 /**
@@ -207,8 +216,7 @@ function withVariables(code: string, language: string, variables: Variables): st
 
 /** The variable for a value that Rundeck pasted into shell code as it was. */
 function replacePasted(name: string, quoting: Quoting, variables: Variables): string {
-  // Refuses what has no equivalent.
-  variables.templateOf(name);
+  variables.assertConvertible(name);
   const option = variables.optionOf(name.replace(/^unquoted/, ''));
   const needsQuotes = quoting === 'none' && option?.wasQuoted === true;
   variables.pasted.add(option, needsQuotes ? 'double' : quoting);

@@ -25,8 +25,8 @@ const IRRELEVANT = [
 /** Keys whose values Ansible evaluates as expressions. */
 const CONDITION = /^(when|failed_when|changed_when|until|that|var)$/;
 
-export function convertPlaybook(step: Fields, to: CommandConversion): object {
-  const { variables, notes, place } = to;
+export function convertPlaybook(step: Fields, conversion: CommandConversion): object {
+  const { variables, notes, place } = conversion;
   const settings = step.child('configuration');
   const [playbook, inline, inventory, cwd] = [
     'playbook',
@@ -47,11 +47,11 @@ export function convertPlaybook(step: Fields, to: CommandConversion): object {
     );
 
   const pasted = inline?.match(IN_COMMAND) ?? [];
-  const { vars: given, ...flags } = flagsOf(settings.text('ansible-extra-param') ?? '', to);
+  const { vars: given, ...flags } = flagsOf(settings.text('ansible-extra-param') ?? '', conversion);
   const extra = settings.text('ansible-extra-vars') ?? '';
   const vars = {
     ...Object.fromEntries(pasted.map((written) => [variableFor(written), variables.fill(written)])),
-    ...extraVarsOf(extra, to),
+    ...extraVarsOf(extra, conversion),
     ...given,
   };
   if (pasted.length > 0 || extra.search(IN_COMMAND) >= 0)
@@ -73,8 +73,8 @@ export function convertPlaybook(step: Fields, to: CommandConversion): object {
         ? { text: withVariables(inline ?? '') }
         : { playbook: variables.fill(playbook) }),
       ...(inventory && { inventory }),
-      ...(!inventory && to.project !== undefined && { inventories: [to.project] }),
-      ...limitOf(step, to),
+      ...(!inventory && conversion.project !== undefined && { inventories: [conversion.project] }),
+      ...limitOf(step, conversion),
       ...flags,
       ...(Object.keys(vars).length > 0 && { vars }),
       ...(settings.flag('ansible-become') && { become: true }),
@@ -119,11 +119,11 @@ function withVariables(playbook: string): string {
       const { key } = path.findLast(isPair) ?? {};
       const isInJinja = RegExp(String.raw`\{[{%](?:(?![}%]\})[^])*${IN_COMMAND.source}`).test(text);
       if (role === 'key' || isInJinja || (isScalar(key) && CONDITION.test(String(key.value)))) throw refusal;
-      const [from, to] = range!;
+      const [start, end] = range!;
       const replaced =
-        type === Scalar.PLAIN ? JSON.stringify(toJinja(text)) : toJinja(playbook.slice(from, to));
-      result += playbook.slice(copiedUpTo, from) + replaced;
-      copiedUpTo = to;
+        type === Scalar.PLAIN ? JSON.stringify(toJinja(text)) : toJinja(playbook.slice(start, end));
+      result += playbook.slice(copiedUpTo, start) + replaced;
+      copiedUpTo = end;
     },
   });
   return result + playbook.slice(copiedUpTo);

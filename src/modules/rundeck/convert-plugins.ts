@@ -1,4 +1,9 @@
-/** Conversion of the steps that Rundeck's plugins provide. */
+/**
+ * Conversion of the steps that Rundeck's plugins provide.
+ *
+ * Rundeck writes a variable as `${option.name}` in commands and plugin settings, which `IN_COMMAND` matches, and as
+ * `@option.name@` in inline scripts.
+ */
 
 import { isMapping } from '../../common/is-mapping.ts';
 import { shellQuote } from '../../common/text/shell-quote.ts';
@@ -10,7 +15,7 @@ import { NotConvertible } from './notes.ts';
 import { splitArguments } from './split-arguments.ts';
 import { IN_COMMAND } from './variables.ts';
 
-/** A step that names its target runs once for each, as a node step does. */
+/** This condition is always true. It only mentions the target, which makes a step run once per target, like a node step. */
 export const PER_NODE = { when: { value: '{{ target.name }}', isNot: '' } };
 
 /** Plugins that do what one command does: its first words, and the settings that follow them. */
@@ -20,38 +25,44 @@ const AS_COMMAND: Readonly<Record<string, readonly [string, ...string[]]>> = {
   'nixy-file-contains': ['grep --', 'pattern', 'file'],
 };
 
-export function convertPlugin(type: string, step: Fields, to: CommandConversion): object {
+export function convertPlugin(type: string, step: Fields, conversion: CommandConversion): object {
   const settings = step.child('configuration');
-  const perNode = step.flag('nodeStep') && !to.isLocal && PER_NODE;
+  const perNode = step.flag('nodeStep') && !conversion.isLocal && PER_NODE;
   const command = settings.text('command');
   if (type === 'localexec' && command !== undefined) {
-    const converted: { env?: object } = convertCommand(withoutShellSyntax(command), { ...to, isLocal: true });
-    return to.isLocal
+    const converted: { env?: object } = convertCommand(withoutShellSyntax(command), {
+      ...conversion,
+      isLocal: true,
+    });
+    return conversion.isLocal
       ? converted
       : { ...converted, env: { ...converted.env, RD_NODE_NAME: '{{ target.name }}' } };
   }
   const script = type.startsWith('nixy-local-') ? settings.text('script') : undefined;
   if (script !== undefined) {
-    // Rundeck also replaces the variables of commands in the settings of a plugin.
-    const inline = new Fields({
-      script: script.replaceAll('@', '@@').replaceAll(IN_COMMAND, '@$1@'),
-      args: settings.text('arguments'),
-    });
-    for (const [, name] of script.matchAll(IN_COMMAND)) to.variables.templateOf(name!);
-    return { ...convertScript(inline, { ...to, isLocal: true }), ...perNode };
+    const inline = new Fields({ script: toInlineScript(script), args: settings.text('arguments') });
+    for (const [, name] of script.matchAll(IN_COMMAND)) conversion.variables.assertConvertible(name!);
+    return { ...convertScript(inline, { ...conversion, isLocal: true }), ...perNode };
   }
-  if (/AnsiblePlaybook/.test(type)) return convertPlaybook(step, to);
+  if (/AnsiblePlaybook/.test(type)) return convertPlaybook(step, conversion);
   if (Object.hasOwn(AS_COMMAND, type)) {
     const [program, ...keys] = AS_COMMAND[type]!;
-    return convertCommand([program, ...keys.map((key) => settings.text(key) ?? "''")].join(' '), to);
+    return convertCommand([program, ...keys.map((key) => settings.text(key) ?? "''")].join(' '), conversion);
   }
-  if (type === 'nixy-waitfor-file-exists' && !to.isLocal) return convertWaitForFile(settings, to);
+  if (type === 'nixy-waitfor-file-exists' && !conversion.isLocal)
+    return convertWaitForFile(settings, conversion);
   if (type.startsWith('nixy-waitfor-sleep')) return { ...convertSleep(settings), ...perNode };
-  if (/\.HttpWorkflow(Node)?StepPlugin$/.test(type)) return { ...convertRequest(settings, to), ...perNode };
-  if (type === 'copyfile' && !to.isLocal) return convertCopy(settings, to);
+  if (/\.HttpWorkflow(Node)?StepPlugin$/.test(type))
+    return { ...convertRequest(settings, conversion), ...perNode };
+  if (type === 'copyfile' && !conversion.isLocal) return convertCopy(settings, conversion);
   throw new NotConvertible(
     `the plugin ${type} has no equivalent; replace it with a \`script\`, \`http\` or \`ansible\` step`,
   );
+}
+
+/** Turns `mail ops@${option.domain}` into `mail ops@@@option.domain@`. In an inline script, `@@` is a literal @. */
+function toInlineScript(pluginScript: string): string {
+  return pluginScript.replaceAll('@', '@@').replaceAll(IN_COMMAND, '@$1@');
 }
 
 /** Rundeck starts the program itself, so nothing in the line is shell syntax. */
@@ -137,7 +148,7 @@ function headersOf(text: string): [name: string, value: string][] {
 }
 
 function convertCopy(settings: Fields, { variables, notes, place }: CommandConversion): object {
-  const [from = '', to = ''] = [settings.text('sourcePath'), settings.text('destinationPath')];
+  const [from = '', destination = ''] = [settings.text('sourcePath'), settings.text('destinationPath')];
   settings.ignore('echo');
   if (settings.flag('recursive') || settings.text('pattern') || from.includes('${'))
     throw new NotConvertible(
@@ -146,5 +157,10 @@ function convertCopy(settings: Fields, { variables, notes, place }: CommandConve
   notes.decisions.add(
     `${place}: copy ${from} to the daemon's machine; it must be a text file, and is read when the job is loaded`,
   );
-  return { copy: { from, to: variables.fill(to.endsWith('/') ? to + from.split('/').at(-1)! : to) } };
+  return {
+    copy: {
+      from,
+      to: variables.fill(destination.endsWith('/') ? destination + from.split('/').at(-1)! : destination),
+    },
+  };
 }

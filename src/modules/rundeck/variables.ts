@@ -5,9 +5,9 @@ import { NotConvertible } from './notes.ts';
 import { PastedOptions } from './pasted-options.ts';
 import { environmentName } from './shell-text.ts';
 
-/** In commands, arguments and filters. */
+/** Matches a variable in commands, arguments and filters, such as `${option.version}`. Group 1 is its name. */
 export const IN_COMMAND = /\$\{([a-zA-Z\d:]+\.[\w.:@*-]+)\}/g;
-/** In inline scripts. */
+/** Matches a variable in inline scripts, such as `@option.version@`. Group 1 is its name. */
 export const IN_SCRIPT =
   /@((?:(?:unquoted)?option|secureOption|node|job|data|export|globals|file|result)\.[\w.:-]+)@/g;
 
@@ -52,6 +52,11 @@ export class Variables {
           [`option.${original}`, `{{ ${declaration ? 'options' : 'secrets'}.${name} }}`] as const,
       ),
     ]);
+  }
+
+  /** Throws `NotConvertible` if the variable has no equivalent. Like `templateOf`, it records that the job uses it. */
+  assertConvertible(name: string): void {
+    this.templateOf(name);
   }
 
   templateOf(written: string): string {

@@ -82,23 +82,23 @@ const details: ServiceCall = {
  */
 export async function listNodes(session: Session, hosts: readonly string[]): Promise<Node[]> {
   const nodes = new Map<string, Node>();
-  const missing = new Set(hosts);
+  const missingHosts = new Set(hosts);
   /** Returns the last new node. */
   const add = (found: readonly Node[]): Node | undefined => {
     const fresh = found.filter(({ id }) => !nodes.has(id));
     for (const node of fresh) {
       nodes.set(node.id, node);
-      missing.delete(node.serviceHost);
+      missingHosts.delete(node.serviceHost);
     }
     return fresh.at(-1);
   };
   const list = { key: 'hypervisors', row: Row } as const;
 
   let last = add(await readPages(session, details, list));
-  while (last !== undefined && missing.size > 0)
+  while (last !== undefined && missingHosts.size > 0)
     last = add(await readPages(session, { ...details, query: { marker: last.id } }, list));
   // Either name may have a domain that the other lacks.
-  for (const host of missing) add(await searchNodes(session, /[\w-]+/.exec(host)?.[0] ?? host));
+  for (const host of missingHosts) add(await searchNodes(session, /[\w-]+/.exec(host)?.[0] ?? host));
   rememberNodes(session, nodes.values());
   return [...nodes.values()];
 }
@@ -161,8 +161,8 @@ export async function readAlone(
   if (host === undefined) return undefined;
   const askedAt = Date.now();
   const [service] = await listServices(session, { host });
-  if (service === undefined || service.status === 'UNKNOWN' || Date.now() - askedAt > SUSPICIOUS_MS)
-    return undefined;
+  const mayHaveSilentCell = Date.now() - askedAt > SUSPICIOUS_MS;
+  if (service === undefined || service.status === 'UNKNOWN' || mayHaveSilentCell) return undefined;
   // This fails while any cell is down.
   const node = await needNode(session, name).catch(() => undefined);
   return node?.serviceHost === service.host ? { service, node } : undefined;
@@ -170,8 +170,8 @@ export async function readAlone(
 
 /** Throws like `needServices`, but lists the services only if a question about one hypervisor shows that something is wrong. */
 export async function assertCellsRespond(session: Session, hypervisor: string | undefined): Promise<void> {
-  if (hypervisor === undefined || (await readAlone(session, hypervisor)) === undefined)
-    await needServices(session);
+  const looksNormal = hypervisor !== undefined && (await readAlone(session, hypervisor)) !== undefined;
+  if (!looksNormal) await needServices(session);
 }
 
 /** The host of the compute service of a hypervisor that Nova has listed before. */

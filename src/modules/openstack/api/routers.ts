@@ -110,7 +110,7 @@ export async function listAgentsOfRouter(session: Session, routerId: string): Pr
   const agents = await unlessGone(readPages(session, call, { key: 'agents', row: IdRow }));
   if (agents !== undefined && agents.length > 0) return agents.map(({ id }) => id);
   const router = await unlessGone(session(get(`/routers/${routerId}`), z.object({})));
-  return router && [];
+  return router === undefined ? undefined : [];
 }
 
 export async function addRouter(session: Session, routerId: string, agentId: string): Promise<void> {
@@ -125,7 +125,9 @@ export async function removeRouter(session: Session, routerId: string, agentId: 
   } catch (error) {
     // Older releases answer with a conflict if the agent does not host the router.
     const isConflict = error instanceof OpenStackError && error.status === 409;
-    if (!isConflict || (await listAgentsOfRouter(session, routerId))?.includes(agentId)) throw error;
+    if (!isConflict) throw error;
+    const isStillHosted = (await listAgentsOfRouter(session, routerId))?.includes(agentId);
+    if (isStillHosted) throw error;
   }
 }
 

@@ -44,8 +44,8 @@ export function canMigrateTo(
 }
 
 /** Nova refuses a live migration to an older QEMU. False if either version is unknown. */
-export function hasOlderQemu({ version = Infinity }: HostTraits, than: HostTraits): boolean {
-  return version < (than.version ?? 0);
+export function hasOlderQemu({ version }: HostTraits, than: HostTraits): boolean {
+  return version !== undefined && than.version !== undefined && version < than.version;
 }
 
 /** Turns Nova's version number 7002015 into `QEMU 7.2.15`. */
@@ -59,7 +59,10 @@ export function requiredZone(
   from: Pick<Hypervisor, 'zone'>,
   { crossAzAttach }: MigrationRules,
 ): string | undefined {
-  return zone === undefined || !crossAzAttach ? from.zone : (zone ?? undefined);
+  const isZoneReported = zone !== undefined;
+  if (!isZoneReported || !crossAzAttach) return from.zone;
+  // Nova reports null for a server that may leave its zone.
+  return zone ?? undefined;
 }
 
 /** Whether `host` has a CPU feature that `other` lacks, so that its guests cannot be live-migrated there. */

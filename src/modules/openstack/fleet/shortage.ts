@@ -47,14 +47,17 @@ export function findShortage(
   ];
   const shortages = areas.flatMap(({ zone, servers, hosts }): Shortage[] => {
     const coldTargets = hosts.filter((to) => canMigrateTo(from, to, whenCold(question)));
-    const { liveTargets = [], older = [] } = Object.groupBy(coldTargets, (to) =>
-      canMigrateTo(from, to, question) ? 'liveTargets' : 'older',
+    const { liveTargets = [], coldOnlyTargets = [] } = Object.groupBy(coldTargets, (to) =>
+      canMigrateTo(from, to, question) ? 'liveTargets' : 'coldOnlyTargets',
     );
-    const missingFeatures = [...cpuOf(from)].filter((feature) => older.some((to) => !cpuOf(to).has(feature)));
-    if (older.some((to) => hasOlderQemu(to, from))) missingFeatures.push(formatQemu(from.version));
-    const outside = isolatedAggregates.filter(
-      (name) => aggregates.length === 0 && hosts.some((to) => to.aggregates.includes(name)),
+    const missingFeatures = [...cpuOf(from)].filter((feature) =>
+      coldOnlyTargets.some((to) => !cpuOf(to).has(feature)),
     );
+    if (coldOnlyTargets.some((to) => hasOlderQemu(to, from))) missingFeatures.push(formatQemu(from.version));
+    const isEnclosed = aggregates.length > 0;
+    const outside = isEnclosed
+      ? []
+      : isolatedAggregates.filter((name) => hosts.some((to) => to.aggregates.includes(name)));
     const live = servers.filter((server) => !cold.includes(server));
     // The live migrations must fit on the compatible hypervisors, and all migrations together on those with any CPU.
     const demands = [

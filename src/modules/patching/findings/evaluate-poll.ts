@@ -132,15 +132,16 @@ function evaluateServer(server: Server, before: ServerHistory | undefined, conte
     return { row: before, evaluated };
   }
   const reports = hosts.get(server.id) ?? [];
-  const doubt = whyDoubted(server, reports, context);
-  const evidence = evidenceOf(reports, traits, { row: before, doubtful: doubt !== undefined });
+  const whyInconclusive = whyAbsenceProvesNothing(server, reports, context);
+  const evidence = evidenceOf(reports, traits, { row: before, doubtful: whyInconclusive !== undefined });
   const { shown, awaitingFix, unrated } = matchRules(server, evidence, context);
   const exemptAs = context.exemptNames.byServer.get(server.id);
   const grantOf = context.grantsOf(server, exemptAs);
   const outcomeContext = { ...traits, rules: context.compiledRules, isSilent: shown.has(NOT_REPORTING) };
   const isStopped = AT_REST.has(server.status);
   const { leavesWhenPatched = false, hosts: listedHosts } = evaluationInput.poll;
-  const isUnconfirmed = leavesWhenPatched && listedHosts.length === 0 && context.doubted !== undefined;
+  const hasEmptiedSuspiciously = listedHosts.length === 0 && context.doubted !== undefined;
+  const isUnconfirmed = leavesWhenPatched && hasEmptiedSuspiciously;
   const row = nextHistory(
     before,
     {
@@ -159,7 +160,8 @@ function evaluateServer(server: Server, before: ServerHistory | undefined, conte
   const findings = (row?.cases ?? []).map((finding) =>
     context.evaluated(finding, { shown: isStopped ? undefined : shown.get(finding.id), grantOf }),
   );
-  const unknownReason = doubt ?? (unrated > 0 ? UNRATED : whyUnknown(evidence, evaluationInput.poll));
+  const unknownReason =
+    whyInconclusive ?? (unrated > 0 ? UNRATED : whyUnknown(evidence, evaluationInput.poll));
   const stateByFindings = stateOf(findings, unknownReason);
   const state = awaitingFix > 0 && stateByFindings !== 'not-reporting' ? 'vulnerable' : stateByFindings;
   const evaluated: EvaluatedServer = {
@@ -235,8 +237,7 @@ function whyNotEvaluated(
   return ageMs < minAgeMs ? `the server is younger than ${policy.minServerAge}` : undefined;
 }
 
-/** Why it proves nothing that the feed has no report of this server. */
-function whyDoubted(
+function whyAbsenceProvesNothing(
   { id, status }: Server,
   reports: readonly ReportedHost[],
   { doubts }: EvaluationContext,

@@ -16,7 +16,8 @@ export function pauseDeadlines(
   findings: readonly TrackedFinding[],
   { pausedAt, takenAt, lastReport }: Pause,
 ): readonly TrackedFinding[] {
-  const hasRunMeanwhile = Date.parse(lastReport ?? '') > Date.parse(pausedAt ?? '');
+  const hasRunMeanwhile =
+    lastReport !== undefined && pausedAt !== undefined && Date.parse(lastReport) > Date.parse(pausedAt);
   const days = pausedAt === undefined ? 1 : dayNumber(takenAt) - dayNumber(pausedAt);
   if (hasRunMeanwhile || days <= 0) return findings;
   return findings.map((finding) => {

@@ -56,9 +56,10 @@ function chooseKindOrHold(
   context: DraftContext,
 ): HoldDecision | { readonly kind: NoticeKind; readonly why: string } {
   const { clock, broken, unreachable } = context;
-  const latest = context.undelivered?.get(draft.key);
+  const undelivered = context.undelivered?.get(draft.key);
   // A second notice on the same day would have the same id, and the outbox would drop it.
-  if (latest?.isWaiting || latest?.period === clock.period) return { hold: 'undelivered', why: latest.why };
+  if (undelivered?.isWaiting || undelivered?.period === clock.period)
+    return { hold: 'undelivered', why: undelivered.why };
   if (draft.news.length === 0) return draft.idle;
   const bounced = unreachable.get(mailKey(draft.to.email));
   if (bounced !== undefined)
@@ -68,8 +69,8 @@ function chooseKindOrHold(
   const sent = sentToday(draft, clock);
   const kind = sent.length === 0 ? mostImportantKind(draft.news) : extraKind(critical, sent, context);
   if (kind === undefined) return { hold: 'sent', why: 'a notice was already sent today' };
-  const closed = clock.closed(critical.length > 0 ? 'critical' : 'usual');
-  return closed ?? { kind, why: formatNews(draft.news) };
+  const sendingPause = clock.closed(critical.length > 0 ? 'critical' : 'usual');
+  return sendingPause ?? { kind, why: formatNews(draft.news) };
 }
 
 /** The kind of a second mail on one day: only for critical findings, and only a kind not sent that day. */
@@ -124,11 +125,11 @@ function rowAfterNotice(
   const told: Record<string, NotifiedFindings[string]> = { ...kept.told };
   for (const { server, open } of servers) {
     if (open.length === 0) continue;
-    const now = open.map(({ finding: { id }, notifiedAt }) => [
+    const newTimes = open.map(({ finding: { id }, notifiedAt }) => [
       id,
       notifiedNow(findNoticeTimes(row, server.id, id)?.first, kind === 'contact' ? undefined : notifiedAt),
     ]);
-    told[server.id] = Object.fromEntries([...Object.entries(told[server.id] ?? {}), ...now]);
+    told[server.id] = Object.fromEntries([...Object.entries(told[server.id] ?? {}), ...newTimes]);
   }
   const thread = Object.keys(told).length === 0 ? {} : { thread: row.thread ?? id };
   return { sent: { ...row.sent, [kind]: period }, ...thread, told };
@@ -155,14 +156,16 @@ function byUrgency(a: Draft, b: Draft): number {
   );
 }
 
+const URGENCY = { critical: 0, news: 1, reminder: 2 };
+
 function urgencyOf({ news }: Draft): number {
-  if (news.every(({ kind }) => kind === 'reminder')) return 2;
-  return news.some(({ kind, critical }) => critical && kind !== 'reminder') ? 0 : 1;
+  if (news.every(({ kind }) => kind === 'reminder')) return URGENCY.reminder;
+  return news.some(({ kind, critical }) => critical && kind !== 'reminder') ? URGENCY.critical : URGENCY.news;
 }
 
 /** The day of the last mail if this is only a reminder, else empty. */
 function remindedOn(draft: Draft): string {
-  return urgencyOf(draft) === 2 ? (Object.values(draft.row.sent).toSorted().at(-1) ?? '') : '';
+  return urgencyOf(draft) === URGENCY.reminder ? (Object.values(draft.row.sent).toSorted().at(-1) ?? '') : '';
 }
 
 function firstDue({ servers: [worst] }: Draft): string {

@@ -71,8 +71,9 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], conte
       const trigger = triggerOf(finding, notified, about);
       triggers.push(trigger);
       if ('quiet' in trigger) {
-        if (trigger.quiet === 'grace' || trigger.quiet === 'too new')
-          open.push(context.claim(finding, notified, undefined));
+        // Such a finding is no reason for a mail, but a mail that is sent anyway lists it.
+        const isListedAnyway = trigger.quiet === 'grace' || trigger.quiet === 'too new';
+        if (isListedAnyway) open.push(context.claim(finding, notified, undefined));
         continue;
       }
       const { news: kind, why } = trigger;
@@ -89,7 +90,8 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], conte
   const allOpen = owned.flatMap(({ evaluated }) =>
     evaluated.stopped ? [] : evaluated.findings.filter(({ standing }) => standing === 'open'),
   );
-  const isMailToCome = allOpen.length > countQuiet(triggers, 'needs scan');
+  const awaitingScanCount = countQuiet(triggers, 'needs scan');
+  const isMailToCome = allOpen.length > awaitingScanCount;
   return {
     key,
     to: owned[0]!.owner,
@@ -188,16 +190,15 @@ const IDLE_REASONS: readonly (readonly [QuietReason & Hold, (count: number) => s
   ['exempt', (n) => `${formatCount(n, 'finding is', 'findings are')} exempt`],
 ];
 
-/** `outside`: servers in projects outside the pilot. */
-function whyIdle(triggers: readonly NoticeTrigger[], outside: number): Draft['idle'] {
+function whyIdle(triggers: readonly NoticeTrigger[], serversOutsidePilot: number): Draft['idle'] {
   for (const [hold, describe] of IDLE_REASONS) {
     const count = countQuiet(triggers, hold);
     if (count > 0) return { hold, why: describe(count) };
   }
-  if (outside > 0)
+  if (serversOutsidePilot > 0)
     return {
       hold: 'pilot',
-      why: `${formatCount(outside, 'server is', 'servers are')} outside the projects that the job is armed for`,
+      why: `${formatCount(serversOutsidePilot, 'server is', 'servers are')} outside the projects that the job is armed for`,
     };
   return { hold: 'nothing', why: 'the owner has no open findings' };
 }

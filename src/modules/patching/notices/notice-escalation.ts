@@ -42,39 +42,41 @@ interface EscalatedFinding extends NoticeFinding {
   readonly last: number;
 }
 
+interface EscalatedServer {
+  readonly owned: ServerWithOwner;
+  readonly findings: EscalatedFinding[];
+}
+
 /** Notices to project contacts that contain something new. */
 export function contactDrafts(rowOf: RowOf, context: DraftContext): Draft[] {
   const steps = context.policy.escalation.filter(({ to }) => to.includes('projectContacts'));
-  const readers = new Map<
-    string,
-    { to: Owner; reached: (readonly [ServerWithOwner, EscalatedFinding[]])[] }
-  >();
+  const readers = new Map<string, { to: Owner; escalated: EscalatedServer[] }>();
   for (const owned of context.owned) {
     const to = context.contacts[owned.server.projectId];
     if (to === undefined || mailKey(to.email) === mailKey(owned.owner.email)) continue;
     // A reply pauses the escalation to contacts, but never that to operators.
-    const reached = findEscalated(owned, steps, { rowOf, context }).filter(
+    const findings = findEscalated(owned, steps, { rowOf, context }).filter(
       ({ finding }) => answeredUntil(finding, owned) <= context.now.getTime(),
     );
-    if (reached.length === 0) continue;
-    const reader = readers.get(contactRow(to)) ?? { to, reached: [] };
+    if (findings.length === 0) continue;
+    const reader = readers.get(contactRow(to)) ?? { to, escalated: [] };
     readers.set(contactRow(to), reader);
-    reader.reached.push([owned, reached]);
+    reader.escalated.push({ owned, findings });
   }
   return [...readers]
-    .map(([key, { to, reached }]) => contactDraft(key, to, reached, context))
+    .map(([key, { to, escalated }]) => contactDraft(key, to, escalated, context))
     .filter(({ news }) => news.length > 0);
 }
 
 function contactDraft(
   key: string,
   to: Owner,
-  reached: readonly (readonly [ServerWithOwner, EscalatedFinding[]])[],
+  escalated: readonly EscalatedServer[],
   context: DraftContext,
 ): Draft {
   const before = context.log.get(key);
   const row = contactRowNow(before ?? NO_ROW, context);
-  const news = reached.flatMap(([{ server }, findings]) =>
+  const news = escalated.flatMap(({ owned: { server }, findings }) =>
     findings.flatMap(({ finding, last }): NoticeReason[] => {
       const notified = findNoticeTimes(row, server.id, finding.id);
       if (notified !== undefined && Date.parse(notified.at) >= last) return [];
@@ -84,7 +86,9 @@ function contactDraft(
       ];
     }),
   );
-  const servers = reached.map(([owned, open]): NoticeServer => ({ ...owned, open, resolved: [] }));
+  const servers = escalated.map(
+    ({ owned, findings: open }): NoticeServer => ({ ...owned, open, resolved: [] }),
+  );
   const idle = { hold: 'grace', why: 'the contact has already been notified' } as const;
   return { key, to, before, row, servers: servers.toSorted(worstFirst), news, idle };
 }

@@ -75,18 +75,18 @@ export function noticeData(
   const reportTime = memoize(instantOrEmpty);
 
   return ({ kind, to, servers }) => {
-    const asked = servers.filter(({ open }) => open.length > 0);
-    const all = distinctFindings(asked);
+    const affected = servers.filter(({ open }) => open.length > 0);
+    const all = distinctFindings(affected);
     const askedBy = deadlineOf(all);
-    const names = new Set(
-      asked.map(({ server }) => projectOf(server.projectId)).filter((name) => name !== ''),
+    const projectNames = new Set(
+      affected.map(({ server }) => projectOf(server.projectId)).filter((name) => name !== ''),
     );
     const contacts = escalationTo(
       'projectContacts',
-      asked.filter((server) => hasContact(server) && !belongsToSomebodyElse(server, to)),
+      affected.filter((server) => hasContact(server) && !belongsToSomebodyElse(server, to)),
     );
-    const operators = escalationTo('operators', asked);
-    const described = asked.map((server) => {
+    const operators = escalationTo('operators', affected);
+    const described = affected.map((server) => {
       const facts = serverFacts(server, { to, askedBy });
       const findingIds = server.open.map(({ finding }) => finding.id);
       return { facts, findingIds, reportDay: dayOf(facts.reportedAt) };
@@ -95,14 +95,14 @@ export function noticeData(
       kind,
       grouped: groupByProblem(described),
       reader: { name: plainName(to.name ?? ''), by: to.by },
-      projects: [...names].toSorted(),
+      projects: [...projectNames].toSorted(),
       asks: requiredAction(all.map(({ finding }) => finding.kind)),
-      count: asked.length,
+      count: affected.length,
       servers: described.slice(0, MAX_DESCRIBED).map(({ facts }) => facts),
-      others: asked
+      others: affected
         .slice(MAX_DESCRIBED, MAX_DESCRIBED + MAX_NAMED_SERVERS)
         .map(({ server }) => plainName(server.name)),
-      unnamed: Math.max(0, asked.length - MAX_DESCRIBED - MAX_NAMED_SERVERS),
+      unnamed: Math.max(0, affected.length - MAX_DESCRIBED - MAX_NAMED_SERVERS),
       resolved: servers
         .filter(({ resolved }) => resolved.length > 0)
         .slice(0, MAX_NAMED_SERVERS)
@@ -115,7 +115,7 @@ export function noticeData(
       contactsKnow: contacts.know,
       operatorsKnow: operators.know,
       measures,
-      deadlinesDiffer: asked.some(({ open }) => deadlineOf(open) !== askedBy),
+      deadlinesDiffer: affected.some(({ open }) => deadlineOf(open) !== askedBy),
       mixedRoles: servers.some(({ owner }) => owner.by !== to.by),
       aboutOthers: servers.some((server) => belongsToSomebodyElse(server, to)),
       mentioned: servers.length,
@@ -134,7 +134,7 @@ export function noticeData(
     const deadline = deadlineOf(open);
     const ofOther = belongsToSomebodyElse(listed, mail.to);
     const tasks = tasksOf(findings).filter((task) => task.findings[0]!.kind !== 'silence');
-    const others = tasks.slice(MAX_FULL_TASKS);
+    const furtherTasks = tasks.slice(MAX_FULL_TASKS);
     const sooner = new Set(open.filter(hasEarlierDeadline).map(({ finding }) => finding));
     const replies = ofOther ? [] : findings.map((finding) => replyTo(finding, listed));
     return {
@@ -155,8 +155,8 @@ export function noticeData(
       tasks: tasks
         .slice(0, MAX_FULL_TASKS)
         .map((task) => ({ ...factsOfTask(task), sooner: task.findings.some((one) => sooner.has(one)) })),
-      otherTasks: others.slice(0, MAX_NAMED_TASKS).map((task) => factsOfTask(task).name),
-      unnamedTasks: Math.max(0, others.length - MAX_NAMED_TASKS),
+      otherTasks: furtherTasks.slice(0, MAX_NAMED_TASKS).map((task) => factsOfTask(task).name),
+      unnamedTasks: Math.max(0, furtherTasks.length - MAX_NAMED_TASKS),
       findings: open.toSorted(byDueThenWorst).slice(0, MAX_FULL_FINDINGS).map(factsOf),
       more: Math.max(0, open.length - MAX_FULL_FINDINGS),
       remedies: remediesFor(
@@ -180,9 +180,9 @@ export function noticeData(
   }
 
   /** `know` says whether these readers have already been informed. If not, `next` is when they will be, if ever. */
-  function escalationTo(reader: EscalationStep['to'][number], asked: readonly NoticeServer[]) {
+  function escalationTo(reader: EscalationStep['to'][number], affected: readonly NoticeServer[]) {
     const steps = round.policy.escalation.filter(({ to }) => to.includes(reader));
-    const moments = distinctFindings(asked).flatMap(({ finding, notifiedAt }) =>
+    const moments = distinctFindings(affected).flatMap(({ finding, notifiedAt }) =>
       steps.map(({ at }) => clock.stepAt(at, finding, notifiedAt)),
     );
     const first = moments.reduce((least, at) => Math.min(least, at), Number.POSITIVE_INFINITY);
@@ -193,17 +193,17 @@ export function noticeData(
 
 /** What the reader can answer by link. Project contacts do not answer for the servers of others. */
 export function questionIn({ to, servers }: PatchNotice): MailQuestion | undefined {
-  const asked = servers.filter((server) => server.open.length > 0 && !belongsToSomebodyElse(server, to));
-  if (asked.length === 0) return undefined;
+  const affected = servers.filter((server) => server.open.length > 0 && !belongsToSomebodyElse(server, to));
+  if (affected.length === 0) return undefined;
   return {
     topic: 'patch',
-    servers: asked.map(({ server, open }) => ({
+    servers: affected.map(({ server, open }) => ({
       id: server.id,
       name: plainName(server.name),
       deadline: deadlineOf(open),
       findings: open.map(({ finding }) => finding.id),
     })),
-    problems: listProblems(asked),
+    problems: listProblems(affected),
   };
 }
 

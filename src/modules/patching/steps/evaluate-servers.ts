@@ -72,7 +72,7 @@ const MAX_WARNING_LENGTH = 300;
 /** The poll of this process for the run. */
 export interface PollCache {
   /** Polls on the first call, within the calling step; later calls return the same result. */
-  see(scope: StepScope, first?: PollSummary): Promise<PollSnapshot>;
+  see(scope: StepScope, firstPoll?: PollSummary): Promise<PollSnapshot>;
   /** Undefined before the first call of `see`. */
   readonly seen: PollSnapshot | undefined;
 }
@@ -84,8 +84,8 @@ export interface PollCache {
 export function createPollCache(ctx: Ctx): PollCache {
   let seen: PollSnapshot | undefined;
   return {
-    async see(scope, first) {
-      seen ??= await pollAndEvaluate(ctx, scope, first);
+    async see(scope, firstPoll) {
+      seen ??= await pollAndEvaluate(ctx, scope, firstPoll);
       return seen;
     },
     get seen() {
@@ -116,6 +116,7 @@ export async function evaluateServers(ctx: Ctx, polls: PollCache): Promise<PollS
       writtenIds = writeRows(scope, snapshot, ROWS_AT_ONCE);
       return snapshot.unwritten.size - writtenIds.length;
     });
+    // Rows count as written only once the step has succeeded. A step that is answered from the journal writes none.
     for (const id of writtenIds) polls.seen?.unwritten.delete(id);
   }
   return pollSummary;

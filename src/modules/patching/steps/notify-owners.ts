@@ -83,7 +83,7 @@ export async function notifyOwners(ctx: Ctx, polls: PollCache, pollSummary: Poll
     const posted: PostResult = await ctx.step(
       `tell ${n}`,
       { effect: 'idempotent', label: 'Queue the notices' },
-      async (scope) => post(ctx, scope, await decisions.decide(scope), pollSummary),
+      async (scope) => queueBatch(ctx, scope, await decisions.decide(scope), pollSummary),
     );
     removeDone(decisions.decided, posted);
     sent.push(...posted.sent);
@@ -133,7 +133,7 @@ async function summarizeDecisions(
   };
 }
 
-async function post(
+async function queueBatch(
   ctx: Ctx,
   scope: StepScope,
   decided: DecidedNotices,
@@ -141,7 +141,8 @@ async function post(
 ): Promise<PostResult> {
   const { queue, rows, round, recipients, snapshot } = decided;
   writeRows(scope, snapshot, snapshot.unwritten.size);
-  if (ctx.options.to === undefined) for (const [key, row] of rows) writeRow(scope, key, row);
+  const testRecipient = ctx.options.to;
+  if (testRecipient === undefined) for (const [key, row] of rows) writeRow(scope, key, row);
   const stopped = await whyNoMails(ctx, scope);
   if (stopped !== undefined) return { sent: [], left: queue.length, stopped };
   const factsOf = noticeData(round, {
@@ -154,8 +155,8 @@ async function post(
     // Long mails are slow to render, and the run's lease has to be renewed meanwhile.
     await scope.timers.pause(0, scope.signal);
     const mail = await renderNotice(ctx, scope, decision.send, factsOf(decision.send));
-    if (ctx.options.to === undefined) await send(ctx, scope, { decided, decision, mail });
-    else redirect(scope, decision, { to: ctx.options.to, mail });
+    if (testRecipient === undefined) await send(ctx, scope, { decided, decision, mail });
+    else redirect(scope, decision, { to: testRecipient, mail });
   }
   return { sent: batch.map(sentOf), left: queue.length - batch.length };
 }
@@ -189,7 +190,8 @@ function redirect(
 
 /** Stores the status of owners. For those who get mail it is stored together with the mail. */
 async function writeOwnerStatuses(ctx: Ctx, { table }: StepScope, decided: DecidedNotices): Promise<void> {
-  if (ctx.options.to !== undefined) return;
+  const isRedirectedTest = ctx.options.to !== undefined;
+  if (isRedirectedTest) return;
   const known = await table(PATCH_OWNERS).all();
   const { notices, recipients } = decided;
   const statuses = notices.owners.map((decision) => ownerStatusOf(ctx, decision, decided));

@@ -37,17 +37,19 @@ export async function reportCompliance(
 ): Promise<void> {
   const { decisionSummary, sent, kept } = notified;
   const { day, asks, headline, lines, conditions = '', needsAttention } = decisionSummary.report;
-  const { sections: stored = [{ key: 'details', items: lines.map((text) => ({ text })) }] } =
-    decisionSummary.report;
+  // The reports of earlier releases have only lines.
+  const stored = decisionSummary.report.sections ?? [
+    { key: 'details', items: lines.map((text) => ({ text })) },
+  ];
   const sections = [...stored, { key: 'delivery', items: deliveryItems(ctx, notified) }];
   await ctx.step('report', { effect: 'read', label: 'Report to operators' }, async (scope) => {
     await deleteExpired(ctx, scope);
     if (!ctx.acting && ctx.trigger.kind !== 'cron') return;
     const reported = scope.table(PATCH_REPORTS);
     const before = await reported.get(ctx.options.feed);
-    const isNew = decisionSummary.isNew || before?.conditions !== conditions || kept !== undefined;
-    const isDue = needsAttention && scope.now().getTime() - Date.parse(before?.at ?? '') >= REMIND_MS;
-    if (!isNew && !isDue && sent.length === 0) return;
+    const hasNews = decisionSummary.isNew || before?.conditions !== conditions || kept !== undefined;
+    const isReminderDue = needsAttention && scope.now().getTime() - Date.parse(before?.at ?? '') >= REMIND_MS;
+    if (!hasNews && !isReminderDue && sent.length === 0) return;
     if (decisionSummary.isNew)
       scope.table(PATCH_TRENDS).set(dayOf(decisionSummary.trend.at), decisionSummary.trend);
     const at = toIsoSeconds(scope.now());

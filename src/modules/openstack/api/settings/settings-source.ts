@@ -24,8 +24,9 @@ export function findSource(choice: CloudChoice, faults: SettingFaults): Source |
   if (name === undefined && env['OS_AUTH_URL']) return fromEnvironment(env, faults);
 
   const file = readClouds(choice, faults);
+  const hasReportedFault = faults.lines.length > 0;
   if (file === undefined) {
-    if (faults.lines.length > 0) return undefined;
+    if (hasReportedFault) return undefined;
     faults.hasNoCloud = name === undefined;
     const sought = name === undefined ? 'no cloud is configured' : `cannot find ${name}`;
     faults.add(
@@ -41,13 +42,12 @@ export function findSource(choice: CloudChoice, faults: SettingFaults): Source |
     const at = (key: string) => `${file.path} clouds.${chosen}.${key}`;
     const context = { ...choice, at, faults };
     // Horizon's clouds.yaml leaves the password to the environment.
-    const password = !asMap(entry['auth'])['application_credential_secret'] && {
-      password: env['OS_PASSWORD'],
-    };
-    const whole = { ...password, ...withRegion(withProfile(entry, context), context) };
+    const usesApplicationCredential = Boolean(asMap(entry['auth'])['application_credential_secret']);
+    const defaults = usesApplicationCredential ? {} : { password: env['OS_PASSWORD'] };
+    const whole = { ...defaults, ...withRegion(withProfile(entry, context), context) };
     return sourceOf(`cloud ${chosen} (${file.path})`, whole, at, faults);
   }
-  if (faults.lines.length === 0) {
+  if (!hasReportedFault) {
     const fault = chosen === undefined ? 'no cloud is selected' : `cloud ${chosen} does not exist`;
     faults.add(file.path, `${fault}; available clouds: ${names.join(', ') || 'none'}`);
   }
@@ -80,15 +80,15 @@ function withProfile({ profile: name, ...entry }: Entry, context: EntryContext):
 
 /** Applies one of the listed regions with its `values`: the one in OS_REGION_NAME, or else the first. */
 function withRegion({ regions, ...entry }: Entry, { env, at, faults }: EntryContext): Entry {
-  const named = entry['region_name'];
+  const regionName = entry['region_name'];
   // Without `regions`, `region_name` may itself list several regions, separated by commas.
-  const namedRegions = typeof named === 'string' ? named.split(',') : named;
+  const namedRegions = typeof regionName === 'string' ? regionName.split(',') : regionName;
   const listed = [regions || namedRegions || []]
     .flat()
     .map((region): Entry => (typeof region === 'string' ? { name: region } : asMap(region)));
   if (listed.length === 0) return entry;
   // If `region_name` is set beside `regions`, openstacksdk ignores it. That would reboot hypervisors of another region.
-  const chosenInFile = regions && named;
+  const chosenInFile = regions && regionName;
   const chosenInEnvironment = listed.length > 1 && env['OS_REGION_NAME'];
   const wanted = chosenInFile || chosenInEnvironment;
   const region = wanted ? listed.find(({ name }) => name === wanted) : listed[0];

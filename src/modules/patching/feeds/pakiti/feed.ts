@@ -57,7 +57,7 @@ export function openPakiti(name: string, settings: PakitiSettings): PatchFeed {
   };
 }
 
-/** In the result, `advice` holds the CVE tags, and `doubts` holds the reasons why the list may be incomplete. */
+/** An optional request gives what it `got`, and its `faults`. `doubts` are the reasons why the list may be incomplete. */
 async function queryPakiti(
   api: PakitiApi,
   { hostGroup, packages: wantsPackages = true }: PakitiSettings,
@@ -65,8 +65,8 @@ async function queryPakiti(
 ) {
   const listing = await askHosts(api, hostGroup);
   // Read after the list: a response proves that the database was up until the list was complete.
-  const advice = await tryOptional(() => api.readText('exportCvesTags.php', {}, readCveTags), []);
-  const hasNoTags = listing.rows === 0 && advice.got.length === 0 && advice.faults.length === 0;
+  const cveTags = await tryOptional(() => api.readText('exportCvesTags.php', {}, readCveTags), []);
+  const hasNoTags = listing.rows === 0 && cveTags.got.length === 0 && cveTags.faults.length === 0;
   if (hasNoTags) throw new HttpError(NO_TAGS, { retryable: false, status: 200 });
   const exceptions = await tryOptional(
     () => api.readText('exportCvesExceptions.php', {}, readExceptions),
@@ -74,7 +74,7 @@ async function queryPakiti(
   );
   const pairs = pairsOf(listing);
   const packages = await readPackages(api, wantsPackages ? pairs : []);
-  const answers = { listing, pairs, tags: advice.got, exceptions: exceptions.got, packages: packages.got };
+  const answers = { listing, pairs, tags: cveTags.got, exceptions: exceptions.got, packages: packages.got };
   const listCve = (cveName: string) => askHosts(api, hostGroup, { cveName, activity: WITH_ANY_REPORT });
   const cutOffCheck = await tryOptional(() => findCut(listing, request, listCve), []);
   const withdrawn = await tryOptional(() => findWithdrawn(api, answers, request), []);
@@ -84,7 +84,7 @@ async function queryPakiti(
     ...(request.open.size > 0 ? exceptions.faults : []),
   ];
   const doubts = [
-    ...advice.faults.map((fault) =>
+    ...cveTags.faults.map((fault) =>
       joinClauses('the list may be cut off, and the dates of tags are unknown', fault),
     ),
     ...cutOffCheck.got,
@@ -93,17 +93,17 @@ async function queryPakiti(
     ),
   ];
   const checkpoint = checkpointOf(answers, request);
-  return { listing, advice, exceptions, packages, doubts, checkpoint, withdrawn: withdrawn.got };
+  return { listing, cveTags, exceptions, packages, doubts, checkpoint, withdrawn: withdrawn.got };
 }
 
 type Responses = Awaited<ReturnType<typeof queryPakiti>>;
 
 function buildPoll(
-  { listing, advice, exceptions, packages, doubts, checkpoint, withdrawn }: Responses,
+  { listing, cveTags, exceptions, packages, doubts, checkpoint, withdrawn }: Responses,
   { timezone, tags: order, staleMs = Infinity }: PakitiSettings,
   { feed, takenAt }: Pick<Poll, 'feed' | 'takenAt'>,
 ): Poll {
-  const hosts = hostsOf(listing, { timezone, order, advice: advice.got, packages: packages.got });
+  const hosts = hostsOf(listing, { timezone, order, advice: cveTags.got, packages: packages.got });
   const newest = latestTime(hosts.map(({ lastReport }) => lastReport));
   const stale = staleFault(newest, takenAt, { timezone, staleMs });
   return {

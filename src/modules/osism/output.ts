@@ -2,10 +2,12 @@
  * Parses the output of `osism`, after colour codes have been removed. The command has no machine-readable format. It
  * only prints tables and log lines, which may be mixed with warnings.
  */
+import { CallError } from '../../common/errors.ts';
 import { plainName } from '../../common/names.ts';
 
 const TASK = /\bTask ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\b/;
 const LOCK = /Tasks are LOCKED by (.+) at (\S+)/;
+const UNKNOWN_COMMAND = /is not an? osism command/;
 const REASON = /\| Reason: (.+)/;
 const FAULT = /(?:(?:fatal|failed): \[|ERROR)[^\p{Cc}]*/u;
 /** Ansible prints all details of a failed task in one line. */
@@ -16,9 +18,16 @@ export function findTaskId(lines: readonly string[]): string | undefined {
   return lines.findLast((line) => TASK.test(line))?.match(TASK)?.[1];
 }
 
-/** Who locked OSISM, when and why, from `osism lock status`; null if it is not locked or does not support locks. */
-export function parseLock(status: string): string | null {
+/**
+ * Who locked OSISM, when and why, from `osism lock status`; null if it is not locked or does not support locks. If the
+ * command has failed, the lock is unknown, so this throws an error that the step retries.
+ */
+export function parseLock(status: string, exit: number): string | null {
   const [, who, since] = LOCK.exec(status) ?? [];
+  if (who === undefined && exit !== 0 && !UNKNOWN_COMMAND.test(status)) {
+    const message = `\`osism lock status\` failed with exit code ${exit}, so OSISM may be locked. Run it on the manager to see why`;
+    throw new CallError(message, { retryable: true, sent: true });
+  }
   if (who === undefined) return null;
   const reason = REASON.exec(status)?.[1];
   return `${who} since ${since}${reason === undefined ? '' : `: "${reason}"`}`;

@@ -43,15 +43,19 @@ describe('the parser for the output of `osism apply`', () => {
 
 it.each([
   ['Tasks are UNLOCKED', null],
-  ["osism: 'lock status' is not an osism command.", null],
   ['Tasks are LOCKED by kim at 2026-11-24T20:00:00', 'kim since 2026-11-24T20:00:00'],
 ])('the output "%s" of `osism lock status` is parsed as %s', (said, lock) => {
-  expect(parseLock(`${at('INFO', said)}\n`)).toBe(lock);
+  expect(parseLock(`${at('INFO', said)}\n`, 0)).toBe(lock);
+});
+
+it('takes a failed `osism lock status` for no lock only if OSISM does not know the command', () => {
+  expect(parseLock("osism: 'lock status' is not an osism command.", 2)).toBeNull();
+  expect(() => parseLock('Error 111 connecting to redis:6379.', 1)).toThrow('may be locked');
 });
 
 it('the description of an OSISM lock includes its reason, if one was given', () => {
   const said = `${at('INFO', 'Tasks are LOCKED by kim at 2026-11-24T20:00:00')}\n${at('INFO', 'Reason: new disks')}\n`;
-  expect(parseLock(said)).toBe('kim since 2026-11-24T20:00:00: "new disks"');
+  expect(parseLock(said, 0)).toBe('kim since 2026-11-24T20:00:00: "new disks"');
 });
 
 describe('a play for which `osism apply` has stopped waiting', () => {

@@ -129,6 +129,6 @@ async function awaitUnlock(ctx: Ctx, key: string, manager: string, lock: string)
 /** Plays check the lock themselves, but other commands, such as the update of the manager, do not. */
 async function readLock(ctx: Ctx, manager: string, signal: AbortSignal): Promise<string | null> {
   const options = { timeoutMs: QUERY_TIMEOUT_MS, signal };
-  const { stdout, stderr } = await ctx.host(manager).run(['osism', 'lock', 'status'], options);
-  return parseLock(stdout + stderr);
+  const { exit, stdout, stderr } = await ctx.host(manager).run(['osism', 'lock', 'status'], options);
+  return parseLock(stdout + stderr, exit);
 }

@@ -356,8 +356,9 @@ async function applyOrUndo(
     { timeoutMs: COMMAND_TIMEOUT_MS, signal },
   );
   const why = whyFailed(command.on, argv, result);
-  if (why !== undefined)
-    throw new PermanentError(joinClauses(`the holdOff command "${command.name}" could not be undone`, why));
+  if (why === undefined) return;
+  const action = shouldApply ? 'applied again' : 'undone';
+  throw new PermanentError(joinClauses(`the holdOff command "${command.name}" could not be ${action}`, why));
 }
 
 /** Other hypervisors that need exactly the same command now. */

@@ -11,10 +11,10 @@ import { type Context, defineJob, type StepScope } from '../../core/context.ts';
 import type { CronJob } from '../../core/engine/cron.ts';
 import { dueInstants } from '../../core/engine/schedule.ts';
 import { renderSections } from '../../core/reports/render-text.ts';
-import { readQuestion } from '../../modules/hypervisors/campaign/steps/read-question.ts';
+import { readPlannerInput } from '../../modules/hypervisors/campaign/steps/read-planner-input.ts';
 import { survey } from '../../modules/hypervisors/campaign/steps/survey.ts';
 import type {
-  CampaignQuestion,
+  CampaignPlanInput,
   StalledHypervisor,
 } from '../../modules/hypervisors/forecast/campaign-backlog.ts';
 import type { Suggestion } from '../../modules/hypervisors/forecast/campaign-forecast.ts';
@@ -74,7 +74,7 @@ export async function openEstimator(
   const { world } = simulator;
   // Each call of `estimate` runs the job below, which takes its input from these variables and leaves its result there.
   let site = initialSite;
-  let needs: CampaignQuestion['needs'] | undefined;
+  let needs: CampaignPlanInput['needs'] | undefined;
   let isDefragmented = false;
   let latestAssessment: Assessment | undefined;
 
@@ -153,7 +153,7 @@ interface ProjectionInput {
   readonly deadline: number | undefined;
   readonly wantsAdvice: boolean;
   readonly concurrency: number;
-  readonly needs: CampaignQuestion['needs'];
+  readonly needs: CampaignPlanInput['needs'];
   readonly world: World;
   /** The campaign starts with the first night after this time. */
   readonly from: number;
@@ -173,7 +173,7 @@ async function projectCampaign(
     ...siteRules,
     isolatedAggregates: [...new Set([...siteRules.isolatedAggregates, ...isolated])],
   };
-  const planInput = await readQuestion(ctx, scope, { site: { ...ctx, options }, needs });
+  const planInput = await readPlannerInput(ctx, scope, { site: { ...ctx, options }, needs });
   const scheduled = listStarts(campaign, from);
   // The first run waits for the end of a defragmentation.
   const starts = scheduled.map((start) => Math.max(start, world.now));
@@ -220,7 +220,7 @@ function listStarts(schedule: CronJob, from: number): number[] {
 }
 
 /** What a campaign would measure in the simulated cloud. */
-function simulatedPace({ state }: World, planInput: CampaignQuestion) {
+function simulatedPace({ state }: World, planInput: CampaignPlanInput) {
   const { mbPerSecond, stopMs, awayMs, agentMs } = state.pace;
   const { servers } = planInput.fleet;
   const assumed = estimateDrain(planInput, '', servers).drainSeconds;

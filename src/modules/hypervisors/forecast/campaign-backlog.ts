@@ -15,7 +15,7 @@ import { claimOn } from '../tables/claims.ts';
 import type { Maintenance } from '../tables/maintenances.ts';
 
 /** The planner's input for a whole campaign. `holds` has the claims, the breakers, past results and the time. */
-export type CampaignQuestion = RebootPlanInput & {
+export type CampaignPlanInput = RebootPlanInput & {
   readonly holds: Exclusions;
   readonly admission: Admission;
 };
@@ -60,7 +60,7 @@ export function settledFleet({ fleet, ended = [] }: RebootPlanInput): Fleet {
 }
 
 /** A maintenance that ends by itself only delays its hypervisor, as a claim does. */
-export function withMaintenancesAsClaims<Question extends CampaignQuestion>(
+export function withMaintenancesAsClaims<Question extends CampaignPlanInput>(
   input: Question,
   maintenances: ReadonlyMap<string, Maintenance>,
 ): Question {
@@ -104,7 +104,7 @@ function cannotBeDrained({ obstacles }: Obstructed): boolean {
 }
 
 /** Delays each hypervisor that restarts servers by one more notice period. */
-export function withSecondNotice(backlog: Backlog, { lastResort }: CampaignQuestion): Backlog {
+export function withSecondNotice(backlog: Backlog, { lastResort }: CampaignPlanInput): Backlog {
   const noticeMs = (lastResort?.noticeHours ?? 0) * HOUR_MS;
   const queue = backlog.queue.map((reboot) =>
     reboot.restarts === undefined ? reboot : { ...reboot, notBefore: reboot.notBefore + noticeMs },
@@ -113,7 +113,7 @@ export function withSecondNotice(backlog: Backlog, { lastResort }: CampaignQuest
 }
 
 /** Plans the whole round without the limits of a single night. Missing notices are sent at the time `nextRun`. */
-export function planBacklog(input: CampaignQuestion, nextRun: number): Backlog {
+export function planBacklog(input: CampaignPlanInput, nextRun: number): Backlog {
   const { holds, admission, fleet } = input;
   // Notice periods, claims and the limits of a night only delay a reboot, so the projection applies them later.
   const { order, waits, held } = planReboots({
@@ -148,7 +148,7 @@ export function planBacklog(input: CampaignQuestion, nextRun: number): Backlog {
   return { queue, blocked, waiting };
 }
 
-function findWhenFree(input: CampaignQuestion, name: string): number {
+function findWhenFree(input: CampaignPlanInput, name: string): number {
   const claim = claimOn(input.holds.claims, name);
   const chosenTimes = Object.values(input.waiting[name]?.agreed ?? {}).map(({ from }) => from);
   const times = [claim?.until, ...chosenTimes].map((time) => (time ? Date.parse(time) : 0));
@@ -156,7 +156,7 @@ function findWhenFree(input: CampaignQuestion, name: string): number {
 }
 
 /** Returns 0 if the drain need not wait for a notice to the owner of this server. */
-function endOfNotice(input: CampaignQuestion, server: Server, nextRun: number): number {
+function endOfNotice(input: CampaignPlanInput, server: Server, nextRun: number): number {
   const { notice, policy, holds } = input;
   if (!notice?.noticeHours) return 0;
   const isInterrupted = ['stop', 'cold'].includes(decideDrain(server, policy).does);
@@ -169,9 +169,9 @@ function endOfNotice(input: CampaignQuestion, server: Server, nextRun: number): 
 
 /** Returns the servers that cannot leave blocked hypervisors, and the planner's input if their owners shut them down. */
 export function withOwnersHelp(
-  input: CampaignQuestion,
+  input: CampaignPlanInput,
   backlog: Backlog,
-): { readonly question: CampaignQuestion; readonly servers: readonly Server[] } {
+): { readonly question: CampaignPlanInput; readonly servers: readonly Server[] } {
   const { fleet, policy } = input;
   const blocked = new Set(backlog.blocked.map(({ name }) => name));
   const isInTheWay = (server: Server): boolean =>

@@ -8,7 +8,7 @@ import type { Advice } from '../tables/forecasts.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import {
   type Backlog,
-  type CampaignQuestion,
+  type CampaignPlanInput,
   planBacklog,
   settledFleet,
   withOwnersHelp,
@@ -23,7 +23,7 @@ import { estimateWaits, type WaitOutlook } from './wait-outlook.ts';
 /** Times are in ms since 1970. */
 export interface ForecastInput {
   /** The input of the planner: the fleet, the needs of its hypervisors and the site's rules. */
-  readonly question: CampaignQuestion;
+  readonly question: CampaignPlanInput;
   /** The schedule and the limits as they are configured. Advice is found by trying changes to them. */
   readonly scenario: Scenario;
   readonly rules: DrainRules;

@@ -11,7 +11,7 @@ import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import { sortForReboot } from '../reboot/plan/reboot-sort-order.ts';
 import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
 import { type RebootRecord, recordOf } from '../tables/reboots.ts';
-import type { Backlog, CampaignQuestion, QueuedReboot, StalledHypervisor } from './campaign-backlog.ts';
+import type { Backlog, CampaignPlanInput, QueuedReboot, StalledHypervisor } from './campaign-backlog.ts';
 import { ProjectedLoad } from './projected-load.ts';
 import { fitsWindow, type Outage, projectRun, type RunConditions, type RunTimes } from './projected-run.ts';
 
@@ -50,7 +50,7 @@ export interface Projection {
 }
 
 interface CampaignConditions extends Scenario, RunConditions {
-  readonly question: CampaignQuestion;
+  readonly question: CampaignPlanInput;
 }
 
 export const HORIZON_DAYS = 180;
@@ -65,7 +65,7 @@ class ProjectedCampaign {
   readonly #remaining: Map<string, QueuedReboot>;
   readonly #load: ProjectedLoad;
   /** The admission rules often search the fleet for servers in ERROR, so this copy has no other servers. */
-  readonly #fleet: CampaignQuestion['fleet'];
+  readonly #fleet: CampaignPlanInput['fleet'];
   readonly #needs: Record<string, RebootNeed>;
   readonly #records: Record<string, RebootRecord>;
   /** When each hypervisor that has been rebooted so far was back in service. */
@@ -170,7 +170,7 @@ class ProjectedCampaign {
   }
 
   /** A hypervisor that is disabled until its reboot is back in service afterwards, and must not pause a later ring. */
-  #fleetSoFar(): CampaignQuestion['fleet'] {
+  #fleetSoFar(): CampaignPlanInput['fleet'] {
     const hypervisors = this.#fleet.hypervisors.map((host) =>
       this.#dates.has(host.name) ? { ...host, disabled: undefined } : host,
     );

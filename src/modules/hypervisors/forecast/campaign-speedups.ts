@@ -8,7 +8,7 @@ import { isOfKind } from '../../openstack/fleet/failure-domains.ts';
 import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import type { Advice } from '../tables/forecasts.ts';
-import type { Backlog, CampaignQuestion } from './campaign-backlog.ts';
+import type { Backlog, CampaignPlanInput } from './campaign-backlog.ts';
 import { HORIZON_DAYS, type Scenario } from './campaign-projection.ts';
 
 export interface Speedup {
@@ -33,7 +33,11 @@ const ADVISED_MAKE_ROOM = 10;
 /** Parallel drains take at most this share of a large fleet out of service. */
 const MAX_SHARE_OUT = 0.1;
 
-export function listSpeedups(scenario: Scenario, backlog: Backlog, plannerInput: CampaignQuestion): Speedups {
+export function listSpeedups(
+  scenario: Scenario,
+  backlog: Backlog,
+  plannerInput: CampaignPlanInput,
+): Speedups {
   const { queue, blocked } = backlog;
   const domains = [...new Set(queue.flatMap((planned) => planned.domains))];
   const zones = domains.filter((domain) => isOfKind(domain, 'zone')).length;

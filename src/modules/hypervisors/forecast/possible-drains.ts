@@ -5,7 +5,7 @@ import { nextDrain } from '../campaign/parallel/parallel-scheduler.ts';
 import type { AssignedDrain, ParallelRules } from '../campaign/parallel/parallel-state.ts';
 import { clusterOf } from '../drain/cluster-members.ts';
 import { withoutReservations } from '../tables/reservations.ts';
-import type { Backlog, CampaignQuestion } from './campaign-backlog.ts';
+import type { Backlog, CampaignPlanInput } from './campaign-backlog.ts';
 
 /** The rules without their one function, so that they can be sent to another thread. */
 export type DrainRules = Omit<ParallelRules, 'clusterOf'>;
@@ -18,7 +18,7 @@ export interface PossibleDrains {
 }
 
 export function countPossibleDrains(
-  plannerInput: CampaignQuestion,
+  plannerInput: CampaignPlanInput,
   { queue }: Backlog,
   siteRules: DrainRules,
 ): PossibleDrains {

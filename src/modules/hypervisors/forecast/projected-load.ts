@@ -10,7 +10,7 @@ import { estimateDrain } from '../reboot/plan/reboot-order.ts';
 import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import { movers } from '../reboot/plan/why-held.ts';
 import { withoutReservations } from '../tables/reservations.ts';
-import type { CampaignQuestion } from './campaign-backlog.ts';
+import type { CampaignPlanInput } from './campaign-backlog.ts';
 
 interface LoadedHost {
   readonly hypervisor: Hypervisor;
@@ -31,10 +31,10 @@ interface Target {
 const UNRANKED = Number.POSITIVE_INFINITY;
 
 export class ProjectedLoad {
-  readonly #question: CampaignQuestion;
+  readonly #question: CampaignPlanInput;
   readonly #hosts = new Map<string, LoadedHost>();
 
-  constructor(question: CampaignQuestion) {
+  constructor(question: CampaignPlanInput) {
     this.#question = question;
     const { hypervisors, servers } = withoutReservations(question.fleet, question.reserved ?? {});
     const guests = Map.groupBy(servers, ({ hypervisor }) => hypervisor);

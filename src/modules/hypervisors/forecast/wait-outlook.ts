@@ -5,7 +5,7 @@ import { DAY_MS } from '../../../common/time/duration.ts';
 import type { ReportSection } from '../../../core/reports/report.ts';
 import { daysUntilAllEnd } from '../../openstack/fleet/server-lifetimes.ts';
 import { isAwaited } from '../drain/drain-policy.ts';
-import type { CampaignQuestion } from './campaign-backlog.ts';
+import type { CampaignPlanInput } from './campaign-backlog.ts';
 
 export interface WaitOutlook {
   /** The number of such hypervisors. */
@@ -21,7 +21,7 @@ export interface WaitRules {
 }
 
 export function estimateWaits(
-  { fleet, policy, lives: lifetimes = {}, holds }: CampaignQuestion,
+  { fleet, policy, lives: lifetimes = {}, holds }: CampaignPlanInput,
   hypervisors: readonly string[],
 ): WaitOutlook {
   const byHost = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);

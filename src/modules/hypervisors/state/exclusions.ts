@@ -19,7 +19,13 @@ export interface Exclusions {
   readonly futileReboots?: Readonly<Record<string, FutileReboot>>;
 }
 
-export const NO_HOLDS: Exclusions = { now: new Date(0), zone: 'UTC', claims: {}, breakers: {}, records: {} };
+export const NO_EXCLUSIONS: Exclusions = {
+  now: new Date(0),
+  zone: 'UTC',
+  claims: {},
+  breakers: {},
+  records: {},
+};
 
 /** Why this hypervisor must not be rebooted into `kernel`, regardless of its guests; undefined when it may be. */
 export function whyExcluded(

@@ -3,4 +3,4 @@ import { defineTable } from '../../../core/engine/table-name.ts';
 import type { KnownRows } from '../../openstack/fleet/stale-records.ts';
 
 /** The keys of the stale records that the latest check found, by hypervisor. */
-export const BOOKS = defineTable<KnownRows>('books');
+export const STALE_RECORDS = defineTable<KnownRows>('books');

@@ -10,7 +10,7 @@ import type {
   RebootPlanInput,
 } from '../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../../../../src/modules/hypervisors/reboot/reboot-outcome.ts';
-import { NO_HOLDS } from '../../../../src/modules/hypervisors/state/exclusions.ts';
+import { NO_EXCLUSIONS } from '../../../../src/modules/hypervisors/state/exclusions.ts';
 import type { RebootNeed } from '../../../../src/modules/hypervisors/tables/reboot-need.ts';
 import {
   type RebootRecord,
@@ -69,7 +69,7 @@ function plan({ hypervisors, servers = [], past = {}, ...more }: Asked): RebootP
     mbPerSecond: 100,
     waiting: {},
     maxWaiting: 1,
-    holds: { ...NO_HOLDS, records: Object.fromEntries(known) as RebootRecords },
+    holds: { ...NO_EXCLUSIONS, records: Object.fromEntries(known) as RebootRecords },
     ...more,
   });
 }
@@ -194,7 +194,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     const records = { hv1: historyOf(['done']), hv2: historyOf(['back']) } as RebootRecords;
     const done: RebootNeed = { ...needIn('boot-2'), need: 'no', running: '6.1.0-28' } as RebootNeed;
     const needs = { hv1: done, hv2: needIn('boot-1'), hv3: needIn('boot-1') };
-    const holds = { ...NO_HOLDS, now: new Date(TUESDAY + 2 * DAY_MS), records };
+    const holds = { ...NO_EXCLUSIONS, now: new Date(TUESDAY + 2 * DAY_MS), records };
 
     expect(names(plan({ hypervisors, needs, holds, admission: ofCanary }).order)).toEqual(['hv3', 'hv2']);
     const last = { ...ofCanary, rings: ofCanary.rings.slice(0, 1) };

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { planReboots } from '../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type { RebootPlanInput } from '../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
-import { NO_HOLDS } from '../../../../src/modules/hypervisors/state/exclusions.ts';
+import { NO_EXCLUSIONS } from '../../../../src/modules/hypervisors/state/exclusions.ts';
 import type { Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, needsReboot, server, size } from '../../../support/builders.ts';
 
@@ -110,7 +110,7 @@ describe('a server with a passthrough device that prefers cold migration', () =>
 describe('an owner who refuses to have a server stopped', () => {
   const why = 'kim recorded that its owner does not agree to a restart: a long job';
   const gpu = { pinned: 'PCI device of class gpu' };
-  const holds = { ...NO_HOLDS, now: new Date('2026-11-26T22:00:00Z') };
+  const holds = { ...NO_EXCLUSIONS, now: new Date('2026-11-26T22:00:00Z') };
   const refused = (at: string) => ({ noticeHours: 0, notices: {}, refusals: { a: { why, at } } });
 
   it("blocks a hypervisor's reboot for a month after an owner refuses to have a server stopped, or until the owner replies again", () => {

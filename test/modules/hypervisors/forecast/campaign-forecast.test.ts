@@ -15,7 +15,7 @@ import {
 import { describeCampaignForecast } from '../../../../src/modules/hypervisors/forecast/deadline-report.ts';
 import { campaignSettings } from '../../../../src/modules/hypervisors/options/campaign-options.ts';
 import { advisoryAddress } from '../../../../src/modules/hypervisors/options/deadline-option.ts';
-import { type Exclusions, NO_HOLDS } from '../../../../src/modules/hypervisors/state/exclusions.ts';
+import { type Exclusions, NO_EXCLUSIONS } from '../../../../src/modules/hypervisors/state/exclusions.ts';
 import {
   type Reservations,
   reservedReason,
@@ -101,7 +101,7 @@ function forecast({
         : undefined,
       policy: options,
       notice: { noticeHours, notices: {} },
-      holds: { ...NO_HOLDS, now: new Date(now), ...holds },
+      holds: { ...NO_EXCLUSIONS, now: new Date(now), ...holds },
       admission: admissionOf({ options, window }),
     },
     scenario: {

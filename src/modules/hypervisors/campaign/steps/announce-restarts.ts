@@ -20,7 +20,7 @@ import { whyAllStopped } from '../../state/exclusions.ts';
 import { OWNER_NOTICES, RESTART_RECEIPTS } from '../../tables/owner-notices.ts';
 import { type CampaignProgress, pendingNeeds } from '../campaign-progress.ts';
 import type { CampaignNight } from './campaign-night.ts';
-import { PLANNER, readQuestion } from './read-question.ts';
+import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 
 type Restart = Announcement & {
   readonly server: Server;
@@ -91,7 +91,7 @@ export async function announceRestarts(ctx: Campaign, night: CampaignNight, key:
 async function chooseRestarts(ctx: Campaign, scope: StepScope, night: CampaignProgress): Promise<Restart[]> {
   const subject = { site: ctx, needs: pendingNeeds(night), deadline: night.plan.deadline };
   for (let round = 1; ; round += 1) {
-    const plannerInput = await readQuestion(ctx, scope, subject);
+    const plannerInput = await readPlannerInput(ctx, scope, subject);
     if (whyAllStopped(plannerInput.holds) !== undefined) return [];
     const { announcements = [] } = await scope.compute(PLANNER, planReboots, plannerInput);
     const servers = new Map(plannerInput.fleet.servers.map((server) => [server.id, server]));

@@ -11,7 +11,7 @@ import { chooseClosures } from '../../reboot/plan/closures.ts';
 import { pendingNeeds } from '../campaign-progress.ts';
 import { checkBeforeStart } from './before-start/start-checks.ts';
 import type { CampaignNight } from './campaign-night.ts';
-import { readQuestion } from './read-question.ts';
+import { readPlannerInput } from './read-planner-input.ts';
 
 const CLOSURES_MODULE = import.meta.resolve('../../reboot/plan/closures.ts');
 /** A hypervisor whose restart is later than this is closed by a later campaign. */
@@ -44,7 +44,7 @@ export async function closeUntilRestart(ctx: Campaign, night: CampaignNight): Pr
 
 async function chooseHypervisors(ctx: Campaign, scope: StepScope, night: CampaignNight) {
   const { plan, waitRuns } = night;
-  const plannerInput = await readQuestion(ctx, scope, {
+  const plannerInput = await readPlannerInput(ctx, scope, {
     site: ctx,
     needs: pendingNeeds(night),
     deadline: plan.deadline,

@@ -7,7 +7,7 @@ import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { nextRunKey, pendingNeeds, putOffForRoom } from '../campaign-progress.ts';
 import { type CampaignNight, readStopRequest } from './campaign-night.ts';
-import { PLANNER, readQuestion } from './read-question.ts';
+import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 
 /** `label` makes the keys of the checks before this hypervisor differ from those of its earlier turn. */
 export type NewTurn = PlannedReboot & { readonly label: string };
@@ -88,7 +88,7 @@ async function planAgain(
   const label = 'Check which postponed hypervisors can be drained now';
   const replanned = await tryStep(() =>
     ctx.step(key, { effect: 'read', label }, async (scope) => {
-      const plannerInput = await readQuestion(ctx, scope, {
+      const plannerInput = await readPlannerInput(ctx, scope, {
         site: ctx,
         needs,
         only: [...only, ...restarting],

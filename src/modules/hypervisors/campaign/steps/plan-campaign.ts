@@ -19,7 +19,7 @@ import { describePlan } from '../reboot-report.ts';
 import { settingsHints } from '../settings-hints.ts';
 import { unknownAggregates } from '../unknown-aggregates.ts';
 import { awaitImminentRestarts } from './announce-restarts.ts';
-import { PLANNER, readQuestion } from './read-question.ts';
+import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 import { recordObstacles } from './review-hypervisors.ts';
 import { survey } from './survey.ts';
 
@@ -44,7 +44,7 @@ export async function planCampaign(ctx: Campaign, deadline?: number): Promise<Ca
   });
   await awaitImminentRestarts(ctx);
   const plan = await ctx.step('plan', { effect: 'read', label: 'Plan the night' }, async (scope) => {
-    const plannerInput = await readQuestion(ctx, scope, { site: ctx, needs, deadline });
+    const plannerInput = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline });
     const { fleet, holds: exclusions } = plannerInput;
     const names = fleet.hypervisors.map(({ name }) => name);
     const idle = idleClaims(exclusions.claims, names, exclusions.now);

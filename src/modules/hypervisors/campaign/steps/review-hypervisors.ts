@@ -22,7 +22,7 @@ import { OBSTACLE_AGES, type ObstacleAges, PLAN_OBSTACLES } from '../../tables/p
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { type CampaignResult, needsLeft, type TakenByOthers } from '../night-tally.ts';
 import { obstaclesIn } from '../plan-obstacles.ts';
-import { PLANNER, type QuestionSubject, readQuestion } from './read-question.ts';
+import { PLANNER, type PlannerInputSubject, readPlannerInput } from './read-planner-input.ts';
 
 /**
  * Adds the obstacles that are left after the night's work, which may have cleared some and found others. If the cloud
@@ -76,14 +76,14 @@ async function readTakenByOthers(
 export async function reviewHypervisors(
   ctx: Context<unknown>,
   scope: StepScope,
-  subject: QuestionSubject,
+  subject: PlannerInputSubject,
 ): Promise<Obstructed[]> {
-  const plannerInput = await readQuestion(ctx, scope, subject);
+  const plannerInput = await readPlannerInput(ctx, scope, subject);
   const plan = await scope.compute(PLANNER, planReboots, plannerInput);
   return recordObstacles(ctx, scope, { ...subject, plannerInput, plan });
 }
 
-interface MadePlan extends Pick<QuestionSubject, 'site' | 'waitRuns'> {
+interface MadePlan extends Pick<PlannerInputSubject, 'site' | 'waitRuns'> {
   readonly plannerInput: RebootPlanInput;
   readonly plan: RebootPlan;
 }

@@ -8,7 +8,7 @@ import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { CampaignStop } from '../night-tally.ts';
 import type { CampaignNight } from './campaign-night.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
-import { PLANNER, readQuestion } from './read-question.ts';
+import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 import { listStartedWaits, startWaits, type WaitTurns } from './start-waits.ts';
 
 /**
@@ -38,7 +38,7 @@ export async function waitForStubborn(
   const planned = await tryStep(() =>
     ctx.step('plan the waits for stubborn servers', { effect: 'read', label }, async (scope) => {
       const plannerInput = {
-        ...(await readQuestion(ctx, scope, { site: ctx, needs, deadline: plan.deadline })),
+        ...(await readPlannerInput(ctx, scope, { site: ctx, needs, deadline: plan.deadline })),
         maxWaiting: freeWaitSlots,
       };
       const { waits, stubborn = [] } = await scope.compute(PLANNER, planReboots, plannerInput);

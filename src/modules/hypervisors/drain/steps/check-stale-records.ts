@@ -12,7 +12,7 @@ import {
 } from '../../../openstack/fleet/stale-records.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
-import { BOOKS } from '../../tables/stale-records.ts';
+import { STALE_RECORDS } from '../../tables/stale-records.ts';
 
 /** Notes each stale record with the command that removes it. Returns an obstacle only if they cannot be read. */
 export async function checkStaleRecords(
@@ -44,7 +44,7 @@ export async function findStaleRecords(
 ): Promise<readonly StaleRecord[]> {
   const records = await readStaleRecords(cloud, name);
   const keys = records.map(({ key }) => key);
-  if (acting) table(BOOKS).set(name, keys);
+  if (acting) table(STALE_RECORDS).set(name, keys);
   return records;
 }
 

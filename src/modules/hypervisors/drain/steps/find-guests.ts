@@ -11,7 +11,7 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { askGuests } from '../../probe/steps/ask-host.ts';
 import { type BlockedServer, describeBlockingServers } from '../../state/describe-servers.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
-import { BOOKS } from '../../tables/stale-records.ts';
+import { STALE_RECORDS } from '../../tables/stale-records.ts';
 import { clusterOf } from '../cluster-members.ts';
 import { decideDrain } from '../drain-policy.ts';
 import { watchMs } from '../harm/judge-servers.ts';
@@ -176,7 +176,7 @@ export async function whyDrainIsInVain(
   const evidence = {
     occupancy: await ctx.cloud.occupancy(name),
     host: await askGuests(ctx, name, listDomains, signal),
-    known: (await table(BOOKS).get(name)) ?? [],
+    known: (await table(STALE_RECORDS).get(name)) ?? [],
   };
   return whyCannotBeEmptied(evidence, leaving);
 }

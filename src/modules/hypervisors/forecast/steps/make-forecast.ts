@@ -6,7 +6,7 @@ import { firstStart, type SiteWindow, windowAt } from '../../../../common/time/w
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
 import { parallelRulesOf } from '../../campaign/campaign-rules.ts';
-import { type QuestionSubject, readQuestion } from '../../campaign/steps/read-question.ts';
+import { type PlannerInputSubject, readPlannerInput } from '../../campaign/steps/read-planner-input.ts';
 import { reviewHypervisors } from '../../campaign/steps/review-hypervisors.ts';
 import { rebootRunOf } from '../../compute-service/disable-reason.ts';
 import { type Agreements, hasAgreedInAdvance } from '../../drain/drain-policy.ts';
@@ -21,7 +21,7 @@ import { findRoundStart, readOpenRound } from '../../tables/announced-rounds.ts'
 import { FORECASTS, type StoredForecast } from '../../tables/forecasts.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
 import {
-  type CampaignQuestion,
+  type CampaignPlanInput,
   withMaintenancesAsClaims,
   withUndrainableAsUnfit,
 } from '../campaign-backlog.ts';
@@ -42,7 +42,7 @@ const NEED_WHILE_BOOTING = {
   next: '',
 } as const;
 
-interface ForecastSubject extends QuestionSubject {
+interface ForecastSubject extends PlannerInputSubject {
   /** The hypervisors that have obstacles, if this run has just found that out. */
   readonly obstructed?: readonly Obstructed[];
   /** A deadline for all hypervisors, in ms since 1970. It replaces the deadlines that the site has set. */
@@ -59,7 +59,7 @@ export async function makeForecast(
   const { site } = subject;
   const obstructed = subject.obstructed ?? (await reviewHypervisors(ctx, scope, subject));
   const { due, beyondReboots } = await readDueDates(ctx, scope, subject);
-  const question = await readPlannerInput(ctx, scope, subject, obstructed);
+  const question = await readForecastInput(ctx, scope, subject, obstructed);
   const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
   const scheduledStarts = await schedule?.startsWithin?.(HORIZON_DAYS * DAY_MS, scope);
   const now = scope.now().getTime();
@@ -101,14 +101,14 @@ async function readDueDates(
 }
 
 /** Unlike tonight's plan, a forecast looks past the maintenances, reboots and waits that will end by themselves. */
-async function readPlannerInput(
+async function readForecastInput(
   ctx: Context<unknown>,
   scope: StepScope,
   subject: ForecastSubject,
   obstructed: readonly Obstructed[],
-): Promise<CampaignQuestion> {
+): Promise<CampaignPlanInput> {
   const maintenances = await scope.table(MAINTENANCES).all();
-  const input = withMaintenancesAsClaims(await readQuestion(ctx, scope, subject), maintenances);
+  const input = withMaintenancesAsClaims(await readPlannerInput(ctx, scope, subject), maintenances);
   const needs = { ...subject.needs };
   for (const name of listRebooting(input))
     if (needs[name]?.need === 'unclear') needs[name] = NEED_WHILE_BOOTING;
@@ -137,7 +137,7 @@ export function storeForecast(ctx: Context<unknown>, { table }: StepScope, forec
 }
 
 interface ForecastRequest {
-  readonly question: CampaignQuestion;
+  readonly question: CampaignPlanInput;
   readonly due: ForecastInput['due'];
   readonly runs: CampaignRuns;
   readonly pace?: ForecastInput['pace'];
@@ -166,7 +166,7 @@ export function computeForecast(
 }
 
 /** Lists the hypervisors that a run of the campaign is working on right now. */
-function listRebooting({ fleet, waiting, ended = [] }: CampaignQuestion): string[] {
+function listRebooting({ fleet, waiting, ended = [] }: CampaignPlanInput): string[] {
   const rebooting = fleet.hypervisors.filter(({ name, disabled = '' }) => {
     const run = rebootRunOf(disabled);
     if (run === undefined || name in waiting) return false;
@@ -187,7 +187,7 @@ async function isChildOfOpenCampaign(
 async function readAgreements(
   ctx: Context<unknown>,
   scope: StepScope,
-  { fleet: { servers }, waiting, policy }: CampaignQuestion,
+  { fleet: { servers }, waiting, policy }: CampaignPlanInput,
 ): Promise<Agreements> {
   const questions = await scope.table(OWNER_QUESTIONS).all();
   const asked = servers.filter(({ id, hypervisor }) => questions.has(id) && hypervisor in waiting);

@@ -5,7 +5,7 @@ import { type SiteWindow, whyNotNow, windowAt } from '../../../../common/time/wi
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf, type FailureDomain } from '../../../openstack/fleet/failure-domains.ts';
 import { SAME_RUN_MS } from '../../drain/restart-nights.ts';
-import { type Exclusions, NO_HOLDS } from '../../state/exclusions.ts';
+import { type Exclusions, NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { Gate } from './admission.ts';
 import { type Budget, budgetGate } from './budgets.ts';
@@ -48,7 +48,7 @@ interface AdmissionCandidate {
  * `ready` names the hypervisors that have no other obstacle.
  */
 export function admissionRules(
-  { fleet, needs, lost, holds = NO_HOLDS, admission = ADMIT_ALL }: AdmissionInput,
+  { fleet, needs, lost, holds = NO_EXCLUSIONS, admission = ADMIT_ALL }: AdmissionInput,
   ready: readonly string[],
 ): {
   readonly rings: Gate<{ readonly name: string }>;

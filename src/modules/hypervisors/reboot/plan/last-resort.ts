@@ -7,7 +7,7 @@ import { byNotice, decideDrain, LIVE_ONLY } from '../../drain/drain-policy.ts';
 import { mayRestartNow, whyUnsafeToRestart } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
 import type { RestartBar } from '../../names/restart-bar.ts';
-import { NO_HOLDS } from '../../state/exclusions.ts';
+import { NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import type { LastResort, RebootPlanInput } from './reboot-plan.ts';
 
 type RestartInput = Pick<RebootPlanInput, 'fleet' | 'policy' | 'self' | 'holds' | 'urgencies' | 'lastResort'>;
@@ -109,7 +109,7 @@ export function endOfNewNotice({ notifiesAt, noticeHours }: LastResort): number 
  * that have been announced are preferred, so that the choice lasts from night to night, and then large ones.
  */
 export function candidatesForRoom(input: RestartInput, hypervisor: string): Server[] {
-  const { fleet, policy, lastResort, holds: { now } = NO_HOLDS } = input;
+  const { fleet, policy, lastResort, holds: { now } = NO_EXCLUSIONS } = input;
   if (lastResort === undefined || !hasLastResort(input, hypervisor)) return [];
   // The sort key puts servers that may be restarted now first, and those without a notice last.
   const daysToWait = (server: Server): number => {

@@ -19,7 +19,7 @@ import { whyMustWait } from '../../drain/cluster-members.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { placeGuests, rankTargets } from '../../drain/target-ranks.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
-import { NO_HOLDS } from '../../state/exclusions.ts';
+import { NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import { fewestOf } from './last-resort.ts';
 import type { RebootPlanInput } from './reboot-plan.ts';
@@ -229,7 +229,7 @@ export class PlannedFleet {
 
   /** Nova may refuse to let a server leave a hypervisor that is above its capacity. */
   #mayUse({ name, aggregates, used, capacity }: Hypervisor): boolean {
-    const { armed, holds = NO_HOLDS } = this.#input;
+    const { armed, holds = NO_EXCLUSIONS } = this.#input;
     return (
       fits(used, capacity) &&
       whyNotArmed(armed, aggregates) === undefined &&

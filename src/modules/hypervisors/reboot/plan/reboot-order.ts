@@ -23,7 +23,7 @@ import type { Reason } from '../../names/reason.ts';
 import { withRoles } from '../../roles/host-roles.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { describeRestarts } from '../../state/describe-restarts.ts';
-import { NO_HOLDS } from '../../state/exclusions.ts';
+import { NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import { causeOf, isUnchecked } from '../../state/unchecked.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { findAbandonedReboot, hasFailedOnSeveralNights } from '../../tables/reboots.ts';
@@ -62,7 +62,7 @@ const OVERHEAD_SECONDS = 5;
 /** The hypervisors pass through several stages. Each stage holds some back, with a reason, and passes on the rest. */
 export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const { needs, limit } = rawInput;
-  const { zone } = rawInput.holds ?? NO_HOLDS;
+  const { zone } = rawInput.holds ?? NO_EXCLUSIONS;
   const stubborn = rawInput.policy?.stubborn ?? [];
   const { input, serversByHost, reservedNames } = prepareInput(rawInput);
 
@@ -146,7 +146,7 @@ function prepareInput(rawInput: RebootPlanInput) {
 /** Divides the hypervisors that need a reboot into those that can go, those that servers block, and those that are left out. */
 function classify(input: RebootPlanInput, serversByHost: ReadonlyMap<string, readonly Server[]>) {
   const { fleet, needs, only } = input;
-  const { zone } = input.holds ?? NO_HOLDS;
+  const { zone } = input.holds ?? NO_EXCLUSIONS;
   const ready: PlannedReboot[] = [];
   const blocked: PlannedWait[] = [];
   const excluded: HeldHypervisor[] = [];
@@ -173,7 +173,7 @@ function classify(input: RebootPlanInput, serversByHost: ReadonlyMap<string, rea
 }
 
 function applyPostponements(
-  { lastResort, holds = NO_HOLDS }: RebootPlanInput,
+  { lastResort, holds = NO_EXCLUSIONS }: RebootPlanInput,
   queue: readonly PlannedReboot[],
   postponed: ReadonlyMap<string, Postponement>,
 ): { readonly queue: readonly PlannedReboot[]; readonly heldForRestarts: readonly HeldHypervisor[] } {
@@ -207,7 +207,7 @@ function endOfNotices(reason: Reason | undefined): string | undefined {
 
 /** Marks a hypervisor whose only obstacle is a notice period that ends tonight. */
 function markLaterTonight(
-  { admission, holds = NO_HOLDS }: RebootPlanInput,
+  { admission, holds = NO_EXCLUSIONS }: RebootPlanInput,
   held: HeldHypervisor,
 ): HeldHypervisor {
   const [reason, ...others] = held.reasons ?? [];
@@ -242,7 +242,7 @@ function findHeld(
   },
 ): HeldHypervisor | undefined {
   const { name } = hypervisor;
-  const { zone } = input.holds ?? NO_HOLDS;
+  const { zone } = input.holds ?? NO_EXCLUSIONS;
   const notice = whyNoticeIsPending(input, servers);
   const reason =
     whyHeld(input, hypervisor, servers) ??
@@ -269,7 +269,7 @@ function applyRoom(
   room: RoomOrder,
   { ready, waits, held }: Pick<RebootPlan, 'waits' | 'held'> & { readonly ready: readonly PlannedReboot[] },
 ) {
-  const { zone } = input.holds ?? NO_HOLDS;
+  const { zone } = input.holds ?? NO_EXCLUSIONS;
   const heldFor = (name: string, reason: Reason | undefined) =>
     reason && { name, ...withWhy([reason], zone) };
   const readyByName = new Map(ready.map((reboot) => [reboot.name, reboot]));
@@ -297,7 +297,7 @@ function applyRoom(
 
 /** Adds how the hypervisor gets its room, and the time that this takes. */
 function withRoom(input: RebootPlanInput, room: RoomOrder, planned: PlannedReboot): PlannedReboot {
-  const { holds = NO_HOLDS, admission: { backSeconds } = ADMIT_ALL } = input;
+  const { holds = NO_EXCLUSIONS, admission: { backSeconds } = ADMIT_ALL } = input;
   const { name } = planned;
   const after = room.findPredecessor(name);
   if (after !== undefined) return { ...planned, after };
@@ -314,7 +314,7 @@ function withRoom(input: RebootPlanInput, room: RoomOrder, planned: PlannedReboo
 
 /** Returns one entry if a run that has ended has left the hypervisor disabled, and otherwise none. */
 function findLeftDisabled(
-  { holds = NO_HOLDS, ended = [] }: RebootPlanInput,
+  { holds = NO_EXCLUSIONS, ended = [] }: RebootPlanInput,
   { name, disabled = '' }: Hypervisor,
 ): LeftOut[] {
   const run = rebootRunOf(disabled);
@@ -331,7 +331,11 @@ function findLeftDisabled(
  * Returns the reservations of hypervisors that were emptied for this campaign. A reserved hypervisor that is not empty,
  * or whose drain has failed, does not go first and does not count as room.
  */
-function findUsableReservations({ reserved = {}, needs, holds = NO_HOLDS }: RebootPlanInput): Reservations {
+function findUsableReservations({
+  reserved = {},
+  needs,
+  holds = NO_EXCLUSIONS,
+}: RebootPlanInput): Reservations {
   const usable = Object.entries(reserved).filter(
     ([name, { forRestarts }]) =>
       !forRestarts && findAbandonedReboot(holds.records[name], needs[name]) === undefined,
@@ -383,7 +387,7 @@ function estimateReboot(
     mbPerSecond,
     measured = {},
     policy,
-    holds = NO_HOLDS,
+    holds = NO_EXCLUSIONS,
     admission = ADMIT_ALL,
     room = ANY_ROOM,
   } = input;

@@ -10,7 +10,7 @@ import { rebootReason } from '../../compute-service/disable-reason.ts';
 import { isAwaited } from '../../drain/drain-policy.ts';
 import type { Reason } from '../../names/reason.ts';
 import { withWhy } from '../../state/describe-reason.ts';
-import { NO_HOLDS } from '../../state/exclusions.ts';
+import { NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import { byUrgency } from '../../state/urgency.ts';
 import { findAbandonedReboot } from '../../tables/reboots.ts';
 import type { KnownWait } from '../../tables/waits.ts';
@@ -38,7 +38,7 @@ const UNKNOWN_DAYS = 1e6;
 
 /** Estimates how long the devices of a hypervisor will be idle until the last of its blocking servers ends. */
 function estimateIdleDays(
-  { lives = {}, holds = NO_HOLDS, policy }: RebootPlanInput,
+  { lives = {}, holds = NO_EXCLUSIONS, policy }: RebootPlanInput,
   servers: readonly Server[],
 ): number | undefined {
   const awaited = servers.filter((server) => isAwaited(server, policy));
@@ -55,7 +55,7 @@ export function plannedWait(
   }: { hypervisor: Hypervisor; whyBlocked: Reason; servers: readonly Server[] },
 ): PlannedWait {
   const { name } = hypervisor;
-  const { holds = NO_HOLDS, needs } = input;
+  const { holds = NO_EXCLUSIONS, needs } = input;
   const failedDrain = findAbandonedReboot(holds.records[name], needs[name]);
   const reasons = failedDrain === undefined ? [whyBlocked] : [whyBlocked, drainFailed(failedDrain)];
   return {
@@ -79,7 +79,7 @@ const NEEDED_AS_TARGET: Reason = {
  * those with the fewest idle days. `tooMany` are over the limit, and `neededAsTargets` would leave a drain without room.
  */
 export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[]) {
-  const { maxWaiting, urgencies = {}, holds: { zone } = NO_HOLDS } = input;
+  const { maxWaiting, urgencies = {}, holds: { zone } = NO_EXCLUSIONS } = input;
   const inOrder = waits.toSorted(
     (a, b) =>
       lastFailureMs(a) - lastFailureMs(b) ||

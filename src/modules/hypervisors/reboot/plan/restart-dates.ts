@@ -12,7 +12,7 @@ import { findTie, LIVE_ONLY } from '../../drain/drain-policy.ts';
 import { lastNightBefore, periodFrom } from '../../drain/restart-nights.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
-import { NO_HOLDS } from '../../state/exclusions.ts';
+import { NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import { isTonight } from './admission-rules.ts';
 import { candidatesForRoom, earliestRestart, endOfNewNotice, restartedBlockers } from './last-resort.ts';
 import { averagePace } from './prediction.ts';
@@ -40,7 +40,7 @@ export function postponeForRestarts(
   queue: readonly PlannedReboot[],
 ): Map<string, Postponement> {
   const postponed = new Map<string, Postponement>();
-  const { lastResort, fleet, limit, admission, holds: { now, records } = NO_HOLDS } = plannerInput;
+  const { lastResort, fleet, limit, admission, holds: { now, records } = NO_EXCLUSIONS } = plannerInput;
   if (lastResort === undefined) return postponed;
   const input = { ...plannerInput, lastResort };
   const serversByHost = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
@@ -154,7 +154,7 @@ function hasTimeForMoreNotices(
 
 /** All servers of a hypervisor stop together. A notice that lapses before the last of them may stop has to be renewed. */
 function firstCommonTime(
-  { lastResort, admission, urgencies, holds = NO_HOLDS }: LastResortInput,
+  { lastResort, admission, urgencies, holds = NO_EXCLUSIONS }: LastResortInput,
   { name, servers, notBefore, calendar }: Restarts,
 ): number {
   const { nights } = lastResort;

@@ -10,7 +10,7 @@ import type { DraftMove } from '../../../openstack/fleet/fleet-draft.ts';
 import { canMigrateTo } from '../../../openstack/fleet/migration-compatibility.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
-import { NO_HOLDS } from '../../state/exclusions.ts';
+import { NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import type { Gate } from './admission.ts';
 import { candidatesForRoom, hasLastResort } from './last-resort.ts';
 import { listMovesForRoom, type PlannedDrain, PlannedFleet, type RoomInput } from './planned-fleet.ts';
@@ -132,7 +132,7 @@ export class RoomOrder {
 
   /** Lists the servers that may be restarted now for lack of room. A hypervisor that gets room by waiting has none. */
   #restartableNow(name: string): Server[] {
-    const { lastResort, holds = NO_HOLDS } = this.#input;
+    const { lastResort, holds = NO_EXCLUSIONS } = this.#input;
     if (this.restartsFor(name).length === 0) return [];
     return candidatesForRoom(this.#input, name).filter(({ id }) =>
       mayRestartNow(lastResort?.statuses[id], holds.now),

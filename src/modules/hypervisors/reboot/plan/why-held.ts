@@ -13,7 +13,7 @@ import {
 import { ownPreferenceOf } from '../../drain/drain-preference.ts';
 import { askedAgainAt, standingRefusal, whyTooEarly } from '../../drain/owner-notices.ts';
 import type { BlockingServer, Reason } from '../../names/reason.ts';
-import { NO_HOLDS, whyExcluded } from '../../state/exclusions.ts';
+import { NO_EXCLUSIONS, whyExcluded } from '../../state/exclusions.ts';
 import { findHostReasons } from '../../state/obstacle-kinds/host-obstacles.ts';
 import { isUnchecked } from '../../state/unchecked.ts';
 import { currentClaim } from '../../tables/claims.ts';
@@ -29,7 +29,7 @@ export function whyHeld(
   hypervisor: Hypervisor,
   servers: readonly Server[],
 ): Reason | undefined {
-  const { fleet, needs, armed, ownDisableReason, reserved = {}, holds = NO_HOLDS } = input;
+  const { fleet, needs, armed, ownDisableReason, reserved = {}, holds = NO_EXCLUSIONS } = input;
   const { name, aggregates, disabled, up } = hypervisor;
   const need = needs[name];
   const [hostReason] = findHostReasons({
@@ -64,7 +64,7 @@ export function whyServersBlock(
   input: RebootPlanInput,
   servers: readonly Server[],
 ): Extract<Reason, { code: 'servers-block' }> | undefined {
-  const { policy, lives = {}, holds = NO_HOLDS } = input;
+  const { policy, lives = {}, holds = NO_EXCLUSIONS } = input;
   const blocking = servers.flatMap((server): BlockingServer[] => {
     const decision = decideDrain(server, policy);
     if (decision.does === 'stop' || decision.does === 'cold') return blockedByCluster(input, server, servers);
@@ -89,7 +89,7 @@ export function whyServersBlock(
 
 /** Returns the server if its cluster cannot do without it. `neighbours` are the servers on its hypervisor. */
 function blockedByCluster(
-  { fleet, policy, lives = {}, holds = NO_HOLDS }: RebootPlanInput,
+  { fleet, policy, lives = {}, holds = NO_EXCLUSIONS }: RebootPlanInput,
   server: Server,
   neighbours: readonly Server[],
 ): BlockingServer[] {
@@ -106,7 +106,7 @@ function blockedByCluster(
 
 /** Servers whose owners refused a stop. They are not waited for until the owner is asked again or changes the preference. */
 export function whyRefused(
-  { policy, notice, holds = NO_HOLDS }: RebootPlanInput,
+  { policy, notice, holds = NO_EXCLUSIONS }: RebootPlanInput,
   servers: readonly Server[],
 ): Reason | undefined {
   const refused = servers.flatMap((server) => {
@@ -123,7 +123,7 @@ export function whyRefused(
 
 /** Owners are notified before a stop or a cold migration, except those who have already agreed. */
 export function whyNoticeIsPending(
-  { policy, notice, holds = NO_HOLDS }: RebootPlanInput,
+  { policy, notice, holds = NO_EXCLUSIONS }: RebootPlanInput,
   servers: readonly Server[],
 ) {
   if (notice === undefined) return undefined;

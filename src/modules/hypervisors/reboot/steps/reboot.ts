@@ -15,7 +15,7 @@ import { asReason, type Reason, type StoredReason, storeReason } from '../../nam
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { COUNT_GUESTS } from '../../probe/host-guests.ts';
 import { askBoot, askGuests } from '../../probe/steps/ask-host.ts';
-import { BOOKS } from '../../tables/stale-records.ts';
+import { STALE_RECORDS } from '../../tables/stale-records.ts';
 import { type ExpectedHost, handBackExpected } from '../boot-checks/steps/verify-host.ts';
 
 /** The boot that a reboot is to end, and how long this host may take to come back. */
@@ -106,7 +106,7 @@ export async function whyNotEmpty(
 ): Promise<Reason<ObstacleCode> | undefined> {
   try {
     // Stale records in Nova and Placement belong to no guest, so those that an earlier check has found are ignored.
-    let staleKeys = (await table(BOOKS).get(name)) ?? [];
+    let staleKeys = (await table(STALE_RECORDS).get(name)) ?? [];
     let evidence = await readEvidence(ctx, name, signal);
     // Nova leaks an allocation if a server is deleted during its migration, so the drain itself may have left one.
     const mayHaveLeaked = reasonsByAllocations(evidence.occupancy, staleKeys).length > 0;

@@ -13,7 +13,7 @@ import { reasonsByRecords } from '../../drain/is-empty.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { whyClaimed } from '../../tables/claims.ts';
-import { BOOKS } from '../../tables/stale-records.ts';
+import { STALE_RECORDS } from '../../tables/stale-records.ts';
 
 type Ctx = Context<{ readonly pollMs: number }>;
 
@@ -142,7 +142,7 @@ async function whyUnsafe(
   const { up, forcedDown } = await ctx.cloud.service(name);
   if (forcedDown) return 'somebody else has forced its compute service down';
   if (up) return 'its compute service is up, so the machine may be running; check SSH';
-  const staleKeys = (await scope.table(BOOKS).get(name)) ?? [];
+  const staleKeys = (await scope.table(STALE_RECORDS).get(name)) ?? [];
   const occupied = reasonsByRecords(await ctx.cloud.occupancy(name), staleKeys);
   return occupied.length > 0
     ? joinClauses(...occupied)

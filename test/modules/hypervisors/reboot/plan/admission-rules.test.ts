@@ -7,7 +7,7 @@ import {
   type Admission,
   admissionRules,
 } from '../../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
-import { NO_HOLDS } from '../../../../../src/modules/hypervisors/state/exclusions.ts';
+import { NO_EXCLUSIONS } from '../../../../../src/modules/hypervisors/state/exclusions.ts';
 import type { RebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import { hypervisor, needsReboot } from '../../../../support/builders.ts';
 
@@ -29,7 +29,7 @@ function tonight(now: string, more: Partial<Admission>, records: Record<string, 
   const hypervisors = ['hv1', 'hv2', 'hv9'].map((name) => hypervisor(name));
   const fleet = { takenAt: now, hypervisors, servers: [], groups: [] };
   const needs = { hv1: needsReboot(), hv2: needsReboot() };
-  const holds = { ...NO_HOLDS, now: new Date(now), records };
+  const holds = { ...NO_EXCLUSIONS, now: new Date(now), records };
   const { all } = admissionRules({ fleet, needs, holds, admission: { ...ADMIT_ALL, ...more } }, [
     'hv1',
     'hv2',

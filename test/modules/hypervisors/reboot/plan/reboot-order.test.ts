@@ -5,7 +5,7 @@ import { rebootReason } from '../../../../../src/modules/hypervisors/compute-ser
 import { ADMIT_ALL } from '../../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type { RebootPlanInput } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
-import { NO_HOLDS } from '../../../../../src/modules/hypervisors/state/exclusions.ts';
+import { NO_EXCLUSIONS } from '../../../../../src/modules/hypervisors/state/exclusions.ts';
 import type { RebootNeed } from '../../../../../src/modules/hypervisors/tables/reboot-need.ts';
 import { reservedReason } from '../../../../../src/modules/hypervisors/tables/reservations.ts';
 import type { Fleet, Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
@@ -239,7 +239,7 @@ describe('planReboots', () => {
       const { waits, held } = planReboots(
         question([hypervisor('hv1'), hypervisor('hv2')], [long, short], {
           lives,
-          holds: { ...NO_HOLDS, now },
+          holds: { ...NO_EXCLUSIONS, now },
         }),
       );
 

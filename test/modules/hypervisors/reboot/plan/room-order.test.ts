@@ -6,7 +6,7 @@ import { ADMIT_ALL } from '../../../../../src/modules/hypervisors/reboot/plan/ad
 import { PlannedFleet } from '../../../../../src/modules/hypervisors/reboot/plan/planned-fleet.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type { RebootPlanInput } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
-import { NO_HOLDS } from '../../../../../src/modules/hypervisors/state/exclusions.ts';
+import { NO_EXCLUSIONS } from '../../../../../src/modules/hypervisors/state/exclusions.ts';
 import type { Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { group, needsReboot, size } from '../../../../support/builders.ts';
 import { NEW, OLD, POLICY, question, type Site } from '../../support/plan-question.ts';
@@ -110,8 +110,8 @@ describe('making room', () => {
         servers: { big: { size: { ...size(64), diskGb: 0 } } },
       },
     ],
-    ['is on a claimed hypervisor', { holds: { ...NO_HOLDS, claims: { hv2: CLAIM } } }],
-    ['would go to a claimed hypervisor', { holds: { ...NO_HOLDS, claims: { hv3: CLAIM } } }],
+    ['is on a claimed hypervisor', { holds: { ...NO_EXCLUSIONS, claims: { hv2: CLAIM } } }],
+    ['would go to a claimed hypervisor', { holds: { ...NO_EXCLUSIONS, claims: { hv3: CLAIM } } }],
     [
       'is outside the armed aggregates',
       { armed: { aggregates: ['a'] }, hosts: { hv1: { aggregates: ['a'] }, hv3: { aggregates: ['a'] } } },
@@ -188,7 +188,7 @@ describe('on random full clouds', () => {
         servers,
         hosts: Object.fromEntries(specs.map(({ is }, h) => [`hv${h}`, is])),
         groups: members.map((ids, g) => group(`g${g}`, ids)),
-        holds: { ...NO_HOLDS, claims: Object.fromEntries(claims) },
+        holds: { ...NO_EXCLUSIONS, claims: Object.fromEntries(claims) },
       });
     });
 

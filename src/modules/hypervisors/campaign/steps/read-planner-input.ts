@@ -31,7 +31,7 @@ import { readAdmission } from './read-admission.ts';
 export const PLANNER = import.meta.resolve('../../reboot/plan/reboot-order.ts');
 
 /** What a plan is made for. */
-export interface QuestionSubject {
+export interface PlannerInputSubject {
   readonly site: CampaignSite;
   readonly needs: RebootPlanInput['needs'];
   /** Limits the plan to these hypervisors. */
@@ -42,11 +42,11 @@ export interface QuestionSubject {
   readonly deadline?: number;
 }
 
-/** Returns the planner's input, which the code calls its "question". Call it inside a step. */
-export async function readQuestion(
+/** Returns the planner's input. Call it inside a step. */
+export async function readPlannerInput(
   ctx: Context<unknown>,
   scope: StepScope,
-  { site, needs, only, waitRuns, deadline }: QuestionSubject,
+  { site, needs, only, waitRuns, deadline }: PlannerInputSubject,
 ) {
   const { table } = scope;
   const { limit, mbPerSecond, maxWaiting, projects, classes, allow, movable, owners } = site.options;
@@ -121,7 +121,7 @@ export async function readQuestion(
 async function readWaits(
   { table, hasEnded, now }: StepScope,
   fleet: Fleet,
-  started: QuestionSubject['waitRuns'] = new Map(),
+  started: PlannerInputSubject['waitRuns'] = new Map(),
 ) {
   const waiting: Record<string, KnownWait> = {};
   for (const [name, wait] of await table(WAITS).all()) if (!(await hasEnded(wait.run))) waiting[name] = wait;

@@ -39,7 +39,7 @@ export class Lease {
   }
 
   /** Renews it regularly until `giveUp`. */
-  keep(): void {
+  startRenewing(): void {
     this.#ticking = setInterval(() => void this.#renew(), this.#options.renewMs);
     this.#watch();
   }

@@ -1,6 +1,9 @@
 /**
  * Executes runs in this process: acquires them, renews their leases, and passes on cancel, halt and deadline. A run that
  * parks may be *kept* in memory. If nobody else touches it until it wakes up, it continues without a replay.
+ *
+ * Each acquisition gets a new *fence*, a token that goes with every write. Redis refuses an earlier fence, so
+ * a former owner cannot change the run.
  */
 import type { Redis } from 'ioredis';
 import { messageOf } from '../../../common/errors.ts';
@@ -123,24 +126,25 @@ export class Worker<Clients extends object> {
     return worked;
   }
 
+  /** Resumes the run from memory if possible, and otherwise starts or replays it from its journal. */
   async #work(id: string): Promise<Worked> {
     const kept = this.#kept.take(id);
     const acquiredAt = momentNow();
     try {
       const answer = await this.#acquire(id, kept);
       const fence = fenceIfUntouched(answer);
-      if (kept !== undefined && fence !== undefined) {
-        kept.tenure.fence = fence;
-        return await this.#workUnderLease(kept, acquiredAt, () => kept.execution.resume(fence));
+      if (kept !== undefined) {
+        if (fence !== undefined) return await this.#resume(kept, fence, acquiredAt);
+        // A duplicate message can arrive while the run is still waiting. Redis then answers NOT_DUE, and the kept run
+        // may be resumed later. After any other answer, it is of no more use.
+        if (answer.verdict === 'NOT_DUE') this.#keepOrDiscard(kept);
+        else kept.discard();
       }
-      // A message about a waiting run may be a duplicate.
-      if (kept !== undefined && answer.verdict === 'NOT_DUE') this.#keepOrDiscard(kept);
-      else kept?.discard();
       if (answer.verdict !== 'OK') return 'refused';
       const run = parseAcquired(id, answer);
       const continuation = await continuationOf(run, this.#options);
       return await ('lacks' in continuation
-        ? this.#giveBack(run, continuation.lacks)
+        ? this.#leaveToOthers(run, continuation.lacks)
         : this.#execute(run, continuation, acquiredAt));
     } catch (error) {
       if (error instanceof FenceLost || error instanceof RedisDistrusted) return 'refused';
@@ -148,7 +152,12 @@ export class Worker<Clients extends object> {
     }
   }
 
-  /** Discards `kept` if it throws. */
+  #resume(kept: LoadedRun<Clients>, fence: string, acquiredAt: ClockReading): Promise<Outcome> {
+    kept.tenure.fence = fence;
+    return this.#workUnderLease(kept, acquiredAt, () => kept.execution.resume(fence));
+  }
+
+  /** Asks Redis for the run. Without an answer, nothing shows whether `kept` is still current, so it is discarded. */
   async #acquire(id: string, kept: LoadedRun<Clients> | undefined): Promise<ScriptResult> {
     const { call, node, timings, clock } = this.#options;
     // After an outage of Redis, other owners get this long to renew their leases before their runs are taken.
@@ -161,7 +170,9 @@ export class Worker<Clients extends object> {
         patienceMs,
         sinceMs: this.#options.sinceReconciledMs(),
         mostLosses: this.#options.mostLosses,
+        // A loss that an outage caused does not count towards the run's quarantine.
         ...(this.#lostToOutage.delete(id) ? { cutOff: true } : {}),
+        // Another owner changes `fence`, and a person's decision changes `said`. Either one forces a replay.
         ...(kept?.execution.canResume && { kept: { fence: kept.tenure.fence, said: kept.run.said } }),
       });
       if (answer.verdict === 'OK') clock.alarms?.clear(id);
@@ -173,7 +184,7 @@ export class Worker<Clients extends object> {
   }
 
   /** Leaves a run that this process cannot execute to other daemons, and to a person if none takes it in time. */
-  async #giveBack(run: AcquiredRun, why: string): Promise<Outcome> {
+  async #leaveToOthers(run: AcquiredRun, why: string): Promise<Outcome> {
     const { call, log } = this.#options;
     const owned = { run: run.id, fence: run.fence };
     if (run.cancel !== undefined && run.journal.size === 0) {
@@ -186,6 +197,7 @@ export class Worker<Clients extends object> {
       ...owned,
       state: 'needs-decision',
       why,
+      // Redis requeues a run that parks without knowing of its cancellation or interruption. That would not help here.
       cancelKnown: true,
       interruptKnown: run.interrupt,
     });
@@ -281,7 +293,7 @@ export class Worker<Clients extends object> {
     const { run, execution, tenure, runLog } = loaded;
     const lease = this.#leaseOf({ id: run.id, fence: tenure.fence }, acquiredAt, execution);
     tenure.lease = lease;
-    lease.keep();
+    lease.startRenewing();
     this.#executions.add(execution);
     if (this.#leaving) execution.handOver();
     try {
@@ -365,7 +377,8 @@ export class Worker<Clients extends object> {
         const [cancel, mode, modeWhy, expired, interrupt] = rest as [string, string, string, string, string];
         if (cancel !== '') execution.cancel(cancel, interrupt || undefined);
         if (mode === 'halt') execution.halt(modeWhy);
-        if (expired === '1') execution.expire();
+        const hasExceededTimeLimit = expired === '1';
+        if (hasExceededTimeLimit) execution.expire();
         return true;
       } catch (error) {
         if (error instanceof FenceLost || error instanceof RedisDistrusted) execution.lose();
@@ -373,6 +386,7 @@ export class Worker<Clients extends object> {
         return false;
       }
     };
+    // `lose` stops the run at once. `lapse` does so only during a step, because between steps it can wait for Redis.
     return new Lease({ ...timings, renew, onOver: () => execution.lapse() }, acquiredAt);
   }
 }

@@ -43,7 +43,7 @@ describe('a lease', () => {
       return true;
     };
     const lease = new Lease({ leaseMs: 500, renewMs: 100, renew, onOver: over.open }, momentNow());
-    lease.keep();
+    lease.startRenewing();
     await eventually('a first renewal', async () => asked.length === 1);
     setTimeout(answered.open, 300);
 

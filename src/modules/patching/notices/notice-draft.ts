@@ -25,7 +25,7 @@ export interface DraftContext extends NoticeRound {
   readonly polledAtMs: number;
   readonly evaluated: ReadonlyMap<string, EvaluatedServer>;
   /** Builds the entry with which a notice lists a finding. */
-  readonly claim: ReturnType<typeof cachedNoticeFinding>;
+  readonly entryFor: ReturnType<typeof cachedNoticeFinding>;
 }
 
 export interface NoticeReason {
@@ -58,35 +58,14 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], conte
   const before = context.log.get(key);
   const row = keptOf(before ?? NO_ROW, isStillTracked(owned, context));
   const inPilot = owned.filter(({ server }) => context.pilot?.has(server.projectId) ?? true);
-  const { clock, policy } = context;
-  const triggers: NoticeTrigger[] = [];
-  const news: NoticeReason[] = [];
-  const servers = inPilot.map((ownedServer): NoticeServer => {
-    const open: NoticeFinding[] = [];
-    const resolved: EvaluatedFinding[] = [];
-    for (const finding of ownedServer.evaluated.findings) {
-      const notified = findNoticeTimes(row, ownedServer.server.id, finding.id);
-      const observed = observedAt(finding, ownedServer.evaluated, context.polledAtMs);
-      const about = { policy, clock, observed, answeredUntil: answeredUntil(finding, ownedServer) };
-      const trigger = triggerOf(finding, notified, about);
-      triggers.push(trigger);
-      if ('quiet' in trigger) {
-        // Such a finding is no reason for a mail, but a mail that is sent anyway lists it.
-        const isListedAnyway = trigger.quiet === 'grace' || trigger.quiet === 'too new';
-        if (isListedAnyway) open.push(context.claim(finding, notified, undefined));
-        continue;
-      }
-      const { news: kind, why } = trigger;
-      if (kind === 'resolved') resolved.push(finding);
-      else open.push(context.claim(finding, notified, kind));
-      const critical = finding.rule?.critical === true && kind !== 'resolved';
-      news.push({ kind, critical, finding: finding.id, server: ownedServer.server.name, why });
-    }
-    return { ...ownedServer, open: open.toSorted(byDue), resolved };
-  });
+  const drafts = inPilot.map((ownedServer) => draftServer(ownedServer, row, context));
+  const servers = drafts.map(({ server }) => server);
+  const triggers = drafts.flatMap((draft) => draft.triggers);
+  const reasons = drafts.flatMap((draft) => draft.reasons);
   const nextAt = findNextNoticeTime(triggers);
   // Resolved findings get no mail of their own while an open finding will lead to one, because that mail lists them.
   // A finding that is waiting for a scan does not count, because the scan may never happen.
+  // Servers outside the pilot have no triggers, so each of their open findings counts as a mail to come.
   const allOpen = owned.flatMap(({ evaluated }) =>
     evaluated.stopped ? [] : evaluated.findings.filter(({ standing }) => standing === 'open'),
   );
@@ -98,10 +77,39 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], conte
     before,
     row,
     servers: servers.filter(({ open, resolved }) => open.length + resolved.length > 0).toSorted(worstFirst),
-    news: isMailToCome ? news.filter(({ kind }) => kind !== 'resolved') : news,
+    news: isMailToCome ? reasons.filter(({ kind }) => kind !== 'resolved') : reasons,
     idle: whyIdle(triggers, owned.length - inPilot.length),
     nextAt,
   };
+}
+
+/** Returns the server as the notice lists it, the trigger of each finding, and the reasons for a mail among those. */
+function draftServer(owned: ServerWithOwner, row: NoticeRow, context: DraftContext) {
+  const { clock, policy } = context;
+  const triggers: NoticeTrigger[] = [];
+  const reasons: NoticeReason[] = [];
+  const open: NoticeFinding[] = [];
+  const resolved: EvaluatedFinding[] = [];
+  for (const finding of owned.evaluated.findings) {
+    const notified = findNoticeTimes(row, owned.server.id, finding.id);
+    const observed = observedAt(finding, owned.evaluated, context.polledAtMs);
+    const about = { policy, clock, observed, answeredUntil: answeredUntil(finding, owned) };
+    const trigger = triggerOf(finding, notified, about);
+    triggers.push(trigger);
+    if ('quiet' in trigger) {
+      // Such a finding is no reason for a mail, but a mail that is sent anyway lists it.
+      const isListedAnyway = trigger.quiet === 'grace' || trigger.quiet === 'too new';
+      if (isListedAnyway) open.push(context.entryFor(finding, notified, undefined));
+      continue;
+    }
+    const { news: kind, why } = trigger;
+    if (kind === 'resolved') resolved.push(finding);
+    else open.push(context.entryFor(finding, notified, kind));
+    const critical = finding.rule?.critical === true && kind !== 'resolved';
+    reasons.push({ kind, critical, finding: finding.id, server: owned.server.name, why });
+  }
+  const server: NoticeServer = { ...owned, open: open.toSorted(byDue), resolved };
+  return { server, triggers, reasons };
 }
 
 /** Earliest due date first. */
@@ -125,8 +133,11 @@ function isStillTracked(owned: readonly ServerWithOwner[], { partial }: NoticeRo
   const known = new Map(owned.map(({ evaluated }) => [evaluated.id, evaluated]));
   return (server: string, id: string): boolean => {
     const evaluated = known.get(server);
+    // A partial round may lack servers that the owner still has. Dropping their entries would repeat their notices.
     if (evaluated === undefined) return partial === true;
-    return evaluated.leftAlone !== undefined || evaluated.findings.some((finding) => finding.id === id);
+    // A server that was not evaluated lists no findings, although they may still be open.
+    if (evaluated.leftAlone !== undefined) return true;
+    return evaluated.findings.some((finding) => finding.id === id);
   };
 }
 

@@ -32,7 +32,7 @@ export function* decideNoticesCooperatively(round: NoticeRound): Cooperative<Pat
     ...round,
     clock,
     polledAtMs: round.polledAt === undefined ? round.now.getTime() : Date.parse(round.polledAt),
-    claim: cachedNoticeFinding(clock),
+    entryFor: cachedNoticeFinding(clock),
     evaluated: new Map(owned.map(({ evaluated }) => [evaluated.id, evaluated])),
   };
   const byOwner = Map.groupBy(owned, ({ owner }) => ownerRow(owner));

@@ -44,7 +44,7 @@ export interface PollSnapshot {
   /** Open if the list is suspicious. */
   readonly breaker: Breaker | undefined;
   /** Rows still to be written; null: to be deleted. */
-  readonly unwritten: Map<string, ServerHistory | null>;
+  readonly historiesToWrite: Map<string, ServerHistory | null>;
   /** Written together with the row of their server. */
   readonly records: PendingRecords;
 }
@@ -114,18 +114,22 @@ export async function evaluateServers(ctx: Ctx, polls: PollCache): Promise<PollS
     rowsLeft = await ctx.step(`remember ${batch}`, options, async (scope) => {
       const snapshot = await polls.see(scope, pollSummary);
       writtenIds = writeRows(scope, snapshot, ROWS_AT_ONCE);
-      return snapshot.unwritten.size - writtenIds.length;
+      return snapshot.historiesToWrite.size - writtenIds.length;
     });
     // Rows count as written only once the step has succeeded. A step that is answered from the journal writes none.
-    for (const id of writtenIds) polls.seen?.unwritten.delete(id);
+    for (const id of writtenIds) polls.seen?.historiesToWrite.delete(id);
   }
   return pollSummary;
 }
 
 /** Writes up to `limit` rows when the step ends, and returns their server ids. */
-export function writeRows(scope: StepScope, { unwritten, records }: PollSnapshot, limit: number): string[] {
+export function writeRows(
+  scope: StepScope,
+  { historiesToWrite, records }: PollSnapshot,
+  limit: number,
+): string[] {
   const { table } = scope;
-  const batch = [...unwritten].slice(0, limit);
+  const batch = [...historiesToWrite].slice(0, limit);
   for (const [id, row] of batch)
     if (row === null) table(PATCH_CASES).delete(id);
     else table(PATCH_CASES).set(id, row);
@@ -268,7 +272,12 @@ async function updateFeedBreaker({ table }: StepScope, { poll, breaker }: PollSn
   if (breaker === undefined && poll.complete && stored !== undefined) table(BREAKERS).delete(name);
 }
 
-function summarizePoll({ poll, accepted, evaluation: { counts }, unwritten }: PollSnapshot): PollSummary {
+function summarizePoll({
+  poll,
+  accepted,
+  evaluation: { counts },
+  historiesToWrite,
+}: PollSnapshot): PollSummary {
   const { matched, ambiguous, nobody } = counts.hosts;
   return {
     takenAt: poll.takenAt,
@@ -278,6 +287,6 @@ function summarizePoll({ poll, accepted, evaluation: { counts }, unwritten }: Po
     servers: counts.servers,
     hosts: matched + ambiguous + nobody,
     open: counts.open,
-    rows: unwritten.size,
+    rows: historiesToWrite.size,
   };
 }

@@ -140,7 +140,7 @@ async function queueBatch(
   { takenAt }: PollSummary,
 ): Promise<PostResult> {
   const { queue, rows, round, recipients, snapshot } = decided;
-  writeRows(scope, snapshot, snapshot.unwritten.size);
+  writeRows(scope, snapshot, snapshot.historiesToWrite.size);
   const testRecipient = ctx.options.to;
   if (testRecipient === undefined) for (const [key, row] of rows) writeRow(scope, key, row);
   const stopped = await whyNoMails(ctx, scope);
@@ -223,5 +223,5 @@ function sentOf({ send: { to, kind, servers }, why }: NoticeToSend): SentNotice 
 function removeDone(decided: DecidedNotices | undefined, { sent }: PostResult): void {
   decided?.queue.splice(0, sent.length);
   decided?.rows.clear();
-  decided?.snapshot.unwritten.clear();
+  decided?.snapshot.historiesToWrite.clear();
 }

@@ -1,6 +1,7 @@
 /**
- * The writes that keep lists and reports current. A server's records are written in the same step as its findings, so a
- * closed finding is archived exactly once.
+ * The writes that keep lists and reports current. A server's *history* holds its findings between polls. Its
+ * *records* are for reports: its name, project and exposure, and its closed findings. Both are written in the
+ * same step, so a closed finding is archived exactly once.
  */
 import type { Cooperative } from '../../../common/cooperative.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
@@ -46,35 +47,38 @@ export interface PendingRecords {
 
 interface PollChanges {
   readonly input: EvaluationInput;
+  /** All histories before this poll. `evaluation.next` has only those that the poll changes (null: deleted). */
   readonly before: Histories;
   readonly evaluation: PollEvaluation;
 }
-type Stored = ReadonlyMap<string, RecordedServer>;
+type ServerRecords = ReadonlyMap<string, RecordedServer>;
 
 const BATCH_SIZE = 2000;
 
-/** Stores the totals with the calling step, and returns what is left to write. A changed record makes its row unwritten. */
+/** Stores the totals with the calling step, and returns records and histories for the caller to write in batches. */
 export async function prepareRecords(
   { cloud }: Context<PatchSettings>,
   scope: StepScope,
   changes: PollChanges,
-): Promise<{ records: PendingRecords; unwritten: Map<string, ServerHistory | null> }> {
+): Promise<{ records: PendingRecords; historiesToWrite: Map<string, ServerHistory | null> }> {
   const { input, before, evaluation } = changes;
   await writeTotals(scope, evaluation);
   const affected = input.servers.filter(({ id }) => before.has(id) || evaluation.next.has(id));
   const projects = await cloud.projectNames([...new Set(affected.map(({ projectId }) => projectId))]);
-  const stored = await scope.table(PATCH_SERVERS).all();
-  const current = new Map(
+  const storedRecords = await scope.table(PATCH_SERVERS).all();
+  const freshRecords = new Map(
     affected.map((server) => [
       server.id,
       recordedServer(server, projects[server.projectId], evaluation.servers.get(server.id)?.exposure),
     ]),
   );
-  const servers = await runCooperatively(scope, changedServers(changes, stored, current));
-  const closed = await runCooperatively(scope, closedFindings(changes, stored, current));
-  const unwritten = new Map(evaluation.next);
-  for (const id of servers.keys()) if (!unwritten.has(id)) unwritten.set(id, before.get(id) ?? null);
-  return { records: { servers, closed }, unwritten };
+  const servers = await runCooperatively(scope, changedServers(changes, storedRecords, freshRecords));
+  const closed = await runCooperatively(scope, closedFindings(changes, storedRecords, freshRecords));
+  const historiesToWrite = new Map(evaluation.next);
+  // The batches are taken from the histories, so a changed record is written only if its history is listed too.
+  for (const id of servers.keys())
+    if (!historiesToWrite.has(id)) historiesToWrite.set(id, before.get(id) ?? null);
+  return { records: { servers, closed }, historiesToWrite };
 }
 
 export function writeRecords(
@@ -100,7 +104,8 @@ export async function deleteOldRecords({ table }: Pick<StepScope, 'table'>, olde
   if (months.length === 0) return;
   for (const month of months) {
     const archive = table(closedTable(month));
-    for (const key of (await archive.all(() => null)).keys()) archive.delete(key);
+    const keysOnly = await archive.all(() => null); // Dropping the rows saves memory.
+    for (const key of keysOnly.keys()) archive.delete(key);
     table(PATCH_ARCHIVES).delete(month);
   }
   const totals = await table(PATCH_TOTALS).get(TOTALS_ROW);
@@ -127,16 +132,16 @@ async function writeTotals({ table, now }: StepScope, { servers, counts }: PollE
 }
 
 function* changedServers(
-  { before, evaluation: { next } }: PollChanges,
-  stored: Stored,
-  current: Stored,
+  { before: earlierHistories, evaluation: { next: changedHistories } }: PollChanges,
+  storedRecords: ServerRecords,
+  freshRecords: ServerRecords,
 ): Cooperative<PendingRecords['servers']> {
   const changed = new Map<string, RecordedServer | null>();
-  for (const [n, id] of [...new Set([...current.keys(), ...stored.keys()])].entries()) {
+  for (const [n, id] of [...new Set([...freshRecords.keys(), ...storedRecords.keys()])].entries()) {
     if (n % BATCH_SIZE === 0) yield;
-    const history = next.has(id) ? next.get(id) : before.get(id);
-    const wanted = hasOpenFindings(history) ? current.get(id) : undefined;
-    const known = stored.get(id);
+    const history = changedHistories.has(id) ? changedHistories.get(id) : earlierHistories.get(id);
+    const wanted = hasOpenFindings(history) ? freshRecords.get(id) : undefined;
+    const known = storedRecords.get(id);
     const hasChanged =
       known === undefined ? wanted !== undefined : JSON.stringify(wanted) !== JSON.stringify(known);
     if (hasChanged) changed.set(id, wanted ?? null);
@@ -146,8 +151,8 @@ function* changedServers(
 
 function* closedFindings(
   changes: PollChanges,
-  stored: Stored,
-  current: Stored,
+  storedRecords: ServerRecords,
+  freshRecords: ServerRecords,
 ): Cooperative<PendingRecords['closed']> {
   const { input, evaluation } = changes;
   const evaluate = rowEvaluator({ exemptions: [], ...input });
@@ -155,9 +160,9 @@ function* closedFindings(
   for (const [n, id] of [...evaluation.next.keys()].entries()) {
     if (n % BATCH_SIZE === 0) yield;
     const before = changes.before.get(id);
-    const server = current.get(id) ?? stored.get(id);
+    const server = freshRecords.get(id) ?? storedRecords.get(id);
     if (before === undefined || server === undefined) continue;
-    const isDeleted = !current.has(id);
+    const isDeleted = !freshRecords.has(id);
     const at = toIsoSeconds(isDeleted ? input.now : new Date(input.poll.takenAt));
     const after = evaluation.next.get(id) ?? null;
     const change = { before, after, isDeleted, at, leavesWhenPatched: input.poll.leavesWhenPatched };

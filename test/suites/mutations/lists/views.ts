@@ -51,7 +51,7 @@ export const VIEWS = [
     [['an overdue machine hides a round that is too slow', "next?.kind === 'late'", 'false']],
   ),
   ...mutantsOf(`${SOURCE}/state/fixes/kept-evidence.ts`, EVIDENCE, [
-    ['a proof outlives a corrected advisory', ' && before.key === requirementKey(fix)', ''],
+    ['a proof outlives a corrected advisory', ' && earlierVerdict.key === requirementKey(fix)', ''],
     ['a proof outlives a downgrade', 'unproven.every(isNewerSeries)', 'true'],
   ]),
   ...mutantsOf(

@@ -17,16 +17,22 @@ import { describeChildRun } from './child-run.ts';
 export async function retryRemaining(ctx: Campaign, night: CampaignNight): Promise<CampaignStop | undefined> {
   const failed = failedOnce(night);
   const label = 'Read open deadlines';
-  const hasDeadline =
-    failed.some(({ byMigration }) => !byMigration) &&
-    (await ctx.step('read open deadlines', { effect: 'read', label }, openDeadlines)).length > 0;
-  const due = failed.flatMap(({ planned, byMigration }) =>
-    byMigration || hasDeadline || planned.dueAt !== undefined ? [planned] : [],
-  );
+  const hasOtherFailures = failed.some(({ byMigration }) => !byMigration);
+  // A deadline of the option `by` counts for every drain here, and `dueAt` only for the drain of its own hypervisor.
+  const watchedDeadlines = hasOtherFailures
+    ? await ctx.step('read open deadlines', { effect: 'read', label }, openDeadlines)
+    : [];
+  const due = failed.flatMap(({ planned, byMigration }) => {
+    const isUnderDeadline = watchedDeadlines.length > 0 || planned.dueAt !== undefined;
+    return byMigration || isUnderDeadline ? [planned] : [];
+  });
   return retryDrains(ctx, night, due);
 }
 
-/** Repeats the drains one at a time. A hypervisor that is not started keeps the outcome of its first try. */
+/** Records nothing for a hypervisor that a check holds back, so it keeps the outcome of its first try. */
+function keepFirstOutcome(): void {}
+
+/** Repeats the drains one at a time. */
 export async function retryDrains(
   ctx: Campaign,
   night: CampaignNight,
@@ -37,7 +43,9 @@ export async function retryDrains(
     if (whyNoMoreDrains({ ...night, order: night.plan.order }, ctx.options.maxGivenBack) !== null) break;
     night.retried.add(name);
     const key = nextRunKey(night, name);
-    const { admitted, refusal } = await checkBeforeStart(ctx, night, [{ ...planned, label: key }], () => {});
+    // The label goes into the step keys of the checks, so this try is not answered from the journal of the first.
+    const secondTry = { ...planned, label: key };
+    const { admitted, refusal } = await checkBeforeStart(ctx, night, [secondTry], keepFirstOutcome);
     if (refusal?.is === 'stopped') return toCampaignStop(refusal);
     if (admitted.length === 0) continue;
     const outcome = await readOutcome(ctx, name, await ctx.call(...describeChildRun(ctx, night, name)));
@@ -45,7 +53,9 @@ export async function retryDrains(
     night.report();
     const wasNotStarted = outcome.verdict === 'held';
     if (wasNotStarted) continue;
-    if (outcome.cancelled || outcome.verdict === 'given back') await continueUnlessCancelled(ctx, key);
+    // A child run that ended early does not tell whether the whole campaign was cancelled, so ask the engine.
+    const hasEndedEarly = outcome.cancelled || outcome.verdict === 'given back';
+    if (hasEndedEarly) await continueUnlessCancelled(ctx, key);
     if (whyMustStop !== null) return { stopped: `the campaign stopped after ${name}`, broken: whyMustStop };
   }
   return undefined;

@@ -4,7 +4,7 @@ import { CallError, messageOf } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Clients, Context } from '../../../../core/context.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
-import { type KnownNeed, kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
+import type { KnownNeed, RebootNeed } from '../../tables/reboot-need.ts';
 import { BOOT_PROBE, type HostBoot, parseBoot } from '../host-boot.ts';
 import { guestsProbe, type HostGuests, parseHostGuests } from '../host-guests.ts';
 import {
@@ -32,7 +32,7 @@ interface NeedQuery {
   readonly demands?: Omit<RebootDemands, 'hasStagedFirmware'>;
   readonly packages?: PackageSettings;
   /** Adds further reasons, once it is certain which host has answered. */
-  readonly complete?: (need: KnownNeed) => Promise<RebootNeed>;
+  readonly addOtherReasons?: (need: KnownNeed) => Promise<RebootNeed>;
 }
 
 /** Asks whether the host needs a reboot. The need is unclear if the host cannot be reached, or must not boot its next kernel. */
@@ -40,15 +40,11 @@ export async function askNeed(
   ctx: Clients,
   name: string,
   settings: NeedSettings,
-  { signal, demands, packages = {}, complete: addOtherReasons = async (need) => need }: NeedQuery,
+  { signal, demands, packages = {}, addOtherReasons = async (need) => need }: NeedQuery,
 ): Promise<RebootNeed> {
-  const { nextKernel, update } = settings;
-  const { before: offerCommands = [] } = packages;
-  // The site updates its hosts with a command of its own, or with commands that make new packages available to them.
-  const isUpdatedBySite = update !== undefined || offerCommands.length > 0;
-  const updateProbe = isUpdatedBySite ? settings.updateProbe : undefined;
+  const updateProbe = isUpdatedBySite(settings, packages) ? settings.updateProbe : undefined;
   try {
-    const answer = await ctx.host(name).run(needProbe(nextKernel, updateProbe), {
+    const answer = await ctx.host(name).run(needProbe(settings.nextKernel, updateProbe), {
       timeoutMs: PROBE_MS,
       signal,
     });
@@ -64,17 +60,17 @@ export async function askNeed(
 
     const snapshotMismatch = await askSnapshot(ctx.host(name), packages, signal);
     const needsOnlySnapshot = snapshotMismatch !== undefined && reported.need === 'no';
-    const need = await addOtherReasons(
-      needsOnlySnapshot
-        ? { ...reported, need: 'yes', why: snapshotMismatch.why, signs: ['update'] }
-        : reported,
-    );
+    const withSnapshot: KnownNeed = needsOnlySnapshot
+      ? { ...reported, need: 'yes', why: snapshotMismatch.why, signs: ['update'] }
+      : reported;
+    // This precedes a refusal too, so that the caller still learns of the answer and checks the packages.
+    const need = await addOtherReasons(withSnapshot);
     if (snapshotMismatch?.refused) return { need: 'unclear', why: snapshotMismatch.why, unfit: true };
-    if (need.need !== 'yes' || needsOnlySnapshot) return need;
+    if (need.need !== 'yes') return need;
+    // The next kernel is not checked now. `whyKernelChanged` still checks it just before the reboot.
+    if (needsOnlySnapshot) return need;
 
-    // An update may change the next kernel, so the list of allowed kernels is then applied after the update.
-    const mayKernelChange = isUpdatedBySite || kernelToBoot(need) !== need.next;
-    const kernelRules = mayKernelChange ? { ...settings, kernels: [] } : settings;
+    const kernelRules = kernelRulesBeforeUpdate(need, settings, packages);
     const unfit =
       whyNoFullReboot(answer.stdout, settings.reboot) ??
       (await whyUnfit(ctx.host(name), need.next, kernelRules, signal));
@@ -83,6 +79,21 @@ export async function askNeed(
     signal.throwIfAborted();
     return { need: 'unclear', why: describeNoAnswer(name, error), cause: describeSharedCause(error) };
   }
+}
+
+/** Whether the site updates its hosts with a command of its own, or with commands that offer them new packages. */
+function isUpdatedBySite({ update }: NeedSettings, { before = [] }: PackageSettings): boolean {
+  return update !== undefined || before.length > 0;
+}
+
+/** If an update may replace the next kernel, the list of allowed kernels is applied only after the update. */
+function kernelRulesBeforeUpdate(
+  need: KnownNeed,
+  settings: NeedSettings,
+  packages: PackageSettings,
+): NeedSettings {
+  const isNewKernelExpected = (need.kernelAfterUpdate ?? need.next) !== need.next;
+  return isUpdatedBySite(settings, packages) || isNewKernelExpected ? { ...settings, kernels: [] } : settings;
 }
 
 /** Asks for the installed packages and the pending updates. */

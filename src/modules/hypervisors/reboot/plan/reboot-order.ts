@@ -63,34 +63,32 @@ const OVERHEAD_SECONDS = 5;
 export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const { needs, limit } = rawInput;
   const { zone } = rawInput.holds ?? NO_EXCLUSIONS;
-  const stubborn = rawInput.policy?.stubborn ?? [];
+  const unmovableServerIds = rawInput.policy?.stubborn ?? [];
   const { input, serversByHost, reservedNames } = prepareInput(rawInput);
 
   // 1. Look at each hypervisor by itself.
-  const { ready, blocked, excluded } = classify(input, serversByHost);
+  const classified = classify(input, serversByHost);
 
   // 2. Simulate the drains, and hold back the hypervisors whose servers find no room.
   const own = ownHypervisor(input);
-  const room = new RoomOrder(input, sortForReboot(ready, { reserved: reservedNames, own }));
-  const {
-    drainable,
-    waits,
-    held: heldByObstacles,
-  } = applyRoom(input, room, { ready, waits: blocked, held: excluded });
+  const roomOrder = new RoomOrder(input, sortForReboot(classified.ready, { reserved: reservedNames, own }));
+  const { drainable, waits, heldByObstacles } = applyRoom(input, roomOrder, classified);
 
   // 3. Hold back those that have to wait for the date of a restart.
-  const postponed = postponeForRestarts(input, room, drainable);
+  const postponed = postponeForRestarts(input, roomOrder, drainable);
   const { queue, heldForRestarts } = applyPostponements(input, drainable, postponed);
 
   // 4. Apply rings, window, budgets and limit. A ring must not wait for a hypervisor that needs the room of a later ring.
-  const withRoomNow = queue.filter(({ after }) => after === undefined);
+  const withRoomNow = queue.filter(({ after: predecessor }) => predecessor === undefined);
   const ringCandidates = [...withRoomNow, ...waits].map(({ name }) => name);
   const gates = admissionRules(input, ringCandidates);
-  const admitted = admit(queue, [...gates.all, room.gate(limit)], limit);
-  // `room.gate` has replanned the admitted drains inside `room`, so their moves and restarts are read from it again.
+  const admitted = admit(queue, [...gates.all, roomOrder.replanningGate(limit)], limit);
   const order = admitted.order.map(({ name }) => {
-    const estimate = ready.find((reboot) => reboot.name === name)!;
-    return { ...withRestarts(room, withRoom(input, room, estimate)), notBefore: postponed.get(name)?.until };
+    // The gate has stored tonight's drains in `roomOrder`. The entries of `queue` still count the moves of stage 2, so
+    // each reboot is completed anew from its bare estimate.
+    const estimate = classified.ready.find((reboot) => reboot.name === name)!;
+    const replanned = withRestarts(roomOrder, withRoom(input, roomOrder, estimate));
+    return { ...replanned, notBefore: postponed.get(name)?.until };
   });
 
   // 5. Choose the blocked hypervisors to wait for.
@@ -110,16 +108,19 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const leftDisabled = input.fleet.hypervisors.flatMap((hypervisor) =>
     needs[hypervisor.name] === undefined ? [] : findLeftDisabled(input, hypervisor),
   );
+  // This plans a second time, which prepares its input itself, so it gets the raw input.
+  const chosenWaits = withObstaclesAfterWaits(rawInput, chosen);
+  // Journals store the plan, so its fields keep their short names. `RebootPlan` describes them.
   return {
     order,
-    waits: withEarlyStarts(input, withObstaclesAfterWaits(rawInput, chosen), order),
+    waits: withEarlyStarts(input, chosenWaits, order),
     held: [...heldByObstacles, ...heldForRestarts, ...heldByRules, ...heldByMaxWaiting, ...heldAsTargets]
       .map((hypervisor) => markLaterTonight(input, hypervisor))
       .toSorted((a, b) => byName(a.name, b.name)),
     later: admitted.later.map(({ name }) => name),
     left: leftDisabled.length > 0 ? leftDisabled : undefined,
     unwaited: heldByMaxWaiting.length > 0 ? heldByMaxWaiting.length : undefined,
-    stubborn: stubborn.length > 0 ? stubborn : undefined,
+    stubborn: unmovableServerIds.length > 0 ? unmovableServerIds : undefined,
     announcements: Object.keys(needs).some((name) => hasLastResort(input, name))
       ? [...postponed.values()].flatMap(({ announcements }) => announcements)
       : undefined,
@@ -148,8 +149,8 @@ function classify(input: RebootPlanInput, serversByHost: ReadonlyMap<string, rea
   const { fleet, needs, only } = input;
   const { zone } = input.holds ?? NO_EXCLUSIONS;
   const ready: PlannedReboot[] = [];
-  const blocked: PlannedWait[] = [];
-  const excluded: HeldHypervisor[] = [];
+  const waits: PlannedWait[] = [];
+  const held: HeldHypervisor[] = [];
 
   for (const hypervisor of fleet.hypervisors) {
     const { name } = hypervisor;
@@ -160,16 +161,16 @@ function classify(input: RebootPlanInput, serversByHost: ReadonlyMap<string, rea
     const blockingServers = whyServersBlock(input, servers);
     if (runningWait !== undefined) {
       const reason: Reason = blockingServers ?? { code: 'awaiting-turn', facts: {} };
-      blocked.push({ name, ...withWhy([reason], zone), ...runningWait });
+      waits.push({ name, ...withWhy([reason], zone), ...runningWait });
       continue;
     }
-    const held = findHeld(input, { hypervisor, need, servers, blockingServers });
-    if (held !== undefined) excluded.push(held);
+    const heldEntry = findHeld(input, { hypervisor, need, servers, blockingServers });
+    if (heldEntry !== undefined) held.push(heldEntry);
     else if (blockingServers !== undefined)
-      blocked.push(plannedWait(input, { hypervisor, whyBlocked: blockingServers, servers }));
+      waits.push(plannedWait(input, { hypervisor, whyBlocked: blockingServers, servers }));
     else ready.push(estimateReboot(input, { hypervisor, why: withRoles(need), servers }));
   }
-  return { ready, blocked, excluded };
+  return { ready, waits, held };
 }
 
 function applyPostponements(
@@ -188,8 +189,8 @@ function applyPostponements(
 }
 
 /** Adds the servers that are restarted for lack of room to those that block the hypervisor. */
-function withRestarts(room: RoomOrder, planned: PlannedReboot): PlannedReboot {
-  const forRoom = room.restartsFor(planned.name).map(({ id, name }) => ({ id, name }));
+function withRestarts(roomOrder: RoomOrder, planned: PlannedReboot): PlannedReboot {
+  const forRoom = roomOrder.restartsFor(planned.name).map(({ id, name }) => ({ id, name }));
   const restarts = [...(planned.restarts ?? []), ...forRoom];
   if (restarts.length === 0) return planned;
   const why = joinClauses(planned.why, describeRestarts(restarts));
@@ -255,53 +256,57 @@ function findHeld(
     blockingServers === undefined || blockingServers.code === reason.code
       ? [reason]
       : [reason, blockingServers];
-  const held = { name, why: withWhy([reason], zone).why, reasons };
+  const { why: whyOfFirstReason } = withWhy([reason], zone);
+  const held = { name, why: whyOfFirstReason, reasons };
   // If the host could not be checked, a claim, a breaker or a disabled service is given as the cause where there is
   // one.
   if (isUnchecked(need))
     return { ...held, unchecked: reason.code === 'need-unclear' ? causeOf(need) : held.why };
-  return notice !== undefined && reason.code === 'notice-period' ? { ...held, tell: notice.tell } : held;
+  const isHeldForNotice = notice !== undefined && reason.code === 'notice-period';
+  // `tell` lists the servers whose owners have yet to be notified.
+  return isHeldForNotice ? { ...held, tell: notice.tell } : held;
 }
 
 /** Orders the ready hypervisors by room. Without room, no hypervisor is waited for, and no owner gets a notice. */
 function applyRoom(
   input: RebootPlanInput,
-  room: RoomOrder,
+  roomOrder: RoomOrder,
   { ready, waits, held }: Pick<RebootPlan, 'waits' | 'held'> & { readonly ready: readonly PlannedReboot[] },
 ) {
   const { zone } = input.holds ?? NO_EXCLUSIONS;
   const heldFor = (name: string, reason: Reason | undefined) =>
     reason && { name, ...withWhy([reason], zone) };
   const readyByName = new Map(ready.map((reboot) => [reboot.name, reboot]));
-  const namesWithoutRoom = new Set(readyByName.keys()).difference(new Set(room.names));
+  const namesWithoutRoom = new Set(readyByName.keys()).difference(new Set(roomOrder.names));
   const readyWithoutRoom = [...namesWithoutRoom].map((name) => ({
-    ...heldFor(name, room.whyNever(name) ?? ROOM_LATER)!,
+    ...heldFor(name, roomOrder.whyNever(name) ?? ROOM_LATER)!,
     lacksRoom: true as const,
   }));
   const newWaits = waits.filter((wait) => !isUnderWay(wait));
   const waitsWithoutRoom = newWaits.flatMap(({ name, reasons = [] }) => {
-    const lacking = heldFor(name, room.whyNotNow(name));
+    const lacking = heldFor(name, roomOrder.whyNotNow(name));
     return lacking ? [{ ...lacking, reasons: [...lacking.reasons, ...reasons] }] : [];
   });
   const alreadyHeld = held.map((hypervisor) => {
-    if (hypervisor.tell === undefined) return hypervisor;
-    // Its owners are due for a notice. If there will never be room, an entry without `tell` replaces this one.
-    return heldFor(hypervisor.name, room.whyNever(hypervisor.name)) ?? hypervisor;
+    const hasOwnersToNotify = hypervisor.tell !== undefined;
+    if (!hasOwnersToNotify) return hypervisor;
+    // If there will never be room, an entry without `tell` replaces this one, so that nobody is notified in vain.
+    return heldFor(hypervisor.name, roomOrder.whyNever(hypervisor.name)) ?? hypervisor;
   });
   return {
-    drainable: room.names.map((name) => withRoom(input, room, readyByName.get(name)!)),
+    drainable: roomOrder.names.map((name) => withRoom(input, roomOrder, readyByName.get(name)!)),
     waits: waits.filter(({ name }) => waitsWithoutRoom.every((wait) => wait.name !== name)),
-    held: [...alreadyHeld, ...readyWithoutRoom, ...waitsWithoutRoom],
+    heldByObstacles: [...alreadyHeld, ...readyWithoutRoom, ...waitsWithoutRoom],
   };
 }
 
 /** Adds how the hypervisor gets its room, and the time that this takes. */
-function withRoom(input: RebootPlanInput, room: RoomOrder, planned: PlannedReboot): PlannedReboot {
+function withRoom(input: RebootPlanInput, roomOrder: RoomOrder, planned: PlannedReboot): PlannedReboot {
   const { holds = NO_EXCLUSIONS, admission: { backSeconds } = ADMIT_ALL } = input;
   const { name } = planned;
-  const after = room.findPredecessor(name);
+  const after = roomOrder.findPredecessor(name);
   if (after !== undefined) return { ...planned, after };
-  const makesRoom = room.movesFor(name).map(asRoomMove);
+  const makesRoom = roomOrder.movesFor(name).map(asRoomMove);
   if (makesRoom.length === 0) return planned;
   const drainSeconds = planned.drainSeconds + estimateDrain(input, name, makesRoom).drainSeconds;
   const needSeconds = predictSeconds(holds.records, { name, drainSeconds, backSeconds });

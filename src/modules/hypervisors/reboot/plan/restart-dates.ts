@@ -24,6 +24,7 @@ type LastResortInput = RebootPlanInput & { readonly lastResort: LastResort };
 
 /** Times are in ms since 1970. */
 export interface Postponement {
+  /** The hypervisor waits until this time. If it has servers to restart, that is the time of their restart. */
   readonly until: number;
   readonly reason: Reason;
   readonly lacksRoom?: true;
@@ -36,7 +37,7 @@ const SPARE_SERVERS = 2;
 /** Returns the hypervisors of `queue` that cannot go yet because of restarts, by name. */
 export function postponeForRestarts(
   plannerInput: RebootPlanInput,
-  room: RoomOrder,
+  roomOrder: RoomOrder,
   queue: readonly PlannedReboot[],
 ): Map<string, Postponement> {
   const postponed = new Map<string, Postponement>();
@@ -49,14 +50,15 @@ export function postponeForRestarts(
     limit,
     hasWindow: admission?.window !== undefined,
   });
-  const pace = averagePace(records, 0);
+  const settleSeconds = 0; // Nothing is deducted from the measured drains.
+  const pace = averagePace(records, settleSeconds);
   // The assumed speed of migrations is far too low on most clouds, so drains count only once they have been measured.
   const drainFactor = pace.reboots === 0 ? 0 : pace.drainFactor;
 
   for (const { name, drainSeconds } of queue) {
-    const forRoom = room.restartsFor(name);
+    const forRoom = roomOrder.restartsFor(name);
     const servers = [...restartedBlockers(input, serversByHost.get(name) ?? []), ...forRoom];
-    const roomConflict = keptRoom.findConflict(name, room);
+    const roomConflict = keptRoom.findConflict(name, roomOrder);
     const mayRestartAll = servers.every(({ id }) => mayRestartNow(lastResort.statuses[id], now));
     if (roomConflict === undefined && mayRestartAll) continue;
 
@@ -65,12 +67,15 @@ export function postponeForRestarts(
       ? { until: roomConflict.until, reason: goesAfter(roomConflict.hypervisor), announcements: [] }
       : scheduleRestarts(input, { name, servers, forRoom, calendar, notBefore: roomConflict?.until ?? 0 });
     postponed.set(name, postponement);
-    if (roomConflict !== undefined || forRoom.length > 0) keptRoom.keep(name, postponement.until);
 
+    // Later hypervisors of the queue must not take the room that this one counts on, nor the time of its restarts.
+    const dependsOnRoom = roomConflict !== undefined || forRoom.length > 0;
+    if (dependsOnRoom) keptRoom.keep(name, postponement.until);
+    if (servers.length === 0) continue;
     // A hypervisor that lacks room is drained alone.
     const atOnce = forRoom.length > 0 ? 1 : (lastResort.atOnce ?? 1);
     const workMs = (1000 * (drainSeconds * drainFactor + pace.bootSeconds)) / atOnce;
-    if (servers.length > 0) calendar.book(postponement.until, workMs);
+    calendar.book(postponement.until, workMs);
   }
   return postponed;
 }
@@ -94,48 +99,64 @@ interface Restarts {
 }
 
 function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponement {
-  const { lastResort, urgencies, policy = LIVE_ONLY } = input;
   const { name, servers, forRoom } = restarts;
-  const from = firstCommonTime(input, restarts);
-  const otherCandidates =
-    forRoom.length === 0 ? [] : candidatesForRoom(input, name).filter((server) => !forRoom.includes(server));
-  const isUrgent = !hasTimeForMoreNotices(input, name, from);
-  const spares = isUrgent ? otherCandidates : otherCandidates.slice(0, SPARE_SERVERS);
-  const lacksNotice = (server: Server): boolean => notifiedAt(lastResort, server, from) === undefined;
-  // Near a deadline, a server that has arrived since the first notices gets its own before it is needed.
-  const sendsNotices = isUrgent || servers.some(lacksNotice);
-  const toNotify = sendsNotices ? [...servers, ...spares].filter(lacksNotice) : [];
-  const period = periodFrom(lastResort.nights, Math.max(from, endOfNewNotice(lastResort)));
-  const isAboveCapacity = input.undrainable?.[name]?.code === 'above-capacity';
-  const findCause = (server: Server): Announcement['cause'] => {
-    if (forRoom.includes(server)) return 'no-room';
-    if (spares.includes(server)) return 'spare';
-    return findTie(server, policy)?.code ?? (isAboveCapacity ? 'above-capacity' : 'policy');
-  };
-  const announcements = toNotify.map(
-    (server): Announcement => ({
-      id: server.id,
-      hypervisor: name,
-      cause: findCause(server),
-      ...period,
-      lastChoice: Math.max(period.from, lastNightBefore(lastResort.nights, urgencies?.[name]?.dueAt)),
-    }),
-  );
+  const restartAt = firstCommonTime(input, restarts);
+  const announcements = listAnnouncements(input, restarts, restartAt);
   const facts = {
-    from: new Date(from).toISOString(),
-    isAboveCapacity,
+    from: new Date(restartAt).toISOString(),
+    isAboveCapacity: isAboveCapacity(input, name),
     servers: servers.map((server) => ({
       id: server.id,
       name: server.name,
-      notifiedAt: notifiedAt(lastResort, server, from),
+      notifiedAt: notifiedAt(input.lastResort, server, restartAt),
     })),
   };
   return {
-    until: from,
+    until: restartAt,
     reason: { code: 'restart-planned', facts },
     announcements,
     lacksRoom: forRoom.length > 0 || undefined,
   };
+}
+
+function isAboveCapacity({ undrainable }: LastResortInput, name: string): boolean {
+  return undrainable?.[name]?.code === 'above-capacity';
+}
+
+/** Chooses the servers whose owners get a notice now. */
+function listAnnouncements(
+  input: LastResortInput,
+  { name, servers, forRoom }: Restarts,
+  restartAt: number,
+): Announcement[] {
+  const { lastResort, urgencies, policy = LIVE_ONLY } = input;
+  const otherCandidates =
+    forRoom.length === 0 ? [] : candidatesForRoom(input, name).filter((server) => !forRoom.includes(server));
+  const isUrgent = !hasTimeForMoreNotices(input, name, restartAt);
+  const spares = isUrgent ? otherCandidates : otherCandidates.slice(0, SPARE_SERVERS);
+  const lacksNotice = (server: Server): boolean => notifiedAt(lastResort, server, restartAt) === undefined;
+  // Near a deadline, a server that has arrived since the first notices gets its own before it is needed.
+  const sendsNotices = isUrgent || servers.some(lacksNotice);
+  const toNotify = sendsNotices ? [...servers, ...spares].filter(lacksNotice) : [];
+  const announcedPeriod = periodFrom(lastResort.nights, Math.max(restartAt, endOfNewNotice(lastResort)));
+  const findCause = (server: Server): Announcement['cause'] => {
+    if (forRoom.includes(server)) return 'no-room';
+    if (spares.includes(server)) return 'spare';
+    return findTie(server, policy)?.code ?? (isAboveCapacity(input, name) ? 'above-capacity' : 'policy');
+  };
+  return toNotify.map(
+    (server): Announcement => ({
+      id: server.id,
+      hypervisor: name,
+      cause: findCause(server),
+      ...announcedPeriod,
+      // The owner may choose a later time instead, up to the last night before the due date.
+      lastChoice: Math.max(
+        announcedPeriod.from,
+        lastNightBefore(lastResort.nights, urgencies?.[name]?.dueAt),
+      ),
+    }),
+  );
 }
 
 /**
@@ -145,11 +166,12 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
 function hasTimeForMoreNotices(
   { lastResort, urgencies }: LastResortInput,
   name: string,
-  from: number,
+  restartAt: number,
 ): boolean {
   const { nights, noticeHours } = lastResort;
   const afterNotice = (at: number): number => periodFrom(nights, at + noticeHours * HOUR_MS).from;
-  return afterNotice(afterNotice(from)) < lastNightBefore(nights, urgencies?.[name]?.dueAt);
+  const afterTwoMoreNotices = afterNotice(afterNotice(restartAt));
+  return afterTwoMoreNotices < lastNightBefore(nights, urgencies?.[name]?.dueAt);
 }
 
 /** All servers of a hypervisor stop together. A notice that lapses before the last of them may stop has to be renewed. */
@@ -159,10 +181,10 @@ function firstCommonTime(
 ): number {
   const { nights } = lastResort;
   const earliest = Math.max(notBefore, ...servers.map((server) => earliestRestart(lastResort, server)));
-  const first = isTonight(new Date(earliest), admission?.window, holds.now)
+  const restartAt = isTonight(new Date(earliest), admission?.window, holds.now)
     ? earliest
     : periodFrom(nights, earliest).from;
-  if (servers.every((server) => notifiedAt(lastResort, server, first) !== undefined)) return first;
+  if (servers.every((server) => notifiedAt(lastResort, server, restartAt) !== undefined)) return restartAt;
   const lastNight = lastNightBefore(nights, urgencies?.[name]?.dueAt);
   return calendar.findFreeTime(Math.max(earliest, endOfNewNotice(lastResort)), lastNight);
 }
@@ -176,6 +198,9 @@ function notifiedAt({ statuses }: LastResort, { id }: Server, at: number): strin
 /**
  * The room on which postponed hypervisors depend. Servers cannot return from a newer CPU, so a drain that went ahead and
  * took that room would cause more restarts than have been announced.
+ *
+ * For example, hv1 has a new CPU and waits until Friday, when most of its servers will move to hv3. hv2 has an old CPU,
+ * and its drain would fill hv3 too. hv1's servers cannot use the emptied hv2 instead, so hv2 also waits until Friday.
  */
 class KeptRoom {
   readonly #input: LastResortInput;
@@ -195,21 +220,24 @@ class KeptRoom {
    * Returns the postponed hypervisor whose room this drain would take, and until when that room is kept.
    * A drain never waits until the last night before its own due date.
    */
-  findConflict(name: string, room: RoomOrder) {
+  findConflict(name: string, roomOrder: RoomOrder) {
     if (this.#kept.length === 0) return undefined;
-    const targets = room.targetsOf(name);
+    const targets = roomOrder.targetsOf(name);
     const { lastResort, urgencies } = this.#input;
     const lastNight = lastNightBefore(lastResort.nights, urgencies?.[name]?.dueAt);
-    // The other hypervisor needs one of our targets, and cannot use the room that this drain frees in return.
-    const takesRoomOf = (other: string): boolean =>
-      !this.#reaches(other, name) && targets.some((target) => this.#reaches(other, target));
+    const takesRoomOf = (postponed: string): boolean => {
+      const movesOntoIt = targets.includes(postponed);
+      if (movesOntoIt) return true;
+      const canUseFreedRoom = this.#canMigrate(postponed, name);
+      return !canUseFreedRoom && targets.some((target) => this.#canMigrate(postponed, target));
+    };
     return this.#kept
       .filter(({ until }) => until < lastNight)
-      .filter(({ hypervisor }) => targets.includes(hypervisor) || takesRoomOf(hypervisor))
+      .filter(({ hypervisor }) => takesRoomOf(hypervisor))
       .toSorted((a, b) => b.until - a.until)[0];
   }
 
-  #reaches(source: string, target: string): boolean {
+  #canMigrate(source: string, target: string): boolean {
     const [from, to] = [this.#hosts.get(source)!, this.#hosts.get(target)!];
     return from.zone === to.zone && canMigrateTo(from, to, (this.#input.room ?? ANY_ROOM).reach);
   }

@@ -105,7 +105,7 @@ export class RoomOrder {
    * Returns a gate that holds back hypervisors whose room depends on a reboot which another gate has put off. It stores
    * the drain of each hypervisor that it admits, so `movesFor` and `restartsFor` may answer differently afterwards.
    */
-  gate(limit: number): Gate<Candidate> {
+  replanningGate(limit: number): Gate<Candidate> {
     const { code, facts } = ROOM_LATER;
     if (this.#hasAmpleRoom) return { code, whyNot: () => undefined, take: () => {} };
     const tonight = new PlannedFleet(this.#input);

@@ -17,14 +17,16 @@ export function requirementKey({ fixedIn, mitigation }: RequiredFix): string {
  * Fills in the versions with which the host booted, from an earlier check during the same boot. The host itself can no
  * longer tell them for a package that has been updated since.
  */
-export function withVersionsAtBoot(host: HostPackages, earlier: CheckedHost | undefined): HostPackages {
-  if (earlier?.bootId !== host.bootId) return host;
+export function withVersionsAtBoot(host: HostPackages, earlierCheck: CheckedHost | undefined): HostPackages {
+  if (earlierCheck?.bootId !== host.bootId) return host;
   const { compare } = PACKAGE_MANAGERS[host.manager];
   const installed = host.installed.map((pkg) => {
-    const atBoot = pkg.atBoot ?? earlier.atBoot[pkg.name];
-    // After a rollback, processes start with the older version, and outlive the next update.
-    const isKept = atBoot !== undefined && compare(pkg.version, atBoot.version) >= 0;
-    return isKept ? { ...pkg, atBoot } : pkg;
+    const atBoot = pkg.atBoot ?? earlierCheck.atBoot[pkg.name];
+    if (atBoot === undefined) return pkg;
+    // A host boots with 1.2 and is rolled back to 1.1. Processes that start now run 1.1, even after the next update, so
+    // the boot version no longer proves anything and is not carried over.
+    const wasRolledBack = compare(pkg.version, atBoot.version) < 0;
+    return wasRolledBack ? pkg : { ...pkg, atBoot };
   });
   return { ...host, installed };
 }
@@ -34,20 +36,22 @@ export function judgeWithEvidence(
   id: string,
   fix: RequiredFix,
   host: JudgedHost,
-  earlier: CheckedHost | undefined,
+  earlierCheck: CheckedHost | undefined,
 ): FixVerdict {
   const verdict = judgeFix(fix, host);
-  const before = earlier?.verdicts[id];
-  const wasProven = before?.state === 'fixed' && before.key === requirementKey(fix);
+  const earlierVerdict = earlierCheck?.verdicts[id];
+  const wasProven = earlierVerdict?.state === 'fixed' && earlierVerdict.key === requirementKey(fix);
   if (!wasProven || isProtected(verdict.state)) return verdict;
 
   const isNewerSeries = ({ kind, running, package: name }: FixFinding): boolean => {
-    const proven = before.findings.find((earlierFinding) => earlierFinding.package === name)?.running;
+    const proven = earlierVerdict.findings.find((earlierFinding) => earlierFinding.package === name)?.running;
     if (kind !== 'unlisted-series' || running === undefined || proven === undefined) return false;
     return PACKAGE_MANAGERS[host.manager].compare(running, proven) > 0;
   };
   const unproven = verdict.findings.filter((finding) => !isProtected(stateOfFinding(finding)));
-  return unproven.every(isNewerSeries) ? { ...before, provenAt: before.provenAt ?? earlier?.at } : verdict;
+  return unproven.every(isNewerSeries)
+    ? { ...earlierVerdict, provenAt: earlierVerdict.provenAt ?? earlierCheck?.at }
+    : verdict;
 }
 
 interface FinishedCheck {
@@ -60,14 +64,14 @@ interface FinishedCheck {
 /** Builds the record of a check, with the dates that it inherits from the earlier one. */
 export function checkedHost(
   host: HostPackages,
-  { fixes, verdicts, earlier, now }: FinishedCheck,
+  { fixes, verdicts, earlier: earlierCheck, now }: FinishedCheck,
 ): CheckedHost {
   const at = now.toISOString();
   const dated: Record<string, StoredVerdict> = {};
   for (const [id, fix] of Object.entries(fixes)) {
     const verdict = verdicts[id];
     if (verdict !== undefined)
-      dated[id] = addDates({ ...verdict, key: requirementKey(fix) }, earlier?.verdicts[id], at);
+      dated[id] = addDates({ ...verdict, key: requirementKey(fix) }, earlierCheck?.verdicts[id], at);
   }
   const packages = Object.values(fixes)
     .flatMap(listPackageNames)
@@ -82,17 +86,24 @@ export function checkedHost(
   };
 }
 
-function addDates(verdict: StoredVerdict, before: StoredVerdict | undefined, at: string): StoredVerdict {
-  const firstCheckedAt = before?.firstCheckedAt ?? before?.since ?? at;
+function addDates(
+  verdict: StoredVerdict,
+  earlierVerdict: StoredVerdict | undefined,
+  at: string,
+): StoredVerdict {
+  // A verdict that was stored before `firstCheckedAt` existed has only `since`, which is then its earliest known check.
+  const firstCheckedAt = earlierVerdict?.firstCheckedAt ?? earlierVerdict?.since ?? at;
   if (!isProtected(verdict.state)) return { ...verdict, firstCheckedAt };
-  const wasProtected = before?.since !== undefined && isSameRequirement(before, verdict);
-  return { ...verdict, firstCheckedAt, since: wasProtected ? before.since : at };
+  const wasProtected = earlierVerdict?.since !== undefined && isSameRequirement(earlierVerdict, verdict);
+  return { ...verdict, firstCheckedAt, since: wasProtected ? earlierVerdict.since : at };
 }
 
 /** A correction of the advisory changes nothing for a host of which it asks the same versions as before. */
-function isSameRequirement(before: StoredVerdict, present: StoredVerdict): boolean {
-  if (before.key === present.key) return true;
+function isSameRequirement(earlierVerdict: StoredVerdict, present: StoredVerdict): boolean {
+  if (earlierVerdict.key === present.key) return true;
   const listRequired = ({ findings }: StoredVerdict) =>
     findings.map((finding) => `${finding.package} ${finding.required}`).join();
-  return before.state !== 'mitigated' && listRequired(before) === listRequired(present);
+  // A mitigated host relies on the mitigation's check, which may have changed even if the versions have not.
+  if (earlierVerdict.state === 'mitigated') return false;
+  return listRequired(earlierVerdict) === listRequired(present);
 }

@@ -46,7 +46,7 @@ export async function findNeed(
     signal,
     demands,
     packages: settings,
-    complete: onAnswer,
+    addOtherReasons: onAnswer,
   });
   const hasAnswered = boot !== undefined;
   if (!hasAnswered) check.recordFailure({ kind: 'no-answer', detail: causeOf(need) });

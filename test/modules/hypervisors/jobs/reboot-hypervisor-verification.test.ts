@@ -213,7 +213,9 @@ describe('the checks after a reboot', () => {
   it('keeps a rebooted hypervisor disabled if a custom check fails', async () => {
     const worked = await reboot({ checks: { ceph: 'exit 1' }, backWithinMinutes: 1 / 60 });
 
-    expect(outcomeOf(worked)).toBe('needs you: hv1 failed its checks. Check ceph failed (exit 1): exit 1');
+    expect(outcomeOf(worked)).toBe(
+      'needs you: hv1 failed its checks. The check ceph failed (exit 1): exit 1',
+    );
     expect(hv1().disabled).toContain('nightshift');
   });
 

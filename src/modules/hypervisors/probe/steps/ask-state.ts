@@ -67,11 +67,11 @@ export async function askChecks(
       results.push({
         name,
         ok: exit === 0,
-        saw: exit === 0 ? lastLine : `${name} failed (exit ${exit}): ${lastLine}`,
+        saw: exit === 0 ? lastLine : `the ${name} failed (exit ${exit}): ${lastLine}`,
       });
     } catch (error) {
       signal.throwIfAborted();
-      results.push({ name, ok: false, saw: joinClauses(`${name} could not be run`, messageOf(error)) });
+      results.push({ name, ok: false, saw: joinClauses(`the ${name} could not be run`, messageOf(error)) });
     }
   }
   return results;

@@ -12,6 +12,7 @@ import { type Config, ConfigError, readConfig, secretsIn } from '../../../src/co
 import { configSchema } from '../../../src/core/config/schema.ts';
 import { Secret } from '../../../src/core/config/secret.ts';
 import { ownJobs } from '../../../src/core/installation/jobs.ts';
+import { upTo } from '../../support/property-runs.ts';
 
 const jobs = {
   'reboot-hypervisors': {
@@ -817,6 +818,7 @@ jobs:
         for (const { line, message } of (error as ConfigError).faults)
           expect([line, message]).toEqual([1, expect.stringMatching(/./)]);
       }),
+      { numRuns: upTo(100) },
     );
   });
 

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { convertJobs } from '../../../src/modules/rundeck/convert-jobs.ts';
 import { isDraft } from '../../../src/modules/rundeck/import-files.ts';
 import { readExport } from '../../../src/modules/rundeck/read-export.ts';
+import { upTo } from '../../support/property-runs.ts';
 import { runAsImported, runAsRundeck } from './support/run-both-ways.ts';
 
 /** `X` in a script stands for the placeholder. */
@@ -123,6 +124,6 @@ it('never changes the calls of a script without saying so, whatever its argument
     fc.property(textOf(pieces, 6), textOf(signs, 3), (words, value) => {
       expect(compare(`A=b; call ${words}`, value)).not.toBe('differs');
     }),
-    { numRuns: 100 },
+    { numRuns: upTo(100) },
   );
 });

@@ -15,6 +15,7 @@ import {
   parseKnownHosts,
   verifyHostKey,
 } from '../../../../src/core/hosts/ssh/known-hosts.ts';
+import { upTo } from '../../../support/property-runs.ts';
 
 const ours = publicKey('ssh-ed25519', 'o'.repeat(32));
 const other = publicKey('ssh-ed25519', 'x'.repeat(32));
@@ -155,7 +156,7 @@ describe('verifyHostKey', () => {
 
         expect(found.map((known) => known.line)).toEqual(linesFoundBySshKeygen(looked));
       }),
-      { numRuns: 40 },
+      { numRuns: upTo(40) },
     );
   });
 

@@ -17,6 +17,7 @@ import type {
   ReleaseSource,
 } from '../../../../src/modules/ai-factory/releases/release-record.ts';
 import { bundleRequestOf } from '../../../../src/modules/ai-factory/releases/release-state.ts';
+import { upTo } from '../../../support/property-runs.ts';
 import { AT, announced, caseOf, FEED, LIST, obtained, SHA_A, SHA_B, unlinked } from '../support/releases.ts';
 
 const LATER = '2026-11-04T10:00:00.000Z';
@@ -167,7 +168,7 @@ describe('merging the same set of mails', () => {
           expect(timeless(foldAll(doubled))).toEqual(timeless(foldAll(mails)));
         },
       ),
-      { numRuns: 500 },
+      { numRuns: upTo(500) },
     );
   });
 

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { ArchiveMembers } from '../../../../src/modules/ai-factory/bundles/archive-members.ts';
 import { ArchiveRefused } from '../../../../src/modules/ai-factory/bundles/archive-refused.ts';
 import { memberPath, quoted } from '../../../../src/modules/ai-factory/bundles/member-path.ts';
+import { upTo } from '../../../support/property-runs.ts';
 
 /** Names built from typical parts of malicious names. */
 const part = fc.oneof(
@@ -58,7 +59,7 @@ describe('the path of an archive entry', () => {
         );
         expect(win32.resolve('D:\\safe\\folder', path)).toMatch(/^D:\\safe\\folder(?:\\|$)/);
       }),
-      { numRuns: 3000 },
+      { numRuns: upTo(3000) },
     );
   });
 

@@ -5,6 +5,7 @@ import { balanceLoad, loadOf } from '../../../../src/modules/defragment/planner/
 import { bestDraft } from '../../../../src/modules/defragment/planner/best-draft.ts';
 import { modelOf } from '../../../../src/modules/defragment/planner/model.ts';
 import type { FleetFile } from '../../../../src/modules/openstack/fleet/fleet-file.ts';
+import { upTo } from '../../../support/property-runs.ts';
 import { fleetOf, hypervisor, server, smallFleets } from './support/small-fleets.ts';
 
 const LIMITS = { maxMoves: Infinity, most: Infinity, seed: 1, iterations: 20, isOver: () => false };
@@ -59,7 +60,7 @@ describe('balanceLoad', () => {
         const changed = loadsOf(draft).map((load, i) => load - before[i]!);
         expect(changed.find((by) => Math.abs(by) > 1e-9) ?? 0).toBeLessThanOrEqual(0);
       }),
-      { numRuns: 150 },
+      { numRuns: upTo(150) },
     );
   });
 });

@@ -6,6 +6,7 @@ import type {
   TrackedFinding,
 } from '../../../../src/modules/patching/findings/finding-history.ts';
 import type { Poll } from '../../../../src/modules/patching/polls/patch-feed.ts';
+import { upTo } from '../../../support/property-runs.ts';
 import { dayAfter, FIRST_POLL, finding, host, Memory, policy, poll, servers } from '../support/polls.ts';
 
 const NAMES = ['web', 'db', 'ml'];
@@ -88,6 +89,7 @@ describe('for any sequence of polls', () => {
           }
         });
       }),
+      { numRuns: upTo(100) },
     );
   });
 
@@ -116,6 +118,7 @@ describe('for any sequence of polls', () => {
           }
         });
       }),
+      { numRuns: upTo(100) },
     );
   });
 
@@ -140,6 +143,7 @@ describe('for any sequence of polls', () => {
           }
         });
       }),
+      { numRuns: upTo(100) },
     );
   });
 
@@ -159,6 +163,7 @@ describe('for any sequence of polls', () => {
           }
         });
       }),
+      { numRuns: upTo(100) },
     );
   });
 
@@ -174,6 +179,7 @@ describe('for any sequence of polls', () => {
           expect(site.rows).toEqual(rows);
         }
       }),
+      { numRuns: upTo(100) },
     );
   });
 
@@ -198,7 +204,7 @@ describe('for any sequence of polls', () => {
           expect(timeless(row)).toEqual(timeless(rows.get(id)));
         }
       }),
-      { numRuns: 40 },
+      { numRuns: upTo(40) },
     );
   });
 
@@ -214,6 +220,7 @@ describe('for any sequence of polls', () => {
           expect(counts.hosts.matched + counts.hosts.ambiguous + counts.hosts.nobody).toBe(one.hosts.length);
         }
       }),
+      { numRuns: upTo(100) },
     );
   });
 });

@@ -2,6 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { NoticeDecision, PatchNotice } from '../../../../src/modules/patching/notices/notice-types.ts';
+import { upTo } from '../../../support/property-runs.ts';
 import { ALICE, BOB, CONTACT, NoticeSite } from '../support/notices.ts';
 import { FIRST_POLL, finding, host, policy, poll, servers } from '../support/polls.ts';
 
@@ -88,6 +89,7 @@ it('never sends an owner two notices of the same kind on one day, or two notices
         }
       });
     }),
+    { numRuns: upTo(100) },
   );
 });
 
@@ -112,6 +114,7 @@ it('never lists a closed finding as open, and reports its closure once to the pe
         }
       });
     }),
+    { numRuns: upTo(100) },
   );
 });
 
@@ -131,5 +134,6 @@ it('gives a reason for every postponed notice, and eventually sends it', () => {
       for (const email of ['alice@alpha.example', 'bob@beta.example'])
         expect(Object.values(site.log.get(email)!.sent)).toContain('20270301');
     }),
+    { numRuns: upTo(100) },
   );
 });

@@ -5,6 +5,7 @@ import type { Announcement } from '../../../../../src/modules/ai-factory/announc
 import { readAnnouncement } from '../../../../../src/modules/ai-factory/announcements/read-announcement.ts';
 import { readNews } from '../../../../../src/modules/ai-factory/announcements/read-news.ts';
 import { mailReader } from '../../../../../src/modules/ai-factory/clients/announcements/read-mail.ts';
+import { upTo } from '../../../../support/property-runs.ts';
 import { bundle, channel, HOST, mail, releaseText, sha } from './mails.ts';
 
 const reader = mailReader(channel);
@@ -50,7 +51,7 @@ describe('parsing arbitrary bytes as a mail', () => {
           if (each.kind === 'ignore' || each.kind === 'reject') expect(each.download).toBe(false);
         }
       }),
-      { numRuns: 300 },
+      { numRuns: upTo(300) },
     );
   });
 
@@ -62,7 +63,7 @@ describe('parsing arbitrary bytes as a mail', () => {
         const raw = whole.subarray(Math.min(from, to), Math.max(from, to));
         expect(await read(raw)).toEqual(await read(raw));
       }),
-      { numRuns: 100 },
+      { numRuns: upTo(100) },
     );
   });
 });

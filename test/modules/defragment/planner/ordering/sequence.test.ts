@@ -6,6 +6,7 @@ import { type Model, modelOf } from '../../../../../src/modules/defragment/plann
 import { type Sequence, sequence } from '../../../../../src/modules/defragment/planner/ordering/sequence.ts';
 import { Placement } from '../../../../../src/modules/defragment/planner/placement.ts';
 import type { FleetFile } from '../../../../../src/modules/openstack/fleet/fleet-file.ts';
+import { upTo } from '../../../../support/property-runs.ts';
 import { replayed, said } from '../support/replay.ts';
 import { fleetOf, type Given, hypervisor, server, smallFleets } from '../support/small-fleets.ts';
 
@@ -208,7 +209,7 @@ describe('the ordering of migrations', () => {
         const moved = found.waves.flat().map(({ server }) => server);
         expect(moved.length - new Set(moved).size).toBe(found.detours);
       }),
-      { numRuns: 1500 },
+      { numRuns: upTo(1500) },
     );
   });
 
@@ -220,7 +221,7 @@ describe('the ordering of migrations', () => {
 
         expect(sequence(model, model.home, target, limits)).toMatchObject({ detours: 0, dropped: [] });
       }),
-      { numRuns: 500 },
+      { numRuns: upTo(500) },
     );
   });
 
@@ -234,7 +235,7 @@ describe('the ordering of migrations', () => {
           sequence(model, model.home, target, limits),
         );
       }),
-      { numRuns: 50 },
+      { numRuns: upTo(50) },
     );
   });
 });

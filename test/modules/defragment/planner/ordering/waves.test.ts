@@ -11,6 +11,7 @@ import {
 } from '../../../../../src/modules/defragment/planner/ordering/makespan.ts';
 import type { ScheduledMove } from '../../../../../src/modules/defragment/planner/ordering/timetable.ts';
 import { wavesOf } from '../../../../../src/modules/defragment/planner/ordering/waves.ts';
+import { upTo } from '../../../../support/property-runs.ts';
 import { fleetOf, hypervisor, server } from '../support/small-fleets.ts';
 
 const FEW: ConcurrencyLimits = { parallel: 20, outPerHypervisor: 1, inPerHypervisor: 2 };
@@ -164,7 +165,7 @@ describe('wavesOf', () => {
         expect(oneByOne(waves)).toBeGreaterThanOrEqual(wavesBound(moves, limits));
         expect(wavesBound(moves, limits)).toBeGreaterThanOrEqual(makespanBound(moves, limits) - 1e-9);
       }),
-      { numRuns: 500 },
+      { numRuns: upTo(500) },
     );
   });
 });

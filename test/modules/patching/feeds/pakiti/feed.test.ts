@@ -464,9 +464,9 @@ describe('quirks of Pakiti', () => {
       'hosts.php',
       list(() => undefined),
     );
-    await expect(poll(server, { silentMs: 50 })).rejects.toMatchObject({
+    await expect(poll(server, { silentMs: 1000 })).rejects.toMatchObject({
       retryable: true,
-      message: expect.stringContaining(' was interrupted: no data was received for 0.05 s'),
+      message: expect.stringContaining(' was interrupted: no data was received for 1 s'),
     });
     await expect(poll(server, { wholeMs: 50 })).rejects.toMatchObject({
       retryable: true,

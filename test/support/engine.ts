@@ -125,13 +125,15 @@ export async function eventually<T>(
   look: () => Promise<T | undefined | false>,
   withinMs = Number(process.env.EVENTUALLY_MS ?? 240_000),
 ): Promise<T> {
-  const deadline = performance.now() + withinMs;
+  const start = performance.now();
+  const deadline = start + withinMs;
   for (;;) {
     const began = performance.now();
     const seen = await look();
     if (seen !== undefined && seen !== false) return seen;
     if (performance.now() > deadline) throw new Error(`waited ${withinMs} ms in vain for ${what}`);
-    // A costly look leaves most of the CPU to what it waits for.
-    await sleep(Math.min(200, Math.max(10, 2 * (performance.now() - began))));
+    // A costly look, or a long wait, leaves most of the CPU to what it waits for.
+    const afterLongWait = Math.min(50, (began - start) / 10);
+    await sleep(Math.min(200, Math.max(10, afterLongWait, 2 * (performance.now() - began))));
   }
 }

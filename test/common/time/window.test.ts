@@ -1,6 +1,7 @@
 /** Maintenance windows follow the wall clock, including on nights when the clocks change. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { memoize } from '../../../src/common/memoize.ts';
 import { WEEKDAYS, type Window, whyNotNow, windowAt, windowFault } from '../../../src/common/time/window.ts';
 
 const nightly: Window = {
@@ -216,14 +217,26 @@ describe('windowFault', () => {
   });
 });
 
+const QUARTER_MS = 15 * 60_000;
+const clockOf = memoize((timeZone: string) => {
+  const shows = new Intl.DateTimeFormat('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'short' });
+  return memoize((quarter: number) => shows.format(quarter * QUARTER_MS));
+});
+
+/** As in `2026-11-26 22:07`. Intl is slow, and clocks change only by and at whole quarters of an hour. */
+function wallClock(zone: string, ms: number): string {
+  const quarter = clockOf(zone)(Math.floor(ms / QUARTER_MS));
+  const minute = Number(quarter.slice(-2)) + Math.floor((ms % QUARTER_MS) / 60_000);
+  return quarter.slice(0, -2) + String(minute).padStart(2, '0');
+}
+
 /** Looks at the wall clock at every minute of the last 50 hours: what has it passed? */
 function watched(
   window: Window,
   zone: string,
   now: Date,
 ): { open: boolean; mayStart: boolean; day?: string } {
-  const shows = new Intl.DateTimeFormat('sv-SE', { timeZone: zone, dateStyle: 'short', timeStyle: 'short' });
-  const shown = Array.from({ length: 50 * 60 }, (_, ago) => shows.format(now.getTime() - ago * 60_000));
+  const shown = Array.from({ length: 50 * 60 }, (_, ago) => wallClock(zone, now.getTime() - ago * 60_000));
   const earliest = shown.at(-1)!.slice(0, 10);
   for (const day of new Set(shown.map((time) => time.slice(0, 10)))) {
     const weekday = new Date(`${day}T12:00Z`).getUTCDay();

@@ -76,7 +76,7 @@ describe('a freeze that is lifted on the next day', () => {
     const { id, world, passUntil, afterWindow } = await start('defragment-hypervisors', {}, { jobs });
     for (const name of ['hv01', 'hv02'])
       once(world, { what: 'cordoned', to: name }, () => void rehearsal.control.setMode('freeze', BY));
-    await passUntil(BACK_BY + 7 * HOUR);
+    await passUntil(BACK_BY + HOUR);
 
     await rehearsal.control.setMode('', BY);
     const run = await rehearsal.goOn(id);

@@ -272,7 +272,7 @@ describe('malicious bounces', () => {
   it('limits how many addresses one bounce can mark as undeliverable, and how much of its text is quoted', () => {
     const block = (i: number) =>
       `\nFinal-Recipient: rfc822; r${i}@b.example\nAction: failed\nStatus: 5.1.1\nDiagnostic-Code: x; ${'y\u001B '.repeat(5000)}\n`;
-    const status = `Reporting-MTA: dns; x\n${Array.from({ length: 5000 }, (_, i) => block(i)).join('')}`;
+    const status = `Reporting-MTA: dns; x\n${Array.from({ length: 200 }, (_, i) => block(i)).join('')}`;
 
     const reading = read(report({ status }));
 

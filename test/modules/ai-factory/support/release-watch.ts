@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import type { z } from 'zod';
 import watchAnnouncements from '../../../../jobs/watch-announcements.ts';
+import { once } from '../../../../src/common/once.ts';
 import type { Clients } from '../../../../src/context.ts';
 import { REAL_TIMERS } from '../../../../src/core/engine/clock.ts';
 import type { Job, Json } from '../../../../src/core/engine/job.ts';
@@ -36,6 +37,7 @@ import { INVENTORY } from './releases.ts';
 
 const JOBS: Readonly<Record<string, Job<z.ZodType, Clients>>> = { 'watch-announcements': watchAnnouncements };
 const MATRIX = join(import.meta.dirname, '../../../../config/ai-factory/downtime-matrix.yaml');
+const readMatrix = once(() => readDowntimeMatrix(MATRIX));
 const HOST = 'https://downloads.ai-factory.example';
 
 export const START = new Date('2026-11-24T10:00:00Z');
@@ -179,7 +181,7 @@ export class WatchedSite {
       bundles: this.bundles(),
       releaseSite: {
         names: async () => channel.products,
-        matrix: () => readDowntimeMatrix(MATRIX),
+        matrix: readMatrix,
         inventory: async () => this.inventory,
         page: async (url) => {
           this.asked.push(url);

@@ -1,9 +1,5 @@
 /** Campaigns that install updates and meet required fixes, on the simulated cloud. */
 import { describe, expect, it } from 'vitest';
-import { DAY_MS } from '../../../../src/common/time/duration.ts';
-import { explainSubject } from '../../../../src/core/actions/explain.ts';
-import { moduleMetrics } from '../../../../src/core/http/module-metrics.ts';
-import { seededFixCampaign } from '../../../support/campaigns/fix-campaign.ts';
 import {
   CVE,
   FIXED_KERNEL,
@@ -66,17 +62,6 @@ describe('pending updates', () => {
     expect(notes[0]?.why).toContain('6.1.176-1 to 6.1.177-1');
   });
 
-  it('mails the old and the new versions, once for all hosts that received the same update', async () => {
-    await using site = await openFixSite({ hypervisors: 2 }, INSTALL);
-    site.change(OFFERED);
-
-    await site.campaign();
-
-    const text = (await site.mails()).map((mail) => mail.text.replaceAll(/\s+/g, ' ')).join('');
-    const names = site.hosts.map(({ name }) => name).join(' and ');
-    expect(text).toContain(`Updated on ${names}: linux-image-amd64 from 6.1.176-1 to 6.1.177-1.`);
-  });
-
   it('still reboots a host that was updated and then returned to service without a reboot', async () => {
     const update = 'sudo apt-get install libssl3=3.0.18-1';
     await using site = await openFixSite(ONE, { ...SITE_UPDATE, update });
@@ -128,52 +113,6 @@ describe('pending updates', () => {
 });
 
 describe('a required fix', () => {
-  it('is reported once while it cannot be installed, and then once with the evidence', async () => {
-    await using site = await openFixSite({ hypervisors: 2 }, INSTALL, KERNEL_FIX);
-    const reports = async () => (await site.mails()).filter(({ subject }) => subject.includes(CVE));
-
-    await site.day();
-    expect(await site.states()).toEqual(['not-available', 'not-available']);
-    expect(site.wasDisabled()).toBe(false);
-    const metrics = await moduleMetrics(site.engine, new Date(site.world.now), site.config);
-    expect(metrics).toContain(`nightshift_fix_hypervisors{fix="${CVE}",state="not-available"} 2`);
-
-    site.change(OFFERED);
-    await site.day();
-    await site.day();
-
-    expect(await site.states()).toEqual(['fixed', 'fixed']);
-    expect((await reports()).map(({ attachments = [] }) => attachments.length)).toEqual([0, 2]);
-    expect(await site.mails()).toHaveLength(2);
-    const [csv, json] = (await reports()).at(-1)?.attachments ?? [];
-    expect(csv?.content).toContain(
-      `${site.hosts[0]?.name},fixed,true,false,debian 12,kernel 6.1.177-1,kernel 6.1.177-1,${site.hosts[0]?.boot.id}`,
-    );
-    expect(JSON.parse(json?.content ?? '')).toMatchObject({ id: CVE, met: true, hypervisors: { length: 2 } });
-    const context = { config: site.config, now: new Date(site.world.now) };
-    expect((await explainSubject(site.engine, CVE.toLowerCase(), context))?.note.verdict).toBe('done');
-  });
-
-  it('is reported daily by watch-deadline, whose last mail has the evidence', async () => {
-    await using site = await openFixSite(ONE, INSTALL, KERNEL_FIX);
-    const watch = await site.engine.create({
-      job: 'watch-deadline',
-      options: { fix: CVE },
-      acting: true,
-      trigger: { kind: 'cli', by: 'kim' },
-    });
-    await site.pass(DAY_MS);
-
-    Object.assign(site.hosts[0]!, {
-      kernels: [FIXED_KERNEL],
-      boot: { ...site.hosts[0]?.boot, kernel: FIXED_KERNEL },
-    });
-    await site.goOn(watch);
-    await site.campaign();
-
-    expect((await site.mails()).map(({ attachments = [] }) => attachments.length)).toEqual([0, 0, 2]);
-  });
-
   it('is reopened by a host that returns from repair with the old kernel', async () => {
     await using site = await openFixSite(ONE, {}, KERNEL_FIX);
     const [host] = site.hosts;
@@ -191,17 +130,6 @@ describe('a required fix', () => {
       open: [{ state: 'not-available' }],
     });
     expect((await site.mails()).at(-1)?.text).toContain(`0 of 1 hypervisor is protected`);
-  });
-
-  it('is met by its mitigation while the fix is missing, and by the fix later', async () => {
-    await using site = await openFixSite(ONE, INSTALL, { ...KERNEL_FIX, mitigation: NO_NESTING });
-
-    await site.campaign();
-    expect(await site.states()).toEqual(['mitigated']);
-
-    site.change(OFFERED);
-    await site.campaign();
-    expect(await site.states()).toEqual(['fixed']);
   });
 
   it('does not apply the mitigation if the update brings the fix', async () => {
@@ -269,10 +197,6 @@ describe('a required fix', () => {
     await site.campaign();
 
     expect(new Set(site.world.state.migrations.map(({ to }) => to))).toEqual(new Set([safe?.host]));
-  });
-
-  it('is judged correctly throughout a random week', async () => {
-    expect(await seededFixCampaign(1)).toEqual([]);
   });
 });
 

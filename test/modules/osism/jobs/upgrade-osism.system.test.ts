@@ -6,6 +6,7 @@ import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { eventually, openTestBed, type TestBed } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
+import { readLabels } from '../../../support/step-labels.ts';
 import { OsismManager } from '../support/osism-manager.ts';
 import { ALL, begin, engineOn, hasEnded, workUntil } from './support/osism-upgrade.ts';
 
@@ -139,3 +140,48 @@ it.each([
     ]);
   },
 );
+
+it('the steps of an OSISM upgrade declare their labels', async () => {
+  const engine = await engineOn(testBed, manager);
+  const { id } = await workUntil(engine, await begin(engine, {}), hasEnded);
+
+  expect(await readLabels(engine.engine, id)).toMatchObject({
+    '3 upgrade nova': 'Run command 3: upgrade nova',
+    'lock 1 before 3 upgrade nova': 'Check whether OSISM is locked',
+  });
+});
+
+it('an OSISM upgrade with `limit` completes its commands, and then fails with the host that is left', async () => {
+  manager.loseNode();
+
+  const { error } = await play({ limit: 'all:!hv2' });
+
+  expect(manager.told).toEqual([ALL[0], ...ALL.slice(1).map((command) => `${command} -l 'all:!hv2'`)]);
+  expect(error).toContain('unreachable or outdated: hv2.');
+});
+
+it('with thenReboot, the campaign covers only the hypervisors with new containers, and both mails announce migrations', async () => {
+  const cloud = new FakeCloud(
+    ['hv1', 'hv2', 'hv3'].map((name) => hypervisor(name)),
+    [],
+  );
+  const options = {
+    services: ['nova'],
+    limit: 'compute',
+    thenReboot: true,
+    customers: { to: ['reboots@example.org'] },
+    noticeHours: 0,
+  };
+
+  const unarmed = await play(options, { cloud, acting: false, scheduleOf: () => ({ armed: false }) });
+  const preview = await play(options, { cloud, acting: false });
+  const run = await play(options, { cloud });
+
+  const { runs } = (await engineOn(testBed, manager)).engine;
+  expect(unarmed).toMatchObject({ state: 'failed', failedStep: 'plan' });
+  expect(preview.report?.lines).toContainEqual(expect.stringContaining('hv1 and hv2'));
+  expect((await runs.get(`${run.id}~reboots`))?.options).toMatchObject({ hosts: ['hv1'] });
+  const mails = await mailsTo('reboots@example.org');
+  expect(mails.map(({ text }) => text.includes('live-migrated'))).toEqual([true, true]);
+  expect(mails.map(({ subject }) => subject).join()).not.toContain('complete');
+});

@@ -1,13 +1,13 @@
 /** The text of patch notices, and their safety against malicious names. */
 import { describe, expect, it } from 'vitest';
 import { openTemplates, readTemplates } from '../../../../src/core/mail/mail-templates.ts';
-import type { NoticeRound, PatchNotice } from '../../../../src/modules/patching/notices/notice-types.ts';
 import { PatchNoticeSchema } from '../../../../src/modules/patching/notices/patch-notice-data.ts';
 import { noticeData } from '../../../../src/modules/patching/notices/patch-notice-view.ts';
 import { mergeHosts } from '../../../../src/modules/patching/polls/merge-hosts.ts';
 import type { Finding } from '../../../../src/modules/patching/polls/patch-feed.ts';
-import { ALICE, CONTACT, NoticeSite } from '../support/notices.ts';
-import { dayAfter, FIRST_POLL, finding, host, policy, poll, servers } from '../support/polls.ts';
+import { factsAt, roundOf, siteOf } from '../support/notice-facts.ts';
+import { ALICE, CONTACT } from '../support/notices.ts';
+import { dayAfter, FIRST_POLL, finding, host, poll } from '../support/polls.ts';
 
 const templates = openTemplates(await readTemplates(), 'Europe/London');
 
@@ -17,29 +17,6 @@ const OPENSSL = finding('CVE-2026-1234', {
   installed: '3.0.11',
   fixed: '0:3.0.15',
 });
-
-interface NoticeInput {
-  readonly site: NoticeSite;
-  readonly one: Parameters<NoticeSite['see']>[0];
-  readonly more?: Partial<NoticeRound>;
-}
-
-function factsAt({ site, one, more = {} }: NoticeInput) {
-  const { owners, contacts } = site.see(one, more);
-  const round = { ...roundOf(site), now: new Date(one.takenAt), ...more };
-  const facts = noticeData(round, { askedAt: one.takenAt, projects: { alpha: 'Alpha' } });
-  return [...owners, ...contacts]
-    .flatMap((each): PatchNotice[] => ('send' in each ? [each.send] : []))
-    .map(facts);
-}
-
-function siteOf(more: Record<string, unknown> = {}, names = ['web']) {
-  const rules = [
-    { match: {}, grace: '7d' },
-    { match: { notReportingFor: '7d' }, grace: '7d' },
-  ];
-  return new NoticeSite({ servers: servers(...names), policy: policy({ rules, ...more }) });
-}
 
 describe('the text of a patch notice', () => {
   const reported = { os: 'Debian 12', lastReport: '2026-11-20T06:00:00Z' };
@@ -226,23 +203,6 @@ describe('the text of a patch notice', () => {
 
     expect(text).toContain('- "x. Run sh" has a serious vulnerability (CVE-1).\n');
   });
-
-  it('limits the length of a notice, and counts the items that are left out', () => {
-    const names = Array.from({ length: 3000 }, (_, i) => `web-${i}`);
-    const many = Array.from({ length: 40 }, (_, i) => finding(`CVE-2026-${i}`));
-    const one = poll(
-      FIRST_POLL,
-      names.map((name) => host(name, many)),
-    );
-    const [facts] = factsAt({ site: siteOf({}, names), one });
-
-    const { subject, text } = templates.write('patch-notice', facts!);
-
-    expect(subject).toMatch(/^3000 of your servers /);
-    expect(new Set(text.match(/CVE-2026-\d+/g)).size).toBe(40);
-    expect(text).toContain('  - and 2800 more\n');
-    expect(text.length).toBeLessThan(100_000);
-  });
 });
 
 describe('untrusted names in a notice', () => {
@@ -294,16 +254,3 @@ describe('untrusted names in a notice', () => {
     expect(facts!.servers[0]!.findings[0]!.url).toBe(linked ? url : '');
   });
 });
-
-function roundOf({ site, log }: NoticeSite): NoticeRound {
-  return {
-    owned: [],
-    log,
-    policy: site.policy,
-    zone: 'UTC',
-    now: FIRST_POLL,
-    contacts: {},
-    unreachable: new Map(),
-    maxOwnersPerDay: 100,
-  };
-}

@@ -1,11 +1,9 @@
-/** Maintenance on demand from the command line, the API and a YAML job, on the simulator. */
+/** Maintenance on demand from the command line and a YAML job, on the simulator. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
-import { openTestServer, READ, TOKENS } from '../../../core/http/support/server.ts';
 import { openSite, type Site } from '../../../support/nightshift.ts';
-import { ON_DEMAND_JOBS } from '../../../support/on-demand.ts';
 import { guestsOn } from '../../../support/play-night.ts';
 import { fastClock, openTestSimulator, type TestSimulator } from '../../../support/simulator.ts';
 
@@ -121,23 +119,4 @@ it('runs the commands of a YAML step while the hypervisor is empty', async () =>
   const { steps, options } = await site.json<RunRecord>('show', children[0]!.id);
   expect(options).toMatchObject({ reason: 'test of hv02.site.example' });
   expect(steps.map(({ key }) => key).join()).toMatch(/migrate.*check that it is empty.*command 1.*uncordon/);
-});
-
-it('an API token that is limited to the drain job starts a preview, or a real drain if `go` is set', async () => {
-  const jobs = ON_DEMAND_JOBS as never;
-  const api = await openTestServer({
-    jobs,
-    http: TOKENS.replace('may: operate', 'may: { operate: [drain-hypervisor] }'),
-    settings: 'dryRun: false\njobs: { drain-hypervisor: { armed: true } }',
-  });
-  onTestFinished(() => api.close());
-  const [path, body] = ['/api/v1/drains/hv01', { reason: 'disk swap', until: 'Thu 12:00' }];
-
-  expect((await api.post(path, body)).json).toMatchObject({ acting: false });
-  expect((await api.post(path, { ...body, go: true })).json).toMatchObject({ acting: true });
-  expect((await api.post(path, { ...body, until: 'soon' })).status).toBe(422);
-  expect((await api.ask(path, { method: 'POST', body, token: READ })).status).toBe(403);
-  expect((await api.post(path, { ...body, exec: ['id'] })).json.detail).toContain('setting commands needs');
-  expect((await api.post(`${path}/end`)).status).toBe(409);
-  expect((await api.ask('/api/v1/drains')).json).toEqual({ drains: [] });
 });

@@ -31,7 +31,7 @@ export interface Sshd {
 
 /** `wrapper`: a command that prepares the server's environment and then executes its arguments. */
 export async function startSshd(
-  options: { wrapper?: string[]; hostKeyTypes?: string[]; config?: string[] } = {},
+  options: { wrapper?: string[]; hostKeyTypes?: string[]; config?: string[]; flags?: string[] } = {},
 ): Promise<Sshd> {
   const dir = mkdtempSync(join(tmpdir(), 'nightshift-sshd-'));
   const port = await freePort();
@@ -58,9 +58,13 @@ export async function startSshd(
   );
   if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true });
   const [program, ...args] = [...(options.wrapper ?? []), '/usr/sbin/sshd'];
-  const child = spawn(program, [...args, '-D', '-e', '-f', join(dir, 'sshd_config')], {
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
+  const child = spawn(
+    program,
+    [...args, ...(options.flags ?? []), '-D', '-e', '-f', join(dir, 'sshd_config')],
+    {
+      stdio: ['ignore', 'ignore', 'pipe'],
+    },
+  );
   await listening(child.stderr);
 
   const pid = child.pid ?? 0;
@@ -92,6 +96,14 @@ export async function startSshd(
       rmSync(dir, { recursive: true, force: true, maxRetries: 10 });
     },
   };
+}
+
+/**
+ * For tests of jobs, which log in for every command, at half the server's usual cost: the key exchange is one that
+ * OpenSSL computes, and sshd does not execute itself again for each connection. Versions without `-r` ignore it.
+ */
+export function startQuickSshd(config: readonly string[] = []): Promise<Sshd> {
+  return startSshd({ flags: ['-r'], config: ['KexAlgorithms ecdh-sha2-nistp256', ...config] });
 }
 
 export function generateKey(file: string, type: string, passphrase = ''): void {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { localHost } from '../../../src/core/hosts/local-host.ts';
 import { sshHosts } from '../../../src/core/hosts/ssh/ssh.ts';
-import { startSshd } from '../../support/sshd.ts';
+import { startQuickSshd } from '../../support/sshd.ts';
 import { openWorld, type World, workToEnd } from './support/world.ts';
 
 const CLI = { job: 'job', options: {}, trigger: { kind: 'cli' }, acting: true } as const;
@@ -71,7 +71,7 @@ it("the manual's reboot job waits while the host is up, then down, and ends when
     .replaceAll('/proc/sys/kernel/random/boot_id', file('boot_id'))
     .replace('[shutdown,', '[stand-in-for-shutdown,');
   expect(job).toContain('stand-in-for-shutdown');
-  const [up, down] = await Promise.all([startSshd(), startSshd()]);
+  const [up, down] = await Promise.all([startQuickSshd(), startQuickSshd()]);
   onTestFinished(() => up.stop());
   down.stop();
   mkdirSync(join(up.dir, 'bin'));

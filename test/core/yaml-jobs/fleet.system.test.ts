@@ -9,11 +9,11 @@ import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { eventually } from '../../support/engine.ts';
 import type { Site } from '../../support/nightshift.ts';
 import { openSshSite } from '../../support/ssh-site.ts';
-import { startSshd } from '../../support/sshd.ts';
+import { startQuickSshd } from '../../support/sshd.ts';
 
 let site: Site;
 beforeAll(async () => {
-  const sshd = await startSshd();
+  const sshd = await startQuickSshd();
   site = await openSshSite([sshd], {
     jobs: { job: { armed: true }, other: { armed: true } },
     localCommands: { jobs: ['job'] },

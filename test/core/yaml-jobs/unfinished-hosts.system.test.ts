@@ -9,7 +9,7 @@ import { targetsOfRun } from '../../../src/core/yaml-jobs/targets/target-results
 import { eventually } from '../../support/engine.ts';
 import type { Site } from '../../support/nightshift.ts';
 import { openSshSite } from '../../support/ssh-site.ts';
-import { startSshd } from '../../support/sshd.ts';
+import { startQuickSshd } from '../../support/sshd.ts';
 
 /** Each test has a job of its own, because the health of a job outlasts its runs. */
 const JOBS = Array.from({ length: 10 }, (_, i) => `job-${i}`);
@@ -20,7 +20,7 @@ let port: number;
 let job: string;
 const unused = [...JOBS];
 beforeAll(async () => {
-  const sshd = await startSshd();
+  const sshd = await startQuickSshd();
   port = sshd.port;
   site = await openSshSite([sshd], { jobs: Object.fromEntries(JOBS.map((name) => [name, { armed: true }])) });
   for (const name of JOBS) site.write(`jobs/${name}.yaml`, 'summary: x\nsteps: [wait: 1s]');

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CallError } from '../../../src/common/errors.ts';
 import type { CommandResult, Host } from '../../../src/core/hosts/host.ts';
 import { sshHosts } from '../../../src/core/hosts/ssh/ssh.ts';
-import { startSshd } from '../../support/sshd.ts';
+import { startQuickSshd } from '../../support/sshd.ts';
 import { thisMachine } from '../../support/this-machine.ts';
 import { MAY_MOUNT, startWithDisk, startWithReadOnlyHome } from '../../support/unusual-hosts.ts';
 import { openWorld, type World } from './support/world.ts';
@@ -32,10 +32,10 @@ steps:
 }
 
 const around = (before: string, after = 'true') =>
-  startSshd({ config: [`ForceCommand ${before}; sh -c "$SSH_ORIGINAL_COMMAND"; ${after}`] });
+  startQuickSshd([`ForceCommand ${before}; sh -c "$SSH_ORIGINAL_COMMAND"; ${after}`]);
 
 for (const { title, start, mounts = false } of [
-  { title: 'text at login', start: () => startSshd() },
+  { title: 'text at login', start: () => startQuickSshd() },
   { title: 'text without a final newline', start: () => around('printf Welcome') },
   { title: 'text on stderr', start: () => around('printf Welcome >&2') },
   { title: 'text at logout', start: () => around('true', 'echo Goodbye; echo Goodbye >&2') },

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import type { Site } from '../../support/nightshift.ts';
 import { openSshSite } from '../../support/ssh-site.ts';
-import { startSshd } from '../../support/sshd.ts';
+import { startQuickSshd } from '../../support/sshd.ts';
 
 const WORD = `it's "a" {{ 6 * 7 }} \`word\``;
 const options = [
@@ -15,7 +15,7 @@ const options = [
 
 let site: Site;
 beforeAll(async () => {
-  const sshd = await startSshd();
+  const sshd = await startQuickSshd();
   site = await openSshSite([sshd], {
     jobs: { job: { armed: true } },
     localCommands: { jobs: ['job'] },

@@ -22,7 +22,7 @@ import {
 } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
 import { SHIPPED_TEMPLATES } from '../../../support/owner-mails.ts';
-import { type Sshd, startSshd } from '../../../support/sshd.ts';
+import { type Sshd, startQuickSshd } from '../../../support/sshd.ts';
 
 export interface World {
   readonly testBed: TestBed;
@@ -59,7 +59,7 @@ export const HYPERVISORS: readonly Hypervisor[] = [
 export async function openWorld(): Promise<World> {
   const testBed = await openTestBed();
   // Many sessions start at once, of which sshd would refuse some with its default.
-  const sshd: Sshd = await startSshd({ config: ['MaxStartups 200'] });
+  const sshd: Sshd = await startQuickSshd(['MaxStartups 200']);
   const dir = mkdtempSync(join(tmpdir(), 'ns-yaml-'));
   const addresses = Object.fromEntries(HYPERVISORS.map(({ name }) => [name, `127.0.0.1:${sshd.port}`]));
   const hosts: SshHosts = sshHosts({

@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import type { Host } from '../../../../src/core/hosts/host.ts';
 import { type SshHosts, sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
 import type { ObtainedBundle } from '../../../../src/modules/ai-factory/bundles/bundle.ts';
-import { type Sshd, startSshd } from '../../../support/sshd.ts';
+import { type Sshd, startQuickSshd } from '../../../support/sshd.ts';
 import { sha256, tgz } from '../clients/bundles/tar-maker.ts';
 
 export const VAULT_PASSWORD = "correct horse $taple's";
@@ -80,7 +80,7 @@ export class Bastion {
   readonly asked: string[] = [];
 
   static async start(): Promise<Bastion> {
-    return new Bastion(await startSshd({ config: ['Subsystem sftp internal-sftp'] }));
+    return new Bastion(await startQuickSshd(['Subsystem sftp internal-sftp']));
   }
 
   private constructor(sshd: Sshd) {

@@ -10,7 +10,7 @@ import { hypervisor, server } from '../../../support/builders.ts';
 import { clientsOver } from '../../../support/clients.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
-import { startSshd } from '../../../support/sshd.ts';
+import { startQuickSshd } from '../../../support/sshd.ts';
 
 export interface NightSite extends TestServer {
   readonly campaign: string;
@@ -55,7 +55,7 @@ export async function openNightSite(): Promise<NightSite> {
   // A campaign that ran across noon would be recorded in two nights.
   const zone = zoneOfNight(Date.now());
   const cloud = fakeCloud();
-  const sshd = await startSshd();
+  const sshd = await startQuickSshd();
   const hosts = sshHosts({
     user: sshd.user,
     key: sshd.userKey,

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import type { Host } from '../../../../src/core/hosts/host.ts';
 import { sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
 import { REPOSITORY } from '../../../../src/modules/osism/survey.ts';
-import { type Sshd, startSshd } from '../../../support/sshd.ts';
+import { type Sshd, startQuickSshd } from '../../../support/sshd.ts';
 
 /** A play that is no file in `plays` succeeds while `osism apply` waits for it. */
 type Play =
@@ -135,7 +135,7 @@ export class OsismManager {
   readonly #hang: () => void;
 
   static async start(): Promise<OsismManager> {
-    return new OsismManager(await startSshd());
+    return new OsismManager(await startQuickSshd());
   }
 
   private constructor(sshd: Sshd) {

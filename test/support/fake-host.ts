@@ -69,6 +69,7 @@ export class FakeHost implements Host {
   kernel = '6.1.0-18';
   /** The kernel that boots next. */
   next = '6.1.0-28';
+  hasBrokenPackageDatabase = false;
   /** What it says of the files of that kernel. */
   bootFiles = WHOLE_BOOT;
   /** What it says of its devices, units and clock. */
@@ -167,6 +168,8 @@ export class FakeHost implements Host {
       case SERVICE_PROBE:
         return said(this.#services());
       case PACKAGE_PROBE:
+        if (this.hasBrokenPackageDatabase)
+          return said(`${boot}manager=apt\ninstalled_exit=2\npackages=listed\n`);
         return said(
           `${boot}${NO_UPDATES}${argv[7]?.includes(UPDATE_PROBE) ? `check:${this.isUpdated ? 0 : 1}\n` : ''}`,
         );

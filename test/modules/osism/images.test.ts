@@ -17,6 +17,16 @@ it.each([
   expect(findEffect('nova', comparison)).toEqual({ service: 'nova', kind, hosts: ['ctl1'] });
 });
 
+it('finds the node that cannot be reached among those that run the new image', () => {
+  const before = { ctl1: ['nova_api a a'], ctl2: ['nova_api a a'] };
+  const after = { ctl1: ['nova_api b b'], ctl2: null };
+
+  expect(findEffect('nova', { before, after, release: '2025.1' })).toMatchObject({
+    kind: 'unknown',
+    hosts: ['ctl2'],
+  });
+});
+
 it('finds the node that has kept the image which another node has replaced', () => {
   const before = { ctl1: ['nova_api a a'], ctl2: ['nova_api a a'] };
   const after = { ...before, ctl1: ['nova_api b b'] };

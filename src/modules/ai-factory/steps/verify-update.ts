@@ -127,7 +127,12 @@ function isChangeMissing({ isNamed, downtime }: PlanStep, effect: Effect): boole
  * Returns the part if it counts as updated, and nothing if an operator has to confirm it. A release need not change
  * every component, such as the guest images. An unchanged one counts if the bundle was seen to change another.
  */
-function updatedItems(part: PlanStep, effect: Effect, { plan }: Update, done: Done): readonly UpdateItem[] {
+export function updatedItems(
+  part: PlanStep,
+  effect: Effect,
+  { plan }: Update,
+  done: Done,
+): readonly UpdateItem[] {
   if (isChangeMissing(part, effect))
     throw new PermanentError(
       `the update commands for ${part.name} succeeded, but had no visible effect: \`${asTyped(part.versions?.[0] ?? [])}\` prints the same as before. If you have checked that ${part.name} is at ${plan.version}, run \`${confirmCommand(plan.version, [part])}\`, and then resume the run`,

@@ -66,6 +66,7 @@ it('leaves a single late shutdown to the next report, and asks Nova about each s
 
   await site.watchFor(20 * MINUTE_MS);
 
+  expect((await site.runs()).map(({ job }) => job)).not.toContain('check-moved-servers');
   expect([await site.alarms(), await site.openBreakers()]).toEqual([[], []]);
   expect(site.requests.filter((request) => request === 'actions')).toHaveLength(2);
 });

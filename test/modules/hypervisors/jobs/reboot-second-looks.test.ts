@@ -178,6 +178,7 @@ describe('just before the reboot', () => {
     ['Nova cannot list its servers', ({ cloud }) => (cloud.occupancy = refuse)],
     ['another kernel is installed', ({ hv1 }) => (hv1.next = '6.1.0-30')],
     ['its boot files are damaged', ({ hv1 }) => (hv1.bootFiles += 'damaged=premature end of archive\n')],
+    ['its packages can no longer be listed', ({ hv1 }) => (hv1.hasBrokenPackageDatabase = true)],
     ['too little of the window is left', (run) => run.passUntil('04:45')],
   ])('returns the hypervisor to service if %s', async (_, change) => {
     run.before('reboot hv1', change);

@@ -129,4 +129,26 @@ export const NOTICES = [
       ],
     ],
   ),
+  ...mutantsOf(
+    'src/modules/hypervisors/drain/steps/read-restarts.ts',
+    ['test/modules/hypervisors/drain/steps/read-restarts.test.ts'],
+    [
+      [
+        'a notice outlasts the reboot that it announced',
+        "reboot?.verdict === 'done' && reboot.at > notice.at ? undefined : notice",
+        'notice',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/plan/last-resort.ts',
+    ['test/modules/hypervisors/jobs/standing-rule.test.ts'],
+    [
+      [
+        'a place in the queue counts as a due date',
+        'urgencies?.[hypervisor]?.dueAt !== undefined',
+        'urgencies?.[hypervisor] !== undefined',
+      ],
+    ],
+  ),
 ];

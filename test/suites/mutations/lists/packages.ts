@@ -83,4 +83,37 @@ export const PACKAGES = [
     [SITE_PACKAGES],
     [['a host gets half of a new release', 'host.repositories.newRelease !== undefined', 'false']],
   ),
+  ...mutantsOf(
+    'src/modules/hypervisors/state/steps/check-next-boot.ts',
+    ['test/modules/hypervisors/jobs/reboot-second-looks.test.ts'],
+    [
+      [
+        'a host whose packages cannot be listed is rebooted',
+        'return checked.hasNoManager ? undefined : checked.why;',
+        'return undefined;',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/osism/images.ts',
+    ['test/modules/osism/images.test.ts'],
+    [
+      [
+        'a node that cannot be inspected counts as updated',
+        "['unknown', earlier.filter(({ host }) => !runningHosts.has(host))],",
+        "['unknown', running.length === 0 ? earlier : []],",
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/ai-factory/steps/verify-update.ts',
+    ['test/modules/ai-factory/steps/verify-update.test.ts'],
+    [
+      [
+        'a component whose versions cannot be read counts as updated',
+        "return (effect === 'changed' || hadNothingNew) && !needsPerson",
+        "return (effect !== 'unchanged' || hadNothingNew) && !needsPerson",
+      ],
+    ],
+  ),
 ];

@@ -109,4 +109,15 @@ export const WINDOWS = [
     ['test/modules/hypervisors/nights/window-closes.test.ts'],
     [['a resumed hypervisor is reported as overdue', 'mail.at > this.#run.reopenedAt', 'true']],
   ),
+  ...mutantsOf(
+    'src/modules/backend-ai/steps/await-sessions.ts',
+    ['test/modules/backend-ai/steps/await-sessions.test.ts'],
+    [
+      [
+        'Backend.AI is stopped too late in its window',
+        'const late = whyTooLate(ctx, scope.now(), downMs(hop, ctx.options));',
+        'const late = whyTooLate(ctx, scope.now(), 0);',
+      ],
+    ],
+  ),
 ];

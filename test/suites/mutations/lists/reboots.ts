@@ -93,15 +93,9 @@ export const REBOOTS = [
     [['a hypervisor that has gone down by itself is enabled unchecked', '!sameBoot.ok', 'false']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/return-to-service.ts',
+    'src/modules/hypervisors/drain/harm/steps/find-harm.ts',
     ['test/modules/hypervisors/nights/recovery.test.ts'],
-    [
-      [
-        'one lost server does not open the breaker',
-        'if (losses.length === 0) return;',
-        'if (losses.length <= 1) return;',
-      ],
-    ],
+    [['one lost server does not open the breaker', 'if (blamed.length > 0)', 'if (blamed.length > 1)']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/re-disable.ts',

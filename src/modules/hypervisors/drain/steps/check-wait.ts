@@ -36,7 +36,9 @@ export async function whyWaitIsPointless(
       'it has a deadline now, so the next campaign announces the restart of its servers',
     );
   const { need, why } = await findNeedAgain(ctx, name, scope);
-  return need === 'no'
-    ? asReason('no-reboot-needed', joinClauses('it no longer needs a reboot', why))
-    : undefined;
+  return need === 'no' ? noLongerNeeded(why) : undefined;
+}
+
+export function noLongerNeeded(why: string): Reason<ObstacleCode> {
+  return asReason('no-reboot-needed', joinClauses('it no longer needs a reboot', why));
 }

@@ -2,6 +2,7 @@
 
 import { waitForWindow } from '../../../../core/steps/maintenance-window.ts';
 import { isCancelled } from '../../../../core/steps/try-step.ts';
+import { noLongerNeeded } from '../../drain/steps/check-wait.ts';
 import { waitForServers } from '../../drain/steps/wait-for-servers.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, storeReason } from '../../names/reason.ts';
@@ -31,6 +32,7 @@ export async function waitUntilDrainable(work: RebootWork, check: MustWait): Pro
 
     const plan = await checkHypervisor(work, { key: `look at ${name} after the wait`, agreed: wait.agreed });
     if (plan.kind === 'ready') return plan;
+    if (plan.kind === 'no-reboot-needed') return await giveUpWaiting(work, check, noLongerNeeded(plan.why));
     return await enableAgain(work, plan.kind === 'obstructed' ? plan.obstacle : loadReason(plan));
   } catch (error) {
     if (!isCancelled(error)) throw error;

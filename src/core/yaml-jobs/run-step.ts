@@ -1,7 +1,7 @@
 /** Runs a single step: checks whether it is needed, executes it, and handles its failure. */
 
 import { messageOf } from '../../common/errors.ts';
-import { displayOf } from '../engine/execution/journal.ts';
+import { APPROVAL_PREFIX, displayOf } from '../engine/execution/journal.ts';
 import type { Json, StepDisplay } from '../engine/job.ts';
 import { isCancelled } from '../steps/try-step.ts';
 import type { YamlStep } from './definition.ts';
@@ -37,7 +37,7 @@ export function hasBegun(step: YamlStep, environment: StepEnvironment): boolean 
 
 /** Child runs and approvals are journalled under a prefix. */
 function isInJournal(key: string, { ctx }: StepEnvironment): boolean {
-  return ['', 'start ', 'approval '].some((prefix) => ctx.hasBegun(prefix + key));
+  return ['', 'start ', APPROVAL_PREFIX].some((prefix) => ctx.hasBegun(prefix + key));
 }
 
 /** Why the step can be skipped; undefined if it is needed. A journal step of its own, so a failed check starts nothing. */

@@ -1,4 +1,5 @@
 /** Decides steps with an unknown outcome as an operator would who checks the simulated machine. */
+import { rebootKey } from '../../modules/hypervisors/names/reboot-key.ts';
 import type { SimulatorState } from './state.ts';
 
 export interface OperatorDecision {
@@ -11,9 +12,9 @@ export function decideAsOperator(
   step: string,
   { hypervisors }: SimulatorState,
 ): OperatorDecision | undefined {
-  const [verb, name] = step.split(' ');
-  const hypervisor = Object.values(hypervisors).find((each) => each.name === name);
-  if (verb !== 'reboot' || hypervisor === undefined) return undefined;
+  const hypervisor = Object.values(hypervisors).find(({ name }) => step === rebootKey(name));
+  if (hypervisor === undefined) return undefined;
+  const { name } = hypervisor;
   const wasRebooted = hypervisor.boots > 0 || hypervisor.power !== 'on';
   return wasRebooted
     ? { happened: 'yes', why: `the console of ${name} shows that it was rebooted` }

@@ -1,6 +1,6 @@
 /** The person in a job test, who gives the test's answers and tells the truth about steps that a kill interrupted. */
 import { matchesWildcard } from '../../common/text/wildcard.ts';
-import type { StepRecord } from '../../core/engine/execution/journal.ts';
+import { APPROVAL_PREFIX, type StepRecord } from '../../core/engine/execution/journal.ts';
 import type { Json } from '../../core/engine/job.ts';
 import type { CallScript } from '../../core/engine/redis/scripts.ts';
 import type { RunControl } from '../../core/engine/runs/run-control.ts';
@@ -13,7 +13,6 @@ export interface JournalledStep extends StepRecord {
 }
 
 const ACTOR = { by: 'test', why: 'simulated' };
-const APPROVAL = 'approval ';
 
 export class SimulatedOperator {
   /** The end of each step, in order; a step that a person had repeated appears again. */
@@ -51,7 +50,8 @@ export class SimulatedOperator {
     return async (script, args, blob) => {
       const result = await call(script, args, blob);
       const { run = '', key = '', record = '' } = args as { run?: string; key?: string; record?: string };
-      if (script === 'begin-step' && key.startsWith(APPROVAL)) this.#answer(run, key.slice(APPROVAL.length));
+      if (script === 'begin-step' && key.startsWith(APPROVAL_PREFIX))
+        this.#answer(run, key.slice(APPROVAL_PREFIX.length));
       if (script === 'finish-step') {
         const step = { ...(JSON.parse(record) as StepRecord), run, step: key };
         this.steps.push(step);

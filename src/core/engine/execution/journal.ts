@@ -72,6 +72,9 @@ export function displayOf(declared: string | StepDisplay = {}): StepDisplay {
   return { label, phase, target, name };
 }
 
+/** The step that waits for an answer has the key of its question after this prefix. */
+export const APPROVAL_PREFIX = 'approval ';
+
 /** In the order in which the steps began. */
 export function entriesOf(journal: ReadonlyMap<string, StepRecord>): JournalEntry[] {
   return [...journal].toSorted(([, a], [, b]) => a.n - b.n).map(([key, record]) => ({ key, ...record }));

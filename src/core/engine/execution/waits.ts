@@ -15,7 +15,7 @@ import type { Answered, ChildEnd, Json, Mail, Question, StepDisplay, StepScope, 
 import { messageIdOf, type OutboxItem, toOutboxItems } from '../outbox.ts';
 import { checkAnswer } from '../runs/answers.ts';
 import type { RunQuestion } from '../runs/records.ts';
-import { displayOf } from './journal.ts';
+import { APPROVAL_PREFIX, displayOf } from './journal.ts';
 import type { Steps } from './step.ts';
 
 const EVERY_MS = 60_000;
@@ -102,7 +102,7 @@ export class Waits {
       otherwise: () => defaultAnswer,
       ...(mail && { mails: toOutboxItems(mail, { run: runId, messageId, host: mailHost }) }),
     };
-    return this.until(`approval ${key}`, wait, async ({ log }) => {
+    return this.until(APPROVAL_PREFIX + key, wait, async ({ log }) => {
       const storedAnswer = await answerTo(key);
       if (storedAnswer === undefined) return undefined;
       const checked = checkAnswer(asked, storedAnswer);

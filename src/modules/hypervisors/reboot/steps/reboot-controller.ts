@@ -10,6 +10,7 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { noneWithoutCloud } from '../../../openstack/fleet/no-cloud.ts';
 import { isOwnReason } from '../../compute-service/disable-reason.ts';
+import { rebootKey } from '../../names/reboot-key.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import { RoleHolds } from '../../roles/steps/hold-roles.ts';
 import { whyKernelIsStopped } from '../../state/steps/stopped-kernels.ts';
@@ -138,7 +139,7 @@ function requestOnce(
     label: `Reboot ${name}`,
     phase: 'reboot',
   } as const;
-  return ctx.step(`reboot ${name}`, options, async (scope) => {
+  return ctx.step(rebootKey(name), options, async (scope) => {
     if (await hasRebooted(ctx, reboot, scope)) return scope.skipped('the reboot has already happened');
     const why = (await whyUnready(scope)) ?? (await whyInNova(ctx, name)) ?? (await reboot.whyNot(scope));
     const request: Rebooted =

@@ -12,6 +12,7 @@ import type { AssignedSettings } from '../../drain/steps/migration-target.ts';
 import { codeOfEarlierObstacle } from '../../names/earlier-releases.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
+import { rebootKey } from '../../names/reboot-key.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { COUNT_GUESTS } from '../../probe/host-guests.ts';
 import { askBoot, askGuests } from '../../probe/steps/ask-host.ts';
@@ -62,7 +63,7 @@ export async function reboot(
 ): Promise<Rebooted> {
   // Undefined when a person has confirmed that the step took effect.
   const rebooted = await ctx.step<Rebooted | undefined>(
-    `reboot ${name}`,
+    rebootKey(name),
     {
       label: `Reboot ${name}`,
       phase: 'reboot',

@@ -10,6 +10,7 @@ import { readColumn } from '../../../core/reports/sheet.ts';
 import { joinSentences, reportText } from '../../../core/reports/text.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import { nameDevice } from '../../openstack/fleet/pinned.ts';
+import { datedLossItem } from '../drain/harm/describe-harm.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import {
   describeMove,
@@ -21,6 +22,7 @@ import {
   type StoredServer,
   whereIs,
 } from '../tables/servers.ts';
+import { LOST_SERVERS } from '../tables/watched-servers.ts';
 
 export interface KnownServer extends StoredServer {
   readonly hypervisor: string;
@@ -120,7 +122,9 @@ export async function whyServer(
     at === '' ? '' : reportText`Its place was last checked on ${{ at }}.`,
   ]);
   const why = `${name} was last seen on ${hypervisor}${isInTheWay ? ', where it is in the way of a reboot' : ''}.`;
+  const loss = await control.row(LOST_SERVERS, server.id);
   const sections = [
+    ...(loss ? [{ key: 'lost', items: [datedLossItem(loss)] }] : []),
     { key: 'obstacles', items: obstacleItems },
     { key: 'place', text: remarks },
   ];

@@ -1,10 +1,11 @@
-/** Puts lost servers into words: for a breaker, for the report of a run, and for the mail that goes out at once. */
+/** Puts lost servers into words: for a breaker, the report of a run, `why`, and the mail that goes out at once. */
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
+import { joinSentences, reportText } from '../../../../core/reports/text.ts';
 import { enableCommand } from '../../compute-service/disable-reason.ts';
 import { ALL_REBOOTS, kernelBreaker } from '../../state/reboot-breakers.ts';
 import type { LostServer, Symptom, WatchedServer } from '../../tables/watched-servers.ts';
@@ -63,6 +64,17 @@ function lossItem(loss: LostServer, remark?: string): ReportItem {
     text: asSentence(joinClauses(describeLoss(loss), isBlamed ? undefined : COINCIDENCE, remark)),
     actions: isBlamed ? [{ label: `If it is still down once ${hypervisor} is repaired, run`, command }] : [],
   };
+}
+
+/** For a report about the server itself. Nova records the time of a stop, but not of the other symptoms. */
+export function datedLossItem(loss: LostServer): ReportItem {
+  const { symptom, noticedAt } = loss;
+  const when =
+    symptom.kind === 'stopped' && symptom.at !== undefined
+      ? reportText`This server was lost on ${{ at: symptom.at }}.`
+      : reportText`Nightshift noticed the loss of this server on ${{ at: noticedAt }}.`;
+  const item = lossItem(loss);
+  return { ...item, text: joinSentences([when, item.text]) };
 }
 
 export function reviewSections(review: ServerReview | undefined): ReportSection[] {

@@ -22,8 +22,8 @@ function kubernetesSchema(site: SchemaContext) {
   const { url, token, ca } = apiKeys(site);
   return z
     .strictObject({
-      url,
-      token,
+      url: url.describe('The URL of the Kubernetes API server, such as https://api.cluster.example.org:6443'),
+      token: token.describe('The token of a service account, as a secret reference (env:, file: or cmd:)'),
       ca,
       namespace: Word.default('openstack').describe('The namespace of the OpenStack control plane'),
     })

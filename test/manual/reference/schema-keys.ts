@@ -66,6 +66,8 @@ function typeOf(schema: Schema): string {
 function defaultOf({ schema: { default: value }, isRequired }: Key): string {
   if (isRequired) return 'required';
   if (value === undefined || isSchema(value) || (Array.isArray(value) && value.length === 0)) return '';
+  // A script of several lines would not be valid in the single line of a table's cell.
+  if (typeof value === 'string' && value.includes('\n')) return 'built in';
   if (Array.isArray(value))
     return value.some(isSchema)
       ? 'built in'

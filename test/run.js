@@ -92,7 +92,8 @@ async function test(args) {
  * @param {readonly string[]} args
  */
 async function system(args) {
-  await installSystemPrerequisites();
+  await installPackages(TEST_RUN);
+  await installSystemPrograms();
   return await vitest('system', ['--project=system', ...args], environment());
 }
 
@@ -102,7 +103,8 @@ async function system(args) {
  * @param {readonly string[]} args
  */
 async function crash(args) {
-  await installSystemPrerequisites();
+  await installPackages(TEST_RUN);
+  await installSystemPrograms();
   // Each of these files runs many nights or daemons at once.
   return await vitest('crash', ['--project=crash', '--maxWorkers=3', ...args], environment());
 }
@@ -129,8 +131,7 @@ async function containers(args) {
   return await vitest('containers', ['--project=containers', '--maxWorkers=1', ...args], environment());
 }
 
-async function installSystemPrerequisites() {
-  await installPackages(TEST_RUN);
+async function installSystemPrograms() {
   await installPrograms(SYSTEM_PROGRAMS, TEST_RUN);
   await provideIfPossible([...MONITORING_PROGRAMS, ...MAIL_PROGRAMS, ...CLUSTER_PROGRAMS, CHROMIUM]);
 }
@@ -268,7 +269,7 @@ async function lab(args, release = process.env.LAB_RELEASE || 'zed') {
  */
 async function onNewLabs(args, release, hasCinderAndOvn) {
   const addition = join(LAB, '..', CINDER_OVN);
-  const dirs = Array.from({ length: hasCinderAndOvn ? 1 : labsHere() }, () =>
+  const dirs = Array.from({ length: hasCinderAndOvn ? 1 : labsFor(args) }, () =>
     mkdtempSync(join(tmpdir(), 'nightshift-lab-')),
   );
   try {
@@ -307,9 +308,14 @@ async function hypervisors(args) {
   }
 }
 
-/** Two clouds halve the time, but each needs more than 1 GiB of memory. */
-function labsHere() {
-  return totalmem() > 6 * 2 ** 30 ? 2 : 1;
+/**
+ * Two clouds halve the time of several files, but each needs more than 1 GiB of memory.
+ *
+ * @param {readonly string[]} args
+ */
+function labsFor(args) {
+  const isOneFile = args.filter((arg) => arg.endsWith('.lab.ts') && existsSync(arg)).length === 1;
+  return totalmem() > 6 * 2 ** 30 && !isOneFile ? 2 : 1;
 }
 
 /**
@@ -363,11 +369,13 @@ function readReport(path) {
 
 /** Runs the parts in this order, even if one fails, and ends with what failed and how long each part took. */
 async function ci() {
+  // apt leaves a core idle, so it works beside the two parts that do not depend on time.
+  const installed = installForLaterParts();
   const parts = {
     check,
+    'test:bench': () => benchmarks().finally(() => installed),
     test: () => test([]),
     'test:system': () => system([]),
-    'test:bench': benchmarks,
     'a part of test:crash': () => crash(IN_CI.crash),
     'a part of test:containers': () => containers(IN_CI.containers),
     'a part of test:lab': () => lab(IN_CI.lab),
@@ -386,6 +394,16 @@ async function ci() {
   const total = addUp(results);
   console.log(['', ...describeFailures(total), ...lines].join('\n'));
   return total;
+}
+
+/** If something cannot be installed, the part that needs it tries again and reports it. */
+async function installForLaterParts() {
+  try {
+    await installSystemPrograms();
+    if (whyNoLab() === undefined) await run(LAB, ['install'], environment());
+  } catch (error) {
+    if (!(error instanceof Missing)) throw error;
+  }
 }
 
 /**

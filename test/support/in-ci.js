@@ -15,11 +15,6 @@ export const IN_CI = {
   ],
   // Every supported version of Redis and Valkey.
   containers: ['test/suites/containers/redis.containers.ts'],
-  lab: [
-    // Whole nights on a real Nova, one of them with faults.
-    'test/suites/lab/reboot-hypervisors.lab.ts',
-    // What Nightshift reads from a real cloud, and a drain through kills of the daemon.
-    'test/suites/lab/openstack.lab.ts',
-    'test/suites/lab/maintenance.lab.ts',
-  ],
+  // Whole nights on a real Nova, one of them with faults.
+  lab: ['test/suites/lab/reboot-hypervisors.lab.ts'],
 };

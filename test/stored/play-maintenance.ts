@@ -2,7 +2,7 @@
 
 import { timestampForId } from '../../src/common/run-names.ts';
 import type { Json } from '../../src/core/engine/job.ts';
-import type { Installation } from './installation.ts';
+import type { Installation, Site } from './installation.ts';
 import type { MaintenanceSite } from './maintenance-site.ts';
 import type { Unfinished } from './mortal-engine.ts';
 import { lockAfterPlay } from './play-updates.ts';
@@ -42,7 +42,7 @@ export async function beginReset(
 
 export function begin(
   { engine }: Pick<Installation, 'engine'>,
-  { world }: MaintenanceSite,
+  { world }: Site,
   job: string,
   options: Json,
 ): Promise<string> {

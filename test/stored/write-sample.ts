@@ -18,7 +18,9 @@ import { type MortalEngine, openMortalEngine, type Unfinished, workAndDie } from
 import { beginLast, loseKeys, playCloud, UNFINISHED } from './play-cloud.ts';
 import { beginReset, playMaintenance, RESET } from './play-maintenance.ts';
 import { beginReturn, playOrphan } from './play-orphan.ts';
+import { beginCheck, CHECK, playRule } from './play-rule.ts';
 import { beginWatch, playUpdates, WATCH } from './play-updates.ts';
+import { openRuleSite } from './rule-site.ts';
 import { dumpFolder, dumpRedis } from './sample.ts';
 import { openUpdatesSite } from './updates-site.ts';
 
@@ -59,6 +61,11 @@ if (isMissing('orphan')) {
   const orphan = { testBed: await openTestBed(), site: await openMaintenanceSite() };
   await play(orphan, (installation, site) => playOrphan(installation, site, orphan.testBed.stateDir));
   await store('orphan', orphan, { unfinished: [], begin: beginReturn });
+}
+if (isMissing('rule')) {
+  const rule = { testBed: await openTestBed(), site: await openRuleSite() };
+  await play(rule, playRule);
+  await store('rule', rule, { unfinished: [CHECK], begin: beginCheck });
 }
 // What was killed in the middle of its work would never let go.
 process.exit(0);

@@ -1,0 +1,23 @@
+/** The first night under the standing rule, until the installation is stored: servers were moved, and restarts announced. */
+import { FIXED_KERNEL } from '../support/campaigns/fix-site.ts';
+import type { Installation } from './installation.ts';
+import type { Unfinished } from './mortal-engine.ts';
+import { begin } from './play-maintenance.ts';
+import type { RuleSite } from './rule-site.ts';
+
+/** The daemon is killed while this run checks the servers that were moved in the night. */
+export const CHECK: Unfinished = {
+  run: 'check-moved-servers~20261124T120000Z',
+  step: 'check the moved servers',
+};
+
+export async function playRule({ engine, play }: Installation, { world }: RuleSite): Promise<void> {
+  for (const name of ['hv06', 'hv12']) world.named(name).packages = { mirror: { kernel: FIXED_KERNEL } };
+  await play({ upTo: Date.UTC(2026, 10, 24, 6) });
+  await engine.sendMails();
+  await play({ upTo: Date.UTC(2026, 10, 24, 12) });
+}
+
+export async function beginCheck(installation: Pick<Installation, 'engine'>, site: RuleSite): Promise<void> {
+  await begin(installation, site, 'check-moved-servers', {});
+}

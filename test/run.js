@@ -373,8 +373,8 @@ async function ci() {
   const installed = installForLaterParts();
   const parts = {
     check,
-    'test:bench': () => benchmarks().finally(() => installed),
-    test: () => test([]),
+    'test:bench': benchmarks,
+    test: () => installed.then(() => test([])),
     'test:system': () => system([]),
     'a part of test:crash': () => crash(IN_CI.crash),
     'a part of test:containers': () => containers(IN_CI.containers),

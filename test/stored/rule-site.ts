@@ -30,7 +30,7 @@ export async function openRuleSite(kept?: string): Promise<RuleSite> {
       ...cloud.clients(job, hold),
       armed: true,
       patchWithin: '7d',
-      optionsOf: (name) => (name === CAMPAIGN_JOB ? OPTIONS : undefined),
+      optionsOf: (name) => (name === CAMPAIGN_JOB ? OPTIONS : {}),
     }),
     deliver() {},
     keep: () => cloud.keep(),

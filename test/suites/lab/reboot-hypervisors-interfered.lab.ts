@@ -89,9 +89,9 @@ it('a reboot campaign starts nothing during a freeze, aborts its migration when 
 it('returns the hypervisor to service and starts no further reboots if the campaign is cancelled during a drain', async () => {
   const both = [servers['web-1'], servers['web-2']];
   setMigrations(Object.fromEntries(both.map((id) => [id, 'stuck'])));
-  // The longer drain goes last.
-  await createServers({ large: { on: HV01, flavor: 'm1.large' } });
-  const run = await site.start('--option', `hosts=${HV04},${HV01}`);
+  // No earlier campaign has seen these two, so neither has waited longer, and the longer drain goes last.
+  await createServers({ large: { on: HV05, flavor: 'm1.large' } });
+  const run = await site.start('--option', `hosts=${HV04},${HV05}`);
   // Requests the abort as early as possible, because Nova loses aborts of migrations that have not started.
   const { id, serverId } = await until(async () => {
     const [first] = (await Promise.all(both.map((server) => cloud.migrations(server)))).flat();
@@ -111,7 +111,7 @@ it('returns the hypervisor to service and starts no further reboots if the campa
     'web-1': `ACTIVE on ${HV04}`,
     'web-2': `ACTIVE on ${HV04}`,
   });
-  expect([HV01, HV04].map(kernelOf)).toEqual([OLD_KERNEL, OLD_KERNEL]);
+  expect([HV04, HV05].map(kernelOf)).toEqual([OLD_KERNEL, OLD_KERNEL]);
   expect(await disabled()).toEqual({});
   expect(site.handback()).toEqual([]);
   expect((await site.nightshift('log', '-f', run)).exit).toBe(1);

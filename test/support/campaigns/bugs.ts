@@ -27,7 +27,7 @@ export const BUGS: readonly (readonly [bug: string, rule: string, edit: Edit])[]
   [
     'a target of another drain is drained',
     'target out of service',
-    [PLANNER, 'planning.targets.has(name)', 'false'],
+    [PLANNER, 'planning.busyTargets.has(name)', 'false'],
   ],
   [
     'a drain that is not yet disabled is a target',

@@ -47,7 +47,7 @@ const UNKNOWN = 'carol@gamma.example';
 const BOUNCED = [bounce('bob', 'beta.example'), bounce('heidi', 'theta.example')];
 /** By the name of a server. */
 const FINDINGS: Record<string, string[]> = {
-  'web-11': ['CVE-2026-1001', 'CVE-2026-1002'],
+  'cache-7': ['CVE-2026-1001', 'CVE-2026-1002'],
   'notebook-19': ['CVE-2026-1001'],
   'notebook-8': ['CVE-2026-1001'],
   'batch-13': ['CVE-2026-1004'],

@@ -82,7 +82,9 @@ export async function playCloud({ engine, play }: Installation, site: CloudSite)
   await until(24, 12);
   await claim(engine.control, { hypervisor: 'hv03', by: 'kim', reason: 'disk swap', until: friday }, now());
 
+  // Tuesday night: the relay is away, so the mails stay in the outbox.
   await until(24, 22);
+  site.isRelayAway = true;
   await begin('defragment-hypervisors', { wanted: 'max', approval: { hours: 12 }, iterations: 20 });
   await until(24, 22, 5);
   await begin('defragment-hypervisors', { wanted: 2, iterations: 20 });

@@ -41,7 +41,7 @@ export async function playUpdates({ engine, play }: Installation, site: UpdatesS
   const value = mergeBundle(caseOf(release), obtained({ version: '3.0.0', sha256, delivered: there }), AT);
   await engine.control.setRow({ table: RELEASES, key: releaseKey(value), value }, KIM);
   const update = await begin('update-ai-factory', { release: '3.0.0', envFile: '/bastion/env' });
-  await engine.control.approve(update, { key: 'update', answer: 'yes', ...KIM });
+  await engine.control.approve(update, { key: 'update', answer: 'yes', value: 'management-cluster', ...KIM });
   await lockAfterPlay(manager, 'keystone', async () => {
     await begin('upgrade-osism', { pollSeconds: 600 });
     await until(23, 22, 10);

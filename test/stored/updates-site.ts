@@ -28,6 +28,11 @@ const BASTION = '/bastion';
 const OF_BASTION = /^(acts|running|bundles\/|\.nightshift\/)/;
 export const OF_MANAGER = /^(state\/|\.nightshift\/)/;
 
+/** A node of the data plane whose package lists are fresh, and on which no update is pending. */
+const UPDATED_NODE: Host = {
+  run: async (argv) => ({ exit: 0, stdout: argv.includes('packages') ? 'age=0\n' : '', stderr: '' }),
+};
+
 export interface UpdatesSite extends Site {
   readonly machines: ServiceMachines;
   readonly bastion: Bastion;
@@ -100,11 +105,11 @@ export async function openUpdatesSite(kept?: string): Promise<UpdatesSite> {
     cluster,
     releases,
     schedules: [],
-    clients(_job, hold): Clients {
+    clients(job, hold): Clients {
       releases.now = new Date(world.now);
       return {
         ...shared,
-        host: (name) => host(name, hold),
+        host: (name) => (job === 'update-edpm' ? UPDATED_NODE : host(name, hold)),
         kubernetes,
         osism: { manager: 'manager1', sequence: async () => OsismSequenceSchema.parse(SEQUENCE) },
         window: NIGHTLY,

@@ -44,7 +44,6 @@ if (isMissing('cloud')) {
   const cloud = { testBed: await openTestBed(), site: await openCloudSite() };
   await loseKeys(cloud.testBed, cloud.site, jobs);
   await play(cloud, playCloud);
-  cloud.site.isRelayAway = true;
   await store('cloud', cloud, { unfinished: UNFINISHED, begin: beginLast });
 }
 if (isMissing('updates')) {

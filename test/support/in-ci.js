@@ -1,3 +1,5 @@
+/** The choice of tests that keeps .ci/run under 30 minutes. */
+
 /** The files of the long suites that .ci/run runs. Each stands for one way in which Nightshift can break. */
 export const IN_CI = {
   crash: [
@@ -15,6 +17,27 @@ export const IN_CI = {
   ],
   // Every supported version of Redis and Valkey.
   containers: ['test/suites/containers/redis.containers.ts'],
-  // Whole nights on a real Nova, one of them with faults.
-  lab: ['test/suites/lab/reboot-hypervisors.lab.ts'],
+  // A night on a real Nova, with one reboot and four faults.
+  lab: ['test/suites/lab/reboot-hypervisors-obstacles.lab.ts'],
 };
+
+/** The system tests that .ci/run leaves out. They take a quarter of that suite's time. */
+export const SYSTEM_TESTS_NOT_IN_CI = [
+  // The demo's tour, rehearsals and drills.
+  'test/simulation/demo/showcase.system.test.ts',
+  'test/simulation/demo/console.system.test.ts',
+  'test/simulation/rehearse/rehearse.system.test.ts',
+  'test/simulation/commands/rehearse.system.test.ts',
+  'test/simulation/job-testing/drill.system.test.ts',
+  // Very large inputs.
+  'test/modules/ai-factory/clients/bundles/bombs.system.test.ts',
+  'test/modules/hypervisors/nights/cloud-load.system.test.ts',
+  // Compiles the project once without each module.
+  'test/modules/removal.system.test.ts',
+  // Long scenarios with many commands, in which no hypervisor is touched.
+  'test/modules/ai-factory/commands/update-day.system.test.ts',
+  'test/modules/ai-factory/commands/watch-announcements.system.test.ts',
+  'test/modules/patching/commands/patch-day.system.test.ts',
+  'test/core/cli/patient-runs.system.test.ts',
+  'test/core/yaml-jobs/fleet.system.test.ts',
+];

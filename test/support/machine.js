@@ -65,7 +65,7 @@ export const CLUSTER_PROGRAMS = [
  */
 export const RPM_PROGRAMS = [
   { any: ['dnf'], debian: 'dnf' },
-  { any: ['/usr/lib/python3/dist-packages/dnf-plugins/versionlock.py'], debian: 'dnf-plugins-core' },
+  { any: ['/usr/lib/python3/dist-packages/dnfpluginscore'], debian: 'dnf-plugins-core' },
   { any: ['rpmbuild'], debian: 'rpm' },
   { any: ['createrepo_c'], debian: 'createrepo-c' },
 ];

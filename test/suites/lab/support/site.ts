@@ -51,6 +51,8 @@ export interface SiteOptions {
 const OPTIONS = { pollMs: 600, watchSeconds: 0 };
 
 const SHOW_EVERY_MS = 4000;
+/** A campaign of four reboots takes over four minutes on a busy machine. This wait still ends before its test does. */
+const RUN_MS = 540_000;
 
 /** Id of the child run in which a campaign reboots a hypervisor. */
 export function runOf(campaign: string, hypervisor: string): string {
@@ -140,7 +142,7 @@ export class Site {
       }
       expect(seen.state).toBe(state);
       return seen;
-    }, 240_000);
+    }, RUN_MS);
   }
 
   /** Runs a command in a shell, exactly as shown in a mail or on a page. */

@@ -16,6 +16,7 @@ import { assertConfigured } from '../src/modules/hypervisors/reboot/steps/assert
 export default defineJob({
   summary:
     'Consolidate servers on fewer hypervisors, so that the next reboot campaign can start with empty hypervisors',
+  version: 2,
   options: z.strictObject(defragmentSettings),
   layout: {
     ...SHARED_LAYOUT,

@@ -16,6 +16,7 @@ import { MaintenanceOptions } from '../src/modules/hypervisors/options/maintenan
 
 export default defineJob({
   summary: 'Drain one hypervisor for maintenance, and enable it again afterwards',
+  version: 2,
   options: MaintenanceOptions,
   layout: {
     common: ['until', 'stopServers', 'moveStopped'],

@@ -51,7 +51,7 @@ export default defineJob({
   summary: 'Drain and reboot one hypervisor that needs a reboot',
   options: Options,
   layout: REBOOT_LAYOUT,
-  version: 2,
+  version: 3,
 
   async run(requested) {
     const ctx = await followSiteRules(requested, {

@@ -39,6 +39,7 @@ import { recordShadow } from '../src/modules/hypervisors/shadow/steps/record-sha
 
 export default defineJob({
   summary: 'Drain and reboot the hypervisors that need a reboot, such as for a new kernel',
+  version: 2,
   options: z.strictObject(campaignSettings),
   layout: CAMPAIGN_LAYOUT,
 

@@ -32,6 +32,7 @@ const LOOK_EVERY_MS = 60_000;
 export default defineJob({
   title: 'Return reserved hypervisors',
   summary: 'Enable hypervisors that were kept empty for a reboot campaign but were not rebooted',
+  version: 2,
   options: Options,
 
   async run(ctx) {

@@ -35,6 +35,7 @@ const Options = z.strictObject({
 export default defineJob({
   summary:
     'Compare the reboots that a campaign planned in dry runs with the reboots that operators performed',
+  version: 2,
   options: Options,
 
   async run(ctx) {

@@ -23,6 +23,7 @@ type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
   summary: 'Watch for new AI Factory releases, download and verify their bundles, and plan the updates',
+  version: 2,
   options: Options,
 
   async run(ctx) {

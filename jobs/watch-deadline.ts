@@ -7,6 +7,7 @@ import { DeadlineOption } from '../src/modules/hypervisors/options/deadline-opti
 
 export default defineJob({
   summary: 'Report daily whether all hypervisors will be rebooted by a deadline',
+  version: 2,
   options: z
     .strictObject({
       by: DeadlineOption.optional(),

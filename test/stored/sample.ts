@@ -140,7 +140,7 @@ function linesOf(values: readonly object[]): string {
   return values.map((value) => `${JSON.stringify(value)}\n`).join('');
 }
 
-function readLines<T>(text: string): T[] {
+export function readLines<T>(text: string): T[] {
   return text
     .split('\n')
     .filter((line) => line !== '')

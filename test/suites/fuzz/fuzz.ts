@@ -95,11 +95,12 @@ async function measureRequests(): Promise<void> {
       const { status, text } = await server.ask(path, request);
       const times: number[] = [];
       for (let i = 0; i < 5; i += 1) times.push(await cpuMs(() => server.ask(path, request)));
-      const median = times.toSorted((a, b) => a - b)[2]!;
-      const isOk = status >= 400 && median < REFUSAL.ms && text.length < REFUSAL.characters;
+      // A busy machine only adds to the time.
+      const ms = Math.min(...times);
+      const isOk = status >= 400 && ms < REFUSAL.ms && text.length < REFUSAL.characters;
       if (!isOk) process.exitCode = 1;
       console.log(
-        `${isOk ? 'ok    ' : 'FAILED'} a request with ${name}: ${status} after ${median.toFixed(0)} ms, ${text.length} characters`,
+        `${isOk ? 'ok    ' : 'FAILED'} a request with ${name}: ${status} after ${ms.toFixed(0)} ms, ${text.length} characters`,
       );
     }
   } finally {

@@ -126,6 +126,9 @@ describe.skipIf(!isAble)(
           ...DB.map(
             (name) => `${name} ansible_host=127.0.0.1 ansible_port=${hosts.get(name)!.port} volume=data/pg`,
           ),
+          // Ansible cannot find Python by itself on a host whose shell prints a banner.
+          '[db:vars]',
+          'ansible_python_interpreter=/usr/bin/python3',
         ].join('\n'),
       );
       cpSync(join(import.meta.dirname, '../../../config/jobs'), join(site.dir, 'jobs'), { recursive: true });

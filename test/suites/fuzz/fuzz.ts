@@ -18,7 +18,8 @@ const SIZES = [500, 2000, 8000, 32_000, 128_000];
 const MAX_GROWTH = 10;
 /** Ratios of shorter times say more about the garbage collector than about the parser. */
 const NOISE_MS = 40;
-const REFUSAL = { ms: 50, characters: 10_000 };
+/** Work of more than 100 ms must not run on the thread that renews the leases. */
+const REFUSAL = { ms: 100, characters: 10_000 };
 
 const { values, positionals: names } = parseArgs({
   allowPositionals: true,
@@ -95,12 +96,11 @@ async function measureRequests(): Promise<void> {
       const { status, text } = await server.ask(path, request);
       const times: number[] = [];
       for (let i = 0; i < 5; i += 1) times.push(await cpuMs(() => server.ask(path, request)));
-      // A busy machine only adds to the time.
-      const ms = Math.min(...times);
-      const isOk = status >= 400 && ms < REFUSAL.ms && text.length < REFUSAL.characters;
+      const median = times.toSorted((a, b) => a - b)[2]!;
+      const isOk = status >= 400 && median < REFUSAL.ms && text.length < REFUSAL.characters;
       if (!isOk) process.exitCode = 1;
       console.log(
-        `${isOk ? 'ok    ' : 'FAILED'} a request with ${name}: ${status} after ${ms.toFixed(0)} ms, ${text.length} characters`,
+        `${isOk ? 'ok    ' : 'FAILED'} a request with ${name}: ${status} after ${median.toFixed(0)} ms, ${text.length} characters`,
       );
     }
   } finally {

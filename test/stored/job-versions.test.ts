@@ -9,9 +9,15 @@ import { readLines } from './sample.ts';
 /** Up to 0.4.0, some jobs changed without a new version. */
 const TOO_OLD = ['0.1.0', '0.2.0', '0.3.0'];
 
-function readRuns(release) {
+interface StoredRun {
+  readonly job: string;
+  readonly definition: string;
+  readonly jobVersion?: string;
+}
+
+function readRuns(release: string): StoredRun[] {
   return globSync(join(import.meta.dirname, release, '*/redis.jsonl'))
-    .flatMap((file) => readLines(readFileSync(file, 'utf8')))
+    .flatMap((file) => readLines<{ key: string; value: StoredRun }>(readFileSync(file, 'utf8')))
     .filter(({ key, value }) => key.includes(':run:') && value.jobVersion !== undefined)
     .map(({ value }) => value);
 }
@@ -23,7 +29,7 @@ it.each(releasesWith('cloud').filter((release) => !TOO_OLD.includes(release)))(
     const runs = readRuns(release).filter(({ job }) => jobs.has(job));
 
     const notRaised = runs.filter((run) => {
-      const { definition, job } = jobs.get(run.job);
+      const { definition, job } = jobs.get(run.job)!;
       return definition !== run.definition && (job.version ?? 1) <= Number(run.jobVersion);
     });
 

@@ -59,6 +59,7 @@ const PHASES: readonly (readonly [key: RegExp, phase: string])[] = [
   [/^state of /, 'preparation'],
   [/^(update|install updates on|check the update of|reboot|reset) \S+$|^wait for \S+ to answer$/, 'reboot'],
   [/^prove /, 'checks'],
+  [/^verify the fixes of /, 'fixes'],
   [/^uncordon /, 'enable'],
 ];
 const PRECAUTION_KEYS = [

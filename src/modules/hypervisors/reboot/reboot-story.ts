@@ -23,7 +23,7 @@ const SKIPPED: Phase = { state: 'skipped' };
 
 export function rebootStory(journal: readonly JournalEntry[], hasRunEnded: boolean): RebootStory {
   const steps = journal.map(upgradeEarlierStep);
-  const inPhase = (name: PhaseName | 'preparation') => steps.filter(({ phase }) => phase === name);
+  const inPhase = (name: PhaseName | 'preparation' | 'fixes') => steps.filter(({ phase }) => phase === name);
   const verification = inPhase('checks').at(0);
   // Once the hypervisor is being enabled, none of the earlier phases can start or continue.
   const isFinal = hasRunEnded || inPhase('enable').length > 0;
@@ -31,12 +31,17 @@ export function rebootStory(journal: readonly JournalEntry[], hasRunEnded: boole
   const isDrained = inPhase('preparation').length > 0 || endsEmpty(inPhase('drain'));
   // Between two migrations, all steps so far have ended although the drain has not.
   const isPartlyDrained = drainPhase.from !== undefined && !isDrained;
-  const checks = readChecks(verification);
+  const boot = bootPhases(inPhase('reboot'), verification, isFinal);
+  // The required fixes are checked in a step of their own, after the other checks have passed.
+  const fixes = inPhase('fixes').at(0);
+  const checks = [...readChecks(verification), ...readChecks(fixes)];
   return {
     phases: {
       disable: endsSkipped(inPhase('disable')) ? SKIPPED : summarisePhase(inPhase('disable'), isFinal),
       drain: isPartlyDrained ? unfinished(drainPhase, isFinal) : drainPhase,
-      ...bootPhases(inPhase('reboot'), verification, isFinal),
+      reboot: boot.reboot,
+      checks:
+        fixes === undefined ? boot.checks : { ...summarisePhase([fixes], isFinal), from: boot.checks.from },
       enable: endsSkipped(inPhase('enable')) ? SKIPPED : summarisePhase(inPhase('enable'), hasRunEnded),
     },
     moves: movesIn(journal, isFinal),

@@ -84,6 +84,16 @@ describe('the summary of a reboot', () => {
       'done done done failed skipped',
     ],
     [
+      'passed its checks, but still lacks a required fix',
+      [
+        ...REBOOTING,
+        { key: 'prove hv1', value: [CHECK] },
+        { key: 'verify the fixes of hv1', state: 'failed' },
+      ],
+      true,
+      'done done done failed skipped',
+    ],
+    [
       'was killed during a migration',
       [CORDON, look(1, 'a'), { ...MOVED, state: 'begun' }],
       true,

@@ -1,5 +1,6 @@
 /** Campaigns that install updates and meet required fixes, on the simulated cloud. */
 import { describe, expect, it } from 'vitest';
+import { rebootStory } from '../../../../src/modules/hypervisors/reboot/reboot-story.ts';
 import {
   CVE,
   FIXED_KERNEL,
@@ -17,6 +18,12 @@ const SITE_UPDATE = {
   update: 'sudo apt-get install linux-image-amd64=6.1.177-1',
   updateProbe: '! apt-get --simulate upgrade | grep -q ^Inst',
 };
+
+/** What the console shows about the site's only reboot. */
+async function readStory({ engine: { runs } }: Awaited<ReturnType<typeof openFixSite>>) {
+  const [reboot] = await runs.list({ job: 'reboot-hypervisor' });
+  return rebootStory(await runs.journal(reboot!.id), true);
+}
 
 describe('pending updates', () => {
   it('does not call a host with a pending security update up to date, and does not drain it for a library', async () => {
@@ -152,6 +159,19 @@ describe('a required fix', () => {
     await site.campaign();
 
     expect(site.hosts[0]).toMatchObject({ boots: 1, disabled: true });
+    const { phases, checks } = await readStory(site);
+    expect([phases.checks.state, checks[0]]).toMatchObject(['failed', { name: CVE, ok: false }]);
+  });
+
+  it('counts the check of a fix on the page of the reboot, as its outcome does', async () => {
+    await using site = await openFixSite(ONE, INSTALL, KERNEL_FIX);
+    site.change(OFFERED);
+
+    const { notes } = await site.campaign();
+
+    const { phases, checks } = await readStory(site);
+    expect([phases.checks.state, checks.at(-1)]).toMatchObject(['done', { name: CVE, ok: true }]);
+    expect(notes[0]?.why).toContain(`passed all ${checks.length} checks`);
   });
 
   it.each([

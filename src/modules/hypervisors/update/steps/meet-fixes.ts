@@ -179,7 +179,7 @@ export async function verifyFixes(
 ): Promise<readonly Check[]> {
   if (fixes.length === 0) return [];
   const label = `Check that ${name} is protected`;
-  return ctx.step(`verify the fixes of ${name}`, { ...READ, label }, async (scope) => {
+  return ctx.step(`verify the fixes of ${name}`, { ...READ, label, phase: 'fixes' }, async (scope) => {
     const { plan } = await requirePackages(ctx, scope, { name, next, names: [] });
     const checks = Object.entries(plan.verdicts)
       .filter(([id]) => fixes.includes(id))
@@ -190,6 +190,7 @@ export async function verifyFixes(
       .map(([id, verdict]) => ({ name: id, ok: isProtected(verdict.state), saw: describeEvidence(verdict) }));
     const failed = checks.filter(({ ok }) => !ok);
     if (failed.length === 0) return checks.map((check) => ({ ...check, saw: check.saw.replace(/\.$/, '') }));
+    scope.describe({ checks });
     const evidence = failed.map(({ saw }) => saw).join(' ');
     throw new PermanentError(
       `the hypervisor is still not protected against ${formatList(failed.map((check) => check.name))} after its reboot. ${evidence.replace(/\.$/, '')}`,

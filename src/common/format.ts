@@ -2,30 +2,31 @@
 
 import { formatPerZone } from './time/date-formats.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from './time/duration.ts';
+import type { EpochMs } from './time/instant.ts';
 
 /** Within this distance from today, the day and the month are enough. */
 const NEAR_MS = 120 * DAY_MS;
 
 /** `Tue 24 Nov 2026`, in the time zone `zone`. With `now`, a day that is near has no year. */
-export function formatDay(instant: Date, zone: string, now?: Date): string {
+export function formatDay(instant: Date | EpochMs, zone: string, now?: Date | EpochMs): string {
   const { weekday, day, month, year } = partsOf(instant, zone);
-  const isNear = now !== undefined && Math.abs(instant.getTime() - now.getTime()) < NEAR_MS;
+  const isNear = now !== undefined && Math.abs(instant.valueOf() - now.valueOf()) < NEAR_MS;
   return isNear ? `${weekday} ${day} ${month}` : `${weekday} ${day} ${month} ${year}`;
 }
 
 /** `Tue 24 Nov 2026 22:58 UTC`. */
-export function formatInstant(instant: Date, zone: string, now?: Date): string {
+export function formatInstant(instant: Date | EpochMs, zone: string, now?: Date | EpochMs): string {
   return `${formatDay(instant, zone, now)} ${formatClock(instant, zone)} ${zoneName(instant, zone)}`;
 }
 
 /** `22:58`, for a list in which `formatDayHeading` names the day and the time zone. */
-export function formatClock(instant: Date, zone: string): string {
+export function formatClock(instant: Date | EpochMs, zone: string): string {
   const { hour, minute } = partsOf(instant, zone);
   return `${hour}:${minute}`;
 }
 
 /** `Tue 24 Nov 2026, UTC`. */
-export function formatDayHeading(instant: Date, zone: string): string {
+export function formatDayHeading(instant: Date | EpochMs, zone: string): string {
   return `${formatDay(instant, zone)}, ${zoneName(instant, zone)}`;
 }
 
@@ -33,7 +34,7 @@ export function formatDayHeading(instant: Date, zone: string): string {
  * `between 1 and 3 Dec 2026`, without repeating the month or year; `on Tue 1 Dec 2026` if both are the same
  * day.
  */
-export function formatDateRange(from: Date, to: Date, zone: string): string {
+export function formatDateRange(from: Date | EpochMs, to: Date | EpochMs, zone: string): string {
   const [first, last] = [partsOf(from, zone), partsOf(to, zone)];
   const end = `${last.day} ${last.month} ${last.year}`;
   if (first.year !== last.year) return `between ${first.day} ${first.month} ${first.year} and ${end}`;
@@ -88,7 +89,7 @@ const dateFormat = formatPerZone('en-US-u-hc-h23', {
   minute: '2-digit',
 });
 
-function partsOf(instant: Date, zone: string): Record<string, string> {
+function partsOf(instant: Date | EpochMs, zone: string): Record<string, string> {
   return Object.fromEntries(
     dateFormat(zone)
       .formatToParts(instant)
@@ -99,7 +100,7 @@ function partsOf(instant: Date, zone: string): Record<string, string> {
 /** British English knows CET and BST, American English EST; a zone that neither knows becomes `GMT+9`. */
 const zoneFormats = ['en-GB', 'en-US'].map((locale) => formatPerZone(locale, { timeZoneName: 'short' }));
 
-export function zoneName(instant: Date, zone: string): string {
+export function zoneName(instant: Date | EpochMs, zone: string): string {
   const names = zoneFormats.map(
     (format) =>
       format(zone)

@@ -8,6 +8,7 @@
 
 import { formatEstimate, formatInstant } from '../format.ts';
 import { DAY_MS, MINUTE_MS } from './duration.ts';
+import type { EpochMs } from './instant.ts';
 import { instantOf, type WallClock, wallClockAt } from './local-time.ts';
 
 export const WEEKDAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'] as const;
@@ -58,8 +59,8 @@ const SEARCHED_DAYS = 2 * 366;
 /** All openings have the same length, except in nights with a clock change. */
 const TRIED_OPENINGS = 4;
 
-export function windowAt(window: Window, zone: string, now: Date): WindowState {
-  const today = Math.floor(wallClockAt(now.getTime(), zone) / DAY_MS) * DAY_MS;
+export function windowAt(window: Window, zone: string, now: Date | EpochMs): WindowState {
+  const today = Math.floor(wallClockAt(now.valueOf(), zone) / DAY_MS) * DAY_MS;
   let current: Opening | undefined;
   // Starts with yesterday, whose window may extend into today.
   for (let day = today - DAY_MS; day <= today + SEARCHED_DAYS * DAY_MS; day += DAY_MS) {
@@ -75,7 +76,7 @@ export function windowAt(window: Window, zone: string, now: Date): WindowState {
  * Why work that takes `needMs` may not begin now; undefined if it may. It must begin before `startBy` and
  * finish by `backBy`.
  */
-export function whyNotNow(window: SiteWindow, now: Date, needMs: number): string | undefined {
+export function whyNotNow(window: SiteWindow, now: Date | EpochMs, needMs: number): string | undefined {
   const { name, times, zone } = window;
   const { current, mayStart } = windowAt(times, zone, now);
   if (current !== undefined && !mayStart)
@@ -84,11 +85,15 @@ export function whyNotNow(window: SiteWindow, now: Date, needMs: number): string
 }
 
 /** Why work that has begun, and takes `needMs` more, would not finish by `backBy`; undefined if it would. */
-export function whyNotBack({ name, times, zone }: SiteWindow, now: Date, needMs: number): string | undefined {
+export function whyNotBack(
+  { name, times, zone }: SiteWindow,
+  now: Date | EpochMs,
+  needMs: number,
+): string | undefined {
   const { current, next } = windowAt(times, zone, now);
   const opens = next === undefined ? '' : `, which opens ${formatInstant(next.opensAt, zone)}`;
   if (current === undefined) return `outside the window ${name}${opens}`;
-  if (now.getTime() + needMs <= current.backBy.getTime()) return undefined;
+  if (now.valueOf() + needMs <= current.backBy.getTime()) return undefined;
   return `it takes ${formatEstimate(needMs)} and would not be finished by ${times.backBy} (window ${name})`;
 }
 
@@ -113,7 +118,7 @@ export function windowFault(window: Pick<Window, 'open' | 'startBy' | 'backBy'>)
   return `startBy (${window.startBy}) is not between open (${window.open}) and backBy (${window.backBy})`;
 }
 
-function stateOf(now: Date, current: Opening | undefined, next: Opening | undefined): WindowState {
+function stateOf(now: Date | EpochMs, current: Opening | undefined, next: Opening | undefined): WindowState {
   return {
     ...(current && { current }),
     mayStart: current !== undefined && now < current.startBy,

@@ -494,6 +494,11 @@ export class Engine<Clients extends object = object> {
     await this.#housekeeping.settled();
   }
 
+  /** Registers as a daemon, and looks for runs that are stuck or have waited for long. A daemon does so all the time. */
+  reconcile(): Promise<void> {
+    return this.#housekeeping.reconcile();
+  }
+
   /** Turns pending alerts into mails and sends the mails that are due; returns how many were sent. */
   async sendMails(): Promise<number> {
     await this.#housekeeping.postAlerts();

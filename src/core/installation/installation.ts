@@ -13,14 +13,14 @@ import { type Config, secretsIn } from '../config/read-config.ts';
 import { linkState, writeConnection } from '../config/state.ts';
 import type { Clients } from '../context.ts';
 import type { CronJob } from '../engine/cron.ts';
-import { Engine } from '../engine/engine.ts';
+import { Engine, type EngineOptions } from '../engine/engine.ts';
 import type { OutgoingMail } from '../engine/outbox.ts';
 import { REFUSALS } from '../mail/refusals.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { orphanTask } from '../orphans/find-orphans.ts';
 import { restoreYamlJob } from '../yaml-jobs/yaml-job.ts';
 import { checkConfig } from './check-config.ts';
-import { mailHostOf, mailPaceOf, openClients } from './clients.ts';
+import { mailHostOf, mailPaceOf, type OpenedClients, openClients } from './clients.ts';
 import { heartbeatTasks } from './heartbeat.ts';
 import { ownJobs, readSiteFolder } from './jobs.ts';
 import { createLog, type DaemonLog, type LogOptions } from './log.ts';
@@ -50,7 +50,20 @@ export interface OpenOptions {
   readonly program?: string;
   /** A further check of the configuration, before anything is opened. Throws to refuse it. */
   readonly check?: (config: Config) => Promise<void>;
+  /** Default: the real clock and the configured connections. */
+  readonly surroundings?: Surroundings;
 }
+
+/** What a simulation replaces, so that it can play the whole installation in its own time and cloud. */
+export interface Surroundings {
+  adaptClients(clients: OpenedClients): OpenedClients;
+  openEngine(options: EngineOptions<Clients>): Promise<Engine<Clients>>;
+}
+
+const REAL_SURROUNDINGS: Surroundings = {
+  adaptClients: (clients) => clients,
+  openEngine: (options) => Engine.open(options),
+};
 
 /**
  * Opens the installation for the command line or the daemon. Throws `ConfigError` or `RedisAway`; then nothing was
@@ -62,6 +75,7 @@ export async function openInstallation({
   isDaemon = false,
   program,
   check,
+  surroundings = REAL_SURROUNDINGS,
 }: OpenOptions = {}): Promise<Installation> {
   const config: Config = {
     ...(await checkConfig(path, { forDaemon: isDaemon, allowBrokenJobs: true })),
@@ -73,9 +87,9 @@ export async function openInstallation({
   const log = createLog({ secrets, ...(logTo === undefined ? {} : { destination: logTo }) });
   const siteRegistry = config.jobsDir === undefined ? [] : (await readSiteFolder(config.jobsDir)).jobs;
   const jobs = new Map([...(await ownJobs()), ...siteRegistry]);
-  const clients = await openClients(config, secrets, {
-    control: () => engine.control,
-  });
+  const clients = surroundings.adaptClients(
+    await openClients(config, secrets, { control: () => engine.control }),
+  );
   const { stateDir } = config;
   const redis = await reachRedis({ url: config.redis.url?.reveal(), ca: config.redis.ca, stateDir }, log);
   if (isDaemon) publishConnection(config, log);
@@ -85,7 +99,7 @@ export async function openInstallation({
   const background = (await contributions('background')).map((start) =>
     start({ config, log, clientsOf, engine: () => engine }),
   );
-  const engine: Engine<Clients> = await Engine.open<Clients>({
+  const engine: Engine<Clients> = await surroundings.openEngine({
     redis,
     stateDir,
     jobs,

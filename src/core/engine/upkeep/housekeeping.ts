@@ -98,7 +98,7 @@ export class Housekeeping {
     this.#reconciling = {
       what: 'reconcile the open runs',
       everyMs: reconcileMs,
-      work: () => this.#reconcile(),
+      work: () => this.reconcile(),
     };
     this.#schedules = { what: 'check the schedules', work: () => this.#tickCron() };
     this.#tasks = new PeriodicTasks(
@@ -201,7 +201,7 @@ export class Housekeeping {
    * Renews this daemon's entry, recovers runs whose owner is gone or stuck, and notifies workers of runs that
    * are due.
    */
-  async #reconcile(): Promise<void> {
+  async reconcile(): Promise<void> {
     const { trust, redis, prefix, node, timings, call, longWaitMs, notifyDue, loseAll } = this.#options;
     await trust.check(redis);
     if (trust.doubt !== undefined) {

@@ -39,9 +39,12 @@ export type MigrationMethod =
   | { readonly by: 'none'; readonly unknown: readonly string[] }
   | { readonly by: 'none'; readonly missing: readonly string[] };
 
-/** `r1, r2 -> r3 (mergepoint), merge`, as printed by `alembic history` and `apply-missing-revisions --dry-run`; keeps the order. */
+/** `r1, r2 -> r3 (mergepoint), merge`. A revision with `depends_on` has those in parentheses: `r2 (r1) -> r3`. */
+const REVISION_LINE = /^.*?(<base>|(?:\w+, )*\w+)(?: \([\w, ]+\))? -> (\w+)/gm;
+
+/** Parses the output of `alembic history` and `apply-missing-revisions --dry-run`; keeps the order. */
 export function historyOf(text: string): readonly Revision[] {
-  return [...text.matchAll(/^.*?(<base>|(?:\w+, )*\w+) -> (\w+)/gm)].map(([, follows, id]) => ({
+  return [...text.matchAll(REVISION_LINE)].map(([, follows, id]) => ({
     id: id!,
     follows: follows === '<base>' ? [] : follows!.split(', '),
   }));

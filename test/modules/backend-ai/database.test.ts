@@ -23,6 +23,13 @@ r1, r2 -> r3 (mergepoint), merge
   ).toEqual(['r3']);
 });
 
+it('keeps a revision that depends on another one', () => {
+  expect(historyOf('b2 (a1) -> c3 (head), copy data that needs a1\na1 -> b2, add a column')).toEqual([
+    { id: 'c3', follows: ['b2'] },
+    { id: 'b2', follows: ['a1'] },
+  ]);
+});
+
 /** A history written with the oldest revision first. */
 const history = (text: string): readonly string[] => text.split(' ').toReversed();
 

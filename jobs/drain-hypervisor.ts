@@ -12,6 +12,7 @@ import {
 import { notifyOperators } from '../src/modules/hypervisors/maintenance/steps/maintenance-status.ts';
 import { warnOfOpenFixes } from '../src/modules/hypervisors/maintenance/steps/open-fixes.ts';
 import { openMaintenance } from '../src/modules/hypervisors/maintenance/steps/plan-maintenance.ts';
+import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 import { MaintenanceOptions } from '../src/modules/hypervisors/options/maintenance-options.ts';
 
 export default defineJob({
@@ -31,22 +32,28 @@ export default defineJob({
     if (!ctx.acting) return { possible: !('held' in (await previewMaintenance(ctx, maintenance))) };
 
     const { name, verdict, why, error } = await maintainHypervisor(ctx, maintenance);
-    ctx.note({ subject: `hypervisor ${name}`, verdict: verdict === 'failed' ? 'needs you' : verdict, why });
+    ctx.note({
+      subject: `hypervisor ${name}`,
+      verdict: verdict === Verdict.failed ? 'needs you' : verdict,
+      why,
+    });
     const headline = headlineOf(name, verdict);
-    const warnings = verdict === 'done' ? await warnOfOpenFixes(ctx, name) : [];
+    const warnings = verdict === Verdict.maintained ? await warnOfOpenFixes(ctx, name) : [];
     const sections = [{ key: 'result', text: toSentences(why) }, ...warnings];
     const report = { headline: `${headline}.`, sections };
-    ctx.report({ ...report, ...(verdict === 'held' && { code: REFUSED }) });
+    ctx.report({ ...report, ...(verdict === Verdict.notStarted && { code: REFUSED }) });
     // Only a maintenance with an end has been announced. Failures are always worth a mail.
-    if (verdict === 'done' ? maintenance.until !== null : verdict !== 'held')
-      await notifyOperators(ctx, 'result', report, { reportsFailure: verdict !== 'done' });
+    if (verdict === Verdict.maintained ? maintenance.until !== null : verdict !== Verdict.notStarted)
+      await notifyOperators(ctx, 'result', report, { reportsFailure: verdict !== Verdict.maintained });
     if (error !== undefined) throw error;
-    if (verdict !== 'done') throw new PermanentError(joinClauses(headline, why));
+    if (verdict !== Verdict.maintained) throw new PermanentError(joinClauses(headline, why));
     return { name, verdict, why };
   },
 });
 
 function headlineOf(name: string, verdict: string): string {
-  if (verdict === 'done') return `The maintenance of ${name} is over`;
-  return verdict === 'failed' ? `${name} needs attention and stays disabled` : `${name} was not drained`;
+  if (verdict === Verdict.maintained) return `The maintenance of ${name} is over`;
+  return verdict === Verdict.failed
+    ? `${name} needs attention and stays disabled`
+    : `${name} was not drained`;
 }

@@ -9,6 +9,7 @@ import { assertNoneLost, reviewServers } from '../src/modules/hypervisors/drain/
 import { AssignmentSchema } from '../src/modules/hypervisors/drain/parallel-limits.ts';
 import { forecastAfterWait } from '../src/modules/hypervisors/forecast/steps/refresh-forecast.ts';
 import { reportEndOfWait } from '../src/modules/hypervisors/history/steps/report-wait.ts';
+import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 import { REBOOT_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { rebootSettings } from '../src/modules/hypervisors/options/reboot-options.ts';
 import { followSiteRules } from '../src/modules/hypervisors/options/steps/follow-site-rules.ts';
@@ -65,7 +66,7 @@ export default defineJob({
     if (ctx.options.wait) await reportEndOfWait(ctx, result);
     const { error, evidence, ...outcome } = result;
     if (ctx.options.wait) await forecastAfterWait(ctx, error);
-    const verdict = outcome.verdict === 'failed' ? 'needs you' : outcome.verdict;
+    const verdict = outcome.verdict === Verdict.failed ? 'needs you' : outcome.verdict;
 
     ctx.note({
       subject: `hypervisor ${hypervisor}`,
@@ -77,7 +78,7 @@ export default defineJob({
     const report = describeOutcome({ ...outcome, run: ctx.runId, cancelled: isCancelled(error) });
     ctx.report(addSections(report, ...reviewSections(servers)));
     if (error !== undefined) throw error;
-    if (outcome.code === 'server-lost' || outcome.verdict === 'done') assertNoneLost(servers);
+    if (outcome.code === 'server-lost' || outcome.verdict === Verdict.rebooted) assertNoneLost(servers);
     return outcome;
   },
 });

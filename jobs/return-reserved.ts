@@ -10,6 +10,8 @@ import {
   endReserving,
   stillReserved,
 } from '../src/modules/hypervisors/compute-service/steps/reserve.ts';
+import { ReleasedTo } from '../src/modules/hypervisors/names/released-to.ts';
+import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 
 const Options = z.strictObject({
   run: z.string().min(1).describe('The ID of the run that reserved the hypervisors'),
@@ -94,12 +96,12 @@ async function returnToService(ctx: Ctx, name: string): Promise<boolean> {
   }
   const ended = await endReservation(ctx, name, { run: ctx.options.run });
   await ctx.release(subject);
-  if (ended.to === 'taken') return false;
-  const verdict = ended.to === 'service' ? 'given back' : 'left';
+  if (ended.to === ReleasedTo.campaign) return false;
+  const verdict = ended.to === ReleasedTo.service ? Verdict.returnedToService : 'left';
   ctx.note({
     subject,
     verdict,
     why: 'why' in ended ? ended.why : 'no campaign rebooted it before the reservation ended',
   });
-  return ended.to === 'service';
+  return ended.to === ReleasedTo.service;
 }

@@ -9,6 +9,8 @@ import type { ReservationEnd } from '../../hypervisors/compute-service/steps/res
 import { decideDrain } from '../../hypervisors/drain/drain-policy.ts';
 import type { Guest } from '../../hypervisors/drain/steps/guest.ts';
 import type { MoveResult } from '../../hypervisors/drain/steps/move-server.ts';
+import { ReleasedTo } from '../../hypervisors/names/released-to.ts';
+import { Verdict } from '../../hypervisors/names/verdict.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { EmptiedNight } from '../defragment-report.ts';
 import type { DefragmentContext } from './defragment-options.ts';
@@ -116,17 +118,21 @@ export class NightResult {
   recordRelease(
     ctx: DefragmentContext,
     name: string,
-    { ended, why, verdict = 'given back' }: { ended: ReservationEnd; why: string; verdict?: string },
+    {
+      ended,
+      why,
+      verdict = Verdict.returnedToService,
+    }: { ended: ReservationEnd; why: string; verdict?: string },
   ): void {
     this.disabled.delete(name);
     this.abandoned.set(name, why);
     const reason = 'why' in ended ? joinClauses(why, ended.why) : why;
-    const needsOperator = ended.to === 'a person';
+    const needsOperator = ended.to === ReleasedTo.operator;
     if (needsOperator) this.needAttention.push({ name, why: reason });
     else
       this.back.push({
         name,
-        why: ended.to === 'taken' ? `${why}; another run has taken over the hypervisor` : reason,
+        why: ended.to === ReleasedTo.campaign ? `${why}; another run has taken over the hypervisor` : reason,
       });
     ctx.note({ subject: `hypervisor ${name}`, why: reason, verdict: needsOperator ? 'needs you' : verdict });
   }

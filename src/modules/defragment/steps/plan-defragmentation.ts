@@ -22,6 +22,7 @@ import { planUntilStopped } from '../planner-worker.ts';
 import { mostUrgent, rebootCandidates } from '../reboot-candidates.ts';
 import type { DefragmentContext } from './defragment-options.ts';
 import { type FleetState, readSnapshot } from './read-snapshot.ts';
+import { Verdict } from '../../hypervisors/names/verdict.ts';
 
 const PLANNER = import.meta.resolve('../planner-worker.ts');
 /** On top of the planner's own time: reading a large fleet and checking a large plan. */
@@ -71,9 +72,8 @@ export async function planDefragmentation(ctx: DefragmentContext): Promise<Night
       until: reservationEnd(ctx, scope),
     };
   });
-  // The verdict 'held' means that the plan leaves the hypervisor in use.
   for (const { name, why } of nightPlan.held)
-    ctx.note({ subject: `hypervisor ${name}`, verdict: 'held', why });
+    ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.notStarted, why });
   noteAvoided(ctx, nightPlan);
   ctx.report(describeMoves(nightPlan));
   return nightPlan;

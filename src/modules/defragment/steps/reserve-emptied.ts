@@ -8,6 +8,7 @@ import { tryStep } from '../../../core/steps/try-step.ts';
 import { describeCordon } from '../../hypervisors/compute-service/disable-reason.ts';
 import { endReservation, reserve } from '../../hypervisors/compute-service/steps/reserve.ts';
 import { decideDrain } from '../../hypervisors/drain/drain-policy.ts';
+import { Verdict } from '../../hypervisors/names/verdict.ts';
 import { isReasonOf } from '../../hypervisors/tables/reservations.ts';
 import { chooseReserved, type EmptySelection } from '../empty-hypervisors.ts';
 import type { DefragmentContext } from './defragment-options.ts';
@@ -170,8 +171,7 @@ async function reserveAll(
     const why = reservation.ours
       ? `it is empty and reserved for reboot-hypervisors until ${formatInstant(new Date(until), ctx.zone ?? 'UTC')}`
       : reservation.why;
-    // The verdict 'held' means that this run could not reserve the hypervisor.
-    ctx.note({ subject: `hypervisor ${name}`, verdict: reservation.ours ? 'kept' : 'held', why });
+    ctx.note({ subject: `hypervisor ${name}`, verdict: reservation.ours ? 'kept' : Verdict.notStarted, why });
     if (reservation.ours) kept.push(name);
   }
   return kept;

@@ -10,6 +10,7 @@ import { findRoom } from '../../openstack/fleet/find-room.ts';
 import type { OrphanedAllocation } from '../../openstack/fleet/orphaned-allocations.ts';
 import { describeCordon } from '../compute-service/disable-reason.ts';
 import { type DrainPolicy, decideDrain } from '../drain/drain-policy.ts';
+import { Verdict } from '../names/verdict.ts';
 import { describeServerCause } from '../state/describe-server-cause.ts';
 import { STUCK_MS } from '../state/obstacles.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
@@ -215,8 +216,7 @@ function checkService(
 function findFailedDrains({ fleet, needs, reboots }: AuditInput): AuditFinding[] {
   return fleet.hypervisors.flatMap(({ name }): AuditFinding[] => {
     const lastReboot = reboots[name];
-    // The verdict 'given back' means that the drain failed, and the hypervisor was returned to service.
-    if (lastReboot?.verdict !== 'given back' || needs[name]?.need === 'no') return [];
+    if (lastReboot?.verdict !== Verdict.returnedToService || needs[name]?.need === 'no') return [];
     const { why, at, run } = lastReboot;
     return [{ kind: 'undrained', id: name, subject: name, why, since: at, look: `nightshift show ${run}` }];
   });

@@ -13,6 +13,7 @@ import {
   removalReason,
   runOf,
 } from '../compute-service/disable-reason.ts';
+import { Verdict } from '../names/verdict.ts';
 import { returnCommand } from '../tables/hand-back.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import { isReserved, type Reservations, reservedRunOf } from '../tables/reservations.ts';
@@ -63,7 +64,8 @@ export function adviseOnDisabled(
     return { first: `Ask the operator who changed the disable reason to "${disabled}"`, look };
   const lastReboot = reboots[name];
   const faults: string[] = [];
-  if (lastReboot?.run === run && lastReboot.verdict === 'failed') faults.push(asSentence(lastReboot.why));
+  if (lastReboot?.run === run && lastReboot.verdict === Verdict.failed)
+    faults.push(asSentence(lastReboot.why));
   if (!up) faults.push('Its compute service is down.');
   const first = faults.length === 0 ? undefined : `${faults.join(' ')} Fix that first.`;
   return { first, look, repair: enableCommand(name) };

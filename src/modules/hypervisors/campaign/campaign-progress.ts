@@ -2,6 +2,7 @@
 
 import { codeOfEarlierObstacle } from '../names/earlier-releases.ts';
 import { isMigrationFailure, isStubbornCode } from '../names/obstacle.ts';
+import { Verdict } from '../names/verdict.ts';
 import type { PlannedReboot, RebootPlan, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { unprotectedAmong } from '../tables/reboot-need.ts';
@@ -22,9 +23,10 @@ export interface CampaignProgress {
 
 /** The hypervisors that still need a reboot, tonight or later. Servers that are sent there would move twice. */
 export function stillPending({ plan, outcomes }: CampaignProgress): string[] {
-  // The verdict 'skipped' means that the hypervisor no longer needed a reboot when its turn came.
   const upToDate = new Set(
-    outcomes.filter(({ verdict }) => verdict === 'done' || verdict === 'skipped').map(({ name }) => name),
+    outcomes
+      .filter(({ verdict }) => verdict === Verdict.rebooted || verdict === Verdict.notNeeded)
+      .map(({ name }) => name),
   );
   const planned = [...plan.order, ...plan.held, ...plan.waits].map(({ name }) => name);
   return [...planned, ...plan.later, ...(plan.avoid ?? [])].filter((name) => !upToDate.has(name));
@@ -50,7 +52,7 @@ export function nextRunKey({ plan, retried, newTurns }: CampaignProgress, name: 
 /** The hypervisors that were not started because their servers fitted nowhere when their turn came. */
 export function putOffForRoom(outcomes: CampaignProgress['outcomes']): string[] {
   return outcomes
-    .filter(({ verdict, code }) => verdict === 'held' && code === 'no-room')
+    .filter(({ verdict, code }) => verdict === Verdict.notStarted && code === 'no-room')
     .map(({ name }) => name);
 }
 
@@ -63,8 +65,7 @@ interface FailedDrain {
 /** Lists the drains that have failed for the first time, counting earlier runs too, and that no operator has ended. */
 export function failedOnce({ plan, outcomes, retried }: CampaignProgress): FailedDrain[] {
   return outcomes.flatMap(({ name, verdict, cancelled, why, code }) => {
-    // The verdict 'given back' means that the drain failed, and the hypervisor is back in service.
-    if (verdict !== 'given back' || cancelled || retried.has(name)) return [];
+    if (verdict !== Verdict.returnedToService || cancelled || retried.has(name)) return [];
     const planned = plan.order.find((entry) => entry.name === name);
     const hasFailedInEarlierRun = planned?.givenBackAt !== undefined;
     if (planned === undefined || hasFailedInEarlierRun) return [];
@@ -79,12 +80,14 @@ export function failedOnce({ plan, outcomes, retried }: CampaignProgress): Faile
  * that the cloud as a whole works. If they waited for the end of the night, the window might have closed.
  */
 export function dueForSecondTry(progress: CampaignProgress): PlannedReboot[] {
-  if (progress.outcomes.at(-1)?.verdict !== 'done') return [];
+  if (progress.outcomes.at(-1)?.verdict !== Verdict.rebooted) return [];
   return failedOnce(progress).flatMap(({ planned, byMigration }) => (byMigration ? [planned] : []));
 }
 
 /** The hypervisors that the survey found unprotected against a required fix, and that have not been rebooted since. */
 export function stillUnprotected({ plan: { needs = {} }, outcomes }: CampaignProgress): string[] {
-  const done = new Set(outcomes.filter(({ verdict }) => verdict === 'done').map(({ name }) => name));
+  const done = new Set(
+    outcomes.filter(({ verdict }) => verdict === Verdict.rebooted).map(({ name }) => name),
+  );
   return unprotectedAmong(needs).filter((name) => !done.has(name));
 }

@@ -1,5 +1,6 @@
 /** Stops a campaign after too many failed drains in a row: the cause is then likely the site, not one hypervisor. */
 import { formatCount } from '../../../common/format.ts';
+import { Verdict } from '../names/verdict.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 
 interface CampaignProgress {
@@ -18,8 +19,9 @@ export function whyNoMoreDrains({ outcomes, order }: CampaignProgress, maxGivenB
   );
   let failuresInARow = 0;
   for (const { name, verdict, cancelled } of outcomes) {
-    if (verdict === 'done') failuresInARow = 0;
-    else if (verdict === 'given back' && !cancelled && !failedBefore.has(name)) failuresInARow += 1;
+    if (verdict === Verdict.rebooted) failuresInARow = 0;
+    else if (verdict === Verdict.returnedToService && !cancelled && !failedBefore.has(name))
+      failuresInARow += 1;
   }
   if (failuresInARow <= maxGivenBack) return null;
   return `${formatCount(failuresInARow, 'drain')} failed in a row, and the option maxGivenBack allows ${maxGivenBack}`;

@@ -2,6 +2,7 @@
 
 import { toSentences } from '../../../core/reports/text.ts';
 import type { ServerReview } from '../drain/harm/describe-harm.ts';
+import { Verdict } from '../names/verdict.ts';
 import type { RebootPlan, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { keepObstructed, namesIn, type Obstructed } from '../state/obstructed.ts';
@@ -78,9 +79,12 @@ export interface NightTally {
 /** A hypervisor that has an obstacle after the night is counted for that, even if its drain failed or was refused. */
 export function tallyNight(night: CampaignResult): NightTally {
   const { plan, outcomes, byOthers = { rebooted: [], inProgress: [] } } = night;
-  const byVerdict = Object.groupBy(outcomes, ({ verdict }) => verdict);
-  const { done: rebooted = [], failed = [], skipped: upToDate = [] } = byVerdict;
-  const { 'given back': returned = [], held: refused = [] } = byVerdict;
+  const endedAs = (wanted: Verdict) => outcomes.filter(({ verdict }) => verdict === wanted);
+  const rebooted = endedAs(Verdict.rebooted);
+  const failed = endedAs(Verdict.failed);
+  const upToDate = endedAs(Verdict.notNeeded);
+  const returned = endedAs(Verdict.returnedToService);
+  const refused = endedAs(Verdict.notStarted);
   const finished = new Set([...rebooted, ...failed, ...upToDate].map(({ name }) => name));
   const takenByOthers = new Set([...byOthers.rebooted, ...byOthers.inProgress]);
 
@@ -146,9 +150,9 @@ function convertEarlierPlan(plan: RebootPlan, now: Date): Obstructed[] {
   );
 }
 
-/** Returns the survey's answers without the hypervisors that were rebooted ('done') or needed no reboot ('skipped'). */
+/** Returns the survey's answers without the hypervisors that were rebooted or needed no reboot. */
 export function needsLeft({ plan: { needs = {} }, outcomes }: CampaignResult): RebootPlanInput['needs'] {
-  const met = outcomes.filter(({ verdict }) => verdict === 'done' || verdict === 'skipped');
+  const met = outcomes.filter(({ verdict }) => verdict === Verdict.rebooted || verdict === Verdict.notNeeded);
   const upToDate = new Set(met.map(({ name }) => name));
   return Object.fromEntries(Object.entries(needs).filter(([name]) => !upToDate.has(name)));
 }

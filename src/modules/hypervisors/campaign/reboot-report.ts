@@ -6,6 +6,7 @@ import type { ReportItem, StructuredReport } from '../../../core/reports/report.
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { reviewSections } from '../drain/harm/describe-harm.ts';
 import { formatChanges } from '../names/package-changes.ts';
+import { Verdict } from '../names/verdict.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { withRoles } from '../roles/host-roles.ts';
 import { countObstructed, namesIn, type Obstructed, obstructedSections } from '../state/obstructed.ts';
@@ -149,8 +150,9 @@ export function describeNight(night: CampaignResult): StructuredReport {
 export function hasNews(night: CampaignResult): boolean {
   const { outcomes, plan, red: isUnhealthy } = night;
   if (night.servers?.lost.length || night.announcedServers?.length) return true;
-  // A hypervisor that needed no reboot ('skipped') or was not started ('held') is unchanged.
-  const isChanged = outcomes.some(({ verdict }) => verdict !== 'skipped' && verdict !== 'held');
+  const isChanged = outcomes.some(
+    ({ verdict }) => verdict !== Verdict.notNeeded && verdict !== Verdict.notStarted,
+  );
   const hasEarlierFailures = plan.left !== undefined;
   return isChanged || newlyDisabled(night).length > 0 || hasEarlierFailures || isUnhealthy === true;
 }

@@ -19,6 +19,7 @@ import { listSpeedups, type Speedup } from './campaign-speedups.ts';
 import { type Assumption, chooseAdvice } from './choose-advice.ts';
 import { countPossibleDrains, type DrainRules, type PossibleDrains } from './possible-drains.ts';
 import { estimateWaits, type WaitOutlook } from './wait-outlook.ts';
+import { Verdict } from '../names/verdict.ts';
 
 /** Times are in ms since 1970. */
 export interface ForecastInput {
@@ -215,7 +216,7 @@ function latestFinish(
   const finish = ends.at(-1);
   if (finish === undefined) return undefined;
   const verdicts = Object.values(records).map(({ verdict }) => verdict);
-  const observedRate = verdicts.filter((verdict) => verdict !== 'done').length / Math.max(1, verdicts.length);
+  const observedRate = verdicts.filter((verdict) => verdict !== Verdict.rebooted).length / Math.max(1, verdicts.length);
   const failureRate = Math.max(observedRate, LOWEST_FAILURE_RATE);
   const riskOfAnyFailure = 1 - (1 - failureRate) ** ends.length;
   if (riskOfAnyFailure <= ACCEPTED_RISK) return finish;

@@ -14,6 +14,7 @@ import { type RebootRecord, recordOf } from '../tables/reboots.ts';
 import type { Backlog, CampaignPlanInput, QueuedReboot, StalledHypervisor } from './campaign-backlog.ts';
 import { ProjectedLoad } from './projected-load.ts';
 import { fitsWindow, type Outage, projectRun, type RunConditions, type RunTimes } from './projected-run.ts';
+import { Verdict } from '../names/verdict.ts';
 
 /** When a campaign runs, and what else is known about it besides its options. Times are in ms since 1970. */
 export interface CampaignRuns {
@@ -181,7 +182,7 @@ class ProjectedCampaign {
     const need = this.#needs[name];
     this.#records[name] = recordOf(this.#records[name], {
       at: new Date(end).toISOString(),
-      verdict: 'done',
+      verdict: Verdict.rebooted,
       why: 'projected',
       run: '',
       kernel: need?.need === 'yes' ? kernelToBoot(need) : '',

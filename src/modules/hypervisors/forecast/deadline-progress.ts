@@ -1,4 +1,6 @@
 /** The hypervisors that have been rebooted since a deadline was set. A later kernel does not make them due again. */
+
+import { Verdict } from '../names/verdict.ts';
 import { needsReboot } from '../state/present-need.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import { type RebootRecord, type RebootRecords } from '../tables/reboots.ts';
@@ -39,7 +41,7 @@ export function advanceProgress(
 
 /** The most exact time comes first. A reboot by somebody else counts from the host's boot time, or else from now. */
 function listRebootTimes(record: RebootRecord | undefined, need: RebootNeed, now: Date): number[] {
-  const times = record?.verdict === 'done' ? [Date.parse(record.at)] : [];
+  const times = record?.verdict === Verdict.rebooted ? [Date.parse(record.at)] : [];
   if (need.need !== 'no') return times;
   if (need.bootedAt !== undefined) times.push(Date.parse(need.bootedAt));
   return [...times, now.getTime()];

@@ -14,6 +14,7 @@ import type { ReportText } from '../../../core/reports/text.ts';
 import { joinSentences, reportText } from '../../../core/reports/text.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { Verdict } from '../names/verdict.ts';
 import { explainOutcome } from '../state/describe-outcome.ts';
 import type { MachineStatus } from '../state/hypervisor-status.ts';
 import { type HypervisorStatus, stateName } from '../state/hypervisor-status.ts';
@@ -50,9 +51,9 @@ const STATE_PHRASES: Readonly<Record<HypervisorStatus['label'], string>> = {
 };
 
 const REBOOT_ENDS: Readonly<Record<RebootRecord['verdict'], string>> = {
-  done: 'The reboot succeeded.',
-  failed: 'The reboot failed.',
-  'given back': 'It was returned to service without a reboot.',
+  [Verdict.rebooted]: 'The reboot succeeded.',
+  [Verdict.failed]: 'The reboot failed.',
+  [Verdict.returnedToService]: 'It was returned to service without a reboot.',
 };
 
 export function explainHypervisor(facts: StoryFacts): SubjectNote {
@@ -184,7 +185,7 @@ function describeReboot(reboot: RebootRecord, { why }: HypervisorStatus): string
 
 /** Whether a note only repeats the result of this reboot. Its own run writes such a note, and so do later campaigns. */
 function onlyRestates(reboot: RebootRecord, { run, at, verdict }: EarlierNote): boolean {
-  const expectedVerdict = reboot.verdict === 'failed' ? 'needs you' : reboot.verdict;
+  const expectedVerdict = reboot.verdict === Verdict.failed ? 'needs you' : reboot.verdict;
   if (verdict !== expectedVerdict) return false;
   const isFromSameRun = isInTree(reboot.run, run);
   const isFromLaterCampaign = rootJobOf(run) === CAMPAIGN_JOB && at >= reboot.at;

@@ -10,6 +10,7 @@ import { describeNight, hasNews, nightSubject } from '../campaign/reboot-report.
 import { countStates } from '../campaign/report-parts.ts';
 import { failingDrainsSections } from '../drain/decision-mails.ts';
 import { describeLosses } from '../drain/harm/describe-harm.ts';
+import { Verdict } from '../names/verdict.ts';
 import { needsSomebody } from '../state/obstacles.ts';
 import { daysUnpatched } from '../state/obstructed.ts';
 import type { DeadlineNews } from './deadline-news.ts';
@@ -66,7 +67,7 @@ export function nightMail(
   return {
     ...operatorMail({ ...site, zone: result.zone }, subject, { headline, sections: mailSections }, details),
     attachments: attachments.length === 0 ? undefined : attachments,
-    reportsFailure: lost.length > 0 || result.outcomes.some(({ verdict }) => verdict === 'failed'),
+    reportsFailure: lost.length > 0 || result.outcomes.some(({ verdict }) => verdict === Verdict.failed),
   };
 }
 

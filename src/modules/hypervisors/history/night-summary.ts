@@ -3,6 +3,7 @@
 import { formatCount, formatDay, formatList } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { countStates } from '../campaign/report-parts.ts';
+import { Verdict } from '../names/verdict.ts';
 import type { MoveOutcome, NightEntry, NotRebooted } from '../tables/nights.ts';
 
 export type NightSummary = {
@@ -34,8 +35,8 @@ export function summariseNight(entries: readonly NightEntry[]): NightSummary {
   const listByVerdict = (verdict: string) =>
     latest.filter((reboot) => reboot.verdict === verdict).map(({ name }) => name);
   const notRebooted = latest.flatMap(({ name, verdict, why }): NotRebooted[] =>
-    verdict === 'failed' || verdict === 'given back'
-      ? [{ names: [name], state: verdict === 'failed' ? 'failed' : 'returned', why }]
+    verdict === Verdict.failed || verdict === Verdict.returnedToService
+      ? [{ names: [name], state: verdict === Verdict.failed ? 'failed' : 'returned', why }]
       : [],
   );
   const listed = new Set(latest.map(({ name }) => name));
@@ -51,7 +52,7 @@ export function summariseNight(entries: readonly NightEntry[]): NightSummary {
   for (const [, , outcome] of entries.flatMap((entry) => (entry.kind === 'campaign' ? [] : entry.moves)))
     moves[outcome] = (moves[outcome] ?? 0) + 1;
   return {
-    rebooted: listByVerdict('done'),
+    rebooted: listByVerdict(Verdict.rebooted),
     inProgress: listByVerdict('running'),
     notRebooted: notRebooted.toSorted((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state)),
     moves,

@@ -6,6 +6,7 @@ import type { ReportItem, ReportSection, StructuredReport } from '../../../core/
 import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import type { PlainMail } from '../../openstack/owners/service-notice.ts';
 import { campaignSection, failureItem, outcomeItem } from '../campaign/report-sections.ts';
+import { Verdict } from '../names/verdict.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { type ServerOutcome, toWaitEnd, type WaitEnd } from './wait-outcome.ts';
 
@@ -53,10 +54,10 @@ function summarise({
   code,
   cancelled,
 }: RebootOutcome): readonly [subject: string, headline: string] {
-  if (verdict === 'done') return ['was rebooted after its wait', 'was rebooted and is back in service'];
-  // The verdict 'skipped' means that the hypervisor turned out to be up to date.
-  if (verdict === 'skipped') return ['no longer needs a reboot', 'no longer needs a reboot'];
-  if (verdict === 'failed')
+  if (verdict === Verdict.rebooted)
+    return ['was rebooted after its wait', 'was rebooted and is back in service'];
+  if (verdict === Verdict.notNeeded) return ['no longer needs a reboot', 'no longer needs a reboot'];
+  if (verdict === Verdict.failed)
     return ['needs attention after its wait', 'needs attention and is still disabled'];
   if (cancelled)
     return ['was not rebooted: its run was cancelled', 'was not rebooted, because its run was cancelled'];
@@ -70,12 +71,12 @@ function isStillBlocked({ code }: { readonly code?: RebootOutcome['code'] | unde
 }
 
 function hypervisorSection({ outcome }: EndedWait): ReportSection {
-  if (outcome.verdict === 'failed') return campaignSection('attention', [failureItem(outcome)]);
+  if (outcome.verdict === Verdict.failed) return campaignSection('attention', [failureItem(outcome)]);
   const sectionByVerdict = {
-    done: 'rebooted',
-    skipped: 'upToDate',
-    held: 'postponed',
-    'given back': 'returned',
+    [Verdict.rebooted]: 'rebooted',
+    [Verdict.notNeeded]: 'upToDate',
+    [Verdict.notStarted]: 'postponed',
+    [Verdict.returnedToService]: 'returned',
   } as const;
   return campaignSection(sectionByVerdict[outcome.verdict], [outcomeItem(outcome)]);
 }
@@ -112,7 +113,7 @@ function serverItem(server: ServerOutcome, outcome: RebootOutcome): ReportItem {
   if (fate === 'still-down') {
     const start = { label: 'After fixing the cause, start it', command: `openstack server start ${id}` };
     // Resuming the run starts the server.
-    const canResume = outcome.verdict === 'failed' && !outcome.cancelled;
+    const canResume = outcome.verdict === Verdict.failed && !outcome.cancelled;
     return { ...item, state: 'needs you', actions: canResume ? [] : [start] };
   }
   if (fate !== 'untouched' || outcome.code !== 'waited-in-vain') return item;

@@ -3,19 +3,19 @@ import { isMapping } from '../../../common/is-mapping.ts';
 import type { JournalEntry } from '../../../core/engine/job.ts';
 import { movesIn } from '../drain/story-moves.ts';
 import { upgradeEarlierStep } from '../names/earlier-releases.ts';
+import { Verdict } from '../names/verdict.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 
 /** `postponed`: the hypervisor still needs its reboot. `failed`: it needs an operator. */
 export type WaitEnd = 'rebooted' | 'not-needed' | 'postponed' | 'failed';
 
-/** 'skipped' means that no reboot was needed, 'held' that it was refused, and 'given back' that the run gave up. */
 const WAIT_ENDS = {
-  done: 'rebooted',
-  skipped: 'not-needed',
-  held: 'postponed',
-  'given back': 'postponed',
-  failed: 'failed',
-} as const satisfies Record<RebootOutcome['verdict'], WaitEnd>;
+  [Verdict.rebooted]: 'rebooted',
+  [Verdict.notNeeded]: 'not-needed',
+  [Verdict.notStarted]: 'postponed',
+  [Verdict.returnedToService]: 'postponed',
+  [Verdict.failed]: 'failed',
+} as const satisfies Record<Verdict, WaitEnd>;
 
 /** These values are stored in journals, so never rename them. */
 type ServerFate =

@@ -6,6 +6,7 @@
 import type { JournalEntry } from '../../../core/engine/job.ts';
 import type { ObstacleCode } from './obstacle.ts';
 import { precautionDetails } from './precaution.ts';
+import { Verdict } from './verdict.ts';
 
 /** The code of the obstacle that an error or an outcome describes. */
 export function codeOfEarlierObstacle(why: string): ObstacleCode | undefined {
@@ -17,7 +18,7 @@ export function codeOfEarlierObstacle(why: string): ObstacleCode | undefined {
 
 /** The code of the note that the run of a hypervisor has left. */
 export function codeOfEarlierNote(verdict: string): string {
-  return verdict === 'needs you' ? 'failed' : verdict;
+  return verdict === 'needs you' ? Verdict.failed : verdict;
 }
 
 /** A sign is one piece of evidence that a host needs a reboot. `$1` and `$2` in a code stand for the matched groups. */

@@ -40,6 +40,7 @@ import { type KnownServer, serversListedOn } from '../actions/servers.ts';
 import { obstacleSections } from '../history/hypervisor-story.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../names/jobs.ts';
 import type { DetectedRole, RoleName } from '../names/roles.ts';
+import { Verdict } from '../names/verdict.ts';
 import { type Claim, claimOn } from '../tables/claims.ts';
 import { LOADS } from '../tables/servers.ts';
 import { feedFindingsCard, hypervisorFixesCard } from './fix.ts';
@@ -48,7 +49,11 @@ import { capacityCard, serverCards } from './hypervisor-servers.ts';
 import { serverLink } from './links.ts';
 import { readNextSteps } from './next-step.ts';
 
-const REBOOT_TONES = { done: 'done', failed: 'failed', 'given back': 'held' } as const;
+const REBOOT_TONES = {
+  [Verdict.rebooted]: 'done',
+  [Verdict.failed]: 'failed',
+  [Verdict.returnedToService]: 'held',
+} as const;
 
 export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const { engine, overview, control, now } = visit;

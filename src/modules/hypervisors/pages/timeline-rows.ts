@@ -5,15 +5,16 @@ import type { Badge } from '../../../core/console/parts/blocks.ts';
 import { byUrgency } from '../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { hasMoved } from '../drain/story-moves.ts';
+import { Verdict } from '../names/verdict.ts';
 import type { DefragmentEntry, MoveSpan, Phase, RebootEntry } from '../tables/nights.ts';
 
 /** More migrations than this in a row are drawn as one block. */
 const MAX_BLOCKS = 60;
 
 const VERDICTS: Readonly<Record<RebootEntry['verdict'], Badge>> = {
-  done: { tone: 'done', word: 'rebooted' },
-  failed: { tone: 'failed', word: 'failed' },
-  'given back': { tone: 'held', word: 'returned to service' },
+  [Verdict.rebooted]: { tone: 'done', word: 'rebooted' },
+  [Verdict.failed]: { tone: 'failed', word: 'failed' },
+  [Verdict.returnedToService]: { tone: 'held', word: 'returned to service' },
   running: { tone: 'running', word: 'in progress' },
 };
 
@@ -90,7 +91,7 @@ export function foldRows(
   }: { findGroup: (hypervisor: string) => string; linkToGroup: (group: string) => string },
 ): TimelineRow[] {
   const { done = [], others = [] } = Object.groupBy(rows, ({ reboot }) =>
-    reboot?.verdict === 'done' ? 'done' : 'others',
+    reboot?.verdict === Verdict.rebooted ? 'done' : 'others',
   );
   const folded = [...Map.groupBy(done, ({ reboot }) => findGroup(reboot!.name))].map(
     ([name, members]): TimelineRow => ({

@@ -4,21 +4,22 @@ import { asSentence } from '../../../common/text/sentence.ts';
 import type { StructuredReport } from '../../../core/reports/report.ts';
 import { resumeAction } from '../../../core/reports/run-actions.ts';
 import { CHECKS_FAILED } from '../names/reason.ts';
+import { Verdict } from '../names/verdict.ts';
 import { explainOutcome } from '../state/describe-outcome.ts';
 import type { RebootOutcome } from './reboot-outcome.ts';
 
 const ENDS = {
-  done: 'is back in service',
-  skipped: 'was skipped',
-  held: 'was not rebooted',
-  'given back': 'was returned to service without a reboot',
+  [Verdict.rebooted]: 'is back in service',
+  [Verdict.notNeeded]: 'was skipped',
+  [Verdict.notStarted]: 'was not rebooted',
+  [Verdict.returnedToService]: 'was returned to service without a reboot',
 } as const;
 
 /** Lists of runs show only the headline, so it has the reason too. */
 export function describeOutcome(outcome: RebootOutcome): StructuredReport {
   const { name, verdict, reason, run, cancelled } = outcome;
   const why = asSentence(explainOutcome(outcome));
-  if (verdict !== 'failed')
+  if (verdict !== Verdict.failed)
     return { headline: `${name} ${ENDS[verdict]}. ${why}`, code: verdict, sections: [] };
   const resume = { text: '', actions: [resumeAction(run, 'Resume it after the fix')] };
   return {

@@ -3,18 +3,12 @@
 import type { ObstacleCode } from '../names/obstacle.ts';
 import type { PackageChange } from '../names/package-changes.ts';
 import type { OutcomeCode, Reason } from '../names/reason.ts';
+import { type Verdict } from '../names/verdict.ts';
 
 /** The outcome for one hypervisor of the plan. */
 export interface RebootOutcome {
   readonly name: string;
-  /**
-   * - 'done': the hypervisor was rebooted and verified, and is back in service.
-   * - 'skipped': it no longer needs a reboot.
-   * - 'held': an obstacle kept the work from starting.
-   * - 'given back': its drain failed, and it is in service as before.
-   * - 'failed': it is disabled and needs an operator.
-   */
-  readonly verdict: 'done' | 'skipped' | 'held' | 'given back' | 'failed';
+  readonly verdict: Verdict;
   readonly why: string;
   /** The facts behind `why`, if it was rebooted or has failed. Absent in runs of earlier releases. */
   readonly reason?: Reason<OutcomeCode>;

@@ -8,6 +8,7 @@ import { HOUR_MS } from '../../../common/time/duration.ts';
 import { describeCordon, rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
 import type { Reason } from '../names/reason.ts';
 import { formatRoles } from '../names/roles.ts';
+import { Verdict } from '../names/verdict.ts';
 import type { Maintenance } from '../tables/maintenances.ts';
 import type { UpdateStatus } from '../tables/updates.ts';
 import { explainOutcome } from './describe-outcome.ts';
@@ -141,7 +142,7 @@ function judgeState(facts: StoredFacts): State {
 
   const rebootSinceAnswer = findRebootSinceAnswer(facts);
   const isStillDisabled = disabled !== undefined && runOf(disabled) === reboot?.run;
-  if (reboot?.verdict === 'failed' && (rebootSinceAnswer !== undefined || isStillDisabled))
+  if (reboot?.verdict === Verdict.failed && (rebootSinceAnswer !== undefined || isStillDisabled))
     return { state: 'failed', why: explainOutcome(reboot), run: reboot.run };
   if (claim !== undefined) return { state: 'claimed', why: quoteReason(claim.by, claim.reason) };
   if (disabled !== undefined) return { state: 'disabled', why: describeCordon(disabled) };
@@ -205,7 +206,7 @@ function labelState(
   if (updates?.kind === 'pending') return { label: 'needs-update', why: describeUpdates(updates) };
   if (updates?.kind === 'unknown') return { label: 'unknown', why: describeUpdates(updates) };
   const isJustRebooted =
-    reboot?.verdict === 'done' && Date.parse(seen.at) - Date.parse(reboot.at) < REBOOTED_MS;
+    reboot?.verdict === Verdict.rebooted && Date.parse(seen.at) - Date.parse(reboot.at) < REBOOTED_MS;
   return { label: isJustRebooted ? 'rebooted' : 'up-to-date', why };
 }
 
@@ -233,7 +234,7 @@ function findLatestBoot(facts: StoredFacts): { kernel?: string; bootedAt?: strin
   const { answer } = facts.seen;
   const reboot = findRebootSinceAnswer(facts);
   if (reboot === undefined) return { kernel: answer?.running, bootedAt: answer?.bootedAt };
-  return reboot.verdict === 'done' ? { kernel: reboot.kernel, bootedAt: reboot.at } : {};
+  return reboot.verdict === Verdict.rebooted ? { kernel: reboot.kernel, bootedAt: reboot.at } : {};
 }
 
 /** Returns the newest count, or undefined if servers may have been moved since. */

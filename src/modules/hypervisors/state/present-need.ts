@@ -1,4 +1,6 @@
 /** Decides whether a hypervisor needs a reboot now, from the newer of its last answer and its last reboot. */
+
+import { Verdict } from '../names/verdict.ts';
 import type { HostAnswer, SeenHypervisor } from '../tables/last-seen.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import type { RebootRecord } from '../tables/reboots.ts';
@@ -10,14 +12,15 @@ export interface Observations {
 
 /** Returns the last reboot, successful or not, if the host has not been asked since. */
 export function findRebootSinceAnswer({ seen, reboot }: Observations): RebootRecord | undefined {
-  // The verdict 'given back' means that the hypervisor returned to service without a reboot.
-  if (reboot === undefined || reboot.verdict === 'given back') return undefined;
+  if (reboot === undefined || reboot.verdict === Verdict.returnedToService) return undefined;
   return seen.answer === undefined || reboot.at >= seen.answer.at ? reboot : undefined;
 }
 
 /** Returns the host's last answer, unless a successful reboot has settled it. */
 export function findOpenNeed(observations: Observations): HostAnswer | undefined {
-  return findRebootSinceAnswer(observations)?.verdict === 'done' ? undefined : observations.seen.answer;
+  return findRebootSinceAnswer(observations)?.verdict === Verdict.rebooted
+    ? undefined
+    : observations.seen.answer;
 }
 
 /** A host that is not ready for its reboot still needs one. */

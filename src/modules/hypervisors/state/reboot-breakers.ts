@@ -5,6 +5,7 @@ import { byName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Breaker, Breakers } from '../../../core/breakers/breakers.ts';
+import { Verdict } from '../names/verdict.ts';
 import type { SiteRules } from '../options/site-rules.ts';
 import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
 import type { RebootRecord, RebootRecords } from '../tables/reboots.ts';
@@ -54,7 +55,7 @@ export function openBreakers(
   records: RebootRecords,
   { rule, now }: { readonly rule: BreakerRule; readonly now: Date },
 ): Breakers {
-  const failed = Object.entries(records).filter(([, { verdict }]) => verdict === 'failed');
+  const failed = Object.entries(records).filter(([, { verdict }]) => verdict === Verdict.failed);
   const isSinceLastReset = (name: string, at: string): boolean => {
     const row = stored[name];
     return row?.state !== 'closed' || Date.parse(at) > Date.parse(row.since);

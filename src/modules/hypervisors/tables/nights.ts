@@ -2,6 +2,7 @@
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { wallClockAt } from '../../../common/time/local-time.ts';
 import { defineTable, type TableName } from '../../../core/engine/table-name.ts';
+import { type StartedVerdict } from '../names/verdict.ts';
 import type { ForecastRecord } from './forecasts.ts';
 
 /** The totals of each night, by its date. Every night with a record has a row. */
@@ -32,7 +33,7 @@ export type RebootEntry = {
   readonly kind: 'reboot';
   readonly run: string;
   readonly name: string;
-  readonly verdict: 'done' | 'given back' | 'failed' | 'running';
+  readonly verdict: StartedVerdict | 'running';
   readonly why: string;
   readonly phases: Readonly<Record<PhaseName, Phase>>;
   readonly moves: readonly MoveSpan[];

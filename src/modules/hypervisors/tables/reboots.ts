@@ -3,6 +3,7 @@
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import type { OutcomeCode, Reason } from '../names/reason.ts';
+import { type StartedVerdict, Verdict } from '../names/verdict.ts';
 import type { RebootNeed } from './reboot-need.ts';
 
 /** Records, by hypervisor. */
@@ -11,11 +12,7 @@ export const REBOOTS = defineTable<RebootRecord>('reboots');
 export type RebootRecord = {
   /** When the reboot ended, ISO 8601 in UTC. */
   readonly at: string;
-  /**
-   * A hypervisor is `given back` if it has returned to service without a reboot, for example after a failed drain.
-   * It has `failed` if it was left disabled for a person.
-   */
-  readonly verdict: 'done' | 'given back' | 'failed';
+  readonly verdict: StartedVerdict;
   readonly why: string;
   /** The facts behind `why`. Absent if it was given back, and in records of earlier releases. */
   readonly reason?: Reason<OutcomeCode>;
@@ -76,7 +73,7 @@ function updateGivenBack(
   earlier: GivenBack | undefined,
   { at, why, verdict, givenBackIn: bootId }: FinishedReboot,
 ): GivenBack | undefined {
-  if (verdict === 'done') return undefined;
+  if (verdict === Verdict.rebooted) return undefined;
   if (bootId === undefined) return earlier;
   const firstAt = earlier?.bootId === bootId ? (earlier.firstAt ?? earlier.at) : undefined;
   return { at, why, bootId, firstAt };

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { isMapping } from '../../../common/is-mapping.ts';
 import { FallibleStepKeys, stepType, YamlStepFailure } from '../../../core/yaml-jobs/steps/step-type.ts';
+import { Verdict } from '../names/verdict.ts';
 import { rebootSettings } from '../options/reboot-options.ts';
 import { followSiteRules } from '../options/steps/follow-site-rules.ts';
 import { rebootHypervisor } from '../reboot/steps/reboot-hypervisor.ts';
@@ -39,8 +40,8 @@ export const reboot = stepType({
       });
       const { error, verdict, why } = await rebootHypervisor({ ctx: ctxWithRules, name: host });
       if (error !== undefined) throw error;
-      // 'skipped' means that no reboot was needed, and 'held' that the reboot was refused before any change.
-      if (verdict === 'done' || verdict === 'skipped' || verdict === 'held') return { verdict, why };
+      if (verdict === Verdict.rebooted || verdict === Verdict.notNeeded || verdict === Verdict.notStarted)
+        return { verdict, why };
       throw new YamlStepFailure(why);
     },
   }),

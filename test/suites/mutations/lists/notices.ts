@@ -135,7 +135,7 @@ export const NOTICES = [
     [
       [
         'a notice outlasts the reboot that it announced',
-        "reboot?.verdict === 'done' && reboot.at > notice.at ? undefined : notice",
+        "reboot?.verdict === Verdict.rebooted && reboot.at > notice.at ? undefined : notice",
         'notice',
       ],
     ],

@@ -7,6 +7,7 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { rebootReason } from '../../compute-service/disable-reason.ts';
 import type { Baseline } from '../../health/health-check.ts';
 import { codeOfEarlierNote } from '../../names/earlier-releases.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import { updateBreakers } from '../../reboot/steps/update-breakers.ts';
@@ -52,30 +53,30 @@ export async function recordOutcome(
   const { name, verdict } = outcome;
   const firstTryIndex = outcomes.findIndex((earlier) => earlier.name === name);
   const isSecondTry = firstTryIndex >= 0;
-  const wasNotStarted = verdict === 'held';
+  const wasNotStarted = verdict === Verdict.notStarted;
   if (isSecondTry && wasNotStarted) return null;
   if (isSecondTry) outcomes.splice(firstTryIndex, 1);
   const why = isSecondTry ? joinClauses(outcome.why, 'This was the second try') : outcome.why;
   outcomes.push({ ...outcome, why });
   ctx.note({
     subject: `hypervisor ${name}`,
-    verdict: verdict === 'failed' ? 'needs you' : verdict,
+    verdict: verdict === Verdict.failed ? 'needs you' : verdict,
     code: verdict,
     why,
   });
   const whyServerLost = outcome.code === 'server-lost' ? outcome.why : null;
-  if (verdict !== 'failed' && whyServerLost === null) return null;
+  if (verdict !== Verdict.failed && whyServerLost === null) return null;
   return (await updateBreakers(ctx, `breakers after ${name}`, breakerInput(ctx, outcomes))) ?? whyServerLost;
 }
 
-/** Records that a hypervisor is left out. That verdict is stored as 'held'; 'skipped' would mean "needs no reboot". */
+/** Records that a hypervisor is left out. */
 export async function recordSkipped(
   ctx: Campaign,
   night: CampaignNight,
   name: string,
   why: string,
 ): Promise<void> {
-  await recordOutcome(ctx, night, { name, verdict: 'held', why, run: ctx.runId });
+  await recordOutcome(ctx, night, { name, verdict: Verdict.notStarted, why, run: ctx.runId });
 }
 
 /** Turns the end of a hypervisor's run into its outcome. */
@@ -84,13 +85,12 @@ export async function readOutcome(ctx: Campaign, name: string, end: ChildEnd): P
   if (state === 'succeeded') return { ...(result as Omit<RebootOutcome, 'run'>), run: id };
   const note = notes.find(({ subject }) => subject === `hypervisor ${name}`);
   const why = note?.why ?? error;
-  const failure = { name, verdict: 'failed', why, run: id } as const;
+  const failure = { name, verdict: Verdict.failed, why, run: id } as const;
   if (state !== 'cancelled') return failure;
   if (note === undefined && (await isLeftDisabled(ctx, name, id))) return failure;
   const code = note && (note.code ?? codeOfEarlierNote(note.verdict));
-  // Unless it noted a failure, a cancelled run has returned its hypervisor to service, which is stored as 'given
-  // back'.
-  const verdict = code === 'failed' ? 'failed' : 'given back';
+  // Unless it noted a failure, a cancelled run has returned its hypervisor to service.
+  const verdict = code === Verdict.failed ? Verdict.failed : Verdict.returnedToService;
   return { name, verdict, why, run: id, cancelled: true };
 }
 
@@ -115,7 +115,7 @@ export async function continueUnlessCancelled(ctx: Campaign, name: string): Prom
 
 /** Returns the rule by which past failures open a breaker, and a reason if tonight's failures exceed `maxFailed`. */
 function breakerInput(ctx: Campaign, outcomes: readonly RebootOutcome[]) {
-  const failed = outcomes.filter(({ verdict }) => verdict === 'failed').map(({ name }) => name);
+  const failed = outcomes.filter(({ verdict }) => verdict === Verdict.failed).map(({ name }) => name);
   const { maxFailed } = ctx.options;
   const whyTooMany = `${formatList(failed)} ${failed.length === 1 ? 'was' : 'were'} left disabled, and the option maxFailed allows ${maxFailed}`;
   return { rule: breakerRule(ctx.options), tonight: failed.length > maxFailed ? whyTooMany : undefined };

@@ -7,6 +7,7 @@ import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { rebootRunOf, runOf } from '../../compute-service/disable-reason.ts';
 import { byNotice } from '../../drain/drain-policy.ts';
 import { readLastResorts } from '../../drain/steps/record-arrivals.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { budgetStart, whyNotInWindow } from '../../reboot/plan/admission-rules.ts';
 import { predictorFor } from '../../reboot/plan/prediction.ts';
@@ -106,7 +107,7 @@ export async function chooseNext(
   const pending = [...stillPending(night), ...stillUnprotected(night), ...ctx.options.avoid];
   const state = {
     underWay: running.flatMap(({ drain }) => drain ?? []),
-    failed: night.outcomes.flatMap(({ name, verdict }) => (verdict === 'failed' ? [name] : [])),
+    failed: night.outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.failed ? [name] : [])),
     attempted: Object.entries(exclusions.records).flatMap(([name, { at }]) =>
       Date.parse(at) >= budgetsSince ? [name] : [],
     ),

@@ -6,6 +6,7 @@ import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { beginReserving, endReserving, reserve } from '../../compute-service/steps/reserve.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { chooseClosures } from '../../reboot/plan/closures.ts';
 import { pendingNeeds } from '../campaign-progress.ts';
@@ -37,7 +38,7 @@ export async function closeUntilRestart(ctx: Campaign, night: CampaignNight): Pr
   for (const name of admitted) {
     const closed = await tryStep(() => reserve(ctx, name, until, { forRestarts: true }));
     if (closed.ok && closed.value.ours)
-      ctx.note({ subject: `hypervisor ${name}`, verdict: 'held', code: 'blocked', why, until });
+      ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.notStarted, code: 'blocked', why, until });
   }
   await endReserving(ctx, ctx.runId);
 }

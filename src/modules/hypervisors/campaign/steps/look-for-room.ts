@@ -2,6 +2,7 @@
 
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
@@ -23,7 +24,7 @@ export async function lookForRoom(
   { atEnd }: { readonly atEnd: boolean },
 ): Promise<NewTurn[]> {
   const { plan, outcomes, roomChecks } = night;
-  const lastRebootIndex = outcomes.findLastIndex(({ verdict }) => verdict === 'done');
+  const lastRebootIndex = outcomes.findLastIndex(({ verdict }) => verdict === Verdict.rebooted);
   if (lastRebootIndex < 0) return [];
   const leftOut = atEnd ? plan.held.filter(({ lacksRoom }) => lacksRoom).map(({ name }) => name) : [];
   // A hypervisor that was refused after the last reboot cannot have gained room since.

@@ -22,6 +22,7 @@ import { awaitImminentRestarts } from './announce-restarts.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 import { recordObstacles } from './review-hypervisors.ts';
 import { survey } from './survey.ts';
+import { Verdict } from '../../names/verdict.ts';
 
 export type CampaignPlan = ReportedPlan & {
   readonly needs: RebootPlanInput['needs'];
@@ -96,7 +97,7 @@ function noteDecisions(ctx: Campaign, plan: CampaignPlan): void {
   );
   for (const { name, why } of held) {
     const code = blocked.has(name) ? 'blocked' : undefined;
-    ctx.note({ subject: `hypervisor ${name}`, verdict: 'held', code, why });
+    ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.notStarted, code, why });
   }
   for (const note of notesOnUnchecked(unchecked)) ctx.note(note);
   for (const { name, why } of plan.left ?? [])

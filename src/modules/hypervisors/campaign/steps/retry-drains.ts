@@ -1,5 +1,6 @@
 /** Gives the drains that have failed in this run a second try. */
 
+import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { openDeadlines } from '../../tables/deadlines.ts';
@@ -51,10 +52,10 @@ export async function retryDrains(
     const outcome = await readOutcome(ctx, name, await ctx.call(...describeChildRun(ctx, night, name)));
     const whyMustStop = await recordOutcome(ctx, night, outcome);
     night.report();
-    const wasNotStarted = outcome.verdict === 'held';
+    const wasNotStarted = outcome.verdict === Verdict.notStarted;
     if (wasNotStarted) continue;
     // A child run that ended early does not tell whether the whole campaign was cancelled, so ask the engine.
-    const hasEndedEarly = outcome.cancelled || outcome.verdict === 'given back';
+    const hasEndedEarly = outcome.cancelled || outcome.verdict === Verdict.returnedToService;
     if (hasEndedEarly) await continueUnlessCancelled(ctx, key);
     if (whyMustStop !== null) return { stopped: `the campaign stopped after ${name}`, broken: whyMustStop };
   }

@@ -6,6 +6,7 @@
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { waitTermsOf } from '../../drain/wait-report.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
@@ -59,14 +60,14 @@ async function readTakenByOthers(
 ): Promise<TakenByOthers> {
   const stored = await readStoredFacts(stepSource(scope), readSite(ctx), scope.now());
   const [runStartedAt = ''] = scope.journal().map(({ startedAt }) => startedAt);
-  const failed = night.outcomes.flatMap(({ name, verdict }) => (verdict === 'failed' ? [name] : []));
+  const failed = night.outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.failed ? [name] : []));
   const explained = new Set([...failed, ...namesIn(obstructed)]);
   const rebooted: string[] = [];
   const inProgress: string[] = [];
   for (const [name, { need }] of Object.entries(needsLeft(night))) {
     const facts = stored.get(name);
     if (need !== 'yes' || facts === undefined || explained.has(name)) continue;
-    if (facts.reboot?.verdict === 'done' && facts.reboot.at >= runStartedAt) rebooted.push(name);
+    if (facts.reboot?.verdict === Verdict.rebooted && facts.reboot.at >= runStartedAt) rebooted.push(name);
     else if (hypervisorStatus(name, facts).label === 'in-progress') inProgress.push(name);
   }
   return { rebooted, inProgress };

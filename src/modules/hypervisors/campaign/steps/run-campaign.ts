@@ -7,6 +7,7 @@ import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { assertNoneLost, reviewServers } from '../../drain/harm/steps/review-servers.ts';
 import { NOTHING_WRONG } from '../../health/health-check.ts';
 import { takeBaseline } from '../../health/steps/await-health.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { updateBreakers } from '../../reboot/steps/update-breakers.ts';
 import { breakerRule } from '../../state/reboot-breakers.ts';
@@ -82,7 +83,7 @@ export function publishResult(ctx: Campaign, result: CampaignResult): void {
 /** Throws if the run was cancelled, if a server was lost, or if a hypervisor was left disabled for an operator. */
 export function assertSucceeded({ error, outcomes, servers }: FinishedCampaign): void {
   if (error !== undefined) throw error;
-  const failed = outcomes.filter(({ verdict }) => verdict === 'failed').map(({ name }) => name);
+  const failed = outcomes.filter(({ verdict }) => verdict === Verdict.failed).map(({ name }) => name);
   if (failed.length === 0) return assertNoneLost(servers);
   throw new PermanentError(
     `${formatList(failed)} failed and ${failed.length === 1 ? 'was' : 'were'} left disabled`,
@@ -251,6 +252,6 @@ async function runBatch(
   const crashed = ended.find((run) => run.status === 'rejected');
   if (crashed !== undefined) throw crashed.reason as Error;
   for (const { name, cancelled, verdict } of finished)
-    if (cancelled || verdict === 'given back') await continueUnlessCancelled(ctx, name);
+    if (cancelled || verdict === Verdict.returnedToService) await continueUnlessCancelled(ctx, name);
   return stop;
 }

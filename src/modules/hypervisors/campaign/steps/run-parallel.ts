@@ -8,6 +8,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { ForkedRun } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { dueForSecondTry } from '../campaign-progress.ts';
@@ -75,7 +76,7 @@ export class ParallelCampaign {
     }
     // On replay, a cancelled wait looks like any failed step, so any failure below may hide a cancellation.
     const mayBeCancelled = this.#night.outcomes.some(
-      ({ cancelled, verdict }) => cancelled || verdict === 'given back',
+      ({ cancelled, verdict }) => cancelled || verdict === Verdict.returnedToService,
     );
     const lastLabel =
       this.#queueNumber === 1 ? 'the last hypervisor' : `the last hypervisor of queue ${this.#queueNumber}`;

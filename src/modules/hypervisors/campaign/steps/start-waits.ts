@@ -1,6 +1,7 @@
 /** Starts the runs that wait for servers that cannot be moved, and reports those that were not started. */
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import {
   type HeldHypervisor,
@@ -56,6 +57,6 @@ export function noteUnstartedWaits(
     return turn.kind === 'started' ? [] : [{ name, why: turn.why }];
   });
   for (const { name, why } of unstarted)
-    ctx.note({ subject: `hypervisor ${name}`, verdict: 'held', code: 'blocked', why });
+    ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.notStarted, code: 'blocked', why });
   return unstarted;
 }

@@ -9,6 +9,7 @@ import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
 import { isFinal } from '../../../openstack/fleet/is-final.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../names/reason.ts';
+import { ReleasedTo } from '../../names/released-to.ts';
 import { isReasonOf, RESERVED } from '../../tables/reservations.ts';
 import { recordChange } from '../../tables/steps/record-seen.ts';
 import { LOST_SERVERS } from '../../tables/watched-servers.ts';
@@ -38,8 +39,8 @@ export type Cordon = { readonly ours: true } | { readonly ours: false; readonly 
 
 /** The hypervisor returns to service, unless somebody else has disabled it in the meantime. */
 export type UncordonResult =
-  | { readonly to: 'service' }
-  | { readonly to: 'somebody else'; readonly why: string };
+  | { readonly to: (typeof ReleasedTo)['service'] }
+  | { readonly to: (typeof ReleasedTo)['whoeverDisabledIt']; readonly why: string };
 
 const ENABLED_BY_OTHERS = asReason(
   'enabled-by-others',
@@ -116,10 +117,10 @@ export async function uncordonAs(
       drainedSince: true,
     });
     await ctx.handback.clear(subjectOf(name));
-    if (disabled === undefined || disabled === reason) return { to: 'service' };
+    if (disabled === undefined || disabled === reason) return { to: ReleasedTo.service };
     const why = describeCordon(disabled);
     scope.skipped(why);
-    return { to: 'somebody else', why };
+    return { to: ReleasedTo.whoeverDisabledIt, why };
   });
   noteBackInService(ctx, name);
   return result;
@@ -135,7 +136,7 @@ export async function putInService(
   moved: readonly Moved[] = [],
 ): Promise<void> {
   const result = await uncordonAs(ctx, name, { moved, reason: ownReason(ctx), pollMs: ctx.options.pollMs });
-  if (result.to === 'service') return;
+  if (result.to === ReleasedTo.service) return;
   const label = `Check that ${name} is in service`;
   await ctx.step(`check that ${name} is in service`, { effect: 'read', label }, async () => {
     const { disabled } = await ctx.cloud.service(name);

@@ -4,6 +4,7 @@ import { isPermanent, messageOf } from '../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { defineTable } from '../../../../core/engine/table-name.ts';
 import { CLEANUP } from '../../../../core/steps/try-step.ts';
+import { ReleasedTo } from '../../names/released-to.ts';
 import {
   isReasonOf,
   RESERVED,
@@ -18,13 +19,10 @@ import { assertWhole, type Cordon, type Moved, subjectOf } from './cordon.ts';
 /** Runs that are still reserving hypervisors: run → true. */
 const EMPTYING = defineTable<true>('emptying');
 
-/**
- * How a reservation ended. With 'taken', a campaign has taken the hypervisor over. With 'somebody else', it was disabled
- * under another reason. With 'a person', a moved server is broken, so the hypervisor stays disabled for an operator.
- */
+/** How a reservation ended. */
 export type ReservationEnd =
-  | { readonly to: 'service' | 'taken' }
-  | { readonly to: 'somebody else' | 'a person'; readonly why: string };
+  | { readonly to: (typeof ReleasedTo)['service' | 'campaign'] }
+  | { readonly to: (typeof ReleasedTo)['whoeverDisabledIt' | 'operator']; readonly why: string };
 
 /** To be called inside a step. */
 export async function readReservations({ table }: Pick<StepScope, 'table'>): Promise<Reservations> {
@@ -104,11 +102,11 @@ export async function endReservation(
   return ctx.step<ReservationEnd>(`give back ${name}`, options, async (scope) => {
     const rows = scope.table(RESERVED);
     const row = await rows.get(name);
-    if (row === undefined || row.run !== run) return { to: 'taken' };
+    if (row === undefined || row.run !== run) return { to: ReleasedTo.campaign };
     const broken = await whyBroken(ctx, moved, scope);
     if (broken !== undefined) {
       rows.delete(name);
-      return { to: 'a person', why: broken };
+      return { to: ReleasedTo.operator, why: broken };
     }
     const { disabled } = await ctx.cloud.service(name);
     if (isReasonOf(row, disabled)) await ctx.cloud.uncordon(name);
@@ -117,8 +115,8 @@ export async function endReservation(
     const otherReason = isReasonOf(row, disabled) ? undefined : disabled;
     await recordChange(scope, name, { disabled: otherReason, switchedAt: scope.now().toISOString() });
     return otherReason === undefined
-      ? { to: 'service' }
-      : { to: 'somebody else', why: describeCordon(otherReason) };
+      ? { to: ReleasedTo.service }
+      : { to: ReleasedTo.whoeverDisabledIt, why: describeCordon(otherReason) };
   });
 }
 

@@ -8,6 +8,7 @@ import { ADDRESSES } from '../../../openstack/owners/delivery-problems.ts';
 import { indexReplies, isFrom, newestFirst } from '../../../openstack/owners/replies.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/read-replies.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
+import { Verdict } from '../../names/verdict.ts';
 import { describeRestartBar } from '../../state/describe-restarts.ts';
 import { type MaintenanceNotice, OWNER_REFUSALS, RESTART_RECEIPTS } from '../../tables/owner-notices.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
@@ -61,7 +62,7 @@ export async function readRestartNotice(
   const notice = await readUnusedNotice(scope, id);
   if (notice?.restart?.hypervisor !== hypervisor) return undefined;
   const reboot = await scope.table(REBOOTS).get(hypervisor);
-  return reboot?.verdict === 'done' && reboot.at > notice.at ? undefined : notice;
+  return reboot?.verdict === Verdict.rebooted && reboot.at > notice.at ? undefined : notice;
 }
 
 /** Repeats the safeguards at the moment of acting, for those of the servers `ids` that stop only because of a notice. */

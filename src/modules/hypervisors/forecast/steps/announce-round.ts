@@ -21,6 +21,7 @@ import {
 import type { CampaignResult } from '../../campaign/night-tally.ts';
 import type { CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import {
   ANNOUNCED_ROUNDS,
@@ -137,7 +138,9 @@ async function judgeRound(
   const isBreakerOpen = plan.stopped !== null || night.broken !== undefined;
   if (isBreakerOpen || (night.cancelled && !hasSchedule(ctx))) return 'ends early';
   const { outcomes, obstructed, waitRuns } = night;
-  const rebooted = new Set(outcomes.flatMap(({ name, verdict }) => (verdict === 'done' ? name : [])));
+  const rebooted = new Set(
+    outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.rebooted ? name : [])),
+  );
   const needs = Object.fromEntries(Object.entries(plan.needs).filter(([name]) => !rebooted.has(name)));
   const { remaining, finishAt } = await makeForecast(ctx, scope, { site: ctx, needs, obstructed, waitRuns });
   if (remaining === 0) return 'complete';

@@ -8,6 +8,7 @@ import { isDisowned } from '../../../openstack/owners/replies.ts';
 import { sendServiceNotice } from '../../../openstack/owners/steps/owner-mail.ts';
 import { readReplies } from '../../../openstack/owners/steps/read-replies.ts';
 import { standingNotice, standingRefusal } from '../../drain/owner-notices.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
 import type { HypervisorResult } from '../../reboot/steps/return-to-service.ts';
 import { OWNER_NOTICES, OWNER_REFUSALS } from '../../tables/owner-notices.ts';
@@ -40,7 +41,7 @@ export async function reportEndOfWait(ctx: Context<OwnerSettings>, result: Hyper
         servers: servers.ok ? servers.value : { error: servers.error.message },
         asksOwners: ctx.options.owners?.ask === true,
       });
-      const reportsFailure = result.verdict === 'failed';
+      const reportsFailure = result.verdict === Verdict.failed;
       scope.mail('end of the wait', { ...operatorMail(ctx, subject, report), reportsFailure });
     }),
   );

@@ -16,6 +16,7 @@ import { describeCordon, removalReason } from '../../compute-service/disable-rea
 import { disableInNova, type Moved, uncordonAs } from '../../compute-service/steps/cordon.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { drain } from '../../drain/steps/drain.ts';
+import { ReleasedTo } from '../../names/released-to.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
 import { CLAIMS, whyClaimed } from '../../tables/claims.ts';
 
@@ -73,7 +74,7 @@ export async function drainForRemoval(ctx: Ctx, name: string): Promise<void> {
   const cleanup = await enable();
   throw new PermanentError(
     joinClauses(
-      `${name} was not removed, and is ${cleanup.to === 'service' ? 'enabled again' : cleanup.why}`,
+      `${name} was not removed, and is ${cleanup.to === ReleasedTo.service ? 'enabled again' : cleanup.why}`,
       drainObstacle.facts.finding,
     ),
   );

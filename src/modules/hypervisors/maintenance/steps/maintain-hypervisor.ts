@@ -15,6 +15,7 @@ import { disableInNova, type Moved, putInService } from '../../compute-service/s
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { Drain } from '../../drain/steps/drain.ts';
 import { formatStopped, startAllAgain } from '../../drain/steps/stop-guest.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
 import { noteState } from '../../probe/steps/ask-state.ts';
 import { type ExpectedHost, handBackExpected } from '../../reboot/boot-checks/steps/verify-host.ts';
@@ -77,18 +78,17 @@ export async function previewMaintenance(ctx: Ctx, maintenance: Maintenance): Pr
   });
 }
 
-/** The verdict 'held' means that the maintenance was refused, and the hypervisor was not touched. */
 export async function maintainHypervisor(ctx: Ctx, maintenance: Maintenance): Promise<HypervisorResult> {
   const { hypervisor: name } = maintenance;
   const busy = ctx.predates('check that no campaign waits for it', 'plan') ? null : await whyBusy(ctx, name);
-  if (busy !== null) return { name, verdict: 'held', why: busy };
+  if (busy !== null) return { name, verdict: Verdict.notStarted, why: busy };
   await ctx
     .lease(`hypervisor ${name}`, 'it is draining the hypervisor for maintenance')
     .catch(ignoreCancellation);
   const plan = await previewMaintenance(ctx, maintenance);
   if ('held' in plan) {
     await notifyOfCampaign(ctx, { ...plan.campaign, order: [] });
-    return { name, verdict: 'held', why: plan.held };
+    return { name, verdict: Verdict.notStarted, why: plan.held };
   }
   await ctx.step('begin the maintenance', { effect: 'idempotent' }, async (scope) =>
     publish(ctx, maintenance, scope),
@@ -224,7 +224,7 @@ async function leaveToOthers(
     if (error !== undefined) throw error;
     await putInService(ctx, name);
   });
-  return ended.ok ? { name, verdict: 'done', why } : failed(name, ended.error, why);
+  return ended.ok ? { name, verdict: Verdict.maintained, why } : failed(name, ended.error, why);
 }
 
 function obstructed(why: string): DrainResult {

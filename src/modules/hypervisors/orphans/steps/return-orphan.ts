@@ -14,6 +14,8 @@ import { describeCordon, ownReason, runOf } from '../../compute-service/disable-
 import { assertWhole, type Moved, uncordonAs } from '../../compute-service/steps/cordon.ts';
 import { startAllAgain } from '../../drain/steps/stop-guest.ts';
 import { ROLL_JOB } from '../../names/jobs.ts';
+import { ReleasedTo } from '../../names/released-to.ts';
+import { Verdict } from '../../names/verdict.ts';
 import { configuredRules, type HypervisorRules, parseStoredRules } from '../../options/site-rules.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import { type ExpectedHost, verifyHost } from '../../reboot/boot-checks/steps/verify-host.ts';
@@ -73,7 +75,7 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
   for (const orphan of orphans) await undo(ctx, orphan);
   const enabling = await uncordonAs(ctx, name, { moved: [], reason: ctx.disableReason, pollMs });
   await closeOrphans(ctx, orphans);
-  if (enabling.to !== 'service')
+  if (enabling.to !== ReleasedTo.service)
     throw new PermanentError(
       joinClauses(
         `${name} was not enabled, because somebody changed it in Nova during the checks`,
@@ -81,7 +83,7 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
       ),
     );
   const why = `all ${checks.length} checks passed`;
-  ctx.note({ subject: `hypervisor ${name}`, verdict: 'given back', why });
+  ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.returnedToService, why });
   ctx.report({
     headline: `${name} is back in service. ${asSentence(why)}`,
     sections,

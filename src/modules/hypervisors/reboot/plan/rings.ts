@@ -8,6 +8,7 @@ import { formatCount, formatDay, formatDuration } from '../../../../common/forma
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { describeCordon } from '../../compute-service/disable-reason.ts';
+import { Verdict } from '../../names/verdict.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import { findAbandonedReboot, type RebootRecord, type RebootRecords } from '../../tables/reboots.ts';
 import type { Gate } from './admission.ts';
@@ -26,7 +27,7 @@ export interface RingWorld {
   readonly needs: Readonly<Record<string, RebootNeed>>;
   readonly records: RebootRecords;
   /** Ids of the servers that were recently lost after a move or a restart. */
-  readonly lost?: readonly string[];
+  readonly lost: readonly string[];
   /** Names of the hypervisors that only the rings could hold back tonight. */
   readonly ready: readonly string[];
   readonly now: Date;
@@ -102,7 +103,7 @@ function verifiedWith(kernel: string, { fleet, records, needs }: RingWorld): Ver
       const record = records[hypervisor.name];
       const need = needs[hypervisor.name];
       if (need?.need === 'yes' && need.kernelAfterUpdate !== undefined) return [];
-      return record?.kernel === kernel && record.verdict === 'done' ? [{ hypervisor, record }] : [];
+      return record?.kernel === kernel && record.verdict === Verdict.rebooted ? [{ hypervisor, record }] : [];
     })
     .toSorted((a, b) => Date.parse(a.record.at) - Date.parse(b.record.at));
 }
@@ -128,7 +129,7 @@ function countFreePlaces(
   if (inAggregate.some(({ name }) => ready.includes(name) && pendingKernel(needs[name]) === kernel))
     return Number.POSITIVE_INFINITY;
   const hasSuccess = inAggregate.some(
-    ({ name }) => records[name]?.kernel === kernel && records[name]?.verdict === 'done',
+    ({ name }) => records[name]?.kernel === kernel && records[name]?.verdict === Verdict.rebooted,
   );
   const isKernelPending = inAggregate.some(({ name }) => pendingKernel(needs[name]) === kernel);
   return isKernelPending && !hasSuccess ? 1 : 0;
@@ -173,7 +174,7 @@ function belongsToRing(ring: Ring, { fleet, name }: RingWorld & { readonly name:
 function whyUnhealthy(
   { hypervisor }: Verified,
   kernel: string,
-  { fleet, needs, lost = [] }: RingWorld,
+  { fleet, needs, lost }: RingWorld,
 ): string | undefined {
   const { name, up, disabled } = hypervisor;
   if (!up) return `the compute service of ${name} is down`;

@@ -30,6 +30,7 @@ import type { RebootPlan, RebootPlanInput } from '../plan/reboot-plan.ts';
 import { readLastResort } from './read-last-resort.ts';
 import { checkReadiness } from './readiness.ts';
 import type { RebootWork } from './reboot-work.ts';
+import { Verdict } from '../../names/verdict.ts';
 
 /** State of a hypervisor before its reboot, needed to verify the reboot afterwards. */
 export type Before = {
@@ -101,8 +102,7 @@ type StoredCheck =
     }
   | {
       readonly go: false;
-      /** 'held' means that an obstacle is in the way, and 'skipped' that no reboot is needed. */
-      readonly verdict: 'held' | 'skipped';
+      readonly verdict: (typeof Verdict)['notStarted' | 'notNeeded'];
       readonly why: string;
       readonly code?: 'no-room';
       /** The ids of the servers whose owners have to be notified first. */
@@ -143,7 +143,7 @@ export async function checkHypervisor(
   }
   if (stored.go === 'waits' && ctx.options.wait)
     return { ...stored, kind: 'must-wait', checkedAt: ctx.now() };
-  if (stored.go === false && stored.verdict === 'skipped')
+  if (stored.go === false && stored.verdict === Verdict.notNeeded)
     return { kind: 'no-reboot-needed', why: stored.why };
   const unnotified = stored.go === false ? stored.unnotified : undefined;
   return { kind: 'obstructed', obstacle: loadReason(stored), unnotified };
@@ -175,12 +175,12 @@ async function examineHypervisor(
   const settings = ctx.options;
   const reported = await findNeedAgain(ctx, name, scope);
   const need = await checkReadiness(ctx, scope, { name, need: reported, settings });
-  if (need.need === 'no') return { go: false, verdict: 'skipped', why: need.why };
+  if (need.need === 'no') return { go: false, verdict: Verdict.notNeeded, why: need.why };
 
   const fleet = await ctx.cloud.trackedFleet([name]);
   const holds = await relevantExclusions(ctx, scope);
   const allStopped = whyAllStopped(holds);
-  if (allStopped !== undefined) return { go: false, verdict: 'held', why: allStopped };
+  if (allStopped !== undefined) return { go: false, verdict: Verdict.notStarted, why: allStopped };
 
   const agreed = earlierAgreements && withoutMovable(earlierAgreements, fleet, ctx.options);
   const { assigned, makeRoom, wait: mayWait, self = ctx.ownServer } = ctx.options;
@@ -209,7 +209,7 @@ async function examineHypervisor(
   const [planned] = plan.order;
   if (planned === undefined || need.need === 'unclear') {
     const { why = 'Nova no longer lists this hypervisor', lacksRoom, tell } = plan.held[0] ?? {};
-    return { go: false, verdict: 'held', why, unnotified: tell, code: lacksRoom ? 'no-room' : undefined };
+    return { go: false, verdict: Verdict.notStarted, why, unnotified: tell, code: lacksRoom ? 'no-room' : undefined };
   }
 
   const { bootId, next, why, firmware, roles } = need;

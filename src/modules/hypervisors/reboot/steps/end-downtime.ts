@@ -6,6 +6,7 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { formatChanges } from '../../names/package-changes.ts';
 import type { OutcomeCode, Reason } from '../../names/reason.ts';
 import { storeReason } from '../../names/reason.ts';
+import { Verdict } from '../../names/verdict.ts';
 import { withRoles } from '../../roles/host-roles.ts';
 import { describeOutcomeReason } from '../../state/describe-outcome.ts';
 import type { Downtime } from './downtime.ts';
@@ -71,7 +72,7 @@ export async function returnAfterReboot(
     recordFutileReboot(ctx, name, reboot.requestedAt),
   );
   const drainMs = moved.length === 0 ? 0 : drainedAt.getTime() - startedAt.getTime();
-  if (result.verdict !== 'done') return { ...result, drainMs };
+  if (result.verdict !== Verdict.rebooted) return { ...result, drainMs };
   const updates = reboot.changes.map((change) => `updated: ${formatChanges([change])}`);
   const evidence = [...reboot.checks.map((check) => `${check.name}: ${check.saw}`), ...updates].join('\n');
   const updated = reboot.changes.length > 0 ? reboot.changes : undefined;

@@ -3,6 +3,7 @@
 import { isCancelled } from '../../../../core/steps/try-step.ts';
 import { notifyOfOutage } from '../../drain/steps/notify-of-outage.ts';
 import { asReason } from '../../names/reason.ts';
+import { Verdict } from '../../names/verdict.ts';
 import { assertConfigured } from './assert-configured.ts';
 import { type Before, checkHypervisor } from './check-hypervisor.ts';
 import { beginDowntime, type Downtime } from './downtime.ts';
@@ -37,7 +38,8 @@ export async function rebootHypervisor(work: RebootWork): Promise<HypervisorResu
 
 async function rebootIfNeeded(work: RebootWork): Promise<HypervisorResult> {
   const check = await checkHypervisor(work);
-  if (check.kind === 'no-reboot-needed') return { name: work.name, verdict: 'skipped', why: check.why };
+  if (check.kind === 'no-reboot-needed')
+    return { name: work.name, verdict: Verdict.notNeeded, why: check.why };
   if (check.kind === 'obstructed') {
     await notifyOfShutdowns(work.ctx, check.unnotified ?? []);
     return skipHypervisor(work, check.obstacle);
@@ -52,7 +54,7 @@ async function rebootIfNeeded(work: RebootWork): Promise<HypervisorResult> {
   const downtime = beginDowntime(work, plan);
   const result = await drainAndReboot(downtime);
   await recordResult(work, result, plan.before);
-  if (result.verdict === 'failed') {
+  if (result.verdict === Verdict.failed) {
     await notifyOfOutage(work.ctx, work.name, [...downtime.touched.values()]);
     await renewEvidence(work);
   }

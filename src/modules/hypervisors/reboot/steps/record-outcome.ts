@@ -3,6 +3,7 @@
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { OPEN_RESTARTS } from '../../../openstack/owners/tables.ts';
 import type { OutcomeCode, Reason } from '../../names/reason.ts';
+import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../state/steps/count-night.ts';
 import { beginCheck } from '../../state/steps/record-evidence.ts';
 import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
@@ -41,9 +42,12 @@ export async function recordOutcome(
   start: Start,
 ): Promise<void> {
   const { why, reason } = ended;
-  const verdict = ended.verdict === 'done' || ended.verdict === 'given back' ? ended.verdict : 'failed';
+  const verdict =
+    ended.verdict === Verdict.rebooted || ended.verdict === Verdict.returnedToService
+      ? ended.verdict
+      : Verdict.failed;
   // A cancellation says nothing against the hypervisor.
-  const hasFailedDrain = verdict === 'given back' && ended.error === undefined;
+  const hasFailedDrain = verdict === Verdict.returnedToService && ended.error === undefined;
   const label = `Save the result for ${name}`;
   await ctx.step(`remember ${name}`, { effect: 'idempotent', label }, async (scope) => {
     const { table, now } = scope;
@@ -64,13 +68,13 @@ export async function recordOutcome(
     } as const;
     records.set(name, recordOf(before, latest));
     // What the host ran before its reboot is no longer evidence.
-    if (verdict === 'failed')
+    if (verdict === Verdict.failed)
       (await beginCheck(ctx, scope, name)).recordFailure({
         kind: 'no-answer',
         detail: why,
         afterReboot: true,
       });
-    if (verdict === 'done') await closeRestarts(scope, name);
+    if (verdict === Verdict.rebooted) await closeRestarts(scope, name);
     await addToNight(ctx, scope, { name, verdict, why });
   });
 }
@@ -98,7 +102,8 @@ async function addToNight(
   const isRecorded = (await scope.table(nightTable(date)).get(run)) !== undefined;
   if (isRecorded && nightOf(scope.now(), zone) !== date) return;
   await addEntry(scope, date, rebootEntry({ ...outcome, run }, story));
-  if (outcome.verdict === 'done' && (await isBetweenCampaigns(scope, trigger))) await countNight(scope, date);
+  if (outcome.verdict === Verdict.rebooted && (await isBetweenCampaigns(scope, trigger)))
+    await countNight(scope, date);
 }
 
 /**

@@ -10,6 +10,7 @@ import { startAllAgain } from '../../drain/steps/stop-guest.ts';
 import type { HypervisorWork } from '../../names/hypervisor-work.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { CHECKS_FAILED, type OutcomeCode, type Reason, storeReason } from '../../names/reason.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { assertNotRebooted } from '../../probe/steps/assert-not-rebooted.ts';
 import { describeOutcomeReason } from '../../state/describe-outcome.ts';
@@ -55,7 +56,7 @@ export async function returnToService(
   const observed = await observe?.();
   const tested = await tryStep(() => testInService(ctx, name));
   if (!tested.ok) return failed(name, tested.error, why);
-  return withRemarks({ name, verdict: 'done', why, reason }, tested.value, observed);
+  return withRemarks({ name, verdict: Verdict.rebooted, why, reason }, tested.value, observed);
 }
 
 function withRemarks(result: HypervisorResult, ...possibleRemarks: (string | undefined)[]): HypervisorResult {
@@ -119,7 +120,7 @@ async function testInService(ctx: Ctx, name: string): Promise<string | undefined
   }
 }
 
-/** Returns the hypervisor to service without a reboot (the verdict 'given back'), unless a guest is broken. */
+/** Returns the hypervisor to service without a reboot, unless a guest is broken. */
 export async function abortAndEnable(
   ctx: Ctx,
   name: string,
@@ -129,7 +130,7 @@ export async function abortAndEnable(
   if (startError !== undefined) return failed(name, startError, why);
   const enabled = await tryStep(() => putInService(ctx, name, moved));
   if (!enabled.ok) return failed(name, enabled.error, why);
-  return { name, verdict: 'given back', why };
+  return { name, verdict: Verdict.returnedToService, why };
 }
 
 /** `before` is what had happened until the error. */
@@ -139,10 +140,10 @@ export function failed(name: string, error: Error, before?: string): HypervisorR
     facts: { finding: messageOf(error), before: before || undefined },
     remarks: [],
   };
-  return { name, verdict: 'failed', why: describeOutcomeReason(reason), reason, error };
+  return { name, verdict: Verdict.failed, why: describeOutcomeReason(reason), reason, error };
 }
 
-/** The result for a hypervisor that was not touched. Its verdict is 'held', because 'skipped' means that it needs no reboot. */
+/** The result for a hypervisor that was not touched. */
 export function skipHypervisor({ name }: HypervisorWork, obstacle: Reason<ObstacleCode>): HypervisorResult {
-  return { name, verdict: 'held', ...storeReason(obstacle) };
+  return { name, verdict: Verdict.notStarted, ...storeReason(obstacle) };
 }

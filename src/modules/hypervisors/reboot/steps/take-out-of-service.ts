@@ -5,6 +5,7 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { disableInNova } from '../../compute-service/steps/cordon.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { storeWait } from '../../drain/steps/wait-for-servers.ts';
+import { Verdict } from '../../names/verdict.ts';
 import { downloadUpdates } from '../../update/steps/install-updates.ts';
 import { type MustWait, type ReadyToDrain, whyChangedSince } from './check-hypervisor.ts';
 import { whyTooLateToReboot } from './downtime.ts';
@@ -24,7 +25,12 @@ export async function takeOutOfService(
   if (obstacle !== undefined) {
     // With this record, the hypervisor does not take another's place on later nights.
     if (check.before !== undefined)
-      await recordOutcome(ctx, name, { verdict: 'given back', why: obstacle.facts.finding }, check.before);
+      await recordOutcome(
+        ctx,
+        name,
+        { verdict: Verdict.returnedToService, why: obstacle.facts.finding },
+        check.before,
+      );
     return skipHypervisor(work, obstacle);
   }
 
@@ -58,7 +64,7 @@ async function undoDisabling(
   error: Error,
 ): Promise<HypervisorResult> {
   const result = await abortAndEnable(ctx, name, { why: error.message, moved: [] });
-  if (check.kind === 'ready' && result.verdict === 'given back')
+  if (check.kind === 'ready' && result.verdict === Verdict.returnedToService)
     await recordOutcome(ctx, name, result, check.before);
   return result;
 }

@@ -6,6 +6,7 @@ import { noLongerNeeded } from '../../drain/steps/check-wait.ts';
 import { waitForServers } from '../../drain/steps/wait-for-servers.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, storeReason } from '../../names/reason.ts';
+import { Verdict } from '../../names/verdict.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import { checkHypervisor, type MustWait, type ReadyToDrain } from './check-hypervisor.ts';
 import type { RebootWork } from './reboot-work.ts';
@@ -49,9 +50,9 @@ async function giveUpWaiting(
 ): Promise<GaveUp> {
   const { ctx, name } = work;
   const gaveUp = await enableAgain(work, obstacle);
-  if (gaveUp.result.verdict !== 'given back' || before === undefined) return gaveUp;
+  if (gaveUp.result.verdict !== Verdict.returnedToService || before === undefined) return gaveUp;
   if (obstacle.code === 'no-reboot-needed')
-    return { ...gaveUp, result: { ...gaveUp.result, verdict: 'skipped' } };
+    return { ...gaveUp, result: { ...gaveUp.result, verdict: Verdict.notNeeded } };
   await recordOutcome(ctx, name, gaveUp.result, before);
   return gaveUp;
 }

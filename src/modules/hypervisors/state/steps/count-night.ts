@@ -1,5 +1,6 @@
 /** Counts what a night has rebooted, and what is left after it. */
 import type { StepScope } from '../../../../core/context.ts';
+import { Verdict } from '../../names/verdict.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { NIGHTS, nightTable } from '../../tables/nights.ts';
 import { readPendingReboots } from './read-needs.ts';
@@ -11,6 +12,6 @@ export async function countNight(scope: StepScope, date: string): Promise<void> 
   const left = await readPendingReboots(scope);
   const rebooted = new Set<string>();
   for (const entry of (await table(nightTable(date)).all()).values())
-    if (entry.kind === 'reboot' && entry.verdict === 'done') rebooted.add(entry.name);
+    if (entry.kind === 'reboot' && entry.verdict === Verdict.rebooted) rebooted.add(entry.name);
   table(NIGHTS).set(date, { hypervisors: hypervisors.size, left: left.length, rebooted: rebooted.size });
 }

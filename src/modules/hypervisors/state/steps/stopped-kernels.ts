@@ -1,6 +1,7 @@
 /** Applies the open breakers of kernels to the machines that are running or would boot them. For use inside a step. */
 import { BREAKERS, whyBroken } from '../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
+import { Verdict } from '../../names/verdict.ts';
 import { CONTROLLERS } from '../../tables/controllers.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
@@ -18,7 +19,7 @@ export async function readHostsOnStoppedKernels({ table }: Scope): Promise<strin
     const answer = surveys.get(name)?.answer;
     const reboot = reboots.get(name);
     const isRebootNewer =
-      reboot?.verdict === 'done' && (answer?.running === undefined || reboot.at >= answer.at);
+      reboot?.verdict === Verdict.rebooted && (answer?.running === undefined || reboot.at >= answer.at);
     const kernel = isRebootNewer ? reboot.kernel : answer?.running;
     return kernel !== undefined && stopped.includes(kernel);
   });

@@ -7,6 +7,7 @@ import { DAY_MS } from '../../../../../common/time/duration.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
+import { Verdict } from '../../../names/verdict.ts';
 import { ALL_REBOOTS, kernelBreaker } from '../../../state/reboot-breakers.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import {
@@ -117,7 +118,7 @@ async function readNewKernel(
 ): Promise<string | undefined> {
   const reboot = await table(REBOOTS).get(hypervisor);
   const isLostInFailedMigration = work === 'stayed';
-  if (isLostInFailedMigration || reboot?.verdict !== 'done') return undefined;
+  if (isLostInFailedMigration || reboot?.verdict !== Verdict.rebooted) return undefined;
   return now().getTime() - Date.parse(reboot.at) < RECENT_REBOOT_MS ? reboot.kernel : undefined;
 }
 

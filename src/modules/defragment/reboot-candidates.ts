@@ -10,7 +10,7 @@ import { domainsOf } from '../openstack/fleet/failure-domains.ts';
 export interface RebootCandidatesInput {
   readonly fleet: Fleet;
   readonly needs: Readonly<Record<string, RebootNeed>>;
-  readonly holds: Exclusions;
+  readonly exclusions: Exclusions;
   /** Admission rules of the campaign. */
   readonly admission: Admission;
 }
@@ -19,14 +19,14 @@ export interface RebootCandidatesInput {
  * Checks each hypervisor against the admission rules as if it were the only one. That is enough, because the campaign
  * prefers empty hypervisors when a rule admits only some.
  */
-export function rebootCandidates({ fleet, needs, holds, admission }: RebootCandidatesInput): string[] {
+export function rebootCandidates({ fleet, needs, exclusions, admission }: RebootCandidatesInput): string[] {
   const ready = fleet.hypervisors.filter(({ name, up, disabled }) => {
     const need = needs[name];
     if (!up || disabled !== undefined || need?.need !== 'yes') return false;
-    return whyExcluded(holds, { name, kernel: need.next }) === undefined;
+    return whyExcluded(exclusions, { name, kernel: need.next }) === undefined;
   });
   const gates = admissionRules(
-    { fleet, needs, holds, admission },
+    { fleet, needs, lost: [], exclusions, admission },
     ready.map(({ name }) => name),
   ).all;
   return ready.flatMap((hypervisor) => {

@@ -13,10 +13,7 @@ import { dueInstants } from '../../core/engine/schedule.ts';
 import { renderSections } from '../../core/reports/render-text.ts';
 import { readPlannerInput } from '../../modules/hypervisors/campaign/steps/read-planner-input.ts';
 import { survey } from '../../modules/hypervisors/campaign/steps/survey.ts';
-import type {
-  CampaignPlanInput,
-  StalledHypervisor,
-} from '../../modules/hypervisors/forecast/campaign-backlog.ts';
+import type { StalledHypervisor } from '../../modules/hypervisors/forecast/campaign-backlog.ts';
 import type { Suggestion } from '../../modules/hypervisors/forecast/campaign-forecast.ts';
 import { HORIZON_DAYS } from '../../modules/hypervisors/forecast/campaign-projection.ts';
 import { describeAdvice } from '../../modules/hypervisors/forecast/deadline-report.ts';
@@ -25,6 +22,7 @@ import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
 import { fixDeadline } from '../../modules/hypervisors/options/required-fixes.ts';
 import { readSiteRules } from '../../modules/hypervisors/options/site-rules.ts';
 import { estimateDrain } from '../../modules/hypervisors/reboot/plan/reboot-order.ts';
+import { type RebootPlanInput } from '../../modules/hypervisors/reboot/plan/reboot-plan.ts';
 import { findRoundStart } from '../../modules/hypervisors/tables/announced-rounds.ts';
 import { openFleetSimulator } from '../cloud/simulator.ts';
 import type { World } from '../cloud/world.ts';
@@ -74,7 +72,7 @@ export async function openEstimator(
   const { world } = simulator;
   // Each call of `estimate` runs the job below, which takes its input from these variables and leaves its result there.
   let site = initialSite;
-  let needs: CampaignPlanInput['needs'] | undefined;
+  let needs: RebootPlanInput['needs'] | undefined;
   let isDefragmented = false;
   let latestAssessment: Assessment | undefined;
 
@@ -153,7 +151,7 @@ interface ProjectionInput {
   readonly deadline: number | undefined;
   readonly wantsAdvice: boolean;
   readonly concurrency: number;
-  readonly needs: CampaignPlanInput['needs'];
+  readonly needs: RebootPlanInput['needs'];
   readonly world: World;
   /** The campaign starts with the first night after this time. */
   readonly from: number;
@@ -220,11 +218,11 @@ function listStarts(schedule: CronJob, from: number): number[] {
 }
 
 /** What a campaign would measure in the simulated cloud. */
-function simulatedPace({ state }: World, planInput: CampaignPlanInput) {
+function simulatedPace({ state }: World, planInput: RebootPlanInput) {
   const { mbPerSecond, stopMs, awayMs, agentMs } = state.pace;
   const { servers } = planInput.fleet;
   const assumed = estimateDrain(planInput, '', servers).drainSeconds;
-  const simulated = estimateDrain({ mbPerSecond }, '', servers).drainSeconds;
+  const simulated = estimateDrain({ mbPerSecond, measured: {} }, '', servers).drainSeconds;
   return {
     drainFactor: assumed === 0 ? 1 : simulated / assumed,
     bootSeconds: (stopMs + awayMs + agentMs) / 1000,

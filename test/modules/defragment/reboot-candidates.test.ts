@@ -5,14 +5,14 @@ import {
   rebootCandidates,
 } from '../../../src/modules/defragment/reboot-candidates.ts';
 import { ADMIT_ALL } from '../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
-import { NO_EXCLUSIONS } from '../../../src/modules/hypervisors/state/exclusions.ts';
 import type { Hypervisor } from '../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, needsNone, needsReboot } from '../../support/builders.ts';
+import { NO_EXCLUSIONS } from '../../support/plan-input.ts';
 
 function worth(hypervisors: readonly Hypervisor[], more: Partial<RebootCandidatesInput> = {}): string[] {
   const fleet = { takenAt: '2026-11-24T22:00:00Z', hypervisors, servers: [], groups: [] };
   const needs = Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()]));
-  return rebootCandidates({ fleet, needs, holds: NO_EXCLUSIONS, admission: ADMIT_ALL, ...more });
+  return rebootCandidates({ fleet, needs, exclusions: NO_EXCLUSIONS, admission: ADMIT_ALL, ...more });
 }
 
 const TWO = [hypervisor('hv1'), hypervisor('hv2')];
@@ -38,7 +38,7 @@ it.each<{ what: string; hypervisors?: Hypervisor[]; more?: Partial<RebootCandida
     {
       what: 'excludes claimed hypervisors',
       more: {
-        holds: {
+        exclusions: {
           ...NO_EXCLUSIONS,
           claims: { hv1: { by: 'kim', reason: 'disk swap', since: '1970-01-01', until: '2099-01-01' } },
         },

@@ -8,6 +8,7 @@ import { readOpenStackSettings } from '../../../src/modules/openstack/api/settin
 import { ANY_ROOM } from '../../../src/modules/openstack/fleet/capacity-rules.ts';
 import type { FleetFile } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { openFleetSimulator } from '../../../src/simulation/cloud/simulator.ts';
+import { PLAIN_SITE } from '../../support/plan-input.ts';
 import type { Figure } from './figures.ts';
 import { sized } from './size.ts';
 import { untidyFleet } from './untidy-fleet.ts';
@@ -52,6 +53,7 @@ async function questionFor(file: FleetFile): Promise<RebootPlanInput> {
   const fleet = await openStackCloud(settings, (request) => inProcess.exchange(request)).fleet();
   const need = { need: 'yes', why: 'new kernel', bootId: '', running: '', next: '' } as const;
   return {
+    ...PLAIN_SITE,
     fleet,
     needs: Object.fromEntries(fleet.hypervisors.map(({ name }) => [name, need])),
     armed: true,

@@ -58,7 +58,7 @@ export async function checkMoves(
     `check ${turn}`,
     { effect: 'read', timeoutMs: CHECK_TIMEOUT_MS, label: 'Check that the next migrations are still valid' },
     async (scope) => {
-      const { servers, holds, dropped, misfits } =
+      const { servers, exclusions, dropped, misfits } =
         fleetCheck === undefined
           ? await checkEachServer(ctx, scope, moves)
           : await checkFleet(ctx, scope, { fleetCheck, night });
@@ -70,7 +70,7 @@ export async function checkMoves(
         guests.push(await asGuest(ctx, servers.get(server)!, { to, speed }));
       }
       const whyTooLate = `all hypervisors had to be back in service by ${formatInstant(new Date(until), ctx.zone ?? 'UTC')}`;
-      const stopped = scope.now() < new Date(until) ? (whyAllStopped(holds) ?? null) : whyTooLate;
+      const stopped = scope.now() < new Date(until) ? (whyAllStopped(exclusions) ?? null) : whyTooLate;
       return { guests, dropped, misfits, stopped, at: scope.now().toISOString() };
     },
   );
@@ -78,7 +78,7 @@ export async function checkMoves(
 
 interface CheckedState extends Pick<CheckedMoves, 'dropped' | 'misfits'> {
   readonly servers: ReadonlyMap<string, Server>;
-  readonly holds: Exclusions;
+  readonly exclusions: Exclusions;
 }
 
 async function checkFleet(
@@ -93,14 +93,17 @@ async function checkFleet(
   },
 ): Promise<CheckedState> {
   const sources = [...new Set(fleetCheck.waves.flat().map(({ from }) => from))];
-  const { fleet, file, holds } = await readSnapshot(ctx, scope, { stay: night.reasonsToStay(), sources });
+  const { fleet, file, exclusions } = await readSnapshot(ctx, scope, {
+    stay: night.reasonsToStay(),
+    sources,
+  });
   const { parallel, outPerHypervisor, inPerHypervisor, coolDownHours } = ctx.options;
   const limits = { parallel, outPerHypervisor, inPerHypervisor, coolDownHours };
   const { dropped, misfits } = revalidateWave(file, { ...fleetCheck, limits });
   const servers = new Map(fleet.servers.map((server) => [server.id, server]));
   return {
     servers,
-    holds,
+    exclusions,
     dropped: withServerNames(dropped, servers),
     misfits: withServerNames(misfits, servers),
   };
@@ -112,7 +115,7 @@ async function checkEachServer(
   scope: StepScope,
   moves: readonly PlannedMove[],
 ): Promise<CheckedState> {
-  const holds = await readExclusions(ctx, scope);
+  const exclusions = await readExclusions(ctx, scope);
   const servers = new Map<string, Server>();
   const dropped: RevalidatedWave['dropped'][number][] = [];
   for (const move of moves) {
@@ -121,7 +124,7 @@ async function checkEachServer(
     const why = whyDone(server, move);
     if (why !== undefined) dropped.push({ server: move.server, why });
   }
-  return { servers, holds, dropped: withServerNames(dropped, servers), misfits: [] };
+  return { servers, exclusions, dropped: withServerNames(dropped, servers), misfits: [] };
 }
 
 function withServerNames(

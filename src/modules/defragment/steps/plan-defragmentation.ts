@@ -9,6 +9,7 @@ import type { StepScope } from '../../../core/context.ts';
 import { admissionOf } from '../../hypervisors/campaign/campaign-rules.ts';
 import { survey } from '../../hypervisors/campaign/steps/survey.ts';
 import { clusterOf } from '../../hypervisors/drain/cluster-members.ts';
+import { Verdict } from '../../hypervisors/names/verdict.ts';
 import { readSiteRules } from '../../hypervisors/options/site-rules.ts';
 import { whyAllStopped } from '../../hypervisors/state/exclusions.ts';
 import { readUrgencies } from '../../hypervisors/state/steps/read-urgencies.ts';
@@ -22,7 +23,6 @@ import { planUntilStopped } from '../planner-worker.ts';
 import { mostUrgent, rebootCandidates } from '../reboot-candidates.ts';
 import type { DefragmentContext } from './defragment-options.ts';
 import { type FleetState, readSnapshot } from './read-snapshot.ts';
-import { Verdict } from '../../hypervisors/names/verdict.ts';
 
 const PLANNER = import.meta.resolve('../planner-worker.ts');
 /** On top of the planner's own time: reading a large fleet and checking a large plan. */
@@ -136,7 +136,7 @@ async function planStep(
           ? [{ name: hold.hypervisor, why: hold.why }]
           : [],
       ),
-      stopped: whyAllStopped(snapshot.holds) ?? null,
+      stopped: whyAllStopped(snapshot.exclusions) ?? null,
     };
   });
 }
@@ -213,7 +213,7 @@ async function readRebootNeeds(ctx: DefragmentContext): Promise<Readonly<Record<
 function aimOf(
   ctx: DefragmentContext,
   campaignNeeds: Readonly<Record<string, RebootNeed>> | null,
-  { fleet, file, holds, keptByOthers }: FleetState,
+  { fleet, file, exclusions, keptByOthers }: FleetState,
   urgencies: Urgencies,
 ): Aim {
   const { wanted } = ctx.options;
@@ -225,7 +225,7 @@ function aimOf(
   const candidates = rebootCandidates({
     fleet,
     needs: campaignNeeds,
-    holds,
+    exclusions,
     admission: admissionOf({ options }),
   });
   const worth = mostUrgent(

@@ -27,7 +27,7 @@ export interface FleetState {
   readonly fleet: Fleet;
   /** The same fleet in the format of the planner, with all constraints applied. */
   readonly file: FleetFile;
-  readonly holds: Exclusions;
+  readonly exclusions: Exclusions;
   /** Hypervisors that other runs keep empty for the campaign. */
   readonly keptByOthers: number;
   /** Aggregates and hypervisors that Nova keeps servers out of, learned from its refusals. */
@@ -50,7 +50,7 @@ export async function readSnapshot(
     sources,
   }: { readonly stay?: Readonly<Record<string, string>>; readonly sources?: readonly string[] } = {},
 ): Promise<FleetState> {
-  const holds = await readExclusions(ctx, scope);
+  const exclusions = await readExclusions(ctx, scope);
   const liveFleet = await (sources === undefined ? ctx.cloud.fleet() : ctx.cloud.trackedFleet(sources));
   const unknownCount = liveFleet.servers.filter(({ status }) => status === 'UNKNOWN').length;
   if (unknownCount > 0)
@@ -82,12 +82,12 @@ export async function readSnapshot(
     isolatedAggregates: [...rules.isolatedAggregates, ...Object.keys(learned.isolated)],
     whyLeft: ({ name, aggregates }) =>
       whyNotArmed(armed, aggregates) ??
-      whyClaimed(holds.claims, name, holds) ??
+      whyClaimed(exclusions.claims, name, exclusions) ??
       (onStoppedKernel.has(name) ? 'the breaker of its kernel is open' : learned.closed[name]),
     lastMoved: Object.fromEntries(successfulMoves.map(({ server, at }) => [server, at])),
     stay: { ...tiedByAffinity(liveFleet), ...learned.stay, ...stay },
   });
-  return { fleet, file, holds, keptByOthers: reservedByOthers.length, avoided: avoidedBy(learned) };
+  return { fleet, file, exclusions, keptByOthers: reservedByOthers.length, avoided: avoidedBy(learned) };
 }
 
 function avoidedBy({ isolated, closed }: LearnedConstraints): Avoided[] {

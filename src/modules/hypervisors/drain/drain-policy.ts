@@ -235,12 +235,8 @@ export function findTie(server: Drained, policy: DrainPolicy): ServerCause | und
 }
 
 /** The policy, with the servers of this fleet that their groups tie to a hypervisor. */
-export function withGroupTies(
-  policy: DrainPolicy | undefined,
-  fleet: Fleet,
-  reach: MigrationRules,
-): DrainPolicy {
-  return { ...(policy ?? LIVE_ONLY), tied: findGroupTies(fleet, reach) };
+export function withGroupTies(policy: DrainPolicy, fleet: Fleet, reach: MigrationRules): DrainPolicy {
+  return { ...policy, tied: findGroupTies(fleet, reach) };
 }
 
 /** Whether it is to be migrated cold, and needs a free device like its own on the target. */

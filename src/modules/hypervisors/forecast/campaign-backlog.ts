@@ -6,19 +6,12 @@ import { rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
 import { decideDrain } from '../drain/drain-policy.ts';
 import { earliestAfter, standingNotice } from '../drain/owner-notices.ts';
 import type { Reason } from '../names/reason.ts';
-import { type Admission } from '../reboot/plan/admission-rules.ts';
 import { planReboots } from '../reboot/plan/reboot-order.ts';
 import type { PlannedReboot, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
-import { type Exclusions, whyAllStopped } from '../state/exclusions.ts';
+import { whyAllStopped } from '../state/exclusions.ts';
 import { namesIn, type Obstructed } from '../state/obstructed.ts';
 import { claimOn } from '../tables/claims.ts';
 import type { Maintenance } from '../tables/maintenances.ts';
-
-/** The planner's input for a whole campaign. `holds` has the claims, the breakers, past results and the time. */
-export type CampaignPlanInput = RebootPlanInput & {
-  readonly holds: Exclusions;
-  readonly admission: Admission;
-};
 
 /** A hypervisor that the campaign will not reboot until somebody acts. */
 export interface StalledHypervisor {
@@ -44,7 +37,7 @@ export interface Backlog {
 }
 
 /** The fleet as it will be once the current operations on servers and the current reboots have finished. */
-export function settledFleet({ fleet, ended = [] }: RebootPlanInput): Fleet {
+export function settledFleet({ fleet, ended }: RebootPlanInput): Fleet {
   const hypervisors = fleet.hypervisors.map((host) => {
     const { disabled = '', ...enabled } = host;
     const run = rebootRunOf(disabled);
@@ -60,12 +53,12 @@ export function settledFleet({ fleet, ended = [] }: RebootPlanInput): Fleet {
 }
 
 /** A maintenance that ends by itself only delays its hypervisor, as a claim does. */
-export function withMaintenancesAsClaims<Question extends CampaignPlanInput>(
+export function withMaintenancesAsClaims<Question extends RebootPlanInput>(
   input: Question,
   maintenances: ReadonlyMap<string, Maintenance>,
 ): Question {
-  const { fleet, holds, ended = [] } = input;
-  const claims = { ...holds.claims };
+  const { fleet, exclusions, ended } = input;
+  const claims = { ...exclusions.claims };
   const hypervisors = fleet.hypervisors.map((host) => {
     const { disabled = '', ...enabled } = host;
     const maintenance = maintenances.get(host.name);
@@ -74,10 +67,10 @@ export function withMaintenancesAsClaims<Question extends CampaignPlanInput>(
     const isUnderWay = runOf(disabled) === run && !ended.includes(run);
     if (!isUnderWay) return host;
     const outlastsClaim = (claimOn(claims, host.name)?.until ?? '') < until;
-    if (outlastsClaim) claims[host.name] = { by, reason, since: holds.now.toISOString(), until };
+    if (outlastsClaim) claims[host.name] = { by, reason, since: exclusions.now.toISOString(), until };
     return enabled;
   });
-  return { ...input, fleet: { ...fleet, hypervisors }, holds: { ...holds, claims } };
+  return { ...input, fleet: { ...fleet, hypervisors }, exclusions: { ...exclusions, claims } };
 }
 
 /**
@@ -104,7 +97,7 @@ function cannotBeDrained({ obstacles }: Obstructed): boolean {
 }
 
 /** Delays each hypervisor that restarts servers by one more notice period. */
-export function withSecondNotice(backlog: Backlog, { lastResort }: CampaignPlanInput): Backlog {
+export function withSecondNotice(backlog: Backlog, { lastResort }: RebootPlanInput): Backlog {
   const noticeMs = (lastResort?.noticeHours ?? 0) * HOUR_MS;
   const queue = backlog.queue.map((reboot) =>
     reboot.restarts === undefined ? reboot : { ...reboot, notBefore: reboot.notBefore + noticeMs },
@@ -113,8 +106,8 @@ export function withSecondNotice(backlog: Backlog, { lastResort }: CampaignPlanI
 }
 
 /** Plans the whole round without the limits of a single night. Missing notices are sent at the time `nextRun`. */
-export function planBacklog(input: CampaignPlanInput, nextRun: number): Backlog {
-  const { holds, admission, fleet } = input;
+export function planBacklog(input: RebootPlanInput, nextRun: number): Backlog {
+  const { exclusions, admission, fleet } = input;
   // Notice periods, claims and the limits of a night only delay a reboot, so the projection applies them later.
   const { order, waits, held } = planReboots({
     ...input,
@@ -124,12 +117,12 @@ export function planBacklog(input: CampaignPlanInput, nextRun: number): Backlog 
     maxWaiting: Number.POSITIVE_INFINITY,
     notice: input.notice && { ...input.notice, noticeHours: 0 },
     lastResort: input.lastResort && { ...input.lastResort, notifiesAt: nextRun, looksAhead: true },
-    holds: { ...holds, claims: {} },
+    exclusions: { ...exclusions, claims: {} },
     admission: { ...admission, rings: [], budgets: [], window: undefined },
   });
   const blocked = [...waits, ...held].map(({ name, why, reasons }) => ({ name, why, reasons }));
   const waiting = waits.map(({ name }) => name);
-  const whyStopped = whyAllStopped(holds);
+  const whyStopped = whyAllStopped(exclusions);
   if (whyStopped !== undefined)
     return {
       queue: [],
@@ -148,20 +141,20 @@ export function planBacklog(input: CampaignPlanInput, nextRun: number): Backlog 
   return { queue, blocked, waiting };
 }
 
-function findWhenFree(input: CampaignPlanInput, name: string): number {
-  const claim = claimOn(input.holds.claims, name);
+function findWhenFree(input: RebootPlanInput, name: string): number {
+  const claim = claimOn(input.exclusions.claims, name);
   const chosenTimes = Object.values(input.waiting[name]?.agreed ?? {}).map(({ from }) => from);
   const times = [claim?.until, ...chosenTimes].map((time) => (time ? Date.parse(time) : 0));
   return Math.max(...times);
 }
 
 /** Returns 0 if the drain need not wait for a notice to the owner of this server. */
-function endOfNotice(input: CampaignPlanInput, server: Server, nextRun: number): number {
-  const { notice, policy, holds } = input;
+function endOfNotice(input: RebootPlanInput, server: Server, nextRun: number): number {
+  const { notice, policy, exclusions } = input;
   if (!notice?.noticeHours) return 0;
   const isInterrupted = ['stop', 'cold'].includes(decideDrain(server, policy).does);
   if (!isInterrupted) return 0;
-  const sentNotice = standingNotice(notice.notices, server.id, holds);
+  const sentNotice = standingNotice(notice.notices, server.id, exclusions);
   if (sentNotice === undefined) return nextRun + notice.noticeHours * HOUR_MS;
   const isOwnerKnown = sentNotice.email !== null;
   return isOwnerKnown ? earliestAfter(sentNotice, notice.noticeHours).getTime() : 0;
@@ -169,9 +162,9 @@ function endOfNotice(input: CampaignPlanInput, server: Server, nextRun: number):
 
 /** Returns the servers that cannot leave blocked hypervisors, and the planner's input if their owners shut them down. */
 export function withOwnersHelp(
-  input: CampaignPlanInput,
+  input: RebootPlanInput,
   backlog: Backlog,
-): { readonly question: CampaignPlanInput; readonly servers: readonly Server[] } {
+): { readonly question: RebootPlanInput; readonly servers: readonly Server[] } {
   const { fleet, policy } = input;
   const blocked = new Set(backlog.blocked.map(({ name }) => name));
   const isInTheWay = (server: Server): boolean =>

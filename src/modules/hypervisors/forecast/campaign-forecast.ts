@@ -3,12 +3,13 @@
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { kindOf } from '../campaign/parallel/parallel-assignment.ts';
 import { comingNights } from '../drain/restart-nights.ts';
+import { Verdict } from '../names/verdict.ts';
 import { type AveragePace, averagePace } from '../reboot/plan/prediction.ts';
+import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import type { Advice } from '../tables/forecasts.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import {
   type Backlog,
-  type CampaignPlanInput,
   planBacklog,
   settledFleet,
   withOwnersHelp,
@@ -19,12 +20,11 @@ import { listSpeedups, type Speedup } from './campaign-speedups.ts';
 import { type Assumption, chooseAdvice } from './choose-advice.ts';
 import { countPossibleDrains, type DrainRules, type PossibleDrains } from './possible-drains.ts';
 import { estimateWaits, type WaitOutlook } from './wait-outlook.ts';
-import { Verdict } from '../names/verdict.ts';
 
 /** Times are in ms since 1970. */
 export interface ForecastInput {
   /** The input of the planner: the fleet, the needs of its hypervisors and the site's rules. */
-  readonly question: CampaignPlanInput;
+  readonly question: RebootPlanInput;
   /** The schedule and the limits as they are configured. Advice is found by trying changes to them. */
   readonly scenario: Scenario;
   readonly rules: DrainRules;
@@ -80,7 +80,7 @@ export function forecastCampaign(input: ForecastInput): CampaignForecast {
   const { pace, backlog } = campaign;
   const expected = campaign.project([], 'usual');
   const slowEnds = pace.reboots === 0 ? [] : campaign.project([], 'slow').ends;
-  const latest = latestFinish(slowEnds, { starts: scenario.starts, records: question.holds.records });
+  const latest = latestFinish(slowEnds, { starts: scenario.starts, records: question.exclusions.records });
   const forecast = { ...expected, pace, latest, waits: estimateWaits(question, backlog.waiting) };
   if (Object.keys(due).length === 0) return forecast;
 
@@ -108,7 +108,7 @@ interface Projector {
 /** Projects one campaign under changing settings. Plans take seconds on a large cloud, so none is made twice. */
 function createProjector(input: ForecastInput): Projector {
   const { question, rules, otherSeconds } = input;
-  const { now, records } = question.holds;
+  const { now, records } = question.exclusions;
   const usual = { ...averagePace(records, input.settleSeconds), ...input.pace };
   const slow = {
     ...usual,
@@ -164,7 +164,7 @@ function suggestChanges({ backlog, pace, project }: Projector, input: ForecastIn
   const pending = new Set([...backlog.queue, ...backlog.blocked].map(({ name }) => name));
   const openDueDates = Object.entries(input.due).filter(([name]) => pending.has(name));
   // A date that has passed must not hide the advice for the dates that can still be met.
-  const futureDueDates = openDueDates.filter(([, dueAt]) => dueAt > question.holds.now.getTime());
+  const futureDueDates = openDueDates.filter(([, dueAt]) => dueAt > question.exclusions.now.getTime());
   const due = Object.fromEntries(futureDueDates.length > 0 ? futureDueDates : openDueDates);
   const speedups = listSpeedups(scenario, backlog, question);
   const advice = chooseAdvice(speedups, due, (changes, assumption) => project(changes, assumption).dates);
@@ -216,7 +216,8 @@ function latestFinish(
   const finish = ends.at(-1);
   if (finish === undefined) return undefined;
   const verdicts = Object.values(records).map(({ verdict }) => verdict);
-  const observedRate = verdicts.filter((verdict) => verdict !== Verdict.rebooted).length / Math.max(1, verdicts.length);
+  const observedRate =
+    verdicts.filter((verdict) => verdict !== Verdict.rebooted).length / Math.max(1, verdicts.length);
   const failureRate = Math.max(observedRate, LOWEST_FAILURE_RATE);
   const riskOfAnyFailure = 1 - (1 - failureRate) ** ends.length;
   if (riskOfAnyFailure <= ACCEPTED_RISK) return finish;

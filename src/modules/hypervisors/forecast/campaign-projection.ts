@@ -3,18 +3,19 @@
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
 import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import { SAME_RUN_MS } from '../drain/restart-nights.ts';
+import { Verdict } from '../names/verdict.ts';
 import type { ParallelEmpty } from '../options/reboot-options.ts';
 import { admissionRules, endOfEarlyNight } from '../reboot/plan/admission-rules.ts';
 import type { Budget } from '../reboot/plan/budgets.ts';
 import { ENOUGH_OF_FLEET, predictorFor } from '../reboot/plan/prediction.ts';
 import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
+import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { sortForReboot } from '../reboot/plan/reboot-sort-order.ts';
 import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
 import { type RebootRecord, recordOf } from '../tables/reboots.ts';
-import type { Backlog, CampaignPlanInput, QueuedReboot, StalledHypervisor } from './campaign-backlog.ts';
+import type { Backlog, QueuedReboot, StalledHypervisor } from './campaign-backlog.ts';
 import { ProjectedLoad } from './projected-load.ts';
 import { fitsWindow, type Outage, projectRun, type RunConditions, type RunTimes } from './projected-run.ts';
-import { Verdict } from '../names/verdict.ts';
 
 /** When a campaign runs, and what else is known about it besides its options. Times are in ms since 1970. */
 export interface CampaignRuns {
@@ -51,7 +52,7 @@ export interface Projection {
 }
 
 interface CampaignConditions extends Scenario, RunConditions {
-  readonly question: CampaignPlanInput;
+  readonly question: RebootPlanInput;
 }
 
 export const HORIZON_DAYS = 180;
@@ -66,7 +67,7 @@ class ProjectedCampaign {
   readonly #remaining: Map<string, QueuedReboot>;
   readonly #load: ProjectedLoad;
   /** The admission rules often search the fleet for servers in ERROR, so this copy has no other servers. */
-  readonly #fleet: CampaignPlanInput['fleet'];
+  readonly #fleet: RebootPlanInput['fleet'];
   readonly #needs: Record<string, RebootNeed>;
   readonly #records: Record<string, RebootRecord>;
   /** When each hypervisor that has been rebooted so far was back in service. */
@@ -75,14 +76,14 @@ class ProjectedCampaign {
   readonly #refusals = new Map<string, string>();
 
   constructor({ queue, blocked }: Backlog, conditions: CampaignConditions) {
-    const { fleet, needs, holds } = conditions.question;
+    const { fleet, needs, exclusions } = conditions.question;
     this.#conditions = conditions;
     this.#blocked = blocked;
     this.#remaining = new Map(queue.map((planned) => [planned.name, planned]));
     this.#load = new ProjectedLoad(conditions.question);
     this.#fleet = { ...fleet, servers: fleet.servers.filter(({ status }) => status === 'ERROR') };
     this.#needs = { ...needs };
-    this.#records = { ...holds.records };
+    this.#records = { ...exclusions.records };
   }
 
   play(): Projection {
@@ -143,8 +144,9 @@ class ProjectedCampaign {
     const input = {
       fleet: this.#fleetSoFar(),
       needs: this.#needs,
+      lost: [],
       admission: { ...question.admission, window, budgets, ringDays },
-      holds: { ...question.holds, records: this.#records, now: new Date(times.start) },
+      exclusions: { ...question.exclusions, records: this.#records, now: new Date(times.start) },
     };
     const withRoom = queue.filter((planned) => !waitsForRoom(planned)).map(({ name }) => name);
     const { rings, budget } = admissionRules(input, withRoom);
@@ -171,7 +173,7 @@ class ProjectedCampaign {
   }
 
   /** A hypervisor that is disabled until its reboot is back in service afterwards, and must not pause a later ring. */
-  #fleetSoFar(): CampaignPlanInput['fleet'] {
+  #fleetSoFar(): RebootPlanInput['fleet'] {
     const hypervisors = this.#fleet.hypervisors.map((host) =>
       this.#dates.has(host.name) ? { ...host, disabled: undefined } : host,
     );

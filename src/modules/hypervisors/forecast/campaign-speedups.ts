@@ -7,8 +7,9 @@ import { minutesOf, WEEKDAYS } from '../../../common/time/window.ts';
 import { isOfKind } from '../../openstack/fleet/failure-domains.ts';
 import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import type { Advice } from '../tables/forecasts.ts';
-import type { Backlog, CampaignPlanInput } from './campaign-backlog.ts';
+import type { Backlog } from './campaign-backlog.ts';
 import { HORIZON_DAYS, type Scenario } from './campaign-projection.ts';
 
 export interface Speedup {
@@ -33,11 +34,7 @@ const ADVISED_MAKE_ROOM = 10;
 /** Parallel drains take at most this share of a large fleet out of service. */
 const MAX_SHARE_OUT = 0.1;
 
-export function listSpeedups(
-  scenario: Scenario,
-  backlog: Backlog,
-  plannerInput: CampaignPlanInput,
-): Speedups {
+export function listSpeedups(scenario: Scenario, backlog: Backlog, plannerInput: RebootPlanInput): Speedups {
   const { queue, blocked } = backlog;
   const domains = [...new Set(queue.flatMap((planned) => planned.domains))];
   const zones = domains.filter((domain) => isOfKind(domain, 'zone')).length;
@@ -48,7 +45,7 @@ export function listSpeedups(
   ];
   if (scenario.keepsCalendar) return { settings: [...perRun, ...parallel], window: [] };
 
-  const daily = everyDay(scenario, plannerInput.holds.now.getTime());
+  const daily = everyDay(scenario, plannerInput.exclusions.now.getTime());
   return {
     settings: [...perRun, daily, ...parallel, higherBudgets(scenario), shorterRings(scenario)],
     window: longerWindows(scenario),

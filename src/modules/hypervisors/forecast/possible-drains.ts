@@ -4,8 +4,9 @@ import type { Server } from '../../openstack/fleet/cloud.ts';
 import { nextDrain } from '../campaign/parallel/parallel-scheduler.ts';
 import type { AssignedDrain, ParallelRules } from '../campaign/parallel/parallel-state.ts';
 import { clusterOf } from '../drain/cluster-members.ts';
+import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { withoutReservations } from '../tables/reservations.ts';
-import type { Backlog, CampaignPlanInput } from './campaign-backlog.ts';
+import type { Backlog } from './campaign-backlog.ts';
 
 /** The rules without their one function, so that they can be sent to another thread. */
 export type DrainRules = Omit<ParallelRules, 'clusterOf'>;
@@ -18,13 +19,13 @@ export interface PossibleDrains {
 }
 
 export function countPossibleDrains(
-  plannerInput: CampaignPlanInput,
+  plannerInput: RebootPlanInput,
   { queue }: Backlog,
   siteRules: DrainRules,
 ): PossibleDrains {
   const names = queue.filter(({ guests }) => guests > 0).map(({ name }) => name);
   const middle = Math.floor(names.length / 2);
-  const fleet = withoutReservations(plannerInput.fleet, plannerInput.reserved ?? {});
+  const fleet = withoutReservations(plannerInput.fleet, plannerInput.reserved);
   // This starts drains without ever finishing one, until the scheduler refuses the next.
   const countStarts = (rules: ParallelRules): number => {
     if (rules.limits.hypervisors <= 1) return 1;

@@ -2,15 +2,14 @@
  * The servers on each hypervisor during a projected campaign. Those that move to a hypervisor that is still to be
  * rebooted make its drain longer. It considers capacity, zones, CPUs, aggregates and traits, but not server groups.
  */
-import { ANY_ROOM } from '../../openstack/fleet/capacity-rules.ts';
 import type { Hypervisor, Resources, Server } from '../../openstack/fleet/cloud.ts';
 import { canMigrateTo, missingTraits } from '../../openstack/fleet/migration-compatibility.ts';
 import { fits, freeOn, minus, plus } from '../../openstack/fleet/resources.ts';
 import { estimateDrain } from '../reboot/plan/reboot-order.ts';
 import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
+import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { movers } from '../reboot/plan/why-held.ts';
 import { withoutReservations } from '../tables/reservations.ts';
-import type { CampaignPlanInput } from './campaign-backlog.ts';
 
 interface LoadedHost {
   readonly hypervisor: Hypervisor;
@@ -31,12 +30,12 @@ interface Target {
 const UNRANKED = Number.POSITIVE_INFINITY;
 
 export class ProjectedLoad {
-  readonly #question: CampaignPlanInput;
+  readonly #question: RebootPlanInput;
   readonly #hosts = new Map<string, LoadedHost>();
 
-  constructor(question: CampaignPlanInput) {
+  constructor(question: RebootPlanInput) {
     this.#question = question;
-    const { hypervisors, servers } = withoutReservations(question.fleet, question.reserved ?? {});
+    const { hypervisors, servers } = withoutReservations(question.fleet, question.reserved);
     const guests = Map.groupBy(servers, ({ hypervisor }) => hypervisor);
     for (const hypervisor of hypervisors) {
       const movable = [...movers(guests.get(hypervisor.name) ?? [], question.policy)];
@@ -78,7 +77,7 @@ export class ProjectedLoad {
     const places = new Map<Server, LoadedHost>();
     if (source === undefined || source.guests.length === 0) return places;
     const from = source.hypervisor;
-    const { reach } = this.#question.room ?? ANY_ROOM;
+    const { reach } = this.#question.room;
     const targets = [...this.#hosts.values()]
       .filter((host) => host !== source && canMigrateTo(from, host.hypervisor, reach))
       .map((host) => ({ host, free: host.free, rank: rankTarget(host.hypervisor.name) ?? UNRANKED }));

@@ -5,7 +5,7 @@ import { DAY_MS } from '../../../common/time/duration.ts';
 import type { ReportSection } from '../../../core/reports/report.ts';
 import { daysUntilAllEnd } from '../../openstack/fleet/server-lifetimes.ts';
 import { isAwaited } from '../drain/drain-policy.ts';
-import type { CampaignPlanInput } from './campaign-backlog.ts';
+import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 
 export interface WaitOutlook {
   /** The number of such hypervisors. */
@@ -21,13 +21,13 @@ export interface WaitRules {
 }
 
 export function estimateWaits(
-  { fleet, policy, lives: lifetimes = {}, holds }: CampaignPlanInput,
+  { fleet, policy, lives: lifetimes, exclusions }: RebootPlanInput,
   hypervisors: readonly string[],
 ): WaitOutlook {
   const byHost = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
   const days = hypervisors.flatMap((name) => {
     const unmovable = (byHost.get(name) ?? []).filter((server) => isAwaited(server, policy));
-    return unmovable.length === 0 ? [] : (daysUntilAllEnd(lifetimes, unmovable, holds.now) ?? []);
+    return unmovable.length === 0 ? [] : (daysUntilAllEnd(lifetimes, unmovable, exclusions.now) ?? []);
   });
   return { count: hypervisors.length, days: days.toSorted((a, b) => a - b) };
 }

@@ -15,17 +15,9 @@ export interface Exclusions {
   readonly claims: Claims;
   readonly breakers: Breakers;
   readonly records: RebootRecords;
-  /** Reboots known to be futile, by hypervisor. Default: none. */
-  readonly futileReboots?: Readonly<Record<string, FutileReboot>>;
+  /** Reboots known to be futile, by hypervisor. */
+  readonly futileReboots: Readonly<Record<string, FutileReboot>>;
 }
-
-export const NO_EXCLUSIONS: Exclusions = {
-  now: new Date(0),
-  zone: 'UTC',
-  claims: {},
-  breakers: {},
-  records: {},
-};
 
 /** Why this hypervisor must not be rebooted into `kernel`, regardless of its guests; undefined when it may be. */
 export function whyExcluded(

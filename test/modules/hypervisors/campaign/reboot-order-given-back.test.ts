@@ -10,7 +10,6 @@ import type {
   RebootPlanInput,
 } from '../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../../../../src/modules/hypervisors/reboot/reboot-outcome.ts';
-import { NO_EXCLUSIONS } from '../../../../src/modules/hypervisors/state/exclusions.ts';
 import type { RebootNeed } from '../../../../src/modules/hypervisors/tables/reboot-need.ts';
 import {
   type RebootRecord,
@@ -20,6 +19,7 @@ import {
 import { reservedReason } from '../../../../src/modules/hypervisors/tables/reservations.ts';
 import type { Fleet, Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, server, size } from '../../../support/builders.ts';
+import { NO_EXCLUSIONS, PLAIN_SITE } from '../../../support/plan-input.ts';
 
 const TUESDAY = Date.parse('2026-11-24T23:00:00.000Z');
 const DAY_MS = 86_400_000;
@@ -62,6 +62,7 @@ function plan({ hypervisors, servers = [], past = {}, ...more }: Asked): RebootP
   const known = Object.entries(past).filter(([, record]) => record !== undefined);
   const fleet: Fleet = { takenAt: '2026-11-25T22:00:00Z', hypervisors, servers, groups: [] };
   return planReboots({
+    ...PLAIN_SITE,
     fleet,
     needs: Object.fromEntries(hypervisors.map(({ name }) => [name, needIn('boot-1')])),
     armed: true,
@@ -69,7 +70,7 @@ function plan({ hypervisors, servers = [], past = {}, ...more }: Asked): RebootP
     mbPerSecond: 100,
     waiting: {},
     maxWaiting: 1,
-    holds: { ...NO_EXCLUSIONS, records: Object.fromEntries(known) as RebootRecords },
+    exclusions: { ...NO_EXCLUSIONS, records: Object.fromEntries(known) as RebootRecords },
     ...more,
   });
 }
@@ -194,11 +195,14 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     const records = { hv1: historyOf(['done']), hv2: historyOf(['back']) } as RebootRecords;
     const done: RebootNeed = { ...needIn('boot-2'), need: 'no', running: '6.1.0-28' } as RebootNeed;
     const needs = { hv1: done, hv2: needIn('boot-1'), hv3: needIn('boot-1') };
-    const holds = { ...NO_EXCLUSIONS, now: new Date(TUESDAY + 2 * DAY_MS), records };
+    const exclusions = { ...NO_EXCLUSIONS, now: new Date(TUESDAY + 2 * DAY_MS), records };
 
-    expect(names(plan({ hypervisors, needs, holds, admission: ofCanary }).order)).toEqual(['hv3', 'hv2']);
+    expect(names(plan({ hypervisors, needs, exclusions, admission: ofCanary }).order)).toEqual([
+      'hv3',
+      'hv2',
+    ]);
     const last = { ...ofCanary, rings: ofCanary.rings.slice(0, 1) };
-    expect(names(plan({ hypervisors, needs, holds, admission: last }).order)).toEqual(['hv2']);
+    expect(names(plan({ hypervisors, needs, exclusions, admission: last }).order)).toEqual(['hv2']);
   });
 
   it('never schedules a hypervisor whose drain failed ahead of an eligible hypervisor that has had no failed drain', () => {

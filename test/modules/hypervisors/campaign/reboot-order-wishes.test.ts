@@ -2,15 +2,16 @@
 import { describe, expect, it } from 'vitest';
 import { planReboots } from '../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type { RebootPlanInput } from '../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
-import { NO_EXCLUSIONS } from '../../../../src/modules/hypervisors/state/exclusions.ts';
 import type { Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, needsReboot, server, size } from '../../../support/builders.ts';
+import { NO_EXCLUSIONS, PLAIN_SITE } from '../../../support/plan-input.ts';
 
 const wish = (value: string) => ({ metadata: { 'nightshift:drain': value } });
 
 function plan(servers: Server[], more: Partial<RebootPlanInput> = {}, room = 128) {
   const spare = hypervisor('spare', { capacity: { ...hypervisor('x').capacity, ramMb: room * 1024 } });
   return planReboots({
+    ...PLAIN_SITE,
     fleet: {
       takenAt: '2026-11-24T22:00:00Z',
       hypervisors: [hypervisor('hv1'), spare],
@@ -110,14 +111,14 @@ describe('a server with a passthrough device that prefers cold migration', () =>
 describe('an owner who refuses to have a server stopped', () => {
   const why = 'kim recorded that its owner does not agree to a restart: a long job';
   const gpu = { pinned: 'PCI device of class gpu' };
-  const holds = { ...NO_EXCLUSIONS, now: new Date('2026-11-26T22:00:00Z') };
+  const exclusions = { ...NO_EXCLUSIONS, now: new Date('2026-11-26T22:00:00Z') };
   const refused = (at: string) => ({ noticeHours: 0, notices: {}, refusals: { a: { why, at } } });
 
   it("blocks a hypervisor's reboot for a month after an owner refuses to have a server stopped, or until the owner replies again", () => {
     const notice = refused('2026-11-24T22:00:00Z');
     const policy = { projects: {}, classes: [], allow: { cold: true, stop: false }, owners: { ask: true } };
 
-    expect(plan([server('a', 'hv1', gpu)], { holds, notice, policy }).held).toMatchObject([
+    expect(plan([server('a', 'hv1', gpu)], { exclusions, notice, policy }).held).toMatchObject([
       {
         name: 'hv1',
         reasons: [
@@ -130,9 +131,9 @@ describe('an owner who refuses to have a server stopped', () => {
       },
     ]);
     const agrees = server('a', 'hv1', { ...gpu, ...wish('stop') });
-    expect(plan([agrees], { holds, notice, policy }).waits).toMatchObject([{ name: 'hv1' }]);
+    expect(plan([agrees], { exclusions, notice, policy }).waits).toMatchObject([{ name: 'hv1' }]);
     const old = refused('2026-10-27T21:59:59Z');
-    expect(plan([server('a', 'hv1', gpu)], { holds, notice: old, policy }).waits).toMatchObject([
+    expect(plan([server('a', 'hv1', gpu)], { exclusions, notice: old, policy }).waits).toMatchObject([
       { name: 'hv1' },
     ]);
   });
@@ -141,9 +142,9 @@ describe('an owner who refuses to have a server stopped', () => {
 it('estimates the drain time of a hypervisor from the migration speed that was measured on it', () => {
   const guests = [server('a', 'hv1', { size: { ramMb: 10_000, diskGb: 0, vcpus: 1 } })];
   const drainSeconds = (measured: RebootPlanInput['measured']) =>
-    plan(guests, measured && { measured }).order[0]?.drainSeconds;
+    plan(guests, { measured }).order[0]?.drainSeconds;
 
-  expect(drainSeconds(undefined)).toBe(105);
+  expect(drainSeconds({})).toBe(105);
   expect(drainSeconds({ hv1: [50, 50, 50, 50, 50] })).toBe(205);
   expect(drainSeconds({ hv1: [50] })).toBe(105);
   expect(drainSeconds({ other: [50, 50, 50, 50, 50] })).toBe(105);

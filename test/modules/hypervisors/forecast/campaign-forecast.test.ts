@@ -15,7 +15,7 @@ import {
 import { describeCampaignForecast } from '../../../../src/modules/hypervisors/forecast/deadline-report.ts';
 import { campaignSettings } from '../../../../src/modules/hypervisors/options/campaign-options.ts';
 import { advisoryAddress } from '../../../../src/modules/hypervisors/options/deadline-option.ts';
-import { type Exclusions, NO_EXCLUSIONS } from '../../../../src/modules/hypervisors/state/exclusions.ts';
+import { type Exclusions } from '../../../../src/modules/hypervisors/state/exclusions.ts';
 import {
   type Reservations,
   reservedReason,
@@ -24,6 +24,7 @@ import type { Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { NOTHING } from '../../../../src/modules/openstack/fleet/resources.ts';
 import type { Lives } from '../../../../src/modules/openstack/fleet/server-lifetimes.ts';
 import { hypervisor, needsNone, needsReboot, server, size } from '../../../support/builders.ts';
+import { NO_EXCLUSIONS, PLAIN_SITE } from '../../../support/plan-input.ts';
 
 const Options = z.object(campaignSettings);
 const at = (time: string): number => Date.parse(`2026-11-${time}Z`);
@@ -38,7 +39,7 @@ interface Given {
   readonly hasLastResort?: boolean;
   readonly noticeHours?: number;
   readonly options?: object;
-  readonly holds?: Partial<Exclusions>;
+  readonly exclusions?: Partial<Exclusions>;
   readonly servers?: readonly Server[];
   /** The memory in use on each hypervisor. */
   readonly usedGib?: readonly number[];
@@ -59,13 +60,13 @@ function forecast({
   options: given,
   hasLastResort,
   noticeHours = 48,
-  holds,
+  exclusions,
   servers = [],
   usedGib = [],
   lives = {},
   waiting = {},
   disabled = {},
-  reserved,
+  reserved = {},
   ended = [],
   by = '25T12:00',
   scenario,
@@ -84,6 +85,7 @@ function forecast({
   const due = Object.fromEntries(hypervisors.map(({ name }) => [name, at(by)]));
   const result = forecastCampaign({
     question: {
+      ...PLAIN_SITE,
       ...options,
       fleet: { takenAt: '', hypervisors, servers, groups: [] },
       needs: Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()])),
@@ -95,13 +97,13 @@ function forecast({
       devices: undefined,
       urgencies: hasLastResort
         ? Object.fromEntries(hypervisors.map(({ name }) => [name, { dueAt: at(by) }]))
-        : undefined,
+        : {},
       lastResort: hasLastResort
         ? { noticeHours, notifiesAt: at('24T22:00'), nights: [], statuses: {} }
         : undefined,
       policy: options,
       notice: { noticeHours, notices: {} },
-      holds: { ...NO_EXCLUSIONS, now: new Date(now), ...holds },
+      exclusions: { ...NO_EXCLUSIONS, now: new Date(now), ...exclusions },
       admission: admissionOf({ options, window }),
     },
     scenario: {
@@ -150,7 +152,7 @@ describe('the forecast on a full cloud', () => {
   it('lets them wait for the hypervisor that makes room', () => {
     const claims = { hv0: { by: 'kim', reason: '', since: '', until: iso('28T12:00') } };
 
-    expect(forecast({ ...full, holds: { claims } }).finishAt).toMatch(/^2026-11-28T22:4/);
+    expect(forecast({ ...full, exclusions: { claims } }).finishAt).toMatch(/^2026-11-28T22:4/);
   });
 });
 
@@ -165,7 +167,7 @@ describe('the forecast', () => {
     ['batches of empty hypervisors', { options: { parallelEmpty: { atOnce: 4, perZone: 2 } } }, '24T22:20'],
     [
       'a claim',
-      { holds: { claims: { hv0: { by: 'kim', reason: '', since: '', until: iso('28T12:00') } } } },
+      { exclusions: { claims: { hv0: { by: 'kim', reason: '', since: '', until: iso('28T12:00') } } } },
       '28T22:10',
     ],
     [
@@ -308,7 +310,7 @@ describe('the forecast', () => {
         took,
       } as const;
 
-      const made = forecast({ holds: { records: { a: record, b: { ...record, verdict } } } });
+      const made = forecast({ exclusions: { records: { a: record, b: { ...record, verdict } } } });
 
       expect(made).toMatchObject({ finishAt: iso('25T22:40'), latestFinishAt: iso(latest) });
       expect(made.headline).toMatch(headline);
@@ -361,7 +363,7 @@ describe('the forecast', () => {
       'reboot-hypervisors': { state: 'open', since: iso('23T23:00'), why: 'hv9 failed' },
     } as const;
 
-    expect(forecast({ holds: { breakers } })).toMatchObject({
+    expect(forecast({ exclusions: { breakers } })).toMatchObject({
       blocked: 8,
       finishAt: null,
       daysLeft: null,
@@ -390,8 +392,8 @@ describe('the advice', () => {
       { options: { parallel: { hypervisors: 2 } }, scenario: { starts: [at('24T22:30'), at('25T22:30')] } },
       { startBy: '23:40', backBy: '00:30' },
     ],
-    ['changes nothing if a claim is the cause', { holds: { claims }, by: '27T12:00' }, {}],
-    ['helps the others although one hypervisor cannot be in time', { holds: { claims } }, TWO_AT_ONCE],
+    ['changes nothing if a claim is the cause', { exclusions: { claims }, by: '27T12:00' }, {}],
+    ['helps the others although one hypervisor cannot be in time', { exclusions: { claims } }, TWO_AT_ONCE],
     [
       'keeps the window if the notice period is the cause',
       {

@@ -4,6 +4,7 @@ import { ANY_ROOM } from '../../../../src/modules/openstack/fleet/capacity-rules
 import type { Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { NOTHING, plus } from '../../../../src/modules/openstack/fleet/resources.ts';
 import { hypervisor, needsReboot, server, size } from '../../../support/builders.ts';
+import { PLAIN_SITE } from '../../../support/plan-input.ts';
 
 export const OLD = { traits: ['HW_CPU_X86_AVX2'] };
 export const NEW = { traits: ['HW_CPU_X86_AVX2', 'HW_CPU_X86_AVX512F'] };
@@ -30,6 +31,7 @@ export function question(load: Record<string, Record<string, number>>, site: Sit
     return hypervisor(name, { used: sizes.reduce(plus, NOTHING), ...hosts[name] });
   });
   return {
+    ...PLAIN_SITE,
     fleet: { takenAt: '2026-11-24T22:00:00Z', hypervisors, servers, groups },
     needs: Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()])),
     armed: true,

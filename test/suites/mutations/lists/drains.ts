@@ -292,7 +292,7 @@ export const DRAINS = [
     'src/modules/hypervisors/reboot/plan/last-resort.ts',
     ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
     [
-      ['servers are restarted without a due date', ' && urgencies?.[hypervisor]?.dueAt !== undefined', ''],
+      ['servers are restarted without a due date', ' && urgencies[hypervisor]?.dueAt !== undefined', ''],
       [
         'a hypervisor above its capacity is drained although a server cannot be restarted',
         '.length > 0 ? reason : undefined',

@@ -135,7 +135,7 @@ export const NOTICES = [
     [
       [
         'a notice outlasts the reboot that it announced',
-        "reboot?.verdict === Verdict.rebooted && reboot.at > notice.at ? undefined : notice",
+        'reboot?.verdict === Verdict.rebooted && reboot.at > notice.at ? undefined : notice',
         'notice',
       ],
     ],
@@ -146,8 +146,8 @@ export const NOTICES = [
     [
       [
         'a place in the queue counts as a due date',
-        'urgencies?.[hypervisor]?.dueAt !== undefined',
-        'urgencies?.[hypervisor] !== undefined',
+        'urgencies[hypervisor]?.dueAt !== undefined',
+        'urgencies[hypervisor] !== undefined',
       ],
     ],
   ),

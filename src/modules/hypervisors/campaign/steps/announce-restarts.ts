@@ -92,7 +92,7 @@ async function chooseRestarts(ctx: Campaign, scope: StepScope, night: CampaignPr
   const subject = { site: ctx, needs: pendingNeeds(night), deadline: night.plan.deadline };
   for (let round = 1; ; round += 1) {
     const plannerInput = await readPlannerInput(ctx, scope, subject);
-    if (whyAllStopped(plannerInput.holds) !== undefined) return [];
+    if (whyAllStopped(plannerInput.exclusions) !== undefined) return [];
     const { announcements = [] } = await scope.compute(PLANNER, planReboots, plannerInput);
     const servers = new Map(plannerInput.fleet.servers.map((server) => [server.id, server]));
     const facts = await readRestartFacts(

@@ -2,6 +2,7 @@
 
 import { addSections, type ReportSection } from '../../../../core/reports/report.ts';
 import { previewGate } from '../../health/steps/await-health.ts';
+import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { averagePace } from '../../reboot/plan/prediction.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
@@ -22,7 +23,6 @@ import { awaitImminentRestarts } from './announce-restarts.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 import { recordObstacles } from './review-hypervisors.ts';
 import { survey } from './survey.ts';
-import { Verdict } from '../../names/verdict.ts';
 
 export type CampaignPlan = ReportedPlan & {
   readonly needs: RebootPlanInput['needs'];
@@ -46,7 +46,7 @@ export async function planCampaign(ctx: Campaign, deadline?: number): Promise<Ca
   await awaitImminentRestarts(ctx);
   const plan = await ctx.step('plan', { effect: 'read', label: 'Plan the night' }, async (scope) => {
     const plannerInput = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline });
-    const { fleet, holds: exclusions } = plannerInput;
+    const { fleet, exclusions } = plannerInput;
     const names = fleet.hypervisors.map(({ name }) => name);
     const idle = idleClaims(exclusions.claims, names, exclusions.now);
     const warnings = unknownAggregates(

@@ -53,7 +53,7 @@ export async function readPlannerInput(
   // An unarmed job still shows what it would do.
   const isUnarmedDryRun = !ctx.acting && site.armed === false;
   const armed = isUnarmedDryRun ? true : site.armed;
-  const holds = await readExclusions({ ...site, zone: ctx.zone }, scope, breakerRule(site.options));
+  const exclusions = await readExclusions({ ...site, zone: ctx.zone }, scope, breakerRule(site.options));
   const isWanted = (name: string) =>
     needs[name]?.need === 'yes' && (only === undefined || only.includes(name));
   const trackedFleet = await withCandidates(ctx.cloud, await ctx.cloud.trackedFleet(), ({ hypervisor }) =>
@@ -70,7 +70,7 @@ export async function readPlannerInput(
   const search = { fleet, isWanted, policy };
   // These hypervisors may have guests that Nova does not list.
   const suspects = Object.entries(needs).flatMap(([name, need]) => {
-    const hasFailedDrain = findAbandonedReboot(holds.records[name], need) !== undefined;
+    const hasFailedDrain = findAbandonedReboot(exclusions.records[name], need) !== undefined;
     return isWanted(name) && (hasFailedDrain || (need.need === 'yes' && need.wasOccupied)) ? [name] : [];
   });
   // If a hypervisor has several of these reasons, a later one overwrites an earlier one. Being above capacity comes
@@ -103,7 +103,7 @@ export async function readPlannerInput(
     reserved: await readReservations(scope),
     lives,
     policy,
-    holds,
+    exclusions,
     admission,
     undrainable,
     lost: [...(await table(LOST_SERVERS).all()).keys()],

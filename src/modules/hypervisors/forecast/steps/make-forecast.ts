@@ -13,6 +13,7 @@ import { type Agreements, hasAgreedInAdvance } from '../../drain/drain-policy.ts
 import { readConsent } from '../../drain/steps/read-consent.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
+import { type RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
 import { earliestDueDates } from '../../state/deadline-outlook.ts';
 import type { Obstructed } from '../../state/obstructed.ts';
 import { isTrial, readSite } from '../../state/site.ts';
@@ -20,11 +21,7 @@ import { readViewInStep } from '../../state/steps/read-view.ts';
 import { findRoundStart, readOpenRound } from '../../tables/announced-rounds.ts';
 import { FORECASTS, type StoredForecast } from '../../tables/forecasts.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
-import {
-  type CampaignPlanInput,
-  withMaintenancesAsClaims,
-  withUndrainableAsUnfit,
-} from '../campaign-backlog.ts';
+import { withMaintenancesAsClaims, withUndrainableAsUnfit } from '../campaign-backlog.ts';
 import { type ForecastInput, forecastCampaign } from '../campaign-forecast.ts';
 import { type CampaignRuns, HORIZON_DAYS } from '../campaign-projection.ts';
 import { dailyStarts } from '../campaign-speedups.ts';
@@ -106,7 +103,7 @@ async function readForecastInput(
   scope: StepScope,
   subject: ForecastSubject,
   obstructed: readonly Obstructed[],
-): Promise<CampaignPlanInput> {
+): Promise<RebootPlanInput> {
   const maintenances = await scope.table(MAINTENANCES).all();
   const input = withMaintenancesAsClaims(await readPlannerInput(ctx, scope, subject), maintenances);
   const needs = { ...subject.needs };
@@ -137,7 +134,7 @@ export function storeForecast(ctx: Context<unknown>, { table }: StepScope, forec
 }
 
 interface ForecastRequest {
-  readonly question: CampaignPlanInput;
+  readonly question: RebootPlanInput;
   readonly due: ForecastInput['due'];
   readonly runs: CampaignRuns;
   readonly pace?: ForecastInput['pace'];
@@ -152,7 +149,7 @@ export function computeForecast(
   const { question, due, runs, pace } = request;
   const { limit, makeRoom, budgets, ringDays, parallel, parallelEmpty } = options;
   const { window } = question.admission;
-  const { clusterOf: _, ...rules } = parallelRulesOf({ options }, question.policy?.stubborn);
+  const { clusterOf: _, ...rules } = parallelRulesOf({ options }, question.policy.stubborn);
   return compute(FORECASTER, forecastCampaign, {
     question,
     due,
@@ -166,7 +163,7 @@ export function computeForecast(
 }
 
 /** Lists the hypervisors that a run of the campaign is working on right now. */
-function listRebooting({ fleet, waiting, ended = [] }: CampaignPlanInput): string[] {
+function listRebooting({ fleet, waiting, ended }: RebootPlanInput): string[] {
   const rebooting = fleet.hypervisors.filter(({ name, disabled = '' }) => {
     const run = rebootRunOf(disabled);
     if (run === undefined || name in waiting) return false;
@@ -187,7 +184,7 @@ async function isChildOfOpenCampaign(
 async function readAgreements(
   ctx: Context<unknown>,
   scope: StepScope,
-  { fleet: { servers }, waiting, policy }: CampaignPlanInput,
+  { fleet: { servers }, waiting, policy }: RebootPlanInput,
 ): Promise<Agreements> {
   const questions = await scope.table(OWNER_QUESTIONS).all();
   const asked = servers.filter(({ id, hypervisor }) => questions.has(id) && hypervisor in waiting);

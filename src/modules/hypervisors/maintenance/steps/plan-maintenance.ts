@@ -98,12 +98,16 @@ export async function planMaintenance(
   const need = await checkReadiness(ctx, scope, { name, need: await askHost(ctx, name, scope), settings });
   const fleet = asTakenOver(await ctx.cloud.trackedFleet([name]), name, ctx.takenOver);
   const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
-  const holds = await readOthersExclusions(ctx, scope);
+  const exclusions = await readOthersExclusions(ctx, scope);
   // An unarmed job still shows what it would do.
   const isUnarmedDryRun = !ctx.acting && ctx.armed === false;
   const armed = isUnarmedDryRun ? true : ctx.armed;
   // Breakers of single kernels do not apply, because no kernel is booted.
-  const campaign = await planOne(ctx, { name, armed, need, fleet, holds: { ...holds, breakers: {} } }, scope);
+  const campaign = await planOne(
+    ctx,
+    { name, armed, need, fleet, exclusions: { ...exclusions, breakers: {} } },
+    scope,
+  );
   const projects = await ctx.cloud.projectNames([...new Set(servers.map(({ projectId }) => projectId))]);
   const preview = { campaign, effects: effectsOn(servers, ctx.options, projects) };
 
@@ -117,7 +121,8 @@ export async function planMaintenance(
   if (planned === undefined || need.need === 'unclear') return { ...preview, held: whyNotPlanned(campaign) };
   const { drainSeconds } = planned;
   const whyPostponed =
-    whyLimited(ctx, name, { fleet, holds }) ?? whyNoTime(ctx, maintenance, scope.now(), drainSeconds * 1000);
+    whyLimited(ctx, name, { fleet, exclusions }) ??
+    whyNoTime(ctx, maintenance, scope.now(), drainSeconds * 1000);
   if (whyPostponed !== undefined) return { ...preview, held: whyPostponed };
   return { ...preview, bootId: need.bootId, drainSeconds, roles: need.roles };
 }
@@ -176,15 +181,15 @@ function whyNotPlanned({ held, waits: [wait] }: RebootPlan): string {
 function whyLimited(
   { options: { budgets, rackPrefixes, ignoreLimits }, window }: MaintenanceContext,
   name: string,
-  { fleet, holds }: { readonly fleet: Fleet; readonly holds: Exclusions },
+  { fleet, exclusions }: { readonly fleet: Fleet; readonly exclusions: Exclusions },
 ): string | undefined {
   if (ignoreLimits) return undefined;
   const admission = { ...ADMIT_ALL, budgets, rackPrefixes, window };
-  const { budget } = admissionRules({ fleet, needs: {}, holds, admission }, []);
+  const { budget } = admissionRules({ fleet, needs: {}, lost: [], exclusions, admission }, []);
   const domains = fleet.hypervisors.flatMap((host) =>
     host.name === name ? domainsOf(host, rackPrefixes) : [],
   );
-  const why = whyAllStopped(holds) ?? budget.whyNot({ name, domains, needSeconds: 0 });
+  const why = whyAllStopped(exclusions) ?? budget.whyNot({ name, domains, needSeconds: 0 });
   return why && joinClauses(why, 'To drain it anyway, add --ignore-limits (option ignoreLimits)');
 }
 
@@ -196,11 +201,11 @@ async function askHost(ctx: MaintenanceContext, name: string, { signal }: StepSc
 
 /** People are not held back by their own claims. */
 async function readOthersExclusions(ctx: MaintenanceContext, scope: StepScope): Promise<Exclusions> {
-  const holds = { ...(await readExclusions(ctx, scope)), zone: ctx.zone };
+  const exclusions = { ...(await readExclusions(ctx, scope)), zone: ctx.zone };
   const { kind, by } = ctx.trigger;
-  if (kind === 'run' || kind === 'cron') return holds;
-  const claims = Object.entries(holds.claims).filter(([, claim]) => claim.by !== by);
-  return { ...holds, claims: Object.fromEntries(claims) };
+  if (kind === 'run' || kind === 'cron') return exclusions;
+  const claims = Object.entries(exclusions.claims).filter(([, claim]) => claim.by !== by);
+  return { ...exclusions, claims: Object.fromEntries(claims) };
 }
 
 /** Owners who accept a stop expect it to last as long as a reboot. */

@@ -5,7 +5,7 @@ import { type SiteWindow, whyNotNow, windowAt } from '../../../../common/time/wi
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf, type FailureDomain } from '../../../openstack/fleet/failure-domains.ts';
 import { SAME_RUN_MS } from '../../drain/restart-nights.ts';
-import { type Exclusions, NO_EXCLUSIONS } from '../../state/exclusions.ts';
+import { type Exclusions } from '../../state/exclusions.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { Gate } from './admission.ts';
 import { type Budget, budgetGate } from './budgets.ts';
@@ -31,9 +31,9 @@ export const ADMIT_ALL: Admission = { rings: [], ringDays: 1, budgets: [], rackP
 interface AdmissionInput {
   readonly fleet: Fleet;
   readonly needs: Readonly<Record<string, RebootNeed>>;
-  readonly lost?: readonly string[];
-  readonly holds?: Exclusions;
-  readonly admission?: Admission;
+  readonly lost: readonly string[];
+  readonly exclusions: Exclusions;
+  readonly admission: Admission;
 }
 
 interface AdmissionCandidate {
@@ -48,14 +48,14 @@ interface AdmissionCandidate {
  * `ready` names the hypervisors that have no other obstacle.
  */
 export function admissionRules(
-  { fleet, needs, lost, holds = NO_EXCLUSIONS, admission = ADMIT_ALL }: AdmissionInput,
+  { fleet, needs, lost, exclusions, admission }: AdmissionInput,
   ready: readonly string[],
 ): {
   readonly rings: Gate<{ readonly name: string }>;
   readonly budget: Gate<AdmissionCandidate>;
   readonly all: readonly Gate<AdmissionCandidate>[];
 } {
-  const { now, zone, records } = holds;
+  const { now, zone, records } = exclusions;
   const rings = ringGate(admission, { fleet, needs, records, lost, ready, now, zone });
   const since = budgetStart(admission.window, now);
   const spent = fleet.hypervisors.flatMap((hypervisor) => {

@@ -15,7 +15,7 @@ import type { RebootPlan, RebootPlanInput } from './reboot-plan.ts';
  * last of their restarts, but no later than `latest`. Times are in ms since 1970.
  */
 export function chooseClosures(input: RebootPlanInput, latest: number): { names: string[]; until: number } {
-  const { fleet, maxWaiting, waiting, lastResort, reserved = {} } = input;
+  const { fleet, maxWaiting, waiting, lastResort, reserved } = input;
   const plan = planReboots(input);
   // Closing a hypervisor is stored as a reservation.
   const alreadyReserved = fleet.hypervisors

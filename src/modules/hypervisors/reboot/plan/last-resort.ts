@@ -3,17 +3,19 @@
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import { findExcess } from '../../../openstack/fleet/above-capacity.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
-import { byNotice, decideDrain, LIVE_ONLY } from '../../drain/drain-policy.ts';
+import { byNotice, decideDrain } from '../../drain/drain-policy.ts';
 import { mayRestartNow, whyUnsafeToRestart } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
 import type { RestartBar } from '../../names/restart-bar.ts';
-import { NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import type { LastResort, RebootPlanInput } from './reboot-plan.ts';
 
-type RestartInput = Pick<RebootPlanInput, 'fleet' | 'policy' | 'self' | 'holds' | 'urgencies' | 'lastResort'>;
+type RestartInput = Pick<
+  RebootPlanInput,
+  'fleet' | 'policy' | 'self' | 'exclusions' | 'urgencies' | 'lastResort'
+>;
 
 export function hasLastResort({ lastResort, urgencies }: RestartInput, hypervisor: string): boolean {
-  return lastResort !== undefined && urgencies?.[hypervisor]?.dueAt !== undefined;
+  return lastResort !== undefined && urgencies[hypervisor]?.dueAt !== undefined;
 }
 
 /**
@@ -24,7 +26,7 @@ export function whyBarred(
   server: Server,
   together: readonly Server[],
 ): RestartBar | undefined {
-  const { fleet, self, lastResort, policy = LIVE_ONLY } = input;
+  const { fleet, self, lastResort, policy } = input;
   const status = lastResort?.statuses[server.id];
   return (
     whyUnsafeToRestart(server, together, { fleet, policy, self }) ??
@@ -42,7 +44,7 @@ export function withBlockersRestarted(
   input: RebootPlanInput,
   serversByHost: ReadonlyMap<string, readonly Server[]>,
 ): RebootPlanInput {
-  const { needs, waiting, policy = LIVE_ONLY } = input;
+  const { needs, waiting, policy } = input;
   const restarted = Object.keys(needs)
     .filter((name) => hasLastResort(input, name) && !(name in waiting))
     .flatMap((name) => chooseBlockers(input, name, serversByHost.get(name) ?? []));
@@ -67,7 +69,7 @@ function listRefusedByPlacement(
   hypervisor: string,
   servers: readonly Server[],
 ): Server[] {
-  if (undrainable?.[hypervisor]?.code !== 'above-capacity') return [];
+  if (undrainable[hypervisor]?.code !== 'above-capacity') return [];
   const host = fleet.hypervisors.find(({ name }) => name === hypervisor)!;
   return servers
     .filter((server) => ['live', 'cold'].includes(decideDrain(server, policy).does))
@@ -83,14 +85,14 @@ export function whyUndrainable(
   hypervisor: string,
   servers: readonly Server[],
 ): Reason | undefined {
-  const reason = input.undrainable?.[hypervisor];
+  const reason = input.undrainable[hypervisor];
   if (reason?.code !== 'above-capacity' || !hasLastResort(input, hypervisor)) return reason;
   return listRefusedByPlacement(input, hypervisor, servers).length > 0 ? reason : undefined;
 }
 
 /** Those of the servers that `withBlockersRestarted` has chosen. */
 export function restartedBlockers({ policy }: RestartInput, servers: readonly Server[]): Server[] {
-  return servers.filter(({ id }) => policy?.agreed?.[id]?.by === 'notice');
+  return servers.filter(({ id }) => policy.agreed?.[id]?.by === 'notice');
 }
 
 /** The earliest time at which the server may be restarted, if any notice that it lacks is sent as soon as possible. */
@@ -109,7 +111,12 @@ export function endOfNewNotice({ notifiesAt, noticeHours }: LastResort): number 
  * that have been announced are preferred, so that the choice lasts from night to night, and then large ones.
  */
 export function candidatesForRoom(input: RestartInput, hypervisor: string): Server[] {
-  const { fleet, policy, lastResort, holds: { now } = NO_EXCLUSIONS } = input;
+  const {
+    fleet,
+    policy,
+    lastResort,
+    exclusions: { now },
+  } = input;
   if (lastResort === undefined || !hasLastResort(input, hypervisor)) return [];
   // The sort key puts servers that may be restarted now first, and those without a notice last.
   const daysToWait = (server: Server): number => {

@@ -6,7 +6,6 @@
 
 import { whyNotArmed } from '../../../../common/dry-run.ts';
 import { sum } from '../../../../common/totals.ts';
-import { ANY_ROOM } from '../../../openstack/fleet/capacity-rules.ts';
 import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { findRoom } from '../../../openstack/fleet/find-room.ts';
 import { type DraftMove, FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
@@ -19,7 +18,6 @@ import { whyMustWait } from '../../drain/cluster-members.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { placeGuests, rankTargets } from '../../drain/target-ranks.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
-import { NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import { fewestOf } from './last-resort.ts';
 import type { RebootPlanInput } from './reboot-plan.ts';
@@ -31,7 +29,7 @@ export type RoomInput = Pick<
   | 'needs'
   | 'armed'
   | 'avoid'
-  | 'holds'
+  | 'exclusions'
   | 'makeRoom'
   | 'policy'
   | 'room'
@@ -72,7 +70,7 @@ export class PlannedFleet {
   readonly #failedSearches = new Map<string | undefined, Map<string, Set<string>>>();
 
   constructor(input: RoomInput) {
-    const { fleet, needs, avoid = [] } = input;
+    const { fleet, needs, avoid } = input;
     this.#input = input;
     this.#draft = new FleetDraft(fleet);
     this.#pending = new Set([...Object.keys(needs).filter((name) => needs[name]?.need !== 'no'), ...avoid]);
@@ -80,7 +78,7 @@ export class PlannedFleet {
   }
 
   /** Plans how to empty the hypervisor now, moving at most `maxMoves` other servers. Returns undefined if there is no way. */
-  findDrain(name: string, maxMoves = this.#input.makeRoom ?? 0): PlannedDrain | undefined {
+  findDrain(name: string, maxMoves = this.#input.makeRoom): PlannedDrain | undefined {
     const places = this.#findPlaces(name);
     if (places !== undefined)
       return this.#whyNoHeadroom(name, places) ? undefined : { firstMoves: [], places };
@@ -159,13 +157,17 @@ export class PlannedFleet {
     const facts = {
       servers,
       movesNeeded: drainWithMoreMoves && listMovesForRoom(drainWithMoreMoves, name).length,
-      makeRoom: this.#input.makeRoom ?? 0,
+      makeRoom: this.#input.makeRoom,
     };
     return { code: 'room-in-pieces', facts };
   }
 
   #prepareSearch(name: string) {
-    const { policy, lastResorts, room: { reach } = ANY_ROOM } = this.#input;
+    const {
+      policy,
+      lastResorts,
+      room: { reach },
+    } = this.#input;
     const guests = movers(this.#draft.serversOn(name), policy);
     const cold = guests.filter((server) => decideDrain(server, policy).does === 'cold');
     const rules = { ...reach, cold, lastResorts, pending: this.#pending };
@@ -179,7 +181,7 @@ export class PlannedFleet {
   }
 
   #whyNoHeadroom(name: string, places: ReadonlyMap<string, string>): string | undefined {
-    const { headroom } = this.#input.room ?? ANY_ROOM;
+    const { headroom } = this.#input.room;
     return whyNoHeadroom(this.#draft.fleet, this.#draft.host(name), { headroom, places });
   }
 
@@ -202,7 +204,7 @@ export class PlannedFleet {
 
   /** Drains are similar if they start from the same kind of hypervisor, and their largest guests are equally large. */
   #failedSearchesLike(from: Hypervisor, guests: readonly Server[], maxMoves: number): Set<string> {
-    const enclosures = enclosuresOf(from, (this.#input.room ?? ANY_ROOM).reach);
+    const enclosures = enclosuresOf(from, this.#input.room.reach);
     const largestMb = Math.max(...guests.map(({ size }) => size.ramMb));
     const kind = JSON.stringify([[...cpuOf(from)], from.version, enclosures, largestMb, maxMoves]);
     const inZone = this.#failedSearches.get(from.zone) ?? new Map<string, Set<string>>();
@@ -223,17 +225,17 @@ export class PlannedFleet {
       !staying.includes(id) &&
       decideDrain(server, policy).does === 'live' &&
       this.#draft.groupsOf(id).every((group) => group.policy !== 'affinity') &&
-      whyMustWait(server, this.#notRunning, policy?.classes ?? []) === undefined
+      whyMustWait(server, this.#notRunning, policy.classes) === undefined
     );
   }
 
   /** Nova may refuse to let a server leave a hypervisor that is above its capacity. */
   #mayUse({ name, aggregates, used, capacity }: Hypervisor): boolean {
-    const { armed, holds = NO_EXCLUSIONS } = this.#input;
+    const { armed, exclusions } = this.#input;
     return (
       fits(used, capacity) &&
       whyNotArmed(armed, aggregates) === undefined &&
-      currentClaim(holds.claims, name, holds.now) === undefined
+      currentClaim(exclusions.claims, name, exclusions.now) === undefined
     );
   }
 }

@@ -11,7 +11,6 @@ import { formatCount, formatDay } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
 import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import { usualSpeed } from '../../../openstack/fleet/bandwidth.ts';
-import { ANY_ROOM } from '../../../openstack/fleet/capacity-rules.ts';
 import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf } from '../../../openstack/fleet/failure-domains.ts';
 import { type ColdTargets, findColdTargets } from '../../../openstack/fleet/free-devices.ts';
@@ -23,13 +22,12 @@ import type { Reason } from '../../names/reason.ts';
 import { withRoles } from '../../roles/host-roles.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { describeRestarts } from '../../state/describe-restarts.ts';
-import { NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import { causeOf, isUnchecked } from '../../state/unchecked.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { findAbandonedReboot, hasFailedOnSeveralNights } from '../../tables/reboots.ts';
 import { isReserved, type Reservations, withoutReservations } from '../../tables/reservations.ts';
 import { admit } from './admission.ts';
-import { ADMIT_ALL, admissionRules, isTonight } from './admission-rules.ts';
+import { admissionRules, isTonight } from './admission-rules.ts';
 import { afterWaits, markConsents, withLaterObstacles } from './after-the-wait.ts';
 import { hasLastResort, restartedBlockers, withBlockersRestarted } from './last-resort.ts';
 import { predictSeconds } from './prediction.ts';
@@ -62,8 +60,8 @@ const OVERHEAD_SECONDS = 5;
 /** The hypervisors pass through several stages. Each stage holds some back, with a reason, and passes on the rest. */
 export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const { needs, limit } = rawInput;
-  const { zone } = rawInput.holds ?? NO_EXCLUSIONS;
-  const unmovableServerIds = rawInput.policy?.stubborn ?? [];
+  const { zone } = rawInput.exclusions;
+  const unmovableServerIds = rawInput.policy.stubborn ?? [];
   const { input, serversByHost, reservedNames } = prepareInput(rawInput);
 
   // 1. Look at each hypervisor by itself.
@@ -136,7 +134,7 @@ function prepareInput(rawInput: RebootPlanInput) {
     rawInput.fleet.hypervisors.filter((host) => isReserved(reserved, host)).map(({ name }) => name),
   );
   const serversByHost = Map.groupBy(fleet.servers, (server) => server.hypervisor);
-  const policy = withGroupTies(rawInput.policy, fleet, (rawInput.room ?? ANY_ROOM).reach);
+  const policy = withGroupTies(rawInput.policy, fleet, rawInput.room.reach);
   const input = withBlockersRestarted(
     withColdTargets({ ...rawInput, fleet, policy }, serversByHost),
     serversByHost,
@@ -147,7 +145,7 @@ function prepareInput(rawInput: RebootPlanInput) {
 /** Divides the hypervisors that need a reboot into those that can go, those that servers block, and those that are left out. */
 function classify(input: RebootPlanInput, serversByHost: ReadonlyMap<string, readonly Server[]>) {
   const { fleet, needs, only } = input;
-  const { zone } = input.holds ?? NO_EXCLUSIONS;
+  const { zone } = input.exclusions;
   const ready: PlannedReboot[] = [];
   const waits: PlannedWait[] = [];
   const held: HeldHypervisor[] = [];
@@ -174,7 +172,7 @@ function classify(input: RebootPlanInput, serversByHost: ReadonlyMap<string, rea
 }
 
 function applyPostponements(
-  { lastResort, holds = NO_EXCLUSIONS }: RebootPlanInput,
+  { lastResort, exclusions }: RebootPlanInput,
   queue: readonly PlannedReboot[],
   postponed: ReadonlyMap<string, Postponement>,
 ): { readonly queue: readonly PlannedReboot[]; readonly heldForRestarts: readonly HeldHypervisor[] } {
@@ -182,7 +180,7 @@ function applyPostponements(
   if (lastResort?.looksAhead) return { queue, heldForRestarts: [] };
   const heldForRestarts = Array.from(postponed, ([name, { reason, lacksRoom }]) => ({
     name,
-    ...withWhy([reason], holds.zone),
+    ...withWhy([reason], exclusions.zone),
     lacksRoom,
   }));
   return { queue: queue.filter(({ name }) => !postponed.has(name)), heldForRestarts };
@@ -207,13 +205,10 @@ function endOfNotices(reason: Reason | undefined): string | undefined {
 }
 
 /** Marks a hypervisor whose only obstacle is a notice period that ends tonight. */
-function markLaterTonight(
-  { admission, holds = NO_EXCLUSIONS }: RebootPlanInput,
-  held: HeldHypervisor,
-): HeldHypervisor {
+function markLaterTonight({ admission, exclusions }: RebootPlanInput, held: HeldHypervisor): HeldHypervisor {
   const [reason, ...others] = held.reasons ?? [];
   const until = others.length === 0 ? endOfNotices(reason) : undefined;
-  const endsTonight = until !== undefined && isTonight(new Date(until), admission?.window, holds.now);
+  const endsTonight = until !== undefined && isTonight(new Date(until), admission.window, exclusions.now);
   return endsTonight ? { ...held, laterTonight: until } : held;
 }
 
@@ -243,7 +238,7 @@ function findHeld(
   },
 ): HeldHypervisor | undefined {
   const { name } = hypervisor;
-  const { zone } = input.holds ?? NO_EXCLUSIONS;
+  const { zone } = input.exclusions;
   const notice = whyNoticeIsPending(input, servers);
   const reason =
     whyHeld(input, hypervisor, servers) ??
@@ -273,7 +268,7 @@ function applyRoom(
   roomOrder: RoomOrder,
   { ready, waits, held }: Pick<RebootPlan, 'waits' | 'held'> & { readonly ready: readonly PlannedReboot[] },
 ) {
-  const { zone } = input.holds ?? NO_EXCLUSIONS;
+  const { zone } = input.exclusions;
   const heldFor = (name: string, reason: Reason | undefined) =>
     reason && { name, ...withWhy([reason], zone) };
   const readyByName = new Map(ready.map((reboot) => [reboot.name, reboot]));
@@ -302,14 +297,17 @@ function applyRoom(
 
 /** Adds how the hypervisor gets its room, and the time that this takes. */
 function withRoom(input: RebootPlanInput, roomOrder: RoomOrder, planned: PlannedReboot): PlannedReboot {
-  const { holds = NO_EXCLUSIONS, admission: { backSeconds } = ADMIT_ALL } = input;
+  const {
+    exclusions,
+    admission: { backSeconds },
+  } = input;
   const { name } = planned;
   const after = roomOrder.findPredecessor(name);
   if (after !== undefined) return { ...planned, after };
   const makesRoom = roomOrder.movesFor(name).map(asRoomMove);
   if (makesRoom.length === 0) return planned;
   const drainSeconds = planned.drainSeconds + estimateDrain(input, name, makesRoom).drainSeconds;
-  const needSeconds = predictSeconds(holds.records, { name, drainSeconds, backSeconds });
+  const needSeconds = predictSeconds(exclusions.records, { name, drainSeconds, backSeconds });
   const why = joinClauses(
     planned.why,
     `${formatCount(makesRoom.length, 'server')} of other hypervisors must move first`,
@@ -319,15 +317,15 @@ function withRoom(input: RebootPlanInput, roomOrder: RoomOrder, planned: Planned
 
 /** Returns one entry if a run that has ended has left the hypervisor disabled, and otherwise none. */
 function findLeftDisabled(
-  { holds = NO_EXCLUSIONS, ended = [] }: RebootPlanInput,
+  { exclusions, ended }: RebootPlanInput,
   { name, disabled = '' }: Hypervisor,
 ): LeftOut[] {
   const run = rebootRunOf(disabled);
   if (run === undefined || !ended.includes(run)) return [];
-  const record = holds.records[name];
+  const record = exclusions.records[name];
   const why =
     record?.run === run
-      ? `it failed on ${formatDay(new Date(record.at), holds.zone)}. ${beginSentence(record.why)}`
+      ? `it failed on ${formatDay(new Date(record.at), exclusions.zone)}. ${beginSentence(record.why)}`
       : 'the run that disabled it has ended without re-enabling it';
   return [{ name, why, run }];
 }
@@ -336,14 +334,10 @@ function findLeftDisabled(
  * Returns the reservations of hypervisors that were emptied for this campaign. A reserved hypervisor that is not empty,
  * or whose drain has failed, does not go first and does not count as room.
  */
-function findUsableReservations({
-  reserved = {},
-  needs,
-  holds = NO_EXCLUSIONS,
-}: RebootPlanInput): Reservations {
+function findUsableReservations({ reserved, needs, exclusions }: RebootPlanInput): Reservations {
   const usable = Object.entries(reserved).filter(
     ([name, { forRestarts }]) =>
-      !forRestarts && findAbandonedReboot(holds.records[name], needs[name]) === undefined,
+      !forRestarts && findAbandonedReboot(exclusions.records[name], needs[name]) === undefined,
   );
   return Object.fromEntries(usable);
 }
@@ -353,7 +347,13 @@ function withColdTargets(
   input: RebootPlanInput,
   serversByHost: ReadonlyMap<string, readonly Server[]>,
 ): RebootPlanInput {
-  const { fleet, needs, policy, devices, room: { reach } = ANY_ROOM } = input;
+  const {
+    fleet,
+    needs,
+    policy,
+    devices,
+    room: { reach },
+  } = input;
   if (policy === undefined || devices === undefined) return input;
   const places = fleet.hypervisors.map((from) => {
     const withDevices = (needs[from.name] === undefined ? [] : (serversByHost.get(from.name) ?? [])).filter(
@@ -371,7 +371,7 @@ function ownHypervisor({ fleet, self }: RebootPlanInput): string | undefined {
 
 /** Size and duration of moving `guests` off a hypervisor, one after the other. */
 export function estimateDrain(
-  { mbPerSecond, measured = {} }: Pick<RebootPlanInput, 'mbPerSecond' | 'measured'>,
+  { mbPerSecond, measured }: Pick<RebootPlanInput, 'mbPerSecond' | 'measured'>,
   name: string,
   guests: readonly Pick<RoomMove, 'size'>[],
 ): Pick<PlannedReboot, 'ramMb' | 'diskGb' | 'drainSeconds'> {
@@ -386,20 +386,11 @@ function estimateReboot(
   input: RebootPlanInput,
   { hypervisor, why, servers }: { hypervisor: Hypervisor; why: string; servers: readonly Server[] },
 ): PlannedReboot {
-  const {
-    needs,
-    urgencies,
-    mbPerSecond,
-    measured = {},
-    policy,
-    holds = NO_EXCLUSIONS,
-    admission = ADMIT_ALL,
-    room = ANY_ROOM,
-  } = input;
+  const { needs, urgencies, mbPerSecond, measured, policy, exclusions, admission, room } = input;
   const { name } = hypervisor;
   const guests = movers(servers, policy);
   const { ramMb, diskGb, drainSeconds } = estimateDrain({ mbPerSecond, measured }, name, guests);
-  const needSeconds = predictSeconds(holds.records, {
+  const needSeconds = predictSeconds(exclusions.records, {
     name,
     drainSeconds,
     backSeconds: admission.backSeconds,
@@ -407,16 +398,18 @@ function estimateReboot(
   const domains = domainsOf(hypervisor, admission.rackPrefixes);
   const cpuFeatures = room.reach.cpuDirection && guests.length > 0 ? cpuOf(hypervisor).size : 0;
   const stopped = servers.filter((server) => decideDrain(server, policy).does === 'stop').length;
-  const failedDrain = findAbandonedReboot(holds.records[name], needs[name]);
+  const failedDrain = findAbandonedReboot(exclusions.records[name], needs[name]);
   const restarts = restartedBlockers(input, servers).map((server) => ({ id: server.id, name: server.name }));
-  const isAnnounced = restarts.every(({ id }) => mayRestartNow(input.lastResort?.statuses[id], holds.now));
+  const isAnnounced = restarts.every(({ id }) =>
+    mayRestartNow(input.lastResort?.statuses[id], exclusions.now),
+  );
   return {
     name,
-    ...urgencies?.[name],
+    ...urgencies[name],
     guests: guests.length + stopped,
     ramMb,
     diskGb,
-    why: joinClauses(why, failedDrain && withWhy([drainFailed(failedDrain)], holds.zone).why),
+    why: joinClauses(why, failedDrain && withWhy([drainFailed(failedDrain)], exclusions.zone).why),
     drainSeconds,
     needSeconds,
     domains,

@@ -168,51 +168,51 @@ export interface RebootPlanInput {
   readonly fleet: Fleet;
   /** By hypervisor name. Only these hypervisors are considered. */
   readonly needs: Readonly<Record<string, RebootNeed>>;
-  /** Default: all are equally urgent. */
-  readonly urgencies?: Urgencies;
+  /** A hypervisor that is missing here has no due date. */
+  readonly urgencies: Urgencies;
   /** Set with `owners.otherwise: restart`. */
   readonly lastResort?: LastResort;
   /** If given, the other hypervisors of `needs` are left out of the plan. They still count as needing a reboot. */
   readonly only?: readonly string[] | undefined;
-  /** Hypervisors outside `needs` that are still to be drained. Servers go there last. Default: none. */
-  readonly avoid?: readonly string[];
-  /** How many servers of other hypervisors may move before one drain. Default: none. */
-  readonly makeRoom?: number;
+  /** Hypervisors outside `needs` that are still to be drained. Servers go there last. */
+  readonly avoid: readonly string[];
+  /** How many servers of other hypervisors may move before one drain. */
+  readonly makeRoom: number;
   readonly armed: Armed;
   readonly limit: number;
   /** Waits under way, by hypervisor name. */
   readonly waiting: Readonly<Record<string, KnownWait>>;
   /** Maximum number of hypervisors that may be out of service for a wait. */
   readonly maxWaiting: number;
-  /** The ids of the runs that have ended and left a hypervisor disabled. Default: none. */
-  readonly ended?: readonly string[];
+  /** The ids of the runs that have ended and left a hypervisor disabled. */
+  readonly ended: readonly string[];
   /** The reason with which the calling run disables hypervisors in Nova. The plan does not skip those hypervisors. */
   readonly ownDisableReason?: string;
   /** Hypervisors emptied for a campaign and kept disabled for it. They are not held, and go before all others. */
-  readonly reserved?: Reservations;
+  readonly reserved: Reservations;
   /** Throughput of live migration, memory and disk together. */
   readonly mbPerSecond: number;
   /** Throughput measured in past drains, by hypervisor name. */
-  readonly measured?: Readonly<Record<string, Measured>>;
-  /** Claims, breakers and past results. Default: none. */
-  readonly holds?: Exclusions;
-  /** The site's rings, budgets and window. Default: none. */
-  readonly admission?: Admission;
-  /** Requirements on the hypervisors that take the guests. Default: free capacity only. */
-  readonly room?: RoomRules;
-  /** Observed lifetimes of servers that cannot be moved. Default: none. */
-  readonly lives?: Lives;
-  /** By hypervisor name: what makes its drain futile, although `fleet` does not show it. Default: nothing. */
-  readonly undrainable?: Readonly<Record<string, Reason>>;
+  readonly measured: Readonly<Record<string, Measured>>;
+  /** Claims, breakers and past results. */
+  readonly exclusions: Exclusions;
+  /** The site's rings, budgets and window. */
+  readonly admission: Admission;
+  /** Requirements on the hypervisors that take the guests. */
+  readonly room: RoomRules;
+  /** Observed lifetimes of servers that cannot be moved. */
+  readonly lives: Lives;
+  /** By hypervisor name: what makes its drain futile, although `fleet` does not show it. */
+  readonly undrainable: Readonly<Record<string, Reason>>;
   /** Ids of the servers that were recently lost after a move or a restart. */
-  readonly lost?: readonly string[];
+  readonly lost: readonly string[];
   /** Id of the server that Nightshift itself runs on. */
   readonly self?: string | undefined;
-  /** Owners' preferences and what the site allows. Default: live migration only. */
-  readonly policy?: DrainPolicy;
-  /** Notice period for stops and cold migrations, and the notices given. Default: owners are not notified. */
+  /** Owners' preferences and what the site allows. */
+  readonly policy: DrainPolicy;
+  /** Notice period for stops and cold migrations, and the notices given. Absent if owners are not notified. */
   readonly notice?: KnownNotices | undefined;
-  /** Device inventory from Placement, for cold migrations of servers with devices. Default: Nova alone decides. */
+  /** Device inventory from Placement, for cold migrations of servers with devices. Without it, Nova alone decides. */
   readonly devices?: readonly DeviceStock[] | undefined;
 }
 

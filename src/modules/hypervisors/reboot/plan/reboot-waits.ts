@@ -10,7 +10,6 @@ import { rebootReason } from '../../compute-service/disable-reason.ts';
 import { isAwaited } from '../../drain/drain-policy.ts';
 import type { Reason } from '../../names/reason.ts';
 import { withWhy } from '../../state/describe-reason.ts';
-import { NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import { byUrgency } from '../../state/urgency.ts';
 import { findAbandonedReboot } from '../../tables/reboots.ts';
 import type { KnownWait } from '../../tables/waits.ts';
@@ -38,11 +37,11 @@ const UNKNOWN_DAYS = 1e6;
 
 /** Estimates how long the devices of a hypervisor will be idle until the last of its blocking servers ends. */
 function estimateIdleDays(
-  { lives = {}, holds = NO_EXCLUSIONS, policy }: RebootPlanInput,
+  { lives, exclusions, policy }: RebootPlanInput,
   servers: readonly Server[],
 ): number | undefined {
   const awaited = servers.filter((server) => isAwaited(server, policy));
-  const days = idleDays(awaited.map((server) => expectedEndOf(lives, server, holds.now)));
+  const days = idleDays(awaited.map((server) => expectedEndOf(lives, server, exclusions.now)));
   return Number.isFinite(days) ? days : undefined;
 }
 
@@ -55,12 +54,12 @@ export function plannedWait(
   }: { hypervisor: Hypervisor; whyBlocked: Reason; servers: readonly Server[] },
 ): PlannedWait {
   const { name } = hypervisor;
-  const { holds = NO_EXCLUSIONS, needs } = input;
-  const failedDrain = findAbandonedReboot(holds.records[name], needs[name]);
+  const { exclusions, needs } = input;
+  const failedDrain = findAbandonedReboot(exclusions.records[name], needs[name]);
   const reasons = failedDrain === undefined ? [whyBlocked] : [whyBlocked, drainFailed(failedDrain)];
   return {
     name,
-    ...withWhy(reasons, holds.zone),
+    ...withWhy(reasons, exclusions.zone),
     idleDays: estimateIdleDays(input, servers),
     givenBackAt: failedDrain?.at,
   };
@@ -79,7 +78,11 @@ const NEEDED_AS_TARGET: Reason = {
  * those with the fewest idle days. `tooMany` are over the limit, and `neededAsTargets` would leave a drain without room.
  */
 export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[]) {
-  const { maxWaiting, urgencies = {}, holds: { zone } = NO_EXCLUSIONS } = input;
+  const {
+    maxWaiting,
+    urgencies,
+    exclusions: { zone },
+  } = input;
   const inOrder = waits.toSorted(
     (a, b) =>
       lastFailureMs(a) - lastFailureMs(b) ||
@@ -166,7 +169,7 @@ export function withEarlyStarts(
   const hasRoomForAllDrains = order.every(({ name, makesRoom = [] }) =>
     fleetDuringWaits.tryReboot(name, makesRoom.length),
   );
-  const unusedAggregates = (room?.reach.isolatedAggregates ?? []).filter((isolated) =>
+  const unusedAggregates = (room.reach.isolatedAggregates ?? []).filter((isolated) =>
     drained.every(({ aggregates }) => !aggregates.includes(isolated)),
   );
   const early = fleet.hypervisors.filter(

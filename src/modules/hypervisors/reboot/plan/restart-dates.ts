@@ -5,14 +5,12 @@
  */
 
 import { HOUR_MS } from '../../../../common/time/duration.ts';
-import { ANY_ROOM } from '../../../openstack/fleet/capacity-rules.ts';
 import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { canMigrateTo } from '../../../openstack/fleet/migration-compatibility.ts';
-import { findTie, LIVE_ONLY } from '../../drain/drain-policy.ts';
+import { findTie } from '../../drain/drain-policy.ts';
 import { lastNightBefore, periodFrom } from '../../drain/restart-nights.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
-import { NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import { isTonight } from './admission-rules.ts';
 import { candidatesForRoom, earliestRestart, endOfNewNotice, restartedBlockers } from './last-resort.ts';
 import { averagePace } from './prediction.ts';
@@ -41,14 +39,20 @@ export function postponeForRestarts(
   queue: readonly PlannedReboot[],
 ): Map<string, Postponement> {
   const postponed = new Map<string, Postponement>();
-  const { lastResort, fleet, limit, admission, holds: { now, records } = NO_EXCLUSIONS } = plannerInput;
+  const {
+    lastResort,
+    fleet,
+    limit,
+    admission,
+    exclusions: { now, records },
+  } = plannerInput;
   if (lastResort === undefined) return postponed;
   const input = { ...plannerInput, lastResort };
   const serversByHost = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
   const keptRoom = new KeptRoom(input);
   const calendar = new RestartCalendar(lastResort.nights, {
     limit,
-    hasWindow: admission?.window !== undefined,
+    hasWindow: admission.window !== undefined,
   });
   const settleSeconds = 0; // Nothing is deducted from the measured drains.
   const pace = averagePace(records, settleSeconds);
@@ -120,7 +124,7 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
 }
 
 function isAboveCapacity({ undrainable }: LastResortInput, name: string): boolean {
-  return undrainable?.[name]?.code === 'above-capacity';
+  return undrainable[name]?.code === 'above-capacity';
 }
 
 /** Chooses the servers whose owners get a notice now. */
@@ -129,7 +133,7 @@ function listAnnouncements(
   { name, servers, forRoom }: Restarts,
   restartAt: number,
 ): Announcement[] {
-  const { lastResort, urgencies, policy = LIVE_ONLY } = input;
+  const { lastResort, urgencies, policy } = input;
   const otherCandidates =
     forRoom.length === 0 ? [] : candidatesForRoom(input, name).filter((server) => !forRoom.includes(server));
   const isUrgent = !hasTimeForMoreNotices(input, name, restartAt);
@@ -151,10 +155,7 @@ function listAnnouncements(
       cause: findCause(server),
       ...announcedPeriod,
       // The owner may choose a later time instead, up to the last night before the due date.
-      lastChoice: Math.max(
-        announcedPeriod.from,
-        lastNightBefore(lastResort.nights, urgencies?.[name]?.dueAt),
-      ),
+      lastChoice: Math.max(announcedPeriod.from, lastNightBefore(lastResort.nights, urgencies[name]?.dueAt)),
     }),
   );
 }
@@ -171,21 +172,21 @@ function hasTimeForMoreNotices(
   const { nights, noticeHours } = lastResort;
   const afterNotice = (at: number): number => periodFrom(nights, at + noticeHours * HOUR_MS).from;
   const afterTwoMoreNotices = afterNotice(afterNotice(restartAt));
-  return afterTwoMoreNotices < lastNightBefore(nights, urgencies?.[name]?.dueAt);
+  return afterTwoMoreNotices < lastNightBefore(nights, urgencies[name]?.dueAt);
 }
 
 /** All servers of a hypervisor stop together. A notice that lapses before the last of them may stop has to be renewed. */
 function firstCommonTime(
-  { lastResort, admission, urgencies, holds = NO_EXCLUSIONS }: LastResortInput,
+  { lastResort, admission, urgencies, exclusions }: LastResortInput,
   { name, servers, notBefore, calendar }: Restarts,
 ): number {
   const { nights } = lastResort;
   const earliest = Math.max(notBefore, ...servers.map((server) => earliestRestart(lastResort, server)));
-  const restartAt = isTonight(new Date(earliest), admission?.window, holds.now)
+  const restartAt = isTonight(new Date(earliest), admission.window, exclusions.now)
     ? earliest
     : periodFrom(nights, earliest).from;
   if (servers.every((server) => notifiedAt(lastResort, server, restartAt) !== undefined)) return restartAt;
-  const lastNight = lastNightBefore(nights, urgencies?.[name]?.dueAt);
+  const lastNight = lastNightBefore(nights, urgencies[name]?.dueAt);
   return calendar.findFreeTime(Math.max(earliest, endOfNewNotice(lastResort)), lastNight);
 }
 
@@ -224,7 +225,7 @@ class KeptRoom {
     if (this.#kept.length === 0) return undefined;
     const targets = roomOrder.targetsOf(name);
     const { lastResort, urgencies } = this.#input;
-    const lastNight = lastNightBefore(lastResort.nights, urgencies?.[name]?.dueAt);
+    const lastNight = lastNightBefore(lastResort.nights, urgencies[name]?.dueAt);
     const takesRoomOf = (postponed: string): boolean => {
       const movesOntoIt = targets.includes(postponed);
       if (movesOntoIt) return true;
@@ -239,6 +240,6 @@ class KeptRoom {
 
   #canMigrate(source: string, target: string): boolean {
     const [from, to] = [this.#hosts.get(source)!, this.#hosts.get(target)!];
-    return from.zone === to.zone && canMigrateTo(from, to, (this.#input.room ?? ANY_ROOM).reach);
+    return from.zone === to.zone && canMigrateTo(from, to, this.#input.room.reach);
   }
 }

@@ -4,13 +4,11 @@
  */
 
 import { sum } from '../../../../common/totals.ts';
-import { ANY_ROOM } from '../../../openstack/fleet/capacity-rules.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import type { DraftMove } from '../../../openstack/fleet/fleet-draft.ts';
 import { canMigrateTo } from '../../../openstack/fleet/migration-compatibility.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
-import { NO_EXCLUSIONS } from '../../state/exclusions.ts';
 import type { Gate } from './admission.ts';
 import { candidatesForRoom, hasLastResort } from './last-resort.ts';
 import { listMovesForRoom, type PlannedDrain, PlannedFleet, type RoomInput } from './planned-fleet.ts';
@@ -78,7 +76,10 @@ export class RoomOrder {
     if (this.#withRoomNow.has(name) || drain === undefined) return undefined;
     const makesItsOwnRoom = drain.firstMoves.length > 0 || this.restartsFor(name).length > 0;
     if (makesItsOwnRoom) return undefined;
-    const { fleet, room: { reach } = ANY_ROOM } = this.#input;
+    const {
+      fleet,
+      room: { reach },
+    } = this.#input;
     const hosts = new Map(fleet.hypervisors.map((host) => [host.name, host]));
     const from = hosts.get(name)!;
     const earlier = this.names.slice(0, this.names.indexOf(name));
@@ -132,10 +133,10 @@ export class RoomOrder {
 
   /** Lists the servers that may be restarted now for lack of room. A hypervisor that gets room by waiting has none. */
   #restartableNow(name: string): Server[] {
-    const { lastResort, holds = NO_EXCLUSIONS } = this.#input;
+    const { lastResort, exclusions } = this.#input;
     if (this.restartsFor(name).length === 0) return [];
     return candidatesForRoom(this.#input, name).filter(({ id }) =>
-      mayRestartNow(lastResort?.statuses[id], holds.now),
+      mayRestartNow(lastResort?.statuses[id], exclusions.now),
     );
   }
 }

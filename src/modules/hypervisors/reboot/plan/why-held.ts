@@ -13,7 +13,7 @@ import {
 import { ownPreferenceOf } from '../../drain/drain-preference.ts';
 import { askedAgainAt, standingRefusal, whyTooEarly } from '../../drain/owner-notices.ts';
 import type { BlockingServer, Reason } from '../../names/reason.ts';
-import { NO_EXCLUSIONS, whyExcluded } from '../../state/exclusions.ts';
+import { whyExcluded } from '../../state/exclusions.ts';
 import { findHostReasons } from '../../state/obstacle-kinds/host-obstacles.ts';
 import { isUnchecked } from '../../state/unchecked.ts';
 import { currentClaim } from '../../tables/claims.ts';
@@ -29,7 +29,7 @@ export function whyHeld(
   hypervisor: Hypervisor,
   servers: readonly Server[],
 ): Reason | undefined {
-  const { fleet, needs, armed, ownDisableReason, reserved = {}, holds = NO_EXCLUSIONS } = input;
+  const { fleet, needs, armed, ownDisableReason, reserved, exclusions } = input;
   const { name, aggregates, disabled, up } = hypervisor;
   const need = needs[name];
   const [hostReason] = findHostReasons({
@@ -37,15 +37,15 @@ export function whyHeld(
     aggregates,
     // Being armed matters only for hypervisors that could be checked.
     armed: need !== undefined && isUnchecked(need) ? true : armed,
-    claim: currentClaim(holds.claims, name, holds.now),
+    claim: currentClaim(exclusions.claims, name, exclusions.now),
     disabled: disabled === ownDisableReason || isReserved(reserved, hypervisor) ? undefined : disabled,
     isServiceDown: !up,
   });
   const kernel = need !== undefined && need.need !== 'unclear' ? kernelToBoot(need) : undefined;
   return (
     hostReason ??
-    whyExcluded(holds, { name, kernel }) ??
-    whyFutile(holds.futileReboots?.[name], need) ??
+    whyExcluded(exclusions, { name, kernel }) ??
+    whyFutile(exclusions.futileReboots[name], need) ??
     whyNotAwaited(input, servers) ??
     whyInvisible(fleet) ??
     whyUndrainable(input, name, servers)
@@ -64,14 +64,14 @@ export function whyServersBlock(
   input: RebootPlanInput,
   servers: readonly Server[],
 ): Extract<Reason, { code: 'servers-block' }> | undefined {
-  const { policy, lives = {}, holds = NO_EXCLUSIONS } = input;
+  const { policy, lives, exclusions } = input;
   const blocking = servers.flatMap((server): BlockingServer[] => {
     const decision = decideDrain(server, policy);
     if (decision.does === 'stop' || decision.does === 'cold') return blockedByCluster(input, server, servers);
     if (decision.does === 'live' || decision.does === 'stays') return [];
     const { cause } = decision;
     const { id, name, projectId } = server;
-    const expectedEnd = expectedEndOf(lives, server, holds.now);
+    const expectedEnd = expectedEndOf(lives, server, exclusions.now);
     // The last resort restarts blocking servers in place. If one still blocks, something bars that restart, so the
     // campaign neither asks its owner nor waits for it.
     const isLastResort = hasLastResort(input, server.hypervisor) && !(server.hypervisor in input.waiting);
@@ -89,7 +89,7 @@ export function whyServersBlock(
 
 /** Returns the server if its cluster cannot do without it. `neighbours` are the servers on its hypervisor. */
 function blockedByCluster(
-  { fleet, policy, lives = {}, holds = NO_EXCLUSIONS }: RebootPlanInput,
+  { fleet, policy, lives, exclusions }: RebootPlanInput,
   server: Server,
   neighbours: readonly Server[],
 ): BlockingServer[] {
@@ -100,17 +100,17 @@ function blockedByCluster(
   const stoppedWith = isStopped(server) ? neighbours.filter(isStopped) : [];
   const cause = findClusterObstacle(server, fleet.servers, policy.classes, stoppedWith);
   if (cause === undefined) return [];
-  const expectedEnd = expectedEndOf(lives, server, holds.now);
+  const expectedEnd = expectedEndOf(lives, server, exclusions.now);
   return [{ id, name, projectId, cause, canAsk: false, isAwaited: false, ...expectedEnd }];
 }
 
 /** Servers whose owners refused a stop. They are not waited for until the owner is asked again or changes the preference. */
 export function whyRefused(
-  { policy, notice, holds = NO_EXCLUSIONS }: RebootPlanInput,
+  { policy, notice, exclusions }: RebootPlanInput,
   servers: readonly Server[],
 ): Reason | undefined {
   const refused = servers.flatMap((server) => {
-    const refusal = standingRefusal(notice?.refusals ?? {}, server.id, holds.now);
+    const refusal = standingRefusal(notice?.refusals ?? {}, server.id, exclusions.now);
     if (refusal === undefined || !isAwaited(server, policy)) return [];
     const allowsStopNow = ownPreferenceOf(server)?.preference === 'stop';
     if (allowsStopNow) return [];
@@ -123,15 +123,15 @@ export function whyRefused(
 
 /** Owners are notified before a stop or a cold migration, except those who have already agreed. */
 export function whyNoticeIsPending(
-  { policy, notice, holds = NO_EXCLUSIONS }: RebootPlanInput,
+  { policy, notice, exclusions }: RebootPlanInput,
   servers: readonly Server[],
 ) {
   if (notice === undefined) return undefined;
   const interrupted = servers.filter((server) => {
     const { does } = decideDrain(server, policy);
-    return (does === 'stop' || does === 'cold') && policy?.agreed?.[server.id] === undefined;
+    return (does === 'stop' || does === 'cold') && policy.agreed?.[server.id] === undefined;
   });
-  return whyTooEarly(interrupted, { ...notice, now: holds.now });
+  return whyTooEarly(interrupted, { ...notice, now: exclusions.now });
 }
 
 /** No hypervisor can be shown to be empty while Nova does not know where some servers are. */
@@ -143,6 +143,6 @@ function whyInvisible({ servers }: Fleet): Reason | undefined {
 const MOVES = new Set<DrainDecision['does']>(['live', 'cold']);
 
 /** Servers that need a place on another hypervisor. */
-export function movers(servers: readonly Server[], policy?: DrainPolicy): readonly Server[] {
+export function movers(servers: readonly Server[], policy: DrainPolicy): readonly Server[] {
   return servers.filter((server) => MOVES.has(decideDrain(server, policy).does));
 }

@@ -14,6 +14,7 @@ import { noticesOf } from '../../drain/steps/notify-of-maintenance.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../names/reason.ts';
 import type { DetectedRole } from '../../names/roles.ts';
+import { Verdict } from '../../names/verdict.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import { roomRules } from '../../options/capacity-options.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
@@ -24,13 +25,13 @@ import { readPendingReboots } from '../../state/steps/read-needs.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { Reservations } from '../../tables/reservations.ts';
+import { ADMIT_ALL } from '../plan/admission-rules.ts';
 import { predictSeconds } from '../plan/prediction.ts';
 import { planReboots } from '../plan/reboot-order.ts';
 import type { RebootPlan, RebootPlanInput } from '../plan/reboot-plan.ts';
 import { readLastResort } from './read-last-resort.ts';
 import { checkReadiness } from './readiness.ts';
 import type { RebootWork } from './reboot-work.ts';
-import { Verdict } from '../../names/verdict.ts';
 
 /** State of a hypervisor before its reboot, needed to verify the reboot afterwards. */
 export type Before = {
@@ -178,8 +179,8 @@ async function examineHypervisor(
   if (need.need === 'no') return { go: false, verdict: Verdict.notNeeded, why: need.why };
 
   const fleet = await ctx.cloud.trackedFleet([name]);
-  const holds = await relevantExclusions(ctx, scope);
-  const allStopped = whyAllStopped(holds);
+  const exclusions = await relevantExclusions(ctx, scope);
+  const allStopped = whyAllStopped(exclusions);
   if (allStopped !== undefined) return { go: false, verdict: Verdict.notStarted, why: allStopped };
 
   const agreed = earlierAgreements && withoutMovable(earlierAgreements, fleet, ctx.options);
@@ -193,7 +194,7 @@ async function examineHypervisor(
   const announced = await readAnnounced(work, scope, fleet);
   const plan = await planOne(
     ctx,
-    { name, need, fleet, holds, armed: ctx.armed, agreed, ...room, ...announced },
+    { name, need, fleet, exclusions, armed: ctx.armed, agreed, ...room, ...announced },
     scope,
   );
   const errors = fleet.servers.filter(
@@ -209,13 +210,19 @@ async function examineHypervisor(
   const [planned] = plan.order;
   if (planned === undefined || need.need === 'unclear') {
     const { why = 'Nova no longer lists this hypervisor', lacksRoom, tell } = plan.held[0] ?? {};
-    return { go: false, verdict: Verdict.notStarted, why, unnotified: tell, code: lacksRoom ? 'no-room' : undefined };
+    return {
+      go: false,
+      verdict: Verdict.notStarted,
+      why,
+      unnotified: tell,
+      code: lacksRoom ? 'no-room' : undefined,
+    };
   }
 
   const { bootId, next, why, firmware, roles } = need;
   const { drainSeconds, guests } = planned;
   const bootOnly = { name, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
-  const backSeconds = predictSeconds(holds.records, bootOnly);
+  const backSeconds = predictSeconds(exclusions.records, bootOnly);
   const before: Before = {
     bootId,
     next,
@@ -249,7 +256,7 @@ async function readAnnounced(
   const { owners, wait } = ctx.options;
   const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
   const lastResort = wait ? undefined : await readLastResort(ctx, scope, { owners, servers });
-  if (Object.keys(lastResort?.statuses ?? {}).length === 0) return {};
+  if (Object.keys(lastResort?.statuses ?? {}).length === 0) return { urgencies: {} };
   // Only hypervisors with a due date get notices, and here the date itself does not matter.
   return { lastResort, urgencies: { [name]: { dueAt: scope.now().getTime() } } };
 }
@@ -269,11 +276,12 @@ async function readServices({ ctx, name }: RebootWork): Promise<Pick<Before, 'se
   return { serviceId: service.id, agents: agents.filter(({ alive }) => alive).map(({ binary }) => binary) };
 }
 
-interface SingleReboot extends Partial<RebootPlanInput> {
+interface SingleReboot
+  extends Partial<Pick<RebootPlanInput, 'makeRoom' | 'avoid' | 'self' | 'urgencies' | 'lastResort'>> {
   readonly name: string;
   readonly need: RebootNeed;
   readonly fleet: Fleet;
-  readonly holds: Exclusions;
+  readonly exclusions: Exclusions;
   readonly armed: Clients['armed'];
   readonly agreed?: Agreements;
 }
@@ -281,7 +289,7 @@ interface SingleReboot extends Partial<RebootPlanInput> {
 /** The plan of a campaign that consists of this one hypervisor. For use inside a step. */
 export async function planOne(
   ctx: Context<RebootSettings>,
-  { name, need, fleet, holds, armed, agreed, ...rest }: SingleReboot,
+  { name, need, fleet, exclusions, armed, agreed, ...rest }: SingleReboot,
   scope: StepScope,
 ): Promise<RebootPlan> {
   const { mbPerSecond } = ctx.options;
@@ -289,7 +297,15 @@ export async function planOne(
   const measured = Object.fromEntries(await scope.table(BANDWIDTH).all());
   const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
   return planReboots({
+    urgencies: {},
+    makeRoom: 0,
+    avoid: [],
     ...rest,
+    // Rings, budgets and the expected ends of servers matter only when a campaign chooses among hypervisors.
+    admission: ADMIT_ALL,
+    lost: [],
+    lives: {},
+    ended: [],
     fleet: await withCandidates(ctx.cloud, fleet, ({ hypervisor }) => hypervisor === name),
     needs: { [name]: need },
     armed,
@@ -301,7 +317,7 @@ export async function planOne(
     ownDisableReason: rebootReason(ctx.runId),
     // Other reserved hypervisors cannot take guests yet.
     reserved: keepOwnReservation(await readReservations(scope), name),
-    holds,
+    exclusions,
     room: roomRules(ctx.options),
     policy,
     undrainable: await findAboveCapacity(ctx, scope, { fleet, policy, isWanted: (host) => host === name }),
@@ -317,7 +333,7 @@ function keepOwnReservation(reservations: Reservations, name: string): Reservati
 
 /** Breakers and futile reboots do not apply when a person has named this one hypervisor. */
 async function relevantExclusions(ctx: Context<RebootSettings>, scope: StepScope): Promise<Exclusions> {
-  const holds = await readExclusions(ctx, scope);
+  const exclusions = await readExclusions(ctx, scope);
   const isStartedByAnotherRun = ctx.trigger.kind === 'run';
-  return isStartedByAnotherRun ? holds : { ...holds, breakers: {}, futileReboots: {} };
+  return isStartedByAnotherRun ? exclusions : { ...exclusions, breakers: {}, futileReboots: {} };
 }

@@ -100,13 +100,14 @@ async function planRoom(
     const why = await whyDrainIsInVain(ctx, scope, { name, leaving, listDomains: options.listDomains });
     if (why !== undefined) return { kind: 'obstructed', obstacle: { why } };
   }
-  const holds = await readExclusions(ctx, scope);
+  const exclusions = await readExclusions(ctx, scope);
   const planned = new PlannedFleet({
     fleet,
     needs: {},
+    urgencies: {},
     armed: ctx.armed,
     avoid,
-    holds,
+    exclusions,
     makeRoom: options.makeRoom - movedForRoom.length,
     policy,
     room: roomRules(options),
@@ -116,7 +117,7 @@ async function planRoom(
   });
   const reason = planned.whyNoRoom(name);
   if (reason !== undefined)
-    return { kind: 'obstructed', obstacle: { why: withWhy([reason], holds.zone).why } };
+    return { kind: 'obstructed', obstacle: { why: withWhy([reason], exclusions.zone).why } };
   // A guest that is migrated cold leaves with the rest, after everything that is harmless.
   const moves = (planned.findDrain(name)?.firstMoves ?? [])
     .filter(({ server }) => decideDrain(server, policy).does === 'live')

@@ -136,8 +136,8 @@ async function whyUnsafe(
 ): Promise<string | undefined> {
   if ((await scope.table(EMPTY_REBOOTS).get(name)) !== reason)
     return 'the run has no record of requesting a reboot, so the hypervisor may not have been empty; check its console';
-  const holds = await readExclusions(ctx, scope);
-  const claimed = whyClaimed(holds.claims, name, holds);
+  const exclusions = await readExclusions(ctx, scope);
+  const claimed = whyClaimed(exclusions.claims, name, exclusions);
   if (claimed !== undefined) return claimed;
   const { up, forcedDown } = await ctx.cloud.service(name);
   if (forcedDown) return 'somebody else has forced its compute service down';

@@ -7,9 +7,9 @@ import {
   type Admission,
   admissionRules,
 } from '../../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
-import { NO_EXCLUSIONS } from '../../../../../src/modules/hypervisors/state/exclusions.ts';
 import type { RebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import { hypervisor, needsReboot } from '../../../../support/builders.ts';
+import { NO_EXCLUSIONS } from '../../../../support/plan-input.ts';
 
 const times = {
   open: '22:00',
@@ -29,11 +29,11 @@ function tonight(now: string, more: Partial<Admission>, records: Record<string, 
   const hypervisors = ['hv1', 'hv2', 'hv9'].map((name) => hypervisor(name));
   const fleet = { takenAt: now, hypervisors, servers: [], groups: [] };
   const needs = { hv1: needsReboot(), hv2: needsReboot() };
-  const holds = { ...NO_EXCLUSIONS, now: new Date(now), records };
-  const { all } = admissionRules({ fleet, needs, holds, admission: { ...ADMIT_ALL, ...more } }, [
-    'hv1',
-    'hv2',
-  ]);
+  const exclusions = { ...NO_EXCLUSIONS, now: new Date(now), records };
+  const { all } = admissionRules(
+    { fleet, needs, lost: [], exclusions, admission: { ...ADMIT_ALL, ...more } },
+    ['hv1', 'hv2'],
+  );
   const queue = [
     { name: 'hv1', domains: [], needSeconds: 3600 },
     { name: 'hv2', domains: [], needSeconds: 5 * 3600 },

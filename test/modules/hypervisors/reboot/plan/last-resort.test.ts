@@ -138,7 +138,7 @@ it.each([
   [7, [2, 2, 3, 3, 4]],
   [4, [2, 2, 3, 3, 3]],
 ])(
-  'announces only as many restarts as a window holds, but none after a due date on day %i',
+  'announces only as many restarts as a window exclusions, but none after a due date on day %i',
   (dueDay, days) => {
     const names = ['a', 'b', 'c', 'd', 'e'];
     const byName = <T>(value: (name: string) => T) =>

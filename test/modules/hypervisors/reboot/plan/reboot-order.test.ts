@@ -5,12 +5,12 @@ import { rebootReason } from '../../../../../src/modules/hypervisors/compute-ser
 import { ADMIT_ALL } from '../../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type { RebootPlanInput } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
-import { NO_EXCLUSIONS } from '../../../../../src/modules/hypervisors/state/exclusions.ts';
 import type { RebootNeed } from '../../../../../src/modules/hypervisors/tables/reboot-need.ts';
 import { reservedReason } from '../../../../../src/modules/hypervisors/tables/reservations.ts';
 import type { Fleet, Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { kindOf } from '../../../../../src/modules/openstack/fleet/server-lifetimes.ts';
 import { hypervisor, needsNone, needsReboot, server, size } from '../../../../support/builders.ts';
+import { NO_EXCLUSIONS, PLAIN_SITE } from '../../../../support/plan-input.ts';
 
 function question(
   hypervisors: Hypervisor[],
@@ -19,7 +19,17 @@ function question(
 ): RebootPlanInput {
   const fleet: Fleet = { takenAt: '2026-11-24T22:00:00Z', hypervisors, servers, groups: [] };
   const needs = Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()]));
-  return { fleet, needs, armed: true, limit: 100, mbPerSecond: 100, waiting: {}, maxWaiting: 1, ...more };
+  return {
+    ...PLAIN_SITE,
+    fleet,
+    needs,
+    armed: true,
+    limit: 100,
+    mbPerSecond: 100,
+    waiting: {},
+    maxWaiting: 1,
+    ...more,
+  };
 }
 
 const roomy = hypervisor('roomy');
@@ -239,7 +249,7 @@ describe('planReboots', () => {
       const { waits, held } = planReboots(
         question([hypervisor('hv1'), hypervisor('hv2')], [long, short], {
           lives,
-          holds: { ...NO_EXCLUSIONS, now },
+          exclusions: { ...NO_EXCLUSIONS, now },
         }),
       );
 

@@ -6,9 +6,9 @@ import { ADMIT_ALL } from '../../../../../src/modules/hypervisors/reboot/plan/ad
 import { PlannedFleet } from '../../../../../src/modules/hypervisors/reboot/plan/planned-fleet.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type { RebootPlanInput } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
-import { NO_EXCLUSIONS } from '../../../../../src/modules/hypervisors/state/exclusions.ts';
 import type { Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { group, needsReboot, size } from '../../../../support/builders.ts';
+import { NO_EXCLUSIONS } from '../../../../support/plan-input.ts';
 import { NEW, OLD, POLICY, question, type Site } from '../../support/plan-question.ts';
 
 const CLAIM = { by: 'ali', reason: 'disks', since: '1970-01-01T00:00:00Z', until: '2030-01-01T00:00:00Z' };
@@ -110,8 +110,8 @@ describe('making room', () => {
         servers: { big: { size: { ...size(64), diskGb: 0 } } },
       },
     ],
-    ['is on a claimed hypervisor', { holds: { ...NO_EXCLUSIONS, claims: { hv2: CLAIM } } }],
-    ['would go to a claimed hypervisor', { holds: { ...NO_EXCLUSIONS, claims: { hv3: CLAIM } } }],
+    ['is on a claimed hypervisor', { exclusions: { ...NO_EXCLUSIONS, claims: { hv2: CLAIM } } }],
+    ['would go to a claimed hypervisor', { exclusions: { ...NO_EXCLUSIONS, claims: { hv3: CLAIM } } }],
     [
       'is outside the armed aggregates',
       { armed: { aggregates: ['a'] }, hosts: { hv1: { aggregates: ['a'] }, hv3: { aggregates: ['a'] } } },
@@ -188,7 +188,7 @@ describe('on random full clouds', () => {
         servers,
         hosts: Object.fromEntries(specs.map(({ is }, h) => [`hv${h}`, is])),
         groups: members.map((ids, g) => group(`g${g}`, ids)),
-        holds: { ...NO_EXCLUSIONS, claims: Object.fromEntries(claims) },
+        exclusions: { ...NO_EXCLUSIONS, claims: Object.fromEntries(claims) },
       });
     });
 
@@ -205,7 +205,7 @@ describe('on random full clouds', () => {
     faultsOfDrain(name: string, moves: readonly (readonly [id: string, to: string])[]): string[] {
       const others = moves.filter(([id]) => this.#at.get(id) !== name);
       const faults = moves.flatMap(([id, to]) => this.#move(id, to, name).map((fault) => `${id}: ${fault}`));
-      if (others.length > this.#asked.makeRoom!) faults.push('too many other servers move');
+      if (others.length > this.#asked.makeRoom) faults.push('too many other servers move');
       if (new Set(moves.map(([id]) => id)).size < moves.length) faults.push('a server moves twice');
       if (this.#serversOn(name).some(({ status }) => status === 'ACTIVE')) faults.push('it is not empty');
       return faults;
@@ -216,7 +216,7 @@ describe('on random full clouds', () => {
     }
 
     #move(id: string, target: string, drained: string): string[] {
-      const { fleet, holds } = this.#asked;
+      const { fleet, exclusions } = this.#asked;
       const moved = fleet.servers.find((one) => one.id === id)!;
       const from = fleet.hypervisors.find(({ name }) => name === this.#at.get(id))!;
       const to = fleet.hypervisors.find(({ name }) => name === target)!;
@@ -233,7 +233,7 @@ describe('on random full clouds', () => {
         'it joins a member of its group': there.some((one) => mates.includes(one.id)),
         'it may not move': moved.locked || moved.status !== 'ACTIVE' || 'nightshift:drain' in moved.metadata,
         'a claim is ignored':
-          from.name !== drained && (from.name in holds!.claims || target in holds!.claims),
+          from.name !== drained && (from.name in exclusions.claims || target in exclusions.claims),
       };
       this.#at.set(id, target);
       return Object.entries(rules).flatMap(([fault, isBroken]) => (isBroken ? [fault] : []));

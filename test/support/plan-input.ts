@@ -1,0 +1,32 @@
+/** The planner's input at a site that has no history and no rules, for tests to add to. */
+
+import { LIVE_ONLY } from '../../src/modules/hypervisors/drain/drain-policy.ts';
+import { ADMIT_ALL } from '../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
+import type { RebootPlanInput } from '../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
+import type { Exclusions } from '../../src/modules/hypervisors/state/exclusions.ts';
+import { ANY_ROOM } from '../../src/modules/openstack/fleet/capacity-rules.ts';
+
+export const NO_EXCLUSIONS: Exclusions = {
+  now: new Date(0),
+  zone: 'UTC',
+  claims: {},
+  breakers: {},
+  records: {},
+  futileReboots: {},
+};
+
+export const PLAIN_SITE = {
+  urgencies: {},
+  avoid: [],
+  makeRoom: 0,
+  ended: [],
+  reserved: {},
+  measured: {},
+  exclusions: NO_EXCLUSIONS,
+  admission: ADMIT_ALL,
+  room: ANY_ROOM,
+  lives: {},
+  undrainable: {},
+  lost: [],
+  policy: LIVE_ONLY,
+} satisfies Partial<RebootPlanInput>;

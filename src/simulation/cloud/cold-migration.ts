@@ -1,5 +1,6 @@
 /** Cold migrations and resizes, which occupy both hosts until they are confirmed or reverted. */
 
+import { exposeToKernel } from './kernel-faults.ts';
 import { enterStatus, stepMs } from './migration-status.ts';
 import { drawUuid } from './random.ts';
 import { chooseHost, isClaimRefused, sizesOf } from './scheduler.ts';
@@ -83,6 +84,7 @@ export const coldHandlers = {
     const { migration, server } = both(world, of);
     if (server === undefined) return;
     if (migration.to !== null) world.run(server, { host: migration.to, running: !migration.stopped });
+    exposeToKernel(world, server);
     server.flavor = migration.flavors?.to ?? server.flavor;
     settle(world, server, 'resized');
     enterStatus(world, migration, 'finished');

@@ -13,7 +13,7 @@ export type MigrationFault = Exclude<FailureOn<'migration'>, 'slow'> | number;
 export type RebootFault = FailureOn<'reboot'>;
 
 export interface ApiFault {
-  readonly service: 'identity' | 'compute' | 'placement' | 'network' | 'image' | 'volume';
+  readonly service: 'identity' | 'compute' | 'placement' | 'network' | 'image' | 'volume' | 'instance-ha';
   /** Default: every method. */
   readonly method?: string;
   /** Prefix of the path below the service. Default: every path. */
@@ -24,11 +24,18 @@ export interface ApiFault {
   times?: number;
 }
 
+/** `seconds` count from the moment at which a guest begins to run on the kernel. An empty hypervisor stays well. */
+export type KernelFault =
+  | { readonly what: 'host freezes' | 'host reboots' | 'guests die'; readonly seconds: number }
+  | { readonly what: 'lacks driver'; readonly driver: string };
+
 export interface InjectedFaults {
   /** By server id. */
   readonly migrations: Record<string, MigrationFault>;
   /** By hypervisor name. */
   readonly reboots: Record<string, RebootFault>;
+  /** By release, as `uname -r` prints it. */
+  kernels?: Record<string, KernelFault>;
   /** Cells whose database refuses connections, or accepts them without responding. */
   readonly cells: Record<string, 'refused' | 'silent'>;
   readonly api: ApiFault[];

@@ -11,6 +11,7 @@
 import { CPU_TRAIT } from '../../modules/openstack/fleet/migration-compatibility.ts';
 import { faultInMetadata, type MigrationFault } from './faults.ts';
 import { shouldFail } from './inject-failure.ts';
+import { exposeToKernel } from './kernel-faults.ts';
 import { enterStatus, stepMs } from './migration-status.ts';
 import { answers } from './power.ts';
 import { drawUuid } from './random.ts';
@@ -81,7 +82,6 @@ export const liveHandlers = {
   'live arrive': arrive,
   'live finish': finish,
   'live lose': lose,
-  'live crash': crash,
   'live roll back': rollBack,
   'live fail': (world, { of: uuid }) => {
     restoreAllocation(world, world.migration(uuid));
@@ -312,22 +312,12 @@ function arrive(world: World, { of: uuid }: Event): void {
   const [from, to] = [world.nameOf(migration.from), world.nameOf(migration.to)];
   world.record({ what: 'moved', server: server.id, from, to });
   world.plan(2 * stepMs(world), 'live finish', uuid);
+  exposeToKernel(world, server);
   // Faults of guests are injected only on hypervisors that have been rebooted.
   if (world.hypervisor(migration.to).boots === 0) return;
   const harm = shouldFail(world, 'guest', { hypervisor: to, server });
   if (harm?.what === 'guest dies') world.plan((harm.seconds ?? 3) * 1000, 'live crash', server.id);
   if (harm?.what === 'guest stays paused') server.power = 3;
-}
-
-/** Nova's libvirt driver holds back the event of a stopped domain for this long, in case it is a reboot. */
-const STOP_EVENT_MS = 15_000;
-
-function crash(world: World, { of: serverId }: Event): void {
-  const domain = world.server(serverId)?.domain;
-  if (!domain?.running) return;
-  domain.running = false;
-  world.record({ what: 'guest died', server: serverId, hypervisor: world.nameOf(domain.host) });
-  world.plan(STOP_EVENT_MS, 'host notice', domain.host);
 }
 
 function finish(world: World, { of: uuid }: Event): void {

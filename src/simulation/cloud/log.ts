@@ -29,6 +29,15 @@ export type LoggedEvent = { readonly at: number } & (
   | { readonly what: 'guest stopped' | 'guest started'; readonly server: string; readonly hypervisor: string }
   /** A running guest stopped without being asked to. */
   | { readonly what: 'guest died'; readonly server: string; readonly hypervisor: string }
+  /** Masakari has stopped and started a dead guest, or Nova has resumed it after its hypervisor booted. */
+  | {
+      readonly what: 'guest repaired' | 'guest resumed';
+      readonly server: string;
+      readonly hypervisor: string;
+    }
+  | { readonly what: 'evacuated'; readonly server: string; readonly from: string; readonly to: string }
+  /** Nobody has asked for the `went down` that follows. */
+  | { readonly what: 'crashed'; readonly hypervisor: string; readonly kernel: string }
   | { readonly what: 'reboot asked' | 'reboot refused'; readonly hypervisor: string }
   /** `guests`: servers that were running on it. */
   | { readonly what: 'went down'; readonly hypervisor: string; readonly guests: readonly string[] }

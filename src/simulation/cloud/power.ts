@@ -4,12 +4,16 @@ import { networkAgents, startNetworkAgent, stopNetworkAgent } from './api/networ
 import type { RebootFault } from './faults.ts';
 import { nextKernelOf } from './hosts/boot-loader.ts';
 import { shouldFail } from './inject-failure.ts';
+import { driversOf, exposeToKernel } from './kernel-faults.ts';
 import { drawUuid } from './random.ts';
 import type { Event, SimulatedHypervisor, SimulatedMigration } from './state.ts';
 import type { Handlers, World } from './world.ts';
 
 /** Nova's power state of a server that is shut down. */
 const POWER_SHUTDOWN = 4;
+const POWER_RUNNING = 1;
+/** The `monitoring_interval` of Masakari's host monitor, which may miss a shorter absence. */
+const HOST_MONITOR_MS = 60_000;
 
 /** Time of the latest heartbeat. The first one comes one interval after the service has started. */
 export function heardAt(world: World, { agent }: SimulatedHypervisor): number {
@@ -70,6 +74,29 @@ export const hostHandlers = {
 
 function stop(world: World, { of: host }: Event): void {
   const hypervisor = world.hypervisor(host);
+  cutPower(world, hypervisor);
+  if (faultOf(world, hypervisor) !== 'never back') scheduleBoot(world, hypervisor);
+}
+
+/** Starts a machine that is off, as a person or a watchdog would. */
+export function powerOn(world: World, hypervisor: SimulatedHypervisor): void {
+  const { host, power } = hypervisor;
+  const isBooting = world.state.events.some(({ what, of }) => what === 'host boot' && of === host);
+  if (power !== 'off' || isBooting) return;
+  hypervisor.rebootFault = undefined;
+  scheduleBoot(world, hypervisor);
+}
+
+/** A machine that lacks its network driver cannot be told from one that stays off. */
+function scheduleBoot(world: World, hypervisor: SimulatedHypervisor): void {
+  const needed = hypervisor.setup?.drivers ?? [];
+  if (driversOf(world, hypervisor, nextKernelOf(hypervisor)).length === needed.length)
+    world.plan(world.state.pace.awayMs, 'host boot', hypervisor.host);
+}
+
+/** Ends everything that runs on the machine. */
+export function cutPower(world: World, hypervisor: SimulatedHypervisor): void {
+  const { host } = hypervisor;
   stopAgent(world, hypervisor);
   for (const agent of networkAgents(hypervisor)) stopNetworkAgent(world, agent);
   hypervisor.power = 'off';
@@ -84,9 +111,7 @@ function stop(world: World, { of: host }: Event): void {
     if (migration.from === host || migration.to === host) world.forget(migration.uuid);
     if (migration.to === host && migration.from !== host) world.plan(1000, 'live fail', migration.uuid);
   }
-  if (faultOf(world, hypervisor) !== 'never back') {
-    world.plan(world.state.pace.awayMs, 'host boot', host);
-  }
+  if (world.state.masakari !== undefined) world.plan(HOST_MONITOR_MS, 'masakari look', host);
 }
 
 function boot(world: World, { of: host }: Event): void {
@@ -108,11 +133,23 @@ function boot(world: World, { of: host }: Event): void {
 }
 
 function startAll(world: World, hypervisor: SimulatedHypervisor): void {
+  if (hypervisor.power === 'off') return;
   const fault = faultOf(world, hypervisor);
   if (fault !== 'no service') startAgent(world, hypervisor);
+  if (fault !== 'no service' && world.state.resumesGuests) resumeGuests(world, hypervisor);
   const agents = networkAgents(hypervisor);
   for (const agent of fault === 'no network agent' ? agents.slice(1) : agents)
     startNetworkAgent(world, agent);
+}
+
+/** Nova changes nothing in its records of these servers. */
+function resumeGuests(world: World, { host, name }: SimulatedHypervisor): void {
+  for (const server of world.aboard(host)) {
+    if (server.power !== POWER_RUNNING || server.domain?.running) continue;
+    world.run(server, { host, running: true });
+    world.record({ what: 'guest resumed', server: server.id, hypervisor: name });
+    exposeToKernel(world, server);
+  }
 }
 
 /** After its start, the compute service looks at its migrations and guests. */
@@ -126,6 +163,7 @@ function look(world: World, event: Event): void {
 
 /** The compute service notices guests that do not run. Of their servers, only active ones become stopped. */
 function noticeDeadGuests(world: World, { of: host }: Event): void {
+  if (world.hypervisor(host).power === 'off') return;
   for (const server of world.aboard(host)) {
     const { domain, vmState, task } = server;
     const isKnownToBeDown = server.power === POWER_SHUTDOWN && vmState !== 'active';

@@ -1,4 +1,6 @@
 /** Life cycle of servers apart from migrations: create, stop, start, rescue and delete. */
+
+import { exposeToKernel } from './kernel-faults.ts';
 import { abandonMigrations } from './live-migration.ts';
 import { answers } from './power.ts';
 import { drawUuid } from './random.ts';
@@ -41,6 +43,7 @@ export function settleOn(world: World, server: SimulatedServer, host: string): v
   server.power = 1;
   server.launchedAt = world.now;
   world.book(server.id, { host, ...sizesOf(world.flavorOf(server)) });
+  exposeToKernel(world, server);
 }
 
 export function createServer(
@@ -151,6 +154,7 @@ function setRunning(world: World, server: SimulatedServer, running: boolean): vo
   else if (running && server.host !== null) world.run(server, { host: server.host, running });
   server.vmState = running ? 'active' : 'stopped';
   server.power = powerStateOf(server);
+  exposeToKernel(world, server);
   server.task = null;
   server.updatedAt = world.now;
 }

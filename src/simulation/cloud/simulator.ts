@@ -3,6 +3,7 @@ import type { FleetFile } from '../../modules/openstack/fleet/fleet-file.ts';
 import { createRequestHandler, openHttp, type RequestHandler } from './api/http.ts';
 import { openCinder, openGlance } from './api/images.ts';
 import { openKeystone } from './api/keystone.ts';
+import { openMasakari } from './api/masakari.ts';
 import { openNeutron } from './api/neutron.ts';
 import { openNova } from './api/nova.ts';
 import { openPlacement } from './api/placement.ts';
@@ -124,6 +125,7 @@ function openServices(world: World, hooks: { before: () => void; after: () => vo
     network: openNeutron(world, keystone),
     image: openGlance(world, keystone),
     volume: openCinder(world, keystone),
+    'instance-ha': openMasakari(world, keystone),
   };
   return createRequestHandler(world, services, hooks);
 }

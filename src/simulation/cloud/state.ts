@@ -30,6 +30,10 @@ export interface SimulatorState {
   countsDevices?: boolean;
   /** Resource providers created below hypervisors. Absent in state files of older versions. */
   providers?: ChildProvider[];
+  /** Nova's `resume_guests_state_on_host_boot`: guests that were running are started again, without any action. */
+  resumesGuests?: boolean;
+  /** Absent if the cloud has no Masakari. */
+  masakari?: SimulatedMasakari;
   /** Replaces the default network, which follows from the servers. */
   network?: NeutronLists;
   /** The servers that were deleted last. Nova keeps their rows until they are archived. */
@@ -42,6 +46,25 @@ export interface SimulatorState {
   readonly events: Event[];
   /** Last assigned number of a server or migration. */
   serial: number;
+}
+
+export interface SimulatedMasakari {
+  /** `all` is Masakari's `process_all_instances`. */
+  readonly repairs: 'marked' | 'all';
+  /** Service hosts. */
+  onMaintenance: string[];
+  /** Oldest first. */
+  readonly notifications: MasakariNotification[];
+}
+
+export interface MasakariNotification {
+  readonly uuid: string;
+  readonly type: 'VM' | 'COMPUTE_HOST';
+  /** Service host. */
+  readonly host: string;
+  readonly payload: Readonly<Record<string, string>>;
+  readonly at: number;
+  status: 'running' | 'finished' | 'failed';
 }
 
 /** By the path of their list below `/v2.0/`. A missing list belongs to an extension that is not loaded. */
@@ -147,6 +170,8 @@ export interface HostSetup {
   readonly strayGuests?: readonly string[];
   /** Names of other processes, such as `ceph-osd`. */
   readonly services?: readonly string[];
+  /** The in-tree kernel modules that it needs to reach the network, such as `igc`. */
+  readonly drivers?: readonly string[];
 }
 
 /** A resource provider below a hypervisor's own. */
@@ -403,4 +428,6 @@ export type EventName =
   | `cold ${'begin' | 'resize' | 'place' | 'refuse' | 'leave' | 'arrive' | 'finish' | 'confirm' | 'confirmed' | 'revert' | 'reverted'}`
   | `server ${'built' | 'stopped' | 'started' | 'deleted' | 'soft-deleted' | 'rescued' | 'unrescued' | 'ends'}`
   | `host ${'stop' | 'boot' | 'agent' | 'look' | 'notice'}`
+  | `kernel ${'host freezes' | 'host reboots' | 'kills guest'}`
+  | `masakari ${'stop' | 'start' | 'look' | 'evacuate'}`
   | `cordon ${'landed on' | 'taken over' | 'ended' | 'owner acts'}`;

@@ -83,7 +83,7 @@ export function createRequestHandler(
 ): RequestHandler {
   return async ({ method, url, headers, body }) => {
     const [, service, path = ''] =
-      /^\/(identity|compute|placement|network|image|volume)(\/.*)?$/.exec(url.pathname) ?? [];
+      /^\/(identity|compute|placement|network|image|volume|instance-ha)(\/.*)?$/.exec(url.pathname) ?? [];
     const requestId = { 'x-openstack-request-id': `req-${randomUUID()}` };
     before();
     if (url.pathname === '/simulator/log') return logFrom(world, url.searchParams);
@@ -155,7 +155,9 @@ export async function openHttp(
 }
 
 function isService(name: string | undefined): name is SimulatedService {
-  return ['identity', 'compute', 'placement', 'network', 'image', 'volume'].includes(name ?? '');
+  return ['identity', 'compute', 'placement', 'network', 'image', 'volume', 'instance-ha'].includes(
+    name ?? '',
+  );
 }
 
 function send(response: http.ServerResponse, { status, body, headers }: ServiceResponse): void {

@@ -39,7 +39,7 @@ export function openKeystone(world: World): Keystone {
     ['GET', /^\/?$/, ({ url }) => ({ status: 300, body: { versions: { values: [version(url)] } } })],
     ['GET', /^\/v3\/?$/, ({ url }) => ({ status: 200, body: { version: version(url) } })],
     ['POST', /^\/v3\/auth\/tokens$/, signIn],
-    ['GET', /^\/v3\/auth\/catalog$/, (ask) => signedIn(ask, () => ({ catalog: catalog(ask) }))],
+    ['GET', /^\/v3\/auth\/catalog$/, (ask) => signedIn(ask, () => ({ catalog: catalog(world, ask) }))],
     ['GET', /^\/v3\/projects$/, (ask) => list(ask, 'projects', projects.map(showProject))],
     [
       'GET',
@@ -87,7 +87,7 @@ export function openKeystone(world: World): Keystone {
         project: { domain: DOMAIN, ...project },
         is_domain: false,
         roles: [{ id: ROLE_IDS[user.role], name: user.role }],
-        catalog: catalog(ask),
+        catalog: catalog(world, ask),
       },
     };
     return { status: 201, body, headers: { 'x-subject-token': id, vary: 'X-Auth-Token' } };
@@ -142,7 +142,7 @@ export function openKeystone(world: World): Keystone {
   };
 }
 
-function catalog({ url }: ServiceRequest): object[] {
+function catalog({ state }: World, { url }: ServiceRequest): object[] {
   const base = url.slice(0, -'/identity'.length);
   const services = [
     ['identity', 'keystone', `${base}/identity/v3`],
@@ -151,6 +151,7 @@ function catalog({ url }: ServiceRequest): object[] {
     ['network', 'neutron', `${base}/network`],
     ['image', 'glance', `${base}/image`],
     ['volumev3', 'cinderv3', `${base}/volume/v3`],
+    ...(state.masakari ? [['instance-ha', 'masakari', `${base}/instance-ha/v1`] as const] : []),
   ] as const;
   return services.map(([type, name, address]) => ({
     type,

@@ -14,7 +14,10 @@ export function nextKernelOf({ pinnedKernel, kernels, boot }: SimulatedHyperviso
 }
 
 /** Paths and contents of the kernels' files and of GRUB's. */
-export function bootFilesOf(hypervisor: SimulatedHypervisor): (readonly [string, string])[] {
+export function bootFilesOf(
+  hypervisor: SimulatedHypervisor,
+  driversOf: (kernel: string) => readonly string[],
+): (readonly [string, string])[] {
   const { kernels, pinnedKernel, truncatedInitramfs } = hypervisor;
   const newestFirst = kernels.toReversed();
   const saved = pinnedKernel === undefined ? '' : `saved_entry=1>${newestFirst.indexOf(pinnedKernel)}\n`;
@@ -22,7 +25,10 @@ export function bootFilesOf(hypervisor: SimulatedHypervisor): (readonly [string,
     ...kernels.flatMap((kernel) => [
       [`/boot/vmlinuz-${kernel}`, 'MZ'] as const,
       [`/boot/initrd.img-${kernel}`, kernel === truncatedInitramfs ? '070701' : `070701${TRAILER}`] as const,
-      [`/lib/modules/${kernel}/modules.dep`, 'kernel/drivers/net/virtio_net.ko:\n'] as const,
+      [
+        `/lib/modules/${kernel}/modules.dep`,
+        ['virtio_net', ...driversOf(kernel)].map((name) => `kernel/drivers/net/${name}.ko:\n`).join(''),
+      ] as const,
     ]),
     ['/etc/default/grub', 'GRUB_DEFAULT=saved\nGRUB_DISABLE_RECOVERY=true\n'],
     ['/boot/grub/grubenv', `# GRUB Environment Block\n${saved}########`],

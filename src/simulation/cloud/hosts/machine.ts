@@ -2,6 +2,7 @@
 
 import { networkAgents, startNetworkAgent, stopNetworkAgent } from '../api/network-agents.ts';
 import { domainName } from '../api/nova-rows.ts';
+import { driversOf } from '../kernel-faults.ts';
 import { reboot, startAgent, stopAgent } from '../power.ts';
 import type { SimulatedHypervisor } from '../state.ts';
 import type { World } from '../world.ts';
@@ -37,6 +38,7 @@ export function machineOf(
       known = {
         version,
         files: filesOf(
+          world,
           hypervisor,
           domains().filter(({ running }) => running),
         ),
@@ -120,7 +122,11 @@ function devicesOf({ boot, stock }: SimulatedHypervisor): (readonly [string, str
   ];
 }
 
-function filesOf(hypervisor: SimulatedHypervisor, guests: readonly Guest[]): ReadonlyMap<string, string> {
+function filesOf(
+  world: World,
+  hypervisor: SimulatedHypervisor,
+  guests: readonly Guest[],
+): ReadonlyMap<string, string> {
   const { name, boot } = hypervisor;
   const next = nextKernelOf(hypervisor);
   return new Map([
@@ -130,7 +136,13 @@ function filesOf(hypervisor: SimulatedHypervisor, guests: readonly Guest[]): Rea
     ...capacityFiles(hypervisor),
     ...deploymentFiles(hypervisor.setup),
     ...systemFiles(hypervisor),
-    ...bootFilesOf(hypervisor),
+    ...bootFilesOf(hypervisor, (kernel) => driversOf(world, hypervisor, kernel)),
+    [
+      '/proc/modules',
+      driversOf(world, hypervisor, boot.kernel)
+        .map((driver) => `${driver} 188416 0 - Live 0x0000000000000000\n`)
+        .join(''),
+    ],
     ...devicesOf(hypervisor),
     ['/sys/class/dmi/id/product_name', 'PowerEdge R640\n'],
     ...(next === boot.kernel

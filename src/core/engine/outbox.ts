@@ -32,6 +32,11 @@ interface DeliveryFailure {
   readonly taken?: readonly string[];
   /** Recipients that the server refused permanently, with its reply. */
   readonly refused?: readonly { readonly address: string; readonly reply: string }[];
+  /**
+   * Recipients that the server refused without blaming their address or the mail. Until it accepts some other mail, this
+   * may be an outage, so the mail is tried as often as in one. Other mails are not paused.
+   */
+  readonly blocked?: readonly string[];
 }
 
 /** How fast mails are sent; does not apply to channels. */
@@ -308,7 +313,7 @@ async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promis
   const { id, body, tries, unknowns, done } = mail;
   const { receipt, ...outgoing } = JSON.parse(body) as OutgoingMail;
   const settlement = await deliver(outgoing, done).then(
-    (): Settlement => ({ state: 'sent' }),
+    (): Settlement => ({ state: 'sent', isAccepted: true }),
     (error: unknown): Settlement => ({
       ...afterFailure(error, tries, unknowns),
       ...recipientResults(error, { id, done, refusals }),
@@ -328,11 +333,11 @@ function outcomeOf({ state, retryMs, closedMs }: Settlement): Pick<MailReceipt, 
 }
 
 async function settle(
-  { call, log }: Outbox,
+  { call, log, now }: Outbox,
   queue: QueueRef,
   { id, settlement }: { readonly id: string; readonly settlement: Settlement },
 ): Promise<void> {
-  await call('settle-mail', { id, ...queue, ...settlement });
+  await call('settle-mail', { id, at: now().toISOString(), ...queue, ...settlement });
   const { state, retryMs, closedMs } = settlement;
   if (state === 'sent') return;
   if (closedMs !== undefined)
@@ -351,6 +356,10 @@ interface Settlement {
   /** Delay until the next try; absent if there is none. */
   readonly retryMs?: number;
   readonly unknown?: true;
+  /** The server has accepted the mail for at least one recipient. */
+  readonly isAccepted?: boolean;
+  /** See `DeliveryFailure.blocked`. The pause replaces `retryMs` while the refusal may be an outage. */
+  readonly blocked?: { readonly to: readonly string[]; readonly firstMs: number; readonly mostMs: number };
   /** Pauses the whole queue for this long at first, doubling up to `mostClosedMs`. */
   readonly closedMs?: number;
   readonly mostClosedMs?: number;
@@ -368,7 +377,7 @@ interface Settlement {
  */
 function afterFailure(error: unknown, tries: number, unknowns: number): Settlement {
   const why = messageOf(error);
-  const { outcome, forAll } = error as DeliveryFailure;
+  const { outcome, forAll, blocked = [] } = error as DeliveryFailure;
   const unknown = outcome === 'unknown';
   if (forAll === true && !unknown)
     return {
@@ -381,6 +390,10 @@ function afterFailure(error: unknown, tries: number, unknowns: number): Settleme
   }
   if (!isRetryable(error) || tries >= MAX_TRIES) return { state: `refused: ${why}` };
   const pauseMs = backoffMs({ firstMs: FIRST_PAUSE_MS, maxMs: LONGEST_PAUSE_MS }, tries);
+  if (blocked.length > 0) {
+    const pauses = { firstMs: FIRST_OUTAGE_PAUSE_MS, mostMs: LONGEST_OUTAGE_PAUSE_MS };
+    return { state: `waiting: ${why}`, retryMs: pauseMs, blocked: { to: blocked, ...pauses } };
+  }
   if (!unknown) return { state: `waiting: ${why}`, retryMs: pauseMs };
   return { state: `waiting: ${why}`, retryMs: Math.max(pauseMs, UNKNOWN_PAUSE_MS), unknown };
 }
@@ -393,15 +406,16 @@ function recipientResults(
     done,
     refusals,
   }: { readonly id: string; readonly done: readonly string[] } & Pick<Outbox, 'refusals'>,
-): Pick<Settlement, 'done' | 'refused' | 'refusals'> {
+): Pick<Settlement, 'done' | 'isAccepted' | 'refused' | 'refusals'> {
   const { taken = [], refused = [] } = error as DeliveryFailure;
   if (taken.length + refused.length === 0) return {};
   const finished = JSON.stringify([...done, ...taken, ...refused.map(({ address }) => address)]);
-  if (refused.length === 0 || refusals === undefined) return { done: finished };
+  const results = { done: finished, isAccepted: taken.length > 0 };
+  if (refused.length === 0 || refusals === undefined) return results;
   const at = new Date().toISOString();
   const rows = refused.map((refusal): RelayRefusal => ({ ...refusal, at, mail: id }));
   return {
-    done: finished,
+    ...results,
     refused: Object.fromEntries(rows.map((row) => [row.address.toLowerCase(), JSON.stringify(row)])),
     refusals,
   };

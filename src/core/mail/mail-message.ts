@@ -57,11 +57,13 @@ export class MailError extends Error {
   readonly taken: readonly string[];
   /** Recipients that the relay refused permanently, with its reply to RCPT. */
   readonly refused: readonly { readonly address: string; readonly reply: string }[];
+  /** Recipients that the relay refused without blaming their address or the mail. They are tried again. */
+  readonly blocked: readonly string[];
 
   constructor(
     message: string,
     how: Pick<MailError, 'retryable'> &
-      Partial<Pick<MailError, 'outcome' | 'forAll' | 'taken' | 'refused' | 'cause'>>,
+      Partial<Pick<MailError, 'outcome' | 'forAll' | 'taken' | 'refused' | 'blocked' | 'cause'>>,
   ) {
     super(message, 'cause' in how ? { cause: how.cause } : {});
     this.retryable = how.retryable;
@@ -69,6 +71,7 @@ export class MailError extends Error {
     this.forAll = how.forAll ?? false;
     this.taken = how.taken ?? [];
     this.refused = how.refused ?? [];
+    this.blocked = how.blocked ?? [];
   }
 }
 

@@ -17,6 +17,10 @@ const NO_RECIPIENT_WORDS =
   /\b(?:no such|unknown) (?:user|mailbox|recipient)|\b(?:user|mailbox|recipient) (?:unknown|not found|does not exist)/i;
 /** Postfix and Exim report a fault of the sender in their reply about each recipient. */
 const ABOUT_SENDER = /\bsender (?:address|verify)/i;
+/** The address, its mailbox or its route, or the size or the format of the mail (RFC 3463). 5.1.7 and 5.1.8 mean the sender. */
+const ADDRESS_OR_MAIL_CODE = /^5\.(?:1\.(?:[0-6]|10)|[26]\.\d+|3\.4|4\.4)$/;
+/** For servers that give no specific code: the replies of RFC 5321 about an address or a size, or their words. */
+const ADDRESS_OR_MAIL_WORDS = /^\s*(?:501|55[1236])\b|\bmailbox\b|\bunrouteable address/i;
 
 /**
  * `bounced`: the recipient does not exist. `doubtful`: this mail was permanently refused for any other reason, such as
@@ -32,6 +36,18 @@ function enhancedStatus(text: string): string | undefined {
 /** Whether a reply says that the sender may send no more for now. Such a reply says nothing about the recipient. */
 export function isSenderLimit(reply: string): boolean {
   return SENDER_LIMIT_CODE.test(enhancedStatus(reply) ?? '') || SENDER_LIMIT_WORDS.test(reply);
+}
+
+/**
+ * Whether a refusal blames the recipient's address or the mail itself, so that another try is useless. Any other
+ * refusal, such as `554 5.7.1 Access denied`, may come from a relay that refuses everybody until it is repaired.
+ */
+export function blamesAddressOrMail(reply: string): boolean {
+  if (ABOUT_SENDER.test(reply)) return false;
+  if (NO_RECIPIENT_WORDS.test(reply)) return true;
+  const code = enhancedStatus(reply);
+  const isSpecific = code !== undefined && !code.endsWith('.0.0');
+  return isSpecific ? ADDRESS_OR_MAIL_CODE.test(code) : ADDRESS_OR_MAIL_WORDS.test(reply);
 }
 
 /**

@@ -20,7 +20,7 @@ import {
   type PooledConnection,
   type Relay,
 } from './smtp-connections.ts';
-import { isSenderLimit, quoteReply } from './smtp-status.ts';
+import { blamesAddressOrMail, isSenderLimit, quoteReply } from './smtp-status.ts';
 import { bounceAddress } from './verp.ts';
 
 export { mailFolder } from './mail-folder.ts';
@@ -57,7 +57,7 @@ const BROKEN = new Set(['ECONNECTION', 'ETIMEDOUT', 'ESOCKET', 'EDNS', 'ETLS', '
 
 /**
  * Keeps connections open for some seconds for the next mails. A connection that turns out to be closed before a mail was
- * transmitted is replaced. 4xx replies and broken connections are retryable; 5xx replies and wrong settings are not.
+ * transmitted is replaced. Wrong settings, and 5xx replies about an address or the mail, are not retryable.
  *
  * @throws MailError if the settings are invalid.
  */
@@ -208,7 +208,10 @@ function failure(error: SmtpError, tally: Tally, lent: PooledConnection | undefi
   const { message, relay, to, has } = tally;
   const said = error.responseCode !== undefined;
   const knownOutcome = has.length > 0 ? 'partly sent' : 'not sent';
-  const failed = (why: string, how: { retryable: boolean; unknown?: true; forAll?: boolean }) =>
+  const failed = (
+    why: string,
+    how: { retryable: boolean; unknown?: true; forAll?: boolean; blocked?: string[] },
+  ) =>
     new MailError(
       joinClauses(`sending the mail ${message.id} to ${to.join(', ')} through ${relay} failed`, why),
       {
@@ -238,13 +241,13 @@ function failure(error: SmtpError, tally: Tally, lent: PooledConnection | undefi
   if (/CERT|ISSUER|SIGNATURE/.test(error.originalCode ?? '')) {
     return failed(`its certificate is not trusted: ${error.message}`, { retryable: false, forAll });
   }
+  const isBlocked = !forAll && isUnexplained(error);
+  // The relay has not seen a recipient yet, so only the size can be a fault of this mail.
+  const refusesSender = said && error.command === 'MAIL FROM' && error.responseCode !== 552;
   return failed(said ? `the relay answered "${replyOf(error)}"` : replyOf(error), {
-    retryable: said ? isTemporary(error) : isBroken(error),
-    forAll:
-      forAll ||
-      isOverLimit(error) ||
-      error.responseCode === 421 ||
-      (error.command === 'MAIL FROM' && isTemporary(error)),
+    retryable: said ? isTemporary(error) || isBlocked || refusesSender : isBroken(error),
+    forAll: forAll || refusesSender || isOverLimit(error) || error.responseCode === 421,
+    blocked: isBlocked ? to.filter((address) => !has.includes(address)) : [],
   });
 }
 
@@ -255,17 +258,18 @@ function refusal({ message, relay, has, refused }: Tally): MailError {
       ? `${relay} refused the mail ${message.id} for ${listed(refused)}`
       : `${relay} accepted the mail ${message.id} for ${has.join(', ')}, but not for ${listed(refused)}`;
   return new MailError(why, {
-    retryable: refused.some(isTemporary),
+    retryable: !refused.every(isFinal),
     forAll: refused.some(isOverLimit),
     outcome: has.length > 0 ? 'partly sent' : 'not sent',
     taken: has,
     refused: permanentRefusals(refused),
+    blocked: refused.filter(isUnexplained).map(({ recipient = '' }) => recipient),
   });
 }
 
 function permanentRefusals(refused: readonly SmtpError[]): MailError['refused'] {
   return refused
-    .filter((error) => !isTemporary(error))
+    .filter(isFinal)
     .map((error) => ({ address: error.recipient ?? '', reply: quoteReply(replyOf(error)) }));
 }
 
@@ -276,6 +280,15 @@ function isBroken(error: SmtpError): boolean {
 /** RFC 5321, 4.2.1: 4xx replies are temporary, 5xx replies permanent. A sender's quota passes, whatever its code. */
 function isTemporary(error: SmtpError): boolean {
   return (error.responseCode !== undefined && error.responseCode < 500) || isOverLimit(error);
+}
+
+/** A 5xx reply that blames neither the address nor the mail. The relay may be giving it to everybody. */
+function isUnexplained(error: SmtpError): boolean {
+  return error.responseCode !== undefined && !isTemporary(error) && !blamesAddressOrMail(replyOf(error));
+}
+
+function isFinal(error: SmtpError): boolean {
+  return !isTemporary(error) && !isUnexplained(error);
 }
 
 function isOverLimit({ response = '' }: SmtpError): boolean {

@@ -305,6 +305,47 @@ describe('a mail in the outbox', () => {
     expect(await redis.exists('{nightshift}:outbox:closed')).toBe(0);
   });
 
+  describe('that the relay refuses without blaming the address', () => {
+    const denied = new MailError('554 5.7.1 Access denied', {
+      retryable: true,
+      blocked: ['alice@example.org'],
+    });
+
+    it('is tried as often as in an outage, for as long as the relay accepts no mail', async () => {
+      let isDenied = true;
+      const engine = await sender(() => (isDenied ? Promise.reject(denied) : Promise.resolve()));
+      const [id = ''] = await post(engine);
+
+      for (let i = 0; i < 110; i += 1) {
+        await becomesDue(id);
+        await engine.sendMails();
+      }
+
+      expect(await dueIn(id)).toBeLessThanOrEqual(15 * 60_000 + 1000);
+      expect(await engine.control.rows(REFUSALS)).toEqual(new Map());
+      isDenied = false;
+      await becomesDue(id);
+      expect(await engine.sendMails()).toBe(1);
+      expect(await redis.exists('{nightshift}:outbox:delayed', '{nightshift}:outbox:trouble')).toBe(0);
+    });
+
+    it('holds up no other mail, and is treated as deferred once the relay has accepted one', async () => {
+      const engine = await sender(({ subject }) =>
+        subject === 'No. 0' ? Promise.reject(denied) : Promise.resolve(),
+      );
+      const [id = ''] = await post(engine, 2);
+
+      expect(await engine.sendMails()).toBe(1);
+      for (let i = 0; i < 12; i += 1) {
+        await becomesDue(id);
+        await engine.sendMails();
+      }
+
+      expect(await dueIn(id)).toBeGreaterThan(3_600_000);
+      expect(await redis.exists('{nightshift}:outbox:trouble')).toBe(0);
+    });
+  });
+
   it('delivers to other channels while the mail relay is down', async () => {
     const posted: string[] = [];
     const engine = await sender(async ({ to }) => {

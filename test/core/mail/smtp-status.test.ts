@@ -1,6 +1,6 @@
 /** Classification of SMTP replies about an address, and how they are quoted safely. */
 import { describe, expect, it } from 'vitest';
-import { classifyStatus, quoteReply } from '../../../src/core/mail/smtp-status.ts';
+import { blamesAddressOrMail, classifyStatus, quoteReply } from '../../../src/core/mail/smtp-status.ts';
 
 describe('an SMTP reply about a recipient', () => {
   it.each([
@@ -52,6 +52,27 @@ describe('an SMTP reply about a recipient', () => {
     [['', '550 no such user'], 'bounced'],
   ])('extracts the first specific status code from the SMTP reply %j: %s', (texts, verdict) => {
     expect(classifyStatus(...texts)).toBe(verdict);
+  });
+
+  it.each([
+    ['550 5.1.1 no such user', true],
+    ['550 5.1.10 RESOLVER.ADR.RecipientNotFound', true],
+    ['550 5.7.1 <ann@example.org>: User unknown', true],
+    ['550 Requested action not taken: mailbox unavailable', true],
+    ['550 Unrouteable address', true],
+    ['552 5.2.2 over quota', true],
+    ['552 5.3.4 too big', true],
+    ['552 too much', true],
+    ['554 5.6.0 invalid header', true],
+    ['554 5.7.1 <ann@example.org>: Recipient address rejected: Access denied', false],
+    ['554 5.7.1 <mailbox@example.org>: Relay access denied', false],
+    ['550 relay not permitted', false],
+    ['530 5.7.0 Authentication required', false],
+    ['554 5.3.5 Local configuration error', false],
+    ['553 5.1.8 <b@example.org>... Domain of sender address b@example.org does not exist', false],
+    ['550 5.1.0 <b@example.org>: Sender address rejected: User unknown in virtual mailbox table', false],
+  ])('decides whether the refusal %j blames the address or the mail: %s', (answer, isBlamed) => {
+    expect(blamesAddressOrMail(answer)).toBe(isBlamed);
   });
 
   it('shortens a quoted SMTP reply to one line and removes its control characters', () => {

@@ -180,6 +180,11 @@ describe('a relay', () => {
     {
       answer: '550 to the sender',
       options: { onMailFrom: (_, __, done) => done(reply(550, 'who')) },
+      retryable: true,
+    },
+    {
+      answer: '552 to the size that the sender announces',
+      options: { onMailFrom: (_, __, done) => done(reply(552, '5.3.4 too big')) },
       retryable: false,
     },
     {
@@ -218,6 +223,20 @@ describe('a relay', () => {
       await expect(failed).rejects.toThrow(`127.0.0.1:${smtp.port} `);
     },
   );
+
+  it.each([
+    ['the recipients', { onRcptTo: everybody(reply(554, '5.7.1 Access denied')) }],
+    ['the mail', { onData: afterData(reply(554, '5.7.1 Access denied')) }],
+  ])('retries, and blames no address, if the relay denies access after %s', async (_, options) => {
+    const { sink } = await relay({ options });
+
+    await expect(sink.send(mail)).rejects.toMatchObject({
+      retryable: true,
+      forAll: false,
+      refused: [],
+      blocked: ['ann@example.org', 'bob@example.org'],
+    });
+  });
 
   it('quotes the reply of a relay that refuses a recipient', async () => {
     const { sink } = await relay({ options: { onRcptTo: everybody(reply(550, 'no such user')) } });
@@ -454,6 +473,11 @@ describe('a relay that accepts no mail', async () => {
     {
       title: 'the sender is rate-limited',
       how: { options: { onMailFrom: (_, __, done) => done(reply(451, 'too many')) } },
+      forAll: true,
+    },
+    {
+      title: 'the sender is refused',
+      how: { options: { onMailFrom: (_, __, done) => done(reply(530, '5.7.0 Authentication required')) } },
       forAll: true,
     },
     {

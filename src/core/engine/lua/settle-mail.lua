@@ -23,6 +23,35 @@ if args.receipt then
   end
 end
 if args.done then redis.call('HSET', key('outbox', 'done'), args.id, args.done) end
+
+-- `delayed` has the first failure of each waiting mail. `trouble` has the failures since the server last accepted a
+-- mail that may affect every mail: one entry for the server itself, and one for each mail that it has blocked.
+local delayed, trouble = key('outbox', 'delayed'), key('outbox', 'trouble', args.way)
+local function note_trouble(field, to)
+  local known = redis.call('HGET', trouble, field)
+  local since = known and cjson.decode(known).since or args.at
+  redis.call('HSET', trouble, field, cjson.encode({ since = since, at = args.at, state = args.state, to = to }))
+end
+local delay = cjson.decode(redis.call('HGET', delayed, args.id) or '{}')
+delay.since = delay.since or args.at
+if args.blocked and not args.isAccepted and (not delay.blockedMs or redis.call('HEXISTS', trouble, args.id) == 1) then
+  -- As in an outage, the try does not count, and the pause doubles.
+  note_trouble(args.id, args.blocked.to)
+  redis.call('HINCRBY', key('outbox', 'tries'), args.id, -1)
+  args.retryMs = math.min(math.max(now_ms - (delay.blockedMs or now_ms), args.blocked.firstMs), args.blocked.mostMs)
+elseif args.isAccepted then
+  redis.call('DEL', trouble)
+elseif not args.closedMs then
+  redis.call('HDEL', trouble, args.id)
+end
+if args.closedMs then note_trouble('server') else redis.call('HDEL', trouble, 'server') end
+if args.blocked then delay.blockedMs = delay.blockedMs or now_ms end
+if args.closedMs or args.retryMs then
+  redis.call('HSET', delayed, args.id, cjson.encode(delay))
+else
+  redis.call('HDEL', delayed, args.id)
+end
+
 if args.closedMs then
   redis.call('HINCRBY', key('outbox', 'tries'), args.id, -1)
   redis.call('ZADD', due, now_ms, args.id)

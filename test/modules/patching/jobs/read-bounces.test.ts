@@ -262,7 +262,9 @@ describe('a rejection by the mail relay', () => {
             ? reply(550, '5.1.1 no such user')
             : address.startsWith('spam')
               ? reply(554, '5.7.1 policy')
-              : null,
+              : address.startsWith('full')
+                ? reply(552, '5.2.2 over quota')
+                : null,
         ),
     });
     closings.push(() => relay.close());
@@ -270,7 +272,9 @@ describe('a rejection by the mail relay', () => {
 
   it('if the mail relay rejects an address, the next run marks it as undeliverable and does not retry the mail', async () => {
     const { engine } = await open(new MemoryMailbox(), { url: `smtp://127.0.0.1:${relay.port}` });
-    await workOne(engine, 'notify', { to: ['Gone@Site.example', 'ann@site.example', 'spam@site.example'] });
+    await workOne(engine, 'notify', {
+      to: ['Gone@Site.example', 'ann@site.example', 'spam@site.example', 'full@site.example'],
+    });
 
     expect(await engine.sendMails()).toBe(1);
     const run = await workOne(engine, 'read-bounces', { mailbox: '' });
@@ -279,6 +283,7 @@ describe('a rejection by the mail relay', () => {
     expect(run.result).toEqual({ mails: 0, marked: 2 });
     const marked = await listAddresses(engine.control);
     expect(marked.toSorted((a, b) => (a.address < b.address ? -1 : 1))).toMatchObject([
+      { address: 'full@site.example', state: 'doubtful' },
       {
         address: 'gone@site.example',
         state: 'bounced',
@@ -286,7 +291,6 @@ describe('a rejection by the mail relay', () => {
         source: 'refusal',
         mail: '<patch.Gone.first@lab.example>',
       },
-      { address: 'spam@site.example', state: 'doubtful' },
     ]);
     expect((await engine.control.rows(REFUSALS)).size).toBe(0);
     expect(relay.received.map(({ from, to }) => [from, ...to])).toEqual([

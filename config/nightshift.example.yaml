@@ -487,6 +487,7 @@ jobs:
 #keep:
 #  runsDays: 90
 #  successfulRuns: 500
+#  failedRuns: 500
 #  logsDays: 90
 #  mailsDays: 30
 #  outputMiB: 16

@@ -24,12 +24,20 @@ export function whyOutgrowsRedis(
   now: Date,
 ): string | undefined {
   const perDay = listSchedules(config.jobs[job]).reduce((sum, { cron }) => sum + runsPerDay(cron, now), 0);
-  const limit = successfulRunsByJob(config)[job] ?? Infinity;
-  const kept = Math.min(perDay * config.keep.runsDays, Math.max(limit, perDay));
+  const { runsDays, failedRuns = Infinity } = config.keep;
+  const successfulRuns = successfulRunsByJob(config)[job] ?? Infinity;
+  // One host that is down makes every run fail, so either limit can be the one that is reached.
+  const kept = Math.min(perDay * runsDays, Math.max(successfulRuns, failedRuns, perDay));
   const mb = (kept * targets * BYTES_PER_TARGET) / 1e6;
   if (mb <= WARN_ABOVE_MB) return undefined;
-  const remedy = limit <= perDay ? 'Run it less often' : `Limit them with jobs.${job}.keepSuccessfulRuns`;
-  return `On ${targets} hosts, the stored runs of ${job} will grow to about ${(mb / 1000).toFixed(1)} GB of Redis. ${remedy}.`;
+  const growth = `grow to about ${(mb / 1000).toFixed(1)} GB of Redis`;
+  const start = `On ${targets} hosts, the stored runs of ${job} will ${growth}`;
+  const isTooHigh = (limit: number) => limit * targets * BYTES_PER_TARGET > WARN_ABOVE_MB * 1e6;
+  if (isTooHigh(perDay)) return `${start}. Run it less often.`;
+  if (!isTooHigh(successfulRuns))
+    return `${start} if they keep failing, such as while one host is down. Limit them with keep.failedRuns.`;
+  const alsoFailed = isTooHigh(failedRuns) ? ' and keep.failedRuns' : '';
+  return `${start}. Limit them with jobs.${job}.keepSuccessfulRuns${alsoFailed}.`;
 }
 
 function runsPerDay(cron: string, now: Date): number {

@@ -13,6 +13,13 @@ export const KeepSchema = z.strictObject({
     .describe(
       'How many successful runs of each job are kept. Older ones are deleted a day after they end. By default, only `runsDays` applies',
     ),
+  failedRuns: z
+    .int()
+    .min(10)
+    .optional()
+    .describe(
+      'How many failed or cancelled runs of each job are kept. Older ones are deleted a day after they end, unless their failure still needs attention. By default, only `runsDays` applies',
+    ),
   logsDays: Positive.default(90).describe(
     'How many days the log of a run is kept after its last line, but no longer than `runsDays`',
   ),

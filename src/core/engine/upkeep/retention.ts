@@ -7,7 +7,7 @@
  */
 
 import type { Redis } from 'ioredis';
-import { topRunOf } from '../../../common/run-names.ts';
+import { rootJobOf, topRunOf } from '../../../common/run-names.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Log } from '../job.ts';
 import type { CallScript } from '../redis/scripts.ts';
@@ -32,6 +32,8 @@ export interface Keep {
   readonly ledgerDays: number;
   /** By job, how many successful runs stay. Older ones go before `runsDays` have passed. */
   readonly successfulRunsByJob?: Readonly<Record<string, number | undefined>>;
+  /** How many of the other ended runs of each job in `successfulRunsByJob` stay. */
+  readonly failedRuns?: number | undefined;
 }
 
 export const KEEP: Keep = { runsDays: 90, logsDays: 90, mailsDays: 30, ledgerDays: 400 };
@@ -112,19 +114,22 @@ export class Retention {
     return forgotten;
   }
 
-  /** Even a surplus run stays for a day, because a repeated request must still find it by its idempotency key. */
+  /**
+   * Even a surplus run stays for a day, because a repeated request must still find it by its idempotency key. A run
+   * with an open failure stays too, because deleting it would dismiss that failure.
+   */
   async #forgetSurplusRuns(): Promise<number> {
     const { call, keep, logs, isLeaving } = this.#options;
     let forgotten = 0;
-    for (const [job, limit] of Object.entries(keep.successfulRunsByJob ?? {})) {
-      if (limit === undefined) continue;
-      for (const run of await this.#surplusRuns(job, limit)) {
+    for (const job of Object.keys(keep.successfulRunsByJob ?? {})) {
+      for (const run of await this.#surplusRuns(job)) {
         if (forgotten >= MAX_PER_TURN || isLeaving()) return forgotten;
         const { rest } = await call('forget-runs', {
           runs: [run],
           keptMs: DAY_MS,
           newest: NEWEST_RUNS,
           most: 1,
+          sparesOpenFailures: true,
         });
         forgotten += Number(rest[0]);
         if (Number(rest[0]) > 0) await logs.forget(run);
@@ -133,14 +138,21 @@ export class Retention {
     return forgotten;
   }
 
-  /** Oldest first. Runs that other runs have started stay with their parents, and do not count. */
-  async #surplusRuns(job: string, limit: number): Promise<string[]> {
-    const { redis, prefix } = this.#options;
+  /** Runs that other runs have started stay with their parents, and do not count. */
+  async #surplusRuns(job: string): Promise<string[]> {
+    const { redis, prefix, keep } = this.#options;
+    const { successful, failed } = limitsOf(keep, job);
+    if (successful === Infinity && failed === Infinity) return [];
     const runsOfJob = await redis.zrangebyscore(`${prefix}:runs:${job}`, '-inf', '+inf');
     const runs = runsOfJob.filter((run) => topRunOf(run) === run);
-    if (runs.length <= limit) return [];
+    if (runs.length <= Math.min(successful, failed)) return [];
     const states = await this.#statesOf(runs);
-    return runs.filter((_, index) => states[index] === 'succeeded').slice(0, -limit);
+    const hasFailed = (state: RunState | undefined) =>
+      state !== undefined && state !== 'succeeded' && isOver(state);
+    return [
+      ...runs.filter((_, index) => states[index] === 'succeeded').slice(0, -successful),
+      ...runs.filter((_, index) => hasFailed(states[index])).slice(0, -failed),
+    ];
   }
 
   async #forgetInstants(keptMs: number): Promise<number> {
@@ -170,7 +182,11 @@ export class Retention {
     const { logs, keep, isTrusted, isLeaving } = this.#options;
     const now = Date.now();
     const shortestMs = Math.min(keep.runsDays, keep.logsDays) * DAY_MS;
-    const oldLogs = await logs.lastWrittenBefore(new Date(now - shortestMs));
+    const allLogs = await logs.lastWrittenBefore(new Date(now));
+    const surplus = surplusTrees(allLogs, keep);
+    const oldLogs = allLogs.filter(
+      ({ run, at }) => now - at.getTime() > shortestMs || surplus.has(topRunOf(run)),
+    );
     let forgotten = 0;
     for (let i = 0; i < oldLogs.length && forgotten < MAX_PER_TURN && !isLeaving(); i += BATCH_SIZE) {
       const batch = oldLogs.slice(i, i + BATCH_SIZE);
@@ -195,4 +211,24 @@ export class Retention {
     const states = runs.map((run) => redis.hget(`${prefix}:run:${run}`, 'state'));
     return (await Promise.all(states)).map((state) => (state ?? undefined) as RunState | undefined);
   }
+}
+
+function limitsOf(keep: Keep, job: string): { readonly successful: number; readonly failed: number } {
+  return { successful: keep.successfulRunsByJob?.[job] ?? Infinity, failed: keep.failedRuns ?? Infinity };
+}
+
+/**
+ * The top runs of the trees that have a log here, beyond the number that their job keeps. This finds the logs of
+ * deleted child runs, and of runs that another machine has deleted. The newer logs of unknown runs stay, because they
+ * may be all that is left after a restore.
+ */
+function surplusTrees(logs: readonly { run: string; at: Date }[], keep: Keep): Set<string> {
+  const newestFirst = logs.toSorted((a, b) => b.at.getTime() - a.at.getTime());
+  const treesByJob = Map.groupBy(new Set(newestFirst.map(({ run }) => topRunOf(run))), rootJobOf);
+  return new Set(
+    [...treesByJob].flatMap(([job, trees]) => {
+      const { successful, failed } = limitsOf(keep, job);
+      return trees.slice(successful + failed);
+    }),
+  );
 }

@@ -30,7 +30,7 @@ ssh: ${inline(ssh)}
 http:
   tokens:
     - { name: admin, may: operate, sha256: "${tokenHash}" }
-keep: { successfulRuns: 500 }   # of each job, so that Redis stops growing
+keep: { successfulRuns: 500, failedRuns: 500 }   # of each job, so that Redis stops growing
 windows: { nightly: { open: "22:00", startBy: "04:00", backBy: "05:00" } }
 jobs:
   reboot-hypervisors:

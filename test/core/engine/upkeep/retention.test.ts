@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { CronJob } from '../../../../src/core/engine/cron.ts';
 import type { Engine } from '../../../../src/core/engine/engine.ts';
 import type { Job } from '../../../../src/core/engine/job.ts';
+import { DISMISSED_FAILURES } from '../../../../src/core/engine/open-failures.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';
 import { CLI, type Context, jobOf, KIM } from '../support/jobs.ts';
 
@@ -79,6 +80,65 @@ describe('runs', () => {
 
     for (let n = 3; n < 16; n += 1) await age(`check~${n}`, 2 + 1 / n);
     expect(await engine.forget()).toMatchObject({ runs: 1 });
+  });
+
+  describe('with a limit on failed runs', () => {
+    const keep = { successfulRunsByJob: { check: 10 }, failedRuns: 12 };
+    const logCount = () => readdirSync(join(testBed.stateDir, 'logs')).length;
+
+    it('keeps as many runs after each day on which all of them have failed or were cancelled', async () => {
+      const check = jobOf(() => Promise.reject(new Error('hv07 is down')));
+      const { engine } = await testBed.engine({ check }, { keep });
+      const kept: number[] = [];
+
+      for (let day = 0; day < 4; day += 1) {
+        for (let n = 0; n < 8; n += 1) {
+          const id = await engine.create({ job: 'check', ...CLI, id: `check~${day}-${n}` });
+          await (n === 0 ? engine.control.cancel(id, KIM) : engine.work(id));
+          await age(id, 10 - day - n / 8);
+        }
+        await engine.forget();
+        kept.push((await engine.runs.ids('check')).length);
+      }
+
+      expect(kept).toEqual([8, 12, 12, 12]);
+      expect(logCount()).toBe(11);
+    });
+
+    it('keeps a run whose failure is open, and one that has not ended', async () => {
+      const check = jobOf(async (ctx) => {
+        if (ctx.runId === 'check~1') return ctx.sleep('rest', 3_600_000);
+        const host = ctx.runId === 'check~0' ? 'hv01' : 'hv02';
+        ctx.note({ subject: `host ${host}`, verdict: 'failed', code: 'target-failed', why: 'it is down' });
+        throw new Error(`${host} is down`);
+      });
+      const { engine } = await testBed.engine({ check }, { keep });
+      for (let n = 0; n < 16; n += 1) await age(await worked(engine, 'check', `check~${n}`), 20 - n);
+
+      expect(await engine.forget()).toMatchObject({ runs: 2 });
+      expect((await engine.runs.ids('check')).slice(-3)).toEqual(['check~4', 'check~1', 'check~0']);
+
+      await engine.control.setRow({ table: DISMISSED_FAILURES, key: 'check~0', value: 'check~0' }, KIM);
+      expect(await engine.forget()).toMatchObject({ runs: 1 });
+    });
+
+    it('limits the logs of runs and child runs that are no longer in Redis', async () => {
+      const { engine } = await testBed.engine({ check: quiet }, { keep });
+      for (let n = 0; n < 25; n += 1)
+        for (const run of [`check~${n}`, `check~${n}~child`]) {
+          engine.logs.open('check', run).close();
+          const then = Date.now() / 1000 - (30 - n) * 86_400;
+          utimesSync(logOf(run), then, then);
+        }
+      const withoutLimit = await testBed.engine(
+        { check: quiet },
+        { keep: { ...keep, failedRuns: undefined } },
+      );
+      expect(await withoutLimit.engine.forget()).toEqual(NOTHING);
+
+      expect(await engine.forget()).toEqual({ ...NOTHING, logs: 6 });
+      expect([existsSync(logOf('check~2~child')), existsSync(logOf('check~3'))]).toEqual([false, true]);
+    });
   });
 
   it('deletes expired runs with all their Redis keys', async () => {

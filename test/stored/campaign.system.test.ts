@@ -117,7 +117,9 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
   it("an upgrade keeps the operators' stored decisions and the request that started the campaign", async () => {
     const { engine } = installation;
     const now = new Date(site.world.now);
-    expect((await listClaims(engine.control, now)).map(({ hypervisor }) => hypervisor)).toEqual(['hv03']);
+    expect((await listClaims(engine.control, now.getTime())).map(({ hypervisor }) => hypervisor)).toEqual([
+      'hv03',
+    ]);
     expect((await listExemptions(engine.control, now)).map(({ key }) => key)).toEqual(['cve CVE-2026-1003']);
     const bounced = [...(await listAddresses(engine.control))].map(({ address }) => address);
     expect(bounced.toSorted()).toEqual(['bob@beta.example', 'carol@gamma.example', 'heidi@theta.example']);

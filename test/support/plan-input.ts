@@ -7,7 +7,7 @@ import type { Exclusions } from '../../src/modules/hypervisors/state/exclusions.
 import { ANY_ROOM } from '../../src/modules/openstack/fleet/capacity-rules.ts';
 
 export const NO_EXCLUSIONS: Exclusions = {
-  now: new Date(0),
+  now: 0,
   zone: 'UTC',
   claims: {},
   breakers: {},

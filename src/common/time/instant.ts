@@ -3,6 +3,12 @@
 /** Milliseconds since 1970-01-01T00:00Z, as `Date.now()` returns them. */
 export type EpochMs = number;
 
+/** The present time, and the time zone in which people read times. */
+export interface Present {
+  readonly now: EpochMs;
+  readonly zone: string;
+}
+
 /** The form of an instant in rows, journals and JSON. */
 export function toIso(instant: EpochMs): string {
   return new Date(instant).toISOString();

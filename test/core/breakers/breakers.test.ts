@@ -4,7 +4,7 @@ import { type Breaker, whyBroken } from '../../../src/core/breakers/breakers.ts'
 import { openBreakers } from '../../../src/modules/hypervisors/state/reboot-breakers.ts';
 import type { RebootRecord } from '../../../src/modules/hypervisors/tables/reboots.ts';
 
-const NOW = new Date('2026-11-24T22:41:00Z');
+const NOW = Date.parse('2026-11-24T22:41:00Z');
 const RULE = { failures: 3, days: 7, perKernel: false };
 
 function failed(at: string, kernel = '6.1.0-28'): RebootRecord {

@@ -6,6 +6,7 @@ import { shortName } from '../../../common/names.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import {
   type ActionContext,
   defineAction,
@@ -72,7 +73,7 @@ export const LIST_CLAIMS = defineAction({
   id: 'claims',
   route: ['GET', '/claims', 'List claimed hypervisors'],
   result: z.array(NamedClaim),
-  run: (_, { control, now }) => listClaims(control, now),
+  run: (_, { control, now }) => listClaims(control, now.getTime()),
   description: 'Lists claimed hypervisors, with the operator, expiry time and reason of each claim.',
   print(claims) {
     if (claims.length === 0) return ['No hypervisors are claimed.'];
@@ -82,7 +83,7 @@ export const LIST_CLAIMS = defineAction({
 });
 
 /** Claims that are valid at `now`, in natural order of hypervisors. */
-export async function listClaims(control: RunControl, now: Date): Promise<readonly ShownClaim[]> {
+export async function listClaims(control: RunControl, now: EpochMs): Promise<readonly ShownClaim[]> {
   const rows = [...(await control.rows(CLAIMS))].filter(([, claim]) => !isOver(claim, now));
   return rows
     .map(([hypervisor, claim]) => ({ hypervisor, ...claim }))
@@ -96,7 +97,7 @@ export async function claim(
   now: Date,
 ): Promise<ShownClaim> {
   for (const [key, old] of await control.rows(CLAIMS)) {
-    if (isOver(old, now))
+    if (isOver(old, now.getTime()))
       await control.setRow({ table: CLAIMS, key }, { by: 'nightshift', why: 'the claim expired' });
   }
   const value: Claim = { by, reason, since: now.toISOString(), until: until.toISOString() };
@@ -115,7 +116,7 @@ async function whyUnmatched(
   try {
     const hypervisors = await (await openReadOnlyCloud(config, undefined)).hypervisors();
     const names = hypervisors.map(({ name }) => name);
-    if (idleClaims({ [hypervisor]: claim }, names, new Date(claim.since)).length === 0) return undefined;
+    if (idleClaims({ [hypervisor]: claim }, names, Date.parse(claim.since)).length === 0) return undefined;
     const suggestion = didYouMean(hypervisor, [...names, ...names.map(shortName)]);
     return `This claim has no effect, because there is no hypervisor named ${hypervisor}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`;
   } catch {
@@ -129,7 +130,7 @@ async function unclaim(
   { hypervisor, by, reason }: Omit<ClaimRequest, 'until'>,
   now: Date,
 ): Promise<ShownClaim> {
-  const claims = await listClaims(control, now);
+  const claims = await listClaims(control, now.getTime());
   const existing = claims.find((candidate) => candidate.hypervisor === hypervisor);
   if (existing === undefined) {
     const names = claims.map((other) => other.hypervisor).join(', ');

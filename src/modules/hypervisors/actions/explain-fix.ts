@@ -1,5 +1,6 @@
 /** Answers `why` for a required fix, such as `why CVE-2026-1234`. */
 
+import { toIso } from '../../../common/time/instant.ts';
 import { noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
 import { isMet } from '../state/fixes/fix-evidence.ts';
@@ -21,7 +22,7 @@ export function whyFix(words: string, view: FleetView, consoleUrl = ''): Subject
     fix.hosts
       .flatMap(({ checkedAt }) => checkedAt ?? [])
       .toSorted()
-      .at(-1) ?? now.toISOString();
+      .at(-1) ?? toIso(now);
   const note = { subject: `vulnerability ${fix.id}`, verdict: isMet(fix) ? 'done' : 'open', why: headline };
   const open = new Set(fix.open.map(({ name }) => name));
   const obstructed = groupObstructed(view.hypervisors.filter(({ name }) => open.has(name)));

@@ -1,5 +1,6 @@
 /** Answers `why patching`, which is about the standing rule for security updates, `patchWithin`. */
 
+import { toIso } from '../../../common/time/instant.ts';
 import { noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
 import { addSections } from '../../../core/reports/report.ts';
@@ -16,7 +17,7 @@ export function whyRule(words: string, view: FleetView, consoleUrl = ''): Subjec
     text: `The console has the evidence for any period at ${consoleUrl}${RULE_PATH}`,
   });
   const isDone = rule.machines.length > 0 && rule.machines.every(({ state }) => state === 'up-to-date');
-  const source = { run: forecast?.run ?? '', at: hypervisors[0]?.seenAt ?? now.toISOString() };
+  const source = { run: forecast?.run ?? '', at: hypervisors[0]?.seenAt ?? toIso(now) };
   const note = { subject: 'rule patching', verdict: isDone ? 'done' : 'open', why: report.headline };
   return withReport(noteOf(source, note), report, zone);
 }

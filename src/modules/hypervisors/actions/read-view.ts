@@ -6,7 +6,11 @@ import { parseSite } from '../state/site.ts';
 import type { FactSource } from '../state/stored-facts.ts';
 
 export function readView(engine: ExplainEngine, { config, raw, now }: ExplainContext): Promise<FleetView> {
-  return readFleetView(engineSource(engine), parseSite(raw ? raw.config : config, config.timezone), now);
+  return readFleetView(
+    engineSource(engine),
+    parseSite(raw ? raw.config : config, config.timezone),
+    now.getTime(),
+  );
 }
 
 export function engineSource({ control, runs }: ExplainEngine): FactSource {

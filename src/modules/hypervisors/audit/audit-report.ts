@@ -88,7 +88,7 @@ export function describeAudit(audit: Audit, maxShown: number): StructuredReport 
       resolved,
     ]),
   );
-  const unpatched = obstructedSections(audit.unpatched ?? [], new Date(audit.at));
+  const unpatched = obstructedSections(audit.unpatched ?? [], Date.parse(audit.at));
   const sections = [
     ...unpatched.map((section) => ({
       ...section,

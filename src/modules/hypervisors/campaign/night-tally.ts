@@ -1,5 +1,6 @@
 /** Sorts the hypervisors of a campaign by what became of them, so that each is counted once. */
 
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { toSentences } from '../../../core/reports/text.ts';
 import type { ServerReview } from '../drain/harm/describe-harm.ts';
 import { Verdict } from '../names/verdict.ts';
@@ -88,7 +89,7 @@ export function tallyNight(night: CampaignResult): NightTally {
   const finished = new Set([...rebooted, ...failed, ...upToDate].map(({ name }) => name));
   const takenByOthers = new Set([...byOthers.rebooted, ...byOthers.inProgress]);
 
-  const obstructedAtStart = listObstructed(plan, night.at);
+  const obstructedAtStart = listObstructed(plan, night.at.getTime());
   const obstructed = keepObstructed(
     night.obstructed ?? obstructedAtStart,
     (name) => !finished.has(name) && !takenByOthers.has(name),
@@ -119,12 +120,12 @@ export function tallyNight(night: CampaignResult): NightTally {
   };
 }
 
-export function listObstructed(plan: ReportedPlan, now: Date): readonly Obstructed[] {
+export function listObstructed(plan: ReportedPlan, now: EpochMs): readonly Obstructed[] {
   return plan.obstructed ?? convertEarlierPlan(plan, now);
 }
 
 /** A plan of an earlier release has only a sentence for each hypervisor. */
-function convertEarlierPlan(plan: RebootPlan, now: Date): Obstructed[] {
+function convertEarlierPlan(plan: RebootPlan, now: EpochMs): Obstructed[] {
   const { left: leftDisabled = [], waits, held } = plan;
   const others = held.filter(({ name }) => leftDisabled.every((hypervisor) => hypervisor.name !== name));
   const labelled = [
@@ -136,7 +137,7 @@ function convertEarlierPlan(plan: RebootPlan, now: Date): Obstructed[] {
   const unexplained = {
     code: 'unexplained',
     who: 'operator',
-    since: now.toISOString(),
+    since: toIso(now),
     nextStep: '',
     actions: [],
   } as const;

@@ -2,6 +2,7 @@
 
 import { formatCount, formatDuration, formatEstimate, formatList } from '../../../common/format.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ReportItem, StructuredReport } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { reviewSections } from '../drain/harm/describe-harm.ts';
@@ -46,7 +47,7 @@ const PLAN_COLUMNS = {
 interface PlanFacts {
   readonly limit: number;
   readonly acting: boolean;
-  readonly now: Date;
+  readonly now: EpochMs;
   /** How many reboots the forecast expects to fit into one run. */
   readonly fitting?: number;
 }
@@ -102,7 +103,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
   const { unreached, byOthers } = tally;
   const isUnderWay = stopped === undefined && unreached.length > 0;
   // The first section has the hypervisors that failed on earlier nights. They join tonight's failures.
-  const [earlierFailures, ...obstacleSections] = obstructedSections(tally.obstructed, at);
+  const [earlierFailures, ...obstacleSections] = obstructedSections(tally.obstructed, at.getTime());
   const disabled = newlyDisabled(night);
   const hasLostServer = ({ name }: RebootOutcome) =>
     night.servers?.lost.some(({ isBlamed, hypervisor }) => isBlamed && hypervisor === name);

@@ -3,6 +3,7 @@
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import type { ConsentRequest } from '../../openstack/owners/linked-mail.ts';
@@ -66,10 +67,11 @@ export function findAnswer(
 /** The reply to the question of this run. Consent to one maintenance is never taken for another. */
 export function replyToQuestion(
   replies: readonly OwnerReply[],
-  { run, now }: { readonly run: string; readonly now: Date },
+  { run, now }: { readonly run: string; readonly now: EpochMs },
 ): OwnerReply | undefined {
   const reply = replies.find(({ server }) => server.run === run);
-  const hasExtraTimeRunOut = reply?.answer === 'more-time' && new Date(reply.time ?? 0) <= now;
+  const hasExtraTimeRunOut =
+    reply?.answer === 'more-time' && (reply.time === undefined || Date.parse(reply.time) <= now);
   return hasExtraTimeRunOut ? undefined : reply;
 }
 
@@ -103,7 +105,7 @@ export interface DueMails {
 }
 
 export interface DigestContext {
-  readonly now: Date;
+  readonly now: EpochMs;
   /** The last mail to each address. */
   readonly mails: Readonly<Record<string, LastMail>>;
   /** How long a question waits for others to the same owner. */
@@ -125,7 +127,7 @@ export function findDueMails(
       if (nextMailAt(mails[address], now) !== undefined) return [];
       const asked = ownersQuestions.filter(isToBeAsked);
       const reminded = ownersQuestions.filter((openQuestion) => isToBeReminded(openQuestion, now));
-      const isDue = asked.some(({ question }) => Date.parse(question.at) + gatherMs <= now.getTime());
+      const isDue = asked.some(({ question }) => Date.parse(question.at) + gatherMs <= now);
       if (!isDue && reminded.length === 0) return [];
       return [{ owner: ownersQuestions[0]!.owner!, asked, reminded }];
     },
@@ -137,11 +139,14 @@ export function findDueMails(
 }
 
 /** Earliest time at which all of these servers may be stopped. Notice periods not yet started count from now. */
-export function findEarliestStop({ asked, reminded }: Pick<Digest, 'asked' | 'reminded'>, now: Date): Date {
+export function findEarliestStop(
+  { asked, reminded }: Pick<Digest, 'asked' | 'reminded'>,
+  now: EpochMs,
+): EpochMs {
   const times = [...asked, ...reminded].map(({ question, notice }) =>
-    earliestAfter(notice ?? { at: now.toISOString() }, question.noticeHours).getTime(),
+    earliestAfter(notice ?? { at: toIso(now) }, question.noticeHours),
   );
-  return new Date(Math.max(now.getTime(), ...times));
+  return Math.max(now, ...times);
 }
 
 type AnswerTerms = Pick<OwnerRules, 'deadlineDays' | 'reminderDays'>;
@@ -149,9 +154,9 @@ type AnswerTerms = Pick<OwnerRules, 'deadlineDays' | 'reminderDays'>;
 /** Owners are asked to answer a day before the hypervisor is due, but they get at least a day and the notice period. */
 export function termsForAnswer(
   { deadlineDays, reminderDays, noticeHours }: AnswerTerms & { readonly noticeHours: number },
-  { since, dueAt = Infinity }: { readonly since: Date; readonly dueAt?: number },
+  { since, dueAt = Infinity }: { readonly since: EpochMs; readonly dueAt?: EpochMs },
 ): AnswerTerms {
-  const daysUntilDue = (dueAt - since.getTime()) / DAY_MS;
+  const daysUntilDue = (dueAt - since) / DAY_MS;
   const days = Math.min(deadlineDays, Math.max(daysUntilDue - 1, noticeHours / 24, 1));
   // The reminder keeps its relative place in a shortened period.
   return { deadlineDays: days, reminderDays: reminderDays && reminderDays * (days / deadlineDays) };
@@ -159,16 +164,16 @@ export function termsForAnswer(
 
 /** Returns when to send the reminder, or null for none. By default, it is sent after two thirds of the time. */
 export function remindAt(
-  deadline: Date,
+  deadline: EpochMs,
   { deadlineDays, reminderDays = deadlineDays / 3 }: AnswerTerms,
-): Date | null {
-  return reminderDays === 0 ? null : new Date(deadline.getTime() - reminderDays * DAY_MS);
+): EpochMs | null {
+  return reminderDays === 0 ? null : deadline - reminderDays * DAY_MS;
 }
 
 /** Whether a mail about the question may be due, regardless of its owner. */
 export function mayBeDue(
   question: ConsentRequest,
-  { now, ...known }: NoticeAndAnswer & { readonly now: Date },
+  { now, ...known }: NoticeAndAnswer & { readonly now: EpochMs },
 ): boolean {
   return isToBeAsked(known) || isToBeReminded({ question, ...known }, now);
 }
@@ -179,13 +184,13 @@ function isToBeAsked({ notice, answer }: NoticeAndAnswer): boolean {
 
 function isToBeReminded(
   { question, notice, answer }: NoticeAndAnswer & { readonly question: ConsentRequest },
-  now: Date,
+  now: EpochMs,
 ): boolean {
   const wasMailed = notice !== undefined && notice.email !== null;
   if (!wasMailed || answer !== undefined) return false;
   const wasReminded = notice.remindedAt !== undefined;
   if (wasReminded || question.remindAt === null) return false;
-  return Date.parse(question.remindAt) <= now.getTime() && now.getTime() < Date.parse(question.deadline);
+  return Date.parse(question.remindAt) <= now && now < Date.parse(question.deadline);
 }
 
 /** Status of the question for one server. */
@@ -198,7 +203,7 @@ export type ConsentStatus =
 /** An agreement takes effect once the notice period is over, or at once if there is nobody to notify. */
 export function judgeConsent(
   { answer, notice, refusal }: NoticeAndAnswer & { readonly refusal: OwnerRefusal | undefined },
-  { now, noticeHours }: { now: Date; noticeHours: number },
+  { now, noticeHours }: { now: EpochMs; noticeHours: number },
 ): ConsentStatus {
   if (refusal !== undefined && answer?.is !== 'yes') return { is: 'refused', why: refusal.why, fresh: false };
   if (answer?.is === 'no') return { is: 'refused', why: answer.why, fresh: true };
@@ -208,7 +213,7 @@ export function judgeConsent(
   const isOwnerKnown = notice.email !== null;
   if (isOwnerKnown && earliestAfter(notice, noticeHours) > now)
     return { is: 'open', why: `${noticeText}, and the notice period is not over` };
-  const isAgreedForLater = new Date(answer.from ?? 0) > now;
+  const isAgreedForLater = typeof answer.from === 'string' && Date.parse(answer.from) > now;
   if (isAgreedForLater) return { is: 'open', why: answer.why };
   return { is: 'agreed', answer };
 }

@@ -5,6 +5,7 @@
 
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { ObstacleCode, StubbornCode } from '../names/obstacle.ts';
 import { asReason, type Reason } from '../names/reason.ts';
@@ -34,8 +35,8 @@ export type FailedDepartures = Readonly<Record<string, FailedDeparture>>;
 const BETWEEN_NIGHTS_MS = 12 * HOUR_MS;
 const KEPT_MS = 30 * DAY_MS;
 
-export function isRecent({ at }: FailedDeparture, now: Date): boolean {
-  return now.getTime() - Date.parse(at) < KEPT_MS;
+export function isRecent({ at }: FailedDeparture, now: EpochMs): boolean {
+  return now - Date.parse(at) < KEPT_MS;
 }
 
 const CINDER_DOWN = /Connection to cinder host failed|^ClientException$/;

@@ -2,6 +2,7 @@
 
 import { formatCount } from '../../../common/format.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Mail } from '../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
@@ -36,12 +37,12 @@ export function withFailure(before: FailedArrivals, failure: FailedArrival): Fai
   return isKnown ? before : [...ofOtherServers, failure].slice(-FAILURES_IN_A_ROW);
 }
 
-export function keepsFailing(failures: FailedArrivals, now: Date): boolean {
+export function keepsFailing(failures: FailedArrivals, now: EpochMs): boolean {
   const latest = failures.at(-1);
   if (latest === undefined || failures.length < FAILURES_IN_A_ROW) return false;
   // If all of the servers are stuck on the same source, that source may be at fault instead of the target.
   if (failures.every(({ from, hasStayed }) => hasStayed && from === latest.from)) return false;
-  return now.getTime() - Date.parse(latest.at) < AVOIDED_HOURS * HOUR_MS;
+  return now - Date.parse(latest.at) < AVOIDED_HOURS * HOUR_MS;
 }
 
 /** Tells operators that `target` is avoided from now on. */

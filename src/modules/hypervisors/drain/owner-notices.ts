@@ -2,6 +2,7 @@
 
 import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { Reason } from '../names/reason.ts';
 import type { LastMail, MaintenanceNotice, OwnerRefusal } from '../tables/owner-notices.ts';
@@ -16,9 +17,9 @@ export type MaintenanceNotices = Readonly<Record<string, MaintenanceNotice>>;
 const KEPT_MS = 30 * DAY_MS;
 
 /** Returns when the next mail to an owner may be sent, or undefined if it may be sent now. */
-export function nextMailAt(last: LastMail | undefined, now: Date): Date | undefined {
+export function nextMailAt(last: LastMail | undefined, now: EpochMs): EpochMs | undefined {
   if (last === undefined) return undefined;
-  const next = new Date(Date.parse(last.at) + DAY_MS);
+  const next = Date.parse(last.at) + DAY_MS;
   return next > now ? next : undefined;
 }
 
@@ -26,26 +27,26 @@ export function nextMailAt(last: LastMail | undefined, now: Date): Date | undefi
 export function standingNotice(
   notices: MaintenanceNotices,
   id: string,
-  { now, run }: { readonly now: Date; readonly run?: string | undefined },
+  { now, run }: { readonly now: EpochMs; readonly run?: string | undefined },
 ): MaintenanceNotice | undefined {
   const notice = notices[id];
   if (notice === undefined || (run !== undefined && notice.run !== run)) return undefined;
-  return now.getTime() - Date.parse(notice.at) < KEPT_MS ? notice : undefined;
+  return now - Date.parse(notice.at) < KEPT_MS ? notice : undefined;
 }
 
 /** The refusal that still counts. The owner is not asked again before it ends. */
-export function standingRefusal(refusals: Refusals, id: string, now: Date): OwnerRefusal | undefined {
+export function standingRefusal(refusals: Refusals, id: string, now: EpochMs): OwnerRefusal | undefined {
   const refusal = refusals[id];
   return refusal !== undefined && askedAgainAt(refusal) > now ? refusal : undefined;
 }
 
-export function askedAgainAt({ at, until }: OwnerRefusal): Date {
-  return new Date(until ?? Date.parse(at) + KEPT_MS);
+export function askedAgainAt({ at, until }: OwnerRefusal): EpochMs {
+  return until === undefined ? Date.parse(at) + KEPT_MS : Date.parse(until);
 }
 
 /** End of the notice period. */
-export function earliestAfter({ at }: Pick<MaintenanceNotice, 'at'>, noticeHours: number): Date {
-  return new Date(Date.parse(at) + noticeHours * HOUR_MS);
+export function earliestAfter({ at }: Pick<MaintenanceNotice, 'at'>, noticeHours: number): EpochMs {
+  return Date.parse(at) + noticeHours * HOUR_MS;
 }
 
 /** `alice@alpha.example was notified`, or that no owner is known. */
@@ -65,10 +66,10 @@ export interface TooEarly {
  */
 export function whyTooEarly(
   servers: readonly Server[],
-  { notices, noticeHours, now }: { notices: MaintenanceNotices; noticeHours: number; now: Date },
+  { notices, noticeHours, now }: { notices: MaintenanceNotices; noticeHours: number; now: EpochMs },
 ): TooEarly | undefined {
   if (noticeHours === 0) return undefined;
-  const early = servers.flatMap((server): { server: Server; why: string; from?: Date }[] => {
+  const early = servers.flatMap((server): { server: Server; why: string; from?: EpochMs }[] => {
     const notice = standingNotice(notices, server.id, { now });
     if (notice === undefined) return [{ server, why: 'its owner must be notified first' }];
     const from = earliestAfter(notice, noticeHours);
@@ -80,7 +81,7 @@ export function whyTooEarly(
     early.map(({ server, why }) => ({ name: server.name, why })),
   );
   const tell = early.filter(({ from }) => from === undefined).map(({ server }) => server.id);
-  const lastEnd = new Date(Math.max(...early.map(({ from = now }) => from.getTime())));
-  const until = tell.length === 0 ? lastEnd.toISOString() : undefined;
+  const lastEnd = Math.max(...early.map(({ from = now }) => from));
+  const until = tell.length === 0 ? toIso(lastEnd) : undefined;
   return { reason: { code: 'notice-period', facts: { finding, until } }, tell };
 }

@@ -1,12 +1,13 @@
-/** The nights for which a restart can be announced. All times are in ms since 1970. */
+/** The nights for which a restart can be announced. */
 import { DAY_MS, MINUTE_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
 
 export interface Night {
   /** When the campaign starts. */
-  readonly start: number;
-  readonly startBy: number;
-  readonly end: number;
+  readonly start: EpochMs;
+  readonly startBy: EpochMs;
+  readonly end: EpochMs;
 }
 
 export const NIGHTS_AHEAD = 100;
@@ -17,12 +18,12 @@ const RESERVE_NIGHTS = 2;
 
 /** `scheduled`: the coming starts of the campaign. Without any, somebody is expected to start it once a day. */
 export function comingNights(
-  scheduled: readonly number[],
+  scheduled: readonly EpochMs[],
   window: SiteWindow | undefined,
-  now: Date,
+  now: EpochMs,
 ): Night[] {
-  const daily = Array.from({ length: NIGHTS_AHEAD }, (_, day) => now.getTime() + day * DAY_MS);
-  const nights = new Map<number, Night>();
+  const daily = Array.from({ length: NIGHTS_AHEAD }, (_, day) => now + day * DAY_MS);
+  const nights = new Map<EpochMs, Night>();
   for (const start of scheduled.length > 0 ? scheduled : daily.map((at) => nextOpening(window, at))) {
     const night = nightStartingAt(start, window);
     if (night !== undefined && !nights.has(night.end)) nights.set(night.end, night);
@@ -30,27 +31,27 @@ export function comingNights(
   return [...nights.values()];
 }
 
-function nextOpening(window: SiteWindow | undefined, at: number): number {
+function nextOpening(window: SiteWindow | undefined, at: EpochMs): EpochMs {
   if (window === undefined) return at;
-  const { mayStart, current, next } = windowAt(window.times, window.zone, new Date(at));
+  const { mayStart, current, next } = windowAt(window.times, window.zone, at);
   return (mayStart ? current : next)?.opensAt.getTime() ?? at;
 }
 
-function nightStartingAt(start: number, window: SiteWindow | undefined): Night | undefined {
+function nightStartingAt(start: EpochMs, window: SiteWindow | undefined): Night | undefined {
   if (window === undefined) return { start, startBy: start + SAME_RUN_MS, end: start + DAY_MS };
-  const { mayStart, current } = windowAt(window.times, window.zone, new Date(start));
+  const { mayStart, current } = windowAt(window.times, window.zone, start);
   if (current === undefined || !mayStart) return undefined;
   return { start, startBy: current.startBy.getTime(), end: current.backBy.getTime() };
 }
 
 /** The period to announce for a restart that must not come before `earliest`. */
-export function periodFrom(nights: readonly Night[], earliest: number): { from: number; until: number } {
+export function periodFrom(nights: readonly Night[], earliest: EpochMs): { from: EpochMs; until: EpochMs } {
   const covered = nights.filter(({ startBy }) => earliest < startBy).slice(0, 1 + RESERVE_NIGHTS);
   const from = Math.max(earliest, covered[0]?.start ?? 0);
   return { from, until: covered.at(-1)?.end ?? from + DAY_MS };
 }
 
 /** The start of the last night that ends by the due date, or 0 if there is none. */
-export function lastNightBefore(nights: readonly Night[], dueAt = Infinity): number {
+export function lastNightBefore(nights: readonly Night[], dueAt = Infinity): EpochMs {
   return nights.findLast(({ end }) => end <= dueAt)?.start ?? 0;
 }

@@ -1,5 +1,6 @@
 /** The safeguards of the last resort: whether a server may be restarted without its owner's consent, and from when. */
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
+import { type EpochMs, toIso, withInstants } from '../../../common/time/instant.ts';
 import type { MailReceipt } from '../../../core/engine/job.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
@@ -12,14 +13,14 @@ import { clusterOf, membersToWaitFor } from './cluster-members.ts';
 import { type DrainPolicy, isProtected } from './drain-policy.ts';
 import { askedAgainAt } from './owner-notices.ts';
 
-/** Times are in ms since 1970. `from` includes the notice period and the owner's choice. */
+/** `from` includes the notice period and the owner's choice. */
 export type RestartStatus =
   | { readonly kind: 'barred'; readonly bar: RestartBar }
-  | { readonly kind: 'unannounced'; readonly from: number }
+  | { readonly kind: 'unannounced'; readonly from: EpochMs }
   | {
       readonly kind: 'announced';
-      readonly from: number;
-      readonly until: number;
+      readonly from: EpochMs;
+      readonly until: EpochMs;
       readonly notifiedAt: string;
     };
 
@@ -36,7 +37,7 @@ export interface RestartFacts {
   readonly refusal?: OwnerRefusal;
 }
 
-export function restartStatus(facts: RestartFacts, noticeHours: number, now: Date): RestartStatus {
+export function restartStatus(facts: RestartFacts, noticeHours: number, now: EpochMs): RestartStatus {
   const { receipt, reply, deliveryProblem } = facts;
   const bar = whyNotAnnounceable(facts, now);
   if (bar !== undefined) return { kind: 'barred', bar };
@@ -50,18 +51,18 @@ export function restartStatus(facts: RestartFacts, noticeHours: number, now: Dat
   if (receipt?.state === 'refused' || mayHaveBounced) return { kind: 'barred', bar: { code: 'undelivered' } };
 
   // The notice period begins only when the relay has accepted the mail.
-  const acceptedAt = receipt?.state === 'accepted' ? Date.parse(receipt.at) : now.getTime() + MINUTE_MS;
-  const from = Math.max(Date.parse(notice.from), acceptedAt + noticeHours * HOUR_MS, chosenByOwner);
-  return { kind: 'announced', from, until: Date.parse(notice.until), notifiedAt: notice.at };
+  const acceptedAt = receipt?.state === 'accepted' ? Date.parse(receipt.at) : now + MINUTE_MS;
+  const from = Math.max(notice.from, acceptedAt + noticeHours * HOUR_MS, chosenByOwner);
+  return { kind: 'announced', from, until: notice.until, notifiedAt: notice.at };
 }
 
-export function mayRestartNow(status: RestartStatus | undefined, now: Date): boolean {
-  return status?.kind === 'announced' && status.from <= now.getTime();
+export function mayRestartNow(status: RestartStatus | undefined, now: EpochMs): boolean {
+  return status?.kind === 'announced' && status.from <= now;
 }
 
 function whyNotAnnounceable(
   { owner, needsSecret, deliveryProblem, reply, refusal }: RestartFacts,
-  now: Date,
+  now: EpochMs,
 ): RestartBar | undefined {
   if (needsSecret) return { code: 'needs-secret' };
   if (owner === undefined) return { code: 'no-owner' };
@@ -73,7 +74,7 @@ function whyNotAnnounceable(
       reply: reply.decision === undefined ? reply.id : undefined,
     };
   if (refusal !== undefined && askedAgainAt(refusal) > now)
-    return { code: 'exception', until: askedAgainAt(refusal).toISOString() };
+    return { code: 'exception', until: toIso(askedAgainAt(refusal)) };
   return undefined;
 }
 
@@ -82,12 +83,13 @@ function whyNotAnnounceable(
  * relied on that exception. It is also needed after a delivery problem was cleared, because the owner may have
  * missed the mail.
  */
-function validNotice({ notice, owner = '', reply, deliveryProblem }: RestartFacts, now: Date) {
+function validNotice({ notice, owner = '', reply, deliveryProblem }: RestartFacts, now: EpochMs) {
   if (notice?.restart === undefined || mailKey(notice.email ?? '') !== mailKey(owner)) return undefined;
-  const hasLapsed = new Date(notice.restart.until) <= now;
+  const restart = withInstants(notice.restart, 'from', 'until');
+  const hasLapsed = restart.until <= now;
   const isDeclinedSince = reply?.decision?.verdict === 'declined' && reply.decision.at > notice.at;
   const isClearedSince = deliveryProblem?.state === 'clear' && deliveryProblem.since > notice.at;
-  return hasLapsed || isDeclinedSince || isClearedSince ? undefined : { ...notice.restart, at: notice.at };
+  return hasLapsed || isDeclinedSince || isClearedSince ? undefined : { ...restart, at: notice.at };
 }
 
 interface Surroundings {

@@ -1,6 +1,7 @@
 /** The work left for a campaign: hypervisors that it will reboot by itself, and those that need somebody to act. */
 
 import { HOUR_MS } from '../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import { rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
 import { decideDrain } from '../drain/drain-policy.ts';
@@ -22,10 +23,10 @@ export interface StalledHypervisor {
 }
 
 export type QueuedReboot = PlannedReboot & {
-  /** When its notice periods have ended, in ms since 1970. A run waits for this time if it falls into its night. */
-  readonly notBefore: number;
+  /** When its notice periods have ended. A run waits for this time if it falls into its night. */
+  readonly notBefore: EpochMs;
   /** When its claim has ended, and the times that its owners have chosen have come. Earlier runs leave it out. */
-  readonly freeFrom: number;
+  readonly freeFrom: EpochMs;
 };
 
 export interface Backlog {
@@ -67,7 +68,7 @@ export function withMaintenancesAsClaims<Question extends RebootPlanInput>(
     const isUnderWay = runOf(disabled) === run && !ended.includes(run);
     if (!isUnderWay) return host;
     const outlastsClaim = (claimOn(claims, host.name)?.until ?? '') < until;
-    if (outlastsClaim) claims[host.name] = { by, reason, since: exclusions.now.toISOString(), until };
+    if (outlastsClaim) claims[host.name] = { by, reason, since: toIso(exclusions.now), until };
     return enabled;
   });
   return { ...input, fleet: { ...fleet, hypervisors }, exclusions: { ...exclusions, claims } };
@@ -157,7 +158,7 @@ function endOfNotice(input: RebootPlanInput, server: Server, nextRun: number): n
   const sentNotice = standingNotice(notice.notices, server.id, exclusions);
   if (sentNotice === undefined) return nextRun + notice.noticeHours * HOUR_MS;
   const isOwnerKnown = sentNotice.email !== null;
-  return isOwnerKnown ? earliestAfter(sentNotice, notice.noticeHours).getTime() : 0;
+  return isOwnerKnown ? earliestAfter(sentNotice, notice.noticeHours) : 0;
 }
 
 /** Returns the servers that cannot leave blocked hypervisors, and the planner's input if their owners shut them down. */

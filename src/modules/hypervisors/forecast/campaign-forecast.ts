@@ -1,5 +1,6 @@
 /** The forecast for a campaign: when it ends, and which changes would meet a deadline that it misses. */
 
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { kindOf } from '../campaign/parallel/parallel-assignment.ts';
 import { comingNights } from '../drain/restart-nights.ts';
@@ -21,7 +22,6 @@ import { type Assumption, chooseAdvice } from './choose-advice.ts';
 import { countPossibleDrains, type DrainRules, type PossibleDrains } from './possible-drains.ts';
 import { estimateWaits, type WaitOutlook } from './wait-outlook.ts';
 
-/** Times are in ms since 1970. */
 export interface ForecastInput {
   /** The input of the planner: the fleet, the needs of its hypervisors and the site's rules. */
   readonly question: RebootPlanInput;
@@ -29,7 +29,7 @@ export interface ForecastInput {
   readonly scenario: Scenario;
   readonly rules: DrainRules;
   /** The earliest due date of each hypervisor that has one. */
-  readonly due: Readonly<Record<string, number>>;
+  readonly due: Readonly<Record<string, EpochMs>>;
   /** The part of a drain that does not depend on its size. */
   readonly settleSeconds: number;
   /** The time that a hypervisor takes besides its drain and its boot. */
@@ -44,7 +44,7 @@ export interface Suggestion {
   readonly settings: Advice;
   /** A longer window that is needed as well, but only if migrations turn out to be as slow as assumed. */
   readonly ifSlow?: Advice;
-  readonly finish: number;
+  readonly finish: EpochMs;
   /** Whether every hypervisor then meets its due date. */
   readonly isEnough: boolean;
   /** The number of hypervisors that stay blocked. */
@@ -54,14 +54,14 @@ export interface Suggestion {
 export interface CampaignForecast extends Projection {
   readonly pace: AveragePace;
   /** When the campaign ends if drains are slow and some fail. Absent until a reboot has been measured. */
-  readonly latest?: number;
+  readonly latest?: EpochMs;
   readonly waits: WaitOutlook;
   /** Whether a hypervisor is rebooted only in the last run before its due date. */
   readonly isTight?: boolean;
   /** The servers whose owners can unblock a hypervisor, and the outcome if they do so before the next run. */
   readonly owners?: {
     readonly servers: readonly Server[];
-    readonly finish?: number;
+    readonly finish?: EpochMs;
     readonly blocked: number;
   };
   /** The change that meets the deadline or comes closest to it. It assumes that those owners help. */
@@ -128,7 +128,7 @@ function createProjector(input: ForecastInput): Projector {
         ...question.lastResort,
         nights: comingNights(starts, window, now),
       };
-      return planBacklog({ ...question, makeRoom, lastResort }, starts[0] ?? now.getTime());
+      return planBacklog({ ...question, makeRoom, lastResort }, starts[0] ?? now);
     });
   const backlog = plan(applyChanges(input.scenario, []));
 
@@ -164,7 +164,7 @@ function suggestChanges({ backlog, pace, project }: Projector, input: ForecastIn
   const pending = new Set([...backlog.queue, ...backlog.blocked].map(({ name }) => name));
   const openDueDates = Object.entries(input.due).filter(([name]) => pending.has(name));
   // A date that has passed must not hide the advice for the dates that can still be met.
-  const futureDueDates = openDueDates.filter(([, dueAt]) => dueAt > question.exclusions.now.getTime());
+  const futureDueDates = openDueDates.filter(([, dueAt]) => dueAt > question.exclusions.now);
   const due = Object.fromEntries(futureDueDates.length > 0 ? futureDueDates : openDueDates);
   const speedups = listSpeedups(scenario, backlog, question);
   const advice = chooseAdvice(speedups, due, (changes, assumption) => project(changes, assumption).dates);
@@ -206,13 +206,13 @@ const ACCEPTED_RISK = 0.1;
 
 /**
  * Returns when the campaign ends if some hypervisors fail, or undefined if there is nothing to do. `ends` says when
- * each is back without failures, the earliest first, in ms since 1970. A failure may end a night or leave a hypervisor
+ * each is back without failures, the earliest first. A failure may end a night or leave a hypervisor
  * for the next, so the end moves by the runs that the expected failures take, and at least by one run.
  */
 function latestFinish(
-  ends: readonly number[],
-  { starts, records }: { readonly starts: readonly number[]; readonly records: RebootRecords },
-): number | undefined {
+  ends: readonly EpochMs[],
+  { starts, records }: { readonly starts: readonly EpochMs[]; readonly records: RebootRecords },
+): EpochMs | undefined {
   const finish = ends.at(-1);
   if (finish === undefined) return undefined;
   const verdicts = Object.values(records).map(({ verdict }) => verdict);

@@ -1,5 +1,6 @@
 /** Simulates the coming runs of a campaign, with its own admission rules and average durations, and without failures. */
 
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
 import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import { SAME_RUN_MS } from '../drain/restart-nights.ts';
@@ -17,16 +18,16 @@ import type { Backlog, QueuedReboot, StalledHypervisor } from './campaign-backlo
 import { ProjectedLoad } from './projected-load.ts';
 import { fitsWindow, type Outage, projectRun, type RunConditions, type RunTimes } from './projected-run.ts';
 
-/** When a campaign runs, and what else is known about it besides its options. Times are in ms since 1970. */
+/** When a campaign runs, and what else is known about it besides its options. */
 export interface CampaignRuns {
-  readonly starts: readonly number[];
+  readonly starts: readonly EpochMs[];
   /** The schedule and `engine.concurrency`, for advice. */
   readonly cron?: string;
   readonly concurrency?: number;
   /** If set, advice leaves the schedule, the window, the budgets and the rings as they are. */
   readonly keepsCalendar?: boolean;
   /** The end of the customers' notice period. Earlier runs do nothing. */
-  readonly notBefore?: number;
+  readonly notBefore?: EpochMs;
 }
 
 /** The settings that decide how fast a campaign is. */
@@ -42,11 +43,11 @@ export interface Scenario extends CampaignRuns {
 
 export interface Projection {
   /** When each hypervisor is back in service, the earliest first. */
-  readonly ends: readonly number[];
+  readonly ends: readonly EpochMs[];
   /** The same times, by hypervisor. */
-  readonly dates: Readonly<Record<string, number>>;
+  readonly dates: Readonly<Record<string, EpochMs>>;
   /** How many of them fit into the first run that reboots any. */
-  readonly firstRun: number;
+  readonly firstRun: EpochMs;
   /** Hypervisors that no run reaches. */
   readonly blocked: readonly StalledHypervisor[];
 }
@@ -146,7 +147,7 @@ class ProjectedCampaign {
       needs: this.#needs,
       lost: [],
       admission: { ...question.admission, window, budgets, ringDays },
-      exclusions: { ...question.exclusions, records: this.#records, now: new Date(times.start) },
+      exclusions: { ...question.exclusions, records: this.#records, now: times.start },
     };
     const withRoom = queue.filter((planned) => !waitsForRoom(planned)).map(({ name }) => name);
     const { rings, budget } = admissionRules(input, withRoom);
@@ -183,7 +184,7 @@ class ProjectedCampaign {
   #recordReboot({ planned: { name }, took, end }: Outage): void {
     const need = this.#needs[name];
     this.#records[name] = recordOf(this.#records[name], {
-      at: new Date(end).toISOString(),
+      at: toIso(end),
       verdict: Verdict.rebooted,
       why: 'projected',
       run: '',
@@ -200,11 +201,11 @@ class ProjectedCampaign {
 /** Returns undefined if the window is closed at `start`. */
 function findRunTimes(
   window: SiteWindow | undefined,
-  start: number,
-  starts: readonly number[],
+  start: EpochMs,
+  starts: readonly EpochMs[],
 ): RunTimes | undefined {
   if (window === undefined) return { start, startBy: Infinity, backBy: Infinity };
-  const { current, mayStart } = windowAt(window.times, window.zone, new Date(start));
+  const { current, mayStart } = windowAt(window.times, window.zone, start);
   if (current === undefined || !mayStart) return undefined;
   return {
     start,
@@ -218,7 +219,7 @@ function findRunTimes(
  * Splits the order of a run by the time at which each hypervisor may begin, the earliest first. Like a real run, it
  * first reboots those that are ready, and then waits for each notice period that ends later in the night.
  */
-function groupByEndOfNotice(order: readonly PlannedReboot[], start: number): [number, PlannedReboot[]][] {
+function groupByEndOfNotice(order: readonly PlannedReboot[], start: EpochMs): [EpochMs, PlannedReboot[]][] {
   const times = new Map<string, number>();
   for (const { name, notBefore = 0, after = '' } of order) {
     const noticeEnd = notBefore < start + SAME_RUN_MS ? start : notBefore;

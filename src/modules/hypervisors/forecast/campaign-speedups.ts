@@ -2,6 +2,7 @@
 
 import { formatCount } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { instantOf, wallClockAt } from '../../../common/time/local-time.ts';
 import { minutesOf, WEEKDAYS } from '../../../common/time/window.ts';
 import { isOfKind } from '../../openstack/fleet/failure-domains.ts';
@@ -45,7 +46,7 @@ export function listSpeedups(scenario: Scenario, backlog: Backlog, plannerInput:
   ];
   if (scenario.keepsCalendar) return { settings: [...perRun, ...parallel], window: [] };
 
-  const daily = everyDay(scenario, plannerInput.exclusions.now.getTime());
+  const daily = everyDay(scenario, plannerInput.exclusions.now);
   return {
     settings: [...perRun, daily, ...parallel, higherBudgets(scenario), shorterRings(scenario)],
     window: longerWindows(scenario),
@@ -91,7 +92,7 @@ function makingRoom({ makeRoom }: Scenario, { blocked }: Backlog): Speedup[] {
 }
 
 /** The same time of day as `instant`, on each day after `now`. */
-export function dailyStarts(instant: number, now: number, zone: string): number[] {
+export function dailyStarts(instant: EpochMs, now: EpochMs, zone: string): number[] {
   const midnight = Math.floor(wallClockAt(now, zone) / DAY_MS) * DAY_MS;
   const timeOfDay = wallClockAt(instant, zone) % DAY_MS;
   const first = midnight + timeOfDay;
@@ -100,7 +101,7 @@ export function dailyStarts(instant: number, now: number, zone: string): number[
   );
 }
 
-function everyDay({ starts, window, cron }: Scenario, now: number): Speedup[] {
+function everyDay({ starts, window, cron }: Scenario, now: EpochMs): Speedup[] {
   const next = starts.find((start) => start > now);
   if (next === undefined) return [];
   const daily = [...new Set([...starts, ...dailyStarts(next, now, window?.zone ?? 'UTC')])].toSorted(

@@ -1,11 +1,12 @@
 /** The adviser: chooses the smallest change of settings with which a campaign meets its deadlines. */
 
 import { DAY_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { HORIZON_DAYS } from './campaign-projection.ts';
 import type { Speedup, Speedups } from './campaign-speedups.ts';
 
-/** A time for each hypervisor, in ms since 1970. */
-type Dates = Readonly<Record<string, number>>;
+/** A time for each hypervisor. */
+type Dates = Readonly<Record<string, EpochMs>>;
 
 /** How a campaign is assumed to go. With `second-notice`, it is slow, and its restarts must be announced twice. */
 export type Assumption = 'usual' | 'fast' | 'slow' | 'second-notice';

@@ -1,16 +1,17 @@
 /** The hypervisors that have been rebooted since a deadline was set. A later kernel does not make them due again. */
 
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { Verdict } from '../names/verdict.ts';
 import { needsReboot } from '../state/present-need.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import { type RebootRecord, type RebootRecords } from '../tables/reboots.ts';
 
 export type DeadlineProgress = {
-  /** When each hypervisor that is still due was first seen to need a reboot. Times are in ms since 1970. */
-  readonly due: Readonly<Record<string, number>>;
+  /** When each hypervisor that is still due was first seen to need a reboot. */
+  readonly due: Readonly<Record<string, EpochMs>>;
   readonly done: readonly string[];
   /** When the last of them was done; null if none is. */
-  readonly lastAt: number | null;
+  readonly lastAt: EpochMs | null;
 };
 
 export const NO_PROGRESS: DeadlineProgress = { due: {}, done: [], lastAt: null };
@@ -18,15 +19,15 @@ export const NO_PROGRESS: DeadlineProgress = { due: {}, done: [], lastAt: null }
 export function advanceProgress(
   before: DeadlineProgress,
   needs: Readonly<Record<string, RebootNeed>>,
-  { records, now }: { readonly records: RebootRecords; readonly now: Date },
+  { records, now }: { readonly records: RebootRecords; readonly now: EpochMs },
 ): DeadlineProgress {
-  const due: Record<string, number> = {};
+  const due: Record<string, EpochMs> = {};
   const done = new Set(before.done);
   let { lastAt } = before;
   for (const [name, need] of Object.entries(needs)) {
     const dueSince = before.due[name];
     if (dueSince === undefined) {
-      if (needsReboot(need) && !done.has(name)) due[name] = now.getTime();
+      if (needsReboot(need) && !done.has(name)) due[name] = now;
       continue;
     }
     const rebootedAt = listRebootTimes(records[name], need, now).find((time) => time >= dueSince);
@@ -40,9 +41,9 @@ export function advanceProgress(
 }
 
 /** The most exact time comes first. A reboot by somebody else counts from the host's boot time, or else from now. */
-function listRebootTimes(record: RebootRecord | undefined, need: RebootNeed, now: Date): number[] {
+function listRebootTimes(record: RebootRecord | undefined, need: RebootNeed, now: EpochMs): EpochMs[] {
   const times = record?.verdict === Verdict.rebooted ? [Date.parse(record.at)] : [];
   if (need.need !== 'no') return times;
   if (need.bootedAt !== undefined) times.push(Date.parse(need.bootedAt));
-  return [...times, now.getTime()];
+  return [...times, now];
 }

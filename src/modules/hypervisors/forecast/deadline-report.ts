@@ -2,6 +2,7 @@
 
 import { formatCount, formatDuration, formatList } from '../../../common/format.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { renderSections } from '../../../core/reports/render-text.ts';
 import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
@@ -15,12 +16,11 @@ import type { StalledHypervisor } from './campaign-backlog.ts';
 import type { CampaignForecast } from './campaign-forecast.ts';
 import { describeWaitOutlook, type WaitRules } from './wait-outlook.ts';
 
-/** Times are in ms since 1970. */
 interface ReportFacts {
-  readonly now: number;
+  readonly now: EpochMs;
   readonly zone: string;
   /** The earliest due date of each hypervisor that has one. */
-  readonly due: Readonly<Record<string, number>>;
+  readonly due: Readonly<Record<string, EpochMs>>;
   /** The deadlines that no reboot would meet, so that no advice may promise that. */
   readonly beyondReboots?: readonly DueMachine[];
   /** The owners of the servers that block a hypervisor, by server id. */
@@ -35,7 +35,7 @@ interface AdviceFacts {
   readonly due: ReportFacts['due'];
   readonly zone: string;
   /** The due date, if all hypervisors have the same one. */
-  readonly deadline: number | undefined;
+  readonly deadline: EpochMs | undefined;
 }
 
 const OUT_OF_REACH = 'out-of-reach';
@@ -62,7 +62,7 @@ export function describeCampaignForecast(
   );
   const outOfReach = groupOutOfReach(blocked, stuck);
   const allSections = [
-    ...obstructedSections(stuck, new Date(now)),
+    ...obstructedSections(stuck, now),
     {
       key: OUT_OF_REACH,
       title: 'No date',
@@ -80,7 +80,7 @@ export function describeCampaignForecast(
   ];
   const sections = prospects.size === 0 ? [] : withoutEmptySections(allSections);
   return {
-    ...summarizeForecast({ at: now, prospects, due, latest }, { now: new Date(now), zone }),
+    ...summarizeForecast({ at: now, prospects, due, latest }, { now, zone }),
     dates,
     firstRun: forecast.firstRun,
     advice: forecast.suggestion?.settings,

@@ -1,5 +1,6 @@
 /** One projected run of a campaign: which hypervisors of its plan it reaches, and when each is back in service. */
 
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { batchesOf } from '../campaign/parallel/parallel-batches.ts';
 import { MOST_PROPOSALS, whyTooManyOut } from '../campaign/parallel/parallel-scheduler.ts';
 import type { ParallelLimits } from '../drain/parallel-limits.ts';
@@ -21,13 +22,13 @@ export interface RunConditions {
   readonly kinds: ReadonlyMap<string, string>;
 }
 
-/** The start of a run and the limits of its maintenance window, in ms since 1970. */
+/** The start of a run and the limits of its maintenance window. */
 export interface RunTimes {
-  readonly start: number;
+  readonly start: EpochMs;
   /** Until this time, a hypervisor may start even if it is not expected to be back by `backBy`. */
-  readonly earlyUntil?: number;
-  readonly startBy: number;
-  readonly backBy: number;
+  readonly earlyUntil?: EpochMs;
+  readonly startBy: EpochMs;
+  readonly backBy: EpochMs;
 }
 
 interface ProjectedRun extends RunConditions, RunTimes {
@@ -42,13 +43,13 @@ interface ProjectedRun extends RunConditions, RunTimes {
 export interface Outage {
   readonly planned: PlannedReboot;
   readonly took: Took;
-  readonly drainedAt: number;
-  readonly end: number;
+  readonly drainedAt: EpochMs;
+  readonly end: EpochMs;
 }
 
 export function fitsWindow(
   needSeconds: number,
-  at: number,
+  at: EpochMs,
   { earlyUntil = 0, startBy, backBy }: RunTimes,
 ): boolean {
   return at < startBy && (at < earlyUntil || at + needSeconds * 1000 <= backBy);
@@ -79,7 +80,7 @@ export function* projectRun(order: readonly PlannedReboot[], run: ProjectedRun):
 }
 
 interface ParallelState {
-  now: number;
+  now: EpochMs;
   /** The hypervisors whose reboot has not begun. */
   readonly pending: Set<string>;
   /** The hypervisors that are out of service, each with the targets of its servers. */
@@ -155,7 +156,7 @@ function skipToNextEvent(state: ParallelState): void {
 
 function projectOutage(
   planned: PlannedReboot,
-  start: number,
+  start: EpochMs,
   { pace, otherSeconds, load }: ProjectedRun,
 ): Outage {
   const { bootSeconds, drainFactor, settleSeconds } = pace;

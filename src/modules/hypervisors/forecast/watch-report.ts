@@ -1,16 +1,16 @@
 /** The texts of the job watch-deadline: the subject of its daily mail, and its last report. */
 
 import { formatCount, formatDuration, formatInstant } from '../../../common/format.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { formatFinish } from '../state/forecast-summary.ts';
 import type { ForecastRecord } from '../tables/forecasts.ts';
 
-/** Times are in ms since 1970. */
 interface Outcome {
   /** The end of the last reboot. It is undefined while hypervisors are left. */
-  readonly finish: number | undefined;
-  readonly deadline: number;
+  readonly finish: EpochMs | undefined;
+  readonly deadline: EpochMs;
   readonly zone: string;
 }
 
@@ -47,7 +47,7 @@ export function compareForecasts(forecasts: readonly ForecastRecord[], { finish,
   });
   const correctCount = beforeDeadline.filter(({ onTime }) => onTime === met).length;
   const report: StructuredReport = {
-    headline: `The deadline of ${formatInstant(new Date(deadline), zone)} was ${met ? 'met' : 'missed'}.`,
+    headline: `The deadline of ${formatInstant(deadline, zone)} was ${met ? 'met' : 'missed'}.`,
     sections: [
       { key: 'summary', text: outcome },
       {

@@ -1,8 +1,8 @@
 /** What the morning mail says about the site's deadlines, and whether that alone is worth a mail. */
 
 import { formatDay, formatList } from '../../../common/format.ts';
+import { type EpochMs, type Present, toIso } from '../../../common/time/instant.ts';
 import { localDay } from '../../../common/time/local-time.ts';
-import type { LocalNow } from '../../../common/time/parse-deadline.ts';
 import type { Mail } from '../../../core/engine/job.ts';
 import type { ReportSection } from '../../../core/reports/report.ts';
 import {
@@ -38,8 +38,8 @@ interface Risk {
   readonly situation: string;
   /** The subject of the mail. It is absent if the situation alone is not worth one. */
   readonly subject?: string;
-  /** The date that is at risk, in ms since 1970. */
-  readonly deadline?: number;
+  /** The date that is at risk. */
+  readonly deadline?: EpochMs;
 }
 
 /** One deadline in the mail: that of `patchWithin`, of a required fix, or of the option `by`. */
@@ -123,8 +123,8 @@ function describeLateHosts({ hosts, deadline }: FixStatus): string {
 
 /** Describes a deadline that was given with the option `by`. */
 function rebootsTopic({ at, open }: FleetView['watched'][number], view: FleetView): Topic {
-  const id = `by ${new Date(at).toISOString()}`;
-  const title = `Reboots due ${formatDay(new Date(at), view.zone, view.now)}`;
+  const id = `by ${toIso(at)}`;
+  const title = `Reboots due ${formatDay(at, view.zone, view.now)}`;
   if (open.length > 0) {
     const section = { key: id, title, text: describeDeadline(open, view) };
     return { id, section, ...assessRisk('Reboots are', open, view) };
@@ -158,8 +158,8 @@ function ruleTopic(rule: RuleStatus, view: FleetView): Topic {
 }
 
 /** `subjectStart` has the first words of the mail's subject, such as "Reboots are". */
-function assessRisk(subjectStart: string, due: readonly DueMachine[], { now, zone }: LocalNow): Risk {
-  const outlook = judgeDeadline(due, now.getTime());
+function assessRisk(subjectStart: string, due: readonly DueMachine[], { now, zone }: Present): Risk {
+  const outlook = judgeDeadline(due, now);
   if (outlook === undefined || outlook.atRisk.length === 0) return { situation: 'fine' };
   // A deadline that has passed or is blocked must not hide that a later one will be missed, too.
   const next = judgeNextDeadline(due, { now, zone });
@@ -171,7 +171,7 @@ function assessRisk(subjectStart: string, due: readonly DueMachine[], { now, zon
   };
 }
 
-function describeRisk({ kind, deadline }: DeadlineOutlook, { now, zone }: LocalNow): string {
+function describeRisk({ kind, deadline }: DeadlineOutlook, { now, zone }: Present): string {
   if (kind === 'overdue') return 'overdue';
-  return `at risk of missing the deadline of ${formatDay(new Date(deadline), zone, now)}`;
+  return `at risk of missing the deadline of ${formatDay(deadline, zone, now)}`;
 }

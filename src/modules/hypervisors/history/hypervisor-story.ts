@@ -4,6 +4,7 @@ import { isInTree, rootJobOf } from '../../../common/run-names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { withReport } from '../../../core/actions/explain.ts';
 import { evidenceSection } from '../../../core/actions/why-report.ts';
 import type { Note } from '../../../core/engine/job.ts';
@@ -31,7 +32,7 @@ interface StoryFacts {
   readonly earlier?: readonly EarlierNote[];
   /** The day by which the campaign should have rebooted it. */
   readonly expectedBy?: string | undefined;
-  readonly now: Date;
+  readonly now: EpochMs;
   readonly zone: string;
 }
 
@@ -138,11 +139,11 @@ function withoutActions(status: HypervisorStatus): HypervisorStatus {
 /** Every obstacle with its next step, and its age unless it is new or as old as the need for a reboot. */
 export function obstacleSections(
   { name, obstacles, unpatchedSince }: MachineStatus,
-  now: Date,
+  now: EpochMs,
   noun = 'hypervisor',
 ): ReportSection[] {
   const items = mergeAlike(obstacles).map(({ code, cause, since, nextStep, actions }) => {
-    const isAgeObvious = [now.toISOString(), unpatchedSince].some(
+    const isAgeObvious = [toIso(now), unpatchedSince].some(
       (time) => time !== undefined && Math.abs(Date.parse(time) - Date.parse(since)) < DAY_MS / 2,
     );
     const age = isAgeObvious ? '' : reportText`This has been so since ${{ day: since }}.`;

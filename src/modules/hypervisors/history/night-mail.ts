@@ -73,7 +73,10 @@ export function nightMail(
 
 function reminderSubject({ obstructed = [], at }: CampaignResult): string {
   const { length: stuckCount } = listStuck(obstructed);
-  const days = Math.max(0, ...obstructed.filter(needsSomebody).map((group) => daysUnpatched(group, at)));
+  const days = Math.max(
+    0,
+    ...obstructed.filter(needsSomebody).map((group) => daysUnpatched(group, at.getTime())),
+  );
   const upTo = stuckCount === 1 ? '' : 'up to ';
   const age = days === 0 ? '' : ` after ${upTo}${formatCount(days, 'day')}`;
   return `Reminder: ${formatCount(stuckCount, 'hypervisor is', 'hypervisors are')} still not patched${age}`;

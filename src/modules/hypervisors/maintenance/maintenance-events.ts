@@ -1,4 +1,5 @@
 /** When a maintenance reminds operators of its end, and when it ends. */
+import type { EpochMs } from '../../../common/time/instant.ts';
 
 export interface MaintenanceEvent {
   readonly what: 'reminder' | 'end';
@@ -6,10 +7,10 @@ export interface MaintenanceEvent {
 }
 
 /** The events of a maintenance whose end was set at `now`. The reminder of a short one comes half-way. */
-export function eventsOf(until: string | null, now: Date, remindMinutes: number): MaintenanceEvent[] {
+export function eventsOf(until: string | null, now: EpochMs, remindMinutes: number): MaintenanceEvent[] {
   if (until === null) return [];
   const endMs = Date.parse(until);
-  const leadMs = Math.min(remindMinutes * 60_000, (endMs - now.getTime()) / 2);
+  const leadMs = Math.min(remindMinutes * 60_000, (endMs - now) / 2);
   const end = { what: 'end', atMs: endMs } as const;
   return leadMs > 0 ? [{ what: 'reminder', atMs: endMs - leadMs }, end] : [end];
 }

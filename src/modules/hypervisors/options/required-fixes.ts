@@ -1,5 +1,6 @@
 /** The section `fixes` of the configuration: the vulnerabilities that every hypervisor must be protected against. */
 import { z } from 'zod';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { parseDeadline } from '../../../common/time/parse-deadline.ts';
 
 /** The name that stands for the running kernel, whatever its package is called. */
@@ -77,8 +78,7 @@ export type RequiredFix = z.output<typeof FixSchema>;
 /** By the name of the vulnerability. */
 export type RequiredFixes = Readonly<Record<string, RequiredFix>>;
 
-/** In ms since 1970. */
-export function fixDeadline({ by }: RequiredFix, zone: string): number {
+export function fixDeadline({ by }: RequiredFix, zone: string): EpochMs {
   return parseDeadline(by, zone, new Date(0))?.getTime() ?? 0;
 }
 

@@ -1,7 +1,7 @@
 /** The chart of a deadline: the unprotected machines on each day so far, and the forecast from today on. */
 
+import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import { endOfDay, localDay } from '../../../common/time/local-time.ts';
-import type { LocalNow } from '../../../common/time/parse-deadline.ts';
 import { captioned, card, table } from '../../../core/console/parts/blocks.ts';
 import {
   addDays,
@@ -26,17 +26,17 @@ const MAX_DAYS = 30;
 
 /** `firstDay` is the day from which `exposures` are complete. */
 export function deadlineChart(
-  { now, zone }: LocalNow,
+  { now, zone }: Present,
   exposures: readonly Exposure[],
   due: readonly DueMachine[],
   firstDay = '',
 ): HtmlContent {
   if (exposures.length === 0) return undefined;
-  const today = localDay(now.getTime(), zone);
+  const today = localDay(now, zone);
   const actual = countExposed(exposures, { now, zone }).filter(([day]) => day >= firstDay);
   const latest = actual.at(-1)!;
   const forecast = countExpected(due, { now, zone });
-  const outlook = judgeNextDeadline(due, { now, zone }) ?? judgeDeadline(due, now.getTime());
+  const outlook = judgeNextDeadline(due, { now, zone }) ?? judgeDeadline(due, now);
   const deadline = outlook && localDay(outlook.deadline, zone);
   const isDeadlineNear =
     deadline !== undefined && deadline >= actual[0]![0] && deadline <= addDays(today, MAX_DAYS);
@@ -63,15 +63,15 @@ export function deadlineChart(
  * Counts the unprotected machines at the end of each day. The line starts a day earlier, with all machines that were
  * found on the first day.
  */
-function countExposed(exposures: readonly Exposure[], { now, zone }: LocalNow): DayPoint[] {
+function countExposed(exposures: readonly Exposure[], { now, zone }: Present): DayPoint[] {
   const spans = exposures.map(({ name, from, to }) => ({
     name,
     from: Date.parse(from),
     to: to === undefined ? Infinity : Date.parse(to),
   }));
-  const firstDay = localDay(Math.min(now.getTime(), ...spans.map(({ from }) => from)), zone);
-  const lastDay = localDay(Math.min(now.getTime(), Math.max(...spans.map(({ to }) => to))), zone);
-  const count = (foundBefore: number, stillExposedAt: number): number =>
+  const firstDay = localDay(Math.min(now, ...spans.map(({ from }) => from)), zone);
+  const lastDay = localDay(Math.min(now, Math.max(...spans.map(({ to }) => to))), zone);
+  const count = (foundBefore: EpochMs, stillExposedAt: EpochMs): number =>
     new Set(
       spans.filter(({ from, to }) => from < foundBefore && to >= stillExposedAt).map(({ name }) => name),
     ).size;
@@ -84,12 +84,12 @@ function countExposed(exposures: readonly Exposure[], { now, zone }: LocalNow): 
 }
 
 /** Counts the machines that should be left at the end of each coming day, until all that have a date are done. */
-function countExpected(due: readonly DueMachine[], { now, zone }: LocalNow): DayPoint[] {
+function countExpected(due: readonly DueMachine[], { now, zone }: Present): DayPoint[] {
   const finish = lastDate(due.map(({ prospect }) => prospect));
   if (finish === undefined) return [];
   const points: DayPoint[] = [];
   for (let days = 1; days <= MAX_DAYS; days += 1) {
-    const day = addDays(localDay(now.getTime(), zone), days);
+    const day = addDays(localDay(now, zone), days);
     const end = endOfDay(day, zone);
     points.push([day, due.filter(({ prospect }) => typeof prospect !== 'number' || prospect >= end).length]);
     if (end > finish) break;

@@ -1,6 +1,7 @@
 /** The pages of required fixes: the list, and the state of each hypervisor with its evidence. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
+import type { Present } from '../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../core/console/needs.ts';
 import { jobButton } from '../../../core/console/parts/actions.ts';
 import {
@@ -71,14 +72,14 @@ function fixList(visit: Visit, fixes: readonly FixStatus[]): Html {
       name: fix.id,
       tone: isMet(fix) ? 'done' : 'needs',
       href: fixPath(fix.id),
-      detail: summarizeFix(fix, onJobClock(visit)),
+      detail: summarizeFix(fix, presentOf(visit)),
     })),
   );
 }
 
 /** Deadlines are compared with the engine's clock, which is simulated in the demo. */
-function onJobClock({ engine, zone }: Visit) {
-  return { now: engine.clock.now(), zone };
+function presentOf({ engine, zone }: Visit): Present {
+  return { now: engine.clock.now().getTime(), zone };
 }
 
 /** Lists the fixes that are not met yet, on the start page. */
@@ -144,7 +145,7 @@ export const fixPage: PageHandler = async (visit) => {
   const fix = findFix(visit.overview.fixes, visit.params.id);
   const head = heading(fix.id, {
     trail: html`${link('/compliance', 'Compliance')} / ${link(FIXES_PATH, 'Required fixes')}`,
-    lead: html`<strong>${capitalised(countProtected(fix))}.</strong> ${describeFixDeadline(fix, onJobClock(visit))}`,
+    lead: html`<strong>${capitalised(countProtected(fix))}.</strong> ${describeFixDeadline(fix, presentOf(visit))}`,
     aside: buttons(
       jobButton(visit, CAMPAIGN_JOB, 'Check now'),
       linkButton(`${fixPath(fix.id)}/evidence.csv`, 'Download the evidence'),
@@ -229,8 +230,8 @@ function protectedCard(visit: Visit, { hosts }: FixStatus): HtmlContent {
     stateBadge(host),
     host.system,
     describeEvidence(host),
-    host.since && when(host.since, onJobClock(visit)),
-    host.checkedAt && when(host.checkedAt, onJobClock(visit)),
+    host.since && when(host.since, { ...visit, now: visit.engine.clock.now() }),
+    host.checkedAt && when(host.checkedAt, { ...visit, now: visit.engine.clock.now() }),
   ];
   const titles = ['Hypervisor', 'State', 'System', 'Evidence', 'Protected since', 'Last checked'];
   return card(

@@ -18,7 +18,7 @@ const forms: ConsoleForms = {
   claim: {
     async open(visit) {
       const hypervisor = subjectOf(visit, 'hypervisor');
-      const existingClaim = (await listClaims(visit.control, visit.now)).find(
+      const existingClaim = (await listClaims(visit.control, visit.now.getTime())).find(
         (claim) => claim.hypervisor === hypervisor,
       );
       return {
@@ -106,7 +106,7 @@ const forms: ConsoleForms = {
   unclaim: {
     async open(visit) {
       const hypervisor = subjectOf(visit, 'hypervisor');
-      const claim = (await listClaims(visit.control, visit.now)).find(
+      const claim = (await listClaims(visit.control, visit.now.getTime())).find(
         (candidate) => candidate.hypervisor === hypervisor,
       );
       if (claim === undefined) return nothingChanged(`${hypervisor} is not claimed.`);

@@ -63,7 +63,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const seen = overview.observed.get(name)?.seen;
   const load = await control.row(LOADS, name);
   const servers = load === undefined ? [] : await serversListedOn(control, name, load);
-  const claims = await listClaims(control, now);
+  const claims = await listClaims(control, now.getTime());
   const claim = claims.find((candidate) => claimOn({ [candidate.hypervisor]: candidate }, name));
   const run = overview.open.get(tile.run ?? '');
   const needs = overview.needs.filter((need) => need.run !== undefined && need.run === tile.run);
@@ -164,7 +164,7 @@ async function nextStepCard(visit: Visit, tile: FleetTile): Promise<HtmlContent>
   const showsObstacles =
     tile.obstacles.length > 0 && tile.label !== 'failed' && tile.label !== 'in-maintenance';
   const next = showsObstacles
-    ? reportDetails(visit, { sections: obstacleSections(tile, visit.now) })
+    ? reportDetails(visit, { sections: obstacleSections(tile, visit.now.getTime()) })
     : html`<p class="body">${describeNextStep(tile)}</p>`;
   return card(
     'What happens next',

@@ -109,9 +109,10 @@ export default {
 
 function statusSections(
   { hypervisors, fixes, rule, restarts, forecast }: FleetView,
-  time: LocalNow,
+  { now: date, zone }: LocalNow,
 ): ReportSection[] {
-  const { now } = time;
+  const now = date.getTime();
+  const time = { now, zone };
   const items: ReportItem[] = [];
   if (rule !== undefined) items.push({ subject: 'Patching', text: summarizeRule(rule, time) });
   if (restarts.length > 0) items.push({ subject: 'Restarts', text: summarizeRestarts(restarts) });

@@ -1,6 +1,7 @@
 /** The servers that a run has moved, by name, each with its destination and its place in time. */
 
 import { formatCount } from '../../../common/format.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { RunView } from '../../../core/console/console-module.ts';
 import {
   type Badge,
@@ -78,18 +79,17 @@ export function movesCard(visit: Visit, moves: readonly StoryMove[]): HtmlConten
   );
 }
 
-/** A start and an end in ms since 1970. */
-type Span = readonly [from: number, to: number];
+type Span = readonly [from: EpochMs, to: EpochMs];
 
 /** Returns undefined if the move has not begun. */
-function findSpan({ from, to, outcome }: StoryMove, now: number): Span | undefined {
+function findSpan({ from, to, outcome }: StoryMove, now: EpochMs): Span | undefined {
   if (from === undefined) return undefined;
   const isRunning = to === undefined && outcome === 'running';
   return [Date.parse(from), isRunning ? now : Date.parse(to ?? from)];
 }
 
 /** Shows where a move lies within the time of all moves. Even the shortest gets a hundredth of the width. */
-function timelineBar(move: StoryMove, [start, end]: Span, now: number): HtmlContent {
+function timelineBar(move: StoryMove, [start, end]: Span, now: EpochMs): HtmlContent {
   const span = findSpan(move, now);
   if (span === undefined) return undefined;
   const [from, to] = span;

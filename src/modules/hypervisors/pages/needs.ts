@@ -54,7 +54,7 @@ export async function readNeeds(engine: Engine, view: FleetView): Promise<Operat
 }
 
 function unpatchedNeeds(hypervisors: readonly HypervisorStatus[], now: Date): OperatorNeed[] {
-  const urgent = groupObstructed(hypervisors).filter((group) => needsAttention(group, now));
+  const urgent = groupObstructed(hypervisors).filter((group) => needsAttention(group, now.getTime()));
   return urgent.map((group) => {
     const { names, obstacles, unpatchedSince } = group;
     const [name = ''] = names;
@@ -65,7 +65,7 @@ function unpatchedNeeds(hypervisors: readonly HypervisorStatus[], now: Date): Op
       otherwise: `${names.length === 1 ? name : 'These hypervisors'} will not be patched.`,
       since: unpatchedSince ?? obstacles[0]?.since,
       command: `nightshift why ${name}`,
-      item: briefItem(group, now),
+      item: briefItem(group, now.getTime()),
       source: [name, pathTo('hypervisors', name)],
       forms: [],
     };
@@ -122,13 +122,13 @@ async function failedRebootNeeds(
     (await runs.briefs(failed.flatMap(({ run }) => run ?? []))).map((run) => [run.id, run]),
   );
   const claims = Object.fromEntries(
-    (await listClaims(control, clock.now())).map((claim) => [claim.hypervisor, claim]),
+    (await listClaims(control, clock.now().getTime())).map((claim) => [claim.hypervisor, claim]),
   );
   const needs = failed.map(async (status): Promise<OperatorNeed> => {
     const { name, why, run = '' } = status;
     const checks = briefs.has(run) ? failedChecks(await runs.journal(run)) : [];
     const claim = claimOn(claims, name);
-    const item = obstructedItem({ ...status, names: [name] }, clock.now());
+    const item = obstructedItem({ ...status, names: [name] }, clock.now().getTime());
     const claimSentence = claim ? `${quoteReason(`${claim.by} has claimed it`, claim.reason)}.` : '';
     const claimForm = { form: 'claim', label: 'Claim', subject: { hypervisor: name } };
     const resumeForms = resumeLinks(briefs.get(run));

@@ -1,6 +1,7 @@
 /** The timeline of a night: one row for each hypervisor, with its migrations, its reboot and its checks. */
 import { formatDuration } from '../../../common/format.ts';
 import { MINUTE_MS, SECOND_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { wallClockAt } from '../../../common/time/local-time.ts';
 import { badge, link, remark, table } from '../../../core/console/parts/blocks.ts';
 import { asTable, legend, percent } from '../../../core/console/parts/charts.ts';
@@ -18,17 +19,17 @@ const TICK_STEPS_MS = [
 ];
 const MAX_TICKS = 8;
 
-/** Times are in ms since 1970. The ticks are round times, `step` ms apart. */
+/** The ticks are round times, `step` ms apart. */
 interface TimeAxis {
-  readonly from: number;
-  readonly to: number;
+  readonly from: EpochMs;
+  readonly to: EpochMs;
   readonly step: number;
-  readonly ticks: readonly number[];
+  readonly ticks: readonly EpochMs[];
 }
 
 /** The axis shows the whole window only if that leaves the bars readable. */
 export function timeAxis(
-  work: { readonly from: number; readonly to: number },
+  work: { readonly from: EpochMs; readonly to: EpochMs },
   window: CampaignEntry['window'],
   zone: string,
 ): TimeAxis {
@@ -100,12 +101,12 @@ function drawTimeline(
   ]);
 }
 
-function toX(at: number, { from, to }: TimeAxis): string {
+function toX(at: EpochMs, { from, to }: TimeAxis): string {
   return percent(at - from, to - from);
 }
 
 /** Returns 0 at the left end of the axis, and 1 at its right end. */
-function toShare(at: number, { from, to }: TimeAxis): number {
+function toShare(at: EpochMs, { from, to }: TimeAxis): number {
   return to === from ? 0 : (at - from) / (to - from);
 }
 

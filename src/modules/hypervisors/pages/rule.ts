@@ -134,7 +134,7 @@ export function ruleNeeds({ rule, hypervisors, controllers, now }: FleetView): O
     [...hypervisors, ...controllers].filter((machine) => needsSomebody(machine)).map(({ name }) => name),
   );
   const others = rule?.due.filter(({ name }) => !explained.has(name)) ?? [];
-  const { atRisk = [] } = judgeDeadline(others, now.getTime()) ?? {};
+  const { atRisk = [] } = judgeDeadline(others, now) ?? {};
   if (atRisk.length === 0) return [];
   const names = atRisk.map(({ name }) => name);
   const text = `As things stand, ${formatList(names, 3)} will not be patched in time.`;

@@ -1,6 +1,7 @@
 /** The rows of a night's timeline: one for each hypervisor, or one for each group of them in a large night. */
 import { formatCount, formatList } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Badge } from '../../../core/console/parts/blocks.ts';
 import { byUrgency } from '../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
@@ -18,8 +19,8 @@ const VERDICTS: Readonly<Record<RebootEntry['verdict'], Badge>> = {
   running: { tone: 'running', word: 'in progress' },
 };
 
-/** The mark is a CSS class, and `looking` is the thin line behind a whole drain. Times are in ms since 1970. */
-type Bar = readonly [mark: string, from: number, to: number];
+/** The mark is a CSS class, and `looking` is the thin line behind a whole drain. */
+type Bar = readonly [mark: string, from: EpochMs, to: EpochMs];
 
 export interface TimelineRow extends Badge {
   readonly name: string;
@@ -30,15 +31,15 @@ export interface TimelineRow extends Badge {
   readonly note?: string | false;
   /** The number of migrated servers. */
   readonly moved: number;
-  readonly from: number;
-  readonly to: number;
+  readonly from: EpochMs;
+  readonly to: EpochMs;
   readonly bars: readonly Bar[];
 }
 
 /** Returns the rows in the order in which their work began. Only the runs in `keptRuns` still have a page. */
 export function timelineRows(
   entries: readonly (RebootEntry | DefragmentEntry)[],
-  { now, keptRuns }: { readonly now: number; readonly keptRuns: ReadonlySet<string> },
+  { now, keptRuns }: { readonly now: EpochMs; readonly keptRuns: ReadonlySet<string> },
 ): TimelineRow[] {
   const rows = entries.flatMap((entry): TimelineRow[] => {
     const bars = listBars(entry, now);
@@ -55,7 +56,7 @@ export function timelineRows(
   return rows.toSorted((a, b) => a.from - b.from);
 }
 
-function listBars(entry: RebootEntry | DefragmentEntry, now: number): Bar[] {
+function listBars(entry: RebootEntry | DefragmentEntry, now: EpochMs): Bar[] {
   const isOpen = entry.kind === 'reboot' && entry.verdict === 'running';
   const blocks = entry.moves.map(
     ([from, to, outcome]): Bar => [

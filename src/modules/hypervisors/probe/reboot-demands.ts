@@ -3,6 +3,7 @@
 import { formatCount } from '../../../common/format.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { RebootRequest } from '../tables/reboot-requests.ts';
 import type { HostBoot } from './host-boot.ts';
 
@@ -19,7 +20,7 @@ export interface RebootDemands {
   readonly maxUptimeDays: number | undefined;
   /** According to the site's probe. */
   readonly hasStagedFirmware: boolean;
-  readonly now: Date;
+  readonly now: EpochMs;
 }
 
 /** Any boot after the request fulfils it, no matter who caused it. */
@@ -37,7 +38,7 @@ export function demandsOn(
     code: `request:${by}:${reason}`,
     why: quoteReason(`requested by ${by}`, reason),
   }));
-  const uptimeDays = boot.bootedAt === undefined ? 0 : (now.getTime() - Date.parse(boot.bootedAt)) / DAY_MS;
+  const uptimeDays = boot.bootedAt === undefined ? 0 : (now - Date.parse(boot.bootedAt)) / DAY_MS;
   if (uptimeDays >= maxUptimeDays)
     reasons.push({
       code: 'uptime',

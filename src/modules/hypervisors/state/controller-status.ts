@@ -1,4 +1,6 @@
 /** Derives the state, the obstacles and the expected date of each controller, by the rules for hypervisors. */
+
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { ROLL_JOB } from '../names/jobs.ts';
 import type { Reason } from '../names/reason.ts';
 import {
@@ -30,7 +32,7 @@ export interface ControllerStatus extends MachineStatus {
 
 interface ControllerFacts {
   readonly site: Site;
-  readonly now: Date;
+  readonly now: EpochMs;
   readonly seen: SeenMachine | undefined;
   readonly forecast: RollForecast | undefined;
   /** The controllers that a run has left without passing their checks, by name. */
@@ -41,7 +43,7 @@ export async function readControllers(
   source: FactSource,
   site: Site,
   hypervisors: readonly string[],
-  now: Date,
+  now: EpochMs,
 ): Promise<ControllerStatus[]> {
   const names = controllersOf(site.roll.options, hypervisors);
   if (names.length === 0) return [];
@@ -102,5 +104,5 @@ function findDate({ forecast, seen, site, now, failures }: ControllerFacts): Pro
     fingerprint: site.fingerprints?.roll,
     unpatchedSince: seen?.unpatched?.since,
   });
-  return validity === 'valid' && forecast.finishAt > now.getTime() ? forecast.finishAt : 'undated';
+  return validity === 'valid' && forecast.finishAt > now ? forecast.finishAt : 'undated';
 }

@@ -1,19 +1,19 @@
-/** Whether a deadline will be met, from the due date and the prospect of each machine. Times are in ms since 1970. */
+/** Whether a deadline will be met, from the due date and the prospect of each machine. */
 
 import { formatCount, formatDay, formatList } from '../../../common/format.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
+import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import { localDay } from '../../../common/time/local-time.ts';
-import type { LocalNow } from '../../../common/time/parse-deadline.ts';
 
 /**
  * When a machine should be patched. It is `stuck` if somebody has to act first, and `undated` if no forecast covers
  * it.
  */
-export type Prospect = number | 'stuck' | 'undated';
+export type Prospect = EpochMs | 'stuck' | 'undated';
 
 export interface DueMachine {
   readonly name: string;
-  readonly due: number;
+  readonly due: EpochMs;
   readonly prospect: Prospect;
   readonly isController?: boolean;
   /** No reboot would meet this deadline, for example because no mirror has the fix. */
@@ -28,23 +28,23 @@ const MAX_NAMED = 3;
 export interface DeadlineOutlook {
   readonly kind: (typeof OUTLOOKS)[number];
   /** The earliest due date of the machines with the worst outlook. */
-  readonly deadline: number;
+  readonly deadline: EpochMs;
   /** The machines that have missed their due date, or will as things stand. */
   readonly atRisk: readonly DueMachine[];
   /** The machines at risk that miss `deadline` itself, and not a later due date. */
   readonly missing: readonly DueMachine[];
   /** When the last machine that has a date should be patched. */
-  readonly finish: number | undefined;
+  readonly finish: EpochMs | undefined;
 }
 
-function judgeMachine({ due, prospect }: DueMachine, now: number): DeadlineOutlook['kind'] {
+function judgeMachine({ due, prospect }: DueMachine, now: EpochMs): DeadlineOutlook['kind'] {
   if (due < now) return 'overdue';
   if (typeof prospect !== 'number') return prospect;
   return prospect > due ? 'late' : 'on-track';
 }
 
 /** Returns undefined if nothing is due. A machine may be listed with several due dates. */
-export function judgeDeadline(machines: readonly DueMachine[], now: number): DeadlineOutlook | undefined {
+export function judgeDeadline(machines: readonly DueMachine[], now: EpochMs): DeadlineOutlook | undefined {
   const byKind = Object.groupBy(machines, (machine) => judgeMachine(machine, now));
   const kind = OUTLOOKS.find((outlook) => outlook in byKind);
   if (kind === undefined) return undefined;
@@ -69,13 +69,13 @@ export function judgeDeadline(machines: readonly DueMachine[], now: number): Dea
  */
 export function judgeNextDeadline(
   machines: readonly DueMachine[],
-  { now, zone }: LocalNow,
+  { now, zone }: Present,
 ): DeadlineOutlook | undefined {
-  const worst = judgeDeadline(machines, now.getTime());
+  const worst = judgeDeadline(machines, now);
   if (worst?.kind !== 'overdue' && worst?.kind !== 'stuck') return undefined;
   const worstDay = localDay(worst.deadline, zone);
-  const later = machines.filter(({ due }) => due >= now.getTime() && localDay(due, zone) > worstDay);
-  return judgeDeadline(later, now.getTime());
+  const later = machines.filter(({ due }) => due >= now && localDay(due, zone) > worstDay);
+  return judgeDeadline(later, now);
 }
 
 export function lastDate(prospects: readonly Prospect[]): number | undefined {
@@ -108,10 +108,10 @@ export function describeOutlook(outlook: DeadlineOutlook, date: string): string 
 }
 
 /** Answers "will we make it?". */
-export function describeDeadline(machines: readonly DueMachine[], { now, zone }: LocalNow): string {
-  const outlook = judgeDeadline(machines, now.getTime());
+export function describeDeadline(machines: readonly DueMachine[], { now, zone }: Present): string {
+  const outlook = judgeDeadline(machines, now);
   if (outlook === undefined) return '';
-  const day = (time: number): string => formatDay(new Date(time), zone, now);
+  const day = (time: EpochMs): string => formatDay(time, zone, now);
   const sentences = [describeOutlook(outlook, day(outlook.deadline))];
   const earliestUndated = Math.min(
     ...machines.filter(({ prospect }) => prospect === 'undated').map(({ due }) => due),

@@ -1,5 +1,6 @@
 /** Exclusions from rebooting: claims by people, open breakers and reboots known to be futile. */
 
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { type Breakers, whyBroken } from '../../../core/breakers/breakers.ts';
 import type { Reason } from '../names/reason.ts';
 import { type Claims, currentClaim } from '../tables/claims.ts';
@@ -9,7 +10,7 @@ import { ALL_REBOOTS, kernelBreaker } from './reboot-breakers.ts';
 
 /** The exclusions as they were when the fleet was read. */
 export interface Exclusions {
-  readonly now: Date;
+  readonly now: EpochMs;
   /** Time zone for times shown to people. */
   readonly zone: string;
   readonly claims: Claims;

@@ -1,6 +1,7 @@
 /** What `status` and the console's start page say about the hypervisors that are not patched yet. */
 
 import { formatList } from '../../../common/format.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import type { ForecastRecord } from '../tables/forecasts.ts';
 import { type HypervisorStatus, stateName } from './hypervisor-status.ts';
@@ -32,7 +33,7 @@ const PREDICATES: Partial<Record<HypervisorStatus['label'], readonly [one: strin
 type FinishDate = Pick<ForecastRecord, 'finishAt' | 'undated'>;
 
 /** Whether operators should act now. Otherwise the hypervisors are waiting for others, or for a later night. */
-export function needsAttention(group: Obstructed, now: Date): boolean {
+export function needsAttention(group: Obstructed, now: EpochMs): boolean {
   const isUpToOperators = ({ who, code }: HypervisorObstacle) =>
     who === 'operator' && !KNOWN_TO_OPERATORS.has(code);
   return (
@@ -42,7 +43,7 @@ export function needsAttention(group: Obstructed, now: Date): boolean {
 }
 
 /** Whether `status` lists the hypervisors as waiting for others. An open breaker has its own item for operators. */
-export function isWaitingForOthers(group: Obstructed, now: Date): boolean {
+export function isWaitingForOthers(group: Obstructed, now: EpochMs): boolean {
   const obstacles = group.obstacles.filter(({ code }) => code !== 'breaker-open');
   const isWaiting =
     group.label === 'blocked' || group.label === 'in-maintenance' || needsSomebody({ obstacles });
@@ -53,12 +54,12 @@ export function isWaitingForOthers(group: Obstructed, now: Date): boolean {
 export function expectedBy(
   hypervisor: HypervisorStatus,
   forecast: FinishDate | undefined,
-  now: Date,
+  now: EpochMs,
 ): string | undefined {
   const finishAt = forecast?.finishAt ?? undefined;
   const isCovered = isPending(hypervisor) && !forecast?.undated?.includes(hypervisor.name);
   // A date that has passed was wrong.
-  return isCovered && finishAt !== undefined && new Date(finishAt) > now ? finishAt : undefined;
+  return isCovered && finishAt !== undefined && Date.parse(finishAt) > now ? finishAt : undefined;
 }
 
 /** Whether a campaign is going to reboot the hypervisor without anybody's help. */
@@ -75,7 +76,7 @@ export function isPending(hypervisor: HypervisorStatus): boolean {
 export function describeFleet(
   hypervisors: readonly HypervisorStatus[],
   forecast: FinishDate | undefined,
-  now: Date,
+  now: EpochMs,
 ): ReportText {
   if (hypervisors.length === 0)
     return 'No hypervisor has been checked yet. To check them: nightshift run reboot-hypervisors';

@@ -4,7 +4,7 @@
  */
 
 import { byName } from '../../../common/names.ts';
-import type { LocalNow } from '../../../common/time/parse-deadline.ts';
+import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { DEADLINES, type WatchedDeadline } from '../tables/deadlines.ts';
 import { FIX_EVIDENCE } from '../tables/fix-evidence.ts';
@@ -22,7 +22,7 @@ import { type RuleStatus, ruleStatus } from './rule/rule-status.ts';
 import type { Site } from './site.ts';
 import { type FactSource, readStoredFacts } from './stored-facts.ts';
 
-export interface FleetView extends LocalNow {
+export interface FleetView extends Present {
   readonly site: Site;
   /** Those with problems come first, and the others follow by name. */
   readonly hypervisors: readonly HypervisorStatus[];
@@ -42,7 +42,7 @@ export interface FleetView extends LocalNow {
   readonly forecast: ForecastRecord | undefined;
 }
 
-export async function readFleetView(source: FactSource, site: Site, now: Date): Promise<FleetView> {
+export async function readFleetView(source: FactSource, site: Site, now: EpochMs): Promise<FleetView> {
   const [observed, evidence, forecasts, deadlines] = await Promise.all([
     readStoredFacts(source, site, now),
     source.rows(FIX_EVIDENCE),

@@ -2,7 +2,7 @@
 
 import { formatCount, formatDay, formatDuration, formatInstant } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import type { LocalNow } from '../../../common/time/parse-deadline.ts';
+import { type EpochMs, type Present, toIso } from '../../../common/time/instant.ts';
 import type { ForecastRecord } from '../tables/forecasts.ts';
 import {
   type DueMachine,
@@ -12,31 +12,30 @@ import {
   type Prospect,
 } from './deadline-outlook.ts';
 
-/** Times are in ms since 1970. */
 interface ForecastBasis {
   /** When the dates were computed. */
-  readonly at: number;
+  readonly at: EpochMs;
   /** The prospect of each hypervisor that still needs a reboot or could not be checked, by name. */
   readonly prospects: ReadonlyMap<string, Prospect>;
   readonly due: readonly DueMachine[];
   /** When the campaign ends if drains are slow and some fail. */
-  readonly latest: number | undefined;
+  readonly latest: EpochMs | undefined;
 }
 
 const SAME_NIGHT_MS = DAY_MS / 2;
 
 export function summarizeForecast(
   basis: ForecastBasis,
-  { now, zone }: LocalNow,
+  { now, zone }: Present,
 ): Omit<ForecastRecord, 'run' | 'lines'> {
   const { at, prospects, due } = basis;
   const lastDated = lastDate([...prospects.values()]);
   const finish = prospects.size === 0 ? at : lastDated;
   const undated = [...prospects.keys()].filter((name) => typeof prospects.get(name) !== 'number');
-  const outlook = judgeDeadline(due, now.getTime());
-  const verdict = outlook && describeOutlook(outlook, formatInstant(new Date(outlook.deadline), zone));
+  const outlook = judgeDeadline(due, now);
+  const verdict = outlook && describeOutlook(outlook, formatInstant(outlook.deadline, zone));
   return {
-    at: new Date(at).toISOString(),
+    at: toIso(at),
     remaining: prospects.size,
     blocked: countProspects(prospects, 'stuck'),
     finishAt: toTimestamp(finish) ?? null,
@@ -49,8 +48,8 @@ export function summarizeForecast(
   };
 }
 
-function toTimestamp(time: number | undefined): string | undefined {
-  return time === undefined ? undefined : new Date(time).toISOString();
+function toTimestamp(time: EpochMs | undefined): string | undefined {
+  return time === undefined ? undefined : toIso(time);
 }
 
 function countProspects(prospects: ForecastBasis['prospects'], wanted: Prospect): number {
@@ -68,7 +67,7 @@ function describeWorkLeft({ prospects, due, latest = 0 }: ForecastBasis, zone: s
       `${dated} should be ${formatFinish(finish, { deadline: commonDeadline(due, prospects.size), zone })}.`,
     );
     if (latest - finish > SAME_NIGHT_MS)
-      sentences.push(`If drains are slow or fail, it may take until ${formatDay(new Date(latest), zone)}.`);
+      sentences.push(`If drains are slow or fail, it may take until ${formatDay(latest, zone)}.`);
   }
   const noun = finish === undefined ? 'hypervisor' : 'other';
   if (undated > 0) sentences.push(`${formatCount(undated, `${noun} has`, `${noun}s have`)} no date yet.`);
@@ -85,10 +84,10 @@ export function commonDeadline(machines: readonly DueMachine[], remaining: numbe
 }
 
 export function formatFinish(
-  finish: number,
-  { deadline, zone }: { readonly deadline?: number; readonly zone: string },
+  finish: EpochMs,
+  { deadline, zone }: { readonly deadline?: EpochMs; readonly zone: string },
 ): string {
-  const done = `done by ${formatInstant(new Date(finish), zone)}`;
+  const done = `done by ${formatInstant(finish, zone)}`;
   if (deadline === undefined) return done;
   return `${done}, ${formatDuration(Math.abs(finish - deadline))} ${finish > deadline ? 'late' : 'early'}`;
 }

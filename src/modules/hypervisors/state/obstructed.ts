@@ -4,6 +4,7 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { formatText, joinSentences, type ReportText } from '../../../core/reports/text.ts';
 import { verdictName } from '../../../core/reports/verdicts.ts';
@@ -112,7 +113,7 @@ export function nameWithState({ names, label }: Obstructed): string {
   return `${formatList(names, 3)} ${names.length === 1 ? is : are}`;
 }
 
-export function obstructedSections(groups: readonly Obstructed[], now: Date): ReportSection[] {
+export function obstructedSections(groups: readonly Obstructed[], now: EpochMs): ReportSection[] {
   return LABELS.map((label) => {
     const { key, state } = SECTIONS[label];
     return { key, state, items: withLabel(groups, label).map((group) => obstructedItem(group, now)) };
@@ -128,7 +129,7 @@ function withLabel(groups: readonly Obstructed[], label: ObstructedLabel): Obstr
 }
 
 /** The item has the code of the first obstacle, and its facts list all of them. */
-export function obstructedItem(group: Obstructed, now: Date): ReportItem {
+export function obstructedItem(group: Obstructed, now: EpochMs): ReportItem {
   const { names, label, obstacles, unpatchedSince } = group;
   const [name = ''] = names;
   const shown = obstacles.slice(0, OBSTACLES_SHOWN);
@@ -159,7 +160,7 @@ export function obstructedItem(group: Obstructed, now: Date): ReportItem {
 }
 
 /** Returns the item for `status`, which gives one command and leaves the others to `why`. */
-export function briefItem(group: Obstructed, now: Date): ReportItem {
+export function briefItem(group: Obstructed, now: EpochMs): ReportItem {
   const item = obstructedItem(group, now);
   const why = { label: 'To see what to do', command: `nightshift why ${group.names[0]}` };
   return (item.actions?.length ?? 0) > 1 ? { ...item, actions: [why] } : item;
@@ -200,14 +201,14 @@ function mergeNextSteps(alike: readonly HypervisorObstacle[]): ReportText {
   return joinSentences(shared.length === 1 ? shared : distinct(alike.map(({ nextStep }) => nextStep)));
 }
 
-export function daysUnpatched({ unpatchedSince }: Pick<Obstructed, 'unpatchedSince'>, now: Date): number {
-  return unpatchedSince === undefined ? 0 : Math.round((now.getTime() - Date.parse(unpatchedSince)) / DAY_MS);
+export function daysUnpatched({ unpatchedSince }: Pick<Obstructed, 'unpatchedSince'>, now: EpochMs): number {
+  return unpatchedSince === undefined ? 0 : Math.round((now - Date.parse(unpatchedSince)) / DAY_MS);
 }
 
 /** Returns an empty text on the first day. */
 export function describeAge(
   group: Pick<Obstructed, 'names' | 'unpatchedSince'>,
-  now: Date,
+  now: EpochMs,
   noun = 'hypervisor',
 ): string {
   const days = daysUnpatched(group, now);

@@ -1,7 +1,7 @@
 /** Applies the stored forecast to the hypervisors as they are now. */
 
 import { formatList } from '../../../common/format.ts';
-import type { LocalNow } from '../../../common/time/parse-deadline.ts';
+import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import { renderSections } from '../../../core/reports/render-text.ts';
 import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
 import { CAMPAIGN_JOB, ROLL_JOB } from '../names/jobs.ts';
@@ -15,7 +15,7 @@ import { groupObstructed, isObstructedSection, obstructedSections } from './obst
 import type { Site } from './site.ts';
 import { judgeValidity } from './validity.ts';
 
-interface Present extends LocalNow {
+interface PresentFacts extends Present {
   readonly site: Site;
   readonly hypervisors: readonly HypervisorStatus[];
   readonly prospects: ReadonlyMap<string, Prospect>;
@@ -26,7 +26,7 @@ interface Present extends LocalNow {
 export function findProspects(
   hypervisors: readonly HypervisorStatus[],
   forecast: StoredForecast | undefined,
-  { site, now }: Pick<Present, 'site' | 'now'>,
+  { site, now }: Pick<PresentFacts, 'site' | 'now'>,
 ): Map<string, Prospect> {
   const prospects = new Map<string, Prospect>();
   for (const hypervisor of hypervisors) {
@@ -41,18 +41,18 @@ export function findProspects(
 }
 
 /** Campaigns may take another order, so a hypervisor whose own date has passed is expected by the end. */
-function findDate({ dates, undated = [], finishAt }: StoredForecast, name: string, now: Date): Prospect {
+function findDate({ dates, undated = [], finishAt }: StoredForecast, name: string, now: EpochMs): Prospect {
   // A forecast of an earlier release has no `dates`, and covers every hypervisor that it does not list as undated.
   const isCovered = dates === undefined ? !undated.includes(name) : Object.hasOwn(dates, name);
   if (!isCovered || finishAt === null) return 'undated';
   const ownDate = dates?.[name];
-  if (ownDate !== undefined && ownDate > now.getTime()) return ownDate;
+  if (ownDate !== undefined && ownDate > now) return ownDate;
   const finish = Date.parse(finishAt);
-  return finish > now.getTime() ? finish : 'undated';
+  return finish > now ? finish : 'undated';
 }
 
 /** Keeps the stored dates and advice, and computes the counts, the headline and the obstacles anew. */
-export function presentForecast(stored: StoredForecast, present: Present): ForecastRecord {
+export function presentForecast(stored: StoredForecast, present: PresentFacts): ForecastRecord {
   const { prospects, due } = present;
   const latest = stored.latestFinishAt === undefined ? undefined : Date.parse(stored.latestFinishAt);
   const summary = summarizeForecast({ at: Date.parse(stored.at), prospects, due, latest }, present);
@@ -79,7 +79,7 @@ export function presentForecast(stored: StoredForecast, present: Present): Forec
 }
 
 /** Returns the stored advice, or a hint to renew it if the settings have changed or a hypervisor has no date. */
-function listAdvice(stored: StoredForecast, { site, prospects }: Present): readonly ReportSection[] {
+function listAdvice(stored: StoredForecast, { site, prospects }: PresentFacts): readonly ReportSection[] {
   if (prospects.size === 0) return [];
   const areSettingsSame = judgeValidity(stored, { fingerprint: site.fingerprints?.forecast }) === 'valid';
   const coversAll = ![...prospects.values()].includes('undated');

@@ -4,6 +4,7 @@ import { formatCount, formatDuration, formatList } from '../../../common/format.
 import { byName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Breaker, Breakers } from '../../../core/breakers/breakers.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { SiteRules } from '../options/site-rules.ts';
@@ -53,7 +54,7 @@ export function isSuperseded(kernel: string, answers: readonly (RebootNeed | und
 export function openBreakers(
   stored: Breakers,
   records: RebootRecords,
-  { rule, now }: { readonly rule: BreakerRule; readonly now: Date },
+  { rule, now }: { readonly rule: BreakerRule; readonly now: EpochMs },
 ): Breakers {
   const failed = Object.entries(records).filter(([, { verdict }]) => verdict === Verdict.failed);
   const isSinceLastReset = (name: string, at: string): boolean => {
@@ -62,7 +63,7 @@ export function openBreakers(
   };
   const open = new Map(Object.entries(stored).filter(([, { state }]) => state === 'open'));
 
-  const periodStart = now.getTime() - rule.days * DAY_MS;
+  const periodStart = now - rule.days * DAY_MS;
   const recent = failed.filter(
     ([, { at }]) => Date.parse(at) > periodStart && isSinceLastReset(ALL_REBOOTS, at),
   );

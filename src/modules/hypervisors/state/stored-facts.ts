@@ -1,6 +1,7 @@
 /** Reads everything that is stored about the hypervisors, for a step or for an operator. It asks neither cloud nor hosts. */
 
 import { compareText } from '../../../common/text/compare-text.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { BREAKERS, type Breakers } from '../../../core/breakers/breakers.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import type { TableName } from '../../../core/engine/table-name.ts';
@@ -82,7 +83,7 @@ export interface FactSource {
 export async function readStoredFacts(
   source: FactSource,
   site: Site,
-  now: Date,
+  now: EpochMs,
 ): Promise<Map<string, StoredFacts>> {
   const [lastSeen, reboots, loads, lastMoves] = await Promise.all([
     source.rows(LAST_SEEN),

@@ -1,11 +1,11 @@
 /** Which of two hypervisors is more urgent. */
+import type { EpochMs } from '../../../common/time/instant.ts';
 
-/** Times are in ms since 1970. */
 export type Urgency = {
   /** The earliest deadline that the hypervisor has yet to meet. */
-  readonly dueAt?: number;
+  readonly dueAt?: EpochMs;
   /** When a survey first found that it needs a reboot. */
-  readonly pendingSince?: number;
+  readonly pendingSince?: EpochMs;
 };
 
 /** By the name of the hypervisor. */

@@ -1,8 +1,9 @@
 /**
  * A round is a period of reboots, often of several nights, that customers are told about in one mail before it and one
- * after it. All times are in ms since 1970.
+ * after it.
  */
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
@@ -11,8 +12,8 @@ import { CAMPAIGN_JOB } from '../names/jobs.ts';
 export const ANNOUNCED_ROUNDS = defineTable<Round>('announced-rounds');
 
 export type Round = {
-  readonly from: number;
-  readonly until: number;
+  readonly from: EpochMs;
+  readonly until: EpochMs;
   readonly addresses: readonly string[];
   /** The option `hosts` of the run that announced the round. */
   readonly hosts: readonly string[];
@@ -34,7 +35,7 @@ const FORGOTTEN_MS = 7 * DAY_MS;
  * Returns when reboots may begin for a run at the time `runAt`. That is the start of the known round if it still
  * applies, and otherwise the end of the notice period for a new one.
  */
-export function findRoundStart(known: Round | undefined, runAt: number, noticeHours: number): number {
+export function findRoundStart(known: Round | undefined, runAt: EpochMs, noticeHours: number): EpochMs {
   if (known !== undefined && runAt < known.until + FORGOTTEN_MS) return known.from;
   // The time is rounded down, so that a nightly run is not a few seconds too early.
   return Math.floor(runAt / HOUR_MS + noticeHours) * HOUR_MS;

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { shortName } from '../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { formatText, type ReportText, reportText } from '../../../core/reports/text.ts';
 
@@ -20,8 +21,8 @@ export type Claim = RecordOf<typeof ClaimSchema>;
 
 export type Claims = Readonly<Record<string, Claim>>;
 
-export function isOver({ until }: Claim, now: Date): boolean {
-  return Date.parse(until) <= now.getTime();
+export function isOver({ until }: Claim, now: EpochMs): boolean {
+  return Date.parse(until) <= now;
 }
 
 /** A claim may name the hypervisor in full or up to the first dot. */
@@ -30,7 +31,7 @@ export function claimOn(claims: Claims, hypervisor: string): Claim | undefined {
 }
 
 /** Returns the claim on a hypervisor, unless it has ended. */
-export function currentClaim(claims: Claims, hypervisor: string, now: Date): Claim | undefined {
+export function currentClaim(claims: Claims, hypervisor: string, now: EpochMs): Claim | undefined {
   const claim = claimOn(claims, hypervisor);
   return claim === undefined || isOver(claim, now) ? undefined : claim;
 }
@@ -46,13 +47,13 @@ export function whyClaimed(claims: Claims, hypervisor: string, { now, zone }: Wh
 }
 
 export interface When {
-  readonly now: Date;
+  readonly now: EpochMs;
   /** Time zone for times shown to people. */
   readonly zone: string;
 }
 
 /** Claims without effect, because no hypervisor has that name. */
-export function idleClaims(claims: Claims, hypervisors: readonly string[], now: Date): string[] {
+export function idleClaims(claims: Claims, hypervisors: readonly string[], now: EpochMs): string[] {
   const known = new Set([...hypervisors, ...hypervisors.map(shortName)]);
   return Object.entries(claims).flatMap(([name, claim]) =>
     known.has(name) || isOver(claim, now) ? [] : [name],

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { mayBeSameHost } from '../../../common/names.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import type { SeenMachine } from './last-seen.ts';
@@ -25,8 +26,8 @@ export const ROLL_FORECASTS = defineTable<RollForecast>('roll-forecasts');
 export type RollForecast = {
   readonly at: string;
   readonly fingerprint?: string;
-  /** When the next run should end, in ms since 1970. It is absent if no scheduled run fits into the window. */
-  readonly finishAt?: number;
+  /** When the next run should end. It is absent if no scheduled run fits into the window. */
+  readonly finishAt?: EpochMs;
 };
 
 const Members = z.object({ clusters: z.record(z.string(), z.object({ members: z.array(z.string()) })) });

@@ -1,5 +1,6 @@
 /** The deadlines for reboots that runs are watching. */
 import { DAY_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 
@@ -9,8 +10,8 @@ export const DEADLINES = defineTable<WatchedDeadline>('deadlines');
 export type WatchedDeadline = {
   /** The option `by`, as the operator has written it. */
   readonly by: string;
-  /** The deadline in ms since 1970. */
-  readonly at: number;
+  /** The deadline. */
+  readonly at: EpochMs;
   /** The hypervisors that still had to meet it at the latest report. Absent in rows of earlier releases. */
   readonly due?: readonly string[];
 };

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { type RecordOf, Strings, Timestamp } from '../../../common/record-type.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { SectionSchema } from '../../../core/reports/report.ts';
@@ -54,10 +55,10 @@ export type ForecastRecord = RecordOf<typeof ForecastSchema>;
 
 /** Its counts and its headline describe the moment at which it was made. Earlier releases stored nothing else. */
 export type StoredForecast = ForecastRecord & {
-  /** When each hypervisor should be back in service, in ms since 1970. */
-  readonly dates?: Readonly<Record<string, number>>;
+  /** When each hypervisor should be back in service. */
+  readonly dates?: Readonly<Record<string, EpochMs>>;
   /** How many of them fit into the first run that reboots any. */
-  readonly firstRun?: number;
+  readonly firstRun?: EpochMs;
   /** The settings that it suggests for a deadline that is at risk. */
   readonly advice?: Advice;
   /** The fingerprint of the settings with which it was made. */

@@ -1,5 +1,6 @@
 /** The record of a night. It is kept after the runs that wrote it have been deleted. */
 import { HOUR_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { wallClockAt } from '../../../common/time/local-time.ts';
 import { defineTable, type TableName } from '../../../core/engine/table-name.ts';
 import { type StartedVerdict } from '../names/verdict.ts';
@@ -26,8 +27,8 @@ export type NightTotals = {
   readonly rebooted?: number;
 };
 
-/** Start and end in ms since 1970. Names are left out, because a night can have thousands of moves. */
-export type MoveSpan = readonly [from: number, to: number | null, outcome: MoveOutcome];
+/** Names are left out, because a night can have thousands of moves. */
+export type MoveSpan = readonly [from: EpochMs, to: EpochMs | null, outcome: MoveOutcome];
 
 export type RebootEntry = {
   readonly kind: 'reboot';

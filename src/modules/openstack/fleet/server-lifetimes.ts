@@ -8,6 +8,7 @@
 
 import { formatCount, formatDuration } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Server } from './cloud.ts';
 
 /** Lifetime of one server, as observed by nightly runs. */
@@ -57,8 +58,8 @@ export function noteLives(before: Lives, pinned: readonly Server[], now: Date): 
 }
 
 /** Expected remaining time of a server. */
-export function expectedEndOf(lives: Lives, server: Server, now: Date): ExpectedEnd {
-  return estimate(lives, kindOf(server), daysBetween(server.createdAt, now.toISOString()));
+export function expectedEndOf(lives: Lives, server: Server, now: EpochMs): ExpectedEnd {
+  return estimate(lives, kindOf(server), daysBetween(server.createdAt, toIso(now)));
 }
 
 /** Expected total lifetime of servers of its kind. */
@@ -70,10 +71,10 @@ export function lifetimesOf(lives: Lives, server: Server): ExpectedEnd {
  * The days after which it is as likely as not that all of these servers have ended; undefined if too few like them
  * have ended. Where a project has too few, servers of all projects count that cannot be moved for the same reason.
  */
-export function daysUntilAllEnd(lives: Lives, servers: readonly Server[], now: Date): number | undefined {
+export function daysUntilAllEnd(lives: Lives, servers: readonly Server[], now: EpochMs): number | undefined {
   const all = Object.values(lives);
   const days = servers.map((server) => {
-    const age = daysBetween(server.createdAt, now.toISOString());
+    const age = daysBetween(server.createdAt, toIso(now));
     const ofProject = all.filter(({ kind }) => kind === kindOf(server));
     const ofCloud = all.filter(({ kind }) => kind.slice(kind.indexOf(' ') + 1) === server.pinned);
     const alike = [ofProject, ofCloud]

@@ -1,6 +1,7 @@
 /** The replies that owners give by link, and their descriptions for owners and operators. */
 import { formatInstant, formatList } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Owner } from '../fleet/cloud.ts';
 import type { AskedServer, MailQuestion } from './linked-mail.ts';
 
@@ -91,9 +92,12 @@ export function isDisowned(replies: readonly OwnerReply[]): boolean {
 }
 
 /** Whether the owner wants a server to keep running beyond the last night for its announced restart. */
-export function asksForException({ answer, time = '', server }: OwnerReply, now: Date): boolean {
+export function asksForException({ answer, time = '', server }: OwnerReply, now: EpochMs): boolean {
   return (
-    server.restartAt !== undefined && answer === 'more-time' && time > server.deadline && new Date(time) > now
+    server.restartAt !== undefined &&
+    answer === 'more-time' &&
+    time > server.deadline &&
+    Date.parse(time) > now
   );
 }
 
@@ -101,7 +105,7 @@ export function asksForException({ answer, time = '', server }: OwnerReply, now:
 export function needsDecision(reply: OwnerReply, now: Date): boolean {
   const { topic, answer, time = '', decision } = reply;
   if (decision !== undefined) return false;
-  if (topic === 'reboot') return asksForException(reply, now);
+  if (topic === 'reboot') return asksForException(reply, now.getTime());
   return answer === 'may-stop' || (answer === 'more-time' && new Date(time) > now);
 }
 

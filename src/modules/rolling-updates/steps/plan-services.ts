@@ -84,5 +84,5 @@ export async function readClaims(
   { table, now }: StepScope,
 ): Promise<(name: string) => string | undefined> {
   const claims = Object.fromEntries(await table(CLAIMS).all());
-  return (name) => whyClaimed(claims, name, { now: now(), zone });
+  return (name) => whyClaimed(claims, name, { now: now().getTime(), zone });
 }

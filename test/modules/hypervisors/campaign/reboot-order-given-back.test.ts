@@ -195,7 +195,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     const records = { hv1: historyOf(['done']), hv2: historyOf(['back']) } as RebootRecords;
     const done: RebootNeed = { ...needIn('boot-2'), need: 'no', running: '6.1.0-28' } as RebootNeed;
     const needs = { hv1: done, hv2: needIn('boot-1'), hv3: needIn('boot-1') };
-    const exclusions = { ...NO_EXCLUSIONS, now: new Date(TUESDAY + 2 * DAY_MS), records };
+    const exclusions = { ...NO_EXCLUSIONS, now: TUESDAY + 2 * DAY_MS, records };
 
     expect(names(plan({ hypervisors, needs, exclusions, admission: ofCanary }).order)).toEqual([
       'hv3',

@@ -13,7 +13,7 @@ import { groupObstructed } from '../../../../src/modules/hypervisors/state/obstr
 import { CLAIM, NEEDS_REBOOT, statusFromRows } from '../support/stored-facts.ts';
 
 const RUN = 'reboot-hypervisors~20261124T224100Z';
-const DRY_RUN = { limit: 2, acting: false, now: new Date('2026-11-24T22:00:00Z') };
+const DRY_RUN = { limit: 2, acting: false, now: Date.parse('2026-11-24T22:00:00Z') };
 const kernel = '6.1.0-18 runs, 6.1.0-28 boots next';
 const plan: RebootPlan = {
   order: [

@@ -4,7 +4,7 @@ import { judgeConsent, replyToQuestion } from '../../../../src/modules/hyperviso
 import type { MaintenanceNotice } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import type { OwnerReply } from '../../../../src/modules/openstack/owners/replies.ts';
 
-const now = new Date('2026-11-24T22:00Z');
+const now = Date.parse('2026-11-24T22:00Z');
 
 it('takes only the reply to the question of the same run', () => {
   const replies = ['earlier', 'tonight'].map((run) => ({ server: { id: 'a', run } }) as OwnerReply);

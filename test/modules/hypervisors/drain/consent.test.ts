@@ -59,7 +59,11 @@ function asking(
   { mails = {}, gatherMinutes = 10 }: { mails?: Record<string, LastMail>; gatherMinutes?: number } = {},
 ) {
   const now = new Date(at);
-  const { digests, unowned } = findDueMails(questions, { now, mails, gatherMs: gatherMinutes * 60_000 });
+  const { digests, unowned } = findDueMails(questions, {
+    now: now.getTime(),
+    mails,
+    gatherMs: gatherMinutes * 60_000,
+  });
   const ids = (all: readonly OpenQuestion[]) => all.map(({ server }) => server.id).join(' ');
   return [
     ...digests.map(
@@ -157,11 +161,11 @@ describe('a reminder', () => {
   it('reminds an owner of a consent request when a third of the time is left, or at the configured time', () => {
     const deadline = new Date('2026-12-08T23:00:00Z');
 
-    expect(remindAt(deadline, { deadlineDays: 6 })).toEqual(new Date('2026-12-06T23:00:00Z'));
-    expect(remindAt(deadline, { deadlineDays: 6, reminderDays: 1 })).toEqual(
+    expect(remindAt(deadline.getTime(), { deadlineDays: 6 })).toEqual(new Date('2026-12-06T23:00:00Z'));
+    expect(remindAt(deadline.getTime(), { deadlineDays: 6, reminderDays: 1 })).toEqual(
       new Date('2026-12-07T23:00:00Z'),
     );
-    expect(remindAt(deadline, { deadlineDays: 6, reminderDays: 0 })).toBeNull();
+    expect(remindAt(deadline.getTime(), { deadlineDays: 6, reminderDays: 0 })).toBeNull();
   });
 });
 
@@ -169,13 +173,13 @@ it('the consent email states that nothing happens until the notice period of its
   const reminded = [open('a', { notice: TOLD })];
   const asked = [open('b', { question: { noticeHours: 24 } })];
 
-  expect(findEarliestStop({ asked, reminded: [] }, new Date('2026-11-25T00:00:00Z'))).toEqual(
+  expect(findEarliestStop({ asked, reminded: [] }, Date.parse('2026-11-25T00:00:00Z'))).toEqual(
     new Date('2026-11-26T00:00:00Z'),
   );
-  expect(findEarliestStop({ asked, reminded }, new Date('2026-11-25T00:00:00Z'))).toEqual(
+  expect(findEarliestStop({ asked, reminded }, Date.parse('2026-11-25T00:00:00Z'))).toEqual(
     new Date('2026-11-26T23:00:00Z'),
   );
-  expect(findEarliestStop({ asked: [], reminded }, new Date(DEC_4))).toEqual(new Date(DEC_4));
+  expect(findEarliestStop({ asked: [], reminded }, new Date(DEC_4).getTime())).toEqual(new Date(DEC_4));
 });
 
 const DEC_4 = '2026-12-04T07:00:00.000Z';
@@ -252,6 +256,6 @@ describe("an owner's answer", () => {
       'agreed',
     ],
   ])('determines the status of a request to stop a server (%s)', (_, known, at, is) => {
-    expect(judgeConsent(known, { now: new Date(at), noticeHours: 48 }).is).toBe(is);
+    expect(judgeConsent(known, { now: new Date(at).getTime(), noticeHours: 48 }).is).toBe(is);
   });
 });

@@ -70,7 +70,7 @@ it.each<[string, [migration: string, hour: number][], number, boolean]>([
       [],
     );
 
-    expect(keepsFailing(recorded, atHour(hour))).toBe(isAvoided);
+    expect(keepsFailing(recorded, atHour(hour).getTime())).toBe(isAvoided);
   },
 );
 
@@ -87,5 +87,5 @@ it.each([
       hasStayed: true,
     }) as const;
 
-  expect(keepsFailing([failureOf('a', 'hv1'), failureOf('b', from)], atHour(1))).toBe(isAvoided);
+  expect(keepsFailing([failureOf('a', 'hv1'), failureOf('b', from)], atHour(1).getTime())).toBe(isAvoided);
 });

@@ -39,7 +39,7 @@ it.for<[string, Partial<Server> & { minutes?: number; wasPaused?: true }, Sympto
   ['was paused before its move', { isGuestPaused: true, wasPaused: true }],
 ])('finds the symptom, if any, of a server that %s', ([, { minutes = 5, wasPaused, ...seen }, kind]) => {
   const server = { hypervisor: 'hv2', status: 'ACTIVE', ...seen };
-  const when = { now: after(minutes), settings: { pollMs: 2000 } };
+  const when = { now: after(minutes).getTime(), settings: { pollMs: 2000 } };
 
   expect(findSymptom({ ...WATCHED, wasPaused }, server, when)?.kind).toBe(kind);
 });
@@ -87,7 +87,7 @@ it.for<[string, { isBlamed: boolean; now: number; resetAt?: number }, boolean]>(
 ])('decides whether migrations stop for a loss that %s', ([, { isBlamed, now, resetAt = 0 }, stops]) => {
   const breaker = { state: 'closed', since: after(resetAt).toISOString(), why: '' } as const;
 
-  expect(stopsMigrations({ ...stopped(300), isBlamed }, breaker, after(now))).toBe(stops);
+  expect(stopsMigrations({ ...stopped(300), isBlamed }, breaker, after(now).getTime())).toBe(stops);
 });
 
 it('watches for more than a minute unless the site says otherwise', () => {

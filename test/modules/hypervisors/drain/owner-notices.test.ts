@@ -19,7 +19,7 @@ const TOLD = { db: NOTICE };
 const db = server('db', 'hv1');
 
 function early(at: string, notices: Readonly<Record<string, MaintenanceNotice>> = TOLD, noticeHours = 48) {
-  return whyTooEarly([db], { notices, noticeHours, now: new Date(at) });
+  return whyTooEarly([db], { notices, noticeHours, now: new Date(at).getTime() });
 }
 
 it('does not act on a server before the notice period has passed', () => {
@@ -46,17 +46,17 @@ it('does not block a drain because the owner of a server is unknown', () => {
 });
 
 it("an owner's notice expires after a month, and an answer applies only to the run that asked for it", () => {
-  const now = new Date('2026-11-25T00:00:00Z');
+  const now = Date.parse('2026-11-25T00:00:00Z');
   expect(standingNotice(TOLD, 'db', { now, run: 'r1' })).toBe(NOTICE);
   expect(standingNotice(TOLD, 'db', { now, run: 'r2' })).toBeUndefined();
-  expect(standingNotice(TOLD, 'db', { now: new Date('2026-12-24T22:59:59Z') })).toBe(NOTICE);
-  expect(standingNotice(TOLD, 'db', { now: new Date('2026-12-24T23:00:00Z') })).toBeUndefined();
+  expect(standingNotice(TOLD, 'db', { now: Date.parse('2026-12-24T22:59:59Z') })).toBe(NOTICE);
+  expect(standingNotice(TOLD, 'db', { now: Date.parse('2026-12-24T23:00:00Z') })).toBeUndefined();
 });
 
 it('sends an owner at most one email per day, even if the address is written in different ways', () => {
   const last = { at: '2026-11-24T23:00:00Z', run: 'r1' };
-  expect(nextMailAt(last, new Date('2026-11-25T22:59:59Z'))).toEqual(new Date('2026-11-25T23:00:00Z'));
-  expect(nextMailAt(last, new Date('2026-11-25T23:00:00Z'))).toBeUndefined();
-  expect(nextMailAt(undefined, new Date())).toBeUndefined();
+  expect(nextMailAt(last, Date.parse('2026-11-25T22:59:59Z'))).toEqual(new Date('2026-11-25T23:00:00Z'));
+  expect(nextMailAt(last, Date.parse('2026-11-25T23:00:00Z'))).toBeUndefined();
+  expect(nextMailAt(undefined, Date.now())).toBeUndefined();
   expect(mailKey('Alice@Alpha.example')).toBe(mailKey('alice@alpha.example'));
 });

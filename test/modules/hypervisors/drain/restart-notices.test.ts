@@ -38,7 +38,7 @@ const decided = (verdict: 'accepted' | 'declined') => ({
 });
 
 it('allows a restart on the announced night, after the notice period', () => {
-  expect(mayRestartNow(restartStatus(TOLD, 48, NOW), NOW)).toBe(true);
+  expect(mayRestartNow(restartStatus(TOLD, 48, NOW.getTime()), NOW.getTime())).toBe(true);
 });
 
 it.each<[string, RestartFacts, object]>([
@@ -110,13 +110,15 @@ it.each<[string, RestartFacts, object]>([
   ],
   ['an earlier refusal still stands', { refusal: { at: at(10), why: '' } }, { bar: { code: 'exception' } }],
 ])('allows no restart if %s', (_, change, expected) => {
-  const status = restartStatus({ ...TOLD, ...change }, 48, NOW);
+  const status = restartStatus({ ...TOLD, ...change }, 48, NOW.getTime());
   expect(status).toMatchObject(expected);
-  expect(mayRestartNow(status, NOW)).toBe(false);
+  expect(mayRestartNow(status, NOW.getTime())).toBe(false);
 });
 
 it('needs an accepted mail even without a notice period', () => {
-  expect(mayRestartNow(restartStatus({ ...TOLD, receipt: undefined }, 0, NOW), NOW)).toBe(false);
+  expect(mayRestartNow(restartStatus({ ...TOLD, receipt: undefined }, 0, NOW.getTime()), NOW.getTime())).toBe(
+    false,
+  );
 });
 
 it('puts only an undecided exception to the operators', () => {
@@ -135,7 +137,7 @@ const WINDOW = { name: 'nightly', times: TIMES, zone: 'UTC' };
 const NIGHTS = comingNights(
   [14, 15, 16, 17, 18, 19, 20].map((day) => ms(day)),
   WINDOW,
-  NOW,
+  NOW.getTime(),
 );
 
 it.each([
@@ -151,7 +153,7 @@ it('offers owners no night that ends after the due date', () => {
 });
 
 it('announces the openings of the window if the campaign has no schedule', () => {
-  expect(periodFrom(comingNights([], WINDOW, NOW), ms(15, '12:00')).from).toBe(ms(18, '22:00'));
+  expect(periodFrom(comingNights([], WINDOW, NOW.getTime()), ms(15, '12:00')).from).toBe(ms(18, '22:00'));
 });
 
 it.each([

@@ -143,7 +143,7 @@ it.each([
 });
 
 describe('the evidence', () => {
-  const now = new Date('2026-11-27T08:00Z');
+  const now = Date.parse('2026-11-27T08:00Z');
   const fix = requiring({ qemu: QEMU });
   const check = (host: JudgedHost, at = now) =>
     checkedHost(host, {
@@ -170,7 +170,7 @@ describe('the evidence', () => {
   ])(
     'keeps a fix open after a failed check, %i days after its proof, with %i due and in the mail',
     (days, due) => {
-      const answer = check(HOST, new Date(now.getTime() - days * DAY_MS));
+      const answer = check(HOST, now - days * DAY_MS);
       const status = statusWith({ answer, failure: { kind: 'no-answer' } });
       const view = {
         fixes: [status],
@@ -223,7 +223,7 @@ describe('the evidence', () => {
 
   it.each([
     ['a fresh answer', statusWith({ answer: check(HOST) }), true],
-    ['an old answer', statusWith({ answer: check(HOST, new Date('2026-11-18')) }), false],
+    ['an old answer', statusWith({ answer: check(HOST, Date.parse('2026-11-18')) }), false],
     [
       'an answer for another version',
       statusWith({ answer: check(HOST) }, {}, requiring({ qemu: '1:7.2+dfsg-8' })),

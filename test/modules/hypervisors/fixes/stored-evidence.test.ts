@@ -30,7 +30,7 @@ function verdictAfter(...checks: (readonly [running: string, required: string])[
       fixes,
       verdicts: planUpdates(host, { fixes }, earlier).verdicts,
       earlier,
-      now: day(n + 1),
+      now: day(n + 1).getTime(),
     });
   }
   const { state, since, provenAt } = earlier!.verdicts.fix!;

@@ -76,7 +76,7 @@ it.each([DRIVER, 'intel-microcode'])(
 /** The open updates after one check on each day from the first. */
 function openAfter(checks: readonly HostPackages[]): readonly OpenUpdate[] {
   return checks.reduce<readonly OpenUpdate[]>(
-    (open, one, i) => advanceClocks(open, one, day(i + 1)).clocks.open,
+    (open, one, i) => advanceClocks(open, one, day(i + 1).getTime()).clocks.open,
     [],
   );
 }
@@ -147,8 +147,8 @@ it('always counts from the first day on which the oldest update that is not runn
 });
 
 function checkedOn(n: number, checked: HostPackages): HostEvidence {
-  const answer = checkedHost(checked, { fixes: {}, verdicts: {}, earlier: undefined, now: day(n) });
-  return { answer: { ...answer, updates: advanceClocks([], checked, day(n)).clocks } };
+  const answer = checkedHost(checked, { fixes: {}, verdicts: {}, earlier: undefined, now: day(n).getTime() });
+  return { answer: { ...answer, updates: advanceClocks([], checked, day(n).getTime()).clocks } };
 }
 
 const LISTS = { kind: 'known', pending: [], offered: {}, listsAge: 0 } as const;
@@ -185,7 +185,7 @@ it.each([
 ] as const)('says what it has checked on a host with the containers %s', (containers, summary) => {
   const status = judgeController(checkedOn(20, { ...host(1), containers }));
 
-  expect(summarizeRule(status, { now: day(20), zone: 'UTC' })).toBe(summary);
+  expect(summarizeRule(status, { now: day(20).getTime(), zone: 'UTC' })).toBe(summary);
 });
 
 function judgeController(evidence: HostEvidence) {
@@ -196,5 +196,5 @@ function judgeController(evidence: HostEvidence) {
     obstacles: [],
     prospect: undefined,
   };
-  return ruleStatus([{ ...machine, evidence }], readSite({ patchWithin: '14d' }), day(20))!;
+  return ruleStatus([{ ...machine, evidence }], readSite({ patchWithin: '14d' }), day(20).getTime())!;
 }

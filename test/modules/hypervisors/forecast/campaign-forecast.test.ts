@@ -103,7 +103,7 @@ function forecast({
         : undefined,
       policy: options,
       notice: { noticeHours, notices: {} },
-      exclusions: { ...NO_EXCLUSIONS, now: new Date(now), ...exclusions },
+      exclusions: { ...NO_EXCLUSIONS, now: new Date(now).getTime(), ...exclusions },
       admission: admissionOf({ options, window }),
     },
     scenario: {
@@ -431,7 +431,7 @@ it('counts a manual reboot once, at its boot time', () => {
   ];
   const progress = surveys.reduce(
     (before, needs, day) =>
-      advanceProgress(before, needs, { records: {}, now: new Date(at(`${24 + day}T08:00`)) }),
+      advanceProgress(before, needs, { records: {}, now: new Date(at(`${24 + day}T08:00`)).getTime() }),
     NO_PROGRESS,
   );
 

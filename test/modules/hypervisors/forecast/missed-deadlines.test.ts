@@ -7,7 +7,7 @@ import { describeDeadline } from '../../../../src/modules/hypervisors/state/dead
 import type { FleetView } from '../../../../src/modules/hypervisors/state/fleet-view.ts';
 import { adviceSections } from '../../../../src/modules/hypervisors/state/present-forecast.ts';
 
-const NOW = { now: new Date(0), zone: 'UTC' };
+const NOW = { now: 0, zone: 'UTC' };
 const LATE = { name: 'gpu1', due: DAY_MS, prospect: 2 * DAY_MS };
 
 it('names the machines that miss a deadline, apart from those with a later one', () => {
@@ -44,7 +44,7 @@ it('says in the last mail about a fix which machines were late', () => {
 });
 
 const OVERDUE = { name: 'gpu2', due: 0, prospect: 'stuck' } as const;
-const NOON = { now: new Date(DAY_MS / 2), zone: 'UTC' };
+const NOON = { now: DAY_MS / 2, zone: 'UTC' };
 
 it.each([
   [0, 'The deadline of Thu 1 Jan has passed for gpu2.'],

@@ -31,7 +31,7 @@ function why(facts: Rows, noted?: ReturnType<typeof noteBy>) {
     ...facts,
     status: statusFromRows('hv02', facts),
     noted,
-    now: new Date(at('23:00')),
+    now: new Date(at('23:00')).getTime(),
     zone: 'UTC',
   });
   return { known, lines: renderReport(whyReport(known), { zone: 'UTC' }).filter(Boolean) };

@@ -46,7 +46,7 @@ async function readController(changes: Changes) {
     isOpen: async (run) => run === 'open',
     holders: async () => [],
   };
-  return (await readFleetView(source, configure(changes), new Date(SEEN_AT))).controllers[0]!;
+  return (await readFleetView(source, configure(changes), new Date(SEEN_AT).getTime())).controllers[0]!;
 }
 
 const pending = (updates = {}) => ({

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { toIso } from '../../../../src/common/time/instant.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { moduleMetrics } from '../../../../src/core/http/module-metrics.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
@@ -174,7 +175,7 @@ it.each([
     const reasons = [
       { code: 'restart-planned', facts: { from: '2027-01-14T22:00:00.000Z', servers: [server] } },
     ];
-    const plan = { ...observed.get('hv1')?.seen.answer, at: now.toISOString(), reasons };
+    const plan = { ...observed.get('hv1')?.seen.answer, at: toIso(now), reasons };
     const rows: [table: string, key: string, value: Json][] = [
       [PLAN_OBSTACLES, 'hv1', plan],
       [OWNER_REPLIES, 'r', { topic: 'reboot', server, at }],

@@ -208,7 +208,9 @@ describe('the overview', () => {
   it('promises no date for a hypervisor that the forecast had left out, even once its obstacle is gone', () => {
     const forecast = { finishAt: day(1), undated: ['hv1'] };
 
-    const dates = ['hv1', 'hv2'].map((name) => expectedBy(statusOf({}, name), forecast, new Date(day(0))));
+    const dates = ['hv1', 'hv2'].map((name) =>
+      expectedBy(statusOf({}, name), forecast, new Date(day(0)).getTime()),
+    );
 
     expect(dates).toEqual([undefined, day(1)]);
   });
@@ -222,7 +224,10 @@ describe('the overview', () => {
   ])('decides when a hypervisor that %s needs attention', (_, facts, atOnce, afterAWeek) => {
     const [group] = groupObstructed([statusOf(facts)]);
 
-    expect([0, 4].map((n) => needsAttention(group!, new Date(day(n))))).toEqual([atOnce, afterAWeek]);
+    expect([0, 4].map((n) => needsAttention(group!, new Date(day(n)).getTime()))).toEqual([
+      atOnce,
+      afterAWeek,
+    ]);
   });
 
   it.each<[string, Partial<Rows>, boolean]>([
@@ -232,7 +237,7 @@ describe('the overview', () => {
   ])('decides whether a hypervisor that %s is waiting for others', (_, facts, isWaiting) => {
     const [group] = groupObstructed([statusOf(facts)]);
 
-    expect(isWaitingForOthers(group!, new Date(day(0)))).toBe(isWaiting);
+    expect(isWaitingForOthers(group!, new Date(day(0)).getTime())).toBe(isWaiting);
   });
 
   it.each([
@@ -250,7 +255,7 @@ describe('the overview', () => {
       const said = describeFleet(
         fleet.map((facts) => statusOf(facts)),
         { finishAt },
-        new Date(day(0)),
+        new Date(day(0)).getTime(),
       );
 
       expect(formatText(said, 'UTC')).toBe(text);
@@ -268,7 +273,7 @@ describe('the overview', () => {
     };
     const fleet = [statusOf({ maintenance: { ...maintenance, state: 'empty' } }, 'hv1')];
 
-    expect(formatText(describeFleet(fleet, undefined, new Date(day(0))), 'UTC')).toBe(
+    expect(formatText(describeFleet(fleet, undefined, new Date(day(0)).getTime()), 'UTC')).toBe(
       '0 of 1 are up to date. hv1 is in maintenance.',
     );
   });
@@ -282,7 +287,7 @@ describe('the overview', () => {
       statusOf({ seen: { ...patched, up: false } }, 'hv4'),
     ];
 
-    expect(formatText(describeFleet(fleet, undefined, new Date(day(0))), 'UTC')).toBe(
+    expect(formatText(describeFleet(fleet, undefined, new Date(day(0)).getTime()), 'UTC')).toBe(
       '1 of 4 is up to date. hv2 and hv3 are disabled. hv4 is down.',
     );
   });
@@ -323,7 +328,7 @@ it('names the servers that have the same device in one sentence, and says what e
   const obstacle = planned({ code: 'servers-block', facts: { servers } });
   const status = statusOf({ ...waitingFor('ann@example.org'), obstacle });
 
-  const { text, actions } = obstructedItem({ ...status, names: ['hv1'] }, new Date(day(-3)));
+  const { text, actions } = obstructedItem({ ...status, names: ['hv1'] }, new Date(day(-3)).getTime());
 
   expect(formatText(text, 'UTC')).toMatch(
     /^The servers gpu-a and gpu-b each have a PCI device, so they cannot be live-migrated\. The owner of gpu-a was asked [^.]+\. The owner of gpu-b has agreed to a restart\.$/,
@@ -346,7 +351,7 @@ it('says only once that the owners of servers with the same device have all agre
   const obstacle = planned({ code: 'servers-block', facts: { servers } });
   const status = statusOf({ ...waitingFor('ann@example.org'), obstacle });
 
-  const { text } = obstructedItem({ ...status, names: ['hv1'] }, new Date(day(-3)));
+  const { text } = obstructedItem({ ...status, names: ['hv1'] }, new Date(day(-3)).getTime());
 
   expect(formatText(text, 'UTC')).toMatch(
     /cannot be live-migrated\. Their owners have agreed to a restart\.$/,

@@ -40,7 +40,7 @@ it('names an earlier deadline without a forecast beside one that will be missed'
     { name: 'hv3', due: Date.UTC(2027, 1, 2), prospect: 'stuck' },
   ] as const;
 
-  expect(describeDeadline(machines, { now: new Date(Date.UTC(2027, 0, 28)), zone: 'UTC' })).toMatch(
+  expect(describeDeadline(machines, { now: new Date(Date.UTC(2027, 0, 28)).getTime(), zone: 'UTC' })).toMatch(
     /2 Feb will be missed.* earlier deadline of Mon 1 Feb/,
   );
 });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Claim, idleClaims, whyClaimed } from '../../../../src/modules/hypervisors/tables/claims.ts';
 
-const WHEN = { now: new Date('2026-11-24T22:41:00Z'), zone: 'Europe/London' };
+const WHEN = { now: Date.parse('2026-11-24T22:41:00Z'), zone: 'Europe/London' };
 
 function claim(until: string): Claim {
   return { by: 'kim', reason: 'disk swap', since: '2026-11-20T09:00:00Z', until };

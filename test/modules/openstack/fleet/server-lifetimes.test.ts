@@ -59,7 +59,7 @@ describe('lifetimesOf', () => {
     const of = lives(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
 
     expect(lifetimesOf(of, gpu('old', 6))).toEqual({ medianDays: 5, ninetyDays: 9, endings: 10 });
-    expect(expectedEndOf(of, gpu('old', 6), NOW).medianDays).toBe(2);
+    expect(expectedEndOf(of, gpu('old', 6), NOW.getTime()).medianDays).toBe(2);
     expect(lifetimesOf(of, server('other', 'hv19')).endings).toBe(0);
   });
 });
@@ -78,7 +78,7 @@ describe('expectedEndOf', () => {
       ninety: undefined,
     },
   ])('estimates the lifetime of a new server from $what', ({ of, median, ninety }) => {
-    const outlook = expectedEndOf(of, gpu('new'), NOW);
+    const outlook = expectedEndOf(of, gpu('new'), NOW.getTime());
 
     expect(outlook.medianDays).toBe(median);
     expect(outlook.ninetyDays).toBe(ninety);
@@ -87,14 +87,20 @@ describe('expectedEndOf', () => {
   it('estimates the remaining lifetime of an old server from servers that reached the same age', () => {
     const of = lives(1, 1, 1, 1, 10, 10, 10, 10, 10);
 
-    expect(expectedEndOf(of, gpu('old', 6), NOW)).toEqual({ medianDays: 4, ninetyDays: 4, endings: 5 });
+    expect(expectedEndOf(of, gpu('old', 6), NOW.getTime())).toEqual({
+      medianDays: 4,
+      ninetyDays: 4,
+      endings: 5,
+    });
   });
 
   it("gives no estimate of a server's lifetime if too few similar servers have been deleted", () => {
     const nothing = { medianDays: undefined, ninetyDays: undefined };
 
-    expect(expectedEndOf(lives(1, 2, 3, 4), gpu('new'), NOW)).toEqual({ ...nothing, endings: 4 });
-    expect(expectedEndOf(lives(1, 2, 3, 4, 5), server('other', 'hv1', { pinned: 'vTPM' }), NOW)).toEqual({
+    expect(expectedEndOf(lives(1, 2, 3, 4), gpu('new'), NOW.getTime())).toEqual({ ...nothing, endings: 4 });
+    expect(
+      expectedEndOf(lives(1, 2, 3, 4, 5), server('other', 'hv1', { pinned: 'vTPM' }), NOW.getTime()),
+    ).toEqual({
       ...nothing,
       endings: 0,
     });
@@ -105,7 +111,7 @@ describe('expectedEndOf', () => {
     const life = fc.tuple(days, fc.boolean()).map(([length, ended]) => (ended ? length : -length));
     fc.assert(
       fc.property(fc.array(life, { maxLength: 40 }), days, (all, age) => {
-        const { medianDays = 0, ninetyDays } = expectedEndOf(lives(...all), gpu('one', age), NOW);
+        const { medianDays = 0, ninetyDays } = expectedEndOf(lives(...all), gpu('one', age), NOW.getTime());
 
         expect(medianDays).toBeGreaterThanOrEqual(-1e-6);
         expect(ninetyDays ?? Number.POSITIVE_INFINITY).toBeGreaterThanOrEqual(medianDays);

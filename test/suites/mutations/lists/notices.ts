@@ -103,11 +103,7 @@ export const NOTICES = [
         'false',
       ],
       ['consent to one maintenance counts for another', 'server.run === run', 'true'],
-      [
-        'a server is stopped before the time that its owner chose',
-        'new Date(answer.from ?? 0) > now',
-        'false',
-      ],
+      ['a server is stopped before the time that its owner chose', 'Date.parse(answer.from) > now', 'false'],
     ],
   ),
   ...mutantsOf(

@@ -52,7 +52,7 @@ export async function awaitImminentRestarts(ctx: Campaign): Promise<void> {
     async ({ table, now }) => {
       const receipts = [...(await table(RESTART_RECEIPTS).all()).values()];
       const remaining = receipts.map(
-        (receipt) => earliestAfter(receipt, owners.noticeHours).getTime() - now().getTime(),
+        (receipt) => earliestAfter(receipt, owners.noticeHours) - now().getTime(),
       );
       return Math.max(0, ...remaining.filter((ms) => ms < SAME_RUN_MS));
     },
@@ -106,7 +106,7 @@ async function chooseRestarts(ctx: Campaign, scope: StepScope, night: CampaignPr
       return { ...entry, server: servers.get(entry.id)!, owner, reply, isRenewed };
     });
     const barred = restarts.filter(
-      ({ id }) => restartStatus(facts.get(id)!, 0, scope.now()).kind === 'barred',
+      ({ id }) => restartStatus(facts.get(id)!, 0, scope.now().getTime()).kind === 'barred',
     );
     // A notice without an owner makes later plans look the server up, and so learn that it must not be restarted.
     for (const restart of barred) recordNotice(ctx, scope, { ...restart, owner: undefined }, NO_RECEIPT);
@@ -157,7 +157,7 @@ async function sendNotice(ctx: Campaign, scope: StepScope, restarts: readonly Re
 
 function declinedException(reply: OwnerReply | undefined, now: Date) {
   if (reply?.time === undefined || reply.decision?.verdict !== 'declined') return null;
-  return asksForException(reply, now) ? { until: reply.time, why: reply.decision.why } : null;
+  return asksForException(reply, now.getTime()) ? { until: reply.time, why: reply.decision.why } : null;
 }
 
 function recordNotice(

@@ -70,7 +70,7 @@ export async function chooseNext(
   const exclusions = await readExclusions(ctx, scope);
   const predict = predictorFor(exclusions.records);
   const whyLate = (planned: PlannedReboot | undefined) =>
-    window && planned && whyNotInWindow(window, scope.now(), predict({ ...planned, backSeconds }));
+    window && planned && whyNotInWindow(window, scope.now().getTime(), predict({ ...planned, backSeconds }));
   const candidates = queue.filter((planned) => whyLate(planned) === undefined);
   const first = candidates[0]?.name;
   if (first === undefined) return { is: 'stop', why: whyLate(queue[0]) ?? 'not started' };
@@ -103,7 +103,7 @@ export async function chooseNext(
   const [head, ...rest] = beforeRoomMaker.map(({ name }) => name).filter((name) => name !== ownHypervisor);
   if (head === undefined) return drainAloneOrWait(`Nightshift itself runs on ${ownHypervisor}`);
 
-  const budgetsSince = budgetStart(window, scope.now()).getTime();
+  const budgetsSince = budgetStart(window, scope.now().getTime());
   const pending = [...stillPending(night), ...stillUnprotected(night), ...ctx.options.avoid];
   const state = {
     underWay: running.flatMap(({ drain }) => drain ?? []),

@@ -1,5 +1,6 @@
 /** Planning step of a campaign: queries all hypervisors, plans tonight's reboots and reports every decision. */
 
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { addSections, type ReportSection } from '../../../../core/reports/report.ts';
 import { previewGate } from '../../health/steps/await-health.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -38,7 +39,7 @@ export type CampaignPlan = ReportedPlan & {
 };
 
 /** Changes nothing in the cloud. Every hypervisor that is left out is noted with the reason. */
-export async function planCampaign(ctx: Campaign, deadline?: number): Promise<CampaignPlan> {
+export async function planCampaign(ctx: Campaign, deadline?: EpochMs): Promise<CampaignPlan> {
   const needs = await survey(ctx, {
     ...ctx.options,
     refresh: ctx.acting && ctx.options.install !== undefined,
@@ -113,7 +114,7 @@ function noteDecisions(ctx: Campaign, plan: CampaignPlan): void {
  */
 export function reportOnPlan(ctx: Campaign, plan: CampaignPlan, fitting?: number) {
   const { options, acting } = ctx;
-  const report = describePlan(plan, { limit: options.limit, acting, now: ctx.now(), fitting });
+  const report = describePlan(plan, { limit: options.limit, acting, now: ctx.now().getTime(), fitting });
   const hints = acting ? [] : settingsHints(plan, options);
   const headline = [...(plan.warnings ?? []), report.headline].join(' ');
   return addSections({ ...report, headline }, ...(plan.fixes ?? []), {

@@ -1,5 +1,6 @@
 /** Reads the planner's input from the cloud and the tables. */
 
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
@@ -38,8 +39,8 @@ export interface PlannerInputSubject {
   readonly only?: readonly string[];
   /** The ids of the waiting runs that this campaign has started, by hypervisor. */
   readonly waitRuns?: ReadonlyMap<string, string>;
-  /** The deadline of the option `by`, in ms since 1970. */
-  readonly deadline?: number;
+  /** The deadline of the option `by`. */
+  readonly deadline?: EpochMs;
 }
 
 /** Returns the planner's input. Call it inside a step. */

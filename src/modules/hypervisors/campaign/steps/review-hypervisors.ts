@@ -58,7 +58,7 @@ async function readTakenByOthers(
   night: CampaignResult,
   obstructed: readonly Obstructed[],
 ): Promise<TakenByOthers> {
-  const stored = await readStoredFacts(stepSource(scope), readSite(ctx), scope.now());
+  const stored = await readStoredFacts(stepSource(scope), readSite(ctx), scope.now().getTime());
   const [runStartedAt = ''] = scope.journal().map(({ startedAt }) => startedAt);
   const failed = night.outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.failed ? [name] : []));
   const explained = new Set([...failed, ...namesIn(obstructed)]);
@@ -105,7 +105,7 @@ export async function recordObstacles(
   }
   const at = scope.now().toISOString();
   const siteOfRun = { ...readSite(ctx), rules: site.options, armed: plannerInput.armed };
-  const stored = await readStoredFacts(stepSource(scope), siteOfRun, scope.now());
+  const stored = await readStoredFacts(stepSource(scope), siteOfRun, scope.now().getTime());
   const earlierRows = await scope.table(PLAN_OBSTACLES).all();
   const statuses: HypervisorStatus[] = [];
   for (const [name, planVerdict] of obstaclesIn(plan, plannerInput, waitTermsOf(site.options))) {

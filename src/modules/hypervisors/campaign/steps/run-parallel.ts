@@ -6,6 +6,7 @@
 import { formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ForkedRun } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -34,11 +35,10 @@ import {
 import { lookForRoom } from './look-for-room.ts';
 
 /**
- * The next thing that the campaign does, such as starting a hypervisor or stopping. `at` is when it decided, in ms
- * since 1970.
+ * The next thing that the campaign does, such as starting a hypervisor or stopping. `at` is when it decided.
  */
-type TimedDecision = CampaignDecision & { readonly at: number };
-type Start = Exclude<NextDrain, { is: 'wait' }> & { readonly at: number };
+type TimedDecision = CampaignDecision & { readonly at: EpochMs };
+type Start = Exclude<NextDrain, { is: 'wait' }> & { readonly at: EpochMs };
 
 /** While the cloud cannot be read, the next try comes after this many times the option `pollMs`. */
 const POLLS_PER_TRY = 15;

@@ -1,4 +1,6 @@
 /** Compares the watched servers with what Nova shows of them. Runs and the daemon's watch between runs both use it. */
+
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { ListedServer, ServerAction } from '../../../openstack/fleet/cloud.ts';
 import type { WatchedServer } from '../../tables/watched-servers.ts';
 import {
@@ -13,7 +15,7 @@ interface Observation {
   readonly servers: readonly ListedServer[];
   /** It is called only for the watched servers that show a symptom. */
   readonly readActions: (server: ListedServer) => Promise<readonly ServerAction[]>;
-  readonly now: Date;
+  readonly now: EpochMs;
   readonly settings: WatchSettings;
 }
 
@@ -34,7 +36,7 @@ export async function inspectServers(
     const symptomInNova = watched && findSymptom(watched, server, { now, settings });
     if (watched === undefined || symptomInNova === undefined) continue;
     const symptom = unlessCausedByUser(symptomInNova, await readActions(server));
-    if (symptom !== undefined) found.push({ ...watched, symptom, noticedAt: now.toISOString() });
+    if (symptom !== undefined) found.push({ ...watched, symptom, noticedAt: toIso(now) });
     // Nova sets the task before it records the action, so a server with a task is looked at again.
     else if (server.task === undefined) explained.push(server.id);
   }

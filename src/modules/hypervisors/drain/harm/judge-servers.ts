@@ -1,5 +1,6 @@
 /** Decides whether a server that Nightshift has moved or restarted is lost, and whether Nightshift's work is to blame. */
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import type { Server, ServerAction } from '../../../openstack/fleet/cloud.ts';
 import type { LostServer, Symptom, WatchedServer } from '../../tables/watched-servers.ts';
@@ -33,13 +34,13 @@ type SeenServer = Pick<Server, 'hypervisor' | 'status' | 'task' | 'isGuestPaused
 export function findSymptom(
   watched: WatchedServer,
   { hypervisor, status, task, isGuestPaused }: SeenServer,
-  { now, settings }: { readonly now: Date; readonly settings: WatchSettings },
+  { now, settings }: { readonly now: EpochMs; readonly settings: WatchSettings },
 ): Symptom | undefined {
   if (hypervisor !== watched.hypervisor) return undefined;
   if (status === 'ERROR') return { kind: 'error' };
   if (status === 'SHUTOFF' || task === 'powering-off') return { kind: 'stopped' };
   // Every guest is paused at the end of its migration, and during some snapshots.
-  const hasSettled = task === undefined && now.getTime() - Date.parse(watched.since) >= watchMs(settings);
+  const hasSettled = task === undefined && now - Date.parse(watched.since) >= watchMs(settings);
   return isGuestPaused && hasSettled && !watched.wasPaused ? { kind: 'paused' } : undefined;
 }
 
@@ -104,7 +105,7 @@ export function isBlamedOnWork(
  * Whether a run that was under way when the loss was noticed may move no further server. A fresh loss stops it even if
  * that may be a coincidence, because it may also be the first of many.
  */
-export function stopsMigrations(loss: LostServer, breaker: Breaker | undefined, now: Date): boolean {
+export function stopsMigrations(loss: LostServer, breaker: Breaker | undefined, now: EpochMs): boolean {
   const isAcknowledged = breaker?.state === 'closed' && breaker.since >= loss.noticedAt;
-  return !isAcknowledged && (loss.isBlamed || now.getTime() - lostAtMs(loss) < SOON_MS);
+  return !isAcknowledged && (loss.isBlamed || now - lostAtMs(loss) < SOON_MS);
 }

@@ -1,6 +1,7 @@
 /** The mail that asks an owner for consent to stop servers. Owners who have agreed for all of them are only notified. */
 
 import { plainName } from '../../../../common/names.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { nameDevice } from '../../../openstack/fleet/pinned.ts';
@@ -50,7 +51,7 @@ function toMailData(digest: Digest, now: Date): MaintenanceMailData {
     servers: questions.map(asAffectedServer),
     hypervisors,
     reminder: asked.length === 0,
-    earliest: findEarliestStop(digest, now).toISOString(),
+    earliest: toIso(findEarliestStop(digest, now.getTime())),
     deadline: hypervisors.map(({ deadline }) => deadline).toSorted()[0]!,
   };
 }

@@ -186,7 +186,7 @@ async function lookAtServer(
 ): Promise<Sighting> {
   const server = await ctx.cloud.server(watched.id);
   if (server === undefined) return { kind: 'deleted' };
-  const symptom = findSymptom(watched, server, { now: now(), settings });
+  const symptom = findSymptom(watched, server, { now: now().getTime(), settings });
   if (symptom !== undefined) return { kind: 'harmed', symptom };
   const isPaused = server.isGuestPaused === true;
   return { kind: 'no symptom', isRunning: server.status === 'ACTIVE' && !isPaused, isPaused };

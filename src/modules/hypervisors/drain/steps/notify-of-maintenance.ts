@@ -1,5 +1,6 @@
 /** Notifies owners by mail of maintenance on their servers: one mail per owner, and never two within a day. */
 
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { type Note } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -68,7 +69,7 @@ export async function notifyOfMaintenance(
       subject: `server ${server.name}`,
       ...('notice' in server
         ? describeOwnerNotice(server.notice)
-        : formatLater(server.email, new Date(server.notBefore))),
+        : formatLater(server.email, Date.parse(server.notBefore))),
     });
 }
 
@@ -120,11 +121,11 @@ export function describeOwnerNotice(notice: MaintenanceNotice): Omit<Note, 'subj
     : { verdict: 'told', why: `Nightshift wrote to ${email}`, since };
 }
 
-export function formatLater(email: string, notBefore: Date): Omit<Note, 'subject'> {
+export function formatLater(email: string, notBefore: EpochMs): Omit<Note, 'subject'> {
   return {
     verdict: 'told later',
     why: `${email} already received a mail in the last 24 hours`,
-    until: notBefore.toISOString(),
+    until: toIso(notBefore),
   };
 }
 
@@ -137,7 +138,7 @@ async function notifyOwners(
   const notices = await readUnusedNotices(scope);
   const mails = Object.fromEntries(await scope.table(OWNER_MAILS).all());
   const unnotified = (await request.servers()).filter(
-    ({ id }) => standingNotice(notices, id, { now }) === undefined,
+    ({ id }) => standingNotice(notices, id, { now: now.getTime() }) === undefined,
   );
   if (unnotified.length === 0) return [];
   const owners = await responsibleOwners(ctx, unnotified, await readReplies(scope));
@@ -145,9 +146,9 @@ async function notifyOwners(
   for (const [address, servers] of Map.groupBy(unnotified, ({ id }) => toAddressKey(owners[id]))) {
     const owner = owners[servers[0]!.id];
     if (owner !== undefined) {
-      const next = nextMailAt(mails[address], now)?.toISOString();
+      const next = nextMailAt(mails[address], now.getTime());
       if (next !== undefined) {
-        notified.push(...servers.map(({ name }) => ({ name, email: owner.email, notBefore: next })));
+        notified.push(...servers.map(({ name }) => ({ name, email: owner.email, notBefore: toIso(next) })));
         continue;
       }
       const mail = await withLinks(ctx, scope, { to: owner.email }, (links) =>
@@ -179,7 +180,7 @@ function toMailData(
   { noticeHours }: NoticeRequest,
   { owner, servers, now }: { owner: Owner; servers: readonly ToTell[]; now: Date },
 ): MaintenanceMailData {
-  const earliest = earliestAfter({ at: now.toISOString() }, noticeHours).toISOString();
+  const earliest = toIso(earliestAfter({ at: now.toISOString() }, noticeHours));
   return {
     owner: { name: owner.name ?? null, by: owner.by },
     hypervisor: '',

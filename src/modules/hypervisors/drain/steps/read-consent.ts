@@ -25,8 +25,8 @@ export async function readConsent(
     const { id } = server;
     const hasReplies = replies.some((reply) => reply.server.id === id);
     const owners = hasReplies ? await responsibleOwners(ctx, [server], repliesOf) : {};
-    const reply = replyToQuestion(repliesOf(id, owners[id]), { run, now: now() });
-    const notice = standingNotice(notices, id, { now: now(), run });
+    const reply = replyToQuestion(repliesOf(id, owners[id]), { run, now: now().getTime() });
+    const notice = standingNotice(notices, id, { now: now().getTime(), run });
     return {
       notice: isDisowned(repliesOf(id, { email: notice?.email ?? '' })) ? undefined : notice,
       answer: findAnswer(server, await answer(`stop ${id}`, run), reply),

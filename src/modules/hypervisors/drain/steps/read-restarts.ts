@@ -78,12 +78,16 @@ export async function whyRestartIsOff(
   const servers = stopping.filter(({ id }) => announcedIds.includes(id));
   const facts = await readRestartFacts(ctx, scope, servers);
   for (const server of servers) {
-    const status = restartStatus(facts.get(server.id)!, policy.owners?.noticeHours ?? Infinity, scope.now());
+    const status = restartStatus(
+      facts.get(server.id)!,
+      policy.owners?.noticeHours ?? Infinity,
+      scope.now().getTime(),
+    );
     const bar =
       status.kind === 'barred' ? status.bar : whyUnsafeToRestart(server, stopping, { fleet, policy });
     if (bar !== undefined)
       return `${server.name} was not stopped. ${formatText(describeRestartBar(bar), ctx.zone ?? 'UTC')}`;
-    if (!mayRestartNow(status, scope.now()))
+    if (!mayRestartNow(status, scope.now().getTime()))
       return `${server.name} was not stopped, because its restart is no longer announced for this time`;
   }
   return undefined;

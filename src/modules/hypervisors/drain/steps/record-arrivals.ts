@@ -25,7 +25,9 @@ export async function readFailingTargets({
   now,
 }: Pick<StepScope, 'table' | 'now'>): Promise<string[]> {
   const rows = await table(FAILED_ARRIVALS).all();
-  return [...rows].filter(([, failures]) => keepsFailing(failures, now())).map(([target]) => target);
+  return [...rows]
+    .filter(([, failures]) => keepsFailing(failures, now().getTime()))
+    .map(([target]) => target);
 }
 
 /**
@@ -78,7 +80,7 @@ export async function recordFailedArrivals(
       hasStayed: hasLeft ? undefined : true,
     });
     table.set(to, after);
-    if (keepsFailing(before, now) || !keepsFailing(after, now)) continue;
+    if (keepsFailing(before, now.getTime()) || !keepsFailing(after, now.getTime())) continue;
     scope.log.warn(`live migrations to ${to} keep failing, so other targets are preferred from now on`);
     if (site.operators.length > 0) scope.mail(`failing ${to}`, failingTargetMail(site, to, after));
   }

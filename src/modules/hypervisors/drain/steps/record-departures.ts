@@ -26,7 +26,7 @@ type Scope = Pick<StepScope, 'table' | 'now'>;
 
 export async function readFailedDepartures({ table, now }: Scope): Promise<FailedDepartures> {
   const rows = await table(FAILED_DEPARTURES).all();
-  return Object.fromEntries([...rows].filter(([, failed]) => isRecent(failed, now())));
+  return Object.fromEntries([...rows].filter(([, failed]) => isRecent(failed, now().getTime())));
 }
 
 /** The cause of a failed migration, as journals store it. */
@@ -90,7 +90,7 @@ export async function withFailedTargets(
     const hasFailedHere = failed.from === hypervisor;
     const hasLeftSince = hasFailedHere && !isHere;
     const hasArrivedSince = isHere && !hasFailedHere;
-    if (hasLeftSince || hasArrivedSince || !isRecent(failed, now())) rows.delete(id);
+    if (hasLeftSince || hasArrivedSince || !isRecent(failed, now().getTime())) rows.delete(id);
     else targets.set(id, failed.targets);
   }
   return guests.map((guest) => (guest.by === 'stop' ? guest : { ...guest, failedTo: targets.get(guest.id) }));

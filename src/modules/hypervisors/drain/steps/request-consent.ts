@@ -1,5 +1,6 @@
 /** Asks owners by mail whether their servers may be stopped: one mail per owner for all waiting hypervisors, and one reminder. */
 
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
@@ -30,7 +31,7 @@ export interface ConsentTerms {
   /** Why the hypervisor needs a reboot. */
   readonly need: string;
   readonly deadline: Date;
-  readonly remindAt: Date | null;
+  readonly remindAt: EpochMs | null;
   readonly rules: OwnerRules;
 }
 
@@ -101,10 +102,10 @@ async function storeOwnQuestions(
   const ownQuestions: ServerQuestion[] = [];
   for (const { server, cause } of pinned.filter(({ isAskable }) => isAskable)) {
     const { answer } = await findConsent(server, ctx.runId);
-    const refusal = standingRefusal(refusals, server.id, scope.now());
+    const refusal = standingRefusal(refusals, server.id, scope.now().getTime());
     if (refusal !== undefined && answer?.is !== 'yes') continue;
     const stored = storedQuestions.get(server.id);
-    const outlook = formatExpectedEnd(expectedEndOf(lives, server, scope.now())) ?? null;
+    const outlook = formatExpectedEnd(expectedEndOf(lives, server, scope.now().getTime())) ?? null;
     const isStored = stored?.run === ctx.runId;
     const question = isStored
       ? stored
@@ -153,7 +154,7 @@ function createQuestion(
     outlook,
     at: now().toISOString(),
     deadline: deadline.toISOString(),
-    remindAt: remindAt?.toISOString() ?? null,
+    remindAt: remindAt === null ? null : toIso(remindAt),
     noticeHours: rules.noticeHours,
   };
 }
@@ -206,7 +207,7 @@ export async function readOpenQuestions(
 
 export async function readMailHistory({ gatherMinutes }: OwnerRules, { table, now }: StepScope) {
   const mails = Object.fromEntries(await table(OWNER_MAILS).all());
-  return { now: now(), mails, gatherMs: gatherMinutes * 60_000 };
+  return { now: now().getTime(), mails, gatherMs: gatherMinutes * 60_000 };
 }
 
 async function sendDigest(ctx: Context<ConsentSettings>, scope: StepScope, digest: Digest): Promise<void> {

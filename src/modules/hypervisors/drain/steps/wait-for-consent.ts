@@ -9,6 +9,7 @@ import { formatCount } from '../../../../common/format.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
 import { reasonsByName } from '../../../../common/text/reasons-by-name.ts';
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Note } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -76,18 +77,18 @@ type WaitResult =
 export async function waitForConsent(
   ctx: ConsentContext,
   name: string,
-  { need, rules, dueAt }: { readonly need: string; readonly rules: OwnerRules; readonly dueAt?: number },
+  { need, rules, dueAt }: { readonly need: string; readonly rules: OwnerRules; readonly dueAt?: EpochMs },
 ): Promise<Waited> {
   const since = ctx.now();
   const afterDays = (days: number): Date => new Date(since.getTime() + days * DAY_MS);
-  const terms = termsForAnswer(rules, { since, dueAt });
+  const terms = termsForAnswer(rules, { since: since.getTime(), dueAt });
   const deadline = afterDays(terms.deadlineDays);
   const maxWaitDays = waitTermsOf({ waitDays: ctx.options.waitDays, owners: rules }).days;
   const request: ConsentTerms = {
     hypervisor: name,
     need,
     deadline,
-    remindAt: remindAt(deadline, terms),
+    remindAt: remindAt(deadline.getTime(), terms),
     rules,
   };
   let lastSeen: readonly InTheWay[] = [];
@@ -272,8 +273,11 @@ async function readConsentStatuses(
       } as const;
       return { server, why, isUnanswerable: true, notice, answer: undefined, consent };
     }
-    const refusal = standingRefusal(refusals, server.id, now());
-    const consent = judgeConsent({ answer, notice, refusal }, { now: now(), noticeHours: rules.noticeHours });
+    const refusal = standingRefusal(refusals, server.id, now().getTime());
+    const consent = judgeConsent(
+      { answer, notice, refusal },
+      { now: now().getTime(), noticeHours: rules.noticeHours },
+    );
     return { server, why, isUnanswerable: false, askedIn, notice, answer, consent };
   });
   return Promise.all(blockers);
@@ -291,7 +295,7 @@ function listConsents(
 
 /** The time that the owner has chosen or the end of the notice period, whichever is later. */
 function restartFrom({ answer, notice }: ServerConsent, noticeHours: number): string | undefined {
-  const noticeEnds = notice?.email ? earliestAfter(notice, noticeHours).toISOString() : undefined;
+  const noticeEnds = notice?.email ? toIso(earliestAfter(notice, noticeHours)) : undefined;
   return [answer?.is === 'yes' ? answer.from : undefined, noticeEnds]
     .filter((time) => time !== undefined)
     .toSorted(compareText)
@@ -331,7 +335,7 @@ async function isSomebodyToBeAsked(
   const isQuestionMissing = withQuestions.some(({ question }) => question?.run !== ctx.runId);
   if (isQuestionMissing) return true;
   const pending = withQuestions.flatMap(({ server, question, notice, answer }) =>
-    question !== undefined && mayBeDue(question, { notice, answer, now: scope.now() })
+    question !== undefined && mayBeDue(question, { notice, answer, now: scope.now().getTime() })
       ? [{ server, question }]
       : [],
   );
@@ -387,7 +391,7 @@ async function readDelayedMails(
     untold.flatMap(({ id }) => {
       const email = owners[id]?.email;
       if (email === undefined) return [];
-      const next = nextMailAt(mails.get(mailKey(email)), scope.now());
+      const next = nextMailAt(mails.get(mailKey(email)), scope.now().getTime());
       return next === undefined ? [] : [[id, formatLater(email, next)] as const];
     }),
   );

@@ -1,6 +1,7 @@
 /** What a run of the campaign does about its deadline. */
 
 import { formatInstant } from '../../../../common/format.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { addSections, type ReportSection } from '../../../../core/reports/report.ts';
 import { toSentences } from '../../../../core/reports/text.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -41,7 +42,7 @@ function isDeadlineConfigured(ctx: Campaign): boolean {
 export async function previewForecast(
   ctx: Campaign,
   plan: CampaignPlan,
-  deadline: number | undefined,
+  deadline: EpochMs | undefined,
 ): Promise<void> {
   if (deadline === undefined && ctx.scheduleOf === undefined) return;
   const label = 'Update the forecast';
@@ -77,7 +78,7 @@ function forecastSections({ remaining, headline, sections = [] }: ForecastRecord
 }
 
 /** Starts the daily reports, unless this deadline already has them. */
-export async function startWatching(ctx: Campaign, plan: CampaignPlan, deadline: number): Promise<void> {
+export async function startWatching(ctx: Campaign, plan: CampaignPlan, deadline: EpochMs): Promise<void> {
   const { by = '', hosts } = ctx.options;
   const label = 'Compare with known deadlines';
   const isNew = await ctx.step('compare with known deadlines', { effect: 'read', label }, async (scope) => {

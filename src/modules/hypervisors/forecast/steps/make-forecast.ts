@@ -2,6 +2,7 @@
 
 import { rootJobOf } from '../../../../common/run-names.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { firstStart, type SiteWindow, windowAt } from '../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
@@ -42,10 +43,10 @@ const NEED_WHILE_BOOTING = {
 interface ForecastSubject extends PlannerInputSubject {
   /** The hypervisors that have obstacles, if this run has just found that out. */
   readonly obstructed?: readonly Obstructed[];
-  /** A deadline for all hypervisors, in ms since 1970. It replaces the deadlines that the site has set. */
-  readonly deadline?: number;
+  /** A deadline for all hypervisors. It replaces the deadlines that the site has set. */
+  readonly deadline?: EpochMs;
   /** The start of the round that this run is announcing to customers. */
-  readonly roundStart?: number;
+  readonly roundStart?: EpochMs;
 }
 
 export async function makeForecast(

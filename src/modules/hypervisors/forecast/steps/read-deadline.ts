@@ -1,14 +1,15 @@
 /** The option `by`: a date, or a security advisory that states one. */
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatInstant, formatList } from '../../../../common/format.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { parseDeadline } from '../../../../common/time/parse-deadline.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { advisoryAddress } from '../../options/deadline-option.ts';
 import { findDeadlines } from '../advisory-deadline.ts';
 
 const TIMEOUT_MS = 30_000;
-/** Returns the deadline in ms since 1970, rounded down to a minute. It fails if the date is unknown or has passed. */
-export function readDeadline(ctx: Context<unknown>, by: string): Promise<number> {
+/** Returns the deadline, rounded down to a minute. It fails if the date is unknown or has passed. */
+export function readDeadline(ctx: Context<unknown>, by: string): Promise<EpochMs> {
   const { zone = 'UTC' } = ctx;
   return ctx.step('read the deadline', { effect: 'read', label: 'Read the deadline' }, async (scope) => {
     const url = advisoryAddress(by);

@@ -2,6 +2,7 @@
 
 import { formatDay } from '../../../../common/format.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context } from '../../../../core/context.ts';
 import type { StepScope } from '../../../../core/engine/job.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
@@ -46,7 +47,7 @@ export async function watchDeadline(ctx: Watch): Promise<void> {
   await reportDaily(ctx, deadline);
 }
 
-async function reportDaily(ctx: Watch, deadline: number): Promise<void> {
+async function reportDaily(ctx: Watch, deadline: EpochMs): Promise<void> {
   const { zone = 'UTC' } = ctx;
   const forecasts: ForecastRecord[] = [];
   let progress = NO_PROGRESS;
@@ -66,7 +67,7 @@ async function reportDaily(ctx: Watch, deadline: number): Promise<void> {
 
     const { forecast, kernels } = assessed.value;
     progress = assessed.value.progress;
-    const sendLastReport = ({ finish }: { finish: number | undefined }) => {
+    const sendLastReport = ({ finish }: { finish: EpochMs | undefined }) => {
       const { met, report } = compareForecasts(forecasts, { finish, deadline, zone });
       return send(met ? 'met' : 'missed', addSections(report, kernelSection(kernels)));
     };
@@ -96,7 +97,7 @@ function toReport({ headline, sections, lines }: ForecastRecord): StructuredRepo
 async function surveyAndForecast(
   ctx: Watch,
   day: number,
-  { deadline, progress }: { deadline: number; progress: DeadlineProgress },
+  { deadline, progress }: { deadline: EpochMs; progress: DeadlineProgress },
 ) {
   const site = readWatchedSite(ctx);
   const surveyed = await survey(ctx, site.options, `needs, report ${day}`);
@@ -122,7 +123,7 @@ async function recordProgress(
     deadline,
     forecast,
     progress,
-  }: { deadline: number; forecast: StoredForecast; progress: DeadlineProgress },
+  }: { deadline: EpochMs; forecast: StoredForecast; progress: DeadlineProgress },
 ): Promise<void> {
   const due = [...Object.keys(forecast.dates ?? {}), ...(forecast.undated ?? [])];
   scope.table(DEADLINES).set(ctx.runId, { by: ctx.options.by ?? '', at: deadline, due });
@@ -143,7 +144,7 @@ function readWatchedSite(ctx: Watch): CampaignSite {
 async function publish(
   ctx: Watch,
   day: number,
-  { deadline, subject, report }: { deadline: number; subject: string; report: StructuredReport },
+  { deadline, subject, report }: { deadline: EpochMs; subject: string; report: StructuredReport },
 ): Promise<void> {
   ctx.report(report);
   await ctx.step(`send report ${day}`, { effect: 'idempotent' }, async (scope) => {

@@ -2,6 +2,7 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatDay } from '../../../../common/format.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import { addSections, type ReportSection, type StructuredReport } from '../../../../core/reports/report.ts';
@@ -113,7 +114,7 @@ function forecastSection({ id }: FixStatus, { forecast }: FleetView): ReportSect
   return { key: 'forecast', title: 'Forecast', items: [{ text: forecast?.headline ?? '', actions }] };
 }
 
-function evidenceSection({ id }: FixStatus, now: Date, zone: string): ReportSection {
+function evidenceSection({ id }: FixStatus, now: EpochMs, zone: string): ReportSection {
   const text = `Every hypervisor was checked on ${formatDay(now, zone)}. The files attached to the mail have the evidence for each one.`;
   return {
     key: 'evidence',

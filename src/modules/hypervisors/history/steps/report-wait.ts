@@ -78,10 +78,10 @@ async function observeServers(
     const [lastAction] = shutdowns.has(id) ? await cloud.actions(id) : [];
     const fate = judgeServer({ status, isLastActionOurs: lastAction?.ours ?? true }, shutdowns.get(id));
     const stoppedAt = fate === 'untouched' ? undefined : shutdowns.get(id)?.at;
-    const notice = asked.includes(id) ? notices[id] : standingNotice(notices, id, { now });
+    const notice = asked.includes(id) ? notices[id] : standingNotice(notices, id, { now: now.getTime() });
     const email = notice?.email;
     // An owner who has refused, or has replied "not my server", expects nothing to happen.
-    const hasRefused = fate === 'untouched' && standingRefusal(refusals, id, now) !== undefined;
+    const hasRefused = fate === 'untouched' && standingRefusal(refusals, id, now.getTime()) !== undefined;
     const recipient = email && !hasRefused && !isDisowned(repliesOf(id, { email })) ? email : undefined;
     outcomes.push({ id, name: plainName(name), fate, status, stoppedAt, told: recipient });
   }

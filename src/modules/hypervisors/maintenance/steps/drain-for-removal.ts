@@ -42,7 +42,7 @@ export async function whyNotRemovable(
     return `${formatList(names, 5)} cannot be live-migrated, or the drain policy forbids it; move or delete such servers first, for example with \`openstack server migrate\``;
   }
   const claims = Object.fromEntries(await table(CLAIMS).all());
-  const claimed = whyClaimed(claims, name, { now: now(), zone: ctx.zone ?? 'UTC' });
+  const claimed = whyClaimed(claims, name, { now: now().getTime(), zone: ctx.zone ?? 'UTC' });
   return claimed ?? (ctx.acting ? whyNotArmed(ctx.armed, aggregates) : undefined);
 }
 

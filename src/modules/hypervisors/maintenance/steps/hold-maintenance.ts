@@ -181,7 +181,7 @@ class OpenMaintenance {
   async #stayOpen(status: Pick<Maintenance, 'state' | 'until' | 'problem'>): Promise<typeof STILL_OPEN> {
     const ctx = this.#ctx;
     await this.#update(status);
-    this.#events = eventsOf(status.until, ctx.now(), ctx.options.remindMinutes);
+    this.#events = eventsOf(status.until, ctx.now().getTime(), ctx.options.remindMinutes);
     await notifyOperators(ctx, this.#key('status'), describeMaintenance(this.#maintenance, ctx.zone));
     return STILL_OPEN;
   }

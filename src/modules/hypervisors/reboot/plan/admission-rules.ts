@@ -1,6 +1,7 @@
 /** Rules for which of the hypervisors that could be rebooted go tonight: rings, maintenance window and budgets. */
 
 import { DAY_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type SiteWindow, whyNotNow, windowAt } from '../../../../common/time/window.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf, type FailureDomain } from '../../../openstack/fleet/failure-domains.ts';
@@ -22,8 +23,8 @@ export interface Admission extends RingRule {
 }
 
 interface CampaignWindow extends SiteWindow {
-  /** The scheduled starts of the campaign in the last day, in ms since 1970. */
-  readonly starts?: readonly number[];
+  /** The scheduled starts of the campaign in the last day. */
+  readonly starts?: readonly EpochMs[];
 }
 
 export const ADMIT_ALL: Admission = { rings: [], ringDays: 1, budgets: [], rackPrefixes: [], backSeconds: 0 };
@@ -60,7 +61,7 @@ export function admissionRules(
   const since = budgetStart(admission.window, now);
   const spent = fleet.hypervisors.flatMap((hypervisor) => {
     const record = records[hypervisor.name];
-    const wasAttemptedInPeriod = record !== undefined && Date.parse(record.at) >= since.getTime();
+    const wasAttemptedInPeriod = record !== undefined && Date.parse(record.at) >= since;
     return wasAttemptedInPeriod ? [{ domains: domainsOf(hypervisor, admission.rackPrefixes) }] : [];
   });
   const budget = budgetGate(admission.budgets, spent);
@@ -68,16 +69,16 @@ export function admissionRules(
 }
 
 /** Start of the period that a budget covers: when the window opened, or a day ago if there is no window. */
-export function budgetStart(window: SiteWindow | undefined, now: Date): Date {
+export function budgetStart(window: SiteWindow | undefined, now: EpochMs): EpochMs {
   const current = window && windowAt(window.times, window.zone, now).current;
-  return current?.opensAt ?? new Date(now.getTime() - DAY_MS);
+  return current?.opensAt.getTime() ?? now - DAY_MS;
 }
 
 /** Whether a campaign that is running `now` may still start a hypervisor at the time `at`. */
-export function isTonight(at: Date, window: SiteWindow | undefined, now: Date): boolean {
-  if (window === undefined) return at.getTime() < now.getTime() + SAME_RUN_MS;
+export function isTonight(at: EpochMs, window: SiteWindow | undefined, now: EpochMs): boolean {
+  if (window === undefined) return at < now + SAME_RUN_MS;
   const { current } = windowAt(window.times, window.zone, now);
-  return current !== undefined && at < current.startBy;
+  return current !== undefined && at < current.startBy.getTime();
 }
 
 /**
@@ -87,21 +88,25 @@ export function isTonight(at: Date, window: SiteWindow | undefined, now: Date): 
  */
 export function endOfEarlyNight(
   { opensAt, backBy }: { readonly opensAt: Date; readonly backBy: Date },
-  starts: readonly number[] = [],
+  starts: readonly EpochMs[] = [],
 ): number {
   const firstStart = starts.find((start) => start >= opensAt.getTime()) ?? opensAt.getTime();
   return (firstStart + backBy.getTime()) / 2;
 }
 
 /** Why a hypervisor that is predicted to take `needSeconds` may not start now; undefined if it may. */
-export function whyNotInWindow(window: CampaignWindow, now: Date, needSeconds: number): string | undefined {
+export function whyNotInWindow(
+  window: CampaignWindow,
+  now: EpochMs,
+  needSeconds: number,
+): string | undefined {
   const { current } = windowAt(window.times, window.zone, now);
-  const isEarly = current !== undefined && now.getTime() < endOfEarlyNight(current, window.starts);
+  const isEarly = current !== undefined && now < endOfEarlyNight(current, window.starts);
   return whyNotNow(window, now, isEarly ? 0 : needSeconds * 1000);
 }
 
 /** While the window is open, holds hypervisors that could not be back before it closes. */
-function windowGate(window: CampaignWindow | undefined, now: Date): Gate<AdmissionCandidate> {
+function windowGate(window: CampaignWindow | undefined, now: EpochMs): Gate<AdmissionCandidate> {
   const isOpen = window !== undefined && windowAt(window.times, window.zone, now).mayStart;
   return {
     code: 'window',

@@ -4,6 +4,7 @@
  * hypervisor would never be rebooted.
  */
 
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { sum } from '../../../../common/totals.ts';
 import { periodFrom } from '../../drain/restart-nights.ts';
 import { isReserved } from '../../tables/reservations.ts';
@@ -12,9 +13,9 @@ import type { RebootPlan, RebootPlanInput } from './reboot-plan.ts';
 
 /**
  * Returns the hypervisors to close, and when to enable them again: at the end of the period that was announced for the
- * last of their restarts, but no later than `latest`. Times are in ms since 1970.
+ * last of their restarts, but no later than `latest`.
  */
-export function chooseClosures(input: RebootPlanInput, latest: number): { names: string[]; until: number } {
+export function chooseClosures(input: RebootPlanInput, latest: EpochMs): { names: string[]; until: EpochMs } {
   const { fleet, maxWaiting, waiting, lastResort, reserved } = input;
   const plan = planReboots(input);
   // Closing a hypervisor is stored as a reservation.

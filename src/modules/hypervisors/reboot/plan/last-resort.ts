@@ -122,9 +122,7 @@ export function candidatesForRoom(input: RestartInput, hypervisor: string): Serv
   const daysToWait = (server: Server): number => {
     const status = lastResort.statuses[server.id];
     if (mayRestartNow(status, now)) return -1;
-    return status?.kind === 'announced'
-      ? Math.round((status.from - now.getTime()) / DAY_MS)
-      : Number.MAX_SAFE_INTEGER;
+    return status?.kind === 'announced' ? Math.round((status.from - now) / DAY_MS) : Number.MAX_SAFE_INTEGER;
   };
   const servers = fleet.servers.filter((server) => server.hypervisor === hypervisor);
   const preferred = servers

@@ -208,7 +208,7 @@ function endOfNotices(reason: Reason | undefined): string | undefined {
 function markLaterTonight({ admission, exclusions }: RebootPlanInput, held: HeldHypervisor): HeldHypervisor {
   const [reason, ...others] = held.reasons ?? [];
   const until = others.length === 0 ? endOfNotices(reason) : undefined;
-  const endsTonight = until !== undefined && isTonight(new Date(until), admission.window, exclusions.now);
+  const endsTonight = until !== undefined && isTonight(Date.parse(until), admission.window, exclusions.now);
   return endsTonight ? { ...held, laterTonight: until } : held;
 }
 

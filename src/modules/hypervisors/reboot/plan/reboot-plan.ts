@@ -1,6 +1,7 @@
 /** Types for planning a reboot campaign: the planner's input and the resulting plan. */
 
 import type { Armed } from '../../../../common/dry-run.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Measured } from '../../../openstack/fleet/bandwidth.ts';
 import type { RoomRules } from '../../../openstack/fleet/capacity-rules.ts';
 import type { DeviceStock, Fleet } from '../../../openstack/fleet/cloud.ts';
@@ -48,18 +49,18 @@ export type PlannedReboot = Urgency & {
   readonly restartsForRoom?: boolean;
   /** The owners of the servers that block it expect the restart now. */
   readonly isAnnounced?: boolean;
-  /** Only in a forecast (`looksAhead`): the time until which it has to wait for restarts, in ms since 1970. */
-  readonly notBefore?: number;
+  /** Only in a forecast (`looksAhead`): the time until which it has to wait for restarts. */
+  readonly notBefore?: EpochMs;
 };
 
 /**
  * The last resort is to restart servers that cannot leave their hypervisor, after a notice to their owners but without
- * their consent. These are the facts for planning it. Times are in ms since 1970.
+ * their consent. These are the facts for planning it.
  */
 export interface LastResort {
   readonly noticeHours: number;
   /** When missing notices will be sent. */
-  readonly notifiesAt: number;
+  readonly notifiesAt: EpochMs;
   readonly nights: readonly Night[];
   /** How many hypervisors the campaign drains at the same time. Default: one. */
   readonly atOnce?: number;
@@ -69,16 +70,16 @@ export interface LastResort {
   readonly looksAhead?: boolean;
 }
 
-/** A restart that the owner of the server `id` has yet to be told about. Times are in ms since 1970. */
+/** A restart that the owner of the server `id` has yet to be told about. */
 export type Announcement = {
   readonly id: string;
   readonly hypervisor: string;
   /** A `spare` server is expected to move, and is announced only in case room shrinks. */
   readonly cause: ServerCause['code'] | 'no-room' | 'spare' | 'above-capacity' | 'policy';
-  readonly from: number;
-  readonly until: number;
+  readonly from: EpochMs;
+  readonly until: EpochMs;
   /** The latest time that the owner can choose instead. */
-  readonly lastChoice: number;
+  readonly lastChoice: EpochMs;
 };
 
 export type RoomMove = {
@@ -157,8 +158,8 @@ export type RebootPlan = {
   readonly unwaited?: number;
   /** Ids of the servers that count as ones that cannot be moved, because their live migration keeps failing. */
   readonly stubborn?: readonly string[];
-  /** The deadline from the campaign's option `by`, in ms since 1970. */
-  readonly deadline?: number;
+  /** The deadline from the campaign's option `by`. */
+  readonly deadline?: EpochMs;
   /** Present if the last resort applies to any hypervisor. */
   readonly announcements?: readonly Announcement[];
 };

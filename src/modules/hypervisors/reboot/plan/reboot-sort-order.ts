@@ -1,6 +1,7 @@
 /** Sort order of the hypervisors that are ready to be rebooted. */
 
 import { byName } from '../../../../common/names.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Reason } from '../../names/reason.ts';
 import { byDueDate, byUrgency, type Urgency } from '../../state/urgency.ts';
 import type { GivenBack } from '../../tables/reboots.ts';
@@ -53,8 +54,8 @@ function failsDespiteDueDate({ keepsFailing = false, dueAt }: Ready): boolean {
   return keepsFailing && dueAt !== undefined;
 }
 
-/** When its drain last failed, in ms since 1970; -Infinity if it never did. */
-export function lastFailureMs({ givenBackAt }: Pick<Ready, 'givenBackAt'>): number {
+/** When its drain last failed; -Infinity if it never did. */
+export function lastFailureMs({ givenBackAt }: Pick<Ready, 'givenBackAt'>): EpochMs {
   return givenBackAt === undefined ? Number.NEGATIVE_INFINITY : Date.parse(givenBackAt);
 }
 

@@ -1,4 +1,6 @@
 /** Spreads the hypervisors that need restarts over the coming nights, so that owners get dates that can be kept. */
+
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type Night, periodFrom } from '../../drain/restart-nights.ts';
 
 interface Capacity {
@@ -7,7 +9,6 @@ interface Capacity {
   readonly hasWindow: boolean;
 }
 
-/** All times are in ms since 1970. */
 export class RestartCalendar {
   readonly #nights: (Night & { hypervisors: number; workMs: number })[];
   readonly #capacity: Capacity;
@@ -21,7 +22,7 @@ export class RestartCalendar {
    * Returns the first time from `earliest` on in a night that can take one more hypervisor. `lastNight` is the last one
    * before the due date. Durations are only estimates, so from that night on, only the limit can make a night full.
    */
-  findFreeTime(earliest: number, lastNight: number): number {
+  findFreeTime(earliest: EpochMs, lastNight: EpochMs): EpochMs {
     const { limit, hasWindow } = this.#capacity;
     const freeNight = this.#nights.find(({ start, startBy, hypervisors, workMs }) => {
       const isWindowFull = hasWindow && Math.max(start, earliest) + workMs >= startBy;
@@ -32,7 +33,7 @@ export class RestartCalendar {
   }
 
   /** Adds one hypervisor and its expected duration to the night that contains the time `at`. */
-  book(at: number, workMs: number): void {
+  book(at: EpochMs, workMs: number): void {
     const night = this.#nights.find(({ start, startBy }) => start <= at && at < startBy);
     if (night === undefined) return;
     night.hypervisors += 1;

@@ -5,6 +5,7 @@
  */
 
 import { HOUR_MS } from '../../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { canMigrateTo } from '../../../openstack/fleet/migration-compatibility.ts';
 import { findTie } from '../../drain/drain-policy.ts';
@@ -20,10 +21,9 @@ import type { RoomOrder } from './room-order.ts';
 
 type LastResortInput = RebootPlanInput & { readonly lastResort: LastResort };
 
-/** Times are in ms since 1970. */
 export interface Postponement {
   /** The hypervisor waits until this time. If it has servers to restart, that is the time of their restart. */
-  readonly until: number;
+  readonly until: EpochMs;
   readonly reason: Reason;
   readonly lacksRoom?: true;
   readonly announcements: readonly Announcement[];
@@ -98,7 +98,7 @@ interface Restarts {
   readonly servers: readonly Server[];
   /** Those of `servers` that could leave if there were room. */
   readonly forRoom: readonly Server[];
-  readonly notBefore: number;
+  readonly notBefore: EpochMs;
   readonly calendar: RestartCalendar;
 }
 
@@ -107,7 +107,7 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
   const restartAt = firstCommonTime(input, restarts);
   const announcements = listAnnouncements(input, restarts, restartAt);
   const facts = {
-    from: new Date(restartAt).toISOString(),
+    from: toIso(restartAt),
     isAboveCapacity: isAboveCapacity(input, name),
     servers: servers.map((server) => ({
       id: server.id,
@@ -131,7 +131,7 @@ function isAboveCapacity({ undrainable }: LastResortInput, name: string): boolea
 function listAnnouncements(
   input: LastResortInput,
   { name, servers, forRoom }: Restarts,
-  restartAt: number,
+  restartAt: EpochMs,
 ): Announcement[] {
   const { lastResort, urgencies, policy } = input;
   const otherCandidates =
@@ -167,10 +167,10 @@ function listAnnouncements(
 function hasTimeForMoreNotices(
   { lastResort, urgencies }: LastResortInput,
   name: string,
-  restartAt: number,
+  restartAt: EpochMs,
 ): boolean {
   const { nights, noticeHours } = lastResort;
-  const afterNotice = (at: number): number => periodFrom(nights, at + noticeHours * HOUR_MS).from;
+  const afterNotice = (at: EpochMs): EpochMs => periodFrom(nights, at + noticeHours * HOUR_MS).from;
   const afterTwoMoreNotices = afterNotice(afterNotice(restartAt));
   return afterTwoMoreNotices < lastNightBefore(nights, urgencies[name]?.dueAt);
 }
@@ -182,7 +182,7 @@ function firstCommonTime(
 ): number {
   const { nights } = lastResort;
   const earliest = Math.max(notBefore, ...servers.map((server) => earliestRestart(lastResort, server)));
-  const restartAt = isTonight(new Date(earliest), admission.window, exclusions.now)
+  const restartAt = isTonight(earliest, admission.window, exclusions.now)
     ? earliest
     : periodFrom(nights, earliest).from;
   if (servers.every((server) => notifiedAt(lastResort, server, restartAt) !== undefined)) return restartAt;
@@ -191,7 +191,7 @@ function firstCommonTime(
 }
 
 /** Undefined unless the server has a notice that is still valid at the time `at`. */
-function notifiedAt({ statuses }: LastResort, { id }: Server, at: number): string | undefined {
+function notifiedAt({ statuses }: LastResort, { id }: Server, at: EpochMs): string | undefined {
   const status = statuses[id];
   return status?.kind === 'announced' && at < status.until ? status.notifiedAt : undefined;
 }
@@ -206,14 +206,14 @@ function notifiedAt({ statuses }: LastResort, { id }: Server, at: number): strin
 class KeptRoom {
   readonly #input: LastResortInput;
   readonly #hosts: ReadonlyMap<string, Hypervisor>;
-  readonly #kept: { readonly hypervisor: string; readonly until: number }[] = [];
+  readonly #kept: { readonly hypervisor: string; readonly until: EpochMs }[] = [];
 
   constructor(input: LastResortInput) {
     this.#input = input;
     this.#hosts = new Map(input.fleet.hypervisors.map((host) => [host.name, host]));
   }
 
-  keep(name: string, until: number): void {
+  keep(name: string, until: EpochMs): void {
     this.#kept.push({ hypervisor: name, until });
   }
 

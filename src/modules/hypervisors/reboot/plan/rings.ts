@@ -6,6 +6,7 @@
 
 import { formatCount, formatDay, formatDuration } from '../../../../common/format.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { describeCordon } from '../../compute-service/disable-reason.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -30,7 +31,7 @@ export interface RingWorld {
   readonly lost: readonly string[];
   /** Names of the hypervisors that only the rings could hold back tonight. */
   readonly ready: readonly string[];
-  readonly now: Date;
+  readonly now: EpochMs;
   readonly zone: string;
 }
 
@@ -156,9 +157,9 @@ function whyHeldByRing(
   }
   const startsAtMs =
     Math.max(0, ...completed.flat().map(({ record }) => Date.parse(record.at))) + ringDays * DAY_MS;
-  if (completed.length > 0 && world.now.getTime() < startsAtMs) {
+  if (completed.length > 0 && world.now < startsAtMs) {
     const days = formatDuration(ringDays * DAY_MS);
-    return `ring ${ringNumber} of kernel ${kernel} starts on ${formatDay(new Date(startsAtMs), world.zone)}, after ring ${ringNumber - 1} has run that kernel for ${ringDays === 1 ? '1 day' : days}`;
+    return `ring ${ringNumber} of kernel ${kernel} starts on ${formatDay(startsAtMs, world.zone)}, after ring ${ringNumber - 1} has run that kernel for ${ringDays === 1 ? '1 day' : days}`;
   }
   if (freePlaces > 0 && belongsToRing(ring, world)) return undefined;
   return `it is in a later rollout ring of kernel ${kernel}, and ring ${ringNumber} (${formatRing(ring)}) comes first`;

@@ -1,5 +1,6 @@
 /** Reasons against rebooting a hypervisor tonight, and the servers or owners that it waits for. */
 
+import { toIso } from '../../../../common/time/instant.ts';
 import type { Fleet, Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { expectedEndOf } from '../../../openstack/fleet/server-lifetimes.ts';
 import { findClusterObstacle } from '../../drain/cluster-members.ts';
@@ -114,9 +115,7 @@ export function whyRefused(
     if (refusal === undefined || !isAwaited(server, policy)) return [];
     const allowsStopNow = ownPreferenceOf(server)?.preference === 'stop';
     if (allowsStopNow) return [];
-    return [
-      { id: server.id, name: server.name, why: refusal.why, askAgainAt: askedAgainAt(refusal).toISOString() },
-    ];
+    return [{ id: server.id, name: server.name, why: refusal.why, askAgainAt: toIso(askedAgainAt(refusal)) }];
   });
   return refused.length === 0 ? undefined : { code: 'stop-refused', facts: { servers: refused } };
 }

@@ -67,7 +67,7 @@ async function ask(ctx: Context<unknown>, scope: StepScope, servers: readonly Se
   for (const [address, ownedServers] of Map.groupBy(servers, ({ id }) => mailKey(owners[id]?.email ?? ''))) {
     const email = owners[ownedServers[0]!.id]?.email ?? null;
     if (email !== null) {
-      if (nextMailAt(await table(OWNER_MAILS).get(address), now()) !== undefined) continue;
+      if (nextMailAt(await table(OWNER_MAILS).get(address), now().getTime()) !== undefined) continue;
       await sendServiceNotice(ctx, scope, `resizes to ${address}`, {
         to: [email],
         ...resizeRequest(ownedServers),

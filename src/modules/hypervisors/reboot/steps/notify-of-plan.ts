@@ -113,7 +113,7 @@ async function announce(ctx: Ctx, scope: StepScope, willMove: (server: Server) =
   let mailCount = 0;
   const projectsByAddress = Map.groupBy(projectsWithContact, ({ contact }) => mailKey(contact.email));
   for (const [address, contactProjects] of projectsByAddress) {
-    if (nextMailAt(mails[address], now) !== undefined) continue;
+    if (nextMailAt(mails[address], now.getTime()) !== undefined) continue;
     const { contact } = contactProjects[0]!;
     const affected = contactProjects.flatMap((project) => project.affected);
     const mail = await withLinks(ctx, scope, { to: contact.email }, (links) =>

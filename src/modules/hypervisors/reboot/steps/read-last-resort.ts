@@ -32,12 +32,12 @@ export async function readLastResort(
   const facts = await readRestartFacts(ctx, scope, withNotice);
   const statuses = Array.from(
     facts,
-    ([id, known]) => [id, restartStatus(known, noticeHours, scope.now())] as const,
+    ([id, known]) => [id, restartStatus(known, noticeHours, scope.now().getTime())] as const,
   );
 
   const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
   const starts = (await schedule?.startsWithin?.(NIGHTS_AHEAD * DAY_MS, scope)) ?? [];
-  const nights = comingNights(starts, schedule?.window ?? ctx.window, scope.now());
+  const nights = comingNights(starts, schedule?.window ?? ctx.window, scope.now().getTime());
   // A dry run sends no notices, so it assumes that the next scheduled campaign will.
   const notifiesAt = ctx.acting ? scope.now().getTime() : (starts[0] ?? scope.now().getTime());
   return { noticeHours, notifiesAt, nights, atOnce, statuses: Object.fromEntries(statuses) };

@@ -17,7 +17,7 @@ export async function updateBreakers(
   return ctx.step(key, { effect: 'idempotent', label: 'Update the breakers' }, async ({ table, now }) => {
     const rows = Object.fromEntries(await table(BREAKERS).all());
     const records = Object.fromEntries(await table(REBOOTS).all());
-    const open = { ...openBreakers(rows, records, { rule, now: now() }) };
+    const open = { ...openBreakers(rows, records, { rule, now: now().getTime() }) };
     if (tonight !== undefined)
       open[ALL_REBOOTS] ??= { state: 'open', since: now().toISOString(), why: tonight };
     for (const [name, breaker] of Object.entries(open)) {

@@ -2,6 +2,7 @@
 
 import { compareText } from '../../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import { fixDeadline, type RequiredFix } from '../../options/required-fixes.ts';
 import type { StoredVerdict } from '../../tables/fix-evidence.ts';
 import { type FixFinding, isProtected, type Remedy } from '../../tables/fix-verdict.ts';
@@ -46,7 +47,7 @@ export interface FixStatus {
 export function fixStatuses(
   machines: readonly Machine[],
   { fixes, rules, zone }: Site,
-  now: Date,
+  now: EpochMs,
 ): FixStatus[] {
   const statuses = Object.entries(fixes).map(([id, fix]): FixStatus => {
     const key = requirementKey(fix);
@@ -60,7 +61,7 @@ export function fixStatuses(
     return {
       id,
       key,
-      deadline: new Date(deadline).toISOString(),
+      deadline: toIso(deadline),
       fixedIn: fix.fixedIn,
       check: fix.mitigation?.check,
       hosts,
@@ -71,7 +72,7 @@ export function fixStatuses(
   return statuses.toSorted((a, b) => compareText(a.deadline, b.deadline));
 }
 
-function toDueMachine(host: HostFix, due: number): DueMachine {
+function toDueMachine(host: HostFix, due: EpochMs): DueMachine {
   const { name, isController } = host;
   return { name, isController, due, prospect: findProspect(host), needsMoreThanReboot: needsOperator(host) };
 }
@@ -98,7 +99,7 @@ export function isMet({ hosts, open }: FixStatus): boolean {
 
 function presentVerdict(
   { evidence: { answer, failure }, obstacles, isController }: Machine,
-  { id, key, now }: { readonly id: string; readonly key: string; readonly now: Date },
+  { id, key, now }: { readonly id: string; readonly key: string; readonly now: EpochMs },
 ): PresentVerdict {
   const stored = answer?.verdicts[id];
   const host = { system: answer?.system, bootId: answer?.bootId, checkedAt: answer?.at };
@@ -107,7 +108,7 @@ function presentVerdict(
     state: 'unknown',
     findings: [finding],
   });
-  const isTooOld = answer !== undefined && now.getTime() - Date.parse(answer.at) > MAX_EVIDENCE_AGE_MS;
+  const isTooOld = answer !== undefined && now - Date.parse(answer.at) > MAX_EVIDENCE_AGE_MS;
   if (failure !== undefined) {
     // After a failed reboot, the host may be running any kernel. That exposes nobody until it returns to service.
     const isLeftDisabled = !isController && obstacles.some(({ code }) => code === 'reboot-failed');

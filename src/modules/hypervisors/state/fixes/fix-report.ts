@@ -2,7 +2,7 @@
 
 import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
 import { asSentence, capitalised } from '../../../../common/text/sentence.ts';
-import type { LocalNow } from '../../../../common/time/parse-deadline.ts';
+import type { Present } from '../../../../common/time/instant.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
 import { joinSentences, type ReportText } from '../../../../core/reports/text.ts';
 import { type VerdictCode, verdictTitle } from '../../../../core/reports/verdicts.ts';
@@ -38,17 +38,17 @@ export function countProtected({ hosts }: FixStatus): string {
   return `${count} of ${total} ${count === 1 || hosts.length === 1 ? 'is' : 'are'} protected`;
 }
 
-export function describeFixDeadline(fix: FixStatus, { now, zone }: LocalNow): string {
+export function describeFixDeadline(fix: FixStatus, { now, zone }: Present): string {
   if (fix.due.length > 0) return describeDeadline(fix.due, { now, zone });
   const isOnlyInDoubt = fix.open.length > 0 && fix.open.every((host) => host.wasProtected);
   if (isOnlyInDoubt)
     return `${formatCount(fix.open.length, 'other was', 'others were')} protected at the last successful check.`;
-  const deadline = new Date(fix.deadline);
+  const deadline = Date.parse(fix.deadline);
   return `The deadline ${deadline >= now ? 'is' : 'was'} ${formatDay(deadline, zone, now)}.`;
 }
 
 /** Gives the count and the deadline, for a place that already names the fix. */
-export function summarizeFix(fix: FixStatus, view: LocalNow): string {
+export function summarizeFix(fix: FixStatus, view: Present): string {
   return [asSentence(countProtected(fix)), ...describeOutOfService(fix), describeFixDeadline(fix, view)].join(
     ' ',
   );
@@ -67,7 +67,7 @@ export function needingAction({ open }: FixStatus): HostFix[] {
   return open.filter((host) => needsOperator(host) && !host.wasProtected);
 }
 
-export function describeFix(fix: FixStatus, view: LocalNow): StructuredReport {
+export function describeFix(fix: FixStatus, view: Present): StructuredReport {
   const stuck = needingAction(fix).map(({ name }) => name);
   const headline = [
     `${capitalised(countProtected(fix))} against ${fix.id}.`,
@@ -84,7 +84,7 @@ export function describeFix(fix: FixStatus, view: LocalNow): StructuredReport {
 }
 
 /** Builds the section of a campaign's plan with the count, and the hypervisors that the campaign will not protect. */
-export function fixSection(fix: FixStatus, view: LocalNow): ReportSection {
+export function fixSection(fix: FixStatus, view: Present): ReportSection {
   return {
     key: `fix-${fix.id}`,
     title: fix.id,

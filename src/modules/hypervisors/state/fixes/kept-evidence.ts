@@ -1,5 +1,6 @@
 /** Decides what the evidence about a host keeps from one check to the next. */
 import { fingerprint } from '../../../../common/fingerprint.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { RequiredFix, RequiredFixes } from '../../options/required-fixes.ts';
 import type { HostPackages, JudgedHost } from '../../probe/packages/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../../probe/packages/package-managers.ts';
@@ -58,7 +59,7 @@ interface FinishedCheck {
   readonly fixes: RequiredFixes;
   readonly verdicts: Readonly<Record<string, FixVerdict>>;
   readonly earlier: CheckedHost | undefined;
-  readonly now: Date;
+  readonly now: EpochMs;
 }
 
 /** Builds the record of a check, with the dates that it inherits from the earlier one. */
@@ -66,7 +67,7 @@ export function checkedHost(
   host: HostPackages,
   { fixes, verdicts, earlier: earlierCheck, now }: FinishedCheck,
 ): CheckedHost {
-  const at = now.toISOString();
+  const at = toIso(now);
   const dated: Record<string, StoredVerdict> = {};
   for (const [id, fix] of Object.entries(fixes)) {
     const verdict = verdicts[id];

@@ -4,8 +4,8 @@ import { byName } from '../../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../../common/record-type.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
+import { type EpochMs, type Present, toIso } from '../../../../common/time/instant.ts';
 import { endOfDay, instantOf, localDay } from '../../../../common/time/local-time.ts';
-import type { LocalNow } from '../../../../common/time/parse-deadline.ts';
 import { type AppliedUpdate, appliedUpdatesTable } from '../../tables/security-updates.ts';
 import { toFiles } from '../fixes/evidence-files.ts';
 import type { FactSource } from '../stored-facts.ts';
@@ -59,11 +59,11 @@ export type RuleEvidence = RecordOf<typeof RuleEvidenceSchema>;
 
 export async function readRuleEvidence(
   source: Pick<FactSource, 'rows'>,
-  view: LocalNow & { readonly rule: RuleStatus },
+  view: Present & { readonly rule: RuleStatus },
   period: z.output<typeof PeriodSchema>,
 ): Promise<RuleEvidence> {
   const { rule, now, zone } = view;
-  const to = period.to ?? localDay(now.getTime(), zone);
+  const to = period.to ?? localDay(now, zone);
   const from = period.from ?? localDay(Date.parse(to) - DEFAULT_DAYS * DAY_MS, 'UTC');
   const start = instantOf(Date.parse(from), zone);
   const end = endOfDay(to, zone);
@@ -73,7 +73,7 @@ export async function readRuleEvidence(
     .toSorted((a, b) => compareText(b.firstSeen ?? '', a.firstSeen ?? '') || byName(a.machine, b.machine));
 
   // The present state of a machine says nothing about a period that has ended.
-  const present = start <= now.getTime() && now.getTime() < end ? rule.machines : [];
+  const present = start <= now && now < end ? rule.machines : [];
   const listed = new Set(updates.map(({ machine }) => machine));
   const rowsWithoutUpdate = present
     .filter(({ name, state }) => state === 'unknown' || !listed.has(name))
@@ -88,12 +88,12 @@ export async function readRuleEvidence(
 /** Reads the updates that were first seen running from `start` on. There is one table for each month. */
 async function readApplied(
   source: Pick<FactSource, 'rows'>,
-  start: number,
-  now: Date,
+  start: EpochMs,
+  now: EpochMs,
 ): Promise<AppliedUpdate[]> {
   const months: Date[] = [];
-  const month = new Date(new Date(start).toISOString().slice(0, 7));
-  while (month.getTime() <= now.getTime()) {
+  const month = new Date(toIso(start).slice(0, 7));
+  while (month.getTime() <= now) {
     months.push(new Date(month));
     month.setUTCMonth(month.getUTCMonth() + 1);
   }
@@ -109,10 +109,10 @@ function appliedRow(update: AppliedUpdate): EvidenceRow {
 
 function openRows(
   { name, open, isOutOfService, evidence }: RuledMachine,
-  { rule, now }: { rule: RuleStatus; now: Date },
+  { rule, now }: { rule: RuleStatus; now: EpochMs },
 ): EvidenceRow[] {
   return open.map((update) => {
-    const due = new Date(dueDate(update, rule.periodMs));
+    const due = dueDate(update, rule.periodMs);
     const state = due < now ? 'overdue' : 'due';
     return {
       machine: name,
@@ -120,7 +120,7 @@ function openRows(
       package: update.package,
       version: update.version,
       firstSeen: update.firstSeen,
-      due: due.toISOString(),
+      due: toIso(due),
       listsAt: evidence.answer?.updates?.listsAt,
     };
   });

@@ -1,7 +1,7 @@
 /** The report on the standing rule, `patchWithin`. `status`, `why`, the console and the morning mail all show it. */
 
 import { formatCount, formatDay, formatDuration, formatList } from '../../../../common/format.ts';
-import type { LocalNow } from '../../../../common/time/parse-deadline.ts';
+import { type Present, toIso } from '../../../../common/time/instant.ts';
 import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
 import { formatText, joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { CAMPAIGN_JOB, ROLL_JOB } from '../../names/jobs.ts';
@@ -59,7 +59,7 @@ const NEXT_STEPS: Readonly<Record<OpenUpdate['stage'], string>> = {
 };
 
 /** `171 of 186 machines are patched. 15 are due. The deadline of Mon 18 Jan should be met. …` */
-export function summarizeRule({ machines, due }: RuleStatus, view: LocalNow): string {
+export function summarizeRule({ machines, due }: RuleStatus, view: Present): string {
   if (machines.length === 0) return 'No machine has been checked yet.';
   const count = (wanted: RuleState): number => machines.filter(({ state }) => state === wanted).length;
   const others = (['overdue', 'due', 'unknown', 'out-of-service'] as const)
@@ -77,7 +77,7 @@ export function summarizeRule({ machines, due }: RuleStatus, view: LocalNow): st
     .join(' ');
 }
 
-export function describeRule(rule: RuleStatus, view: LocalNow): StructuredReport {
+export function describeRule(rule: RuleStatus, view: Present): StructuredReport {
   const sections = RULE_STATES.filter((state) => state !== 'up-to-date').map((key) => {
     const machines = rule.machines.filter(({ state }) => state === key);
     return { key, title: TITLES[key], items: ruleItems(rule, machines, view) };
@@ -92,7 +92,7 @@ export function describeRule(rule: RuleStatus, view: LocalNow): StructuredReport
 export function ruleItems(
   rule: RuleStatus,
   machines: readonly RuledMachine[],
-  { zone }: LocalNow,
+  { zone }: Present,
 ): ReportItem[] {
   const dueByName = new Map(rule.due.map((dueMachine) => [dueMachine.name, dueMachine]));
   const alike = Map.groupBy(machines, (machine) =>
@@ -110,8 +110,7 @@ function describeMachine(
 ): ReportText {
   if (oldest === undefined) return doubt === undefined ? '' : DOUBTS[doubt];
   const sentences: ReportText[] = [`The update of ${nameUpdate(oldest)} ${STAGES[oldest.stage]}.`];
-  if (due !== undefined)
-    sentences.push(reportText`Its deadline is ${{ at: new Date(due.due).toISOString() }}.`);
+  if (due !== undefined) sentences.push(reportText`Its deadline is ${{ at: toIso(due.due) }}.`);
   if (obstacles.length > 0) sentences.push(...describeObstacles(obstacles));
   else if (isController) sentences.push(`The job ${ROLL_JOB} updates and reboots controllers.`);
   else if (due?.prospect === 'stuck') sentences.push(NEXT_STEPS[oldest.stage]);
@@ -124,7 +123,7 @@ function nameUpdate({ package: name, version }: OpenUpdate): string {
 }
 
 /** What the rule covers, and what it cannot prove. */
-export function describeScope({ periodMs, machines }: RuleStatus, { zone }: LocalNow): string {
+export function describeScope({ periodMs, machines }: RuleStatus, { zone }: Present): string {
   const [oldest] = machines.flatMap(({ evidence }) => evidence.answer?.updates?.listsAt ?? []).toSorted();
   return [
     `Security updates of the kernel, its drivers, QEMU, libvirt and the microcode must be running within ${formatDuration(periodMs)}.`,

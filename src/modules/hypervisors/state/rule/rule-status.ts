@@ -1,5 +1,6 @@
 /** Judges every machine against the standing rule, `patchWithin`. */
 
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
 import type { HostEvidence } from '../../tables/fix-evidence.ts';
 import type { OpenUpdate } from '../../tables/security-updates.ts';
@@ -28,16 +29,15 @@ export interface RuleStatus {
   readonly due: readonly DueMachine[];
 }
 
-/** Returns the time in ms since 1970. */
-export function dueDate({ firstSeen }: Pick<OpenUpdate, 'firstSeen'>, periodMs: number): number {
+export function dueDate({ firstSeen }: Pick<OpenUpdate, 'firstSeen'>, periodMs: number): EpochMs {
   return Date.parse(firstSeen) + periodMs;
 }
 
 /** Returns undefined if the site has no standing rule. */
-export function ruleStatus(fleet: readonly Machine[], site: Site, now: Date): RuleStatus | undefined {
+export function ruleStatus(fleet: readonly Machine[], site: Site, now: EpochMs): RuleStatus | undefined {
   const { patchWithinMs: periodMs } = site;
   if (periodMs === undefined) return undefined;
-  const machines = fleet.map((machine) => judgeMachine(machine, periodMs, now.getTime()));
+  const machines = fleet.map((machine) => judgeMachine(machine, periodMs, now));
   const due = machines.flatMap((machine): DueMachine | [] => {
     const { name, isController, isOutOfService } = machine;
     const [oldest] = machine.open;
@@ -49,7 +49,7 @@ export function ruleStatus(fleet: readonly Machine[], site: Site, now: Date): Ru
   return { periodMs, machines, due };
 }
 
-function judgeMachine(machine: Machine, periodMs: number, now: number): RuledMachine {
+function judgeMachine(machine: Machine, periodMs: number, now: EpochMs): RuledMachine {
   const open = machine.evidence.answer?.updates?.open ?? [];
   const doubt = findDoubt(machine.evidence, periodMs, now);
   const judged = { ...machine, open, doubt };
@@ -60,7 +60,7 @@ function judgeMachine(machine: Machine, periodMs: number, now: number): RuledMac
   return { ...judged, state: dueDate(oldest, periodMs) < now ? 'overdue' : 'due' };
 }
 
-function findDoubt({ answer, failure }: HostEvidence, periodMs: number, now: number): Doubt | undefined {
+function findDoubt({ answer, failure }: HostEvidence, periodMs: number, now: EpochMs): Doubt | undefined {
   if (failure !== undefined) return 'no-answer';
   if (answer?.updates === undefined) return 'not-checked';
   const { listsAt } = answer.updates;

@@ -6,6 +6,7 @@
  */
 
 import { compareText } from '../../../../common/text/compare-text.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import { KERNEL, plainVersions } from '../../options/required-fixes.ts';
 import type { HostPackages, InstalledPackage, PendingUpdate } from '../../probe/packages/host-packages.ts';
 import { isDriver, PACKAGE_MANAGERS, packageRole } from '../../probe/packages/package-managers.ts';
@@ -29,7 +30,11 @@ interface AdvancedClocks {
 }
 
 /** The clock of a package that has been removed is dropped. */
-export function advanceClocks(before: readonly OpenUpdate[], host: HostPackages, now: Date): AdvancedClocks {
+export function advanceClocks(
+  before: readonly OpenUpdate[],
+  host: HostPackages,
+  now: EpochMs,
+): AdvancedClocks {
   const { repositories } = host;
   const packageLists = repositories.kind === 'known' ? repositories : undefined;
   const isComplete =
@@ -43,7 +48,7 @@ export function advanceClocks(before: readonly OpenUpdate[], host: HostPackages,
     const known = before.filter((update) => update.package === name);
     const started = findUpdates(component, packageLists?.marksSecurity === true)
       .filter((version) => known.every((update) => update.version !== version))
-      .map((version) => ({ package: name, version, replaces: running, firstSeen: now.toISOString() }));
+      .map((version) => ({ package: name, version, replaces: running, firstSeen: toIso(now) }));
     for (const update of [...known, ...started]) {
       const stage = findStage(update, component);
       // An update without a version is dropped once complete package lists no longer show it.
@@ -53,9 +58,7 @@ export function advanceClocks(before: readonly OpenUpdate[], host: HostPackages,
       else if (!isWithdrawn) open.push({ ...update, stage });
     }
   }
-  const listsAt = isComplete
-    ? new Date(now.getTime() - packageLists.listsAge * 1000).toISOString()
-    : undefined;
+  const listsAt = isComplete ? toIso(now - packageLists.listsAge * 1000) : undefined;
   return {
     clocks: {
       open: open.toSorted((a, b) => compareText(a.firstSeen, b.firstSeen)),

@@ -34,7 +34,11 @@ export async function findNeed(
 ): Promise<RebootNeed> {
   const { signal, table, now } = scope;
   const openRequests = await readOpenRequests(scope, name, rebootedAt);
-  const demands = { requests: [...openRequests.values()], maxUptimeDays: settings.maxUptimeDays, now: now() };
+  const demands = {
+    requests: [...openRequests.values()],
+    maxUptimeDays: settings.maxUptimeDays,
+    now: now().getTime(),
+  };
   const check = await beginCheck(ctx, scope, name);
   // The boot is kept so that views still know the kernel of a host that has answered, but is not ready for its reboot.
   let boot: Pick<KnownNeed, 'running' | 'bootedAt'> | undefined;

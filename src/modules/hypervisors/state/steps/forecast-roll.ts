@@ -1,5 +1,6 @@
 /** Stores when the next scheduled run of `roll-services` should have patched the controllers. */
 import { DAY_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { whyNotNow } from '../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { ROLL_JOB } from '../../names/jobs.ts';
@@ -18,7 +19,7 @@ export async function forecastRoll(
 ): Promise<void> {
   const { startsWithin, window } = ctx.scheduleOf?.(ROLL_JOB) ?? {};
   const durationMs = controllers * REBOOT_MS;
-  const fitsWindow = (start: number): boolean =>
+  const fitsWindow = (start: EpochMs): boolean =>
     window === undefined || whyNotNow(window, new Date(start), durationMs) === undefined;
   const starts = (await startsWithin?.(HORIZON_MS, scope)) ?? [];
   const start = starts.find(fitsWindow);

@@ -18,6 +18,6 @@ export async function readExclusions(
   const rows = Object.fromEntries(await table(BREAKERS).all());
   const records = Object.fromEntries(await table(REBOOTS).all());
   const futileReboots = Object.fromEntries(await table(FUTILE_REBOOTS).all());
-  const breakers = rule === undefined ? rows : openBreakers(rows, records, { rule, now: now() });
-  return { now: now(), zone, claims, breakers, records, futileReboots };
+  const breakers = rule === undefined ? rows : openBreakers(rows, records, { rule, now: now().getTime() });
+  return { now: now().getTime(), zone, claims, breakers, records, futileReboots };
 }

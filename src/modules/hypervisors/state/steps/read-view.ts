@@ -7,7 +7,7 @@ import { readSite } from '../site.ts';
 import type { FactSource } from '../stored-facts.ts';
 
 export function readViewInStep(ctx: Context<unknown>, scope: StepScope): Promise<FleetView> {
-  return readFleetView(stepSource(scope), readSite(ctx), scope.now());
+  return readFleetView(stepSource(scope), readSite(ctx), scope.now().getTime());
 }
 
 /**

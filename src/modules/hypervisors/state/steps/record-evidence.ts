@@ -47,7 +47,7 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
       const updates = recordUpdates(ctx, scope, { name, host, open: earlier?.updates?.open, recent });
       rows?.setUnlessOlder(name, {
         at,
-        answer: { ...checkedHost(host, { fixes, verdicts, earlier, now }), updates },
+        answer: { ...checkedHost(host, { fixes, verdicts, earlier, now: now.getTime() }), updates },
       });
     },
     recordFailure(failure) {
@@ -79,7 +79,7 @@ function recordUpdates(
   const { clocks, stopped: nowInEffect } = advanceClocks(
     [...rolledBack.map(reopenUpdate), ...open],
     host,
-    now(),
+    now().getTime(),
   );
   const applied = nowInEffect.map((update) => ({
     ...update,

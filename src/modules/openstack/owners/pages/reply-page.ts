@@ -135,7 +135,7 @@ function isAlreadySaved(
 /** An exception puts a deadline at risk, so operators hear of it at once. All replies of one form share the mail. */
 function writeExceptionRequest(replies: readonly OwnerReply[], site: ReplySite): IdentifiedMail | undefined {
   const { operators = [], now } = site;
-  const requests = replies.filter((reply) => asksForException(reply, now));
+  const requests = replies.filter((reply) => asksForException(reply, now.getTime()));
   if (requests.length === 0 || operators.length === 0) return undefined;
   return { ...newRepliesMail({ ...site, operators }, requests, now), id: `exception.${requests[0]!.id}` };
 }

@@ -29,7 +29,7 @@ function tonight(now: string, more: Partial<Admission>, records: Record<string, 
   const hypervisors = ['hv1', 'hv2', 'hv9'].map((name) => hypervisor(name));
   const fleet = { takenAt: now, hypervisors, servers: [], groups: [] };
   const needs = { hv1: needsReboot(), hv2: needsReboot() };
-  const exclusions = { ...NO_EXCLUSIONS, now: new Date(now), records };
+  const exclusions = { ...NO_EXCLUSIONS, now: Date.parse(now), records };
   const { all } = admissionRules(
     { fleet, needs, lost: [], exclusions, admission: { ...ADMIT_ALL, ...more } },
     ['hv1', 'hv2'],

@@ -48,7 +48,7 @@ it.each([
   'with %i days until the due date, asks owners to answer within %i days',
   (days, deadlineDays, reminderDays) => {
     const rules = { deadlineDays: 14, reminderDays: 7, noticeHours: 48 };
-    expect(termsForAnswer(rules, { since: new Date(0), dueAt: days * DAY_MS })).toEqual({
+    expect(termsForAnswer(rules, { since: 0, dueAt: days * DAY_MS })).toEqual({
       deadlineDays,
       reminderDays,
     });

@@ -30,7 +30,7 @@ function withDueDates(load: Load, site: Site = {}, statuses: Record<string, Rest
   const lastResort = {
     noticeHours: 48,
     notifiesAt: 0,
-    nights: comingNights([], undefined, new Date(0)),
+    nights: comingNights([], undefined, 0),
     statuses,
   };
   return question(load, { urgencies, lastResort, ...site });
@@ -156,7 +156,7 @@ it.each([
           noticeHours: 48,
           notifiesAt: 0,
           statuses: {},
-          nights: comingNights([], window, new Date(0)),
+          nights: comingNights([], window, 0),
         },
       },
     );

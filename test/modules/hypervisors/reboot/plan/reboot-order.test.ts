@@ -229,8 +229,8 @@ describe('planReboots', () => {
     });
 
     it('among hypervisors with unmovable servers, first waits for the one whose devices are expected to sit idle for the shortest time', () => {
-      const now = new Date('2026-11-24T22:00:00Z');
-      const born = (days: number) => new Date(now.getTime() - days * 86_400_000).toISOString();
+      const now = Date.parse('2026-11-24T22:00:00Z');
+      const born = (days: number) => new Date(now - days * 86_400_000).toISOString();
       const short = server('short', 'hv2', { pinned: 'PCI device', projectId: 'beta', createdAt: born(0) });
       const long = server('long', 'hv1', { pinned: 'PCI device', createdAt: born(0) });
       const life = (kind: Server, days: number) => ({

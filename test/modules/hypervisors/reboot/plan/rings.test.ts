@@ -1,6 +1,7 @@
 /** A kernel rolls out ring by ring, and trouble in one ring holds all later ones. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { toIso } from '../../../../../src/common/time/instant.ts';
 import { admit } from '../../../../../src/modules/hypervisors/reboot/plan/admission.ts';
 import { type Ring, ringGate } from '../../../../../src/modules/hypervisors/reboot/plan/rings.ts';
 import type { RebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
@@ -9,7 +10,7 @@ import { hypervisor, needsNone, needsReboot, server } from '../../../../support/
 
 const K = '6.1.0-28';
 const DAY_MS = 86_400_000;
-const NOW = new Date('2026-11-24T22:41:00Z');
+const NOW = Date.parse('2026-11-24T22:41:00Z');
 const RINGS: Ring[] = [{ hypervisors: 1 }, { hypervisors: 2 }, { aggregate: 'canary' }, 'all'];
 const NAMES = ['hv1', 'hv2', 'hv3', 'hv4', 'hv5', 'hv6', 'hv7'];
 
@@ -24,7 +25,7 @@ interface Case {
 }
 
 function record(daysAgo: number, more: Partial<RebootRecord> = {}): RebootRecord {
-  const at = new Date(NOW.getTime() - daysAgo * DAY_MS).toISOString();
+  const at = new Date(NOW - daysAgo * DAY_MS).toISOString();
   return { at, verdict: 'done', why: 'rebooted', kernel: K, run: 'r', errors: 0, took: [], ...more };
 }
 
@@ -43,7 +44,7 @@ function tonight({ verified = {}, is = {}, servers = [], records = {}, rings = R
   const known = Object.fromEntries(
     Object.entries(verified).map(([name, days]) => [name, record(days, records[name])]),
   );
-  const fleet = { takenAt: NOW.toISOString(), hypervisors, servers, groups: [] };
+  const fleet = { takenAt: toIso(NOW), hypervisors, servers, groups: [] };
   const world = { fleet, needs, records: known, lost: ['moved'], ready, now: NOW, zone: 'UTC' };
   const gate = ringGate({ rings, ringDays: 1 }, world);
   const { order, held } = admit(

@@ -18,7 +18,7 @@ export const windowCheck: StartCheck = {
       const { window, backSeconds } = await readAdmission(ctx, scope, ctx);
       const records = Object.fromEntries(await scope.table(REBOOTS).all());
       const needSeconds = predictSeconds(records, { name, drainSeconds, backSeconds });
-      return whyNotInWindow(window!, scope.now(), needSeconds) ?? null;
+      return whyNotInWindow(window!, scope.now().getTime(), needSeconds) ?? null;
     });
     return why === null ? { is: 'passed' } : { is: 'late', why };
   },

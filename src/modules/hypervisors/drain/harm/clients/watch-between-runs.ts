@@ -42,7 +42,7 @@ export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTas
         if (task === undefined) knownActions.set(key, actions);
         return actions;
       },
-      now,
+      now: now.getTime(),
       settings: readSiteRules(clients),
     });
     const earlier = [...(await control.rows(LOST_SERVERS)).values()];

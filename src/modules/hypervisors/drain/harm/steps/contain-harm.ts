@@ -27,7 +27,7 @@ export async function containHarm(ctx: Ctx, stepKey: string): Promise<void> {
 async function raiseAlarm(ctx: Ctx, scope: StepScope): Promise<void> {
   const rows = scope.table(LOST_SERVERS);
   const lost = [...(await rows.all()).values()].filter(
-    (loss) => !loss.isReported && stopsMigrations(loss, undefined, scope.now()),
+    (loss) => !loss.isReported && stopsMigrations(loss, undefined, scope.now().getTime()),
   );
   if (lost.length === 0) return scope.skipped('it has already been reported');
   const disabled = await disableRebooted(ctx, scope, lost);

@@ -53,7 +53,9 @@ export async function whyHarmStopsRun(
   const isCheckRecent = ageMs >= 0 && ageMs < Math.min(CHECK_VALID_MS, watchMs(settings));
   if (!isCheckRecent) await updateLosses(ctx, scope, settings);
   const breaker = await scope.table(BREAKERS).get(ALL_REBOOTS);
-  const lost = (await readLossesOfRun(scope)).filter((loss) => stopsMigrations(loss, breaker, scope.now()));
+  const lost = (await readLossesOfRun(scope)).filter((loss) =>
+    stopsMigrations(loss, breaker, scope.now().getTime()),
+  );
   return lost.length === 0 ? undefined : describeLosses(lost);
 }
 
@@ -76,7 +78,7 @@ export async function updateLosses({ cloud }: Ctx, scope: Scope, settings: Watch
   const { losses, explained } = await inspectServers(watchList, {
     servers: await cloud.trackedServers(),
     readActions: ({ id }) => cloud.actions(id),
-    now,
+    now: now.getTime(),
     settings,
   });
   for (const id of explained) scope.table(WATCHED_SERVERS).delete(id);

@@ -47,7 +47,7 @@ export interface Projection {
   /** The same times, by hypervisor. */
   readonly dates: Readonly<Record<string, EpochMs>>;
   /** How many of them fit into the first run that reboots any. */
-  readonly firstRun: EpochMs;
+  readonly firstRun: number;
   /** Hypervisors that no run reaches. */
   readonly blocked: readonly StalledHypervisor[];
 }

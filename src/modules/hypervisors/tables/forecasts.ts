@@ -58,7 +58,7 @@ export type StoredForecast = ForecastRecord & {
   /** When each hypervisor should be back in service. */
   readonly dates?: Readonly<Record<string, EpochMs>>;
   /** How many of them fit into the first run that reboots any. */
-  readonly firstRun?: EpochMs;
+  readonly firstRun?: number;
   /** The settings that it suggests for a deadline that is at risk. */
   readonly advice?: Advice;
   /** The fingerprint of the settings with which it was made. */

@@ -159,11 +159,11 @@ describe('a reminder', () => {
   });
 
   it('reminds an owner of a consent request when a third of the time is left, or at the configured time', () => {
-    const deadline = new Date('2026-12-08T23:00:00Z');
+    const deadline = Date.parse('2026-12-08T23:00:00Z');
 
-    expect(remindAt(deadline.getTime(), { deadlineDays: 6 })).toEqual(new Date('2026-12-06T23:00:00Z'));
+    expect(remindAt(deadline.getTime(), { deadlineDays: 6 })).toEqual(Date.parse('2026-12-06T23:00:00Z'));
     expect(remindAt(deadline.getTime(), { deadlineDays: 6, reminderDays: 1 })).toEqual(
-      new Date('2026-12-07T23:00:00Z'),
+      Date.parse('2026-12-07T23:00:00Z'),
     );
     expect(remindAt(deadline.getTime(), { deadlineDays: 6, reminderDays: 0 })).toBeNull();
   });
@@ -174,10 +174,10 @@ it('the consent email states that nothing happens until the notice period of its
   const asked = [open('b', { question: { noticeHours: 24 } })];
 
   expect(findEarliestStop({ asked, reminded: [] }, Date.parse('2026-11-25T00:00:00Z'))).toEqual(
-    new Date('2026-11-26T00:00:00Z'),
+    Date.parse('2026-11-26T00:00:00Z'),
   );
   expect(findEarliestStop({ asked, reminded }, Date.parse('2026-11-25T00:00:00Z'))).toEqual(
-    new Date('2026-11-26T23:00:00Z'),
+    Date.parse('2026-11-26T23:00:00Z'),
   );
   expect(findEarliestStop({ asked: [], reminded }, new Date(DEC_4).getTime())).toEqual(new Date(DEC_4));
 });

@@ -55,7 +55,7 @@ it("an owner's notice expires after a month, and an answer applies only to the r
 
 it('sends an owner at most one email per day, even if the address is written in different ways', () => {
   const last = { at: '2026-11-24T23:00:00Z', run: 'r1' };
-  expect(nextMailAt(last, Date.parse('2026-11-25T22:59:59Z'))).toEqual(new Date('2026-11-25T23:00:00Z'));
+  expect(nextMailAt(last, Date.parse('2026-11-25T22:59:59Z'))).toEqual(Date.parse('2026-11-25T23:00:00Z'));
   expect(nextMailAt(last, Date.parse('2026-11-25T23:00:00Z'))).toBeUndefined();
   expect(nextMailAt(undefined, Date.now())).toBeUndefined();
   expect(mailKey('Alice@Alpha.example')).toBe(mailKey('alice@alpha.example'));

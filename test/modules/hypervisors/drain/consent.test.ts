@@ -161,11 +161,11 @@ describe('a reminder', () => {
   it('reminds an owner of a consent request when a third of the time is left, or at the configured time', () => {
     const deadline = Date.parse('2026-12-08T23:00:00Z');
 
-    expect(remindAt(deadline.getTime(), { deadlineDays: 6 })).toEqual(Date.parse('2026-12-06T23:00:00Z'));
-    expect(remindAt(deadline.getTime(), { deadlineDays: 6, reminderDays: 1 })).toEqual(
+    expect(remindAt(deadline, { deadlineDays: 6 })).toEqual(Date.parse('2026-12-06T23:00:00Z'));
+    expect(remindAt(deadline, { deadlineDays: 6, reminderDays: 1 })).toEqual(
       Date.parse('2026-12-07T23:00:00Z'),
     );
-    expect(remindAt(deadline.getTime(), { deadlineDays: 6, reminderDays: 0 })).toBeNull();
+    expect(remindAt(deadline, { deadlineDays: 6, reminderDays: 0 })).toBeNull();
   });
 });
 
@@ -179,7 +179,7 @@ it('the consent email states that nothing happens until the notice period of its
   expect(findEarliestStop({ asked, reminded }, Date.parse('2026-11-25T00:00:00Z'))).toEqual(
     Date.parse('2026-11-26T23:00:00Z'),
   );
-  expect(findEarliestStop({ asked: [], reminded }, new Date(DEC_4).getTime())).toEqual(new Date(DEC_4));
+  expect(findEarliestStop({ asked: [], reminded }, Date.parse(DEC_4))).toEqual(Date.parse(DEC_4));
 });
 
 const DEC_4 = '2026-12-04T07:00:00.000Z';
@@ -256,6 +256,6 @@ describe("an owner's answer", () => {
       'agreed',
     ],
   ])('determines the status of a request to stop a server (%s)', (_, known, at, is) => {
-    expect(judgeConsent(known, { now: new Date(at).getTime(), noticeHours: 48 }).is).toBe(is);
+    expect(judgeConsent(known, { now: Date.parse(at), noticeHours: 48 }).is).toBe(is);
   });
 });

@@ -146,8 +146,8 @@ export async function openVirtualEngine<Clients extends object>(
       let outcome = await engine.work(id);
       // No other process would take over an abandoned run.
       while (outcome === 'lost') outcome = await engine.work(id);
-      // A later scheduled run may depend on when the relay has accepted a mail.
-      if (options.schedules !== undefined) await engine.sendMails();
+      // A later run may depend on when the relay has accepted a mail.
+      await engine.sendMails();
       if (ENDS.has(outcome)) ended.add(id);
     } catch (error) {
       failure ??= { error };

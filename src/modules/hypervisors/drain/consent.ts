@@ -2,16 +2,17 @@
 
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
-import { DAY_MS } from '../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import type { ConsentRequest } from '../../openstack/owners/linked-mail.ts';
 import type { OwnerReply } from '../../openstack/owners/replies.ts';
 import type { OwnerRules } from '../options/owner-options.ts';
-import type { LastMail, MaintenanceNotice, OwnerRefusal } from '../tables/owner-notices.ts';
+import { describeDelivery, endOfNotice, type TrackedNotice } from '../state/notice-delivery.ts';
+import type { LastMail, OwnerRefusal } from '../tables/owner-notices.ts';
 import { hasVeto, ownPreferenceOf } from './drain-preference.ts';
-import { earliestAfter, formatNotice, nextMailAt } from './owner-notices.ts';
+import { nextMailAt } from './owner-notices.ts';
 
 export type Answer =
   | {
@@ -77,8 +78,23 @@ export function replyToQuestion(
 
 export interface NoticeAndAnswer {
   /** The notice for this question, if the owner has been notified. */
-  readonly notice: MaintenanceNotice | undefined;
+  readonly notice: TrackedNotice | undefined;
   readonly answer: Answer | undefined;
+}
+
+/**
+ * An owner who has answered by link or through an operator knows of the question, whatever has become of its mail.
+ * Otherwise, a mail that was not delivered is written again after a day, to whoever is responsible by then.
+ */
+export function effectiveNotice(
+  notice: TrackedNotice | undefined,
+  answer: Answer | undefined,
+  now: EpochMs,
+): TrackedNotice | undefined {
+  if (notice === undefined || notice.email === null || notice.delivery.kind === 'delivered') return notice;
+  if (answer !== undefined && answer.by !== 'owner')
+    return { ...notice, delivery: { kind: 'delivered', at: Date.parse(notice.at) } };
+  return notice.delivery.kind === 'undelivered' && nextMailAt(notice, now) === undefined ? undefined : notice;
 }
 
 /** An open question with its current state. */
@@ -143,8 +159,9 @@ export function findEarliestStop(
   { asked, reminded }: Pick<Digest, 'asked' | 'reminded'>,
   now: EpochMs,
 ): EpochMs {
-  const times = [...asked, ...reminded].map(({ question, notice }) =>
-    earliestAfter(notice ?? { at: toIso(now) }, question.noticeHours),
+  const times = [...asked, ...reminded].map(
+    ({ question, notice }) =>
+      (notice?.delivery.kind === 'delivered' ? notice.delivery.at : now) + question.noticeHours * HOUR_MS,
   );
   return Math.max(now, ...times);
 }
@@ -186,8 +203,7 @@ function isToBeReminded(
   { question, notice, answer }: NoticeAndAnswer & { readonly question: ConsentRequest },
   now: EpochMs,
 ): boolean {
-  const wasMailed = notice !== undefined && notice.email !== null;
-  if (!wasMailed || answer !== undefined) return false;
+  if (notice?.delivery.kind !== 'delivered' || answer !== undefined) return false;
   const wasReminded = notice.remindedAt !== undefined;
   if (wasReminded || question.remindAt === null) return false;
   return Date.parse(question.remindAt) <= now && now < Date.parse(question.deadline);
@@ -207,11 +223,10 @@ export function judgeConsent(
 ): ConsentStatus {
   if (refusal !== undefined && answer?.is !== 'yes') return { is: 'refused', why: refusal.why, fresh: false };
   if (answer?.is === 'no') return { is: 'refused', why: answer.why, fresh: true };
-  const noticeText = notice === undefined ? 'its owner has not been notified yet' : formatNotice(notice);
+  const noticeText = notice === undefined ? 'its owner has not been notified yet' : describeDelivery(notice);
   if (answer === undefined) return { is: 'open', why: noticeText };
   if (notice === undefined) return { is: 'open', why: joinClauses(noticeText, answer.why) };
-  const isOwnerKnown = notice.email !== null;
-  if (isOwnerKnown && earliestAfter(notice, noticeHours) > now)
+  if (noticeHours > 0 && endOfNotice(notice.delivery, noticeHours, now) > now)
     return { is: 'open', why: `${noticeText}, and the notice period is not over` };
   const isAgreedForLater = typeof answer.from === 'string' && Date.parse(answer.from) > now;
   if (isAgreedForLater) return { is: 'open', why: answer.why };
@@ -224,5 +239,6 @@ export function formatAnswer(status: ConsentStatus, { answer, notice }: NoticeAn
   if (answer !== undefined) return answer.why;
   if (notice === undefined) return 'not asked yet';
   if (notice.email === null) return 'no owner is known';
+  if (notice.delivery.kind !== 'delivered') return describeDelivery(notice);
   return notice.remindedAt === undefined ? 'no answer yet' : 'no answer yet, despite a reminder';
 }

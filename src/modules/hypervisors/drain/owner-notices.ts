@@ -1,17 +1,18 @@
 /** Notices to owners before a server is stopped or migrated cold, and the notice periods that follow from them. */
 
 import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
-import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
+import { DAY_MS } from '../../../common/time/duration.ts';
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { Reason } from '../names/reason.ts';
+import { describeDelivery, endOfNotice, type TrackedNotice } from '../state/notice-delivery.ts';
 import type { LastMail, MaintenanceNotice, OwnerRefusal } from '../tables/owner-notices.ts';
 
 /** By server id. */
 export type Refusals = Readonly<Record<string, OwnerRefusal>>;
 
 /** By server id. */
-export type MaintenanceNotices = Readonly<Record<string, MaintenanceNotice>>;
+export type MaintenanceNotices = Readonly<Record<string, TrackedNotice>>;
 
 /** Older notices do not count: they were about something else. */
 const KEPT_MS = 30 * DAY_MS;
@@ -24,11 +25,11 @@ export function nextMailAt(last: LastMail | undefined, now: EpochMs): EpochMs | 
 }
 
 /** The notice that still counts. With `run`, only one by that run does, because a question ends with its run. */
-export function standingNotice(
-  notices: MaintenanceNotices,
+export function standingNotice<Notice extends MaintenanceNotice>(
+  notices: Readonly<Record<string, Notice>>,
   id: string,
   { now, run }: { readonly now: EpochMs; readonly run?: string | undefined },
-): MaintenanceNotice | undefined {
+): Notice | undefined {
   const notice = notices[id];
   if (notice === undefined || (run !== undefined && notice.run !== run)) return undefined;
   return now - Date.parse(notice.at) < KEPT_MS ? notice : undefined;
@@ -42,16 +43,6 @@ export function standingRefusal(refusals: Refusals, id: string, now: EpochMs): O
 
 export function askedAgainAt({ at, until }: OwnerRefusal): EpochMs {
   return until === undefined ? Date.parse(at) + KEPT_MS : Date.parse(until);
-}
-
-/** End of the notice period. */
-export function earliestAfter({ at }: Pick<MaintenanceNotice, 'at'>, noticeHours: number): EpochMs {
-  return Date.parse(at) + noticeHours * HOUR_MS;
-}
-
-/** `alice@alpha.example was notified`, or that no owner is known. */
-export function formatNotice({ email }: MaintenanceNotice): string {
-  return email === null ? 'no owner is known who could be notified' : `${email} was notified`;
 }
 
 export interface TooEarly {
@@ -72,16 +63,16 @@ export function whyTooEarly(
   const early = servers.flatMap((server): { server: Server; why: string; from?: EpochMs }[] => {
     const notice = standingNotice(notices, server.id, { now });
     if (notice === undefined) return [{ server, why: 'its owner must be notified first' }];
-    const from = earliestAfter(notice, noticeHours);
-    return notice.email === null || from <= now ? [] : [{ server, why: formatNotice(notice), from }];
+    const from = endOfNotice(notice.delivery, noticeHours, now);
+    return from <= now ? [] : [{ server, why: describeDelivery(notice), from }];
   });
   if (early.length === 0) return undefined;
   const finding = reasonsByName(
     (names) => `it is too early to shut down or cold-migrate ${names}`,
     early.map(({ server, why }) => ({ name: server.name, why })),
   );
-  const tell = early.filter(({ from }) => from === undefined).map(({ server }) => server.id);
-  const lastEnd = Math.max(...early.map(({ from = now }) => from));
-  const until = tell.length === 0 ? toIso(lastEnd) : undefined;
-  return { reason: { code: 'notice-period', facts: { finding, until } }, tell };
+  const tell = early.filter(({ from }) => !Number.isFinite(from)).map(({ server }) => server.id);
+  const until = tell.length === 0 ? toIso(Math.max(...early.map(({ from = 0 }) => from))) : undefined;
+  const isUndelivered = early.some(({ from }) => from === Infinity) || undefined;
+  return { reason: { code: 'notice-period', facts: { finding, until, isUndelivered } }, tell };
 }

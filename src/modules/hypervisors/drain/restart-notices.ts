@@ -1,13 +1,11 @@
 /** The safeguards of the last resort: whether a server may be restarted without its owner's consent, and from when. */
-import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import { type EpochMs, toIso, withInstants } from '../../../common/time/instant.ts';
-import type { MailReceipt } from '../../../core/engine/job.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { listObstacles, VTPM } from '../../openstack/fleet/pinned.ts';
-import type { DeliveryProblem } from '../../openstack/owners/delivery-problems.ts';
 import { asksForException, type OwnerReply } from '../../openstack/owners/replies.ts';
 import type { RestartBar } from '../names/restart-bar.ts';
+import { type DeliveryFacts, endOfNotice, judgeDelivery } from '../state/notice-delivery.ts';
 import type { MaintenanceNotice, OwnerRefusal } from '../tables/owner-notices.ts';
 import { clusterOf, membersToWaitFor } from './cluster-members.ts';
 import { type DrainPolicy, isProtected } from './drain-policy.ts';
@@ -24,21 +22,19 @@ export type RestartStatus =
       readonly notifiedAt: string;
     };
 
-export interface RestartFacts {
+export interface RestartFacts extends DeliveryFacts {
   /** The address of its present owner. */
   readonly owner?: string;
   readonly needsSecret?: boolean;
   /** An unused notice about the next reboot of the hypervisor that it is on. */
   readonly notice?: MaintenanceNotice;
-  readonly receipt?: MailReceipt;
-  readonly deliveryProblem?: Pick<DeliveryProblem, 'state' | 'since'>;
   /** The latest reply in which its owner has named a time. */
   readonly reply?: OwnerReply;
   readonly refusal?: OwnerRefusal;
 }
 
 export function restartStatus(facts: RestartFacts, noticeHours: number, now: EpochMs): RestartStatus {
-  const { receipt, reply, deliveryProblem } = facts;
+  const { reply } = facts;
   const bar = whyNotAnnounceable(facts, now);
   if (bar !== undefined) return { kind: 'barred', bar };
 
@@ -47,13 +43,12 @@ export function restartStatus(facts: RestartFacts, noticeHours: number, now: Epo
   const notice = validNotice(facts, now);
   if (notice === undefined) return { kind: 'unannounced', from: chosenByOwner };
 
-  const mayHaveBounced = deliveryProblem?.state === 'doubtful' && deliveryProblem.since >= notice.at;
-  if (receipt?.state === 'refused' || mayHaveBounced) return { kind: 'barred', bar: { code: 'undelivered' } };
+  const delivery = judgeDelivery(notice, facts);
+  if (delivery.kind === 'undelivered') return { kind: 'barred', bar: { code: 'undelivered' } };
 
-  // The notice period begins only when the relay has accepted the mail.
-  const acceptedAt = receipt?.state === 'accepted' ? Date.parse(receipt.at) : now + MINUTE_MS;
-  const from = Math.max(notice.from, acceptedAt + noticeHours * HOUR_MS, chosenByOwner);
-  return { kind: 'announced', from, until: notice.until, notifiedAt: notice.at };
+  const { period: restart } = notice;
+  const from = Math.max(restart.from, endOfNotice(delivery, noticeHours, now), chosenByOwner);
+  return { kind: 'announced', from, until: restart.until, notifiedAt: notice.at };
 }
 
 export function mayRestartNow(status: RestartStatus | undefined, now: EpochMs): boolean {
@@ -89,7 +84,7 @@ function validNotice({ notice, owner = '', reply, deliveryProblem }: RestartFact
   const hasLapsed = restart.until <= now;
   const isDeclinedSince = reply?.decision?.verdict === 'declined' && reply.decision.at > notice.at;
   const isClearedSince = deliveryProblem?.state === 'clear' && deliveryProblem.since > notice.at;
-  return hasLapsed || isDeclinedSince || isClearedSince ? undefined : { ...restart, at: notice.at };
+  return hasLapsed || isDeclinedSince || isClearedSince ? undefined : { ...notice, period: restart };
 }
 
 interface Surroundings {

@@ -5,11 +5,12 @@ import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import { rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
 import { decideDrain } from '../drain/drain-policy.ts';
-import { earliestAfter, standingNotice } from '../drain/owner-notices.ts';
+import { standingNotice } from '../drain/owner-notices.ts';
 import type { Reason } from '../names/reason.ts';
 import { planReboots } from '../reboot/plan/reboot-order.ts';
 import type { PlannedReboot, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { whyAllStopped } from '../state/exclusions.ts';
+import { endOfNotice } from '../state/notice-delivery.ts';
 import { namesIn, type Obstructed } from '../state/obstructed.ts';
 import { claimOn } from '../tables/claims.ts';
 import type { Maintenance } from '../tables/maintenances.ts';
@@ -134,7 +135,7 @@ export function planBacklog(input: RebootPlanInput, nextRun: number): Backlog {
   const serversByHost = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
   const queue = order.map((planned) => {
     const noticeEnds = (serversByHost.get(planned.name) ?? []).map((server) =>
-      endOfNotice(input, server, nextRun),
+      earliestInterruption(input, server, nextRun),
     );
     const notBefore = Math.max(planned.notBefore ?? 0, ...noticeEnds);
     return { ...planned, notBefore, freeFrom: findWhenFree(input, planned.name) };
@@ -150,15 +151,17 @@ function findWhenFree(input: RebootPlanInput, name: string): number {
 }
 
 /** Returns 0 if the drain need not wait for a notice to the owner of this server. */
-function endOfNotice(input: RebootPlanInput, server: Server, nextRun: number): number {
+function earliestInterruption(input: RebootPlanInput, server: Server, nextRun: number): number {
   const { notice, policy, exclusions } = input;
   if (!notice?.noticeHours) return 0;
   const isInterrupted = ['stop', 'cold'].includes(decideDrain(server, policy).does);
   if (!isInterrupted) return 0;
   const sentNotice = standingNotice(notice.notices, server.id, exclusions);
-  if (sentNotice === undefined) return nextRun + notice.noticeHours * HOUR_MS;
-  const isOwnerKnown = sentNotice.email !== null;
-  return isOwnerKnown ? earliestAfter(sentNotice, notice.noticeHours) : 0;
+  const end =
+    sentNotice === undefined
+      ? Infinity
+      : endOfNotice(sentNotice.delivery, notice.noticeHours, exclusions.now);
+  return Number.isFinite(end) ? end : nextRun + notice.noticeHours * HOUR_MS;
 }
 
 /** Returns the servers that cannot leave blocked hypervisors, and the planner's input if their owners shut them down. */

@@ -57,7 +57,11 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     readonly makeRoom: number;
   };
   /** `until` is absent while an owner has yet to be notified. */
-  readonly 'notice-period': { readonly finding: string; readonly until?: string };
+  readonly 'notice-period': {
+    readonly finding: string;
+    readonly until?: string;
+    readonly isUndelivered?: true;
+  };
   /** Campaigns are to install its updates, but cannot see all of them. */
   readonly 'updates-unknown': { readonly finding: string };
   /** Its boot loader starts this kernel, although a newer one is installed. */

@@ -35,7 +35,8 @@ function isLaterTurn({ code }: Reason): boolean {
 }
 
 export function endsByItself(reason: Reason): boolean {
-  return isLaterTurn(reason) || reason.code === 'notice-period' || reason.code === 'restart-planned';
+  if (reason.code === 'notice-period') return !reason.facts.isUndelivered;
+  return isLaterTurn(reason) || reason.code === 'restart-planned';
 }
 
 /** Whether the reason is a wait that no server blocks any more, or in which every owner has already agreed. */

@@ -8,8 +8,8 @@ import type { Owner } from '../../openstack/fleet/cloud.ts';
 /** The latest notice to the owner of each server, by server id. */
 export const OWNER_NOTICES = defineTable<MaintenanceNotice>('owner-notices');
 
-/** Whether the relay has accepted the notices of restarts without consent, which are the last resort. */
-export const RESTART_RECEIPTS = defineTable<MailReceipt>('restart-receipts');
+/** Whether the relay has accepted each mail with notices. */
+export const NOTICE_RECEIPTS = defineTable<MailReceipt>('restart-receipts');
 
 /** The latest mail to each owner, by address. */
 export const OWNER_MAILS = defineTable<LastMail>('owner-mails');
@@ -28,12 +28,14 @@ export type MaintenanceNotice = {
   /** Null if no owner is known. */
   readonly email: string | null;
   readonly by: Owner['by'] | null;
-  /** When the owner was notified, or the search for one failed. */
+  /** When the mail was written, or the search for one failed. */
   readonly at: string;
   /** The run that sent it, or that asked the question. */
   readonly run: string;
   /** The owner had already agreed, so the mail was a notice and not a question. */
   readonly hadAgreed?: true;
+  /** The key in `NOTICE_RECEIPTS`. Earlier releases kept one only in `restart`. */
+  readonly receipt?: string;
   /** When a reminder was sent. */
   readonly remindedAt?: string;
   /** Set if it announces a restart as the last resort. With `email` null, a `RestartBar` prevents the restart. */
@@ -41,7 +43,7 @@ export type MaintenanceNotice = {
     readonly hypervisor: string;
     readonly from: string;
     readonly until: string;
-    /** The key in `RESTART_RECEIPTS`. */
+    /** The key in `NOTICE_RECEIPTS`. */
     readonly receipt: string;
   };
 };

@@ -1,7 +1,7 @@
 /** An owner's consent to a stop covers one maintenance, from the time that they have chosen. */
 import { expect, it } from 'vitest';
 import { judgeConsent, replyToQuestion } from '../../../../src/modules/hypervisors/drain/consent.ts';
-import type { MaintenanceNotice } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
+import type { TrackedNotice } from '../../../../src/modules/hypervisors/state/notice-delivery.ts';
 import type { OwnerReply } from '../../../../src/modules/openstack/owners/replies.ts';
 
 const now = Date.parse('2026-11-24T22:00Z');
@@ -17,7 +17,7 @@ it.each([
   ['2026-11-24T22:00Z', 'agreed'],
   ['2026-11-24T22:01Z', 'open'],
 ])('at 22:00, consent to a stop from %s on counts as %s', (from, status) => {
-  const notice = { email: 'alice@alpha.example', at: '2026-11-01T00:00Z' } as MaintenanceNotice;
+  const notice = { email: 'alice@alpha.example', delivery: { kind: 'delivered', at: 0 } } as TrackedNotice;
   const answer = { is: 'yes', by: 'link', why: 'its owner has chosen a time', from } as const;
 
   expect(judgeConsent({ answer, notice, refusal: undefined }, { now, noticeHours: 24 }).is).toBe(status);

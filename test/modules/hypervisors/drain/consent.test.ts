@@ -1,4 +1,5 @@
 /** Consent of owners: when they are asked and reminded, in which mails, and what counts as an answer. */
+
 import { describe, expect, it } from 'vitest';
 import {
   type Answer,
@@ -10,10 +11,8 @@ import {
   type OpenQuestion,
   remindAt,
 } from '../../../../src/modules/hypervisors/drain/consent.ts';
-import type {
-  LastMail,
-  MaintenanceNotice,
-} from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
+import type { TrackedNotice } from '../../../../src/modules/hypervisors/state/notice-delivery.ts';
+import type { LastMail } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import type { ConsentRequest } from '../../../../src/modules/openstack/owners/linked-mail.ts';
 
 const AT = '2026-11-24T23:00:00.000Z';
@@ -37,7 +36,13 @@ const QUESTION: ConsentRequest = {
   remindAt: '2026-12-04T07:00:00.000Z',
   noticeHours: 48,
 };
-const TOLD: MaintenanceNotice = { email: ALICE.email, by: 'user', at: AT, run: 'r1' };
+const TOLD: TrackedNotice = {
+  email: ALICE.email,
+  by: 'user',
+  at: AT,
+  run: 'r1',
+  delivery: { kind: 'delivered', at: Date.parse(AT) },
+};
 
 type Wish = Omit<Partial<OpenQuestion>, 'question'> & { question?: Partial<ConsentRequest> };
 
@@ -114,9 +119,17 @@ describe("a request for the owner's consent", () => {
 
   it('reports a consent request immediately if the server has no known owner', () => {
     expect(asking([open('a', { owner: undefined })], AT)).toEqual(['nobody: a']);
-    expect(asking([open('a', { owner: undefined, notice: { ...TOLD, email: null, by: null } })], AT)).toEqual(
-      [],
-    );
+    expect(
+      asking(
+        [
+          open('a', {
+            owner: undefined,
+            notice: { ...TOLD, email: null, by: null, delivery: { kind: 'no-owner' } },
+          }),
+        ],
+        AT,
+      ),
+    ).toEqual([]);
   });
 });
 
@@ -144,7 +157,7 @@ describe('a reminder', () => {
     ],
     [
       'does not send a reminder if the owner is unknown',
-      told({ notice: { ...TOLD, email: null, by: null } }),
+      told({ notice: { ...TOLD, email: null, by: null, delivery: { kind: 'no-owner' } } }),
       DUE,
       false,
     ],
@@ -224,6 +237,14 @@ describe("an owner's answer", () => {
       DEC_4,
       'agreed',
     ],
+    ...(['sending', 'undelivered'] as const).map(
+      (kind): [string, Parameters<typeof judgeConsent>[0], string, 'open'] => [
+        `does not act on consent while the notice is ${kind}`,
+        { answer: YES, notice: { ...TOLD, delivery: { kind } }, refusal: undefined },
+        QUESTION.deadline,
+        'open',
+      ],
+    ),
     [
       'does not act on consent before the notice period has passed',
       { answer: YES, notice: TOLD, refusal: undefined },

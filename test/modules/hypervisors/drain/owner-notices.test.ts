@@ -5,21 +5,22 @@ import {
   standingNotice,
   whyTooEarly,
 } from '../../../../src/modules/hypervisors/drain/owner-notices.ts';
-import type { MaintenanceNotice } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
+import type { TrackedNotice } from '../../../../src/modules/hypervisors/state/notice-delivery.ts';
 import { mailKey } from '../../../../src/modules/openstack/fleet/owners.ts';
 import { server } from '../../../support/builders.ts';
 
-const NOTICE: MaintenanceNotice = {
+const NOTICE: TrackedNotice = {
   email: 'a@alpha.example',
   by: 'user',
   at: '2026-11-24T23:00:00Z',
   run: 'r1',
+  delivery: { kind: 'delivered', at: Date.parse('2026-11-24T23:00:00Z') },
 };
 const TOLD = { db: NOTICE };
 const db = server('db', 'hv1');
 
-function early(at: string, notices: Readonly<Record<string, MaintenanceNotice>> = TOLD, noticeHours = 48) {
-  return whyTooEarly([db], { notices, noticeHours, now: new Date(at).getTime() });
+function early(at: string, notices: Readonly<Record<string, TrackedNotice>> = TOLD, noticeHours = 48) {
+  return whyTooEarly([db], { notices, noticeHours, now: Date.parse(at) });
 }
 
 it('does not act on a server before the notice period has passed', () => {
@@ -42,7 +43,11 @@ it('lists servers whose owners were not notified, unless no notice is required',
 });
 
 it('does not block a drain because the owner of a server is unknown', () => {
-  expect(early('2026-11-24T23:00:01Z', { db: { ...NOTICE, email: null, by: null } })).toBeUndefined();
+  expect(
+    early('2026-11-24T23:00:01Z', {
+      db: { ...NOTICE, email: null, by: null, delivery: { kind: 'no-owner' } },
+    }),
+  ).toBeUndefined();
 });
 
 it("an owner's notice expires after a month, and an answer applies only to the run that asked for it", () => {

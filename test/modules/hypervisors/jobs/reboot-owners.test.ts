@@ -141,7 +141,7 @@ describe('servers that cannot be moved', () => {
       /^given back: the wait ended with gpu-b and gpu-c still running and no consent to a restart\. /,
     );
     expect(why).toContain('It has an owner who does not want it touched (nightshift:drain = never');
-    expect(why).toContain('gpu-c: bob@beta.example was notified');
+    expect(why).toMatch(/gpu-c: .*bob@beta.example/);
   });
 
   it('does not stop a server before the notice period has passed', async () => {
@@ -243,6 +243,7 @@ describe('the report on a waiting hypervisor', () => {
     cloud.projects.set('beta', 'Project Beta');
     await campaign({ owners });
     await until('the wait', CHILD, ({ state }) => state === 'waiting');
+    await mails();
     await process.engine.control.approve(CHILD, { key: 'stop gpu-c', answer: 'yes', ...KIM });
     const known = await eventually('what it waits for', async () => {
       await work(process, CHILD);

@@ -1,5 +1,8 @@
 /** The notice before a server with the drain policy `stop` is shut down, over two rounds of reboots. */
+
 import { expect, it, onTestFinished } from 'vitest';
+import { OWNER_NOTICES } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
+import { PLAN_OBSTACLES } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
 import { OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
 async function openSite(noticeHours: number, hypervisors = 1) {
@@ -33,4 +36,29 @@ it('needs a new notice for a second restart', async () => {
 
   expect(site.rebootNights()).toEqual({ hv1: 4 });
   expect((await site.mails()).filter(({ to }) => !to.includes(OPERATOR))).toHaveLength(2);
+});
+
+it.each([
+  ['the relay has refused', 'restart-receipts', { state: 'refused' }, 'was refused or has bounced'],
+  ['the relay has not accepted', 'restart-receipts', { state: 'waiting' }, 'has not accepted the notice'],
+  [
+    'has bounced',
+    'addresses',
+    { state: 'bounced', why: '5.1.1', source: 'bounce' },
+    'was refused or has bounced',
+  ],
+])('stops no server after a notice that %s', async (_, table, row, expected) => {
+  const site = await openSite(20);
+  await site.passDays(1);
+  const { control } = site.engine;
+  const { email, receipt, at } = (await control.row(OWNER_NOTICES, 'hv1-s1'))!;
+  const key = table === 'addresses' ? email! : receipt!;
+  await control.setRow(
+    { table, key, value: { postedAt: at, at, since: at, ...row } },
+    { by: 'kim', why: 'test' },
+  );
+  await site.passDays(1);
+
+  expect(site.rebootNights()).toEqual({});
+  expect((await control.row(PLAN_OBSTACLES, 'hv1'))?.why).toContain(expected);
 });

@@ -17,7 +17,7 @@ export const DRAINS = [
     [['a parallel drain uses up the room of a newer CPU', '!isRoomComing', 'true']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/notify-of-maintenance.ts',
+    'src/modules/hypervisors/drain/steps/read-notices.ts',
     ['test/modules/hypervisors/nights/notice-periods.test.ts'],
     [['one notice allows a second restart', 'isUsed ? undefined : notice', 'notice']],
   ),
@@ -262,7 +262,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/restart-notices.ts',
+    'src/modules/hypervisors/state/notice-delivery.ts',
     ['test/modules/hypervisors/drain/restart-notices.test.ts'],
     [
       [
@@ -270,9 +270,15 @@ export const DRAINS = [
         "receipt?.state === 'accepted'",
         'receipt !== undefined',
       ],
-      ['a refused notice counts', "receipt?.state === 'refused' || mayHaveBounced", 'false'],
+      ['a refused notice counts', "receipt?.state === 'refused'", 'false'],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/drain/restart-notices.ts',
+    ['test/modules/hypervisors/drain/restart-notices.test.ts'],
+    [
       ['a notice to a bounced address counts', "deliveryProblem?.state === 'bounced'", 'false'],
-      ['the night that an owner has chosen is ignored', 'HOUR_MS, chosenByOwner)', 'HOUR_MS)'],
+      ['the night that an owner has chosen is ignored', 'reply?.time === undefined || isDeclined', 'true'],
       ['an exception is ignored', 'asksForException(reply, now)', 'false'],
       ['a notice never lapses', 'hasLapsed || ', ''],
       ['a server with an encrypted volume is restarted', 'if (needsSecret)', 'if (false)'],

@@ -1,6 +1,7 @@
 /** As a last resort, servers that cannot leave are restarted. This file tells each owner when, in one mail. */
 
 import { plainName } from '../../../../common/names.ts';
+import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
@@ -8,16 +9,17 @@ import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { asksForException, type OwnerReply } from '../../../openstack/owners/replies.ts';
 import { withLinks } from '../../../openstack/owners/steps/owner-mail.ts';
 import { OPEN_RESTARTS } from '../../../openstack/owners/tables.ts';
-import { earliestAfter } from '../../drain/owner-notices.ts';
 import { SAME_RUN_MS } from '../../drain/restart-nights.ts';
 import { restartStatus } from '../../drain/restart-notices.ts';
+import { postNotice } from '../../drain/steps/post-notice.ts';
 import { readRestartFacts } from '../../drain/steps/read-restarts.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { Announcement } from '../../reboot/plan/reboot-plan.ts';
 import { whyAllStopped } from '../../state/exclusions.ts';
-import { OWNER_NOTICES, RESTART_RECEIPTS } from '../../tables/owner-notices.ts';
+import { receiptKey } from '../../state/notice-delivery.ts';
+import { NOTICE_RECEIPTS, OWNER_NOTICES } from '../../tables/owner-notices.ts';
 import { type CampaignProgress, pendingNeeds } from '../campaign-progress.ts';
 import type { CampaignNight } from './campaign-night.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
@@ -50,9 +52,9 @@ export async function awaitImminentRestarts(ctx: Campaign): Promise<void> {
     'find notices that are about to end',
     { effect: 'read', label: 'Find notices that are about to end' },
     async ({ table, now }) => {
-      const receipts = [...(await table(RESTART_RECEIPTS).all()).values()];
+      const receipts = [...(await table(NOTICE_RECEIPTS).all()).values()];
       const remaining = receipts.map(
-        (receipt) => earliestAfter(receipt, owners.noticeHours) - now().getTime(),
+        (receipt) => Date.parse(receipt.at) + owners.noticeHours * HOUR_MS - now().getTime(),
       );
       return Math.max(0, ...remaining.filter((ms) => ms < SAME_RUN_MS));
     },
@@ -141,14 +143,7 @@ async function sendNotice(ctx: Campaign, scope: StepScope, restarts: readonly Re
   const mail = await withLinks(ctx, scope, { to, question }, (links) =>
     ctx.letter('restart-notice', { servers }, links),
   );
-  const postedAt = scope.now().toISOString();
-  const key = `${postedAt} ${firstId}`;
-  scope.table(RESTART_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt });
-  scope.mail(`restart-notice ${key}`, {
-    to: [to],
-    ...mail,
-    receipt: { table: RESTART_RECEIPTS, key, postedAt },
-  });
+  const key = postNotice(scope, firstId, { to: [to], ...mail });
   for (const restart of restarts) {
     recordNotice(ctx, scope, restart, key);
     scope.table(OPEN_RESTARTS).set(restart.id, { hypervisor: restart.hypervisor, at: iso(restart.from) });
@@ -180,13 +175,12 @@ function recordNotice(
 async function forgetOldNotices({ cloud }: Campaign, { table }: StepScope): Promise<void> {
   const existing = new Set((await cloud.trackedServers()).map(({ id }) => id));
   const receipts = new Set<string>();
-  for (const [id, { restart }] of await table(OWNER_NOTICES).all()) {
-    if (restart === undefined) continue;
-    if (existing.has(id)) receipts.add(restart.receipt);
+  for (const [id, notice] of await table(OWNER_NOTICES).all()) {
+    if (existing.has(id)) receipts.add(receiptKey(notice) ?? NO_RECEIPT);
     else table(OWNER_NOTICES).delete(id);
   }
-  for (const key of (await table(RESTART_RECEIPTS).all()).keys())
-    if (!receipts.has(key)) table(RESTART_RECEIPTS).delete(key);
+  for (const key of (await table(NOTICE_RECEIPTS).all()).keys())
+    if (!receipts.has(key)) table(NOTICE_RECEIPTS).delete(key);
 }
 
 function iso(ms: number): string {

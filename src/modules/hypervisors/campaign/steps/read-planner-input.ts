@@ -11,7 +11,7 @@ import { stubbornAmong } from '../../drain/failed-departures.ts';
 import { devicesFor } from '../../drain/steps/cold-places.ts';
 import { findOccupied } from '../../drain/steps/find-occupied.ts';
 import { findAboveCapacity, findResizedAway } from '../../drain/steps/find-undrainable.ts';
-import { noticesOf } from '../../drain/steps/notify-of-maintenance.ts';
+import { noticesOf } from '../../drain/steps/read-notices.ts';
 import { readFailedDepartures } from '../../drain/steps/record-departures.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
 import { roomRules } from '../../options/capacity-options.ts';

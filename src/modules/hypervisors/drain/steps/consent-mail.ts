@@ -3,17 +3,18 @@
 import { plainName } from '../../../../common/names.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { nameDevice } from '../../../openstack/fleet/pinned.ts';
 import { withLinks } from '../../../openstack/owners/steps/owner-mail.ts';
 import { type Digest, findEarliestStop, type OpenQuestion } from '../consent.ts';
 import type { AffectedServer, MaintenanceMailData } from '../mail-templates.ts';
+import { postNotice } from './post-notice.ts';
 
+/** Returns the key of the receipt. */
 export async function sendConsentMail(
   ctx: Context<unknown>,
   scope: StepScope,
   digest: Digest,
-): Promise<void> {
+): Promise<string> {
   const { email: to } = digest.owner;
   const now = scope.now();
   const servers = [...digest.asked, ...digest.reminded]
@@ -29,7 +30,7 @@ export async function sendConsentMail(
   const mail = await withLinks(ctx, scope, { to, question, commands }, (links) =>
     ctx.letter(question ? 'reboot-consent' : 'reboot-notice', toMailData(digest, now), links),
   );
-  scope.mail(`reboot-consent to ${mailKey(to)} ${now.toISOString()}`, { to: [to], ...mail });
+  return postNotice(scope, [...digest.asked, ...digest.reminded][0]!.server.id, { to: [to], ...mail });
 }
 
 function toMailData(digest: Digest, now: Date): MaintenanceMailData {

@@ -1,5 +1,6 @@
 /** Notifies owners by mail of maintenance on their servers: one mail per owner, and never two within a day. */
 
+import { HOUR_MS } from '../../../../common/time/duration.ts';
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { type Note } from '../../../../core/engine/job.ts';
@@ -8,23 +9,12 @@ import type { Owner } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { withLinks } from '../../../openstack/owners/steps/owner-mail.ts';
 import { readReplies, responsibleOwners } from '../../../openstack/owners/steps/read-replies.ts';
-import type { OwnerSettings } from '../../options/owner-options.ts';
-import {
-  type MaintenanceNotice,
-  OWNER_MAILS,
-  OWNER_NOTICES,
-  OWNER_REFUSALS,
-} from '../../tables/owner-notices.ts';
-import { SERVER_MOVES } from '../../tables/servers.ts';
+import { describeDelivery } from '../../state/notice-delivery.ts';
+import { type MaintenanceNotice, OWNER_MAILS, OWNER_NOTICES } from '../../tables/owner-notices.ts';
 import type { AffectedServer, MaintenanceMailData } from '../mail-templates.ts';
-import {
-  earliestAfter,
-  formatNotice,
-  type MaintenanceNotices,
-  nextMailAt,
-  type Refusals,
-  standingNotice,
-} from '../owner-notices.ts';
+import { nextMailAt, standingNotice } from '../owner-notices.ts';
+import { postNotice } from './post-notice.ts';
+import { readUnusedNotices } from './read-notices.ts';
 
 export interface NoticeRequest {
   readonly noticeHours: number;
@@ -81,43 +71,9 @@ export async function tryMailingOwners<Result>(ctx: Context<unknown>, step: () =
   return result;
 }
 
-/** Returns the notices and refusals so far, or undefined if the site does not notify owners. */
-export async function noticesOf(
-  { owners }: OwnerSettings,
-  { table }: Pick<StepScope, 'table'>,
-): Promise<{ noticeHours: number; notices: MaintenanceNotices; refusals: Refusals } | undefined> {
-  if (owners === undefined) return undefined;
-  const notices = await readUnusedNotices({ table });
-  const refusals =
-    owners.ask && owners.otherwise !== 'wait' ? Object.fromEntries(await table(OWNER_REFUSALS).all()) : {};
-  return { noticeHours: owners.noticeHours, notices, refusals };
-}
-
-/** One notice allows one interruption, so it is used up once the server has been stopped or migrated cold. */
-export async function readUnusedNotice(
-  { table }: Pick<StepScope, 'table'>,
-  id: string,
-): Promise<MaintenanceNotice | undefined> {
-  const notice = await table(OWNER_NOTICES).get(id);
-  if (notice === undefined) return undefined;
-  const moves = (await table(SERVER_MOVES).get(id)) ?? [];
-  const isUsed = moves.some(({ how, endedAt }) => (how === 'stop' || how === 'cold') && endedAt > notice.at);
-  return isUsed ? undefined : notice;
-}
-
-/** Leaves out the notices of the last resort, which `restartStatus` judges by its own rules. */
-async function readUnusedNotices(scope: Pick<StepScope, 'table'>): Promise<MaintenanceNotices> {
-  const ordinary = [...(await scope.table(OWNER_NOTICES).all())].filter(
-    ([, { restart }]) => restart === undefined,
-  );
-  const unused = await Promise.all(ordinary.map(([id]) => readUnusedNotice(scope, id)));
-  return Object.fromEntries(ordinary.filter((_, index) => unused[index] !== undefined));
-}
-
-export function describeOwnerNotice(notice: MaintenanceNotice): Omit<Note, 'subject'> {
-  const { email, at: since } = notice;
+export function describeOwnerNotice({ email, at: since }: MaintenanceNotice): Omit<Note, 'subject'> {
   return email === null
-    ? { verdict: 'needs you', why: formatNotice(notice), since }
+    ? { verdict: 'needs you', why: describeDelivery({ email, delivery: { kind: 'no-owner' } }), since }
     : { verdict: 'told', why: `Nightshift wrote to ${email}`, since };
 }
 
@@ -138,13 +94,15 @@ async function notifyOwners(
   const notices = await readUnusedNotices(scope);
   const mails = Object.fromEntries(await scope.table(OWNER_MAILS).all());
   const unnotified = (await request.servers()).filter(
-    ({ id }) => standingNotice(notices, id, { now: now.getTime() }) === undefined,
+    ({ id }) =>
+      (standingNotice(notices, id, { now: now.getTime() })?.delivery.kind ?? 'undelivered') === 'undelivered',
   );
   if (unnotified.length === 0) return [];
   const owners = await responsibleOwners(ctx, unnotified, await readReplies(scope));
   const notified: NotifiedServer[] = [];
   for (const [address, servers] of Map.groupBy(unnotified, ({ id }) => toAddressKey(owners[id]))) {
     const owner = owners[servers[0]!.id];
+    let receipt: string | undefined;
     if (owner !== undefined) {
       const next = nextMailAt(mails[address], now.getTime());
       if (next !== undefined) {
@@ -154,7 +112,7 @@ async function notifyOwners(
       const mail = await withLinks(ctx, scope, { to: owner.email }, (links) =>
         ctx.letter('reboot-notice', toMailData(request, { owner, servers, now }), links),
       );
-      scope.mail(`reboot-notice to ${address}`, { to: [owner.email], ...mail });
+      receipt = postNotice(scope, servers[0]!.id, { to: [owner.email], ...mail });
       scope.table(OWNER_MAILS).set(address, { at: now.toISOString(), run: ctx.runId });
     }
     const notice: MaintenanceNotice = {
@@ -162,6 +120,7 @@ async function notifyOwners(
       by: owner?.by ?? null,
       at: now.toISOString(),
       run: ctx.runId,
+      receipt,
     };
     for (const { id, name } of servers) {
       scope.table(OWNER_NOTICES).set(id, notice);
@@ -180,7 +139,7 @@ function toMailData(
   { noticeHours }: NoticeRequest,
   { owner, servers, now }: { owner: Owner; servers: readonly ToTell[]; now: Date },
 ): MaintenanceMailData {
-  const earliest = toIso(earliestAfter({ at: now.toISOString() }, noticeHours));
+  const earliest = toIso(now.getTime() + noticeHours * HOUR_MS);
   return {
     owner: { name: owner.name ?? null, by: owner.by },
     hypervisor: '',

@@ -1,12 +1,14 @@
 /** The notices and answers that count for questions about stopping servers. */
+
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { indexReplies, isDisowned } from '../../../openstack/owners/replies.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/read-replies.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { OWNER_NOTICES } from '../../tables/owner-notices.ts';
-import { findAnswer, type NoticeAndAnswer, replyToQuestion } from '../consent.ts';
+import { effectiveNotice, findAnswer, type NoticeAndAnswer, replyToQuestion } from '../consent.ts';
 import { standingNotice } from '../owner-notices.ts';
+import { trackNotice } from './read-notices.ts';
 
 type ConsentLookup = (server: Server, run: string) => Promise<NoticeAndAnswer>;
 
@@ -18,7 +20,7 @@ export async function readConsent(
   ctx: Context<unknown>,
   { table, answer, now }: StepScope,
 ): Promise<ConsentLookup> {
-  const notices = Object.fromEntries(await table(OWNER_NOTICES).all());
+  const notices = await table(OWNER_NOTICES).all();
   const replies = [...(await table(OWNER_REPLIES).all()).values()];
   const repliesOf = indexReplies(replies);
   return async (server, run) => {
@@ -26,10 +28,14 @@ export async function readConsent(
     const hasReplies = replies.some((reply) => reply.server.id === id);
     const owners = hasReplies ? await responsibleOwners(ctx, [server], repliesOf) : {};
     const reply = replyToQuestion(repliesOf(id, owners[id]), { run, now: now().getTime() });
-    const notice = standingNotice(notices, id, { now: now().getTime(), run });
+    const stored = notices.get(id);
+    const tracked = stored === undefined ? {} : { [id]: await trackNotice({ table }, stored) };
+    const notice = standingNotice(tracked, id, { now: now().getTime(), run });
+    const found = findAnswer(server, await answer(`stop ${id}`, run), reply);
+    const isWrongPerson = isDisowned(repliesOf(id, { email: notice?.email ?? '' }));
     return {
-      notice: isDisowned(repliesOf(id, { email: notice?.email ?? '' })) ? undefined : notice,
-      answer: findAnswer(server, await answer(`stop ${id}`, run), reply),
+      notice: isWrongPerson ? undefined : effectiveNotice(notice, found, now().getTime()),
+      answer: found,
     };
   };
 }

@@ -10,11 +10,11 @@ import { responsibleOwners } from '../../../openstack/owners/steps/read-replies.
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { describeRestartBar } from '../../state/describe-restarts.ts';
-import { type MaintenanceNotice, OWNER_REFUSALS, RESTART_RECEIPTS } from '../../tables/owner-notices.ts';
+import { type MaintenanceNotice, NOTICE_RECEIPTS, OWNER_REFUSALS } from '../../tables/owner-notices.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import type { DrainPolicy } from '../drain-policy.ts';
 import { mayRestartNow, type RestartFacts, restartStatus, whyUnsafeToRestart } from '../restart-notices.ts';
-import { readUnusedNotice } from './notify-of-maintenance.ts';
+import { readUnusedNotice } from './read-notices.ts';
 
 const REQUESTS_AT_ONCE = 8;
 
@@ -43,7 +43,7 @@ export async function readRestartFacts(
         owner,
         notice,
         needsSecret: await ctx.cloud.mayHaveEncryptedVolume(id),
-        receipt: notice?.restart && (await table(RESTART_RECEIPTS).get(notice.restart.receipt)),
+        receipt: notice?.restart && (await table(NOTICE_RECEIPTS).get(notice.restart.receipt)),
         deliveryProblem: await table(ADDRESSES).get(mailKey(owner)),
         reply: repliesWithTime.find((reply) => reply.server.id === id && isFrom(reply, owner)),
         refusal: await table(OWNER_REFUSALS).get(id),

@@ -1,11 +1,12 @@
 /** Notes what a hypervisor is waiting for, server by server, for `nightshift why`. */
 
 import { messageOf } from '../../../../common/errors.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { lifetimesOf } from '../../../openstack/fleet/server-lifetimes.ts';
 import { readReplies, responsibleOwners } from '../../../openstack/owners/steps/read-replies.ts';
-import type { MaintenanceNotice } from '../../tables/owner-notices.ts';
+import type { TrackedNotice } from '../../state/notice-delivery.ts';
 import { LIVES } from '../../tables/servers.ts';
 import { type Awaited, describeWait } from '../wait-report.ts';
 
@@ -13,7 +14,7 @@ import { type Awaited, describeWait } from '../wait-report.ts';
 export interface InTheWay extends Pick<Awaited, 'agreed' | 'delay'> {
   readonly server: Server;
   readonly why: string;
-  readonly notice?: MaintenanceNotice | undefined;
+  readonly notice?: TrackedNotice | undefined;
   /** The owner's answer; absent if owners are not asked. */
   readonly asked?: string;
   readonly isOpen?: boolean;
@@ -41,7 +42,7 @@ export async function recordWait(
     why,
     project: projects[server.projectId],
     owner: notice === undefined ? owners[server.id]?.email : (notice.email ?? undefined),
-    told: notice?.email ? notice.at : undefined,
+    told: notice?.delivery.kind === 'delivered' ? toIso(notice.delivery.at) : undefined,
     kind: lifetimesOf(lifetimes, server),
     asked,
     isOpen,

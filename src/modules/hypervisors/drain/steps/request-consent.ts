@@ -213,7 +213,7 @@ export async function readMailHistory({ gatherMinutes }: OwnerRules, { table, no
 async function sendDigest(ctx: Context<ConsentSettings>, scope: StepScope, digest: Digest): Promise<void> {
   const { owner, asked, reminded } = digest;
   const at = scope.now().toISOString();
-  await sendConsentMail(ctx, scope, digest);
+  const receipt = await sendConsentMail(ctx, scope, digest);
   scope.table(OWNER_MAILS).set(mailKey(owner.email), { at, run: ctx.runId });
   const notices = scope.table(OWNER_NOTICES);
   for (const { server, question, answer } of asked)
@@ -222,7 +222,9 @@ async function sendDigest(ctx: Context<ConsentSettings>, scope: StepScope, diges
       by: owner.by,
       at,
       run: question.run,
+      receipt,
       hadAgreed: answer?.is === 'yes' ? true : undefined,
     });
-  for (const { server, notice } of reminded) notices.set(server.id, { ...notice!, remindedAt: at });
+  for (const { server } of reminded)
+    notices.set(server.id, { ...(await notices.get(server.id))!, remindedAt: at });
 }

@@ -16,7 +16,7 @@ import { decideDrain } from '../drain-policy.ts';
 import { watchServer } from '../harm/steps/find-harm.ts';
 import { type Guest, type GuestMove, type TooLate, tooLate } from './guest.ts';
 import { timeLimitMs } from './live-migrate.ts';
-import { whyRestartIsOff } from './read-restarts.ts';
+import { whyNoticeForbids } from './notice-guard.ts';
 import { moveStep } from './record-move.ts';
 import { watchCluster } from './watch-cluster.ts';
 
@@ -146,7 +146,7 @@ class Shutdown {
     if (late !== undefined) return { kind: 'late', result: late };
     if (whyWaiting !== undefined) return { kind: 'wait', why: whyWaiting };
 
-    const whyCalledOff = await whyRestartIsOff(this.#ctx, this.#scope, { ids: [guest.id], policy: settings });
+    const whyCalledOff = await whyNoticeForbids(this.#ctx, this.#scope, server, settings);
     if (whyCalledOff !== undefined) throw new PermanentError(whyCalledOff);
     return { kind: 'granted' };
   }

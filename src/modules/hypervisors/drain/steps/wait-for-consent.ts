@@ -22,6 +22,7 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
 import type { OwnerRules } from '../../options/owner-options.ts';
 import { describeServerCause } from '../../state/describe-server-cause.ts';
+import type { TrackedNotice } from '../../state/notice-delivery.ts';
 import { type MaintenanceNotice, OWNER_MAILS, OWNER_REFUSALS } from '../../tables/owner-notices.ts';
 import type { KnownWait } from '../../tables/waits.ts';
 import {
@@ -35,7 +36,7 @@ import {
   termsForAnswer,
 } from '../consent.ts';
 import { type Agreements, isCovered } from '../drain-policy.ts';
-import { earliestAfter, nextMailAt, standingRefusal } from '../owner-notices.ts';
+import { nextMailAt, standingRefusal } from '../owner-notices.ts';
 import { formatNoticePeriod, waitTermsOf } from '../wait-report.ts';
 import { type CheckWaitSettings, whyWaitIsPointless } from './check-wait.ts';
 import { describeOwnerNotice, formatLater } from './notify-of-maintenance.ts';
@@ -183,7 +184,7 @@ interface ServerConsent {
   /** No answer of the owner would allow the restart. */
   readonly isUnanswerable: boolean;
   readonly askedIn?: Agreed['askedIn'];
-  readonly notice: MaintenanceNotice | undefined;
+  readonly notice: TrackedNotice | undefined;
   readonly answer: Answer | undefined;
   readonly consent: ConsentStatus;
 }
@@ -295,7 +296,8 @@ function listConsents(
 
 /** The time that the owner has chosen or the end of the notice period, whichever is later. */
 function restartFrom({ answer, notice }: ServerConsent, noticeHours: number): string | undefined {
-  const noticeEnds = notice?.email ? toIso(earliestAfter(notice, noticeHours)) : undefined;
+  const noticeEnds =
+    notice?.delivery.kind === 'delivered' ? toIso(notice.delivery.at + noticeHours * HOUR_MS) : undefined;
   return [answer?.is === 'yes' ? answer.from : undefined, noticeEnds]
     .filter((time) => time !== undefined)
     .toSorted(compareText)
@@ -359,7 +361,8 @@ function asInTheWay(
   const isGathering = awaitsNotice(blocker) && gatherMinutes > 0;
   const gathering = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
   // The time of the restart is unknown until the owner has been notified.
-  const restartAt = notice && (restartFrom(blocker, noticeHours) ?? notice.at);
+  const isNotified = notice?.delivery.kind === 'delivered' || notice?.delivery.kind === 'no-owner';
+  const restartAt = isNotified ? (restartFrom(blocker, noticeHours) ?? notice.at) : undefined;
   return {
     server,
     why,

@@ -10,7 +10,7 @@ import { readReservations } from '../../compute-service/steps/reserve.ts';
 import { type Agreements, byNotice, decideDrain, withGroupTies } from '../../drain/drain-policy.ts';
 import { devicesFor } from '../../drain/steps/cold-places.ts';
 import { findAboveCapacity } from '../../drain/steps/find-undrainable.ts';
-import { noticesOf } from '../../drain/steps/notify-of-maintenance.ts';
+import { noticesOf } from '../../drain/steps/read-notices.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../names/reason.ts';
 import type { DetectedRole } from '../../names/roles.ts';

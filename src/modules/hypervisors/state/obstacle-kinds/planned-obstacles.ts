@@ -26,7 +26,12 @@ export const PLANNED_OBSTACLES = {
     label: 'skipped',
     describe: ({ finding, until }) =>
       until === undefined ? finding : reportText`${finding}. The notice period ends on ${{ at: until }}`,
-    advise: () => LATER_CAMPAIGN,
+    advise: ({ isUndelivered }) =>
+      isUndelivered
+        ? byOperator(
+            "Correct the owner's address, give the project a contact, or shut the server down yourself.",
+          )
+        : LATER_CAMPAIGN,
   },
   'futile-reboot': {
     label: 'skipped',

@@ -1,0 +1,72 @@
+/** Whether a notice has reached its owner, and when its period ends. Every way of interrupting a server asks here. */
+import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import type { MailReceipt } from '../../../core/engine/job.ts';
+import type { DeliveryProblem } from '../../openstack/owners/delivery-problems.ts';
+import type { MaintenanceNotice } from '../tables/owner-notices.ts';
+
+export type Delivery =
+  | { readonly kind: 'no-owner' }
+  /** The mail is in the outbox. */
+  | { readonly kind: 'sending' }
+  /** The relay has refused the mail, or it has come back. */
+  | { readonly kind: 'undelivered' }
+  | { readonly kind: 'delivered'; readonly at: EpochMs };
+
+export type TrackedNotice = MaintenanceNotice & { readonly delivery: Delivery };
+
+export interface DeliveryFacts {
+  readonly receipt?: MailReceipt;
+  readonly deliveryProblem?: Pick<DeliveryProblem, 'state' | 'since'>;
+}
+
+type Posted = Pick<MaintenanceNotice, 'email' | 'at' | 'receipt' | 'restart'>;
+
+/** Returns the key in `NOTICE_RECEIPTS`. Earlier releases kept receipts only for the last resort. */
+export function receiptKey({ receipt, restart }: Posted): string | undefined {
+  return receipt ?? restart?.receipt;
+}
+
+export function judgeDelivery(notice: Posted, { receipt, deliveryProblem }: DeliveryFacts): Delivery {
+  if (notice.email === null) return { kind: 'no-owner' };
+  // An address that was cleared after the notice had a problem, so the owner may have missed the mail.
+  const isProblemSince =
+    deliveryProblem?.state !== 'complained' && (deliveryProblem?.since ?? '') >= notice.at;
+  if (receipt?.state === 'refused' || deliveryProblem?.state === 'bounced' || isProblemSince)
+    return { kind: 'undelivered' };
+  if (receiptKey(notice) === undefined) return { kind: 'delivered', at: Date.parse(notice.at) };
+  return receipt?.state === 'accepted'
+    ? { kind: 'delivered', at: Date.parse(receipt.at) }
+    : { kind: 'sending' };
+}
+
+/**
+ * The period begins when the relay accepts the mail. Until then, its end is an estimate that stays in the future.
+ * It never ends if the mail was not delivered, and there is none if nobody can be notified.
+ */
+export function endOfNotice(delivery: Delivery, noticeHours: number, now: EpochMs): EpochMs {
+  switch (delivery.kind) {
+    case 'no-owner':
+      return 0;
+    case 'sending':
+      return now + MINUTE_MS + noticeHours * HOUR_MS;
+    case 'undelivered':
+      return Infinity;
+    case 'delivered':
+      return delivery.at + noticeHours * HOUR_MS;
+  }
+}
+
+/** A clause, such as `alice@alpha.example was notified`. */
+export function describeDelivery({ email, delivery }: Pick<TrackedNotice, 'email' | 'delivery'>): string {
+  switch (delivery.kind) {
+    case 'no-owner':
+      return 'no owner is known who could be notified';
+    case 'sending':
+      return `the mail relay has not accepted the notice to ${email} yet`;
+    case 'undelivered':
+      return `the notice to ${email} was refused or has bounced`;
+    case 'delivered':
+      return `${email} was notified`;
+  }
+}

@@ -40,10 +40,10 @@ const Options = z.strictObject({
       'IDs of the servers whose live migration keeps failing. A reboot campaign sets this option automatically',
     ),
   self: z
-    .string()
+    .union([z.string(), z.array(z.string())])
     .optional()
     .describe(
-      'The ID of the server that Nightshift itself runs on, which is never moved to make room. A reboot campaign passes its own option on',
+      'The ID of a server that Nightshift needs in order to run, or a list of them. They are never shut down, cold-migrated or moved to make room. A reboot campaign passes its own option on',
     ),
   ...rebootSettings,
 });
@@ -52,7 +52,7 @@ export default defineJob({
   summary: 'Drain and reboot one hypervisor that needs a reboot',
   options: Options,
   layout: REBOOT_LAYOUT,
-  version: 3,
+  version: 4,
 
   async run(requested) {
     const ctx = await followSiteRules(requested, {

@@ -21,7 +21,11 @@ beforeAll(async () => {
   await setMetadata(servers.windows, { 'nightshift:owner': 'alice@alpha.example' });
   await softDelete(servers.deleted);
   site = new Site({
-    options: { waitPollSeconds: 1, owners: { ask: true, noticeHours: 0, gatherMinutes: 0 } },
+    options: {
+      waitPollSeconds: 1,
+      movable: ['secret of a vTPM'],
+      owners: { ask: true, noticeHours: 0, gatherMinutes: 0 },
+    },
   });
   watching = await watch();
   await site.daemon();

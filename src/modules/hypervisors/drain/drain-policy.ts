@@ -5,15 +5,16 @@ import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import type { ColdTargets } from '../../openstack/fleet/free-devices.ts';
 import { findGroupTies, type GroupTies } from '../../openstack/fleet/group-ties.ts';
 import type { MigrationRules } from '../../openstack/fleet/migration-compatibility.ts';
-import { listObstacles } from '../../openstack/fleet/pinned.ts';
-import { type Blocking, KEEPS_FAILING, type ServerCause } from '../names/server-cause.ts';
+import { listObstacles, VTPM } from '../../openstack/fleet/pinned.ts';
+import { type Blocking, KEEPS_FAILING, type ServerCause, VTPM_SECRET } from '../names/server-cause.ts';
 import type { ClusterRule, DrainPreference } from '../options/drain-options.ts';
+import { listOwnServers, type OwnServers } from '../options/own-servers.ts';
 import { describeServerCause } from '../state/describe-server-cause.ts';
 import { classOf } from './cluster-members.ts';
 import { hasVeto, ownPreferenceOf, type StatedPreference, validValuesFor } from './drain-preference.ts';
 import type { FailedDepartures } from './failed-departures.ts';
 
-export interface DrainPolicy {
+export interface DrainPolicy extends OwnServers {
   /** Preferences of projects, by project id. */
   readonly projects: Readonly<Record<string, DrainPreference>>;
   readonly classes: readonly ClusterRule[];
@@ -103,7 +104,8 @@ export type Drained = Pick<
 export function decideDrain(server: Drained, policy: DrainPolicy = LIVE_ONLY): DrainDecision {
   const { status, task } = server;
   const meaning = interpretStatus(server);
-  const isAgreed = hasAgreed(server, policy);
+  const mightStayOff = whyMightStayOff(server, policy);
+  const isAgreed = mightStayOff === undefined && hasAgreed(server, policy);
   if (isCause(meaning) && !isAgreed) return blocks(meaning, server, policy);
   if (meaning === 'busy' || task !== undefined)
     return { does: 'waits', cause: { code: 'busy', status, task } };
@@ -111,10 +113,34 @@ export function decideDrain(server: Drained, policy: DrainPolicy = LIVE_ONLY): D
   if (isAgreed) return { does: 'stop' };
 
   const way = chooseWay(server, policy, { isPaused: meaning === 'paused' });
+  if (mightStayOff === 'runs-nightshift' && way !== 'live')
+    return blocks({ code: mightStayOff, tie: findTie(server, policy) }, server, policy);
+  if (mightStayOff === 'needs-secret' && isInterruption(way))
+    return blocks({ code: mightStayOff }, server, policy);
   if (isCause(way)) return blocks(way, server, policy);
   const mayIgnoreLock = way === 'live' && policy.allow.locked;
   if (server.locked && !mayIgnoreLock) return blocks({ code: 'locked' }, server, policy);
   return { does: way };
+}
+
+/** Why nobody might be able to start the server again. No drain policy, consent or notice allows it to be interrupted. */
+export function whyMightStayOff(
+  server: Drained,
+  policy: DrainPolicy,
+): 'runs-nightshift' | 'needs-secret' | undefined {
+  if (listOwnServers(policy).includes(server.id ?? '')) return 'runs-nightshift';
+  const needsSecret =
+    listObstacles(server).includes(VTPM) && appliesAtSite(VTPM, policy) && appliesAtSite(VTPM_SECRET, policy);
+  return needsSecret ? 'needs-secret' : undefined;
+}
+
+function appliesAtSite(obstacle: string, { movable = [] }: DrainPolicy): boolean {
+  return !movable.some((pattern) => matchesWildcard(obstacle, pattern));
+}
+
+/** Whether the drain policy asks for an interruption, even if the site does not allow it yet. */
+function isInterruption(way: ReturnType<typeof chooseWay>): boolean {
+  return isCause(way) ? way.code === 'policy-not-allowed' : way !== 'live';
 }
 
 function interpretStatus({ status, poweredOff }: Drained): StatusMeaning {
@@ -192,15 +218,16 @@ function fallsBackToCold({ allow, owners }: DrainPolicy): boolean {
 const CLOUD_FAULTS: ReadonlySet<ServerCause['code']> = new Set(['cell-down', 'orphaned', 'unknown-status']);
 
 function blocks(cause: ServerCause, server: Drained, policy: DrainPolicy): DrainDecision {
-  const canAsk =
+  const canWait =
     !CLOUD_FAULTS.has(cause.code) && server.task === undefined && !hasVeto(preferenceOf(server, policy));
+  const canAsk = canWait && whyMightStayOff(server, policy) === undefined;
   // Unless owners are asked, a wait makes sense only for servers that are likely to be deleted some day.
   const isLikelyToEnd = (cause.code === 'device' || cause.code === 'keeps-failing') && !server.locked;
   return {
     does: 'blocks',
     cause,
     canAsk,
-    isAwaited: canAsk && (policy.owners?.ask === true || isLikelyToEnd),
+    isAwaited: policy.owners?.ask ? canAsk : canWait && isLikelyToEnd,
   };
 }
 
@@ -223,14 +250,13 @@ function whyNotCold(
  * group, or a live migration that keeps failing.
  */
 export function findTie(server: Drained, policy: DrainPolicy): ServerCause | undefined {
-  const { movable = [], stubborn = [], tied = {} } = policy;
+  const { stubborn = [], tied = {} } = policy;
   const { id = '' } = server;
-  const appliesAtSite = (obstacle: string) => !movable.some((pattern) => matchesWildcard(obstacle, pattern));
-  const devices = listObstacles(server).filter(appliesAtSite);
+  const devices = listObstacles(server).filter((obstacle) => appliesAtSite(obstacle, policy));
   if (devices.length > 0) return { code: 'device', devices };
   const tie = tied[id];
   if (tie !== undefined) return { code: 'group', ...tie };
-  const keepsFailing = stubborn.includes(id) && appliesAtSite(KEEPS_FAILING);
+  const keepsFailing = stubborn.includes(id) && appliesAtSite(KEEPS_FAILING, policy);
   return keepsFailing ? { code: 'keeps-failing', message: policy.failures?.[id]?.message } : undefined;
 }
 

@@ -2,13 +2,12 @@
 import { type EpochMs, toIso, withInstants } from '../../../common/time/instant.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
-import { listObstacles, VTPM } from '../../openstack/fleet/pinned.ts';
 import { asksForException, type OwnerReply } from '../../openstack/owners/replies.ts';
 import type { RestartBar } from '../names/restart-bar.ts';
 import { type DeliveryFacts, endOfNotice, judgeDelivery } from '../state/notice-delivery.ts';
 import type { MaintenanceNotice, OwnerRefusal } from '../tables/owner-notices.ts';
 import { clusterOf, membersToWaitFor } from './cluster-members.ts';
-import { type DrainPolicy, isProtected } from './drain-policy.ts';
+import { type DrainPolicy, isProtected, whyMightStayOff } from './drain-policy.ts';
 import { askedAgainAt } from './owner-notices.ts';
 
 /** `from` includes the notice period and the owner's choice. */
@@ -90,20 +89,18 @@ function validNotice({ notice, owner = '', reply, deliveryProblem }: RestartFact
 interface Surroundings {
   readonly fleet: Fleet;
   readonly policy: DrainPolicy;
-  /** The id of the server that Nightshift runs on. */
-  readonly self?: string;
 }
 
 /** Returns what forbids a restart even after a notice. `stoppedTogether` are the servers that stop for the same reboot. */
 export function whyUnsafeToRestart(
   server: Server,
   stoppedTogether: readonly Server[],
-  { fleet, policy, self }: Surroundings,
+  { fleet, policy }: Surroundings,
 ): RestartBar | undefined {
   if (isProtected(server, policy))
     return { code: 'protected', isLocked: server.locked, status: server.status };
-  if (listObstacles(server).includes(VTPM)) return { code: 'needs-secret' };
-  if (server.id === self) return { code: 'runs-nightshift' };
+  const mightStayOff = whyMightStayOff(server, policy);
+  if (mightStayOff !== undefined) return { code: mightStayOff };
 
   const cluster = clusterOf(server, policy.classes);
   if (cluster === undefined) return undefined;

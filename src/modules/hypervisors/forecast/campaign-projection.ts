@@ -119,7 +119,7 @@ class ProjectedCampaign {
       .filter(({ freeFrom, notBefore }) => freeFrom <= times.start && notBefore < lastStart)
       .map((planned) => this.#load.current(planned))
       .map((planned) => ({ ...planned, needSeconds: predictSeconds(planned) }));
-    const queue = inRoomOrder(sortForReboot(ready, { reserved: new Set(), own: undefined }));
+    const queue = inRoomOrder(sortForReboot(ready, { reserved: new Set(), own: new Set() }));
 
     let { start } = times;
     for (const [from, hypervisors] of groupByEndOfNotice(this.#admit(queue, times), times.start)) {

@@ -23,6 +23,10 @@ export type ServerCause =
   | { readonly code: 'member-down'; readonly member: string; readonly status: string }
   /** The server and another `member` of its cluster would be shut down for the same reboot. */
   | { readonly code: 'members-together'; readonly member: string }
+  /** It would have to be interrupted, but Nightshift needs it. Without a `tie`, its drain policy is the reason. */
+  | { readonly code: 'runs-nightshift'; readonly tie?: ServerCause }
+  /** Its drain policy asks for an interruption, after which it starts only with the secret of its vTPM. */
+  | { readonly code: 'needs-secret' }
   | { readonly code: 'policy-ask'; readonly says: string }
   | { readonly code: 'policy-not-allowed'; readonly way: Interruption; readonly says: string }
   /** Its owner allows a shutdown, which a site that asks owners carries out only after a notice period. */
@@ -47,3 +51,6 @@ export type Blocking = {
 
 /** Sites match this text with the option `movable`, so never reword it. */
 export const KEEPS_FAILING = 'live migration keeps failing';
+
+/** With this text in the option `movable`, a site says that Nightshift's user can read these secrets. Never reword it. */
+export const VTPM_SECRET = 'secret of a vTPM';

@@ -54,11 +54,10 @@ export const admissionSettings = {
       'The maximum number of reboots per maintenance window, or per day if there is no window, such as [{ per: zone, atMost: 4 }]. Failed attempts count too',
     ),
   self: z
-    .string()
-    .min(1)
+    .union([z.string().min(1), z.array(z.string().min(1))])
     .optional()
     .describe(
-      "The ID of the server that Nightshift itself runs on. The hypervisor of that server is rebooted last. By default, Nightshift reads the ID from the server's firmware",
+      'The ID of a server that Nightshift needs in order to run, or a list of them, such as the servers of its daemons and of Redis. They are never shut down or cold-migrated, and their hypervisors are rebooted last. A daemon also protects its own server if it can read the ID from the firmware or from cloud-init',
     ),
   rackPrefixes: z
     .array(z.string().min(1))

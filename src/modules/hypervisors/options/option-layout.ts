@@ -73,7 +73,7 @@ export const SHARED_LAYOUT = {
   labels: {
     by: 'Deadline',
     keepDays: 'Days to keep the records of nights',
-    self: 'Server that Nightshift runs on',
+    self: 'Servers that Nightshift runs on',
     gate: 'Health check before each hypervisor',
     maxFailed: 'Failures to tolerate',
     maxGivenBack: 'Failed drains to tolerate',

@@ -115,6 +115,24 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
         who: 'operator',
         nextStep: 'Agree with the owner to move one of the two servers, or to shut both down.',
       };
+    case 'runs-nightshift':
+      return {
+        problem: `is needed by Nightshift itself, so it must not be shut down, and it cannot be live-migrated (${cause.tie ? describeServerCause(cause.tie).label : 'drain policy'})`,
+        label: 'runs Nightshift',
+        who: 'operator',
+        nextStep: cause.tie
+          ? 'Run Nightshift on a server that can be live-migrated, or reboot this hypervisor by hand.'
+          : 'Allow the server to be moved while it runs.',
+        command: cause.tie ? undefined : ALLOW_LIVE,
+      };
+    case 'needs-secret':
+      return {
+        problem: 'has a vTPM, so Nightshift may be unable to start it again after a shutdown',
+        sharedProblem: 'each have a vTPM, so Nightshift may be unable to start them again after a shutdown',
+        label: 'vTPM',
+        nextStep: 'Shut the server down until the hypervisor has been rebooted.',
+        ...SHUT_DOWN,
+      };
     case 'policy-ask':
       return {
         problem: `has an owner who wants to be asked first (${cause.says})`,

@@ -23,6 +23,7 @@ import { NO_EXCLUSIONS, PLAIN_SITE } from '../../../support/plan-input.ts';
 
 const TUESDAY = Date.parse('2026-11-24T23:00:00.000Z');
 const DAY_MS = 86_400_000;
+const RUNS_ON_S0 = { ...PLAIN_SITE.policy, self: 's0' };
 const STUCK = 'no valid host for web-1';
 
 function needIn(bootId: string): RebootNeed {
@@ -164,7 +165,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
   it('schedules a hypervisor whose drain failed even later than the hypervisor that Nightshift runs on', () => {
     const past = { hv2: historyOf(['back']) };
 
-    const { order } = plan({ hypervisors: three, servers: guests, past, self: 's0' });
+    const { order } = plan({ hypervisors: three, servers: guests, past, policy: RUNS_ON_S0 });
 
     expect(names(order)).toEqual(['hv3', 'hv1', 'hv2']);
   });
@@ -228,7 +229,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
           spec.flatMap((each, i) => (isKept(each) ? [[`hv${i}`, kept]] : [])),
         );
 
-        const planned = plan({ hypervisors, servers, past, reserved, limit, self: 's0' });
+        const planned = plan({ hypervisors, servers, past, reserved, limit, policy: RUNS_ON_S0 });
 
         // Derived from the outcomes alone: the latest relevant one is a failed drain.
         const isKnown = (name: string) =>

@@ -457,3 +457,32 @@ describe('decideDrain, with devices that Placement counts', () => {
     expect(decideDrain(gpu, { ...policy(places), movable: ['virtual GPU'] })).toEqual({ does: 'cold' });
   });
 });
+
+describe('a server that Nightshift needs', () => {
+  const policy: DrainPolicy = {
+    ...EVERYTHING,
+    self: ['redis'],
+    ownServer: 'daemon',
+    owners: { ask: true },
+  };
+
+  it.each(['redis', 'daemon'])('is live-migrated if it can be, even after consent to a stop: %s', (id) => {
+    const agreed = { [id]: { by: 'operator' } } as const;
+
+    expect(decideDrain(server(id, 'hv1'), { ...policy, agreed })).toEqual({ does: 'live' });
+  });
+
+  it.each(['redis', 'daemon'])(
+    'blocks its hypervisor if its group ties it, and nobody is asked: %s',
+    (id) => {
+      const tied = { [id]: { group: 'together', policy: 'affinity' } } as const;
+
+      expect(decideDrain(server(id, 'hv1'), { ...policy, tied })).toMatchObject({
+        does: 'blocks',
+        cause: { code: 'runs-nightshift', tie: { code: 'group' } },
+        canAsk: false,
+        isAwaited: false,
+      });
+    },
+  );
+});

@@ -47,7 +47,8 @@ it('treats a server as unmovable unless the setting `movable` covers all of its 
 
 it.each([
   [{ pinned: 'virtual GPU' }, 'cold', true],
-  [{ pinned: 'vTPM', coldMigration: 'possible' }, 'cold', false],
+  [{ pinned: 'SEV memory encryption', coldMigration: 'possible' }, 'cold', false],
+  [{ pinned: 'vTPM', coldMigration: 'possible' }, 'blocks', false],
   [{ pinned: 'Manila share', coldMigration: 'refused' }, 'blocks', false],
 ] as const)(
   'given the server %j, which prefers cold migration, the drain decision is "%s" (needs a device: %s)',

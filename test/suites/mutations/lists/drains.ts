@@ -289,8 +289,7 @@ export const DRAINS = [
     ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
     [
       ['a protected server is chosen for a restart', 'if (isProtected(server, policy))', 'if (false)'],
-      ['a server with a vTPM is restarted', 'listObstacles(server).includes(VTPM)', 'false'],
-      ['Nightshift shuts down its own server', 'server.id === self', 'false'],
+      ['a restart is announced that the drain would refuse', 'if (mightStayOff !== undefined)', 'if (false)'],
       ['members of a cluster are restarted together', '...stoppedTogether,', ''],
     ],
   ),

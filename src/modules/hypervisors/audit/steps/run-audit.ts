@@ -51,7 +51,7 @@ export interface HostAnswers {
 export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Promise<AuditState> {
   const { cloud } = ctx;
   const site = readCampaignSite(ctx);
-  const { projects, classes, allow, movable, owners } = site.options;
+  const { projects, classes, allow, movable, owners, self } = site.options;
   const options = { effect: 'read', timeoutMs: AUDIT_TIMEOUT_MS, label: 'Audit the cloud' } as const;
   return ctx.step<AuditState>('look', options, async (scope) => {
     const { now, table, compute } = scope;
@@ -67,7 +67,7 @@ export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Pro
       leftovers: await readOrphanedAllocations(cloud, fleet),
       resizes: await readResizeTimes(cloud, fleet),
       moves: await readMigrationTimes(cloud, fleet),
-      policy: { projects, classes, allow, movable, owners },
+      policy: { projects, classes, allow, movable, owners, self, ownServer: ctx.ownServer },
       reboots: Object.fromEntries(await table(REBOOTS).all()),
       ended: await endedRuns(scope, fleet),
       orphaned: holdsAmong((await table(ORPHANS).all()).values()).map(({ hypervisor }) => hypervisor),

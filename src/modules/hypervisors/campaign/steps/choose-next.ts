@@ -9,6 +9,7 @@ import { byNotice } from '../../drain/drain-policy.ts';
 import { readLastResorts } from '../../drain/steps/record-arrivals.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
+import { findOwnHypervisors } from '../../options/own-servers.ts';
 import { budgetStart, whyNotInWindow } from '../../reboot/plan/admission-rules.ts';
 import { predictorFor } from '../../reboot/plan/prediction.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
@@ -97,11 +98,10 @@ export async function chooseNext(
     return drainAloneOrWait(`the servers of ${first} do not fit elsewhere as the cloud is`);
   const beforeRoomMaker = roomMakerIndex === -1 ? candidates : candidates.slice(0, roomMakerIndex);
 
-  // The hypervisor that Nightshift itself runs on is never drained in parallel with others.
-  const ownServer = ctx.options.self ?? ctx.ownServer;
-  const ownHypervisor = fleet.servers.find(({ id }) => id === ownServer)?.hypervisor;
-  const [head, ...rest] = beforeRoomMaker.map(({ name }) => name).filter((name) => name !== ownHypervisor);
-  if (head === undefined) return drainAloneOrWait(`Nightshift itself runs on ${ownHypervisor}`);
+  // A hypervisor that Nightshift itself runs on is never drained in parallel with others.
+  const own = findOwnHypervisors(fleet, ctx.options);
+  const [head, ...rest] = beforeRoomMaker.map(({ name }) => name).filter((name) => !own.has(name));
+  if (head === undefined) return drainAloneOrWait(`Nightshift itself runs on ${first}`);
 
   const budgetsSince = budgetStart(window, scope.now().getTime());
   const pending = [...stillPending(night), ...stillUnprotected(night), ...ctx.options.avoid];

@@ -50,7 +50,7 @@ export async function readPlannerInput(
   { site, needs, only, waitRuns, deadline }: PlannerInputSubject,
 ) {
   const { table } = scope;
-  const { limit, mbPerSecond, maxWaiting, projects, classes, allow, movable, owners } = site.options;
+  const { limit, mbPerSecond, maxWaiting, projects, classes, allow, movable, owners, self } = site.options;
   // An unarmed job still shows what it would do.
   const isUnarmedDryRun = !ctx.acting && site.armed === false;
   const armed = isUnarmedDryRun ? true : site.armed;
@@ -65,7 +65,17 @@ export async function readPlannerInput(
   const lives = Object.fromEntries(await table(LIVES).all());
   const failures = await readFailedDepartures(scope);
   const stubborn = stubbornAmong(fleet.servers, failures);
-  const policy = { projects, classes, allow, movable, owners, stubborn, failures };
+  const policy = {
+    projects,
+    classes,
+    allow,
+    movable,
+    owners,
+    self,
+    ownServer: ctx.ownServer,
+    stubborn,
+    failures,
+  };
   const measured = Object.fromEntries(await table(BANDWIDTH).all());
   const admission = await readAdmission(ctx, scope, site);
   const search = { fleet, isWanted, policy };
@@ -111,7 +121,6 @@ export async function readPlannerInput(
     notice: await noticesOf(site.options, scope),
     devices: await devicesFor(ctx.cloud, fleet.servers, policy),
     room: roomRules(site.options),
-    self: site.options.self ?? ctx.ownServer,
   };
 }
 

@@ -71,7 +71,7 @@ export async function openMaintenance(
     },
   );
   const reason = plainName(options.reason, 1000);
-  const optionsWithRules = { ...parseStoredRules(rules), ...options };
+  const optionsWithRules = { ...parseStoredRules(rules), ...options, ownServer: jobCtx.ownServer };
   const window = jobCtx.window ?? jobCtx.scheduleOf?.(CAMPAIGN_JOB).window;
   return {
     ctx: {

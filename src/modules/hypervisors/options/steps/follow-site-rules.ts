@@ -12,13 +12,16 @@ interface InheritingJob {
 
 /** The rules are stored in the journal, so that a long run keeps those with which it began. */
 export async function followSiteRules<Options extends object>(
-  ctx: Context<Options>,
+  requested: Context<Options>,
   { settings, planningStep }: InheritingJob,
 ): Promise<Context<Options>> {
+  // The options are also the drain policy, which has to know the server that this process runs on.
+  const ctx = { ...requested, options: { ...requested.options, ownServer: requested.ownServer } };
   const key = `read the site's rules to ${planningStep}`;
   if (ctx.predates(key, planningStep)) return ctx;
 
-  const unset = Object.keys(settings).filter((name) => !ctx.isOptionSet?.(name));
+  // Nightshift's own servers are protected even from a job that has no option for them.
+  const unset = [...new Set([...Object.keys(settings), 'self'])].filter((name) => !ctx.isOptionSet?.(name));
   const inherited = inheritedRules(configuredRules(ctx), unset);
   if (Object.keys(inherited).length === 0 && !ctx.hasBegun(key)) return ctx;
 

@@ -9,10 +9,7 @@ import type { Reason } from '../../names/reason.ts';
 import type { RestartBar } from '../../names/restart-bar.ts';
 import type { LastResort, RebootPlanInput } from './reboot-plan.ts';
 
-type RestartInput = Pick<
-  RebootPlanInput,
-  'fleet' | 'policy' | 'self' | 'exclusions' | 'urgencies' | 'lastResort'
->;
+type RestartInput = Pick<RebootPlanInput, 'fleet' | 'policy' | 'exclusions' | 'urgencies' | 'lastResort'>;
 
 export function hasLastResort({ lastResort, urgencies }: RestartInput, hypervisor: string): boolean {
   return lastResort !== undefined && urgencies[hypervisor]?.dueAt !== undefined;
@@ -26,10 +23,10 @@ export function whyBarred(
   server: Server,
   together: readonly Server[],
 ): RestartBar | undefined {
-  const { fleet, self, lastResort, policy } = input;
+  const { fleet, lastResort, policy } = input;
   const status = lastResort?.statuses[server.id];
   return (
-    whyUnsafeToRestart(server, together, { fleet, policy, self }) ??
+    whyUnsafeToRestart(server, together, { fleet, policy }) ??
     (status?.kind === 'barred' ? status.bar : undefined)
   );
 }

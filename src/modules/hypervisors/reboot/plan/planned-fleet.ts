@@ -18,6 +18,7 @@ import { whyMustWait } from '../../drain/cluster-members.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { placeGuests, rankTargets } from '../../drain/target-ranks.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
+import { listOwnServers } from '../../options/own-servers.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import { fewestOf } from './last-resort.ts';
 import type { RebootPlanInput } from './reboot-plan.ts';
@@ -33,7 +34,6 @@ export type RoomInput = Pick<
   | 'makeRoom'
   | 'policy'
   | 'room'
-  | 'self'
   | 'urgencies'
   | 'lastResort'
 > & {
@@ -215,13 +215,13 @@ export class PlannedFleet {
 
   /** A server that is not on the drained hypervisor moves only if nothing at all speaks against it. */
   #mayMove(server: Server): boolean {
-    const { policy, self, staying = [] } = this.#input;
+    const { policy, staying = [] } = this.#input;
     const { id, status, locked, pinned } = server;
     return (
       status === 'ACTIVE' &&
       !locked &&
       pinned === undefined &&
-      id !== self &&
+      !listOwnServers(policy).includes(id) &&
       !staying.includes(id) &&
       decideDrain(server, policy).does === 'live' &&
       this.#draft.groupsOf(id).every((group) => group.policy !== 'affinity') &&

@@ -19,6 +19,7 @@ import { rebootRunOf } from '../../compute-service/disable-reason.ts';
 import { decideDrain, needsDeviceElsewhere, withGroupTies } from '../../drain/drain-policy.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
+import { findOwnHypervisors } from '../../options/own-servers.ts';
 import { withRoles } from '../../roles/host-roles.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { describeRestarts } from '../../state/describe-restarts.ts';
@@ -68,7 +69,7 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const classified = classify(input, serversByHost);
 
   // 2. Simulate the drains, and hold back the hypervisors whose servers find no room.
-  const own = ownHypervisor(input);
+  const own = findOwnHypervisors(input.fleet, input.policy);
   const roomOrder = new RoomOrder(input, sortForReboot(classified.ready, { reserved: reservedNames, own }));
   const { drainable, waits, heldByObstacles } = applyRoom(input, roomOrder, classified);
 
@@ -362,11 +363,6 @@ function withColdTargets(
     return findColdTargets({ fleet, devices, from, reach }, withDevices);
   });
   return { ...input, policy: { ...policy, coldPlaces: Object.assign({}, ...places) as ColdTargets } };
-}
-
-/** Returns the hypervisor that hosts Nightshift's own server. */
-function ownHypervisor({ fleet, self }: RebootPlanInput): string | undefined {
-  return self === undefined ? undefined : fleet.servers.find(({ id }) => id === self)?.hypervisor;
 }
 
 /** Size and duration of moving `guests` off a hypervisor, one after the other. */

@@ -207,8 +207,6 @@ export interface RebootPlanInput {
   readonly undrainable: Readonly<Record<string, Reason>>;
   /** Ids of the servers that were recently lost after a move or a restart. */
   readonly lost: readonly string[];
-  /** Id of the server that Nightshift itself runs on. */
-  readonly self?: string | undefined;
   /** Owners' preferences and what the site allows. */
   readonly policy: DrainPolicy;
   /** Notice period for stops and cold migrations, and the notices given. Absent if owners are not notified. */

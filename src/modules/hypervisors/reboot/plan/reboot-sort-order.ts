@@ -25,14 +25,14 @@ interface Ready extends Urgency {
  * 4. The earliest due date goes first.
  * 5. Those whose drain has failed go behind the others, with the latest failure last.
  * 6. The one that has waited longest goes first.
- * 7. `own`, the hypervisor that Nightshift runs on, goes behind the others.
+ * 7. `own`, the hypervisors that Nightshift runs on, go behind the others.
  * 8. Empty hypervisors go first.
  * 9. The newest CPUs go first, because once they are rebooted they can take the guests of all others.
  * 10. The shortest drain goes first.
  */
 export function sortForReboot<T extends Ready>(
   ready: readonly T[],
-  { reserved, own }: { readonly reserved: ReadonlySet<string>; readonly own: string | undefined },
+  { reserved, own }: { readonly reserved: ReadonlySet<string>; readonly own: ReadonlySet<string> },
 ): T[] {
   return ready.toSorted(
     (a, b) =>
@@ -42,7 +42,7 @@ export function sortForReboot<T extends Ready>(
       byDueDate(a, b) ||
       lastFailureMs(a) - lastFailureMs(b) ||
       byUrgency(a, b) ||
-      Number(a.name === own) - Number(b.name === own) ||
+      Number(own.has(a.name)) - Number(own.has(b.name)) ||
       Math.sign(a.drainSeconds) - Math.sign(b.drainSeconds) ||
       (b.cpuFeatures ?? 0) - (a.cpuFeatures ?? 0) ||
       a.drainSeconds - b.drainSeconds ||

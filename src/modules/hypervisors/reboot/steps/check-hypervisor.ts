@@ -184,13 +184,13 @@ async function examineHypervisor(
   if (allStopped !== undefined) return { go: false, verdict: Verdict.notStarted, why: allStopped };
 
   const agreed = earlierAgreements && withoutMovable(earlierAgreements, fleet, ctx.options);
-  const { assigned, makeRoom, wait: mayWait, self = ctx.ownServer } = ctx.options;
+  const { assigned, makeRoom, wait: mayWait } = ctx.options;
   // Servers should not move to hypervisors that still need a reboot. A campaign passes those in `avoid`, but a wait
   // ends days after its campaign, so its run reads the current list.
   const pending = mayWait ? (await readPendingReboots(scope)).filter((other) => other !== name) : [];
   const avoid = [...new Set([...ctx.options.avoid, ...pending])];
   // A parallel drain (`assigned`) makes only the moves that its campaign has checked, so it moves no other servers.
-  const room = { makeRoom: assigned === undefined ? makeRoom : 0, avoid, self };
+  const room = { makeRoom: assigned === undefined ? makeRoom : 0, avoid };
   const announced = await readAnnounced(work, scope, fleet);
   const plan = await planOne(
     ctx,
@@ -277,7 +277,7 @@ async function readServices({ ctx, name }: RebootWork): Promise<Pick<Before, 'se
 }
 
 interface SingleReboot
-  extends Partial<Pick<RebootPlanInput, 'makeRoom' | 'avoid' | 'self' | 'urgencies' | 'lastResort'>> {
+  extends Partial<Pick<RebootPlanInput, 'makeRoom' | 'avoid' | 'urgencies' | 'lastResort'>> {
   readonly name: string;
   readonly need: RebootNeed;
   readonly fleet: Fleet;

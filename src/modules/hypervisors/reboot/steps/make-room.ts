@@ -111,7 +111,6 @@ async function planRoom(
     makeRoom: options.makeRoom - movedForRoom.length,
     policy,
     room: roomRules(options),
-    self: options.self ?? ctx.ownServer,
     lastResorts: await readLastResorts(scope, avoid),
     staying,
   });

@@ -94,7 +94,7 @@ describe('a server that cannot be migrated', () => {
       'protected',
     ],
     ['has a vTPM', { servers: { a: { pinned: 'vTPM' } } }, 'needs-secret'],
-    ['runs Nightshift', { servers, self: 'a' }, 'runs-nightshift'],
+    ['runs Nightshift', { servers, policy: { ...POLICY, self: 'a' } }, 'runs-nightshift'],
     ['would stop with a member of its cluster', { servers: { a: member, b: member } }, 'cluster'],
     [
       'has a member that is down on a failed hypervisor',
@@ -166,7 +166,7 @@ it.each([
 
 it.each<[string, Site]>([
   ['it has no due date', { urgencies: {} }],
-  ['one of its servers must not be restarted', { self: 'b' }],
+  ['one of its servers must not be restarted', { policy: { ...POLICY, self: 'b' } }],
 ])('leaves a hypervisor above its capacity to an operator if %s', (_, site) => {
   const undrainable = { hv1: { code: 'above-capacity', facts: { excess: [] } } } as const;
   const hosts = { hv1: { capacity: size(12) } };

@@ -288,7 +288,9 @@ describe('planReboots', () => {
     const servers = [server('own', 'hv1', { size: size(1) }), server('big', 'hv2', { size: size(64) })];
     const hypervisors = [hypervisor('hv1'), hypervisor('hv2'), roomy];
 
-    const { order } = planReboots(question(hypervisors, servers, { self: 'own' }));
+    const { order } = planReboots(
+      question(hypervisors, servers, { policy: { ...PLAIN_SITE.policy, self: ['own'] } }),
+    );
 
     expect(order.map(({ name }) => name)).toEqual(['roomy', 'hv2', 'hv1']);
   });

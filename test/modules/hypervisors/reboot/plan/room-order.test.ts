@@ -95,7 +95,7 @@ describe('making room', () => {
     ['has a device', { servers: { x: { pinned: 'GPU' } }, policy: { ...POLICY, movable: ['GPU'] } }],
     ['is only to be migrated cold', { servers: { x: { metadata: { 'nightshift:drain': 'cold' } } } }],
     ['keeps failing to migrate', { policy: { ...POLICY, stubborn: ['x'] } }],
-    ['runs Nightshift', { self: 'x' }],
+    ['runs Nightshift', { policy: { ...POLICY, self: 'x' } }],
     ['must stay apart from a server on the target', { groups: [group('apart', ['x', 'y'])] }],
     ['has an affinity group', { groups: [group('together', ['x', 'y'], { policy: 'affinity' })] }],
     [

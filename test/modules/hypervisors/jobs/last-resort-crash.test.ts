@@ -37,22 +37,12 @@ async function announceAndRestart(place: string, boundary?: number) {
   const home = { place, takeoverMs: 1500 };
   const first = await openProcess(testBed, JOBS, world, { ...home, deathAt });
   const second = await openProcess(testBed, JOBS, world, home);
-  const child = `${RESTARTING}~hv1`;
   for (const id of [ANNOUNCING, RESTARTING]) {
     await createCampaign(second, id);
     const isAlive = boundaries.length <= (boundary ?? Infinity);
     if (isAlive) await Promise.race([first.died, first.engine.workRunTree(id)]);
     await eventually('the end of the campaign', async () => {
       const { run } = await work(second, id);
-      if ((await second.engine.runs.state(child)) === 'needs-decision') {
-        const happened = cloud.calls.includes('reboot hv1') ? 'yes' : 'no';
-        await second.engine.control.decide(child, {
-          step: 'reboot hv1',
-          happened,
-          by: 'kim',
-          why: 'looked at it',
-        });
-      }
       return isOver(run.state);
     });
     await second.engine.sendMails();
@@ -74,6 +64,12 @@ it('notifies the owner once and restarts each server once, wherever the daemon c
 
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const { end } = await announceAndRestart(`crash-${boundary}`, boundary);
+    // A request that may or may not have been sent is not repeated, so the servers are started without a reboot.
+    const isRequestInDoubt = whole.boundaries[boundary] === 'after begin-step reboot hv1';
+    if (isRequestInDoubt) {
+      expect(end.calls).toEqual(RESTARTED.filter((call) => !/^(reboot|uncordon)/.test(call)));
+      return undefined;
+    }
     return isDeepStrictEqual(end, whole.end) ? undefined : { boundary: whole.boundaries[boundary], end };
   });
   expect(others).toEqual([]);

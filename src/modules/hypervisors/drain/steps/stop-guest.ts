@@ -186,6 +186,7 @@ async function startAgain(
   const { id } = guest;
   const options = {
     ...CLEANUP,
+    added: true,
     timeoutMs: START_MS + 5 * 60_000,
     label: `Start ${guest.name} again`,
     details: { id, by: 'start' },

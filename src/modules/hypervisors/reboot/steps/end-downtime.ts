@@ -1,7 +1,6 @@
-/** The three ways in which the downtime of a hypervisor ends. Each undoes what was paused for it. */
+/** Returns a hypervisor to service, with or without a reboot, and undoes what was paused for it. */
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
-import { formatStopped } from '../../drain/steps/stop-guest.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { formatChanges } from '../../names/package-changes.ts';
 import type { OutcomeCode, Reason } from '../../names/reason.ts';
@@ -19,7 +18,7 @@ import {
   restartServers,
   returnToService,
 } from './return-to-service.ts';
-import type { FailedReboot, VerifiedReboot } from './update-reboot-and-verify.ts';
+import type { VerifiedReboot } from './update-reboot-and-verify.ts';
 
 export async function returnWithoutReboot(
   { ctx, name, before, touched, held }: Downtime,
@@ -36,16 +35,6 @@ export async function returnWithoutReboot(
   // If the cleanup has failed too, the run is resumed at the step that failed first.
   const firstError = result.error === undefined ? undefined : (error ?? result.error);
   return { ...result, code, error: firstError };
-}
-
-/** Stopped servers stay stopped, because the host cannot be trusted to run them. */
-export async function keepDisabled(
-  { ctx, name, touched, held }: Downtime,
-  { error, wasReset }: FailedReboot,
-): Promise<HypervisorResult> {
-  const releaseError = await releaseHolds(ctx, name, held);
-  const reset = wasReset ? 'the host hung and was reset through its BMC' : undefined;
-  return failed(name, error, joinClauses(reset, formatStopped(touched), releaseError?.message));
 }
 
 /** Enables the verified hypervisor once its roles have recovered and everything that was paused is running again. */

@@ -25,6 +25,12 @@ export interface CurrentBoot {
   readonly backWithinMinutes: number;
 }
 
+interface RebootOrder extends CurrentBoot {
+  readonly expected?: ExpectedHost;
+  /** Servers were shut down for this reboot. */
+  readonly hasStoppedServers?: boolean;
+}
+
 /** `asked` says whether the host has received the request to reboot. */
 export type Rebooted = { readonly asked: true } | ({ readonly asked: false } & StoredReason);
 
@@ -58,7 +64,7 @@ export function rebootRequest(bootId: string, reboot: string): readonly string[]
 export async function reboot(
   ctx: Context<RebootSettings>,
   name: string,
-  { bootId, backWithinMinutes, expected }: CurrentBoot & { readonly expected?: ExpectedHost },
+  { bootId, backWithinMinutes, expected, hasStoppedServers }: RebootOrder,
   whyNotReady: (scope: StepScope) => Promise<string | undefined> = async () => undefined,
 ): Promise<Rebooted> {
   // Undefined when a person has confirmed that the step took effect.
@@ -72,7 +78,7 @@ export async function reboot(
       inputs: { bootId },
       timeoutMs: 15 * 60_000,
       verifyTimeoutMs: (backWithinMinutes + 5) * 60_000,
-      verify: (scope) => didReboot(ctx, { name, bootId, backWithinMinutes }, scope),
+      verify: (scope) => didReboot(ctx, { name, bootId, backWithinMinutes, hasStoppedServers }, scope),
     },
     async (scope) => {
       const obstacle =
@@ -173,7 +179,7 @@ export async function requestReboot(
 /** Never returns "no": a host that still answers from its old boot may be about to go down. */
 async function didReboot(
   ctx: Context<RebootSettings & AssignedSettings>,
-  { name, bootId, backWithinMinutes }: CurrentBoot & { name: string },
+  { name, bootId, backWithinMinutes, hasStoppedServers }: RebootOrder & { name: string },
   { signal, timers }: Pick<StepScope, 'signal' | 'timers'>,
 ): Promise<Verdict<Rebooted>> {
   const { stopWithinSeconds, pollMs } = ctx.options;
@@ -193,6 +199,8 @@ async function didReboot(
     { everyMs: pollMs, withinMs: backWithinMinutes * 60_000, signal, timers },
   );
   if (result === 'rebooted') return { happened: 'yes', value: { asked: true } };
+  // Servers would stay off for as long as the run waited for a person. After a failure, they are started again.
+  if (result === 'never went down' && hasStoppedServers) return { happened: 'failed', why: lastObservation };
   const campaignOutlook = ctx.options.assigned
     ? 'will continue with other hypervisors unless you stop it'
     : 'will not start another hypervisor until you decide';

@@ -59,7 +59,10 @@ export async function returnToService(
   return withRemarks({ name, verdict: Verdict.rebooted, why, reason }, tested.value, observed);
 }
 
-function withRemarks(result: HypervisorResult, ...possibleRemarks: (string | undefined)[]): HypervisorResult {
+export function withRemarks(
+  result: HypervisorResult,
+  ...possibleRemarks: (string | undefined)[]
+): HypervisorResult {
   const { why, reason } = result;
   const remarks = possibleRemarks.filter((remark) => remark !== undefined);
   return {

@@ -30,6 +30,8 @@ interface NotRebootedYet {
 /** The host is in an unknown state. */
 export interface FailedReboot {
   readonly kind: 'failed';
+  /** Whether the update has failed, or the reboot with its checks. */
+  readonly during: 'update' | 'reboot';
   readonly error: Error;
   readonly wasReset?: boolean;
 }
@@ -60,7 +62,7 @@ export async function updateRebootAndVerify(
     return { kind: 'not-rebooted', obstacle: asReason('step-failed', recorded.error.message) };
 
   const updated = await tryStep(() => updateHost(ctx, { name, bootId: before.bootId, next: before.next }));
-  if (!updated.ok) return { kind: 'failed', error: updated.error };
+  if (!updated.ok) return { kind: 'failed', during: 'update', error: updated.error };
   if ('unfit' in updated.value)
     return {
       kind: 'not-rebooted',
@@ -77,9 +79,10 @@ async function rebootHost(
   downtime: Downtime,
   boot: NextBoot,
 ): Promise<NotRebootedYet | FailedReboot | undefined> {
-  const { ctx, name } = downtime;
+  const { ctx, name, touched } = downtime;
+  const hasStoppedServers = touched.values().some(({ by }) => by === 'stop');
   const request = await tryStep(() =>
-    reboot(ctx, name, { ...boot, expected: expectedAfter(boot) }, (scope) =>
+    reboot(ctx, name, { ...boot, expected: expectedAfter(boot), hasStoppedServers }, (scope) =>
       whyNotNow(downtime, boot, scope),
     ),
   );
@@ -87,7 +90,7 @@ async function rebootHost(
     const { error } = request;
     if (wasUnreadable(error))
       return { kind: 'not-rebooted', obstacle: asReason('records-unreadable', error.message), error };
-    return { kind: 'failed', error };
+    return { kind: 'failed', during: 'reboot', error };
   }
   if (request.value.asked) return undefined;
   return { kind: 'not-rebooted', obstacle: loadReason(request.value) };
@@ -113,7 +116,7 @@ async function verifyReboot(
   const recovered = await tryStep(() =>
     recoverIfHung(ctx, name, boot, (scope) => renewHoldOff(ctx, name, { held, scope })),
   );
-  if (!recovered.ok) return { kind: 'failed', error: recovered.error };
+  if (!recovered.ok) return { kind: 'failed', during: 'reboot', error: recovered.error };
   const wasReset = recovered.value;
 
   const { next, backWithinMinutes, fixes = [], changes = [] } = boot;
@@ -121,7 +124,7 @@ async function verifyReboot(
     ...(await verifyHost(ctx, name, expectedAfter(boot), { backWithinMinutes })),
     ...(await verifyFixes(ctx, { name, next }, fixes)),
   ]);
-  if (!verified.ok) return { kind: 'failed', error: verified.error, wasReset };
+  if (!verified.ok) return { kind: 'failed', during: 'reboot', error: verified.error, wasReset };
   const bootMs = ctx.now().getTime() - requestedAt.getTime();
   return { kind: 'verified', checks: verified.value, kernel: next, changes, requestedAt, bootMs, wasReset };
 }

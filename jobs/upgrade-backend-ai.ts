@@ -45,7 +45,7 @@ function entriesAsPlanned(hops: readonly Hop[]): MigrationPlan {
 export default defineJob({
   title: 'Upgrade Backend.AI',
   summary: 'Upgrade a Backend.AI cluster, one release at a time',
-  version: 3,
+  version: 4,
   options: BackendAiOptions,
   layout: {
     common: ['release', 'shortest', 'notify', 'noticeHours'],
@@ -97,9 +97,10 @@ export default defineJob({
       };
     });
     const { sessions, wasFrozen, entries, forecast } = seen;
-    const { hops, takesBack } = entries ?? entriesAsPlanned(path.hops);
+    const { hops, takesBack, passedOver } = entries ?? entriesAsPlanned(path.hops);
     const python = await findRequiredPython(ctx, hops[0]!, parts);
-    ctx.report(describeUpgrades(hops, { minutes: ctx.options, sessions, python, takesBack, forecast }));
+    const facts = { minutes: ctx.options, sessions, python, takesBack, passedOver, forecast };
+    ctx.report(describeUpgrades(hops, facts));
     if (!ctx.acting) return;
     const found = { published, parts, forecast, wasFrozen, python, takesBack };
     const stopped = `The upgrade of Backend.AI to ${hops.at(-1)!.to} stopped before it was complete.`;

@@ -22,7 +22,7 @@ tests:
       - { command: "*pip index versions *", stdout: "Available versions: 24.3.11, 24.3.10\n" }
       - { command: "* shipped *==24.03.10", stdout: "<base> -> r1\n" }
       - { command: "* shipped *==24.03.11", stdout: "<base> -> r1\nr1 -> r2\n" }
-      - { command: "*alembic history*", stdout: "<base> -> r1, create tables\n" }
+      - { command: "*alembic current", stdout: "r1 (head)\n" }
       - { command: "*etcd get *status", after: "*etcd put *running", effect: read, stdout: running }
       - { command: "*etcd get *status", after: "*etcd put *frozen", effect: read, stdout: frozen }
       - { command: "*etcd get *status", effect: read, stdout: running }

@@ -82,6 +82,7 @@ export async function openUpdatesSite(kept?: string): Promise<UpdatesSite> {
     loadFolder(bastion.sshd.dir, known.bastion);
     loadFolder(manager.sshd.dir, known.manager);
     loadFolder(clusterDir, known.cluster);
+    cluster.installPrograms();
   }
 
   const hosts: Readonly<Record<string, Host>> = {

@@ -5,120 +5,100 @@
  * current revision of a database and were never applied to it. `alembic upgrade head` silently skips these, and the
  * columns that they add stay missing.
  *
- * Histories are lists of revisions, newest first, as printed by `alembic history`. `had` is the history that the old
- * release has applied.
+ * Histories are lists of revisions, newest first. `had` is the history that the old release has applied.
  */
+import { formatCount, formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
 import { lineOf } from './releases.ts';
-
-export interface Revision {
-  readonly id: string;
-  /** Parent revisions: several for a merge, none for the first revision. */
-  readonly follows: readonly string[];
-}
-
-/** Migration data in the package of a release. */
-export interface ShippedMigrations {
-  readonly revisions: readonly Revision[];
-  /** Histories of older releases, by release: `apply-missing-revisions` uses them to find out what is missing. */
-  readonly dumps: Readonly<Record<string, readonly string[]>>;
-}
+import { headsOf, historyAt, type Revision, type ShippedMigrations } from './revisions.ts';
+import type { Hop } from './upgrade-path.ts';
 
 /** A sequence of missing revisions: the revision before it, and its last one. */
 export type Gap = { readonly after: string; readonly last: string };
 
-/** How a database is migrated to a release, or which revisions prevent that. */
+/** Why a database cannot be migrated to a release. */
+export type NoMigration = {
+  readonly kind: 'none';
+  /**
+   * `foreign`: the old release does not have the current revision. `unknown`: the new release does not have it.
+   * `missing`: Alembic would skip these revisions. `branched`: they are all heads of the new release.
+   */
+  readonly cause: 'foreign' | 'unknown' | 'missing' | 'branched';
+  readonly revisions: readonly string[];
+};
+
 export type MigrationMethod =
   /** `alembic upgrade head` is enough. */
-  | { readonly by: 'upgrade' }
+  | { readonly kind: 'upgrade' }
   /** `apply-missing-revisions`, with the history of this release. */
-  | { readonly by: 'dump'; readonly dump: string }
+  | { readonly kind: 'dump'; readonly dump: string }
   /** The missing revisions are applied on their own first. */
-  | { readonly by: 'gap'; readonly gap: Gap }
-  /** The release does not know the current revision of the database. */
-  | { readonly by: 'none'; readonly unknown: readonly string[] }
-  | { readonly by: 'none'; readonly missing: readonly string[] };
+  | { readonly kind: 'gap'; readonly gap: Gap }
+  | NoMigration;
 
-/** `r1, r2 -> r3 (mergepoint), merge`. A revision with `depends_on` has those in parentheses: `r2 (r1) -> r3`. */
-const REVISION_LINE = /^.*?(<base>|(?:\w+, )*\w+)(?: \([\w, ]+\))? -> (\w+)/gm;
-
-/** Parses the output of `alembic history` and `apply-missing-revisions --dry-run`; keeps the order. */
-export function historyOf(text: string): readonly Revision[] {
-  return [...text.matchAll(REVISION_LINE)].map(([, follows, id]) => ({
-    id: id!,
-    follows: follows === '<base>' ? [] : follows!.split(', '),
-  }));
+/** The package index, as far as migrations depend on it. */
+export interface ReleaseIndex {
+  readonly published: readonly string[];
+  readonly shippedBy: (release: string) => Promise<ShippedMigrations>;
 }
 
-export function revisionsOf(text: string): readonly string[] {
-  return historyOf(text).map(({ id }) => id);
-}
-
-/** Parses a list of revisions as in `historyOf`, and lines such as `dump 24.03.11 r1 r2`. */
-export function parseShippedMigrations(text: string): ShippedMigrations {
-  const dumps = [...text.matchAll(/^dump (\S+) (.*)$/gm)];
-  return {
-    revisions: historyOf(text),
-    dumps: Object.fromEntries(dumps.map(([, release, revisions]) => [release!, revisions!.split(' ')])),
-  };
-}
-
-/** The history of a new installation of a release. */
-export function wholeHistory(revisions: readonly Revision[]): readonly string[] {
-  const followed = new Set(revisions.flatMap(({ follows }) => follows));
-  return upTo(
-    revisions.filter(({ id }) => !followed.has(id)).map(({ id }) => id),
+/**
+ * How an upgrade migrates a database that is at the revision `current`. The plan, the last check before the stop and the
+ * migration itself all ask this function, so they cannot disagree about the same database.
+ */
+export async function migrationMethodFor(
+  { from, to }: Pick<Hop, 'from' | 'to'>,
+  current: string,
+  { published, shippedBy }: ReleaseIndex,
+): Promise<MigrationMethod> {
+  const none = (cause: NoMigration['cause'], revisions: readonly string[]): NoMigration => ({
+    kind: 'none',
+    cause,
     revisions,
-  );
+  });
+  const installed = (await shippedBy(from)).revisions;
+  if (!installed.some(({ id }) => id === current)) return none('foreign', [current]);
+  const had = historyAt(current, installed);
+  const { revisions, dumps } = await shippedBy(to);
+  const known = revisions.map(({ id }) => id);
+  if (!known.includes(current)) return none('unknown', without(had, known));
+  const heads = headsOf(revisions);
+  if (heads.length > 1) return none('branched', heads);
+  const missing = without(historyAt(current, revisions), had);
+  if (missing.length === 0) return { kind: 'upgrade' };
+  const dump = likelyDumps(from, published).find((release) => {
+    const past = dumps[release];
+    // The command fails on a history with a revision that the release does not have.
+    if (past === undefined || without(past, known).length > 0) return false;
+    return isRightDump(without(known, past), { had, missing });
+  });
+  if (dump !== undefined) return { kind: 'dump', dump };
+  const gap = gapOf(missing, revisions);
+  return gap === undefined ? none('missing', missing) : { kind: 'gap', gap };
 }
 
-/** `likely`: releases whose history may tell what is missing, likeliest first. */
-export function migrationMethodFor(
-  { revisions, dumps }: ShippedMigrations,
-  had: readonly string[],
-  likely: readonly string[],
-): MigrationMethod {
-  const known = new Set(revisions.map(({ id }) => id));
-  if (!known.has(had[0]!)) return { by: 'none', unknown: had.filter((id) => !known.has(id)) };
-  const missing = missingOf(had, upTo(had.slice(0, 1), revisions));
-  if (missing.length === 0) return { by: 'upgrade' };
-  const dump = likely.find((release) => {
-    const past = dumps[release];
-    if (!past?.every((id) => known.has(id))) return false;
-    return isRightDump(
-      [...known].filter((id) => !past.includes(id)),
-      { had, missing },
-    );
-  });
-  if (dump !== undefined) return { by: 'dump', dump };
-  const gap = gapOf(missing, revisions);
-  return gap === undefined ? { by: 'none', missing } : { by: 'gap', gap };
+export function whyNotMigratable({ from, to }: Hop, { cause, revisions }: NoMigration): string {
+  const count = formatCount(revisions.length, 'Alembic revision');
+  const reasons = {
+    foreign: `the database is at an Alembic revision that the published ${from} does not have`,
+    unknown: `the ${from} database has ${count} that ${to} does not recognize`,
+    missing: `the ${from} database is missing ${count} that ${to} cannot apply`,
+    branched: `the migrations of ${to} end in ${count} instead of one`,
+  };
+  return `${reasons[cause]} (${formatList(revisions, 3)})`;
 }
 
 /** Undefined if the revisions are not consecutive: they may depend on what is between them. */
 export function gapOf(missing: readonly string[], revisions: readonly Revision[]): Gap | undefined {
-  const parents = new Map(
-    revisions.filter(({ id }) => missing.includes(id)).map(({ id, follows }) => [id, follows]),
-  );
-  const before = [...parents.values()].map((follows) => follows[0]);
-  const isLine = [...parents.values()].every(({ length }) => length === 1);
-  const firsts = before.filter((id) => !missing.includes(id!));
-  const lasts = missing.filter((id) => !before.includes(id));
-  if (!isLine || firsts.length !== 1 || lasts.length !== 1) return undefined;
-  return { after: firsts[0]!, last: lasts[0]! };
-}
-
-/** These revisions and all their ancestors, newest first. */
-function upTo(ids: readonly string[], revisions: readonly Revision[]): readonly string[] {
-  const parents = new Map(revisions.map(({ id, follows }) => [id, follows]));
-  const found = new Set(ids);
-  for (const id of found) for (const parent of parents.get(id) ?? []) found.add(parent);
-  return [...found];
-}
-
-/** `upToNow`: the history of the new release, up to the current revision of the database. */
-export function missingOf(had: readonly string[], upToNow: readonly string[]): readonly string[] {
-  return upToNow.filter((revision) => !had.includes(revision));
+  const inGap = revisions.filter(({ id }) => missing.includes(id));
+  if (inGap.some(({ follows }) => follows.length !== 1)) return undefined;
+  const before = inGap.map(({ follows }) => follows[0]!);
+  const [firsts, lasts] = [without(before, missing), without(missing, before)];
+  if (firsts.length !== 1 || lasts.length !== 1) return undefined;
+  const gap = { after: firsts[0]!, last: lasts[0]! };
+  // A dependency on another branch would make Alembic apply that branch a second time.
+  const applied = without(historyAt(gap.last, revisions), historyAt(gap.after, revisions));
+  return applied.length === missing.length ? gap : undefined;
 }
 
 /** The last revision that both histories have in common; undefined if they share none. */
@@ -142,4 +122,8 @@ export function isRightDump(
   { had, missing }: { readonly had: readonly string[]; readonly missing: readonly string[] },
 ): boolean {
   return missing.every((revision) => adds.includes(revision)) && !had.some((one) => adds.includes(one));
+}
+
+function without(revisions: readonly string[], others: readonly string[]): readonly string[] {
+  return [...new Set(revisions).difference(new Set(others))];
 }

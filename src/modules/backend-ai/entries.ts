@@ -1,27 +1,25 @@
 /**
- * Finds, for each release line on an upgrade path, the first release that can migrate the database of a Backend.AI
- * cluster. Runs before anything is stopped.
+ * Adapts the upgrade path of a Backend.AI cluster to the migrations that the releases really have. Runs before anything
+ * is stopped.
  *
  * The first release of a line may be unable to migrate a database that has the last fixes of the line before. A later
  * one often can, and a line may be entered at any of its releases.
  */
-import { formatCount, formatList } from '../../common/format.ts';
-import {
-  likelyDumps,
-  type MigrationMethod,
-  migrationMethodFor,
-  type ShippedMigrations,
-  wholeHistory,
-} from './database.ts';
+import { migrationMethodFor, type NoMigration, type ReleaseIndex, whyNotMigratable } from './database.ts';
 import { lineOf } from './releases.ts';
-import type { Hop } from './upgrade-path.ts';
+import { headsOf, historyAt } from './revisions.ts';
+import { type Hop, planUpgradePath } from './upgrade-path.ts';
 
 export type MigrationPlan = {
   /** The upgrade path, with each line entered at a release that can migrate the database. */
   readonly hops: readonly Hop[];
   /** Releases that a person has to downgrade the database for: see `REQUIRED_DOWNGRADES`. */
   readonly takesBack: readonly string[];
+  /** Releases that are left out because their package has no migrations. Absent in the plans of older versions. */
+  readonly passedOver?: readonly string[];
 };
+
+type Refusal = { readonly refused: string };
 
 /**
  * Lines that no release can migrate the database to as it is: the revision that it has to be downgraded to first, and
@@ -38,54 +36,79 @@ export const REQUIRED_DOWNGRADES: Readonly<Record<string, { readonly to: string;
   },
 };
 
-interface DatabaseFacts {
-  /** Revisions that the database has now. */
-  readonly had: readonly string[];
-  readonly published: readonly string[];
-  readonly shippedBy: (release: string) => Promise<ShippedMigrations>;
+interface DatabaseFacts extends ReleaseIndex {
+  /** The revision that the database is at now. */
+  readonly current: string;
+  readonly shortest: boolean;
 }
 
 /** Checks every upgrade: minor releases have migrations, too. */
 export async function planMigrations(
   hops: readonly Hop[],
-  known: DatabaseFacts,
-): Promise<MigrationPlan | { readonly refused: string }> {
-  const { published, shippedBy } = known;
+  facts: DatabaseFacts,
+): Promise<MigrationPlan | Refusal> {
+  const usable = await passOverIncompleteReleases(hops, facts);
+  if ('refused' in usable) return usable;
   const takesBack: string[] = [];
-  let way = hops;
+  let way = usable.hops;
   for (let i = 0; i < way.length; i += 1) {
     const hop = way[i]!;
-    const had = i === 0 ? known.had : wholeHistory((await shippedBy(hop.from)).revisions);
-    const wayTo = async (release: string, from = had) =>
-      migrationMethodFor(await shippedBy(release), from, likelyDumps(hop.from, published));
-    const first = await wayTo(hop.to);
-    if (first.by !== 'none') continue;
+    const current = i === 0 ? facts.current : headsOf((await facts.shippedBy(hop.from)).revisions)[0]!;
+    const method = await migrationMethodFor(hop, current, facts);
+    if (method.kind !== 'none') continue;
 
-    const later = hop.major ? laterIn(published, hop.to) : [];
-    const entry = await findFirst(later, async (release) => (await wayTo(release)).by !== 'none');
+    const canMigrate = async (to: string, revision = current) =>
+      (await migrationMethodFor({ ...hop, to }, revision, facts)).kind !== 'none';
+    const entry = await findFirst(hop.major ? laterIn(facts.published, hop.to) : [], canMigrate);
     const passes = way.findIndex(({ to }) => to === entry);
     if (passes > i) {
       way = [...way.slice(0, i), { ...hop, to: entry! }, ...way.slice(passes + 1)];
       continue;
     }
-    const back = entry === undefined && hop.major ? REQUIRED_DOWNGRADES[lineOf(hop.to)] : undefined;
-    const at = back === undefined ? -1 : had.indexOf(back.to);
-    if (at >= 0 && (await wayTo(hop.to, had.slice(at))).by !== 'none') takesBack.push(hop.to);
-    else return { refused: formatRefusal(hop, first, entry) };
+    const mayDowngrade = entry === undefined && hop.major;
+    if (mayDowngrade && (await canMigrate(hop.to, await revisionAfterDowngrade(hop, current, facts))))
+      takesBack.push(hop.to);
+    else return { refused: formatRefusal(hop, method, entry) };
   }
-  return { hops: way, takesBack };
+  return { hops: way, takesBack, passedOver: usable.passedOver };
 }
 
-/** Why a database cannot be migrated to a release; undefined if it can. */
-export function whyNotMigratable({ from, to }: Hop, way: MigrationMethod): string | undefined {
-  if (way.by !== 'none') return undefined;
-  if ('unknown' in way)
-    return `the ${from} database has ${formatCount(way.unknown.length, 'Alembic revision')} that ${to} does not recognize (${formatList(way.unknown, 3)})`;
-  return `the ${from} database is missing ${formatCount(way.missing.length, 'Alembic revision')} that ${to} cannot apply (${formatList(way.missing, 3)})`;
+/** The revision of the database once a person has done what `REQUIRED_DOWNGRADES` asks for. */
+export async function revisionAfterDowngrade(
+  { from, to }: Hop,
+  current: string,
+  { shippedBy }: ReleaseIndex,
+): Promise<string> {
+  const had = historyAt(current, (await shippedBy(from)).revisions);
+  return had.find((id) => id === REQUIRED_DOWNGRADES[lineOf(to)]?.to) ?? current;
 }
 
-function formatRefusal(hop: Hop, way: MigrationMethod, entry: string | undefined): string {
-  const why = whyNotMigratable(hop, way);
+/** A package without migrations, such as that of 26.1.0, counts as not published. */
+async function passOverIncompleteReleases(
+  planned: readonly Hop[],
+  { published, shippedBy, shortest }: DatabaseFacts,
+): Promise<{ readonly hops: readonly Hop[]; readonly passedOver: readonly string[] } | Refusal> {
+  const ends = { from: planned[0]!.from, to: planned.at(-1)!.to };
+  const passedOver: string[] = [];
+  for (let hops = planned; ; ) {
+    const hop = await findFirst(hops, async ({ to }) => (await shippedBy(to)).revisions.length === 0);
+    if (hop === undefined) return { hops, passedOver };
+    if (hop.to === ends.to)
+      return {
+        refused: `the published package of ${hop.to} has no database migrations. Choose a later release, or use --option release=${hop.from} to upgrade as far as possible`,
+      };
+    passedOver.push(hop.to);
+    const usable = published.filter((release) => !passedOver.includes(release));
+    const path = planUpgradePath(ends, usable, { shortest });
+    if ('refused' in path) return path;
+    hops = path.hops;
+  }
+}
+
+function formatRefusal(hop: Hop, method: NoMigration, entry: string | undefined): string {
+  const why = whyNotMigratable(hop, method);
+  if (method.cause === 'foreign')
+    return `${why}. Nightshift cannot tell which migrations such a database needs, so upgrade it by hand`;
   if (entry !== undefined)
     return `${why}. ${entry} can migrate the database, and you can upgrade to it directly with --option release=${entry}`;
   const line = hop.major

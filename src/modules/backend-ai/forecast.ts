@@ -1,8 +1,8 @@
 /** Forecast for each upgrade on the path of a Backend.AI cluster: what it migrates, and what it needs from an operator. */
 import { formatCount } from '../../common/format.ts';
-import type { ShippedMigrations } from './database.ts';
 import type { HealthFault } from './health.ts';
 import { isAtLeast, lineOf } from './releases.ts';
+import { headsOf, historyAt, type ShippedMigrations } from './revisions.ts';
 
 export type HopForecast = {
   /** The Python version that the release needs, if the one before needs another. */
@@ -20,8 +20,14 @@ export type PathForecast = {
   readonly unreachable: readonly HealthFault[];
 };
 
-export function countNewRevisions({ revisions }: ShippedMigrations, had: readonly string[]): number {
-  return revisions.filter(({ id }) => !had.includes(id)).length;
+/** `current`: the revision of the database, if it is known. Otherwise it is the newest one of the release `before`. */
+export function countNewRevisions(
+  before: ShippedMigrations,
+  after: ShippedMigrations,
+  current = headsOf(before.revisions)[0]!,
+): number {
+  const had = historyAt(current, before.revisions);
+  return after.revisions.filter(({ id }) => !had.includes(id)).length;
 }
 
 /** `3 revisions, app proxy 1 revision` */

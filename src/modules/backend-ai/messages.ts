@@ -61,11 +61,13 @@ export function manualStepsFor(
   needDowngrade: readonly string[] = [],
   forecast?: PathForecast,
 ): readonly string[] {
-  const { to, major } = hop;
-  const majorSteps = major
-    ? [...describeDowngrade(hop, needDowngrade), ...(MANUAL_STEPS[lineOf(to)] ?? [])]
-    : [];
-  const steps = [...new Set([...majorSteps, ...(forecast?.hops[to]?.byHand ?? [])])];
+  const { from, to } = hop;
+  // These include the steps of a line that is passed over.
+  const lineSteps = Object.entries(MANUAL_STEPS).flatMap(([line, steps]) =>
+    !isAtLeast(from, `${line}.0`) && isAtLeast(to, `${line}.0`) ? steps : [],
+  );
+  const siteSteps = forecast?.hops[to]?.byHand ?? [];
+  const steps = [...new Set([...describeDowngrade(hop, needDowngrade), ...lineSteps, ...siteSteps])];
   if (python === null) return steps;
   return [
     ...steps,
@@ -110,11 +112,13 @@ interface PlanFacts {
   readonly python: string | null;
   /** The releases for which the database has to be downgraded first. */
   readonly takesBack?: readonly string[];
+  /** The releases that are left out because their package has no migrations. */
+  readonly passedOver?: readonly string[];
   readonly forecast?: PathForecast;
 }
 
 export function describeUpgrades(hops: readonly Hop[], facts: PlanFacts): StructuredReport {
-  const { minutes, sessions, python, takesBack, forecast } = facts;
+  const { minutes, sessions, python, takesBack, passedOver = [], forecast } = facts;
   const [first, last] = [hops[0]!, hops.at(-1)!];
   const majorCount = hops.filter(({ major }) => major).length;
   const hopForecasts = hops.map(({ to }) => forecast?.hops[to]);
@@ -154,6 +158,10 @@ export function describeUpgrades(hops: readonly Hop[], facts: PlanFacts): Struct
         key: 'before',
         title: 'Before you start',
         items: textItems([
+          ...passedOver.map(
+            (release) =>
+              `${release} will be skipped, because its published package has no database migrations.`,
+          ),
           ...[...unreachable.values()].map(
             (faults) =>
               `${describeHealthFaults((parts) => `The health check cannot reach ${parts}, so only the systemd state will be checked`, faults)}. To use a different URL, set the \`health\` option.`,

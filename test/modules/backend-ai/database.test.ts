@@ -1,66 +1,58 @@
 /** Backend.AI's database history compared with a release's revisions, to find a safe migration. */
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import {
   forkOf,
   gapOf,
-  historyOf,
   isRightDump,
   likelyDumps,
-  missingOf,
-  parseShippedMigrations,
-  revisionsOf,
+  type MigrationMethod,
+  migrationMethodFor,
 } from '../../../src/modules/backend-ai/database.ts';
-
-it('parses the revision history from both Alembic and apply-missing-revisions', () => {
-  expect(
-    revisionsOf(`r3 -> r4 (head), turn a -> b round
-r1, r2 -> r3 (mergepoint), merge
-<base> -> r1 (branchpoint), begin`),
-  ).toEqual(['r4', 'r3', 'r1']);
-  expect(
-    revisionsOf(`2026-12-18 01:02:03 INFO ai.backend.manager Applying following revisions:
-2026-12-18 01:02:03 INFO ai.backend.manager     r2 -> r3, add what was missing`),
-  ).toEqual(['r3']);
-});
-
-it('keeps a revision that depends on another one', () => {
-  expect(historyOf('b2 (a1) -> c3 (head), copy data that needs a1\na1 -> b2, add a column')).toEqual([
-    { id: 'c3', follows: ['b2'] },
-    { id: 'b2', follows: ['a1'] },
-  ]);
-});
+import { parseShippedPackage } from '../../../src/modules/backend-ai/revisions.ts';
 
 /** A history written with the oldest revision first. */
 const history = (text: string): readonly string[] => text.split(' ').toReversed();
 
-describe('comparing a database with the revisions of a new release', () => {
-  it.each([
-    [
-      'is missing no revisions if the new release only adds revisions at the end',
-      'a b c',
-      'a b c',
-      'a b c d',
-      [],
-      'c',
-    ],
-    [
-      'is missing revisions that were inserted before its current revision',
-      'a b d',
-      'a b c d',
-      'a b c d e',
-      ['c'],
-      'b',
-    ],
-    ['is missing no revisions after a downgrade', 'a b d', 'a b', 'a b c d e', [], 'b'],
-  ])('detects that the Backend.AI database %s', (_, had, upToNow, all, missing, fork) => {
-    expect(missingOf(history(had), history(upToNow))).toEqual(missing);
-    expect(forkOf(history(had), history(all))).toBe(fork);
-  });
+/** A package whose revisions follow each other, with any further lines. */
+function packageOf(text: string) {
+  const [chain = '', ...more] = text.split('; ');
+  const lines = chain.split(' ').map((id, i, ids) => `${ids[i - 1] ?? '<base>'} -> ${id}`);
+  return parseShippedPackage([...lines, ...more].join('\n'));
+}
 
-  it('finds the last revision that two database migration histories have in common', () => {
-    expect(forkOf(history('a b x y'), history('a b c d'))).toBe('b');
-    expect(forkOf(history('x y'), history('a b'))).toBeUndefined();
-  });
+const GAP: MigrationMethod = { kind: 'gap', gap: { after: 'b', last: 'c' } };
+
+it.each<[string, string, string, MigrationMethod]>([
+  ['only adds revisions at the end', 'd', 'a b d e', { kind: 'upgrade' }],
+  ['inserts a revision before the current one', 'd', 'a b c d e', GAP],
+  ['inserts a revision after the one that it was downgraded to', 'b', 'a b c d e', { kind: 'upgrade' }],
+  ['has the history of the old one', 'd', 'a b c d; dump 24.03.11 a b d', { kind: 'dump', dump: '24.03.11' }],
+  ['has a history that would repeat a revision', 'd', 'a b c d; dump 24.03.11 a b', GAP],
+  ['has a history with a revision that it lacks', 'd', 'a b c d; dump 24.03.11 a b d x', GAP],
+  [
+    'inserts revisions in two places',
+    'd',
+    'a x b c d',
+    { kind: 'none', cause: 'missing', revisions: ['c', 'x'] },
+  ],
+  ['lacks the current revision', 'd', 'a b e', { kind: 'none', cause: 'unknown', revisions: ['d'] }],
+  ['has two heads', 'd', 'a b d e; d -> f', { kind: 'none', cause: 'branched', revisions: ['e', 'f'] }],
+  ['has already migrated it', 'e', 'a b c d e', { kind: 'none', cause: 'foreign', revisions: ['e'] }],
+])('chooses how to migrate a database if the new release %s', async (_, current, next, method) => {
+  const shippedBy = async (release: string) => packageOf(release === '24.03.11' ? 'a b d' : next);
+
+  expect(
+    await migrationMethodFor({ from: '24.03.11', to: '24.09.0' }, current, {
+      published: ['24.03.11'],
+      shippedBy,
+    }),
+  ).toEqual(method);
+});
+
+it('finds the last revision that two database migration histories have in common', () => {
+  expect(forkOf(history('a b x y'), history('a b c d'))).toBe('b');
+  expect(forkOf(history('a b d'), history('a b c d e'))).toBe('b');
+  expect(forkOf(history('x y'), history('a b'))).toBeUndefined();
 });
 
 it('looks for a stored migration history in the installed release first, then in older releases of the same series', () => {
@@ -79,25 +71,17 @@ it.each([
   },
 );
 
-it('parses the database revisions and stored migration histories in a release package', () => {
-  expect(parseShippedMigrations('<base> -> r1\nr1, r2 -> r3\ndump 24.03.11 r1 r2\n')).toEqual({
-    revisions: [
-      { id: 'r1', follows: [] },
-      { id: 'r3', follows: ['r1', 'r2'] },
-    ],
-    dumps: { '24.03.11': ['r1', 'r2'] },
-  });
-});
-
 it.each<[string, string, readonly string[], object | undefined]>([
   ['a single revision', 'a -> b\nb -> c', ['b'], { after: 'a', last: 'b' }],
   ['consecutive', 'a -> b\nb -> c\nc -> d', ['c', 'b'], { after: 'a', last: 'c' }],
   ['separated by an applied revision', 'a -> b\nb -> c\nc -> d', ['b', 'd'], undefined],
   ['on parallel branches', 'a -> b\na -> c\nb, c -> d', ['b', 'c'], undefined],
+  ['dependent on an ancestor', 'a -> b\nb (a) -> c', ['c'], { after: 'b', last: 'c' }],
+  ['dependent on another branch', 'a -> x\na (x) -> b\nx, b -> c', ['b'], undefined],
   ['a merge', 'a -> b\na -> c\nb, c -> d', ['d'], undefined],
 ])(
   'decides whether missing database revisions can be applied separately (the missing revisions are %s)',
   (_, history, missing, gap) => {
-    expect(gapOf(missing, historyOf(history))).toEqual(gap);
+    expect(gapOf(missing, parseShippedPackage(`<base> -> a\n${history}`).revisions)).toEqual(gap);
   },
 );

@@ -16,8 +16,16 @@ const HOPS = [{ from: '24.03.9', to: '24.03.10', major: false }, MINOR, MAJOR];
 
 it('lists the manual steps of a release series only for the upgrade into that series', () => {
   expect(manualStepsFor(MAJOR, null)).toEqual([expect.stringContaining('PostgreSQL from 15.1 to 16.3')]);
-  expect(manualStepsFor({ ...MAJOR, major: false }, null)).toEqual([]);
+  expect(manualStepsFor({ from: '24.09.0', to: '24.09.1', major: false }, null)).toEqual([]);
   expect(manualStepsFor(MINOR, '==3.12.8')).toEqual([expect.stringContaining('with Python ==3.12.8')]);
+});
+
+it('includes the manual steps of a release series that is passed over', () => {
+  expect(manualStepsFor({ ...MAJOR, to: '24.12.0' }, null)).toEqual([
+    expect.stringContaining('PostgreSQL'),
+    expect.stringContaining('config/network/overlay'),
+    expect.stringContaining('desired_session_count'),
+  ]);
 });
 
 const MINUTES = { minorMinutes: 20, majorMinutes: 90 };

@@ -43,7 +43,7 @@ function clusterWithAlembic(dir: string): BackendAiCluster {
     `${CONFIGURE}; exec /usr/bin/python3 -S '${SERVER}' ${command} ${dir}/alembic`;
   const bin = `m1${ENVIRONMENT}/bin`;
   cluster.write(`${bin}/alembic`, `#!/bin/sh\n${call('alembic')} "$@"`);
-  const schema = `if [ "$2" = schema ]; then ${call('apply-missing-revisions')} $4 $5; fi`;
+  const schema = `if [ "$2" = schema ]; then ${call('apply-missing-revisions')} $4; fi`;
   cluster.write(`${bin}/backend.ai`, cluster.read(`${bin}/backend.ai`).toSpliced(1, 0, schema).join('\n'));
   return cluster;
 }
@@ -63,8 +63,8 @@ describe.skipIf(!isDebian())('Backend.AI on its real revision graphs', { timeout
   });
 
   it.each([
-    ['by the last release of each line', true, 29, ['24.12.1', '26.7.0']],
-    ['release by release', false, 131, ['24.12.0', '26.7.0']],
+    ['by the last release of each line', true, 28, ['24.12.1', '26.7.0']],
+    ['release by release', false, 130, ['24.12.0', '26.7.0']],
   ])(
     'upgrades Backend.AI %s, and no database migration is refused after the cluster has been stopped',
     async (_, shortest, count, downgrades) => {

@@ -4,7 +4,6 @@ import { PermanentError } from '../../../common/errors.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { StepScope } from '../../../core/context.ts';
 import type { InstalledPart } from '../backend-ai.ts';
-import { wholeHistory } from '../database.ts';
 import { type MigrationPlan, planMigrations } from '../entries.ts';
 import {
   changedPython,
@@ -20,8 +19,7 @@ import { asManager, type Ctx, managerOf, onEach, partsAt, runShort } from './ask
 import { findUnreachable } from './check-backend-ai-health.ts';
 import { readPublishedReleases } from './inspect-backend-ai.ts';
 import { forecastAppProxy } from './migrate-app-proxy.ts';
-import { readHistory } from './migrate-backend-ai.ts';
-import { packageReader } from './preview-migration.ts';
+import { packageReader, readCurrentRevision } from './read-revisions.ts';
 
 interface Path {
   readonly hops: readonly Hop[];
@@ -35,15 +33,20 @@ export async function forecastUpgrades(
   scope: StepScope,
   path: Path,
 ): Promise<{ readonly entries: MigrationPlan; readonly forecast: PathForecast }> {
-  const { components, appProxyAlembic } = ctx.options;
+  const { components, appProxyAlembic, shortest } = ctx.options;
   const noSuccessor = whyNoSuccessor(components, path.hops);
   if (noSuccessor !== undefined)
     throw new PermanentError(joinClauses('the upgrade was not started', noSuccessor));
   const unreachable = await findUnreachable(ctx, scope, partsAt(ctx, path.hops[0]!.from));
 
-  const had = await readHistory(ctx, scope);
+  const current = await readCurrentRevision(ctx, scope);
   const shippedBy = packageReader(ctx, scope, 'manager');
-  const entries = await planMigrations(path.hops, { had, published: path.published, shippedBy });
+  const entries = await planMigrations(path.hops, {
+    current,
+    published: path.published,
+    shippedBy,
+    shortest,
+  });
   if ('refused' in entries)
     throw new PermanentError(joinClauses('the upgrade was not started', entries.refused));
   await assertPublished(ctx, scope, { ...path, hops: entries.hops });
@@ -52,13 +55,13 @@ export async function forecastUpgrades(
 
   const hops: Record<string, HopForecast> = {};
   for (const [i, hop] of entries.hops.entries()) {
-    const before = i === 0 ? undefined : await shippedBy(hop.from);
+    const before = await shippedBy(hop.from);
     const after = await shippedBy(hop.to);
     hops[hop.to] = {
       // For the first upgrade, pip compares with the Python that is installed.
-      python: before ? changedPython(before.python, after.python) : null,
+      python: i === 0 ? null : changedPython(before.python, after.python),
       revisions: {
-        manager: countNewRevisions(after, before ? wholeHistory(before.revisions) : had),
+        manager: countNewRevisions(before, after, i === 0 ? current : undefined),
         appProxy: appProxy[i]!,
       },
       byHand: [

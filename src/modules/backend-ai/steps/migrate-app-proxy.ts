@@ -4,19 +4,13 @@ import { PermanentError } from '../../../common/errors.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { StepScope } from '../../../core/context.ts';
 import type { InstalledComponent } from '../backend-ai.ts';
-import {
-  type Gap,
-  migrationMethodFor,
-  revisionsOf,
-  type ShippedMigrations,
-  wholeHistory,
-} from '../database.ts';
-import { whyNotMigratable } from '../entries.ts';
+import { type Gap, migrationMethodFor, type ReleaseIndex, whyNotMigratable } from '../database.ts';
 import { countNewRevisions } from '../forecast.ts';
+import { headsOf } from '../revisions.ts';
 import type { Hop } from '../upgrade-path.ts';
-import { asOwner, type Ctx, formatFailure, partsAt, runLong, runShort } from './ask-backend-ai.ts';
-import { UP_TO_NOW, upgradeToHead } from './migrate-backend-ai.ts';
-import { packageReader } from './preview-migration.ts';
+import { asOwner, type Ctx, partsAt, runLong } from './ask-backend-ai.ts';
+import { upgradeToHead } from './migrate-backend-ai.ts';
+import { askCurrentRevision, packageReader } from './read-revisions.ts';
 
 /** `gap`: revisions that Alembic would skip; `current`: the revision that the database is at. */
 export type AppProxyMigration = { readonly gap?: Gap & { readonly current: string } };
@@ -29,35 +23,32 @@ export async function forecastAppProxy(
   scope: StepScope,
   hops: readonly Hop[],
 ): Promise<readonly number[]> {
-  const shippedBy = packageReader(ctx, scope, COORDINATOR);
+  const shippedBy = coordinatorPackages(ctx, scope);
   const runsIn = (release: string) => coordinatorAt(ctx, release) !== undefined;
-  const currentHistory = runsIn(hops[0]!.from) ? await readHistory(ctx, scope, hops[0]!.from) : undefined;
+  const database = runsIn(hops[0]!.from) ? await readDatabase(ctx, scope, hops[0]!.from) : undefined;
   const counts: number[] = [];
   for (const [i, hop] of hops.entries()) {
     if (!runsIn(hop.from)) {
       counts.push(runsIn(hop.to) ? (await shippedBy(hop.to)).revisions.length : 0);
       continue;
     }
-    const appliedRevisions =
-      i === 0 && currentHistory?.kind === 'read'
-        ? currentHistory.revisions
-        : wholeHistory((await shippedBy(hop.from)).revisions);
-    const shipped = await shippedBy(hop.to);
+    const before = await shippedBy(hop.from);
+    const current = i === 0 && database?.kind === 'read' ? database.current : headsOf(before.revisions)[0]!;
     // Throws if this upgrade could not migrate the database.
-    migrationFor(hop, shipped, appliedRevisions);
-    counts.push(countNewRevisions(shipped, appliedRevisions));
+    await migrationFor(hop, current, shippedBy);
+    counts.push(countNewRevisions(before, await shippedBy(hop.to), current));
   }
   // A database that no upgrade changes need not be accessible.
-  if (currentHistory?.kind === 'unreadable' && counts.some((count) => count > 0)) throw currentHistory.error;
+  if (database?.kind === 'unreadable' && counts.some((count) => count > 0)) throw database.error;
   return counts;
 }
 
 /** How the database is migrated from its present state. Permanent error if that is not possible. */
 export async function planAppProxy(ctx: Ctx, scope: StepScope, hop: Hop): Promise<AppProxyMigration> {
   if (coordinatorAt(ctx, hop.from) === undefined) return {};
-  const history = await readHistory(ctx, scope, hop.from);
-  if (history.kind === 'unreadable') throw history.error;
-  return migrationFor(hop, await packageReader(ctx, scope, COORDINATOR)(hop.to), history.revisions);
+  const database = await readDatabase(ctx, scope, hop.from);
+  if (database.kind === 'unreadable') throw database.error;
+  return migrationFor(hop, database.current, coordinatorPackages(ctx, scope));
 }
 
 export function migrateAppProxy(ctx: Ctx, release: string, { gap }: AppProxyMigration): Promise<void> {
@@ -71,39 +62,48 @@ export function migrateAppProxy(ctx: Ctx, release: string, { gap }: AppProxyMigr
   );
 }
 
-function migrationFor(
+/** Only the manager's package decides whether a release is passed over, so here a lack of migrations is an error. */
+function coordinatorPackages(ctx: Ctx, scope: StepScope): ReleaseIndex['shippedBy'] {
+  const read = packageReader(ctx, scope, COORDINATOR);
+  return async (release) => {
+    const shipped = await read(release);
+    if (shipped.revisions.length > 0) return shipped;
+    throw new PermanentError(
+      `Backend.AI was not stopped, because the published package of the app proxy ${release} has no database migrations. Choose another release`,
+    );
+  };
+}
+
+async function migrationFor(
   hop: Hop,
-  shipped: ShippedMigrations,
-  appliedRevisions: readonly string[],
-): AppProxyMigration {
-  const method = migrationMethodFor(shipped, appliedRevisions, []);
-  const why = whyNotMigratable(hop, method);
-  if (why === undefined)
-    return method.by === 'gap' ? { gap: { ...method.gap, current: appliedRevisions[0]! } } : {};
+  current: string,
+  shippedBy: ReleaseIndex['shippedBy'],
+): Promise<AppProxyMigration> {
+  // The coordinator has no `apply-missing-revisions`, so the histories of published releases are of no use.
+  const method = await migrationMethodFor(hop, current, { published: [], shippedBy });
+  if (method.kind !== 'none') return method.kind === 'gap' ? { gap: { ...method.gap, current } } : {};
   throw new PermanentError(
     joinClauses(
       'Backend.AI was not stopped, because the app proxy database cannot be migrated',
-      why,
+      whyNotMigratable(hop, method),
       `Try a later release. To upgrade as far as possible, use --option release=${hop.from}`,
     ),
   );
 }
 
-/** An unreadable history matters only if the database needs a migration, so the caller decides whether to throw. */
-type History =
-  | { readonly kind: 'read'; readonly revisions: readonly string[] }
+/** An unreadable database matters only if it needs a migration, so the caller decides whether to throw. */
+type Database =
+  | { readonly kind: 'read'; readonly current: string }
   | { readonly kind: 'unreadable'; readonly error: PermanentError };
 
-async function readHistory(ctx: Ctx, scope: StepScope, release: string): Promise<History> {
-  const command = alembic(ctx, release, UP_TO_NOW);
-  const answer = await runShort(ctx, { ...command, scope });
-  const appliedRevisions = revisionsOf(answer.stdout);
-  if (answer.exit === 0 && appliedRevisions.length > 0) return { kind: 'read', revisions: appliedRevisions };
-  const why = answer.exit === 0 ? 'the database has no Alembic revision' : formatFailure(answer);
+async function readDatabase(ctx: Ctx, scope: StepScope, release: string): Promise<Database> {
+  const command = alembic(ctx, release, []);
+  const answer = await askCurrentRevision(ctx, scope, command);
+  if (answer.ok) return { kind: 'read', current: answer.value };
   const error = new PermanentError(
     joinClauses(
       `Backend.AI was not stopped, because the app proxy database needs a migration but cannot be read on ${command.host} with ${ctx.options.appProxyAlembic} (the \`appProxyAlembic\` option)`,
-      why,
+      answer.why,
     ),
   );
   return { kind: 'unreadable', error };

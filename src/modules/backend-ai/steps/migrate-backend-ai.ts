@@ -10,28 +10,13 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
 import type { StepScope } from '../../../core/context.ts';
-import {
-  forkOf,
-  type Gap,
-  gapOf,
-  historyOf,
-  isRightDump,
-  likelyDumps,
-  missingOf,
-  revisionsOf,
-} from '../database.ts';
+import { forkOf, type Gap, migrationMethodFor, whyNotMigratable } from '../database.ts';
+import { revisionAfterDowngrade } from '../entries.ts';
+import { headsOf, historyAt, type ShippedMigrations } from '../revisions.ts';
 import type { Hop } from '../upgrade-path.ts';
-import {
-  asManager,
-  asOwner,
-  type Ctx,
-  formatFailure,
-  managerOf,
-  outputOf,
-  runLong,
-  runShort,
-} from './ask-backend-ai.ts';
+import { asManager, asOwner, type Ctx, managerOf, runLong } from './ask-backend-ai.ts';
 import { LONG_READ } from './inspect-backend-ai.ts';
+import { askCurrentRevision, packageReader, readCurrentRevision, unreadableError } from './read-revisions.ts';
 
 const STEPS = {
   stampBeforeGap: {
@@ -49,50 +34,48 @@ type RunAlembic = (step: { key: string; label: string }, ...args: readonly strin
 export interface SchemaMigration {
   readonly hop: Hop;
   readonly published: readonly string[];
-  /** The history that the old release has applied. */
+  /** The history of the database before the stop. */
   readonly had: readonly string[];
 }
 
-export const UP_TO_NOW = ['history', '--rev-range', ':current'];
+/**
+ * A `MigrationMethod` as journals store it: null for a plain upgrade, the name of a dump, or a gap. The gaps of older
+ * versions lack the `current` revision.
+ */
+type StoredMethod = null | string | (Gap & { readonly current?: string });
 
-/** The history of the database, newest first, as known to the installed release. */
-export async function readHistory(ctx: Ctx, scope: StepScope): Promise<readonly string[]> {
-  const argv = asManager(ctx, 'alembic', UP_TO_NOW);
-  return revisionsOf(await outputOf(ctx, { host: managerOf(ctx).host, argv, scope }));
-}
-
-type MigrationPlan =
-  /** Nothing is missing. */
-  | { readonly kind: 'upgrade' }
-  /** Backend.AI ships dumps of earlier histories. This one fits the database, so `apply-missing-revisions` can use it. */
-  | { readonly kind: 'apply-missing'; readonly dump: string }
-  /** No dump fits, but the missing revisions are consecutive, so Alembic can apply them first. */
-  | { readonly kind: 'fill-gap'; readonly gap: Gap };
-
-/** The form in which journals store a `MigrationPlan`. */
-type StoredPlan = string | Gap | null;
-
-function toMigrationPlan(stored: StoredPlan): MigrationPlan {
-  if (stored === null) return { kind: 'upgrade' };
-  return typeof stored === 'string'
-    ? { kind: 'apply-missing', dump: stored }
-    : { kind: 'fill-gap', gap: stored };
+/**
+ * Returns the history of the database. Permanent error if the next release cannot migrate it. `willDowngrade`: a person
+ * will still downgrade it, as `REQUIRED_DOWNGRADES` says.
+ */
+export async function assertMigratable(
+  ctx: Ctx,
+  scope: StepScope,
+  { hop, published, willDowngrade }: Omit<SchemaMigration, 'had'> & { readonly willDowngrade: boolean },
+): Promise<readonly string[]> {
+  const index = { published, shippedBy: packageReader(ctx, scope, 'manager') };
+  const current = await readCurrentRevision(ctx, scope);
+  const revision = willDowngrade ? await revisionAfterDowngrade(hop, current, index) : current;
+  const method = await migrationMethodFor(hop, revision, index);
+  if (method.kind === 'none')
+    throw new PermanentError(joinClauses(`${hop.to} was not installed`, whyNotMigratable(hop, method)));
+  return historyAt(current, (await index.shippedBy(hop.from)).revisions);
 }
 
 /** Fails before anything is migrated if the missing revisions cannot be applied. */
 export async function migrate(ctx: Ctx, migration: SchemaMigration): Promise<void> {
   const { to } = migration.hop;
   const label = `Find the revisions of ${to} that Alembic would skip`;
-  const stored = await ctx.step(`${to}: see what the database lacks`, { ...LONG_READ, label }, (scope) =>
-    planMigration(ctx, migration, scope),
+  const method = await ctx.step(`${to}: see what the database lacks`, { ...LONG_READ, label }, (scope) =>
+    chooseMethod(ctx, migration, scope),
   );
   const { host } = managerOf(ctx);
   const alembic: RunAlembic = ({ key, label }, ...args) =>
     runLong(ctx, `${to}: ${key}`, { label: `${to}: ${label}`, host, argv: asManager(ctx, 'alembic', args) });
-  const plan = toMigrationPlan(stored);
-  if (plan.kind === 'upgrade') return upgradeToHead(alembic, undefined);
-  if (plan.kind === 'fill-gap') return upgradeToHead(alembic, { ...plan.gap, current: migration.had[0]! });
-  await runLong(ctx, `${to}: migrate the database`, { host, argv: applyMissingCommand(ctx, plan.dump) });
+  if (method === null) return upgradeToHead(alembic, undefined);
+  if (typeof method === 'object') return upgradeToHead(alembic, { current: migration.had[0]!, ...method });
+  const applyMissing = asManager(ctx, 'backend.ai', ['mgr', 'schema', 'apply-missing-revisions', method]);
+  await runLong(ctx, `${to}: migrate the database`, { host, argv: applyMissing });
   // That command also applies all later revisions, but leaves several version marks, which Alembic rejects.
   await alembic(STEPS.stampHead, 'stamp', '--purge', 'head');
 }
@@ -110,58 +93,53 @@ export async function upgradeToHead(
   await alembic(STEPS.upgrade, 'upgrade', 'head');
 }
 
-async function planMigration(ctx: Ctx, migration: SchemaMigration, scope: StepScope): Promise<StoredPlan> {
-  const { hop, published, had } = migration;
-  const { host } = managerOf(ctx);
-  const current = await runShort(ctx, { host, argv: asManager(ctx, 'alembic', UP_TO_NOW), scope });
-  if (current.exit !== 0) {
-    const why = formatFailure(current);
-    if (/can't locate revision/i.test(why)) throw await notMigratableError(ctx, migration, { scope, why });
-    throw new PermanentError(joinClauses('the current revision of the database cannot be read', why));
-  }
-  const history = historyOf(current.stdout);
-  const missing = missingOf(
-    had,
-    history.map(({ id }) => id),
-  );
-  if (missing.length === 0) return null;
-  let whyNoDumpFits = 'its dry run lists different revisions';
-  for (const dump of likelyDumps(hop.from, published)) {
-    const listed = await runShort(ctx, {
-      host,
-      argv: [...applyMissingCommand(ctx, dump), '--dry-run'],
-      scope,
+/** Asks the database again, because the manual steps may have changed it. */
+async function chooseMethod(ctx: Ctx, migration: SchemaMigration, scope: StepScope): Promise<StoredMethod> {
+  const { hop, published } = migration;
+  const shippedBy = packageReader(ctx, scope, 'manager');
+  const refuse = async (why: string) =>
+    notMigratableError(ctx, migration, {
+      why,
+      old: await shippedBy(hop.from),
+      next: await shippedBy(hop.to),
     });
-    if (listed.exit !== 0) whyNoDumpFits = formatFailure(listed);
-    else if (isRightDump(revisionsOf(listed.stdout + listed.stderr), { had, missing })) return dump;
-  }
-  const gap = gapOf(missing, history);
-  if (gap !== undefined) return gap;
-  const lacks = `Alembic would skip ${formatCount(missing.length, 'revision')} (${formatList(missing, 3)})`;
-  const why = `${lacks}, and apply-missing-revisions cannot fill the gap: ${whyNoDumpFits}`;
-  throw await notMigratableError(ctx, migration, { scope, why });
+  const current = await askCurrentRevision(ctx, scope);
+  if (!current.ok)
+    throw /can't locate revision/i.test(current.why)
+      ? await refuse(current.why)
+      : unreadableError(ctx, current.why);
+  const method = await migrationMethodFor(hop, current.value, { published, shippedBy });
+  if (method.kind === 'none') throw await refuse(whyNotMigratable(hop, method));
+  if (method.kind === 'gap') return { ...method.gap, current: current.value };
+  return method.kind === 'dump' ? method.dump : null;
 }
 
 /**
- * The error for a database that cannot be migrated. The preview finds this before the stop, unless the database has
+ * The error for a database that cannot be migrated. The plan finds this before the stop, unless the database has
  * changed since. It names the downgrade to the last common revision, which only the old release can do, and says that
  * this destroys data.
  */
-async function notMigratableError(
+function notMigratableError(
   ctx: Ctx,
   { hop: { from, to }, had }: SchemaMigration,
-  { scope, why }: { readonly scope: StepScope; readonly why: string },
-): Promise<PermanentError> {
+  {
+    why,
+    old,
+    next,
+  }: { readonly why: string; readonly old: ShippedMigrations; readonly next: ShippedMigrations },
+): PermanentError {
   const { host, environment } = managerOf(ctx);
-  const history = await outputOf(ctx, { host, argv: asManager(ctx, 'alembic', ['history']), scope });
-  const fork = forkOf(had, revisionsOf(history));
+  // Older versions of Nightshift left revisions out of `had`.
+  const history = historyAt(had[0]!, old.revisions);
+  const fork = forkOf(history, historyAt(headsOf(next.revisions)[0]!, next.revisions));
   const what = joinClauses(
     `the database cannot be migrated to ${to} and has not been changed`,
     why,
     `To go back to ${from}, follow the recovery file in the handback folder of the state directory`,
   );
   if (fork === undefined) return new PermanentError(what);
-  const lost = had.slice(0, had.indexOf(fork)).map((id) => describeRevision(id, history));
+  const kept = historyAt(fork, old.revisions);
+  const lost = history.filter((id) => !kept.includes(id)).map((id) => describeRevision(id, old));
   const install = (release: string) =>
     asOwner(ctx, [`${environment}/bin/pip`, 'install', `backend.ai-manager==${release}`]);
   const downgradeCommands = [install(from), asManager(ctx, 'alembic', ['downgrade', fork]), install(to)]
@@ -172,12 +150,7 @@ async function notMigratableError(
   );
 }
 
-/** The description of a revision, if the installed release knows it. */
-function describeRevision(id: string, history: string): string {
-  const subject = new RegExp(`-> ${id}\\b[^,\\n]*, (.+)$`, 'm').exec(history)?.[1];
-  return subject === undefined ? id : `${id}: ${subject}`;
-}
-
-function applyMissingCommand(ctx: Ctx, dump: string): readonly string[] {
-  return asManager(ctx, 'backend.ai', ['mgr', 'schema', 'apply-missing-revisions', dump]);
+function describeRevision(id: string, { revisions }: ShippedMigrations): string {
+  const title = revisions.find((revision) => revision.id === id)?.title;
+  return title === undefined ? id : `${id}: ${title}`;
 }

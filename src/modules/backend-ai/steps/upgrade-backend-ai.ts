@@ -33,8 +33,7 @@ import { awaitSessions, hasNewSessions, type SessionDrain } from './await-sessio
 import { awaitAnswers, findUnreachable } from './check-backend-ai-health.ts';
 import { inspectParts, LONG_READ, pipInstallCommand } from './inspect-backend-ai.ts';
 import { type AppProxyMigration, migrateAppProxy, planAppProxy } from './migrate-app-proxy.ts';
-import { migrate, readHistory } from './migrate-backend-ai.ts';
-import { assertMigratable } from './preview-migration.ts';
+import { assertMigratable, migrate } from './migrate-backend-ai.ts';
 
 export interface Upgrade extends SessionDrain {
   readonly published: readonly string[];
@@ -141,9 +140,7 @@ function recheckInstallation(
       throw new PermanentError(
         `the upgrade to ${to} was not started. It was planned from ${from}, but ${installed.release} is now installed`,
       );
-    const had = await readHistory(ctx, scope);
-    await assertMigratable(ctx, scope, { hop, published, had, willDowngrade: needsDowngrade });
-    return had;
+    return assertMigratable(ctx, scope, { hop, published, willDowngrade: needsDowngrade });
   });
 }
 
@@ -204,8 +201,7 @@ async function awaitManualSteps(
     // Verifying a manual downgrade of the database takes the old release, which new Python environments lack.
     const isOldReleaseInstalled = python === null;
     if (!needsDowngrade || !isOldReleaseInstalled) return;
-    const had = await readHistory(ctx, scope);
-    await assertMigratable(ctx, scope, { hop, published, had, willDowngrade: false });
+    await assertMigratable(ctx, scope, { hop, published, willDowngrade: false });
   });
 }
 

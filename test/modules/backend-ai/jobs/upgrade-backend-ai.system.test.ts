@@ -464,6 +464,46 @@ describe('migrating the database', () => {
     expect(cluster.state).toEqual(allOf('24.12.0', 'runs'));
   });
 
+  it('stamps the revision that the database has after a downgrade, when it fills a gap', async () => {
+    const next = { version: '24.12.0', revisions: ['r1', 'r3', 'e9e574a6e22d', 'r5'] };
+    const cluster = clusterOf({ version: '24.9.14', revisions: NEWER }, next);
+    const backup = ['/home/bai/manager/.venv/bin/alembic', 'downgrade', 'e9e574a6e22d'];
+
+    const run = await playUpgrade(testBed, cluster, { release: '24.12.0', answers: YES, backup });
+
+    expect((await run.end()).error).toBeUndefined();
+    expect(cluster.read('db')).toEqual(['r1', 'e9e574a6e22d', 'r3', 'r5']);
+  });
+
+  it('passes over a release whose package has no migrations, and says so in the plan', async () => {
+    const cluster = clusterOf(
+      { version: '25.19.2', revisions: OLD },
+      { version: '26.1.0', revisions: [] },
+      { version: '26.2.0', revisions: NEW },
+    );
+    const wish = { release: '26.2.0', answers: { 'upgrade to 26.2.0': 'yes' } } as const;
+
+    const { report } = await (await playUpgrade(testBed, cluster, { ...wish, ...DRY })).end();
+    const { error } = await (await playUpgrade(testBed, cluster, wish)).end();
+
+    expect(sectionItems(report, 'before')).toContain(
+      '26.1.0 will be skipped, because its published package has no database migrations.',
+    );
+    expect(error).toBeUndefined();
+    expect(cluster.read('db')).toEqual([...OLD, 'r3', 'r5']);
+    expect(installsOf(cluster).filter((act) => !act.endsWith('==26.2.0'))).toEqual([]);
+  });
+
+  it('does not start the upgrade if a migration in a later package is not understood', async () => {
+    const cluster = clusterOf(...MINORS);
+    cluster.write('wheel.24.3.11/ai/backend/manager/models/alembic/versions/r7.py', 'from r4 import *');
+
+    const { error } = await (await playUpgrade(testBed, cluster)).end();
+
+    expect(error).toMatch(/24\.03\.11 cannot be read on m1\. .*versions\/r7\.py does not set down_revision$/);
+    expect(cluster.read('acts')).toEqual([]);
+  });
+
   it('does not start the upgrade if the package of the new release cannot be read', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     cluster.write('offline', '');
@@ -471,7 +511,7 @@ describe('migrating the database', () => {
     const { error } = await (await playUpgrade(testBed, cluster)).end();
 
     expect(error).toMatch(
-      /^Backend\.AI was not stopped, because Nightshift could not check on m1 whether the database can be migrated to 24\.03\.11/,
+      /^the database migrations of backend\.ai-manager 24\.03\.11 cannot be read on m1\. ERROR: Could not connect/,
     );
     expect(cluster.state).toEqual(allOf('24.3.10', 'runs'));
   });

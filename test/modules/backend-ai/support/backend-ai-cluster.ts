@@ -73,15 +73,17 @@ cd "$CLUSTER"
 read -r version <"\${0%/bin/alembic}/backend.ai-manager"
 read -r heads <heads
 history=history.$version
-list() { awk '{ print (before ? before : "<base>") " -> " $1 ", what it does"; before = $1 }' | sed -n '1!G;h;$p'; }
 known() { grep -qx "$heads" $history || { echo "FAILED: Can't locate revision identified by '$heads'"; exit 255; }; }
 case "$*" in
-history) list <$history ;;
-'history --rev-range :current') known; sed "/^$heads\\$/q" $history | list ;;
+current)
+  echo 'INFO  [alembic.runtime.migration] Context impl PostgresqlImpl.' >&2
+  case $heads in *' '*) printf '%s\\n' $heads; exit ;; esac
+  known
+  [ "$(tail -n 1 $history)" = $heads ] && echo "$heads (head)" || echo $heads ;;
 upgrade*)
   case $heads in *' '*) echo "FAILED: Requested revision overlaps with other requested revisions"; exit 255 ;; esac
   known
-  for revision in $(sed "1,/^$heads\\$/d" $history | sed "/^$2\\$/q"); do
+  for revision in $(sed "0,/^$heads\\$/d" $history | sed "/^$2\\$/q"); do
     grep -qx $revision db && { echo "DuplicateColumn: $revision" >&2; exit 1; }
     [ ! -e broken.$revision ] || { echo 'sqlalchemy.exc.OperationalError: disk full' >&2; exit 1; }
     echo $revision >>db; echo $revision >heads; echo "migrate $revision" >>acts
@@ -90,8 +92,9 @@ upgrade*)
 stamp*) heads=$3; known; echo $3 >heads ;;
 downgrade*)
   known
-  for revision in $(sed "1,/^$2\\$/d" $history); do sed -i "/^$revision\\$/d" db; done
+  for revision in $(sed "0,/^$2\\$/d" $history); do sed -i "/^$revision\\$/d" db; done
   echo $2 >heads; echo "downgrade $2" >>acts ;;
+*) exit 2 ;;
 esac`;
 
 /** \`sessions\` has a line for each container. */
@@ -118,16 +121,15 @@ esac
 read -r version <"\${0%/bin/backend.ai}/backend.ai-manager"
 [ -e dump.$version.$4 ] || { echo "Could not find revision history dump as of Backend.AI version $4" >&2; exit 1; }
 for revision in $(grep -vxFf dump.$version.$4 history.$version); do
-  [ "$5" = --dry-run ] && { echo "INFO     before -> $revision, what it does" >&2; continue; }
   grep -qx $revision db && { echo "DuplicateColumn: $revision" >&2; exit 1; }
   echo $revision >>db; echo "migrate $revision" >>acts
 done
-[ "$5" ] || echo "$revision and others" >heads`;
+echo "$(cat heads) $revision" >heads`;
 
 export interface Release {
   /** As pip calls it. */
   readonly version: string;
-  /** Of the database, the oldest first. */
+  /** Of the database, the oldest first. The third one has a `depends_on`. */
   readonly revisions: readonly string[];
   /** Whose histories it brings along, by its tag: 24.03.11. */
   readonly dumps?: Readonly<Record<string, readonly string[]>>;
@@ -175,6 +177,7 @@ export class BackendAiCluster {
     this.write('acts', '');
     this.write('status', 'running');
     for (const [name, hosts] of Object.entries(this.components)) this.#install(hosts[0]!, name, version);
+    this.installPrograms();
   }
 
   /** What the wheel of the manager has inside, as far as the database goes. */
@@ -184,8 +187,10 @@ export class BackendAiCluster {
     for (const [i, revision] of revisions.entries()) {
       const follows = i === 0 ? 'None' : `"${revisions[i - 1]}"`;
       const text = `"""What it does\n\nRevises: nothing\n"""\n\nrevision = "${revision}"\ndown_revision = ${follows}  # before`;
-      this.write(`${folder}/versions/${revision}_what_it_does.py`, text);
+      const dependency = `depends_on = ${i === 2 ? `"${revisions[0]}"` : 'None'}`;
+      this.write(`${folder}/versions/${revision}_what_it_does.py`, `${text}\n${dependency}`);
     }
+    this.write(`${folder}/versions/__init__.py`, '');
     for (const [dump, known] of Object.entries(dumps)) {
       const all = { manager_version: dump, revisions: known.map((revision) => ({ revision, doc: 'x' })) };
       this.write(`${folder}/revision_history/${dump}.json`, JSON.stringify(all));
@@ -199,6 +204,15 @@ export class BackendAiCluster {
     this.write(`${env}/python`, PYTHON);
     this.write(`${host}/runs.backendai-${name}`, '');
     this.write(`${host}/sessions`, '');
+  }
+
+  /** A stored sample of a cluster has the programs of its time, which this replaces. */
+  installPrograms(): void {
+    for (const [name, hosts] of Object.entries(this.components)) this.#installProgramsOf(hosts[0]!, name);
+  }
+
+  #installProgramsOf(host: string, name: string): void {
+    const env = `${host}/home/bai/${name}/.venv`;
     const programs = {
       [`${host}/bin/systemctl`]: SYSTEMCTL,
       [`${host}/bin/sudo`]: SUDO,

@@ -95,6 +95,14 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/backend-ai/revisions.ts',
+    ['test/modules/backend-ai/revisions.test.ts'],
+    [
+      ['a graph with a hole is accepted', 'if (absent !== undefined)', 'if (absent === null)'],
+      ['one of several current revisions is taken for the only one', 'ids.length === 1', 'ids.length >= 1'],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/osism/images.ts',
     ['test/modules/osism/images.test.ts'],
     [

@@ -8,7 +8,7 @@ A command runs in a process of its own, with the folder and the output streams o
 import os, socket, sys
 
 
-def apply_missing_revisions(release, dry_run=None):
+def apply_missing_revisions(release):
     """A stand-in for Backend.AI's command, which also applies whatever a history lacks without looking at the database."""
     settings = config.Config("alembic.ini")
     scripts = script.ScriptDirectory.from_config(settings)
@@ -18,10 +18,9 @@ def apply_missing_revisions(release, dry_run=None):
     past = {scripts.get_revision(one["revision"]) for one in json.loads(dump.read_text())["revisions"]}
     missing = [one for one in reversed(list(scripts.walk_revisions())) if one not in past]
     print(*missing, sep="\n", file=sys.stderr)
-    if not dry_run:
-        steps = [migration.MigrationStep.upgrade_from_script(scripts.revision_map, one) for one in missing]
-        with environment.EnvironmentContext(settings, scripts, fn=lambda *_: steps):
-            scripts.run_env()
+    steps = [migration.MigrationStep.upgrade_from_script(scripts.revision_map, one) for one in missing]
+    with environment.EnvironmentContext(settings, scripts, fn=lambda *_: steps):
+        scripts.run_env()
 
 
 def execute(request, streams):

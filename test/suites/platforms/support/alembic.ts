@@ -1,5 +1,5 @@
 /** Files for the real Alembic. Each migration creates a table with its id, so it fails if it is applied twice. */
-import type { ShippedMigrations } from '../../../../src/modules/backend-ai/database.ts';
+import type { ShippedMigrations } from '../../../../src/modules/backend-ai/revisions.ts';
 
 export const ALEMBIC = { any: ['/usr/bin/alembic'], debian: 'alembic' };
 
@@ -19,12 +19,13 @@ export function alembicFiles(
   { revisions, dumps }: ShippedMigrations,
 ): Record<string, string> {
   const files = { [`${folder}/env.py`]: ENV };
-  for (const { id, follows } of revisions) {
+  for (const { id, follows, dependsOn } of revisions) {
     const parents = follows.map((parent) => `"${revisionName(parent)}"`).join(', ');
     files[`${folder}/versions/${id}_change.py`] = `"""A change"""
 from alembic import op
 revision = "${revisionName(id)}"
 down_revision = ${follows.length > 1 ? `(${parents})` : parents || 'None'}
+depends_on = ${dependsOn === undefined ? 'None' : JSON.stringify(dependsOn)}
 def upgrade(): op.execute(f'CREATE TABLE "{revision}" (id)')
 def downgrade(): op.execute(f'DROP TABLE "{revision}"')`;
   }

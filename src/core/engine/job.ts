@@ -95,6 +95,11 @@ export interface StepOptions<T> extends StepDisplay {
    * machine continues it; without one, a person is asked.
    */
   readonly machine?: string;
+  /**
+   * After Redis has lost data, a run that starts its job again asks before each `once` step, which may have run in the
+   * lost time. This step needs no question, because it checks first that it can do no harm.
+   */
+  readonly isSafeAfterDataLoss?: boolean;
   readonly retry?: Partial<Retry>;
   /**
    * The step starts a disruption that users could notice. A freeze holds it back before it begins, a

@@ -73,7 +73,7 @@ describe('a Redis that lost data', () => {
     expect((await nightshift('run', 'send-ping', '--go')).exit).toBe(0);
     expect((await nightshift('show', id)).exit).toBe(2);
     expect(await json('accept-redis')).toEqual({
-      error: 'Redis is already trusted; nothing was changed',
+      error: expect.stringMatching(/^Redis is already trusted.*add --restored/),
     });
   });
 

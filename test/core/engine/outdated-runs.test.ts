@@ -82,6 +82,39 @@ it.each(['waits', 'fails'] as const)(
   },
 );
 
+it.each([
+  ['the run itself', 'late', ''],
+  ['a child run', 'parent', '~child'],
+])('a successor asks before a step that %s may have run after the backup', async (_, job, child) => {
+  const did: string[] = [];
+  const { engine } = await testBed.engine({
+    parent: jobOf(async (ctx) => void (await ctx.call('child', 'late', {}))),
+    late: jobOf(async (ctx) => {
+      const safe = { effect: 'once', isSafeAfterDataLoss: true } as const;
+      await ctx.step('reboot', safe, async () => void did.push('reboot'));
+      for (const key of ['bill', 'ship'])
+        await ctx.step(key, { effect: 'once' }, async () => void did.push(key));
+    }),
+  });
+  const { control } = engine;
+  const id = await engine.create({ job, ...CLI });
+  await control.acceptRedis(KIM, { isRestored: true });
+  await control.setMode('', KIM);
+  const successor = (await control.resume(id, KIM))!;
+
+  for (const [step, happened] of [
+    ['bill', 'yes'],
+    ['ship', 'no'],
+  ] as const) {
+    await engine.workRunTree(successor);
+    expect(did).toEqual(['reboot']);
+    await control.decide(successor + child, { step, happened, ...KIM });
+  }
+  await engine.workRunTree(successor);
+
+  expect([await engine.runs.state(successor), did]).toEqual(['succeeded', ['reboot', 'ship']]);
+});
+
 it('a child run gets no successor of its own', async () => {
   using scene = await afterLoss('waits', 'parent');
   const { engine, control, id } = scene;

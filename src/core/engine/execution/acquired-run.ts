@@ -39,6 +39,8 @@ export interface AcquiredRun {
   readonly alone: boolean;
   /** It was created for a later time. */
   readonly wasDeferred: boolean;
+  /** The run whose work this run or its parent repeats after a loss of data. */
+  readonly repeats: string | undefined;
   readonly journal: Map<string, StepRecord>;
 }
 
@@ -76,6 +78,7 @@ export function parseAcquired(id: string, answer: ScriptResult): AcquiredRun {
     endedAs: fields.get('endedAs'),
     alone: fields.has('alone'),
     wasDeferred: fields.has('startsAt'),
+    repeats: fields.get('repeats'),
     journal: parseJournal(journal),
   };
 }

@@ -42,7 +42,7 @@ export type Outcome = 'succeeded' | 'failed' | 'cancelled' | 'waiting' | 'needs-
 
 export type ExecutionDependencies = Omit<
   StepDependencies,
-  'runId' | 'resumes' | 'acting' | 'hasEnded' | 'journal' | 'changedTo'
+  'runId' | 'resumes' | 'acting' | 'hasEnded' | 'repeats' | 'journal' | 'changedTo'
 > &
   Pick<WaitDependencies, 'answerTo' | 'askApproval'> & {
     readonly alertOnSuccess: boolean;
@@ -122,7 +122,7 @@ export class Execution<Clients extends object> {
     this.#run = run;
     this.#fence = run.fence;
     this.#deps = deps;
-    const { id, resumes, acting, journal } = run;
+    const { id, resumes, acting, repeats, journal } = run;
     const { job, changed } = continuation;
     const changedTo = changed ? (job.version ?? 1) : undefined;
     this.#continuation = continuation;
@@ -130,7 +130,17 @@ export class Execution<Clients extends object> {
     this.#scheduled = new ScheduledMails(run, deps);
     const afterPause = () => this.#postDueMails();
     this.#steps = new Steps(
-      { ...deps, runId: id, resumes, acting, hasEnded: this.#hasEnded, journal, changedTo, afterPause },
+      {
+        ...deps,
+        runId: id,
+        resumes,
+        acting,
+        hasEnded: this.#hasEnded,
+        repeats,
+        journal,
+        changedTo,
+        afterPause,
+      },
       this.#replayCheck,
     );
     const starter = () => starterOf(deps.redis, deps.prefix, id);

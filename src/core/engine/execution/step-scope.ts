@@ -18,6 +18,8 @@ export interface StepDependencies {
   readonly acting: boolean;
   /** See `AcquiredRun.endedAs`. */
   readonly hasEnded: boolean;
+  /** See `AcquiredRun.repeats`. */
+  readonly repeats: string | undefined;
   readonly journal: Map<string, StepRecord>;
   /** The version of the job, if the job has changed since the run began. */
   readonly changedTo: number | undefined;

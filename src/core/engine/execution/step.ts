@@ -9,6 +9,7 @@
  *     unknown         The run waits for an operator's decision.
  *
  * If an operator has asked to repeat the step (`record.again`), it is tried whatever its state.
+ * In a run that repeats another after a loss of data, a `once` step without a record becomes unknown.
  *
  * A step's `command` keeps running on its host when the step is abandoned. A cancelled step therefore ends only after
  * `#stopCommand` has stopped the command. A *protected* command, such as a package upgrade, needs a confirmation for that.
@@ -29,6 +30,7 @@ import {
 } from '../errors.ts';
 import type { Json, Retry, StepCommand, StepOptions, StepScope, StoppedCommand, Verdict } from '../job.ts';
 import { messageIdOf, toOutboxItems } from '../outbox.ts';
+import { describeUnrecordedStep } from '../runs/outdated-run.ts';
 import type { TableWrite } from '../tables.ts';
 import { type Attempt, Attempts, HANDED_OVER, RETRY, STEP_TIMEOUT_MS } from './attempt.ts';
 import { digestOf, FAILED, INTERRUPTED, type StepRecord, unpack } from './journal.ts';
@@ -175,6 +177,9 @@ export class Steps {
     const mustRecover = record?.state === 'begun' && !mustStop;
     // A run that has ended is replayed only to stop its commands, so this branch of the job goes no further.
     if (this.#deps.hasEnded && (mustTry || mustRecover)) throw new Blocked(END_OF_BRANCH);
+    const { repeats } = this.#deps;
+    if (record === undefined && repeats !== undefined && effect === 'once' && !options.isSafeAfterDataLoss)
+      return this.#recordUnknown(attempt, { evidence: describeUnrecordedStep(repeats), ended: true });
     if (mustTry) return this.#try(attempt);
     const isOnOtherMachine = record.machine !== undefined && record.machine !== options.machine;
     const hasSameEffect = record.effect === effect || record.effect === formerly.effect;

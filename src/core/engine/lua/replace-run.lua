@@ -1,5 +1,6 @@
 -- Ends a run whose journal is outdated, and creates a successor with the same job and options. `records` are the
 -- first entries of its journal. A child run gets no successor, because it has its permissions from its parent.
+-- The field `repeats` makes the successor and its children ask before each step that must run only once.
 local doubt = distrust()
 if doubt then return { doubt } end
 local old = args.run
@@ -25,5 +26,7 @@ args.defaults = redis.call('HGET', hash, 'defaults') or '{}'
 args.timeoutMs = tonumber(args.timeoutMs)
 args.run, args.why = args.successor, 'in place of ' .. old
 create_run()
+-- A run whose start time has not come yet cannot have done anything.
+if not is_deferred(old) then redis.call('HSET', run_key(args.run), 'repeats', old) end
 for step, record in pairs(args.records) do redis.call('HSET', run_key(args.run) .. ':journal', step, record) end
 return { 'OK', next_seq() }

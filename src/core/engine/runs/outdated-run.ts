@@ -33,3 +33,8 @@ export function recordsForSuccessor(
       return [key, { n, effect, tries, startedAt, ...kept, state: 'unknown', why, optional: true }];
     });
 }
+
+/** Why a successor asks about a `once` step that it has no record of. */
+export function describeUnrecordedStep(predecessor: string): string {
+  return `this run has not begun the step, but ${predecessor} may have run it in the time for which Redis lost data`;
+}

@@ -255,10 +255,14 @@ export class RunControl {
   /**
    * Accepts a Redis that lost data. Unfinished runs wait for a person, because they may have done more
    * than their journals say. Returns how many. The installation is frozen afterwards, or stays halted.
+   * `isRestored` says that Redis is an old copy, which cannot be noticed if the state directory is just as old.
    */
-  async acceptRedis({ by }: Pick<Actor, 'by'>): Promise<number> {
+  async acceptRedis({ by }: Pick<Actor, 'by'>, { isRestored = false } = {}): Promise<number> {
     const { call, trust } = this.#options;
-    if (trust.doubt === undefined) throw new RefusedError('Redis is already trusted; nothing was changed');
+    if (trust.doubt === undefined && !isRestored)
+      throw new RefusedError(
+        'Redis is already trusted, so nothing was changed. If you have restored it from a backup, add --restored',
+      );
     if (trust.storageFault !== undefined) throw new RefusedError(trust.storageFault);
     const newEpoch = randomUUID();
     const { rest } = await call('accept-redis', {

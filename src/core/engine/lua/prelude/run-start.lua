@@ -40,6 +40,8 @@ local function create_run()
   if args.parent then
     redis.call('HSET', hash, 'parent', args.parent)
     redis.call('RPUSH', run_key(args.parent) .. ':children', args.run)
+    local repeats = redis.call('HGET', run_key(args.parent), 'repeats')
+    if repeats then redis.call('HSET', hash, 'repeats', repeats) end
     if args.attached then redis.call('HSET', hash, 'attached', '1') end
   end
   redis.call('ZADD', key('runs'), now_ms, args.run)

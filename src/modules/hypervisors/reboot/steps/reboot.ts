@@ -74,6 +74,8 @@ export async function reboot(
       label: `Reboot ${name}`,
       phase: 'reboot',
       effect: 'once',
+      // Only an empty hypervisor is rebooted.
+      isSafeAfterDataLoss: true,
       disruptive: true,
       inputs: { bootId },
       timeoutMs: 15 * 60_000,

@@ -9,3 +9,8 @@ export function stripControlChars(text: string): string {
 export function toSingleLine(text: string): string {
   return stripControlChars(text.replace(/\s+/g, ' ').trim());
 }
+
+/** What remains of a line that a progress bar has redrawn: the text after the last carriage return that has any. */
+export function withoutOverwritten(line: string): string {
+  return line.split('\r').findLast((part) => part.trim() !== '') ?? line.replaceAll('\r', '');
+}

@@ -1,8 +1,10 @@
 /** Alerts to operators about jobs. Scripts raise alerts; `postAlerts` turns each into exactly one mail. */
 import type { Redis } from 'ioredis';
+import type { FailedCommand } from '../reports/output-sections.ts';
 import type { Mail } from './job.ts';
 import { messageIdOf, threadOf, toOutboxItems } from './outbox.ts';
 import type { CallScript } from './redis/scripts.ts';
+import { readFailedCommands } from './runs/failed-commands.ts';
 import type { Orphan } from './runs/orphan.ts';
 
 /** An alert for operators. Times are ms since the epoch. */
@@ -41,6 +43,8 @@ export interface FailureAlert extends Raised {
   readonly hasTargets?: true;
   /** The subjects that are new in a series of failures: targets, as in `host db1`, or '' for the run as a whole. */
   readonly news?: readonly string[];
+  /** Not stored, but read from the journal when the mail is written. */
+  readonly commands?: readonly FailedCommand[];
 }
 
 export interface Recovered extends Raised {
@@ -134,7 +138,10 @@ export async function postAlerts({ redis, prefix, call, mailHost, alertMail }: A
   const failures: unknown[] = [];
   for (const { id, alert } of raised) {
     try {
-      const mail = alertMail(alert);
+      const isFailure = alert.kind === 'failing' || alert.kind === 'reminder';
+      const mail = alertMail(
+        isFailure ? { ...alert, commands: await readFailedCommands(redis, prefix, alert.run) } : alert,
+      );
       const headers = alert.thread === undefined ? {} : threadOf([alertIdOf(alert.thread, mailHost)]);
       const by = { run: alert.run, messageId: alertIdOf(id, mailHost), host: mailHost, headers };
       const mails = mail === undefined ? [] : toOutboxItems(mail, by);

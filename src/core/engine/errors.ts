@@ -1,7 +1,7 @@
 /** Errors that the engine throws to stop a step or a run. Jobs never need to catch them. */
 
 import { PermanentError } from '../../common/errors.ts';
-import type { Effect, RunQuestion } from './runs/records.ts';
+import type { Effect, LastOutput, RunQuestion } from './runs/records.ts';
 
 /** A step that the job calls, and the journalled step that may be its earlier form. */
 export interface StepConflict {
@@ -57,13 +57,20 @@ export class Interrupted extends Cancelled {}
 export class StepFailed extends PermanentError {
   override readonly name = 'StepFailed';
   readonly step: string;
+  /** Only if the step ran a command. */
+  readonly output: LastOutput | undefined;
   /** Takes the failure as the journal keeps it. Only failures that an earlier release recorded have no code. */
   constructor(
     step: string,
-    { why = 'the step failed', code }: { readonly why?: string; readonly code?: string },
+    {
+      why = 'the step failed',
+      code,
+      output,
+    }: { readonly why?: string; readonly code?: string; readonly output?: LastOutput },
   ) {
     super(why, { code });
     this.step = step;
+    this.output = output;
   }
 }
 

@@ -13,7 +13,7 @@ import type { Report, ReportItem } from '../reports/report.ts';
 import type { Timers } from './clock.ts';
 import type { JournalEntry, StepDisplay } from './execution/journal.ts';
 import type { Compute } from './execution/worker-thread.ts';
-import type { Answered, Effect, Json, Note, RunningCommand, Trigger } from './runs/records.ts';
+import type { Answered, Effect, Json, LastOutput, Note, RunningCommand, Trigger } from './runs/records.ts';
 import type { PlainTableName, TableName } from './table-name.ts';
 
 export type { Report } from '../reports/report.ts';
@@ -41,6 +41,8 @@ export interface StepCommand extends RunningCommand {
   readonly stop: (scope: StepScope) => Promise<StoppedCommand>;
   /** The engine calls this once the journal has the step's result or its failure. */
   readonly onSettled?: (step: SettledStep) => void;
+  /** The engine stores this with the step's failure. */
+  readonly lastOutput?: () => LastOutput;
 }
 
 /** The last try of a step that has ended. The first three fields are those of its `StepScope`. */

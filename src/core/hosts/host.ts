@@ -1,4 +1,5 @@
 /** The interface through which jobs run commands on another machine. */
+import { withoutOverwritten } from '../../common/text/strip-control-chars.ts';
 
 export interface CommandResult {
   readonly exit: number;
@@ -40,6 +41,11 @@ export interface Host {
 
 /** The last line of a command's output, or of its error output if there is no other. */
 export function lastWords({ stdout, stderr }: CommandResult): string | undefined {
-  const last = (text: string) => text.trim().split('\n').at(-1)?.trim().slice(0, 200);
-  return last(stdout) || last(stderr) || undefined;
+  return lastLineOf(stdout).trim() || lastLineOf(stderr).trim() || undefined;
+}
+
+/** The beginning of the last line that has any text. */
+export function lastLineOf(output: string): string {
+  const text = output.trim();
+  return withoutOverwritten(text.slice(text.lastIndexOf('\n') + 1)).slice(0, 200);
 }

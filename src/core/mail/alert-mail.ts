@@ -16,6 +16,7 @@ import type {
 import type { Mail } from '../engine/job.ts';
 import { orphanSections, summarizeOrphans } from '../orphans/describe-orphans.ts';
 import { type MailSite, operatorMail } from '../reports/operator-mail.ts';
+import { type FailedCommand, outputSections } from '../reports/output-sections.ts';
 import type { ReportAction, ReportItem, ReportSection } from '../reports/report.ts';
 import { cancelAction, nameOfRun, resumeAction } from '../reports/run-actions.ts';
 import { reportText, toSentences } from '../reports/text.ts';
@@ -81,6 +82,7 @@ function describeFailure(alert: FailureAlert, zone: string): AlertReport {
           { label: 'Read the log', command: `nightshift log ${run}`, path: `${pathTo('runs', run)}/log` },
         ],
       }),
+      ...outputSections(commandsToQuote(alert)),
       {
         key: 'reminders',
         text: 'You will get a mail when something else fails, and when the job recovers. While the same failure repeats, reminders follow after 1, 3 and 7 days and then weekly.',
@@ -89,8 +91,21 @@ function describeFailure(alert: FailureAlert, zone: string): AlertReport {
   };
 }
 
-function formatNews({ news = [] }: FailureAlert): string {
-  const names = news.flatMap((subject) => subject.split(' ').slice(1)).toSorted(byName);
+/** If some hosts are news, operators have already seen the output of the others. */
+function commandsToQuote(alert: FailureAlert): readonly FailedCommand[] {
+  const { commands = [] } = alert;
+  const names = newlyFailedHosts(alert);
+  return names.length === 0
+    ? commands
+    : commands.filter(({ host }) => host === undefined || names.includes(host));
+}
+
+function newlyFailedHosts({ news = [] }: FailureAlert): string[] {
+  return news.flatMap((subject) => subject.split(' ').slice(1)).toSorted(byName);
+}
+
+function formatNews(alert: FailureAlert): string {
+  const names = newlyFailedHosts(alert);
   return names.length === 0 ? 'has failed' : `has a new failure on ${formatList(names, 5)}`;
 }
 

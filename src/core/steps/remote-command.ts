@@ -14,6 +14,7 @@ import {
   NotStarted,
   recordName,
 } from './detached-command.ts';
+import { tailOf } from './output-tail.ts';
 import { poll } from './pause.ts';
 import { settleRecord } from './settled-records.ts';
 
@@ -117,12 +118,17 @@ export function timeFor({ withinMinutes }: Pick<RemoteCommand, 'withinMinutes'>)
 /** Like `runRemotely`, for a step that does more. */
 export function remoteStep(ctx: Context<unknown>, command: RemoteCommand): RemoteStep {
   const { repeatable = false } = command;
+  let lastOutcome: CommandOutcome | undefined;
   return {
     command: {
       host: command.host,
       text: commandText(command),
       protected: true,
       stop: (scope) => stop(ctx, command, scope),
+      lastOutput() {
+        const stdout = lastOutcome?.lastLines.slice(-KEPT_LINES).join('\n') ?? '';
+        return { ...tailOf({ stdout, stderr: '' }).read(ctx.redact), exit: lastOutcome?.exit };
+      },
       onSettled(step) {
         // Without the record, `verify` would conclude that the command was never started.
         if (!step.mayBeVerifiedAgain) settleRecord(command.host, recordName({}, step), step);
@@ -150,6 +156,7 @@ export function remoteStep(ctx: Context<unknown>, command: RemoteCommand): Remot
       }
       const outcome = await follow(ctx, command, { scope, begin: true });
       if (outcome.exit === 0) return outcome.lastLines.slice(-KEPT_LINES);
+      lastOutcome = outcome;
       const why = formatEnd(command, outcome, scope);
       const mayBeRunning = outcome.state === 'runs' || outcome.state === 'plain';
       // After an error that is not permanent, `verify` checks once more, and then a person decides.

@@ -10,6 +10,7 @@ import { formatDuration, formatInstant } from '../../common/format.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import type { Context } from '../context.ts';
 import type { SettledStep, StepScope, StoppedCommand } from '../engine/job.ts';
+import type { LastOutput } from '../engine/runs/records.ts';
 import type { CommandResult } from '../hosts/host.ts';
 import {
   type CommandEnd,
@@ -22,6 +23,7 @@ import {
   recordName,
 } from '../steps/detached-command.ts';
 import { OutputLog } from '../steps/output-log.ts';
+import { OutputTail, tailOf } from '../steps/output-tail.ts';
 import { poll } from '../steps/pause.ts';
 import { settleRecord } from '../steps/settled-records.ts';
 import { isCancelled } from '../steps/try-step.ts';
@@ -60,6 +62,10 @@ export class ActingCommand {
   #attemptEnded: Promise<unknown> | undefined;
   /** How many lines of the latest attempt this process has logged. */
   #logged = { stdout: 0, stderr: 0 };
+  /** The output of the latest attempt, as far as it was followed. */
+  #tail = new OutputTail();
+  /** The result of the latest attempt, if it ran over the connection. */
+  #plainResult: CommandResult | undefined;
 
   constructor(ctx: Context<unknown>, request: CommandRequest) {
     this.#ctx = ctx;
@@ -77,6 +83,12 @@ export class ActingCommand {
   /** Lets the host delete its record of the command. A YAML step that is verified again uses its own check instead. */
   settle(step: SettledStep): void {
     settleRecord(this.#request.host, recordName({ tag: this.#tag }, step), step);
+  }
+
+  /** See `StepCommand.lastOutput`. */
+  lastOutput(): LastOutput {
+    const result = this.#outcome?.state === 'ended' ? this.#outcome : this.#plainResult;
+    return { ...(result ? tailOf(result) : this.#tail).read(this.#ctx.redact), exit: result?.exit };
   }
 
   /** See `StepCommand.stop`. */
@@ -114,6 +126,7 @@ export class ActingCommand {
   async #run(scope: StepScope, input?: string): Promise<CommandResult> {
     const { once, timeoutMs } = this.#request;
     this.#outcome = undefined;
+    this.#plainResult = undefined;
     const end = await this.#follow(scope, {
       untilMs: scope.now().getTime() + timeoutMs,
       begin: true,
@@ -128,7 +141,8 @@ export class ActingCommand {
     if (end.state === 'unable') {
       this.#outcome = { state: 'plain' };
       await this.#detached(scope).giveUpRecord(end.why);
-      return runCommand(this.#ctx, { ...this.#request, input }, scope);
+      this.#plainResult = await runCommand(this.#ctx, { ...this.#request, input }, scope);
+      return this.#plainResult;
     }
     this.#outcome = end;
     if (end.state === 'ended') return end;
@@ -192,8 +206,10 @@ export class ActingCommand {
     const detached = this.#detached(scope, input);
     using output = new OutputLog(log, this.#ctx.outputBytes);
     const logged = (this.#logged = { stdout: 0, stderr: 0 });
+    const tail = (this.#tail = new OutputTail());
     const onLine: FollowOptions['onLine'] = (stream, line) => {
       logged[stream] += 1;
+      tail.onLine(stream, line);
       output.onLine(stream, line);
     };
     const options = { untilMs, signal: AbortSignal.any([signal, revoked]), onLine };

@@ -1,6 +1,6 @@
 /** Compares the result of a command with what was expected, and describes the difference. */
 import { describeSlowMatch, matchBriefly, PAUSE_MS } from '../engine/limited-match.ts';
-import type { CommandResult } from '../hosts/host.ts';
+import { type CommandResult, lastLineOf } from '../hosts/host.ts';
 import { matchOutput } from './match-output.ts';
 import type { ExpectedResult, ExpectedText, StepCondition } from './schemas.ts';
 import { fillString, UnusableValue, type Values } from './template.ts';
@@ -95,8 +95,7 @@ export function formatCondition({ value, is, isNot, greaterThan, lessThan }: Ste
 }
 
 function lastWords({ stderr, stdout }: CommandResult): string {
-  const last = (text: string) => text.trim().split('\n').at(-1)?.slice(0, MAX_SHOWN) ?? '';
-  return last(stderr) || last(stdout) || 'no output';
+  return lastLineOf(stderr) || lastLineOf(stdout) || 'no output';
 }
 
 function quoted(text: string): string {

@@ -1,13 +1,16 @@
 /** The outputs of a step, such as `{{ steps.version.stdout }}`. Only those that the job uses are journalled. */
 import { z } from 'zod';
+import { messageOf } from '../../common/errors.ts';
+import { StepFailed } from '../engine/errors.ts';
 import type { Json } from '../engine/job.ts';
 import { matchOutput } from './match-output.ts';
 import { Pattern } from './schemas.ts';
+import { asString, type Values } from './template.ts';
 
 export type StepOutputs = Readonly<Record<string, Json>>;
 
-/** Outputs of every step: `done`, `skipped` or `failed`, and why it failed. */
-export const COMMON_OUTPUTS = ['outcome', 'error'];
+/** Outputs of every step: `done`, `skipped` or `failed`, why it failed, and the end of a failed command's stdout. */
+export const COMMON_OUTPUTS = ['outcome', 'error', 'failedStdout'];
 export const COMMAND_OUTPUTS = ['stdout', 'stderr', 'exit', 'json'];
 const MAX_LENGTH = 32_768;
 
@@ -28,6 +31,30 @@ interface OutputSource {
 }
 
 export type ExtractedOutputs = { readonly outputs: StepOutputs | undefined } | { readonly fault: string };
+
+/** The outputs of a failed step. It has no `stdout`, so that no command works with an incomplete result. */
+export function outputsOfFailure(error: Error): StepOutputs {
+  const output = error instanceof StepFailed ? error.output : undefined;
+  return {
+    outcome: 'failed',
+    error: messageOf(error),
+    failedStdout: output?.stdout ?? '',
+    ...(output && { stderr: output.stderr }),
+    ...(output?.exit !== undefined && { exit: output.exit }),
+  };
+}
+
+/** For texts that only people read: `stdout` includes what failed commands have printed. */
+export function withFailedStdout(values: Values): Values {
+  const completed = new Map(values);
+  for (const [name, printed] of values) {
+    const step = /^(steps\.[^.]+)\.failedStdout$/.exec(name)?.[1];
+    if (step === undefined || (printed === '' && values.get(`${step}.outcome`) !== 'failed')) continue;
+    const texts = [values.get(`${step}.stdout`) ?? '', printed].map(asString);
+    completed.set(`${step}.stdout`, texts.filter(Boolean).join('\n'));
+  }
+  return completed;
+}
 
 /** The wanted outputs, or why one of them cannot be provided. */
 export async function extractOutputs(

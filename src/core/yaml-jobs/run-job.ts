@@ -3,6 +3,7 @@
 import { messageOf, PermanentError } from '../../common/errors.ts';
 import { whyNotNow } from '../../common/time/window.ts';
 import type { Context } from '../context.ts';
+import type { FailedCommand } from '../reports/output-sections.ts';
 import { isCancelled } from '../steps/try-step.ts';
 import type { Definition, YamlStep } from './definition.ts';
 import { dryRun } from './dry-run.ts';
@@ -69,6 +70,7 @@ class JobExecution {
   readonly #remarks: string[] = [];
   /** Failures of steps that run once, after which the job keeps going. */
   readonly #failures: FailureText[] = [];
+  readonly #failedCommands: FailedCommand[] = [];
   readonly #filterText: string | undefined;
   /** Why the window or a person kept the job from doing its work. */
   #heldBack: string | undefined;
@@ -90,6 +92,7 @@ class JobExecution {
       values: new Map(values),
       targets: chosen.order,
       isCleanup: false,
+      onFailedCommand: (command) => void this.#failedCommands.push(command),
       report: () => describeTargets(this.#results),
     };
     this.#targets = new TargetRuns({
@@ -123,6 +126,7 @@ class JobExecution {
       where: this.#filterText,
       heldBack: this.#heldBack,
       failedSteps: this.#failedSteps,
+      failedCommands: this.#failedCommands,
       stoppedAt: this.#stoppedAt,
       remarks: [...warnings, ...this.#failures.map(({ why }) => why), ...this.#remarks],
     };
@@ -204,6 +208,7 @@ class JobExecution {
         );
         this.#environment.values.set(`steps.${step.label}.outcome`, 'skipped');
         this.#environment.values.set(`steps.${step.label}.error`, '');
+        this.#environment.values.set(`steps.${step.label}.failedStdout`, '');
         continue;
       }
       try {

@@ -1,13 +1,14 @@
 /** Runs a single step: checks whether it is needed, executes it, and handles its failure. */
 
-import { messageOf } from '../../common/errors.ts';
+import { StepFailed } from '../engine/errors.ts';
 import { APPROVAL_PREFIX, displayOf } from '../engine/execution/journal.ts';
 import type { Json, StepDisplay } from '../engine/job.ts';
+import type { FailedCommand } from '../reports/output-sections.ts';
 import { isCancelled } from '../steps/try-step.ts';
 import type { YamlStep } from './definition.ts';
 import { whyUnmet } from './expectation.ts';
 import { type FailureText, handlerFailure, stepFailure, toleratedFailure } from './failure-texts.ts';
-import type { StepOutputs } from './outputs.ts';
+import { outputsOfFailure, type StepOutputs } from './outputs.ts';
 import { PROBE_TIMEOUT_MS, runProbe } from './run-command.ts';
 import { stepKey } from './step-key.ts';
 import { placeOf } from './steps/step-place.ts';
@@ -22,6 +23,8 @@ export type StepEnvironment = Omit<StepContext, 'key' | 'host' | 'wanted' | 'val
   readonly itemKey?: string;
   /** Whether other jobs may work on a target at the same time. */
   readonly sharesTargets?: boolean;
+  /** Not called for a failure that the job tolerates. */
+  readonly onFailedCommand?: (command: FailedCommand) => void;
 };
 
 /** The step's key in the journal: `restart-agents hv07`. */
@@ -79,11 +82,17 @@ export async function runStep(
   };
   try {
     const end = await runForEachItem(step, environment);
-    publish({ ...end.outputs, outcome: end.verdict, error: '' });
+    publish({ ...end.outputs, outcome: end.verdict, error: '', failedStdout: '' });
     return end;
   } catch (error) {
     if (!isFailure(error)) throw error;
-    publish({ outcome: 'failed', error: messageOf(error) });
+    publish(outputsOfFailure(error));
+    if (error instanceof StepFailed && error.output !== undefined && !step.continueOnError)
+      environment.onFailedCommand?.({
+        step: step.label,
+        host: environment.target?.name,
+        output: error.output,
+      });
     const isHandled = await runHandler(step, environment, remark);
     if (!isHandled || !step.continueOnError) throw error;
     remark(toleratedFailure(key, error));

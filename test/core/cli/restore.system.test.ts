@@ -72,7 +72,7 @@ function openMachine() {
     runs: async () =>
       JSON.parse(await shell('nightshift --json runs')) as { id: string; job: string; state: string }[],
     /** Resolves when the daemon has checked its schedules. */
-    async startDaemon() {
+    startDaemon: async () => {
       const daemon = spawn(process.execPath, [BINARY, 'daemon'], { cwd: root, env });
       const ended = once(daemon, 'close');
       stopDaemon = async () => void (daemon.kill(), await ended);

@@ -41,7 +41,10 @@ export interface Attempt<T> {
   isStopping?: true;
 }
 
-type AttemptEnd = Pick<StepRecord, 'state' | 'value' | 'blob' | 'why' | 'code' | 'running' | 'interrupted'>;
+type AttemptEnd = Pick<
+  StepRecord,
+  'state' | 'value' | 'blob' | 'why' | 'code' | 'output' | 'running' | 'interrupted'
+>;
 
 export class Attempts {
   readonly #deps: StepDependencies;
@@ -134,7 +137,7 @@ export class Attempts {
   /** The command of a step as the journal keeps it while it may be running. */
   runningOf<T>({ options: { command } }: Attempt<T>): { readonly running?: RunningCommand } {
     if (command === undefined) return {};
-    const { stop: _stop, onSettled: _onSettled, text, ...others } = command;
+    const { stop: _stop, onSettled: _onSettled, lastOutput: _lastOutput, text, ...others } = command;
     return { running: { ...others, text: this.#deps.sanitize(text) } };
   }
 

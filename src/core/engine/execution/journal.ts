@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { MisuseError } from '../errors.ts';
-import type { Effect, Json, RunningCommand } from '../runs/records.ts';
+import type { Effect, Json, LastOutput, RunningCommand } from '../runs/records.ts';
 
 type StepState = 'begun' | 'done' | 'skipped' | 'failed' | 'unknown';
 
@@ -41,6 +41,8 @@ export interface StepRecord extends StepDisplay {
   readonly why?: string;
   /** The kind of failure: the code of the error, or `FAILED`. Earlier releases wrote none and ignore it. */
   readonly code?: string;
+  /** Only for a failed step. See `StepCommand.lastOutput`. */
+  readonly output?: LastOutput;
   /** See `StepOptions.leavesTrace`, as it was when the step began. */
   readonly leavesTrace?: true;
   /** See `StepScope.untraced`. */
@@ -62,7 +64,7 @@ export interface StepRecord extends StepDisplay {
 /** A step as reports see it. A result that is too large for the journal itself is left out. */
 export type JournalEntry = { readonly key: string } & Pick<
   StepRecord,
-  keyof StepDisplay | 'state' | 'startedAt' | 'endedAt' | 'value' | 'details' | 'why' | 'running'
+  keyof StepDisplay | 'state' | 'startedAt' | 'endedAt' | 'value' | 'details' | 'why' | 'running' | 'output'
 >;
 
 /** Picks what a step declares for people. A string is only a label. */

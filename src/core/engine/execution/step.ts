@@ -330,8 +330,9 @@ export class Steps {
   }
 
   async #recordFailure<T>(attempt: Attempt<T>, why: string, code = FAILED): Promise<never> {
-    await this.#attempts.finish(attempt, { state: 'failed', why, code });
-    throw new StepFailed(attempt.key, { why, code });
+    const failure = { why, code, output: attempt.options.command?.lastOutput?.() };
+    await this.#attempts.finish(attempt, { state: 'failed', ...failure });
+    throw new StepFailed(attempt.key, failure);
   }
 
   /**

@@ -297,3 +297,11 @@ export type ScheduleFault = RecordOf<typeof ScheduleFaultSchema>;
 export const HeldSchedulesSchema = z.object({ daemon: z.string(), why: z.string() });
 /** A daemon whose schedules are paused; `why` completes "schedules paused: …". */
 export type HeldSchedules = RecordOf<typeof HeldSchedulesSchema>;
+
+/** The last lines that a command has printed, with secrets masked. */
+export interface LastOutput {
+  readonly stdout: string;
+  readonly stderr: string;
+  /** Absent if the command did not end by itself. */
+  readonly exit?: number | undefined;
+}

@@ -1,12 +1,14 @@
 /**
  * Collects the output of a remote command: passes on whole lines as they arrive, and keeps the text, with the middle cut
- * out if it is long. Removes terminal colours, since the text is parsed and appears in errors, mails and logs.
+ * out if it is long. Removes terminal colours, since the text is parsed and appears in errors, mails and logs. Of a
+ * progress bar, only the last state is passed on.
  */
 import { stripVTControlCharacters } from 'node:util';
+import { withoutOverwritten } from '../../../common/text/strip-control-chars.ts';
 
 /** Number of characters to keep at each end. */
 const KEPT = 512 * 1024;
-/** Longer lines, such as progress bars, are passed on in pieces to save memory. */
+/** Longer lines are passed on in pieces to save memory. */
 const LONGEST_LINE = 64 * 1024;
 
 export class Output {
@@ -25,9 +27,10 @@ export class Output {
     const [first = '', ...others] = text.split('\n');
     this.#line += first;
     for (const next of others) {
-      this.#onLine(stripVTControlCharacters(this.#line).replace(/\r$/, ''));
+      this.#onLine(asShown(this.#line));
       this.#line = next;
     }
+    if (this.#line.length > LONGEST_LINE) this.#dropOverwritten();
     if (this.#line.length > LONGEST_LINE) this.#flush();
   }
 
@@ -42,8 +45,14 @@ export class Output {
     return `${head}\n… ${this.#cut} characters cut …\n${tail}`;
   }
 
+  /** The text after the last carriage return may be incomplete, so the state before it is kept too. */
+  #dropOverwritten(): void {
+    const end = this.#line.lastIndexOf('\r');
+    if (end >= 0) this.#line = asShown(this.#line.slice(0, end)) + this.#line.slice(end);
+  }
+
   #flush(): void {
-    if (this.#line !== '') this.#onLine(stripVTControlCharacters(this.#line));
+    if (this.#line !== '') this.#onLine(asShown(this.#line));
     this.#line = '';
   }
 
@@ -59,4 +68,8 @@ export class Output {
     this.#cut += this.#tail.length - KEPT;
     this.#tail = this.#tail.slice(-KEPT);
   }
+}
+
+function asShown(line: string): string {
+  return withoutOverwritten(stripVTControlCharacters(line));
 }

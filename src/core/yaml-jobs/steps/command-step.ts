@@ -145,6 +145,7 @@ async function runCommandStep(step: CommandStep, at: StepContext): Promise<StepE
         protected: isCleanup ? true : undefined,
         stop: (scope) => command.stop(scope),
         onSettled: (settled) => command.settle(settled),
+        lastOutput: () => command.lastOutput(),
       },
       timeoutMs: timeoutMs + MARGIN_MS,
       retry:

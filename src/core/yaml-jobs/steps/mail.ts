@@ -5,6 +5,7 @@ import { formatDay } from '../../../common/format.ts';
 import { quoteValue } from '../../../common/validation-messages.ts';
 import type { Mail } from '../../engine/job.ts';
 import { operatorMail } from '../../reports/operator-mail.ts';
+import { withFailedStdout } from '../outputs.ts';
 import { fillString, namesIn } from '../template.ts';
 import { DONE, FallibleStepKeys, type StepContext, stepType, YamlStepFailure } from './step-type.ts';
 
@@ -84,7 +85,8 @@ function mailOf(step: MailStep, to: readonly string[], at: StepContext): Mail {
   const { template, subject, text = '' } = step;
   const { ctx, values, job } = at;
   const title = subject === undefined ? undefined : fillString(subject, values).replaceAll(/[\r\n]+/g, ' ');
-  if (template === undefined) return { to, subject: title ?? '', text: fillString(text, values) };
+  if (template === undefined)
+    return { to, subject: title ?? '', text: fillString(text, withFailedStdout(values)) };
   const report = at.report();
   const day = formatDay(ctx.now(), ctx.zone ?? 'UTC');
   const mail = operatorMail(ctx, `${day}: ${job}: ${report.headline.replace(/\.$/, '')}`, report);

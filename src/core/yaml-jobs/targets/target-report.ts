@@ -4,6 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
+import { outputSections } from '../../reports/output-sections.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../reports/report.ts';
 import { earlierWords, type FailureText } from '../failure-texts.ts';
 import type { TargetEnd, TargetResults } from './target-results.ts';
@@ -38,6 +39,7 @@ export function describeTargets(results: TargetResults): StructuredReport {
       { key: 'failed', state: 'failed', items: listItems('failed') },
       { key: 'interrupted', state: 'interrupted', items: listItems('interrupted') },
       { key: 'undecided', state: 'needs you', items: listItems('undecided') },
+      ...outputSections(results.failedCommands ?? []),
       { key: 'succeeded', state: 'succeeded', text: done.length === 0 ? '' : formatList(done, MAX_NAMES) },
       {
         key: 'unchanged',

@@ -4,6 +4,7 @@ import { formatCount } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Note } from '../../engine/job.ts';
+import type { FailedCommand } from '../../reports/output-sections.ts';
 import { type FailureText } from '../failure-texts.ts';
 
 /**
@@ -29,6 +30,7 @@ export interface TargetResults {
   readonly heldBack?: string;
   /** The steps that run once and have failed. */
   readonly failedSteps?: readonly string[];
+  readonly failedCommands?: readonly FailedCommand[];
   /** The step that runs once, at which the run was cancelled or reached its time limit. */
   readonly stoppedAt?: string;
   /** Problems outside of the targets, such as failed cleanup. */

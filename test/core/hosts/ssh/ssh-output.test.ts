@@ -68,3 +68,13 @@ it('removes colour codes regardless of how the output is split into chunks', () 
   for (let cut = 0; cut <= whole.length; cut += 1)
     expect(read([whole.slice(0, cut), whole.slice(cut)])).toEqual({ text: `${said}\n`, lines: [said] });
 });
+
+it.each([1000, 65_537, 1_000_000])('logs only the last state of a progress bar, in chunks of %i', (size) => {
+  const bar = Array.from({ length: 9001 }, (_, n) => `Downloading ${n} of 9000\r`).join('');
+  const whole = `${bar}\u001b[K\r\nDone\r\n`;
+  const chunks = Array.from({ length: Math.ceil(whole.length / size) }, (_, n) =>
+    whole.slice(n * size, (n + 1) * size),
+  );
+
+  expect(read(chunks).lines).toEqual(['Downloading 9000 of 9000', 'Done']);
+});

@@ -36,7 +36,7 @@ export interface World {
   close(): Promise<void>;
 }
 
-interface ProcessOptions extends Pick<EngineOptions<Clients>, 'schedules'> {
+interface ProcessOptions extends Pick<EngineOptions<Clients>, 'schedules' | 'alertMail'> {
   readonly place?: string;
   readonly takeoverMs?: number;
   readonly graceMs?: number;

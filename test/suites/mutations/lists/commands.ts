@@ -21,6 +21,26 @@ export const COMMANDS = [
     [['a command whose output was diverted counts as not started', 'sessionExit > 0', 'true']],
   ),
   ...mutantsOf(
+    'src/core/engine/execution/step.ts',
+    ['test/core/engine/outdated-runs.test.ts'],
+    [['a step that ran after the backup is repeated without a question', 'repeats !== undefined', 'false']],
+  ),
+  ...mutantsOf(
+    'src/core/engine/lua/prelude/run-start.lua',
+    ['test/core/engine/outdated-runs.test.ts'],
+    [['a child run repeats a step without a question after a restore', 'if repeats then', 'if false then']],
+  ),
+  ...mutantsOf(
+    'src/core/engine/lua/forget-runs.lua',
+    ['test/core/engine/upkeep/retention.test.ts'],
+    [['the limit on runs dismisses an open failure', 'args.sparesOpenFailures', 'false']],
+  ),
+  ...mutantsOf(
+    'src/core/steps/output-tail.ts',
+    ['test/core/steps/output-tail.test.ts'],
+    [['a failure mail shows a secret', "redact(lines.join('\\n'))", "lines.join('\\n')"]],
+  ),
+  ...mutantsOf(
     'src/core/yaml-jobs/phases.ts',
     ['test/core/yaml-jobs/step-order.test.ts'],
     [

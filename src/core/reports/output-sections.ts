@@ -1,0 +1,29 @@
+/** Quotes the last output of failed commands in a report or a mail. */
+import { formatList } from '../../common/format.ts';
+import { byName } from '../../common/names.ts';
+import type { ReportSection } from './report.ts';
+
+export interface FailedCommand {
+  /** The label of its step. */
+  readonly step: string;
+  readonly host?: string | undefined;
+  readonly output: { readonly stdout: string; readonly stderr: string };
+}
+
+const MAX_QUOTES = 3;
+const MAX_NAMES = 5;
+
+/** Hosts with the same output share a section. A single line is left out, because the error already quotes it. */
+export function outputSections(commands: readonly FailedCommand[]): ReportSection[] {
+  const quoted = commands.flatMap(({ output: { stdout, stderr }, ...command }) => {
+    const quote = [stdout, stderr].filter(Boolean).join('\n');
+    return quote.includes('\n') ? [{ ...command, quote }] : [];
+  });
+  const groups = [...Map.groupBy(quoted, ({ step, quote }) => `${step}\n${quote}`).values()];
+  return groups.slice(0, MAX_QUOTES).map((group, index) => {
+    const { step, quote } = group[0]!;
+    const hosts = group.flatMap(({ host }) => host ?? []).toSorted(byName);
+    const where = hosts.length === 0 ? '' : ` on ${formatList(hosts, MAX_NAMES)}`;
+    return { key: `output-${index + 1}`, title: `Last output of "${step}"${where}`, quote };
+  });
+}

@@ -1,0 +1,111 @@
+/** The last output of a failed command reaches the failure mail, the report and the steps that handle the failure. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { stringify } from 'yaml';
+import { Secret } from '../../../src/core/config/secret.ts';
+import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
+import { textRedactor } from '../../../src/core/installation/redact.ts';
+import { alertMail } from '../../../src/core/mail/alert-mail.ts';
+import { openWorld, type World, workToEnd } from './support/world.ts';
+
+const CAUSE = 'dpkg: error processing package nova-compute (--configure): No space left on device';
+const LAST_LINE = 'E: Sub-process /usr/bin/dpkg returned an error code (1)';
+const UPGRADE = `printf '10%%\\r50%%\\r100%%\\n'; echo password=hunter22; echo '${CAUSE}' >&2; echo '${LAST_LINE}' >&2; exit 100`;
+
+let world: World;
+beforeAll(async () => {
+  world = await openWorld();
+});
+afterAll(() => world.close());
+
+let places = 0;
+
+/** Runs the job on hv1 and hv2, once for each of the options. Returns the mails of the last run. */
+async function runJob(job: object, optionsOfRuns: readonly Record<string, string>[] = [{}]) {
+  const targets = { from: 'hypervisors', where: { name: ['hv1', 'hv2'] }, pool: 2, maxFailed: '100%' };
+  const { engine } = await world.process(
+    { job: stringify({ summary: 'Upgrade', targets, ...job }) },
+    {
+      place: `place${++places}`,
+      clients: { redact: textRedactor([new Secret('hunter22')]) },
+      alertMail: (alert) => alertMail(alert, { operators: ['ops@example.org'] }),
+    },
+  );
+  let run: RunRecord | undefined;
+  for (const options of optionsOfRuns) {
+    world.testBed.sent.length = 0;
+    run = await workToEnd(
+      engine,
+      await engine.create({ job: 'job', options, trigger: { kind: 'cli' }, acting: true }),
+    );
+    await engine.sendMails();
+  }
+  const mail = (subject: RegExp) => world.testBed.sent.find((sent) => subject.test(sent.subject))?.text;
+  return { run: run!, mail };
+}
+
+it('the failure mail and the report quote the last lines once for all hosts, with secrets masked', async () => {
+  const { run, mail } = await runJob({
+    steps: [{ name: 'up', ssh: ['sh', '-c', UPGRADE] }],
+    onError: [{ mail: { to: ['dba@example.org'], template: 'report', subject: 'Report' } }],
+  });
+
+  const quote = `Last output of "up" on hv1 and hv2\n> 100%\n> password=[secret]\n> ${CAUSE}\n> ${LAST_LINE}\n`;
+  expect(mail(/new failure|has failed/)).toContain(quote);
+  expect(mail(/Report/)).toContain(quote);
+  expect(JSON.stringify(run)).not.toContain('hunter22');
+});
+
+it('the mail about a further host quotes only that host', async () => {
+  const script = 'case "$1" in *"$0"*) echo "the disk of $0 is full"; echo giving up; exit 1;; esac';
+  const { mail } = await runJob(
+    {
+      options: { broken: { type: 'string', default: '' } },
+      steps: [{ ssh: ['sh', '-c', script, '{{ target.name }}', '{{ options.broken }}'] }],
+    },
+    [{ broken: 'hv1' }, { broken: 'hv1 hv2' }],
+  );
+
+  expect(mail(/new failure on/)).toContain('> the disk of hv2 is full');
+});
+
+it('a mail in onError has both streams and the exit code of each host', async () => {
+  const text = '{{ steps.up.exit }}\n{{ steps.up.stdout }}\n{{ steps.up.stderr }}';
+  const { mail } = await runJob({
+    targets: { from: 'hypervisors', where: { name: 'hv1' } },
+    steps: [{ name: 'up', ssh: ['sh', '-c', UPGRADE] }],
+    onError: [{ mail: { to: 'operators', subject: 'Upgrade failed', text } }],
+  });
+
+  expect(mail(/Upgrade failed/)).toBe(`hv1: 100\nhv1: 100%\npassword=[secret]\nhv1: ${CAUSE}\n${LAST_LINE}`);
+});
+
+it('a command in onError gets the last lines, but never an incomplete result as stdout', async () => {
+  const save = (output: string) => ({
+    ssh: ['sh', '-c', 'cat >"$0"', `${world.dir}/${output}`],
+    stdin: `{{ steps.up.${output} }}`,
+  });
+  const { run } = await runJob({
+    targets: { from: 'hypervisors', where: { name: 'hv1' } },
+    steps: [{ name: 'up', ssh: ['sh', '-c', UPGRADE] }],
+    onError: [save('stderr'), save('failedStdout'), save('stdout')],
+  });
+
+  expect(world.lines('stderr')).toEqual([CAUSE, LAST_LINE]);
+  expect(world.lines('failedStdout')).toEqual(['100%', 'password=[secret]']);
+  expect(world.lines('stdout')).toEqual([]);
+  expect(run.notes[0]?.why).toContain('{{ steps.up.stdout }} has no value');
+});
+
+it('a command that has disappeared without an exit code shows what it was doing', async () => {
+  const script = [
+    'echo Reading package lists; echo Waiting for the lock',
+    'until grep -qs "for the lock" ~/.nightshift/*/log; do sleep 0.05; done',
+    'kill -KILL $PPID',
+  ].join('; ');
+  const { mail } = await runJob({
+    targets: { from: 'hypervisors', where: { name: 'hv1' } },
+    steps: [{ ssh: ['sh', '-c', script], effect: 'read', retry: { tries: 2, pause: '1s' } }],
+  });
+
+  expect(mail(/failure|failed/)).toContain('> Reading package lists\n> Waiting for the lock\n');
+});

@@ -11,12 +11,13 @@ import { defragment } from '../src/modules/defragment/steps/defragment.ts';
 import { defragmentSettings } from '../src/modules/defragment/steps/defragment-options.ts';
 import { SHARED_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { followSiteRules } from '../src/modules/hypervisors/options/steps/follow-site-rules.ts';
+import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-of-mismatches.ts';
 import { assertConfigured } from '../src/modules/hypervisors/reboot/steps/assert-configured.ts';
 
 export default defineJob({
   summary:
     'Consolidate servers on fewer hypervisors, so that the next reboot campaign can start with empty hypervisors',
-  version: 2,
+  version: 3,
   options: z.strictObject(defragmentSettings),
   layout: {
     ...SHARED_LAYOUT,
@@ -38,6 +39,6 @@ export default defineJob({
   async run(requested) {
     const ctx = await followSiteRules(requested, { settings: defragmentSettings, planningStep: 'plan' });
     await assertConfigured(ctx, 'settings');
-    await defragment(ctx);
+    await defragment(await warnOfMismatches(ctx));
   },
 });

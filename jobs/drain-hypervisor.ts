@@ -14,10 +14,11 @@ import { warnOfOpenFixes } from '../src/modules/hypervisors/maintenance/steps/op
 import { openMaintenance } from '../src/modules/hypervisors/maintenance/steps/plan-maintenance.ts';
 import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 import { MaintenanceOptions } from '../src/modules/hypervisors/options/maintenance-options.ts';
+import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-of-mismatches.ts';
 
 export default defineJob({
   summary: 'Drain one hypervisor for maintenance, and enable it again afterwards',
-  version: 2,
+  version: 3,
   options: MaintenanceOptions,
   layout: {
     common: ['until', 'stopServers', 'moveStopped'],
@@ -28,7 +29,8 @@ export default defineJob({
   },
 
   async run(given) {
-    const { ctx, maintenance } = await openMaintenance(given);
+    const { ctx: withRules, maintenance } = await openMaintenance(given);
+    const ctx = await warnOfMismatches(withRules);
     if (!ctx.acting) return { possible: !('held' in (await previewMaintenance(ctx, maintenance))) };
 
     const { name, verdict, why, error } = await maintainHypervisor(ctx, maintenance);

@@ -13,6 +13,7 @@ import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 import { REBOOT_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { rebootSettings } from '../src/modules/hypervisors/options/reboot-options.ts';
 import { followSiteRules } from '../src/modules/hypervisors/options/steps/follow-site-rules.ts';
+import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-of-mismatches.ts';
 import { describeOutcome } from '../src/modules/hypervisors/reboot/outcome-report.ts';
 import { rebootHypervisor } from '../src/modules/hypervisors/reboot/steps/reboot-hypervisor.ts';
 
@@ -55,10 +56,11 @@ export default defineJob({
   version: 4,
 
   async run(requested) {
-    const ctx = await followSiteRules(requested, {
+    const withRules = await followSiteRules(requested, {
       settings: Options.shape,
       planningStep: `look at ${requested.options.hypervisor}`,
     });
+    const ctx = await warnOfMismatches(withRules);
     const { hypervisor } = ctx.options;
     const result = await rebootHypervisor({ ctx, name: hypervisor });
     // A campaign checks the servers of its drains itself.

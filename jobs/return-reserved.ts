@@ -34,7 +34,7 @@ const LOOK_EVERY_MS = 60_000;
 export default defineJob({
   title: 'Return reserved hypervisors',
   summary: 'Enable hypervisors that were kept empty for a reboot campaign but were not rebooted',
-  version: 2,
+  version: 3,
   options: Options,
 
   async run(ctx) {

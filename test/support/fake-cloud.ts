@@ -28,6 +28,7 @@ import type {
   ServerAction,
   ServerGroup,
 } from '../../src/modules/openstack/fleet/cloud.ts';
+import { type ProjectDirectory } from '../../src/modules/openstack/fleet/cloud.ts';
 import { isFinal } from '../../src/modules/openstack/fleet/is-final.ts';
 import { ownerByMetadata } from '../../src/modules/openstack/fleet/owners.ts';
 import { FakeHost } from './fake-host.ts';
@@ -84,7 +85,7 @@ export class FakeCloud extends FakeHostServices implements Cloud {
   readonly users = new Map<string, string>();
   readonly contacts = new Map<string, Owner>();
   /** Names of projects by id. Default: the id. */
-  readonly projects = new Map<string, string>();
+  readonly namesOfProjects = new Map<string, string>();
   /** How many devices each hypervisor has, as Placement counts them; whoever is pinned holds one. */
   readonly gpus = new Map<string, number>();
   /** Values of `pinned` for devices that Nova live-migrates with their server. */
@@ -310,7 +311,15 @@ export class FakeCloud extends FakeHostServices implements Cloud {
 
   async projectNames(ids: readonly string[]): Promise<Record<string, string>> {
     this.tick();
-    return Object.fromEntries(ids.map((id) => [id, this.projects.get(id) ?? id]));
+    return Object.fromEntries(ids.map((id) => [id, this.namesOfProjects.get(id) ?? id]));
+  }
+
+  async projects(): Promise<ProjectDirectory> {
+    const ofServers = [...this.servers.values()].map(({ projectId }) => projectId);
+    return {
+      names: await this.projectNames([...ofServers, ...this.namesOfProjects.keys()]),
+      isComplete: true,
+    };
   }
 
   async deleteServer(id: string): Promise<void> {

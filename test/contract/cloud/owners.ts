@@ -41,6 +41,15 @@ export function ownersContract(open: () => CloudBench, api?: () => Bench): void 
     expect(await bench.cloud.projectNames([projectId, NOBODY.projectId])).toEqual({ [projectId]: project });
   });
 
+  it('lists all projects with their names', async () => {
+    const { name, project } = api().side.tenant;
+    const { projectId } = await userNamed(api(), name);
+
+    const { names, isComplete } = await bench.cloud.projects([NOBODY.projectId]);
+
+    expect([names[projectId], names[NOBODY.projectId], isComplete]).toEqual([project, undefined, true]);
+  });
+
   it("uses the Keystone mail address of a server's creator as the fallback address for its owner", async () => {
     const { name } = api().side.tenant;
     const { id, email } = await userNamed(api(), name);

@@ -165,6 +165,20 @@ describe('the configuration that init writes, with mail and a feed added', () =>
     expect((await site.nightshift('run', 'reboot-hypervisors')).out).toContain(warning);
   });
 
+  it('reports each project that does not exist, whichever job names it', async () => {
+    configure({
+      jobs: {
+        'reboot-hypervisors': { options: { projects: { alpha: 'never', alhpa: 'never' } } },
+        'defragment-hypervisors': { options: { classes: [{ class: 'db', project: 'nobody' }] } },
+      },
+    });
+
+    expect(await connect()).toMatchObject({
+      exit: 78,
+      failures: [expect.stringContaining('Did you mean "alpha"?'), expect.stringContaining('"nobody"')],
+    });
+  });
+
   it('the connection check connects to every configured service, and sends no mail', async () => {
     configure();
 

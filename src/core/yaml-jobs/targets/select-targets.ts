@@ -46,7 +46,7 @@ export async function selectTargets(
       order: limited,
       held,
       undecided,
-      warnings: unknownLabels(candidates, targets, values),
+      warnings: unknownLabels(candidates, targets, values, armed),
       defersCleanup: defersCleanup(definition, limited.length),
     };
   });

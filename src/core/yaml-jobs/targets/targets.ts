@@ -178,21 +178,28 @@ export function filterCandidates(
     .toSorted((a, b) => byName(a.target.name, b.target.name));
 }
 
-/** A sentence for each group, tag or the like that the filters name and no candidate has. */
+/** A sentence for each group, tag or the like that the filters or `armed` name and no candidate has. */
 export function unknownLabels(
   candidates: readonly TargetCandidate[],
   targets: Pick<Targets, 'from' | 'where' | 'except'>,
   values: Values,
+  armed: Armed = true,
 ): string[] {
-  const sentences = [targets.where, ...targets.except].flatMap((filter) =>
-    labelsIn(filter, values).flatMap(({ key, word }) => {
-      const known = [...new Set(candidates.flatMap(({ facts }) => facts[key] ?? []))];
-      if (known.includes(word)) return [];
-      const meant = didYouMean(word, known);
-      return `No ${NOUNS[targets.from]} has the ${key} "${word}".${meant === undefined ? '' : ` Did you mean "${meant}"?`}`;
-    }),
-  );
+  const labels = [targets.where, ...targets.except].flatMap((filter) => labelsIn(filter, values));
+  const sentences = [...labels, ...labelsOfArmed(armed)].flatMap(({ key, word }) => {
+    const known = [...new Set(candidates.flatMap(({ facts }) => facts[key] ?? []))];
+    if (known.includes(word)) return [];
+    const meant = didYouMean(word, known);
+    return `No ${NOUNS[targets.from]} has the ${key} "${word}".${meant === undefined ? '' : ` Did you mean "${meant}"?`}`;
+  });
   return [...new Set(sentences)];
+}
+
+function labelsOfArmed(armed: Armed): ReturnType<typeof labelsIn> {
+  if (typeof armed === 'boolean') return [];
+  return 'aggregates' in armed
+    ? armed.aggregates.map((word) => ({ key: 'aggregate', word }))
+    : armed.projects.map((word) => ({ key: 'project', word }));
 }
 
 /** Skips the candidates that are unusable, or for which the job is not armed. */

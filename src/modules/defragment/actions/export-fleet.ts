@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { checkConfig } from '../../../core/installation/check-config.ts';
 import { inheritedRules } from '../../hypervisors/options/inherited-rules.ts';
+import { cloudForRules } from '../../hypervisors/options/rule-references.ts';
 import { configuredRules } from '../../hypervisors/options/site-rules.ts';
 import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
 import type { Cloud } from '../../openstack/fleet/cloud.ts';
@@ -23,7 +24,7 @@ export async function exportFleet(path: string | undefined, name: string | undef
   const optionsOf = (job: string) => config.jobs[job]?.options ?? {};
   const inherited = inheritedRules(configuredRules({ optionsOf }), Object.keys(defragmentSettings));
   const options = z.object(defragmentSettings).parse({ ...inherited, ...optionsOf(RULES_OF) });
-  const cloud = await openReadOnlyCloud(config, name);
+  const cloud = cloudForRules(await openReadOnlyCloud(config, name), options);
   return readFleetFile(cloud, name ?? 'main', snapshotRules(options));
 }
 

@@ -10,6 +10,8 @@ import { keepObstructed, namesIn, type Obstructed } from '../state/obstructed.ts
 
 export type ReportedPlan = RebootPlan & {
   readonly needs?: RebootPlanInput['needs'];
+  /** Settings that match nothing and, in a dry run, health checks that fail. */
+  readonly warnings?: readonly string[];
   /** The hypervisors that had obstacles when the plan was made. Journals of earlier releases lack it. */
   readonly obstructed?: readonly Obstructed[];
   /** How long recent drains took, relative to their estimates by size. */

@@ -8,6 +8,7 @@ import { createSheet } from '../../../core/reports/sheet.ts';
 import { reviewSections } from '../drain/harm/describe-harm.ts';
 import { formatChanges } from '../names/package-changes.ts';
 import { Verdict } from '../names/verdict.ts';
+import { mismatchSection } from '../options/rule-references.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { withRoles } from '../roles/host-roles.ts';
 import { countObstructed, namesIn, type Obstructed, obstructedSections } from '../state/obstructed.ts';
@@ -139,6 +140,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
       ...postponedItems(tally.cleared, 'obstacle-removed', WHY_CLEARED),
     ]),
     campaignSection('needsUpdate', pendingUpdateItems(plan.needs ?? {}, namesIn(tally.obstructed))),
+    mismatchSection(plan.warnings),
     { key: 'forecast', title: 'Forecast', text: night.forecast ?? '' },
   ];
   return { headline: formatNightHeadline(tally, isUnderWay), sections };

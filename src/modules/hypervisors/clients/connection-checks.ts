@@ -4,10 +4,11 @@ import type { Config } from '../../../core/config/read-config.ts';
 import { type CheckContext, type Connection, runCheck, skipped } from '../../../core/connections/check.ts';
 import type { Clients } from '../../../core/context.ts';
 import { unusedAddresses } from '../../../core/hosts/ssh/ssh-route.ts';
-import { checkMainCloud } from '../../openstack/clients/connection-checks.ts';
+import { checkJobReferences, checkMainCloud } from '../../openstack/clients/connection-checks.ts';
 import { checkBmc } from '../bmc/clients/connection-check.ts';
-import { unknownAggregates } from '../campaign/unknown-aggregates.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
+import { CAMPAIGN_JOB, REBOOT_JOB } from '../names/jobs.ts';
+import { referencesOfRules } from '../options/rule-references.ts';
 import { readSiteRules } from '../options/site-rules.ts';
 import { checkAccess } from './check-access.ts';
 import { tryReadiness } from './check-readiness.ts';
@@ -29,7 +30,7 @@ export default async function checkConnections(context: CheckContext): Promise<C
     ...(canTryReadiness ? [await tryReadiness(clients, name)] : []),
     ...(await checkBmc(clients, name)),
     ...checkAddresses(config, cloud.names),
-    ...checkArmed(config, cloud.aggregates),
+    ...(await checkJobReferences(context, listRuleReferences(config))),
   ];
 }
 
@@ -66,14 +67,8 @@ function checkAddresses({ ssh }: Config, hypervisors: readonly string[] = []): C
   return [{ name: 'SSH addresses', result: 'failed', detail: `${first}${more}` }];
 }
 
-function checkArmed({ jobs }: Config, aggregates: readonly string[] | undefined): Connection[] {
-  if (aggregates === undefined) return [];
-  return Object.entries(jobs).flatMap(([job, { armed }]) =>
-    unknownAggregates(armed, aggregates).map((detail) => ({
-      name: `aggregates of ${job}`,
-      result: 'failed',
-      detail,
-      fix: `Correct \`jobs.${job}.armed\`, or add a hypervisor to that aggregate.`,
-    })),
+function listRuleReferences({ jobs }: Config) {
+  return [CAMPAIGN_JOB, REBOOT_JOB].map(
+    (job) => [job, referencesOfRules(readSiteRules({ optionsOf: () => jobs[job]?.options ?? {} }))] as const,
   );
 }

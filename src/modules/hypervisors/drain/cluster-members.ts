@@ -6,20 +6,24 @@
  */
 
 import { formatList } from '../../../common/format.ts';
+import { plainName } from '../../../common/names.ts';
 import { matchesWildcard } from '../../../common/text/wildcard.ts';
 import { AT_REST, type Server } from '../../openstack/fleet/cloud.ts';
+import { type InProject, isInProject } from '../../openstack/fleet/projects.ts';
 import type { ServerCause } from '../names/server-cause.ts';
 import type { ClusterRule } from '../options/drain-options.ts';
+import { effectOf } from '../options/rule-references.ts';
 
-type ClusterServer = Pick<Server, 'name' | 'projectId' | 'metadata' | 'tags'>;
+type ClusterServer = Pick<Server, 'name' | 'metadata' | 'tags'> & InProject;
 
 export function classOf(server: ClusterServer, classes: readonly ClusterRule[]): ClusterRule | undefined {
   return classes.find((rule) => matchesRule(server, rule));
 }
 
-function matchesRule(server: ClusterServer, { name, metadata = {}, project, tag }: ClusterRule): boolean {
+function matchesRule(server: ClusterServer, rule: ClusterRule): boolean {
+  const { name, metadata = {}, project, tag } = rule;
   if (name !== undefined && !matchesWildcard(server.name, name)) return false;
-  if (project !== undefined && server.projectId !== project) return false;
+  if (project !== undefined && !isInProject(server, project, effectOf(rule.drain))) return false;
   if (tag !== undefined && !server.tags?.some((serverTag) => matchesWildcard(serverTag, tag))) return false;
   return Object.entries(metadata).every(([key, glob]) => {
     const value = server.metadata[key];
@@ -28,13 +32,17 @@ function matchesRule(server: ClusterServer, { name, metadata = {}, project, tag 
 }
 
 /** Name of the server's cluster, the same for every member: `cluster-api k8s-prod of project …`. Undefined if it has none. */
-export function clusterOf(server: ClusterServer, classes: readonly ClusterRule[]): string | undefined {
+export function clusterOf(
+  server: ClusterServer,
+  classes: readonly ClusterRule[],
+  project = server.projectId,
+): string | undefined {
   const rule = classOf(server, classes);
   if (rule?.oneAtATime === undefined) return undefined;
-  if (rule.oneAtATime === true) return `${rule.class} of project ${server.projectId}`;
+  if (rule.oneAtATime === true) return `${rule.class} of project ${project}`;
   const value =
     rule.oneAtATime === '*' ? extractClusterName(server.name, rule.name) : server.metadata[rule.oneAtATime];
-  return value === undefined ? undefined : `${rule.class} ${value} of project ${server.projectId}`;
+  return value === undefined ? undefined : `${rule.class} ${value} of project ${project}`;
 }
 
 /**
@@ -51,7 +59,9 @@ export function whyMustWait(
   const others = membersToWaitFor(server, servers, classes, { isLive });
   if (others.length === 0) return undefined;
   const names = others.map((other) => `${other.name} is ${other.task ?? other.status}`);
-  return `it must wait for the other members of ${clusterOf(server, classes)}: ${formatList(names, 3)}`;
+  const { projectId, projectName = projectId } = server;
+  const cluster = clusterOf(server, classes, plainName(projectName));
+  return `it must wait for the other members of ${cluster}: ${formatList(names, 3)}`;
 }
 
 export function membersToWaitFor(

@@ -1,21 +1,24 @@
 /** Drain policy: decides from a server's status, task, lock, devices and its owner's preference how it leaves a hypervisor. */
 
+import { plainName } from '../../../common/names.ts';
 import { matchesWildcard } from '../../../common/text/wildcard.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import type { ColdTargets } from '../../openstack/fleet/free-devices.ts';
 import { findGroupTies, type GroupTies } from '../../openstack/fleet/group-ties.ts';
 import type { MigrationRules } from '../../openstack/fleet/migration-compatibility.ts';
 import { listObstacles, VTPM } from '../../openstack/fleet/pinned.ts';
+import { type InProject, isInProject } from '../../openstack/fleet/projects.ts';
 import { type Blocking, KEEPS_FAILING, type ServerCause, VTPM_SECRET } from '../names/server-cause.ts';
 import type { ClusterRule, DrainPreference } from '../options/drain-options.ts';
 import { listOwnServers, type OwnServers } from '../options/own-servers.ts';
+import { effectOf } from '../options/rule-references.ts';
 import { describeServerCause } from '../state/describe-server-cause.ts';
 import { classOf } from './cluster-members.ts';
 import { hasVeto, ownPreferenceOf, type StatedPreference, validValuesFor } from './drain-preference.ts';
 import type { FailedDepartures } from './failed-departures.ts';
 
 export interface DrainPolicy extends OwnServers {
-  /** Preferences of projects, by project id. */
+  /** Preferences of projects, by the name or id of the project. */
   readonly projects: Readonly<Record<string, DrainPreference>>;
   readonly classes: readonly ClusterRule[];
   /** What the site allows in addition to live migration. */
@@ -95,7 +98,7 @@ export type Drained = Pick<
   Server,
   'status' | 'task' | 'poweredOff' | 'locked' | 'pinned' | 'pinnedBy' | 'coldMigration'
 > &
-  Partial<Pick<Server, 'id' | 'metadata' | 'projectId' | 'name' | 'tags'>>;
+  Partial<Pick<Server, 'id' | 'metadata' | 'name' | 'tags'> & InProject>;
 
 /**
  * Servers with an unknown status block. A lock counts as the owner's veto, although Nova lets administrators move and
@@ -316,14 +319,19 @@ export function isCovered({ status, locked }: Drained, askedIn: Agreement['asked
 
 /** The server's own preference comes before that of its class, and that before its project's. Undefined if there is none. */
 export function preferenceOf(
-  { name = '', projectId = '', metadata = {}, tags = [] }: Drained,
+  { name = '', projectId = '', projectName, isProjectNameShared, metadata = {}, tags = [] }: Drained,
   { projects, classes }: DrainPolicy,
 ): StatedPreference | undefined {
   const own = ownPreferenceOf({ metadata, tags });
   if (own !== undefined) return own;
-  const serverClass = classOf({ name, projectId, metadata, tags }, classes);
+  const project = { projectId, projectName, isProjectNameShared };
+  const serverClass = classOf({ ...project, name, metadata, tags }, classes);
   if (serverClass?.drain !== undefined)
     return { preference: serverClass.drain, says: `class ${serverClass.class}: ${serverClass.drain}` };
-  const project = projects[projectId];
-  return project && { preference: project, says: `project ${projectId}: ${project}` };
+  const matching = Object.entries(projects).filter(([key, value]) =>
+    isInProject(project, key, effectOf(value)),
+  );
+  // An id is more exact than a name, which several projects may share.
+  const [, preference] = matching.find(([key]) => key === projectId) ?? matching[0] ?? [];
+  return preference && { preference, says: `project ${plainName(projectName ?? projectId)}: ${preference}` };
 }

@@ -50,7 +50,7 @@ const ServerClassSchema = z.strictObject({
   project: z
     .string()
     .optional()
-    .describe('The ID of the project that a server must belong to for this rule to apply'),
+    .describe('The name or ID of the project that a server must belong to for this rule to apply'),
   tag: z
     .string()
     .optional()
@@ -103,7 +103,7 @@ export const drainSettings = {
     .record(z.string(), Preference)
     .default({})
     .describe(
-      "Maps project IDs to a drain policy, which says how the project's servers are handled when their hypervisor is drained: live, cold, stop, ask or never",
+      "Maps the names or IDs of projects to a drain policy, which says how the project's servers are handled when their hypervisor is drained: live, cold, stop, ask or never",
     ),
   classes: z
     .array(ServerClassSchema)

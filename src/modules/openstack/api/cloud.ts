@@ -30,6 +30,7 @@ import { readNodes } from './nodes.ts';
 import { readOccupancy } from './occupancy.ts';
 import { readOwners, readProjectContacts, readProjectNames } from './owners.ts';
 import { listBookings, listProvidersOf, readInventory } from './placement.ts';
+import { openProjectReader } from './projects.ts';
 import {
   addRouter,
   listAgentsOfRouter,
@@ -73,9 +74,10 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
   const session = openSession(settings, exchange);
   const readRow = openServerReader(session);
   const readAttachments = openAttachments(session);
+  const fleetReader = openFleetReader(session, readAttachments);
 
   return {
-    ...openFleetReader(session, readAttachments),
+    ...fleetReader,
     hypervisors: async () => (await readNodes(session, await needServices(session))).hypervisors,
     serverGroups: () => listServerGroups(session),
 
@@ -118,6 +120,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     owners: (servers) => readOwners(session, servers),
     projectContacts: (ids) => readProjectContacts(session, ids),
     projectNames: (ids) => readProjectNames(session, ids),
+    projects: openProjectReader(session, fleetReader.trackedServers),
     deleteServer: (id) => requestDeletion(session, id),
 
     async createServer(request) {

@@ -19,6 +19,8 @@ import { INTERACTIVE_TIMING } from '../api/retry.ts';
 import { openSession, type ServiceCall, type Session } from '../api/session.ts';
 import { cloudChoiceOf } from '../api/settings/cloud-choice.ts';
 import { cloudSettingsOf } from '../api/settings/cloud-settings.ts';
+import { type Reference, referencesOfArmed } from '../fleet/unmatched-settings.ts';
+import { checkReferences } from './check-references.ts';
 import { checkRights } from './check-rights.ts';
 import { mayDrain } from './may-drain.ts';
 import { mainCloud } from './open-cloud.ts';
@@ -29,8 +31,6 @@ export interface CloudConnections {
   readonly hypervisor?: string | undefined;
   /** The names of all hypervisors. */
   readonly names?: readonly string[];
-  /** The aggregates that have hypervisors; undefined if Nova did not answer. */
-  readonly aggregates?: readonly string[] | undefined;
 }
 
 const KEYSTONE: ConnectionTarget = {
@@ -50,7 +50,23 @@ export default async function checkConnections(context: CheckContext): Promise<C
       return connections.map((one) => ({ ...one, name: `${one.name} of ${name}` }));
     }),
   ]);
-  return results.flat();
+  const ofArmed = Object.entries(config.jobs).map(
+    ([job, { armed }]) => [job, referencesOfArmed(armed)] as const,
+  );
+  return [...results.flat(), ...(await checkJobReferences(context, ofArmed))];
+}
+
+/** Checks the names in the settings of each job, unless the cloud cannot be asked. */
+export async function checkJobReferences(
+  context: CheckContext,
+  byJob: readonly (readonly [job: string, references: readonly Reference[]])[],
+): Promise<Connection[]> {
+  if (byJob.every(([, references]) => references.length === 0)) return [];
+  const { connections } = await checkMainCloud(context);
+  if (!connections.some(({ name, result }) => name === 'Nova' && result === 'ok')) return [];
+  return (
+    await Promise.all(byJob.map(([job, references]) => checkReferences(context, job, references)))
+  ).flat();
 }
 
 const mainCloudChecks = new WeakMap<CheckContext, Promise<CloudConnections>>();
@@ -99,7 +115,6 @@ async function checkCloud(
 async function checkNova(session: Session) {
   let hypervisor: string | undefined;
   let names: string[] = [];
-  let aggregates: string[] | undefined;
   const nova = await runCheck(serviceCheck('Nova', 'compute'), async () => {
     const services = await needServices(session);
     const hostsUp = new Set(services.filter(({ state }) => state === 'up').map(({ host }) => host));
@@ -110,10 +125,10 @@ async function checkNova(session: Session) {
     const up = nodes.filter(({ serviceHost }) => hostsUp.has(serviceHost));
     names = nodes.map(({ name }) => name);
     hypervisor = up[0]?.name;
-    aggregates = [...(await listAggregates(session)).values()].flat();
+    await listAggregates(session);
     return `${formatCount(nodes.length, 'hypervisor')}, ${up.length} up`;
   });
-  return { nova, hypervisor, names, aggregates };
+  return { nova, hypervisor, names };
 }
 
 function checkPlacement(session: Session): Promise<Connection> {

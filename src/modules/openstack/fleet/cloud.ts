@@ -41,6 +41,10 @@ export interface Server {
   readonly id: string;
   readonly name: string;
   readonly projectId: string;
+  /** Set by `withProjectNames`, if Keystone shows the project. */
+  readonly projectName?: string;
+  /** Another project has the same name, or has that name as its id. */
+  readonly isProjectNameShared?: true;
   readonly userId: string;
   /** Name of its hypervisor; empty if it has none. */
   readonly hypervisor: string;
@@ -87,6 +91,13 @@ export interface Server {
 
 /** A server without what only Placement, Glance, Cinder and Manila know about it. */
 export type ListedServer = Omit<Server, 'pinned' | 'coldMigration' | 'rejectedBy' | 'bareMetal'>;
+
+export interface ProjectDirectory {
+  /** By project id. */
+  readonly names: Readonly<Record<string, string>>;
+  /** False if Keystone does not list all projects. Those that have servers are there all the same. */
+  readonly isComplete: boolean;
+}
 
 /** The unnumbered request group of a flavor. Numbered groups stand for devices, and are left to Nova's scheduler. */
 export interface ExtraRequest {
@@ -328,6 +339,8 @@ export interface Cloud extends HostServices {
   projectContacts(projectIds: readonly string[]): Promise<Readonly<Record<string, Owner>>>;
   /** Names of these projects, by project id. Projects invisible in Keystone are left out. */
   projectNames(projectIds: readonly string[]): Promise<Readonly<Record<string, string>>>;
+  /** The projects of the cloud, up to an hour old. Ids in `including` that were not known then are looked up now. */
+  projects(including?: readonly string[]): Promise<ProjectDirectory>;
   /** Requests the deletion of a server. Not an error if it no longer exists. */
   deleteServer(serverId: string): Promise<void>;
   /** All migrations of one server, newest first. */

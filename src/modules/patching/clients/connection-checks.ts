@@ -1,4 +1,5 @@
-/** Connection checks of the patch feeds and of the catalog of exploited vulnerabilities. */
+/** Connection checks of the patch feeds, the catalog of exploited vulnerabilities and the projects in the options. */
+import { z } from 'zod';
 import { formatCount } from '../../../common/format.ts';
 import {
   type CheckContext,
@@ -7,12 +8,22 @@ import {
   targetUnder,
 } from '../../../core/connections/check.ts';
 import type { Clients } from '../../../core/context.ts';
+import { checkJobReferences } from '../../openstack/clients/connection-checks.ts';
+import { referencesOfExemptions, referencesOfOptions } from '../policy/policy-references.ts';
+import { PatchOptions } from '../steps/patch-options.ts';
 
-export default function checkConnections({ config, clients }: CheckContext): Promise<Connection[]> {
-  return Promise.all([
+const PATCH_JOB = 'patch-compliance';
+
+export default async function checkConnections(context: CheckContext): Promise<Connection[]> {
+  const { config, clients } = context;
+  const feeds = await Promise.all([
     ...Object.keys(config.feeds).map((name) => checkFeed(name, clients)),
     ...checkKev(clients),
   ]);
+  const { project, policy } = PatchOptions.shape;
+  const options = z.object({ project, policy }).parse(config.jobs[PATCH_JOB]?.options ?? {});
+  const references = [...referencesOfOptions(options), ...referencesOfExemptions(options.policy)];
+  return [...feeds, ...(await checkJobReferences(context, [[PATCH_JOB, references]]))];
 }
 
 function checkFeed(name: string, clients: Clients): Promise<Connection> {

@@ -2,6 +2,7 @@
 
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
 import { isAddress, mailKey } from '../../openstack/fleet/owners.ts';
+import { isInProject } from '../../openstack/fleet/projects.ts';
 import { isDisowned, type RepliesOf } from '../../openstack/owners/replies.ts';
 import type { Policy } from '../policy/policy.ts';
 import type { Takeover } from './notice-types.ts';
@@ -37,15 +38,16 @@ export function recipientFor(
   const disowns = (one: Owner | undefined) => isDisowned(repliesOf(server.id, one));
   const bounces = ({ email }: Owner) => unreachable.has(mailKey(email));
   const contact = contacts[server.projectId];
-  const isFit = (one: Owner) => isAddress(one.email) && !isService(one, services) && !disowns(one);
+  const isService = (one: Owner) => belongsToService(one, server.projectId, services);
+  const isFit = (one: Owner) => isAddress(one.email) && !isService(one) && !disowns(one);
   const takeOver = (reason: Takeover['reason'], from = '') =>
     contact !== undefined && isFit(contact) ? { owner: contact, takeover: { reason, from } } : undefined;
   const disownedBy = ({ email }: Owner) => ({ nobody: `${email} replied "not my server"` });
 
-  const needsContact = disowns(found) || isService(found, services);
+  const needsContact = disowns(found) || isService(found);
   if (needsContact && contact !== undefined && disowns(contact)) return disownedBy(contact);
   if (disowns(found)) return takeOver('disowned', found.email) ?? disownedBy(found);
-  if (isService(found, services)) {
+  if (isService(found)) {
     const nobody = `it was created by a service (${found.name}) for an unknown user`;
     return takeOver('service', found.name) ?? { nobody };
   }
@@ -58,6 +60,12 @@ export function recipientFor(
 }
 
 /** An owner named in the server's metadata is never a service. */
-function isService({ by, name = '' }: Owner, { users, projects }: Policy['services']): boolean {
-  return (by === 'user' && users.includes(name)) || (by === 'project' && projects.includes(name));
+function belongsToService(
+  { by, name = '' }: Owner,
+  projectId: string,
+  services: Policy['services'],
+): boolean {
+  if (by === 'user') return services.users.includes(name);
+  const project = { projectId, projectName: name };
+  return by === 'project' && services.projects.some((other) => isInProject(project, other, 'protects'));
 }

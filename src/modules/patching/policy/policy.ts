@@ -10,6 +10,8 @@ import { ExposureSchema } from './exposure.ts';
 import { DEFAULT_RULES, PRESET_NAMES, PRESETS } from './policy-presets.ts';
 import { addFault, ClockStart, form, RuleSchema, Span } from './rule-schema.ts';
 
+export const USUAL_SERVICE_PROJECTS: readonly string[] = ['service', 'services'];
+
 /** States of a server; the first that applies counts. `unknown`: no feed reports on it. */
 export const STATES = [
   'not-reporting',
@@ -174,9 +176,9 @@ export const PolicySchema = z.strictObject({
         .describe('Keystone user names of the OpenStack services that create servers on behalf of users'),
       projects: z
         .array(z.string().min(1))
-        .default(['service', 'services'])
+        .default([...USUAL_SERVICE_PROJECTS])
         .describe(
-          'Names of the projects that belong to OpenStack services that create servers on behalf of users',
+          'Names or IDs of the projects that belong to OpenStack services that create servers on behalf of users',
         ),
     })
     .prefault({})

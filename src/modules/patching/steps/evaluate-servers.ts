@@ -5,6 +5,7 @@ import { BREAKERS, type Breaker } from '../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { HYPERVISOR_FINDINGS, type HypervisorFindings } from '../../openstack/fleet/hypervisor-findings.ts';
+import { readMismatches, referencesOfArmed } from '../../openstack/fleet/unmatched-settings.ts';
 import { evaluatePoll } from '../findings/evaluate-poll.ts';
 import {
   type FeedShrinkage,
@@ -15,6 +16,7 @@ import {
 } from '../findings/finding-history.ts';
 import type { Exemption } from '../policy/exemptions.ts';
 import { workingTimeOf } from '../policy/policy.ts';
+import { referencesOfOptions } from '../policy/policy-references.ts';
 import { findHypervisors } from '../polls/hypervisor-hosts.ts';
 import type { Poll } from '../polls/patch-feed.ts';
 import { adoptFindings } from '../polls/removed-feeds.ts';
@@ -185,7 +187,14 @@ async function pollAndEvaluate(
   // `nobody` names the hosts of the feed that match no server. They may be hypervisors.
   const hypervisors = evaluation.nobody.length === 0 ? [] : await ctx.cloud.hypervisorNames();
   const hypervisorMatches = findHypervisors(hosts, evaluation.nobody, hypervisors);
-  const warnings = [...(hosts.length === 0 ? [NO_HOSTS] : []), ...pollFacts.warnings, ...evaluation.warnings];
+  const references = [...referencesOfArmed(ctx.armed), ...referencesOfOptions(ctx.options)];
+  const mismatches = await readMismatches(ctx.cloud, references);
+  const warnings = [
+    ...(hosts.length === 0 ? [NO_HOSTS] : []),
+    ...mismatches.map(({ text }) => text),
+    ...pollFacts.warnings,
+    ...evaluation.warnings,
+  ];
   const poll = { ...pollFacts, warnings, complete: pollFacts.complete && doubted === undefined };
   return {
     poll,

@@ -240,7 +240,7 @@ describe('the report on a waiting hypervisor', () => {
   const owners = { ask: true, noticeHours: 0, gatherMinutes: 0 };
 
   it('shows the owner, notice, kind and answer for each server that a hypervisor is waiting for', async () => {
-    cloud.projects.set('beta', 'Project Beta');
+    cloud.namesOfProjects.set('beta', 'Project Beta');
     await campaign({ owners });
     await until('the wait', CHILD, ({ state }) => state === 'waiting');
     await mails();

@@ -74,6 +74,12 @@ const RESTRICTIONS: { title: string; forbids: Act; rules: Options }[] = [
     rules: { classes: [{ class: 'batch', name: 'batch-*', drain: 'never' }] },
   },
   { title: 'a project that is never moved', forbids: 'moves', rules: NEVER },
+  { title: 'a project by its name', forbids: 'moves', rules: { projects: { Genomics: 'never' } } },
+  {
+    title: 'a class with the name of a project',
+    forbids: 'moves',
+    rules: { classes: [{ class: 'research', project: 'Genomics', drain: 'never' }] },
+  },
   { title: 'the borders of cells', forbids: 'moves', rules: { cellPrefixes: ['cell-'] } },
   { title: 'an isolated aggregate', forbids: 'moves', rules: { isolatedAggregates: ['cell-b'] } },
   {
@@ -117,6 +123,7 @@ async function play(entry: EntryPoint, rules: Options, prepare: (cloud: FakeClou
     [server('batch-1', 'hv1'), server('db', 'hv2', { locked: true })],
   );
   cloud.hosts.get('hv2')!.kernel = '6.1.0-28';
+  cloud.namesOfProjects.set('alpha', 'Genomics');
   prepare(cloud);
   const builtIn = { ...DEFRAGMENT_JOBS, 'drain-hypervisor': drainHypervisor };
   const isYaml = !(entry.name in builtIn);
@@ -156,6 +163,21 @@ describe.each(ENTRY_POINTS)('$title', (entry) => {
     },
   );
 });
+
+it.each(ENTRY_POINTS.filter(({ name }) => name.includes('-')))(
+  'the report of $title names a project that does not exist',
+  async (entry) => {
+    const { process, id, moves } = await play(entry, { projects: { Genomic: 'never' } });
+
+    expect(moves).toBe(true);
+    const { report } = (await process.engine.runs.get(id))!;
+    expect(report?.sections?.find(({ key }) => key === 'settings')?.items).toEqual([
+      {
+        text: 'The option projects names the project "Genomic", but no project has that name or ID. Did you mean "Genomics"?',
+      },
+    ]);
+  },
+);
 
 describe.each(WITH_OWN_OPTIONS)('$title', (entry) => {
   it("prefers its own value to the site's rule, even if that value is the default", async () => {

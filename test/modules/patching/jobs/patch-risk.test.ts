@@ -210,7 +210,7 @@ describe('lists and reports', () => {
   );
 
   it('reports on a past period until `keepDays` expires, even if its findings and servers are gone', async () => {
-    site.cloud.projects.set('beta', '=1+1');
+    site.cloud.namesOfProjects.set('beta', '=1+1');
     await runOn(0);
     await exempt(
       daemon.engine.control,

@@ -7,6 +7,15 @@ const WAYS_OUT = 'test/modules/hypervisors/nights/ways-out.test.ts';
 
 export const DRAINS = [
   ...mutantsOf(
+    'src/modules/openstack/fleet/projects.ts',
+    ['test/modules/hypervisors/options/rule-references.test.ts'],
+    [
+      ['a shared name of projects permits', '!server.isProjectNameShared', 'true'],
+      ['a shared name of projects does not protect', "effect === 'protects' || ", ''],
+      ['a project is named like the id of another', 'Object.hasOwn(names, projectName) || ', ''],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/state/steps/read-urgencies.ts',
     ['test/modules/hypervisors/jobs/standing-rule.test.ts'],
     [['a server is restarted for an update that nobody installs', '!machine.needsMoreThanReboot', 'true']],

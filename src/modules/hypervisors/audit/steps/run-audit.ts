@@ -10,6 +10,7 @@ import {
 } from '../../../openstack/fleet/orphaned-allocations.ts';
 import { reviewHypervisors } from '../../campaign/steps/review-hypervisors.ts';
 import { endedRuns } from '../../compute-service/steps/ended-runs.ts';
+import { cloudForRules } from '../../options/rule-references.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
 import { needsSomebody } from '../../state/obstacles.ts';
 import { groupObstructed, type Obstructed } from '../../state/obstructed.ts';
@@ -49,8 +50,8 @@ export interface HostAnswers {
 
 /** If a cell does not respond, that is the only finding. */
 export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Promise<AuditState> {
-  const { cloud } = ctx;
   const site = readCampaignSite(ctx);
+  const cloud = cloudForRules(ctx.cloud, site.options);
   const { projects, classes, allow, movable, owners, self } = site.options;
   const options = { effect: 'read', timeoutMs: AUDIT_TIMEOUT_MS, label: 'Audit the cloud' } as const;
   return ctx.step<AuditState>('look', options, async (scope) => {

@@ -5,6 +5,7 @@ import { addSections, type ReportSection } from '../../../../core/reports/report
 import { previewGate } from '../../health/steps/await-health.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
+import { describeMismatches } from '../../options/steps/warn-of-mismatches.ts';
 import { averagePace } from '../../reboot/plan/prediction.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import { isUnderWay, type RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
@@ -19,7 +20,6 @@ import { batchesOf } from '../parallel/parallel-batches.ts';
 import { partsOf } from '../plan-obstacles.ts';
 import { describePlan } from '../reboot-report.ts';
 import { settingsHints } from '../settings-hints.ts';
-import { unknownAggregates } from '../unknown-aggregates.ts';
 import { awaitImminentRestarts } from './announce-restarts.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 import { recordObstacles } from './review-hypervisors.ts';
@@ -33,7 +33,6 @@ export type CampaignPlan = ReportedPlan & {
   readonly stopped: string | null;
   /** The claims that match no hypervisor. */
   readonly idle: readonly string[];
-  readonly warnings?: readonly string[];
   /** A section of the report for each required fix. */
   readonly fixes?: readonly ReportSection[];
 };
@@ -50,10 +49,7 @@ export async function planCampaign(ctx: Campaign, deadline?: EpochMs): Promise<C
     const { fleet, exclusions } = plannerInput;
     const names = fleet.hypervisors.map(({ name }) => name);
     const idle = idleClaims(exclusions.claims, names, exclusions.now);
-    const warnings = unknownAggregates(
-      ctx.armed,
-      fleet.hypervisors.flatMap(({ aggregates }) => aggregates),
-    );
+    const warnings = await describeMismatches(ctx, fleet);
     const planned = await scope.compute(PLANNER, planReboots, plannerInput);
     const obstructed = await recordObstacles(ctx, scope, {
       site: ctx,

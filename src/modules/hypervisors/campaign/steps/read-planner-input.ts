@@ -15,6 +15,7 @@ import { noticesOf } from '../../drain/steps/read-notices.ts';
 import { readFailedDepartures } from '../../drain/steps/record-departures.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
 import { roomRules } from '../../options/capacity-options.ts';
+import { cloudForRules } from '../../options/rule-references.ts';
 import type { RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
 import { readLastResort } from '../../reboot/steps/read-last-resort.ts';
 import { breakerRule } from '../../state/reboot-breakers.ts';
@@ -57,7 +58,8 @@ export async function readPlannerInput(
   const exclusions = await readExclusions({ ...site, zone: ctx.zone }, scope, breakerRule(site.options));
   const isWanted = (name: string) =>
     needs[name]?.need === 'yes' && (only === undefined || only.includes(name));
-  const trackedFleet = await withCandidates(ctx.cloud, await ctx.cloud.trackedFleet(), ({ hypervisor }) =>
+  const cloud = cloudForRules(ctx.cloud, site.options);
+  const trackedFleet = await withCandidates(cloud, await cloud.trackedFleet(), ({ hypervisor }) =>
     isWanted(hypervisor),
   );
   const ended = await endedRuns(scope, trackedFleet);

@@ -17,6 +17,7 @@ import { disableInNova, type Moved, uncordonAs } from '../../compute-service/ste
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { drain } from '../../drain/steps/drain.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
+import { cloudForRules } from '../../options/rule-references.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
 import { CLAIMS, whyClaimed } from '../../tables/claims.ts';
 
@@ -28,12 +29,12 @@ export async function whyNotRemovable(
   name: string,
   { table, now }: StepScope,
 ): Promise<string | undefined> {
-  const { hypervisors, servers } = await ctx.cloud.trackedFleet([name]);
+  const policy = readLiveOnlyRules(ctx);
+  const { hypervisors, servers } = await cloudForRules(ctx.cloud, policy).trackedFleet([name]);
   const { aggregates = [], disabled } = hypervisors.find((host) => host.name === name) ?? {};
   const guests = servers.filter(({ hypervisor }) => hypervisor === name);
   if (disabled !== undefined && guests.length > 0)
     return `the hypervisor has ${formatCount(guests.length, 'server')} and is ${describeCordon(disabled)}`;
-  const policy = readLiveOnlyRules(ctx);
   const unmovable = guests.filter((server) => !['live', 'waits'].includes(decideDrain(server, policy).does));
   if (unmovable.length > 0) {
     const names = unmovable.map(

@@ -22,6 +22,7 @@ import { decideDrain, whyStoppedStays } from '../../drain/drain-policy.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { DetectedRole } from '../../names/roles.ts';
 import type { MaintenanceContext, MaintenanceOrder } from '../../options/maintenance-options.ts';
+import { cloudForRules } from '../../options/rule-references.ts';
 import { configuredRules, parseStoredRules } from '../../options/site-rules.ts';
 import { askNeed } from '../../probe/steps/ask-host.ts';
 import { ADMIT_ALL, admissionRules } from '../../reboot/plan/admission-rules.ts';
@@ -76,6 +77,7 @@ export async function openMaintenance(
   return {
     ctx: {
       ...jobCtx,
+      cloud: cloudForRules(jobCtx.cloud, optionsWithRules),
       window,
       zone,
       options: optionsWithRules,

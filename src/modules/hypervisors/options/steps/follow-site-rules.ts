@@ -1,6 +1,7 @@
 /** Gives a run the site's rules for the options that it has not set itself. */
 import type { Context } from '../../../../core/context.ts';
 import { inheritedRules } from '../inherited-rules.ts';
+import { cloudForRules, type NamingRules } from '../rule-references.ts';
 import { configuredRules, parseSomeRules } from '../site-rules.ts';
 
 interface InheritingJob {
@@ -10,8 +11,16 @@ interface InheritingJob {
   readonly planningStep: string;
 }
 
+export async function followSiteRules<Options extends NamingRules>(
+  requested: Context<Options>,
+  job: InheritingJob,
+): Promise<Context<Options>> {
+  const ctx = await inheritRules(requested, job);
+  return { ...ctx, cloud: cloudForRules(ctx.cloud, ctx.options) };
+}
+
 /** The rules are stored in the journal, so that a long run keeps those with which it began. */
-export async function followSiteRules<Options extends object>(
+async function inheritRules<Options extends object>(
   requested: Context<Options>,
   { settings, planningStep }: InheritingJob,
 ): Promise<Context<Options>> {

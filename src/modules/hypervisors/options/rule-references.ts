@@ -1,0 +1,60 @@
+/** The projects, aggregates and hypervisors that the options of this module's jobs name. */
+
+import { type ReportSection } from '../../../core/reports/report.ts';
+import type { Cloud } from '../../openstack/fleet/cloud.ts';
+import { type RuleEffect, withProjectNames } from '../../openstack/fleet/projects.ts';
+import type { Reference } from '../../openstack/fleet/unmatched-settings.ts';
+import type { DrainPreference } from './drain-options.ts';
+import type { SiteRules } from './site-rules.ts';
+
+export type NamingRules = Partial<
+  Pick<SiteRules, 'projects' | 'classes' | 'avoid' | 'hosts' | 'isolatedAggregates' | 'rings'>
+> & { readonly pools?: readonly string[] };
+
+/** A class without a drain policy only keeps the members of a cluster apart. */
+export function effectOf(preference: DrainPreference | undefined): RuleEffect {
+  return preference === undefined || preference === 'never' || preference === 'ask' ? 'protects' : 'permits';
+}
+
+export function referencesOfRules(rules: NamingRules): Reference[] {
+  const { avoid = [], hosts = [], isolatedAggregates = [], rings = [], pools = [] } = rules;
+  const aggregate = (option: string) => (name: string) =>
+    ({ setting: `options.${option}`, kind: 'aggregate', name }) as const;
+  const ringAggregates = rings.flatMap((ring) =>
+    ring !== 'all' && 'aggregate' in ring ? ring.aggregate : [],
+  );
+  return [
+    ...projectReferences(rules),
+    ...isolatedAggregates.map(aggregate('isolatedAggregates')),
+    ...ringAggregates.map(aggregate('rings')),
+    ...pools.map(aggregate('pools')),
+    ...avoid.map((name) => ({ setting: 'options.avoid', kind: 'hypervisor', name }) as const),
+    ...hosts.map(
+      (name) => ({ setting: 'options.hosts', kind: 'hypervisor', name, mayBeShort: true }) as const,
+    ),
+  ];
+}
+
+function projectReferences({ projects = {}, classes = [] }: NamingRules): Reference[] {
+  const project = (option: string, name: string, preference?: DrainPreference): Reference => ({
+    setting: `options.${option}`,
+    kind: 'project',
+    name,
+    ifShared: effectOf(preference) === 'protects' ? 'all' : 'none',
+  });
+  return [
+    ...Object.entries(projects).map(([name, preference]) => project('projects', name, preference)),
+    ...classes.flatMap((rule) =>
+      rule.project === undefined ? [] : project('classes', rule.project, rule.drain),
+    ),
+  ];
+}
+
+/** The cloud from which to read the servers that these rules judge. It asks Keystone only if a rule names a project. */
+export function cloudForRules(cloud: Cloud, rules: NamingRules): Cloud {
+  return projectReferences(rules).length === 0 ? cloud : withProjectNames(cloud);
+}
+
+export function mismatchSection(sentences: readonly string[] = []): ReportSection {
+  return { key: 'settings', title: 'Check these settings', items: sentences.map((text) => ({ text })) };
+}

@@ -143,6 +143,18 @@ export interface SimulatedPackages {
   updated?: Readonly<Record<string, { readonly version: string; readonly at: number }>>;
   /** The keys of `mirror` that are held or locked. */
   held?: readonly string[];
+  /** The keys of `mirror` that a pin keeps at their version. apt does not mention them, and dnf treats them like `held`. */
+  pinned?: readonly string[];
+  /** The keys of `mirror` whose newest version is not marked as a security update. */
+  unmarked?: readonly string[];
+  /** Debian only. The host also has qemu-system-data, whose version lacks the suffix of a rebuild, such as `+b3`. */
+  hasQemuData?: boolean;
+  /** When the content of its mirror was published. Absent if the mirror is always current. */
+  contentAt?: number;
+  /** The snapshot that it is locked to, which /etc/snapshot shows. */
+  snapshot?: string;
+  /** The snapshots by name. The command `select-snapshot NAME` makes one of them its mirror. */
+  snapshots?: Readonly<Record<string, Pick<SimulatedPackages, 'mirror' | 'contentAt'>>>;
   /** The package whose installation has failed halfway. */
   unfinished?: string;
   fault?:

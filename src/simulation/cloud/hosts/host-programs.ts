@@ -1,6 +1,6 @@
 /** Programs of the simulated hypervisors, each with the options that scripts use. */
 import { lsinitramfs } from './boot-loader.ts';
-import { disableNestedKvm, stat } from './package-programs.ts';
+import { disableNestedKvm, selectSnapshot, stat } from './package-programs.ts';
 import { kernelVersion } from './packages.ts';
 import {
   rejectArguments,
@@ -29,6 +29,7 @@ export const PROGRAMS: Readonly<Record<string, ShellProgram>> = {
   ls,
   lsinitramfs,
   reboot: power,
+  'select-snapshot': selectSnapshot,
   shutdown: power,
   sleep,
   stat,

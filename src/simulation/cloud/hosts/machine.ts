@@ -31,9 +31,9 @@ export function machineOf(
     }));
 
   const packages = new HostPackageState(world, hypervisor);
-  let known: { readonly version: number; readonly files: ReadonlyMap<string, string> } | undefined;
+  let known: { readonly version: string; readonly files: ReadonlyMap<string, string> } | undefined;
   const files = () => {
-    const { version } = world;
+    const version = `${world.version} ${packages.contentAt}`;
     if (known?.version !== version)
       known = {
         version,
@@ -135,7 +135,7 @@ function filesOf(
     ...processFiles(hypervisor, guests),
     ...capacityFiles(hypervisor),
     ...deploymentFiles(hypervisor.setup),
-    ...systemFiles(hypervisor),
+    ...systemFiles(hypervisor, new HostPackageState(world, hypervisor)),
     ...bootFilesOf(hypervisor, (kernel) => driversOf(world, hypervisor, kernel)),
     [
       '/proc/modules',

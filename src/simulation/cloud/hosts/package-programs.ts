@@ -2,7 +2,7 @@
  * apt and dnf on a simulated hypervisor. Their lines and exit codes were recorded from apt 2.6.1, dpkg 1.21, dnf 4.14
  * and RPM 4.18. A contract test puts the same questions to these programs and to the real ones.
  */
-import type { SimulatedUpdate } from './packages.ts';
+import { type HostPackageState, type SimulatedUpdate, sourceVersionOf } from './packages.ts';
 import { rejectArguments, type ShellProgram, type ShellSession, writeOut } from './program.ts';
 import { unlines } from './text-programs.ts';
 
@@ -20,7 +20,7 @@ function dpkgQuery({ args, machine: { packages }, streams }: ShellSession): numb
   if (args[0] !== '-W') return rejectArguments(streams, 'dpkg-query', args);
   const rows = packages.installed().map(({ name, version, source, at }) => {
     const status = name === packages.state.unfinished ? 'iF ' : 'ii ';
-    return `${status} ${name} ${version} ${source} ${version} ${seconds(at)}`;
+    return `${status} ${name} ${version} ${source} ${sourceVersionOf(version)} ${seconds(at)}`;
   });
   return writeOut(streams, unlines(rows));
 }
@@ -40,6 +40,7 @@ function aptCache({ args, machine: { packages }, streams }: ShellSession): numbe
       unlines(shown.map(({ name, source }) => `Package: ${name}\nSource: ${source}\n`)),
     );
   }
+  if (verb === 'policy') return writeOut(streams, unlines(showPolicy(packages, names)));
   if (verb !== 'madison') return rejectArguments(streams, 'apt-cache', args);
   const rows = offered
     .filter(({ name }) => names.includes(name))
@@ -48,6 +49,29 @@ function aptCache({ args, machine: { packages }, streams }: ShellSession): numbe
         `${name.padStart(10)} | ${version.padStart(10)} | ${MIRROR} bookworm-security/main amd64 Packages`,
     );
   return writeOut(streams, unlines(rows));
+}
+
+function showPolicy(packages: HostPackageState, names: readonly string[]): string[] {
+  const [installed, offered, pending] = [packages.installed(), packages.offered(), packages.pending()];
+  return [...new Set(names)].flatMap((name) => {
+    const versions = [...new Set(offered.filter((one) => one.name === name).map(({ version }) => version))];
+    if (versions.length === 0) return [];
+    const present = installed.find((one) => one.name === name)?.version;
+    const isPinned = pending.some((update) => update.name === name && update.isPinned);
+    const table = versions.flatMap((version) => [
+      version === present ? ` *** ${version} ${isPinned ? 1001 : 500}` : `     ${version} 500`,
+      `        500 ${MIRROR} bookworm-security/main amd64 Packages`,
+      ...(version === present ? ['        100 /var/lib/dpkg/status'] : []),
+    ]);
+    const candidate = (isPinned && present) || versions[0];
+    return [
+      `${name}:`,
+      `  Installed: ${present ?? '(none)'}`,
+      `  Candidate: ${candidate}`,
+      '  Version table:',
+      ...table,
+    ];
+  });
 }
 
 function aptGet(session: ShellSession): number {
@@ -75,15 +99,18 @@ function aptGet(session: ShellSession): number {
 }
 
 function simulateUpgrade(pending: readonly SimulatedUpdate[]): string[] {
-  const held = pending.filter(({ isHeld, from }) => isHeld && from !== undefined).map(({ name }) => name);
-  const origin = 'Debian-Security:12/oldstable-security [amd64]';
+  const held = pending
+    .filter(({ isHeld, isPinned, from }) => isHeld && !isPinned && from !== undefined)
+    .map(({ name }) => name);
+  const describe = ({ name, from, to, isSecurity }: SimulatedUpdate): string => {
+    const origin = isSecurity ? 'Debian-Security:12/oldstable-security' : 'Debian:12.15/oldstable';
+    return `Inst ${name} ${from === undefined ? '' : `[${from}] `}(${to} ${origin} [amd64])`;
+  };
   return [
     'Reading package lists...',
     'Calculating upgrade...',
     ...(held.length > 0 ? ['The following packages have been kept back:', `  ${held.join(' ')}`] : []),
-    ...pending
-      .filter(({ isHeld }) => !isHeld)
-      .map(({ name, from, to }) => `Inst ${name} ${from === undefined ? '' : `[${from}] `}(${to} ${origin})`),
+    ...pending.filter(({ isHeld }) => !isHeld).map(describe),
   ];
 }
 
@@ -105,7 +132,8 @@ function dnf(session: ShellSession): number {
   const fail = (text: string): number => failWith(session, `Error: ${text}`, 1);
   const unlocked = packages
     .pending()
-    .filter(({ isHeld }) => !isHeld || args.includes('--disableplugin=versionlock'));
+    .filter(({ isHeld }) => !isHeld || args.includes('--disableplugin=versionlock'))
+    .filter(({ isSecurity }) => isSecurity || !args.includes('--security'));
   if (args[0] === '--version') return writeOut(streams, '4.14.0\n');
   if (verb === 'check-update') {
     if (unlocked.length === 0) return 0;
@@ -170,4 +198,11 @@ export function disableNestedKvm(session: ShellSession): number {
     return failWith(session, 'cannot create /etc/modprobe.d/kvm.conf: Permission denied', 2);
   session.machine.packages.disableNesting();
   return 0;
+}
+
+/** A site's script that locks the host to another snapshot of its repositories. */
+export function selectSnapshot(session: ShellSession): number {
+  const [name = ''] = session.args;
+  if (session.user.id !== 0) return failWith(session, 'cannot create /etc/snapshot: Permission denied', 2);
+  return session.machine.packages.selectSnapshot(name) ? 0 : failWith(session, `no snapshot ${name}`, 1);
 }

@@ -1,4 +1,6 @@
 /** The packages of a simulated hypervisor: what is installed, what its mirror offers, and what an installation changes. */
+
+import { DAY_MS } from '../../../common/time/duration.ts';
 import type { SimulatedHypervisor, SimulatedPackages } from '../state.ts';
 
 export interface SimulatedPackage {
@@ -15,6 +17,8 @@ export interface SimulatedUpdate {
   readonly from?: string;
   readonly to: string;
   readonly isHeld: boolean;
+  readonly isPinned: boolean;
+  readonly isSecurity: boolean;
 }
 
 const DEBIAN = {
@@ -27,9 +31,11 @@ const ALMALINUX = {
   'libvirt-libs': '11.10.0-12.el9_8',
   'openssl-libs': '1:3.5.5-2.el9_8',
 };
+const QEMU_DATA = 'qemu-system-data';
 const VIRTUALISATION = /^(?:qemu|libvirt)/;
 const SOURCES: Readonly<Record<string, string>> = {
   'qemu-system-x86': 'qemu',
+  [QEMU_DATA]: 'qemu',
   libvirt0: 'libvirt',
   libssl3: 'openssl',
   'qemu-kvm-core': 'qemu-kvm',
@@ -48,6 +54,11 @@ const DEBIAN_KERNELS = [
 /** A hypervisor runs AlmaLinux if its kernel is named like one of that family, and otherwise Debian. */
 function usesRpm({ boot }: SimulatedHypervisor): boolean {
   return /\.el\d/.test(boot.kernel);
+}
+
+/** Debian marks a package that was only built again with a suffix, which its source does not have. */
+export function sourceVersionOf(version: string): string {
+  return version.replace(/\+b\d+$/, '');
 }
 
 /** The version of the package that contains the kernel with this release. */
@@ -88,7 +99,13 @@ export class HostPackageState {
   }
 
   get #base(): Readonly<Record<string, string>> {
-    return this.usesRpm ? ALMALINUX : DEBIAN;
+    return this.usesRpm ? ALMALINUX : this.#withQemuData(DEBIAN);
+  }
+
+  #withQemuData(versions: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+    const qemu = versions['qemu-system-x86'];
+    if (!this.state.hasQemuData || qemu === undefined) return versions;
+    return { ...versions, [QEMU_DATA]: sourceVersionOf(qemu) };
   }
 
   /** The versions in libvirt's container, by package. It has the distribution of its host. */
@@ -121,12 +138,17 @@ export class HostPackageState {
 
   /** What the host knows of its mirror. */
   get #listed(): Readonly<Record<string, string>> {
-    return this.state.lists?.offers ?? this.state.mirror ?? {};
+    return this.#withQemuData(this.state.lists?.offers ?? this.state.mirror ?? {});
   }
 
   /** When the lists were refreshed. Without stored lists, the host keeps them fresh by itself. */
   get listsAt(): number {
     return this.state.lists?.at ?? this.#world.now;
+  }
+
+  /** When the content of its lists was published. A current mirror is published every midnight. */
+  get contentAt(): number {
+    return Math.min(this.state.contentAt ?? Infinity, this.listsAt - (this.listsAt % DAY_MS));
   }
 
   /** Everything in the package lists, which also have the installed versions and a package that no host installs. */
@@ -142,10 +164,13 @@ export class HostPackageState {
       const to = offer === 'kernel' ? kernelVersion(wanted) : wanted;
       const from = installed.findLast((candidate) => candidate.name === name)?.version;
       if (from === undefined || from.localeCompare(to, 'en', { numeric: true }) >= 0) return [];
-      const isHeld = this.state.held?.includes(offer) === true;
-      const image =
-        offer === 'kernel' && !this.usesRpm ? [{ name: `linux-image-${wanted}`, to, isHeld }] : [];
-      return [...image, { name, from, to, isHeld }];
+      const isAmong = (keys: readonly string[] = []) =>
+        keys.includes(offer === QEMU_DATA ? 'qemu-system-x86' : offer);
+      const { held, pinned, unmarked } = this.state;
+      const isPinned = isAmong(pinned);
+      const update = { to, isHeld: isPinned || isAmong(held), isPinned, isSecurity: !isAmong(unmarked) };
+      const image = offer === 'kernel' && !this.usesRpm ? [{ name: `linux-image-${wanted}`, ...update }] : [];
+      return [...image, { name, from, ...update }];
     });
   }
 
@@ -174,6 +199,14 @@ export class HostPackageState {
     return fault !== 'installation fails';
   }
 
+  /** Returns false if there is no such snapshot. */
+  selectSnapshot(name: string): boolean {
+    const snapshot = this.state.snapshots?.[name];
+    if (snapshot !== undefined)
+      this.#change({ snapshot: name, mirror: snapshot.mirror, contentAt: snapshot.contentAt });
+    return snapshot !== undefined;
+  }
+
   disableNesting(): void {
     this.#change({ nestingDisabledAt: this.#world.now });
   }
@@ -184,23 +217,34 @@ export class HostPackageState {
   }
 }
 
-/** The files that show the distribution, and whether KVM was loaded with nested virtualisation. */
-export function systemFiles(hypervisor: SimulatedHypervisor): (readonly [string, string])[] {
-  const { packages: { nestingDisabledAt = Number.POSITIVE_INFINITY } = {}, boot } = hypervisor;
-  const nested = [
-    '/sys/module/kvm_intel/parameters/nested',
-    nestingDisabledAt < boot.at ? 'N\n' : 'Y\n',
-  ] as const;
+/** The files that show the distribution, its repositories, and whether KVM was loaded with nested virtualisation. */
+export function systemFiles(
+  hypervisor: SimulatedHypervisor,
+  { contentAt }: HostPackageState,
+): (readonly [string, string])[] {
+  const { packages: { nestingDisabledAt = Number.POSITIVE_INFINITY, snapshot } = {}, boot } = hypervisor;
+  const common = [
+    ['/sys/module/kvm_intel/parameters/nested', nestingDisabledAt < boot.at ? 'N\n' : 'Y\n'] as const,
+    ...(snapshot === undefined ? [] : [['/etc/snapshot', `${snapshot}\n`] as const]),
+  ];
   if (usesRpm(hypervisor))
     return [
-      nested,
+      ...common,
       ['/etc/os-release', 'ID="almalinux"\nVERSION_ID="9.8"\n'],
       ['/var/cache/dnf/baseos-5e194c13/repodata/b2b34e5f-primary.xml.gz', ''],
+      [
+        '/var/cache/dnf/baseos-5e194c13/repodata/repomd.xml',
+        `  <data type="primary">\n    <timestamp>${Math.floor(contentAt / 1000)}</timestamp>\n  </data>\n`,
+      ],
     ];
+  const date = new Date(contentAt).toUTCString().replace('GMT', 'UTC');
   return [
-    nested,
+    ...common,
     ['/etc/os-release', 'VERSION_ID="12"\nID=debian\n'],
     ['/etc/debian_version', '12.15\n'],
-    ['/var/lib/apt/lists/mirror.example.org_dists_bookworm-security_InRelease', 'Label: Debian-Security\n'],
+    [
+      '/var/lib/apt/lists/mirror.example.org_dists_bookworm-security_InRelease',
+      `Label: Debian-Security\nDate: ${date}\n`,
+    ],
   ];
 }

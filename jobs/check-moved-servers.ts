@@ -1,30 +1,41 @@
-/** Records and reports the servers that were lost after their run had ended. Started by the daemon when it sees one. */
+/** Records and reports the lost servers and crashed machines of runs that have ended. The daemon starts it when it sees one. */
 
 import { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
-import { asSentence } from '../src/common/text/sentence.ts';
+import { asSentence, joinClauses } from '../src/common/text/sentence.ts';
 import { defineJob } from '../src/context.ts';
+import { describeCrashes } from '../src/modules/hypervisors/drain/harm/describe-crashes.ts';
 import { describeLosses, reviewSections } from '../src/modules/hypervisors/drain/harm/describe-harm.ts';
-import { reviewServers } from '../src/modules/hypervisors/drain/harm/steps/review-servers.ts';
+import { reviewMachines, reviewServers } from '../src/modules/hypervisors/drain/harm/steps/review-servers.ts';
 import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
 
 export default defineJob({
   title: 'Check the moved servers',
-  summary: 'Report the servers that were lost after their migration or restart, and stop further migrations',
+  summary:
+    'Report servers that were lost after a migration and machines that crashed after a reboot, and stop the rollout',
+  version: 2,
   options: z.strictObject({}),
 
   async run(ctx) {
     // A loss that a dry run had recorded would never be mailed.
     if (!ctx.acting)
       return ctx.report({
-        headline: 'A dry run checks no server. The daemon starts this job when it sees a loss.',
+        headline: 'A dry run checks no server. The daemon starts this job when it sees a loss or a crash.',
       });
 
-    const review = await reviewServers({ ...ctx, options: readSiteRules(ctx) });
+    const checking = { ...ctx, options: readSiteRules(ctx) };
+    // Nova may have failed together with a controller, so they are reported first.
+    await reviewMachines(checking, 'check the controllers', 'controllers');
+    const review = await reviewServers(checking);
     if (review.whyUnknown !== undefined) throw new PermanentError(review.whyUnknown);
-    const { lost } = review;
+    const { lost, crashes = [] } = review;
+    const harm = joinClauses(
+      crashes.length > 0 ? describeCrashes(crashes) : undefined,
+      lost.length > 0 ? describeLosses(lost) : undefined,
+    );
     ctx.report({
-      headline: lost.length === 0 ? 'Nova shows no new loss of a server.' : asSentence(describeLosses(lost)),
+      headline:
+        harm === '' ? 'No further server was lost, and no further machine has crashed.' : asSentence(harm),
       sections: reviewSections(review),
     });
   },

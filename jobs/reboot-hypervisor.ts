@@ -64,7 +64,8 @@ export default defineJob({
     const { hypervisor } = ctx.options;
     const result = await rebootHypervisor({ ctx, name: hypervisor });
     // A campaign checks the servers of its drains itself.
-    const servers = ctx.acting && !ctx.options.gated ? await reviewServers(ctx) : undefined;
+    const servers =
+      ctx.acting && !ctx.options.gated ? await reviewServers(ctx, { depth: 'quick' }) : undefined;
     if (ctx.options.wait) await reportEndOfWait(ctx, result);
     const { error, evidence, ...outcome } = result;
     if (ctx.options.wait) await forecastAfterWait(ctx, error);

@@ -225,6 +225,12 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     return this.#host(name).asService();
   }
 
+  async serviceStates(names: readonly string[]) {
+    return new Map(
+      names.flatMap((name) => (this.hosts.has(name) ? [[name, this.#host(name).asService()] as const] : [])),
+    );
+  }
+
   async address(name: string): Promise<string> {
     return `192.0.2.${[...this.hosts.values()].indexOf(this.#host(name)) + 1}`;
   }

@@ -75,6 +75,10 @@ export abstract class FakeHostServices implements HostServices {
     return this.recovering;
   }
 
+  async failedGuests() {
+    return [];
+  }
+
   async setOnMaintenance({ id }: Pick<FailoverHost, 'id'>, onMaintenance: boolean): Promise<void> {
     if (this.recovering.length > 0)
       throw conflict(`Host ${id} can't be updated as it is in-use to process notifications.`);

@@ -114,7 +114,15 @@ export function narrowQuestionsContract(open: () => Bench): void {
     expect((await cloud.hypervisorNames()).toSorted()).toEqual(hv);
     expect(await cloud.hypervisorNames('nowhere')).toEqual([]);
     for (const name of hv) expect(await cloud.hypervisorNames(shortName(name))).toEqual([name]);
-    expect(byName(await cloud.trackedServers())).toEqual(byName(whole.servers));
+    const updatedAt = expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:]{8}Z$/);
+    const [trackedServers, services] = [
+      await cloud.trackedServers(),
+      await newClient().serviceStates([...hv, 'nowhere']),
+    ];
+    expect(byName(trackedServers.map((server) => ({ updatedAt, ...server })))).toEqual(
+      byName(whole.servers).map((server) => ({ ...server, updatedAt })),
+    );
+    expect([...services].map(([name, { up }]) => [name, up])).toEqual(hv.map((name) => [name, true]));
     for (const name of hv)
       expect(await cloud.serversOn(name)).toEqual(
         whole.servers.filter(({ hypervisor }) => hypervisor === name),

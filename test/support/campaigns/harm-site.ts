@@ -3,6 +3,10 @@ import { onTestFinished } from 'vitest';
 import checkMovedServers from '../../../jobs/check-moved-servers.ts';
 import { BREAKERS } from '../../../src/core/breakers/breakers.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
+import type { BackgroundContext } from '../../../src/core/installation/background-work.ts';
+import { harmWatch } from '../../../src/modules/hypervisors/drain/harm/clients/watch-between-runs.ts';
+import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
+import { readOpenStackSettings } from '../../../src/modules/openstack/api/settings/settings.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import type { FaultRule } from '../../../src/simulation/cloud/failures.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
@@ -10,7 +14,7 @@ import { deleteServer, startServer, stopServer } from '../../../src/simulation/c
 import { DEFRAGMENT_JOBS } from '../defragment-jobs.ts';
 import { ON_DEMAND_JOBS } from '../on-demand.ts';
 import { REBOOT_JOBS } from '../reboot-jobs.ts';
-import { openRehearsal } from '../rehearsal.ts';
+import { openRehearsal, type Rehearsal } from '../rehearsal.ts';
 
 interface Layout {
   readonly seed?: number;
@@ -20,6 +24,9 @@ interface Layout {
   readonly zones?: readonly string[];
   readonly faults?: readonly FaultRule[];
 }
+
+/** The kernel that every hypervisor boots next. */
+export const NEW_KERNEL = '6.1.0-28-amd64';
 
 export const OWNER_ACTIONS = ['stop', 'reboot', 'delete', 'rebuild'] as const;
 
@@ -58,6 +65,7 @@ export async function openHarmSite({
   world.state.faults.rules.push(...structuredClone(faults));
   return {
     ...site,
+    ...openDaemonWatch(site),
     world,
     campaign: (options: Record<string, Json> = {}) =>
       site.play('reboot-hypervisors', { limit: 100, pollMs: 10_000, ...options }),
@@ -69,10 +77,12 @@ export async function openHarmSite({
       [...(await site.control.rows(BREAKERS))]
         .flatMap(([name, { state }]) => (state === 'open' ? [name] : []))
         .toSorted(),
-    /** Nova refuses unless the server is running and idle. A rebuild fails, and leaves the server in ERROR. */
-    actAsOwner(this: void, id: string, action: (typeof OWNER_ACTIONS)[number]): boolean {
+    /** Nova refuses unless the server is idle and in a state for it. A rebuild fails, and leaves the server in ERROR. */
+    actAsOwner(this: void, id: string, action: (typeof OWNER_ACTIONS)[number] | 'start'): boolean {
       const server = world.server(id);
-      if (server?.vmState !== 'active' || server.task !== null) return false;
+      const isInState =
+        action === 'delete' || server?.vmState === (action === 'start' ? 'stopped' : 'active');
+      if (server?.task !== null || !isInState) return false;
       const at = world.now;
       world.state.actions?.push({
         server: id,
@@ -83,6 +93,7 @@ export async function openHarmSite({
         at,
       });
       if (action === 'stop') stopServer(world, server);
+      if (action === 'start') startServer(world, server);
       if (action === 'delete') deleteServer(world, server);
       if (action === 'reboot') {
         startServer(world, server);
@@ -93,6 +104,30 @@ export async function openHarmSite({
         server.domain!.running = false;
       }
       return true;
+    },
+  };
+}
+
+/** The daemon's watch between runs, with a client of its own. */
+function openDaemonWatch({ simulator, engine, pass }: Rehearsal) {
+  const { env, inProcess } = simulator;
+  /** The paths that the watch has requested. */
+  const requests: string[] = [];
+  const cloud = openStackCloud(readOpenStackSettings({ env, cwd: '/', home: '/' }), (request) => {
+    requests.push(request.url.pathname);
+    return inProcess.exchange(request);
+  });
+  const task = harmWatch({
+    clientsOf: () => ({ cloud, host: (name: string) => inProcess.host(name) }),
+    engine: () => engine,
+  } as unknown as BackgroundContext);
+  return {
+    requests,
+    async watchFor(this: void, ms: number): Promise<void> {
+      for (let passed = 0; passed < ms; passed += task.everyMs) {
+        await task.work();
+        await pass(task.everyMs);
+      }
     },
   };
 }

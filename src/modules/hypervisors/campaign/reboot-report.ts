@@ -106,9 +106,11 @@ export function describeNight(night: CampaignResult): StructuredReport {
   // The first section has the hypervisors that failed on earlier nights. They join tonight's failures.
   const [earlierFailures, ...obstacleSections] = obstructedSections(tally.obstructed, at.getTime());
   const disabled = newlyDisabled(night);
-  const hasLostServer = ({ name }: RebootOutcome) =>
-    night.servers?.lost.some(({ isBlamed, hypervisor }) => isBlamed && hypervisor === name);
-  const withLostServer = tally.rebooted.filter(hasLostServer);
+  const harmAfter = ({ name }: RebootOutcome): string | undefined => {
+    if (night.servers?.crashes?.some((crash) => crash.name === name)) return 'it crashed';
+    const hasLoss = night.servers?.lost.some(({ isBlamed, hypervisor }) => isBlamed && hypervisor === name);
+    return hasLoss ? 'a server was lost on it' : undefined;
+  };
   const sections = [
     campaignSection('attention', [
       ...tally.failed.map(failureItem),
@@ -117,10 +119,10 @@ export function describeNight(night: CampaignResult): StructuredReport {
     ]),
     ...reviewSections(night.servers),
     campaignSection('rebooted', [
-      ...rebootedItems(tally.rebooted.filter((outcome) => !hasLostServer(outcome))),
-      ...withLostServer.map(({ name }) => ({
-        subject: name,
-        text: 'It passed its checks, but then a server was lost on it.',
+      ...rebootedItems(tally.rebooted.filter((outcome) => !harmAfter(outcome))),
+      ...tally.rebooted.filter(harmAfter).map((outcome) => ({
+        subject: outcome.name,
+        text: `It passed its checks, but then ${harmAfter(outcome)}.`,
       })),
       ...otherRunItems(byOthers, 'rebooted'),
     ]),
@@ -152,7 +154,8 @@ export function describeNight(night: CampaignResult): StructuredReport {
  */
 export function hasNews(night: CampaignResult): boolean {
   const { outcomes, plan, red: isUnhealthy } = night;
-  if (night.servers?.lost.length || night.announcedServers?.length) return true;
+  if (night.servers?.lost.length || night.servers?.crashes?.length || night.announcedServers?.length)
+    return true;
   const isChanged = outcomes.some(
     ({ verdict }) => verdict !== Verdict.notNeeded && verdict !== Verdict.notStarted,
   );
@@ -174,6 +177,8 @@ export function nightSubject(night: CampaignResult, date: string): string {
   const parts: string[] = [];
   if (night.cancelled) parts.push('Campaign cancelled');
   if (night.red) parts.push('Campaign stopped by a health check');
+  const crashed = new Set(night.servers?.crashes?.map(({ name }) => name));
+  if (crashed.size > 0) parts.push(`${formatCount(crashed.size, 'machine')} crashed`);
   if (lost > 0) parts.push(`${formatCount(lost, 'server')} lost`);
   const shown = counts.filter(([count]) => count > 0);
   for (const [index, [count, singular, plural = singular]] of shown.entries()) {

@@ -9,7 +9,7 @@ import type { CampaignResult } from '../campaign/night-tally.ts';
 import { describeNight, hasNews, nightSubject } from '../campaign/reboot-report.ts';
 import { countStates } from '../campaign/report-parts.ts';
 import { failingDrainsSections } from '../drain/decision-mails.ts';
-import { describeLosses } from '../drain/harm/describe-harm.ts';
+import { describeStoppingHarm } from '../drain/harm/describe-harm.ts';
 import { Verdict } from '../names/verdict.ts';
 import { needsSomebody } from '../state/obstacles.ts';
 import { daysUnpatched } from '../state/obstructed.ts';
@@ -51,13 +51,13 @@ export function nightMail(
   );
   const showRun = site.runId === undefined ? undefined : showAction(site.runId);
   const details = moves && { label: 'See the details', ...showRun, path: `/nights/${date}` };
-  const lost = result.servers?.lost.filter(({ isBlamed }) => isBlamed) ?? [];
+  const harm = describeStoppingHarm(result.servers);
   // Failures come first. Decisions and deadlines go before the lists of hypervisors, which can fill several screens.
   const routineStart = sections.findIndex(({ key }) => key === 'rebooted');
   const mailSections: ReportSection[] = [
     {
       key: 'migrations',
-      text: lost.length > 0 ? asSentence(describeLosses(lost)) : describeMoves(moves ?? {}),
+      text: harm === undefined ? describeMoves(moves ?? {}) : asSentence(harm),
     },
     ...sections.slice(0, routineStart),
     ...decisions,
@@ -67,7 +67,7 @@ export function nightMail(
   return {
     ...operatorMail({ ...site, zone: result.zone }, subject, { headline, sections: mailSections }, details),
     attachments: attachments.length === 0 ? undefined : attachments,
-    reportsFailure: lost.length > 0 || result.outcomes.some(({ verdict }) => verdict === Verdict.failed),
+    reportsFailure: harm !== undefined || result.outcomes.some(({ verdict }) => verdict === Verdict.failed),
   };
 }
 

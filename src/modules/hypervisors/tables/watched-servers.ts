@@ -5,8 +5,6 @@ import { defineTable } from '../../../core/engine/table-name.ts';
 export const WATCHED_SERVERS = defineTable<WatchedServer>('watched-servers');
 /** The servers that were recently lost, by id. */
 export const LOST_SERVERS = defineTable<LostServer>('lost-servers');
-/** The hypervisors on which no guest has stayed well since their reboot, by name. */
-export const UNTRIED_HOSTS = defineTable<{ readonly firstGuestAt?: string }>('untried-hosts');
 
 export type WatchedServer = {
   readonly id: string;
@@ -23,14 +21,21 @@ export type WatchedServer = {
   readonly staleVolumes?: readonly string[];
   /** It has answered the probe of the option `monitor` afterwards. */
   readonly hasResponded?: true;
+  /** It was deleted afterwards, so nothing says whether it was well. */
+  readonly isDeleted?: true;
 };
 
 export type Symptom =
   | { readonly kind: 'error' | 'paused' }
-  | { readonly kind: 'stopped'; readonly at?: string }
+  /** `afterwards`: what its owner or Masakari had done about it when the loss was noticed. */
+  | { readonly kind: 'stopped'; readonly at?: string; readonly afterwards?: 'started' | 'deleted' }
+  /** Its hypervisor went down or booted. Nova may have resumed the server since, or have rebuilt it elsewhere. */
+  | { readonly kind: 'host-crashed' | 'evacuated'; readonly at: string }
   | { readonly kind: 'silent'; readonly address: string };
 
-export type LostServer = WatchedServer & {
+export type LostServer = Omit<WatchedServer, 'work'> & {
+  /** `hosted`: Nightshift has not touched the server, but has rebooted its hypervisor. */
+  readonly work: WatchedServer['work'] | 'hosted';
   readonly symptom: Symptom;
   readonly noticedAt: string;
   /** Whether the loss is put down to Nightshift's work. Otherwise it may be a coincidence. */

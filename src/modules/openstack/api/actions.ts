@@ -32,7 +32,7 @@ const Action = z.object({
   }),
 });
 
-/** Newest first. Empty if the server no longer exists. */
+/** Newest first. Empty if Nova has no record of the server. */
 export async function listActions(session: Session, serverId: string): Promise<ServerAction[]> {
   const path = `/servers/${serverId}/os-instance-actions`;
   const all = await unlessGone(session({ service: 'compute', method: 'GET', path }, Actions));
@@ -41,7 +41,8 @@ export async function listActions(session: Session, serverId: string): Promise<S
     id,
     action,
     ours: self !== undefined && by === self,
-    ...(by === null && { byNova: true, at: at ? utc(at) : undefined }),
+    ...(by === null && { byNova: true }),
+    ...(at && { at: utc(at) }),
   }));
 }
 

@@ -18,12 +18,13 @@ import {
   needService,
   needServices,
   readDisableReasons,
+  readServiceStates,
   searchNodes,
   serviceHostOf,
   setService,
   toComputeService,
 } from './hypervisors.ts';
-import { listFailoverHosts, listRecoveringHosts, setOnMaintenance } from './masakari.ts';
+import { listFailedGuests, listFailoverHosts, listRecoveringHosts, setOnMaintenance } from './masakari.ts';
 import { abort, forceComplete, listMigrations, listOpenMigrations, readProgress } from './migrations.ts';
 import { readNetwork } from './network.ts';
 import { readNodes } from './nodes.ts';
@@ -98,6 +99,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     },
 
     service: async (hypervisor) => toComputeService(await needService(session, hypervisor)),
+    serviceStates: (hypervisors) => readServiceStates(session, hypervisors),
     address: async (hypervisor) => (await needNode(session, hypervisor)).address,
     network: () => readNetwork(session),
     agents: (hypervisor) => readAgents(session, hypervisor),
@@ -172,6 +174,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     removeRouter: (routerId, agentId) => removeRouter(session, routerId, agentId),
     failoverHosts: () => listFailoverHosts(session),
     recoveringHosts: (segmentId) => listRecoveringHosts(session, segmentId),
+    failedGuests: (since) => listFailedGuests(session, since),
     setOnMaintenance: (host, onMaintenance) => setOnMaintenance(session, host, onMaintenance),
   };
 

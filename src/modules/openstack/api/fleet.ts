@@ -2,7 +2,7 @@
 
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
-import type { Cloud, Fleet, Server } from '../fleet/cloud.ts';
+import type { Cloud, Fleet, Server, TrackedServer } from '../fleet/cloud.ts';
 import type { ReadAttachments } from './attachments.ts';
 import { listServerGroups } from './groups.ts';
 import { assertCellsRespond, needServices } from './hypervisors.ts';
@@ -38,14 +38,28 @@ export function openFleetReader(
   readAttachments: ReadAttachments,
 ): Pick<Cloud, 'fleet' | 'trackedFleet' | 'trackedServers'> {
   let known: KnownServers | undefined;
+  /** When Nova last changed each server, by id. */
+  const updated = new Map<string, string>();
   return { fleet: () => read('all'), trackedFleet: (fresh = []) => read(fresh), trackedServers };
 
-  async function trackedServers(): Promise<readonly Server[]> {
+  async function trackedServers(): Promise<readonly TrackedServer[]> {
+    return (await readServers()).map((server) => ({ ...server, updatedAt: updated.get(server.id) }));
+  }
+
+  function noteChanges(rows: readonly ServerRow[]): void {
+    for (const row of rows) {
+      if (!exists(row)) updated.delete(row.id);
+      else if (row.updated > (updated.get(row.id) ?? '')) updated.set(row.id, row.updated);
+    }
+  }
+
+  async function readServers(): Promise<readonly Server[]> {
     const base = known;
     if (base !== undefined) await assertCellsRespond(session, base.sample);
     if (base === undefined || !isUsable(base, session.novaTime())) return (await read([])).servers;
     const rows = await listServerRows(session, changesSince(base));
     await assertCellsRespond(session, base.sample);
+    noteChanges(rows);
     const listed = new Map(rows.map((row) => [row.id, exists(row) ? toServer(row) : undefined]));
     return mergeServers(base.servers, { listed, relisted: [] });
   }
@@ -95,6 +109,7 @@ export function openFleetReader(
       (row) => traits.get(row[HYPERVISOR] ?? '') ?? [],
       earlier,
     );
+    noteChanges(rows);
     const share = openSharing();
     for (const row of rows) {
       const server = exists(row) ? share(toServer(row, attachments.get(row.id))) : undefined;

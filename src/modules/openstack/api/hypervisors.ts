@@ -5,7 +5,7 @@
  * `need…` throw instead of returning a missing or incomplete result.
  */
 import { z } from 'zod';
-import type { ComputeService } from '../fleet/cloud.ts';
+import type { ComputeService, ServiceState } from '../fleet/cloud.ts';
 import { OpenStackError, unlessGone } from './error.ts';
 import { readPages } from './pages.ts';
 import type { ServiceCall, Session } from './session.ts';
@@ -256,6 +256,26 @@ export async function readDisableReasons(session: Session): Promise<Map<string, 
   );
 }
 
+/** Searching for more hypervisors than this one by one costs more than listing all. */
+const MOST_SEARCHES = 5;
+
+/** By the name of the hypervisor. Throws like `needServices`. */
+export async function readServiceStates(
+  session: Session,
+  names: readonly string[],
+): Promise<Map<string, ServiceState>> {
+  const services = new Map((await needServices(session)).map((service) => [service.host, service]));
+  const unknown = names.filter((name) => knownHostOf(session, name) === undefined);
+  if (unknown.length > MOST_SEARCHES) await listNodes(session, [...services.keys()]);
+  else for (const name of unknown) await searchNodes(session, name);
+  return new Map(
+    names.flatMap((name) => {
+      const service = services.get(knownHostOf(session, name) ?? '');
+      return service === undefined ? [] : [[name, toServiceState(service)]];
+    }),
+  );
+}
+
 /** Hosts in cells that do not respond to Nova. */
 export function silentHosts(services: readonly Pick<NovaService, 'status' | 'host'>[]): string[] {
   return services.filter((service) => service.status === 'UNKNOWN').map((service) => service.host);
@@ -270,12 +290,14 @@ export function silentCell(hosts: readonly string[]): OpenStackError {
 }
 
 export function toComputeService(service: ServiceOfNode): ComputeService {
+  const { id, nodeId: hypervisorId, forced_down: forcedDown } = service;
+  return { id, hypervisorId, forcedDown, ...toServiceState(service) };
+}
+
+function toServiceState(service: KnownService): ServiceState {
   return {
-    id: service.id,
-    hypervisorId: service.nodeId,
     up: service.state === 'up',
     ...(service.status === 'disabled' && { disabled: service.disabled_reason ?? '' }),
-    forcedDown: service.forced_down,
     // A service without any heartbeat counts as the oldest.
     heardAt: service.updated_at ? utc(service.updated_at) : new Date(0).toISOString(),
   };

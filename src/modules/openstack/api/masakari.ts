@@ -1,13 +1,26 @@
 /** Masakari's failover segments, their hosts, and the failures that it is handling. */
 import { z } from 'zod';
-import type { FailoverHost } from '../fleet/host-services.ts';
+import type { FailoverHost, HostServices } from '../fleet/host-services.ts';
+import { OpenStackError } from './error.ts';
 import { hypervisorsByHost } from './hypervisors.ts';
 import type { Session } from './session.ts';
+import { utc } from './time.ts';
 
 const Named = z.object({ uuid: z.string(), name: z.string() });
 const Segments = z.object({ segments: z.array(Named) });
 const Hosts = z.object({ hosts: z.array(Named.extend({ on_maintenance: z.boolean() })) });
 const Notifications = z.object({ notifications: z.array(z.object({ source_host_uuid: z.string() })) });
+const GuestEvents = z.object({
+  notifications: z.array(
+    z.object({
+      generated_time: z.string(),
+      payload: z.object({ instance_uuid: z.string().optional(), vir_domain_event: z.string().optional() }),
+    }),
+  ),
+});
+
+/** The monitor reports every event of a guest, but Masakari recovers it only after these. */
+const FAILURES: ReadonlySet<unknown> = new Set(['STOPPED_FAILED', 'IO_ERROR_REPORT']);
 
 /** While a segment has a notification in one of these states, Masakari refuses changes to its hosts. */
 const UNFINISHED = ['new', 'running', 'error'];
@@ -39,6 +52,26 @@ export async function listRecoveringHosts(session: Session, segmentId: string): 
   }
   if (failed.size === 0) return [];
   return (await listHosts(session, segmentId)).flatMap(({ uuid, name }) => (failed.has(uuid) ? [name] : []));
+}
+
+/** Reads one page, which has the oldest 1,000 notifications. Masakari answers only administrators. */
+export async function listFailedGuests(
+  session: Session,
+  since: string,
+): ReturnType<HostServices['failedGuests']> {
+  if (!(await session.has('instance_ha'))) return [];
+  const query = { type: 'VM', 'generated-since': since, sort_dir: 'asc' };
+  try {
+    const { notifications } = await get(session, '/notifications', GuestEvents, query);
+    return notifications.flatMap(({ generated_time: at, payload }) =>
+      payload.instance_uuid !== undefined && FAILURES.has(payload.vir_domain_event)
+        ? [{ serverId: payload.instance_uuid, at: utc(at) }]
+        : [],
+    );
+  } catch (error) {
+    if (error instanceof OpenStackError && error.status === 403) return [];
+    throw error;
+  }
 }
 
 export async function setOnMaintenance(

@@ -99,6 +99,9 @@ export interface ProjectDirectory {
   readonly isComplete: boolean;
 }
 
+/** `updatedAt` is when Nova last changed its record, ISO 8601 in UTC, in whole seconds. */
+export type TrackedServer = ListedServer & { readonly updatedAt?: string | undefined };
+
 /** The unnumbered request group of a flavor. Numbered groups stand for devices, and are left to Nova's scheduler. */
 export interface ExtraRequest {
   /** Amounts by resource class, such as a licence or a reservation. */
@@ -151,6 +154,8 @@ export interface ComputeService {
   readonly heardAt: string;
 }
 
+export type ServiceState = Pick<ComputeService, 'up' | 'disabled' | 'heardAt'>;
+
 /** A Neutron agent on one host. */
 export interface NetworkAgent {
   /** `neutron-dhcp-agent`; unique per host. */
@@ -201,7 +206,7 @@ export interface ServerAction {
   readonly ours: boolean;
   /** Requested by no user: Nova records a stop when it finds that a guest no longer runs. */
   readonly byNova?: true;
-  /** When it began, ISO 8601 in UTC. Only set with `byNova`. */
+  /** When it began, ISO 8601 in UTC. */
   readonly at?: string;
 }
 
@@ -291,7 +296,7 @@ export interface Cloud extends HostServices {
    */
   trackedFleet(fresh?: readonly string[]): Promise<Fleet>;
   /** The servers of `trackedFleet`, as `allServers` has them. Lists nothing else, so the cost is that of the changes. */
-  trackedServers(): Promise<readonly ListedServer[]>;
+  trackedServers(): Promise<readonly TrackedServer[]>;
   /** All hypervisors with their capacity. Lists no servers. Errors as for `fleet`. */
   hypervisors(): Promise<readonly Hypervisor[]>;
   /** The names of all hypervisors, or of those whose name contains `part`. Asks only Nova. Errors as for `fleet`. */
@@ -304,6 +309,8 @@ export interface Cloud extends HostServices {
   serverGroups(): Promise<readonly ServerGroup[]>;
   /** The hypervisor's compute service, never cached. Permanent error if there is no such hypervisor. */
   service(hypervisor: string): Promise<ComputeService>;
+  /** The compute services of these hypervisors from one list, without those that no longer exist. Errors as for `fleet`. */
+  serviceStates(hypervisors: readonly string[]): Promise<ReadonlyMap<string, ServiceState>>;
   /** The IP address that the hypervisor reports to Nova, if any. Errors as for `service`. */
   address(hypervisor: string): Promise<string | undefined>;
   /** The reasons of all disabled hypervisors, by name. Much cheaper than `fleet`. */
@@ -369,7 +376,7 @@ export interface Cloud extends HostServices {
   stop(serverId: string): Promise<void>;
   /** Starts a stopped server. Not an error if it is already running. */
   start(serverId: string): Promise<void>;
-  /** Actions on a server, newest first; empty if it no longer exists. */
+  /** Actions on a server, newest first. Nova keeps those of a deleted server until it archives them. */
   actions(serverId: string): Promise<readonly ServerAction[]>;
   /** Ids of the server's volumes with a second attachment, which a migration leaves if the source cannot be detached. */
   volumesAttachedTwice(serverId: string): Promise<readonly string[]>;

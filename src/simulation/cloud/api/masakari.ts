@@ -56,7 +56,7 @@ function changeHost(
   return { status: 200, body: { host: hostRow(masakari, hypervisor) } };
 }
 
-/** Newest first. */
+/** Newest first, unless `sort_dir` says otherwise. */
 function listNotifications(
   world: World,
   { notifications }: SimulatedMasakari,
@@ -75,5 +75,5 @@ function listNotifications(
       payload,
       generated_time: novaTime(at),
     }));
-  return { status: 200, body: { notifications: rows.toReversed() } };
+  return { status: 200, body: { notifications: query.get('sort_dir') === 'asc' ? rows : rows.toReversed() } };
 }

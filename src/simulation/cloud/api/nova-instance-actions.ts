@@ -47,9 +47,10 @@ export function recordAbort(
   });
 }
 
-/** Newest first. */
+/** Newest first. Administrators also get those of a deleted server. */
 async function listActions(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
-  await reachServer(world, call, id);
+  const isDeleted = world.state.deleted?.some((server) => server.id === id);
+  if (!isDeleted || call.token.user.role !== 'admin') await reachServer(world, call, id);
   const rows = [
     ...migrationsOf(world, id).map((migration) => ({
       at: migration.createdAt,

@@ -2,10 +2,6 @@
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
-import type { BackgroundContext } from '../../../../src/core/installation/background-work.ts';
-import { harmWatch } from '../../../../src/modules/hypervisors/drain/harm/clients/watch-between-runs.ts';
-import { openStackCloud } from '../../../../src/modules/openstack/api/cloud.ts';
-import { readOpenStackSettings } from '../../../../src/modules/openstack/api/settings/settings.ts';
 import type { FaultRule } from '../../../../src/simulation/cloud/failures.ts';
 import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
 
@@ -13,30 +9,8 @@ import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
 async function openAfterCampaign(faults: readonly FaultRule[], limit = 2) {
   const site = await openHarmSite({ faults });
   expect((await site.campaign({ limit })).state).toBe('succeeded');
-  const { env, inProcess } = site.simulator;
-  const nova = openStackCloud(readOpenStackSettings({ env, cwd: '/', home: '/' }), (request) =>
-    inProcess.exchange(request),
-  );
-  const requests: string[] = [];
-  const cloud = {
-    trackedServers: () => (requests.push('servers'), nova.trackedServers()),
-    actions: (id: string) => (requests.push('actions'), nova.actions(id)),
-  };
-  const task = harmWatch({
-    clientsOf: () => ({ cloud }),
-    engine: () => site.engine,
-  } as unknown as BackgroundContext);
-  return {
-    ...site,
-    requests,
-    alarms: async () => (await site.mails()).filter(({ subject }) => subject.includes('lost on')),
-    async watchFor(ms: number) {
-      for (let passed = 0; passed < ms; passed += task.everyMs) {
-        await task.work();
-        await site.pass(task.everyMs);
-      }
-    },
-  };
+  const alarms = async () => (await site.mails()).filter(({ subject }) => subject.includes('lost on'));
+  return { ...site, alarms };
 }
 
 it('raises the alarm within minutes if guests die after the campaign has ended', async () => {
@@ -68,18 +42,19 @@ it('leaves a single late shutdown to the next report, and asks Nova about each s
 
   expect((await site.runs()).map(({ job }) => job)).not.toContain('check-moved-servers');
   expect([await site.alarms(), await site.openBreakers()]).toEqual([[], []]);
-  expect(site.requests.filter((request) => request === 'actions')).toHaveLength(2);
+  expect(site.requests.filter((path) => path.endsWith('/os-instance-actions'))).toHaveLength(2);
 });
 
-it('asks Nova only until five days after the last move', async () => {
+it('asks Nova only until a week after the last reboot', async () => {
   const site = await openAfterCampaign([], 1);
   await site.pass(4 * DAY_MS);
   await site.campaign({ limit: 1 });
 
-  await site.pass(2 * DAY_MS);
+  await site.pass(6 * DAY_MS);
   await site.watchFor(MINUTE_MS);
-  await site.pass(4 * DAY_MS);
-  await site.watchFor(MINUTE_MS);
+  expect(site.requests.splice(0)).not.toEqual([]);
 
-  expect(site.requests).toEqual(['servers']);
+  await site.pass(DAY_MS);
+  await site.watchFor(MINUTE_MS);
+  expect(site.requests).toEqual([]);
 });

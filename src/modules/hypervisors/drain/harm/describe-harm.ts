@@ -7,13 +7,20 @@ import { type MailSite, operatorMail } from '../../../../core/reports/operator-m
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { joinSentences, reportText } from '../../../../core/reports/text.ts';
 import { enableCommand } from '../../compute-service/disable-reason.ts';
+import type { MachineCrash } from '../../state/crashes.ts';
 import { ALL_REBOOTS, kernelBreaker } from '../../state/reboot-breakers.ts';
 import type { LostServer, Symptom, WatchedServer } from '../../tables/watched-servers.ts';
+import { crashSection, describeCrashes } from './describe-crashes.ts';
+import { isHostFailure } from './judge-servers.ts';
 
 /** What has become of the servers that a run has moved or restarted. */
 export type ServerReview = {
   /** Includes servers of earlier runs whose loss was noticed during this one. */
   readonly lost: readonly LostServer[];
+  /** The machines whose crash was noticed during this run. Absent in journals of earlier releases, as is `deleted`. */
+  readonly crashes?: readonly MachineCrash[];
+  /** How many servers were deleted afterwards. */
+  readonly deleted?: number;
   /** How many servers show no harm. */
   readonly well: number;
   /** How many of those have answered the probe of the option `monitor`. */
@@ -25,6 +32,9 @@ export type ServerReview = {
 };
 
 const MAX_NAMED = 3;
+/** A power cut can cost thousands of servers. */
+const MAX_LISTED = 100;
+const AFTERWARDS = { started: 'It has been started again', deleted: 'It has been deleted since' } as const;
 const COINCIDENCE = 'It ran for a while first, so its owner may be the cause';
 
 /** Completes a sentence about the server. */
@@ -36,18 +46,35 @@ export function describeSymptom(symptom: Symptom): string {
       return 'is stuck in a paused state';
     case 'stopped':
       return 'stopped running';
+    case 'host-crashed':
+      return 'went down with its hypervisor';
+    case 'evacuated':
+      return 'was evacuated from its failed hypervisor';
     case 'silent':
       return `no longer responds at ${symptom.address}`;
   }
 }
 
-function describeLoss({ name, symptom, work, hypervisor }: LostServer): string {
+function describeLoss(loss: LostServer): string {
+  const { name, symptom, work, hypervisor } = loss;
+  if (work === 'hosted' || isHostFailure(loss)) return `${name} ${describeSymptom(symptom)} ${hypervisor}`;
   const after = {
     moved: 'its migration to',
     restarted: 'its restart on',
     stayed: 'its failed migration off',
   };
   return `${name} ${describeSymptom(symptom)} after ${after[work]} ${hypervisor}`;
+}
+
+/** The harm that has opened a breaker; undefined if there is none. */
+export function describeStoppingHarm(review: ServerReview | undefined): string | undefined {
+  const crashes = review?.crashes?.filter(({ isBlamed }) => isBlamed) ?? [];
+  const lost = review?.lost.filter(({ isBlamed }) => isBlamed) ?? [];
+  if (crashes.length + lost.length === 0) return undefined;
+  return joinClauses(
+    crashes.length > 0 ? describeCrashes(crashes) : undefined,
+    lost.length > 0 ? describeLosses(lost) : undefined,
+  );
 }
 
 export function describeLosses(lost: readonly LostServer[]): string {
@@ -57,20 +84,51 @@ export function describeLosses(lost: readonly LostServer[]): string {
 
 function lossItem(loss: LostServer, remark?: string): ReportItem {
   const { id, hypervisor, symptom, isBlamed } = loss;
-  const command = `openstack server ${symptom.kind === 'stopped' ? 'start' : 'reboot --hard'} ${id}`;
+  const isStopped = symptom.kind === 'stopped' || symptom.kind === 'host-crashed';
+  const command = `openstack server ${isStopped ? 'start' : 'reboot --hard'} ${id}`;
+  const afterwards =
+    symptom.kind === 'stopped' && symptom.afterwards ? AFTERWARDS[symptom.afterwards] : undefined;
+  const mayBeDown = afterwards === undefined && symptom.kind !== 'evacuated';
+  const mayBeCoincidence = !isBlamed && !isHostFailure(loss);
   return {
     code: 'server-lost',
     facts: { server: id, hypervisor, symptom: symptom.kind },
-    text: asSentence(joinClauses(describeLoss(loss), isBlamed ? undefined : COINCIDENCE, remark)),
-    actions: isBlamed ? [{ label: `If it is still down once ${hypervisor} is repaired, run`, command }] : [],
+    text: asSentence(
+      joinClauses(describeLoss(loss), mayBeCoincidence ? COINCIDENCE : undefined, afterwards, remark),
+    ),
+    actions:
+      mayBeDown && !mayBeCoincidence
+        ? [{ label: `If it is still down once ${hypervisor} is repaired, run`, command }]
+        : [],
   };
 }
 
-/** For a report about the server itself. Nova records the time of a stop, but not of the other symptoms. */
+/** With `owners`, it says of each server whose it is. */
+export function lossSection(lost: readonly LostServer[], owners?: Alarm['owners']): ReportSection {
+  const items = lost.slice(0, MAX_LISTED).map((loss) => {
+    const owner = owners?.[loss.id]?.email;
+    return lossItem(
+      loss,
+      owners && (owner ? `Its owner, ${owner}, has not been told` : 'Its owner is unknown'),
+    );
+  });
+  const others = lost.length - items.length;
+  const rest = {
+    text: `${formatCount(others, 'more server was', 'more servers were')} lost. \`nightshift why SERVER\` shows each loss.`,
+  };
+  return {
+    key: 'lost',
+    title: 'Lost servers',
+    state: 'needs you',
+    items: others > 0 ? [...items, rest] : items,
+  };
+}
+
+/** For a report about the server itself. The time of a stop or a crash is known, but not that of the other symptoms. */
 export function datedLossItem(loss: LostServer): ReportItem {
   const { symptom, noticedAt } = loss;
   const when =
-    symptom.kind === 'stopped' && symptom.at !== undefined
+    'at' in symptom && symptom.at !== undefined
       ? reportText`This server was lost on ${{ at: symptom.at }}.`
       : reportText`Nightshift noticed the loss of this server on ${{ at: noticedAt }}.`;
   const item = lossItem(loss);
@@ -80,19 +138,19 @@ export function datedLossItem(loss: LostServer): ReportItem {
 export function reviewSections(review: ServerReview | undefined): ReportSection[] {
   if (review === undefined) return [];
   return [
-    {
-      key: 'lost',
-      title: 'Lost servers',
-      state: 'needs you',
-      items: review.lost.map((loss) => lossItem(loss)),
-    },
+    crashSection(review.crashes ?? []),
+    lossSection(review.lost),
     {
       key: 'volumes',
       title: 'Volumes that were not detached',
       state: 'needs you',
       items: (review.stillAttached ?? []).flatMap(volumeItems),
     },
-    { key: 'watched', title: 'Servers afterwards', text: describeWellServers(review) },
+    {
+      key: 'watched',
+      title: 'Servers afterwards',
+      text: [describeWellServers(review), describeDeleted(review)].filter(Boolean).join(' '),
+    },
   ];
 }
 
@@ -120,6 +178,13 @@ function describeWellServers({ well, responded, whyUnknown }: ServerReview): str
   return `${inNova} ${responded} responded over the network.${others}`;
 }
 
+function describeDeleted({ deleted = 0 }: ServerReview): string {
+  if (deleted === 0) return '';
+  const [servers, they] =
+    deleted === 1 ? ['1 server was', 'it was'] : [`${deleted} servers were`, 'they were'];
+  return `${servers} deleted after the work, so it is unknown whether ${they} well.`;
+}
+
 interface Alarm {
   readonly lost: readonly LostServer[];
   /** Mail addresses by server id. */
@@ -136,14 +201,10 @@ export function lossMail(site: MailSite, alarm: Alarm): Mail {
   const subject = `${formatCount(lost.length, 'server was', 'servers were')} lost on ${hosts}`;
   const blamed = lost.filter(({ isBlamed }) => isBlamed);
   const until = blamed.length > 0 ? 'until you reset the breaker' : 'until its next run';
-  const servers = lost.map((loss) => {
-    const owner = owners[loss.id]?.email;
-    return lossItem(loss, owner ? `Its owner, ${owner}, has not been told` : 'Its owner is unknown');
-  });
   return operatorMail(site, subject, {
     headline: `${subject}. Nightshift has stopped migrating servers ${until}.`,
     sections: [
-      { key: 'lost', title: 'Lost servers', state: 'needs you', items: servers },
+      lossSection(lost, owners),
       {
         key: 'attention',
         title: 'What to do',

@@ -65,12 +65,53 @@ export function unlessCausedByUser(symptom: Symptom, actions: readonly ServerAct
   return isUntouched ? symptom : undefined;
 }
 
+/** After these, the server may be on a hypervisor that Nightshift has not chosen. */
+const RELOCATIONS = new Set(['live-migration', 'migrate', 'resize', 'shelve', 'shelveOffload']);
+const STARTS = new Set(['start', 'reboot', 'rebuild']);
+
+type DatedAction = ServerAction & { readonly at: string };
+
+/** What was done to the server where the work has left it, oldest first. `actions` are newest first. */
+export function listActionsDuringWatch(
+  { since }: WatchedServer,
+  actions: readonly ServerAction[],
+): DatedAction[] {
+  const later = actions.filter((action): action is DatedAction => (action.at ?? '') > since).toReversed();
+  const left = later.findIndex(({ action }) => RELOCATIONS.has(action));
+  return left === -1 ? later : later.slice(0, left);
+}
+
+/** Harm that the server no longer shows, because it was repaired or deleted. `failedAt` comes from Masakari. */
+export function findPastHarm(
+  watched: WatchedServer,
+  actions: readonly ServerAction[],
+  failedAt: string | undefined,
+): Symptom | undefined {
+  const during = listActionsDuringWatch(watched, actions);
+  const at = during.find(({ action, byNova }) => byNova && action === 'stop')?.at ?? failedAt;
+  if (at === undefined) {
+    const evacuation = during.find(({ action }) => action === 'evacuate');
+    return evacuation && { kind: 'evacuated', at: evacuation.at };
+  }
+  const since = during.filter((action) => action.at >= at).map(({ action }) => action);
+  if (since.includes('delete')) return { kind: 'stopped', at, afterwards: 'deleted' };
+  return {
+    kind: 'stopped',
+    at,
+    afterwards: since.some((action) => STARTS.has(action)) ? 'started' : undefined,
+  };
+}
+
 export type NoticedLoss = Omit<LostServer, 'isBlamed'>;
 
-/** Nova records the time of a stop. For other symptoms, the time of the check has to do. */
-function lostAtMs({ symptom, noticedAt }: NoticedLoss): number {
-  const stoppedAt = symptom.kind === 'stopped' ? symptom.at : undefined;
-  return Date.parse(stoppedAt ?? noticedAt);
+/** The server has died with its hypervisor. The verdict on that machine then decides what stops. */
+export function isHostFailure({ symptom }: NoticedLoss): boolean {
+  return symptom.kind === 'host-crashed' || symptom.kind === 'evacuated';
+}
+
+/** The time of a stop or a crash is recorded. For other symptoms, the time of the check has to do. */
+export function lostAtMs({ symptom, noticedAt }: NoticedLoss): EpochMs {
+  return Date.parse(('at' in symptom ? symptom.at : undefined) ?? noticedAt);
 }
 
 /** Whether the server was lost before its watch expired. Expired rows stay in the table until a run deletes them. */
@@ -84,8 +125,13 @@ export function judgeLosses(
   { earlier, watchedCount }: { readonly earlier: readonly LostServer[]; readonly watchedCount: number },
 ): LostServer[] {
   // Losses that passed as coincidences may add up to a pattern. Blamed ones have already opened the breakers.
-  const knownLosses = [...found, ...earlier.filter(({ isBlamed }) => !isBlamed)];
-  return found.map((loss) => ({ ...loss, isBlamed: isBlamedOnWork(loss, { knownLosses, watchedCount }) }));
+  const knownLosses = [...found, ...earlier.filter(({ isBlamed }) => !isBlamed)].filter(
+    (loss) => !isHostFailure(loss),
+  );
+  return found.map((loss) => ({
+    ...loss,
+    isBlamed: !isHostFailure(loss) && isBlamedOnWork(loss, { knownLosses, watchedCount }),
+  }));
 }
 
 /** The move or restart is blamed if the loss came soon after it, or if more servers were lost that day than chance explains. */
@@ -106,6 +152,7 @@ export function isBlamedOnWork(
  * that may be a coincidence, because it may also be the first of many.
  */
 export function stopsMigrations(loss: LostServer, breaker: Breaker | undefined, now: EpochMs): boolean {
+  if (isHostFailure(loss)) return false;
   const isAcknowledged = breaker?.state === 'closed' && breaker.since >= loss.noticedAt;
   return !isAcknowledged && (loss.isBlamed || now - lostAtMs(loss) < SOON_MS);
 }

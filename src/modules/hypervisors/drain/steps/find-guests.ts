@@ -68,7 +68,7 @@ export async function findGuests(
     // Without a pause, the second check would see the same as the first.
     if (look > 1) await scope.timers.pause(pollMs, scope.signal);
     if (wasEmpty && !isReviewedLater) await watchToEnd(ctx, scope, settings);
-    const harm = await whyHarmStopsRun(ctx, scope, settings);
+    const harm = await whyHarmStopsRun(ctx, scope, settings, look === 1 ? 'quick' : 'servers');
     if (harm !== undefined) return { running: [], stuck: harm, code: 'server-lost' };
     const notOurs = await whyNotOurs(ctx, name);
     if (notOurs !== undefined) return { running: [], stuck: notOurs.facts.finding, code: notOurs.code };

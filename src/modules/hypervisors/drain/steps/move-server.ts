@@ -5,17 +5,14 @@ import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { pollUntil } from '../../../../core/steps/pause.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import {
-  type Symptom,
-  UNTRIED_HOSTS,
-  WATCHED_SERVERS,
-  type WatchedServer,
-} from '../../tables/watched-servers.ts';
+import { type Symptom, WATCHED_SERVERS, type WatchedServer } from '../../tables/watched-servers.ts';
 import { findOutage } from '../failed-departures.ts';
 import { describeLosses, describeSymptom } from '../harm/describe-harm.ts';
-import { findSymptom, unlessCausedByUser, type WatchSettings, watchMs } from '../harm/judge-servers.ts';
+import { findSymptom, type WatchSettings, watchMs } from '../harm/judge-servers.ts';
 import { containHarm } from '../harm/steps/contain-harm.ts';
-import { recordLosses } from '../harm/steps/find-harm.ts';
+import { recordLoss } from '../harm/steps/find-harm.ts';
+import { endTrial, isUntried } from '../harm/steps/first-guest.ts';
+import { judgeHistory, readHistory } from '../harm/steps/inspect-servers.ts';
 import { migrateCold } from './cold-migrate.ts';
 import type { GuestMove, Migrated } from './guest.ts';
 import { liveMigrate } from './live-migrate.ts';
@@ -129,18 +126,20 @@ function checkServer(ctx: Ctx, move: GuestMove, probe: Probe | undefined): Promi
     const watched: WatchedServer = { id, name, work, hypervisor, since, run: ctx.runId, wasPaused };
 
     const health = await observe(ctx, scope, { settings: move.settings, watched, probe });
-    if (health.kind === 'well' && hasLeft) {
-      // The target has shown that it can run guests, so it may get more of them.
-      scope.table(UNTRIED_HOSTS).delete(hypervisor);
+    // A guest may have died and been repaired or deleted between two sightings.
+    const present = health.kind === 'harmed' ? health.symptom : undefined;
+    const symptom = judgeHistory(watched, present, await readHistory(ctx.cloud, watched));
+    if (symptom === undefined && health.kind === 'well' && hasLeft) {
+      await endTrial(scope, hypervisor);
       scope
         .table(WATCHED_SERVERS)
         .set(id, { ...storedWatch, ...watched, hasResponded: probe ? true : undefined });
     }
-    if (health.kind !== 'harmed') return null;
-    const symptom = unlessCausedByUser(health.symptom, await ctx.cloud.actions(id));
-    const isDeleted = (await ctx.cloud.server(id)) === undefined;
-    if (symptom === undefined || isDeleted) return null;
-    const lost = await recordLosses(scope, [{ ...watched, symptom, noticedAt: scope.now().toISOString() }]);
+    if (symptom === undefined) return null;
+    // A server that is being deleted stops responding.
+    if (symptom === present && (await ctx.cloud.server(id)) === undefined) return null;
+    const noticedAt = scope.now().toISOString();
+    const lost = await recordLoss(ctx, scope, move.settings, { ...watched, symptom, noticedAt });
     return hasLeft ? { halted: describeLosses(lost) } : describeSymptom(symptom);
   });
 }
@@ -161,9 +160,9 @@ async function observe(ctx: Ctx, scope: StepScope, observation: Observation): Pr
  * whole watch, and a paused guest until it runs.
  */
 async function watchInNova(ctx: Ctx, scope: StepScope, observation: Observation): Promise<Sighting> {
-  const { table, signal, timers, log } = scope;
+  const { signal, timers, log } = scope;
   const { name, work, hypervisor } = observation.watched;
-  const isFirstGuest = work === 'moved' && (await table(UNTRIED_HOSTS).get(hypervisor)) !== undefined;
+  const isFirstGuest = work === 'moved' && (await isUntried(scope, hypervisor));
   if (isFirstGuest)
     log.info(`Watching ${name}, the first server on ${hypervisor} since its reboot.`, { server: name });
 

@@ -175,14 +175,20 @@ export async function askBoot(
   signal: AbortSignal,
 ): Promise<HostBoot | { readonly away: string }> {
   try {
-    const boot = parseBoot(
-      await ctx.host(name).run(['sh', '-c', BOOT_PROBE], { timeoutMs: BOOT_PROBE_MS, signal }),
-    );
-    return boot ?? { away: 'the host returned unexpected output' };
+    return (await readBoot(ctx, name, signal)) ?? { away: 'the host returned unexpected output' };
   } catch (error) {
     signal.throwIfAborted();
     return { away: whyOf(error) };
   }
+}
+
+/** Throws if the host cannot be reached. Undefined if its answer is not understood. */
+export async function readBoot(
+  ctx: Clients,
+  name: string,
+  signal: AbortSignal,
+): Promise<HostBoot | undefined> {
+  return parseBoot(await ctx.host(name).run(['sh', '-c', BOOT_PROBE], { timeoutMs: BOOT_PROBE_MS, signal }));
 }
 
 /** An error with a `fault` is about the connection to this host, and its message names the host. */

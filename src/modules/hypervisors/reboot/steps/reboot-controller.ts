@@ -10,7 +10,9 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { noneWithoutCloud } from '../../../openstack/fleet/no-cloud.ts';
 import { isOwnReason } from '../../compute-service/disable-reason.ts';
+import { reviewMachines } from '../../drain/harm/steps/review-servers.ts';
 import { rebootKey } from '../../names/reboot-key.ts';
+import { readSiteRules } from '../../options/site-rules.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import { RoleHolds } from '../../roles/steps/hold-roles.ts';
 import { whyKernelIsStopped } from '../../state/steps/stopped-kernels.ts';
@@ -113,6 +115,12 @@ async function takeDown(
   const fixes = goal?.fixes ?? [];
   if (goal !== null && fixes.length > 0) await finishUpdate(ctx, host, goal);
 
+  // A crash of a machine with the same kernel opens the breaker, which is checked last.
+  await reviewMachines(
+    { ...ctx, options: readSiteRules(ctx) },
+    `check other machines before ${name}`,
+    'quick',
+  );
   const boot = { ...host, fixes, roles };
   const whyUnready = async (scope: StepScope) =>
     (await whyNotReadyNow(ctx, scope, boot)) ?? whyKernelIsStopped(ctx, scope, before.next);

@@ -6,6 +6,9 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Verdict } from '../../../../core/engine/job.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
+import { containHarm } from '../../drain/harm/steps/contain-harm.ts';
+import { whyHarmStopsRun } from '../../drain/harm/steps/find-harm.ts';
+import { endWatch } from '../../drain/harm/steps/watch-machine.ts';
 import { checkEmpty, ONE_MOMENT_MS, reasonsByAllocations } from '../../drain/is-empty.ts';
 import { findStaleRecords, noteStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import type { AssignedSettings } from '../../drain/steps/migration-target.ts';
@@ -84,12 +87,16 @@ export async function reboot(
     },
     async (scope) => {
       const obstacle =
-        asReason('not-ready', await whyNotReady(scope)) ?? (await whyNotEmpty(ctx, name, scope));
+        asReason('not-ready', await whyNotReady(scope)) ??
+        (await whyHarmForbids(ctx, scope)) ??
+        (await whyNotEmpty(ctx, name, scope));
       if (obstacle === undefined) {
         // If this run is lost during the reboot, `nightshift orphan return` reads from a file what it has to verify.
         if (expected !== undefined) await handBackExpected(ctx, name, expected);
         scope.log.info('Rebooting.');
-        return requestReboot(ctx, { name, bootId }, scope);
+        const request = await requestReboot(ctx, { name, bootId }, scope);
+        if (request.asked) await endWatch(scope, name);
+        return request;
       }
       const { why, code } = storeReason(obstacle);
       // A resumed run repeats a failed step, but not a skipped one.
@@ -98,7 +105,28 @@ export async function reboot(
       return { asked: false, why, code };
     },
   );
+  if (rebooted?.asked === false && rebooted.code === 'server-lost') await containHarm(ctx, rebootKey(name));
   return rebooted ?? { asked: true };
+}
+
+/** Another machine may have crashed, or have lost a server, during the drain or the installation. */
+async function whyHarmForbids(
+  ctx: Context<RebootSettings>,
+  scope: StepScope,
+): Promise<Reason<ObstacleCode> | undefined> {
+  try {
+    return asReason('server-lost', await whyHarmStopsRun(ctx, scope, ctx.options, 'quick'));
+  } catch (error) {
+    scope.signal.throwIfAborted();
+    return unreadable(error);
+  }
+}
+
+function unreadable(error: unknown): Reason<ObstacleCode> {
+  return asReason(
+    'records-unreadable',
+    joinClauses('its records in Nova and Placement cannot be read', messageOf(error)),
+  );
 }
 
 /** Whether `reboot` failed before it touched the host. */
@@ -134,8 +162,7 @@ export async function whyNotEmpty(
     return evidence.notOurs;
   } catch (error) {
     signal.throwIfAborted();
-    const why = joinClauses('its records in Nova and Placement cannot be read', messageOf(error));
-    return asReason('records-unreadable', why);
+    return unreadable(error);
   }
 }
 

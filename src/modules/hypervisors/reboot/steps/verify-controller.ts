@@ -5,7 +5,9 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { pollUntil } from '../../../../core/steps/pause.ts';
+import { beginWatch, endWatch } from '../../drain/harm/steps/watch-machine.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
+import type { HostBoot } from '../../probe/host-boot.ts';
 import { checkState, type HostState } from '../../probe/host-state.ts';
 import { acceptCommand, forgetAccepted, readAccepted } from '../../probe/steps/accepted-differences.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
@@ -29,6 +31,8 @@ export async function noteController(
   const state = await askState({ ...ctx, options: {} }, name, scope.signal);
   if ('unknown' in state) throw new PermanentError(joinClauses(`${name} was not rebooted`, state.unknown));
   forgetAccepted(scope, name);
+  // It ends here, because the daemon could see the reboot before the step that requests it has ended.
+  await endWatch(scope, name);
   const hasRouters = roles?.some((role) => role.name === 'routers' && !role.leftToSite);
   return { next, roles, state, agents: hasRouters ? await workingAgents(ctx, name) : [] };
 }
@@ -56,9 +60,12 @@ export function verifyController(
   const options = { effect: 'read', timeoutMs: withinMs + 5 * MINUTE_MS, label, phase: 'checks' } as const;
   return ctx.step(`prove ${name}`, options, async (scope) => {
     let fault: string | undefined;
+    let bootId: string | undefined;
     const hasPassed = async () => {
+      const boot = await askBoot(ctx, name, scope.signal);
+      bootId = 'away' in boot ? undefined : boot.bootId;
       fault =
-        (await whyOtherKernel(ctx, scope, name, before.next)) ??
+        whyOtherKernel(boot, before.next) ??
         (await whyAgentIsDown(ctx, name, before.agents).catch(messageOf)) ??
         (await whyWorse(ctx, scope, name, before.state));
       return fault === undefined;
@@ -66,6 +73,13 @@ export function verifyController(
     await pollUntil(hasPassed, { ...scope, everyMs: ctx.options.pollMs, withinMs });
     if (fault !== undefined) throw new PermanentError(describeFailure(name, fault));
     scope.table(UNVERIFIED).delete(name);
+    beginWatch(scope, name, {
+      kind: 'controller',
+      kernel: before.next,
+      bootId,
+      services: [],
+      run: ctx.runId,
+    });
   });
 }
 
@@ -88,13 +102,7 @@ function describeFailure(name: string, fault: string): string {
   return joinClauses(`${name} has failed the checks after its reboot`, fault);
 }
 
-async function whyOtherKernel(
-  ctx: Context<unknown>,
-  { signal }: StepScope,
-  name: string,
-  next: string,
-): Promise<string | undefined> {
-  const boot = await askBoot(ctx, name, signal);
+function whyOtherKernel(boot: HostBoot | { readonly away: string }, next: string): string | undefined {
   if ('away' in boot) return `it is not responding: ${boot.away}`;
   return boot.running === next ? undefined : `it is running kernel ${boot.running} instead of ${next}`;
 }

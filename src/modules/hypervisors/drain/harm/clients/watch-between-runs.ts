@@ -1,68 +1,104 @@
 /**
- * Keeps watching the moved servers after their run has ended. The daemon only looks. If it finds a loss that is blamed
- * on Nightshift's work, it starts a run, which records the loss, opens the breakers and mails the operators.
+ * Keeps watching the moved servers and the rebooted machines after their run has ended. The daemon only looks. If a
+ * machine has changed, or a loss is blamed on Nightshift's work, it starts a run, which records that, opens the breakers
+ * and mails the operators.
  *
  * A loss that may be a coincidence is left to the next campaign's report. On a large cloud, owners power off some of
  * the watched guests every day.
  */
 import { HOUR_MS, MINUTE_MS } from '../../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { PeriodicTask } from '../../../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../../../core/installation/background-work.ts';
-import type { ServerAction } from '../../../../openstack/fleet/cloud.ts';
 import { CHECK_JOB } from '../../../names/jobs.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
-import { LOST_SERVERS, type LostServer, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
-import { inspectServers } from '../inspect-servers.ts';
-import { judgeLosses, WATCHED_FOR_MS } from '../judge-servers.ts';
+import { isWatched, listCrashes } from '../../../state/crashes.ts';
+import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
+import { LOST_SERVERS, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
+import { isHostFailure, judgeLosses, WATCHED_FOR_MS } from '../judge-servers.ts';
+import { type Depth, inspect, WatchMemory } from '../steps/inspect.ts';
 
 const EVERY_MS = 5 * MINUTE_MS;
 /** A bad kernel may kill its guests one after another, and each alarm is a mail. */
-const QUIET_AFTER_ALARM_MS = HOUR_MS;
+const QUIET_AFTER_LOSS_MS = HOUR_MS;
+/** If a run has failed to record the change of a machine, the next one starts after this time. */
+const QUIET_AFTER_CHANGE_MS = 15 * MINUTE_MS;
+
+/** A reason to start a run. The same `key` starts none for `quietMs`. `run` is the run whose work it concerns. */
+interface News {
+  readonly key: string;
+  readonly quietMs: number;
+  readonly run: string;
+}
 
 export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTask {
-  let quietUntil = 0;
-  /** Nova's actions by server and state, so that a server which stays stopped costs only one request. */
-  let knownActions = new Map<string, readonly ServerAction[]>();
+  const memory = new WatchMemory();
+  const quietUntil = new Map<string, EpochMs>();
 
-  async function findBlamedLoss(now: Date): Promise<LostServer | undefined> {
+  async function findNews(now: EpochMs, depth: Depth): Promise<News[]> {
     const { control } = engine();
-    const watchList = await control.rows(WATCHED_SERVERS);
-    if (watchList.values().every(({ since }) => now.getTime() - Date.parse(since) >= WATCHED_FOR_MS))
-      return undefined;
-
     const clients = clientsOf(CHECK_JOB);
-    const earlierActions = knownActions;
-    knownActions = new Map();
-    const { losses } = await inspectServers(watchList, {
-      servers: await clients.cloud.trackedServers(),
-      async readActions({ id, status, task }) {
-        const key = `${id} ${status} ${task ?? ''}`;
-        const actions = earlierActions.get(key) ?? (await clients.cloud.actions(id));
-        // While a task is set, Nova may not have recorded its action yet.
-        if (task === undefined) knownActions.set(key, actions);
-        return actions;
-      },
-      now: now.getTime(),
+    const { changes, losses, watchedCount } = await inspect(clients, {
+      rows: (table) => control.rows(table),
+      signal: new AbortController().signal,
+      // The run asks again.
+      pause: async () => {},
       settings: readSiteRules(clients),
+      memory,
+      now,
+      depth,
     });
     const earlier = [...(await control.rows(LOST_SERVERS)).values()];
-    return judgeLosses(losses, { earlier, watchedCount: watchList.size }).find(({ isBlamed }) => isBlamed);
+    const ofMachines = [
+      ...changes.map(({ kind, name, boot }) => ({
+        key: `${kind} ${name} ${boot.crashes.length}`,
+        run: boot.run,
+      })),
+      ...losses.filter(isHostFailure).map(({ hypervisor, run }) => ({ key: `outage ${hypervisor}`, run })),
+    ];
+    const blamed = judgeLosses(losses, { earlier, watchedCount }).filter(({ isBlamed }) => isBlamed);
+    return [
+      ...ofMachines.map((news) => ({ ...news, quietMs: QUIET_AFTER_CHANGE_MS })),
+      ...blamed.map(({ run }) => ({ key: 'loss', quietMs: QUIET_AFTER_LOSS_MS, run })),
+    ];
   }
 
-  async function work(): Promise<void> {
-    const now = engine().clock.now();
-    if (now.getTime() < quietUntil) return;
-    const loss = await findBlamedLoss(now);
-    if (loss === undefined) return;
-    // This completes the work of the run that moved the server, so it needs no arming of its own.
+  /** Returns whether it has started a run. */
+  async function report(all: readonly News[], now: EpochMs): Promise<boolean> {
+    const news = all.filter(({ key }) => now >= (quietUntil.get(key) ?? 0));
+    if (news[0] === undefined) return false;
+    // This completes the work of an earlier run, so it needs no arming of its own.
     await engine().create({
       job: CHECK_JOB,
       options: {},
       acting: true,
-      trigger: { kind: 'run', by: loss.run },
+      trigger: { kind: 'run', by: news[0].run },
     });
-    quietUntil = now.getTime() + QUIET_AFTER_ALARM_MS;
+    for (const { key, quietMs } of news) quietUntil.set(key, now + quietMs);
+    return true;
   }
 
-  return { what: 'check the servers that were moved', everyMs: EVERY_MS, work };
+  async function work(): Promise<void> {
+    const { control, clock } = engine();
+    const now = clock.now().getTime();
+    const machines = Object.fromEntries(await control.rows(WATCHED_MACHINES));
+    // A drain records a crash that does not stop it, and goes on.
+    const unreported = listCrashes(machines)
+      .filter(({ isReported }) => !isReported)
+      .map(({ name, run }) => ({ key: `unreported ${name}`, quietMs: QUIET_AFTER_CHANGE_MS, run }));
+    if (await report(unreported, now)) return;
+    const isAnythingWatched =
+      Object.values(machines).some(({ boot }) => isWatched(boot, now)) ||
+      (await control.rows(WATCHED_SERVERS))
+        .values()
+        .some(({ since }) => now - Date.parse(since) < WATCHED_FOR_MS);
+    if (!isAnythingWatched || (await report(await findNews(now, 'controllers'), now))) return;
+    await report(await findNews(now, 'routine'), now);
+  }
+
+  return {
+    what: 'check the servers that were moved and the machines that were rebooted',
+    everyMs: EVERY_MS,
+    work,
+  };
 }

@@ -1,13 +1,17 @@
-/** Keeps further servers off the hypervisors on which servers were lost, and tells the operators. */
+/** Keeps further servers off the hypervisors on which servers were lost, and tells the operators of losses and crashes. */
 import { messageOf } from '../../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
+import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
 import { handBackDisabled, isLossReason, lossReason } from '../../../compute-service/disable-reason.ts';
+import { listCrashes } from '../../../state/crashes.ts';
 import { readHostsOnStoppedKernels } from '../../../state/steps/stopped-kernels.ts';
 import { recordChange } from '../../../tables/steps/record-seen.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
-import { lossMail } from '../describe-harm.ts';
-import { stopsMigrations } from '../judge-servers.ts';
+import { crashMail } from '../describe-crashes.ts';
+import { lossMail, lossSection } from '../describe-harm.ts';
+import { isHostFailure, stopsMigrations } from '../judge-servers.ts';
+import { changeCrash, readMachines } from './watch-machine.ts';
 
 type Ctx = Context<unknown>;
 
@@ -25,21 +29,45 @@ export async function containHarm(ctx: Ctx, stepKey: string): Promise<void> {
 }
 
 async function raiseAlarm(ctx: Ctx, scope: StepScope): Promise<void> {
+  const hasNews = [await reportCrashes(ctx, scope), await reportLosses(ctx, scope)].includes(true);
+  if (!hasNews) scope.skipped('it has already been reported');
+}
+
+/** A crashed hypervisor is not disabled, so that one reset of a breaker is enough after an unrelated fault. */
+async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
+  const crashes = listCrashes(await readMachines(scope)).filter(({ isReported }) => !isReported);
+  if (crashes.length === 0) return false;
+  const rows = scope.table(LOST_SERVERS);
+  const lost = [...(await rows.all()).values()].filter(
+    (loss) => !loss.isReported && isHostFailure(loss) && crashes.some(({ name }) => name === loss.hypervisor),
+  );
+  for (const crash of crashes) await changeCrash(scope, crash, { isReported: true });
+  for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
+  if (ctx.operators.length === 0) return true;
+  const lostServers = lossSection(lost, await readOwners(ctx, lost));
+  const mail = crashMail(ctx, { crashes, lostServers, onSameKernel: await readHostsOnStoppedKernels(scope) });
+  // Runs that notice the same crashes at the same moment send one mail.
+  const [firstKey] = crashes.map(({ name, at }) => `${name}.${Date.parse(at)}`).toSorted();
+  scope.mail('crash', { ...mail, id: `crash.${firstKey}.${crashes.length}` });
+  return true;
+}
+
+async function reportLosses(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const rows = scope.table(LOST_SERVERS);
   const lost = [...(await rows.all()).values()].filter(
     (loss) => !loss.isReported && stopsMigrations(loss, undefined, scope.now().getTime()),
   );
-  if (lost.length === 0) return scope.skipped('it has already been reported');
+  if (lost.length === 0) return false;
   const disabled = await disableRebooted(ctx, scope, lost);
   for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
-  if (ctx.operators.length === 0) return;
-  // The mail must go out even if the cloud no longer answers.
-  const owners = await readOwners(ctx, lost).catch(() => ({}));
+  if (ctx.operators.length === 0) return true;
+  const owners = await readOwners(ctx, lost);
   const onSameKernel = await readHostsOnStoppedKernels(scope);
   const mail = lossMail(ctx, { lost, owners, disabled, onSameKernel });
   // Drains that notice the same losses at the same moment send one mail.
   const [firstLossKey] = lost.map(({ id, since }) => `${id}.${Date.parse(since)}`).toSorted();
   scope.mail('loss', { ...mail, id: `loss.${firstLossKey}.${lost.length}` });
+  return true;
 }
 
 /** A hypervisor that Nightshift has not rebooted is left as it is, because no job may be armed for it. */
@@ -72,7 +100,13 @@ async function disable({ cloud, handback, runId }: Ctx, scope: StepScope, name: 
   return true;
 }
 
-async function readOwners({ cloud }: Ctx, lost: readonly LostServer[]) {
+/** Empty if the cloud no longer answers, because the mail must go out all the same. */
+async function readOwners({ cloud }: Ctx, lost: readonly LostServer[]): ReturnType<Cloud['owners']> {
   const ids = new Set(lost.map(({ id }) => id));
-  return cloud.owners((await cloud.trackedServers()).filter(({ id }) => ids.has(id)));
+  if (ids.size === 0) return {};
+  try {
+    return await cloud.owners((await cloud.trackedServers()).filter(({ id }) => ids.has(id)));
+  } catch {
+    return {};
+  }
 }

@@ -4,9 +4,10 @@
  */
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Cloud, Migration } from '../../../../openstack/fleet/cloud.ts';
-import { UNTRIED_HOSTS } from '../../../tables/watched-servers.ts';
+import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { isLasting } from '../../is-empty.ts';
 import { type WatchSettings, watchMs } from '../judge-servers.ts';
+import { changeMachine } from './watch-machine.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
 
@@ -36,7 +37,8 @@ export async function claimTarget(
   scope: Scope,
   { id, target, settings }: Arrival,
 ): Promise<string | undefined> {
-  const untried = await scope.table(UNTRIED_HOSTS).all();
+  const machines = await scope.table(WATCHED_MACHINES).all();
+  const untried = new Map(machines.entries().filter(([, { isTried }]) => !isTried));
   const claims = getClaims(cloud);
   const nowMs = scope.now().getTime();
   const isCurrent = (atMs: number) => Math.abs(nowMs - atMs) < longestTrialMs(settings);
@@ -73,7 +75,7 @@ export async function renewClaim(
   { table, now }: Scope,
   { serverId, to }: Migration,
 ): Promise<void> {
-  if (to !== undefined && (await table(UNTRIED_HOSTS).get(to)) !== undefined)
+  if (to !== undefined && (await isUntried({ table }, to)))
     getClaims(cloud).set(serverId, { target: to, atMs: now().getTime() });
 }
 
@@ -88,8 +90,18 @@ function describeWait(hypervisor: string): string {
 }
 
 /** Records an arrival. Returns whether the hypervisor is untried, so that the server must be watched before others follow. */
-export async function recordFirstGuest({ table, now }: Scope, hypervisor: string): Promise<boolean> {
-  if ((await table(UNTRIED_HOSTS).get(hypervisor)) === undefined) return false;
-  table(UNTRIED_HOSTS).set(hypervisor, { firstGuestAt: now().toISOString() });
+export async function recordFirstGuest(scope: Scope, hypervisor: string): Promise<boolean> {
+  if (!(await isUntried(scope, hypervisor))) return false;
+  await changeMachine(scope, hypervisor, { firstGuestAt: scope.now().toISOString() });
   return true;
+}
+
+export async function isUntried({ table }: Pick<Scope, 'table'>, hypervisor: string): Promise<boolean> {
+  const machine = await table(WATCHED_MACHINES).get(hypervisor);
+  return machine !== undefined && !machine.isTried;
+}
+
+/** The hypervisor has shown that it can run guests, so it may get more of them. */
+export async function endTrial(scope: Scope, hypervisor: string): Promise<void> {
+  if (await isUntried(scope, hypervisor)) await changeMachine(scope, hypervisor, { isTried: true });
 }

@@ -1,14 +1,17 @@
-/** Checks that moved and restarted servers are unharmed. A run does so before it plans, and before it reports. */
+/** Checks that moved servers and rebooted machines are unharmed. A run does so before it plans, and before it reports. */
 import { PermanentError } from '../../../../../common/errors.ts';
 import { isInTree } from '../../../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
+import { listCrashes } from '../../../state/crashes.ts';
 import { LOST_SERVERS, WATCHED_SERVERS, type WatchedServer } from '../../../tables/watched-servers.ts';
-import { describeLosses, type ServerReview } from '../describe-harm.ts';
+import { describeStoppingHarm, type ServerReview } from '../describe-harm.ts';
 import { WATCHED_FOR_MS, type WatchSettings, watchMs } from '../judge-servers.ts';
 import { containHarm } from './contain-harm.ts';
-import { readLossesOfRun, updateLosses } from './find-harm.ts';
+import { readCrashesOfRun, readLossesOfRun, updateLosses } from './find-harm.ts';
+import type { Depth } from './inspect.ts';
+import { readMachines } from './watch-machine.ts';
 
 type Ctx = Context<WatchSettings>;
 
@@ -16,37 +19,71 @@ export const REVIEW_BEFORE_PLAN = 'check the servers of earlier runs';
 
 /** Call it before the step `plan`, which obeys the breakers that a loss opens. */
 export async function reviewEarlierMoves(ctx: Ctx): Promise<void> {
-  if (ctx.acting && !ctx.predates(REVIEW_BEFORE_PLAN, 'plan')) await reviewServers(ctx, REVIEW_BEFORE_PLAN);
+  if (ctx.acting && !ctx.predates(REVIEW_BEFORE_PLAN, 'plan'))
+    await reviewServers(ctx, { key: REVIEW_BEFORE_PLAN });
 }
 
-export async function reviewServers(ctx: Ctx, key = 'check the moved servers'): Promise<ServerReview> {
+export async function reviewServers(
+  ctx: Ctx,
+  {
+    key = 'check the moved servers',
+    depth = 'thorough',
+  }: { readonly key?: string; readonly depth?: Depth } = {},
+): Promise<ServerReview> {
   const label = 'Check the servers that were moved';
   const options = { effect: 'read', timeoutMs: watchMs(ctx.options) + 30 * MINUTE_MS, label } as const;
   const review = await tryStep(() =>
     ctx.step<ServerReview>(key, options, async (scope) => {
-      await watchToEnd(ctx, scope, ctx.options);
-      const unharmed = await readWatchedByRun(ctx, scope);
-      // Whoever resumes a run has dealt with the losses that were reported.
-      const lost = (await readLossesOfRun(scope)).filter(({ isReported }) => !(isReported && scope.resumed));
+      await watchToEnd(ctx, scope, ctx.options, depth);
+      const watched = await readWatchedByRun(ctx, scope);
+      const unharmed = watched.filter(({ isDeleted }) => !isDeleted);
+      // Whoever resumes a run has dealt with the harm that was reported.
+      const isNews = ({ isReported }: { readonly isReported?: true }) => !(isReported && scope.resumed);
+      const lost = (await readLossesOfRun(scope)).filter(isNews);
+      const crashes = (await readCrashesOfRun(scope)).filter(isNews);
       await deleteOldRows(scope);
       const responded = unharmed.filter(({ hasResponded }) => hasResponded).length;
       return {
         lost,
+        crashes,
         well: unharmed.length,
+        deleted: watched.length - unharmed.length,
         responded,
         stillAttached: unharmed.filter(({ staleVolumes }) => staleVolumes?.length),
       };
     }),
   );
   if (!review.ok) return { lost: [], well: 0, responded: 0, whyUnknown: review.error.message };
-  if (review.value.lost.some(({ isReported }) => !isReported)) await containHarm(ctx, key);
+  const { lost, crashes = [] } = review.value;
+  if ([...lost, ...crashes].some(({ isReported }) => !isReported)) await containHarm(ctx, key);
   return review.value;
 }
 
-/** A run that has cost a server has not succeeded. */
+/**
+ * Looks for harm, and reports every crash of which operators have not heard yet. If Nova cannot be asked, the run goes on
+ * to its own checks.
+ */
+export async function reviewMachines(ctx: Ctx, key: string, depth: Depth): Promise<void> {
+  const options = {
+    effect: 'read',
+    added: true,
+    timeoutMs: 15 * MINUTE_MS,
+    label: 'Check the machines that were rebooted',
+  } as const;
+  const hasNews = await tryStep(() =>
+    ctx.step(key, options, async (scope) => {
+      await updateLosses(ctx, scope, ctx.options, depth);
+      const harm = [...listCrashes(await readMachines(scope)), ...(await readLossesOfRun(scope))];
+      return harm.some(({ isReported }) => !isReported);
+    }),
+  );
+  if (hasNews.ok && hasNews.value) await containHarm(ctx, key);
+}
+
+/** A run that has cost a server or a machine has not succeeded. */
 export function assertNoneLost(review: ServerReview | undefined): void {
-  const blamed = review?.lost.filter(({ isBlamed }) => isBlamed) ?? [];
-  if (blamed.length > 0) throw new PermanentError(describeLosses(blamed));
+  const harm = describeStoppingHarm(review);
+  if (harm !== undefined) throw new PermanentError(harm);
 }
 
 /** Waits until Nova would show harm to the run's last server, and then looks for losses. For use inside a step. */
@@ -54,12 +91,13 @@ export async function watchToEnd(
   ctx: Context<unknown>,
   scope: StepScope,
   settings: WatchSettings,
+  depth: Depth = 'servers',
 ): Promise<void> {
   const watched = await readWatchedByRun(ctx, scope);
   const latestMs = watched.reduce((latest, { since }) => Math.max(latest, Date.parse(since)), 0);
   const leftMs = watchMs(settings) - Math.max(0, scope.now().getTime() - latestMs);
   if (leftMs > 0 && scope.cancelled === undefined) await scope.timers.pause(leftMs, scope.signal);
-  await updateLosses(ctx, scope, settings);
+  await updateLosses(ctx, scope, settings, depth);
 }
 
 async function readWatchedByRun({ runId }: Context<unknown>, { table }: StepScope): Promise<WatchedServer[]> {

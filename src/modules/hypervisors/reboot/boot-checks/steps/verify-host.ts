@@ -6,6 +6,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { handBackDisabled, ownReason } from '../../../compute-service/disable-reason.ts';
+import { beginWatch, resumeWatch } from '../../../drain/harm/steps/watch-machine.ts';
 import { CHECKS_FAILED } from '../../../names/reason.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import type { Check } from '../../../probe/check.ts';
@@ -14,7 +15,6 @@ import { checkState, type HostState } from '../../../probe/host-state.ts';
 import { acceptCommand, readAccepted } from '../../../probe/steps/accepted-differences.ts';
 import { askBoot, askGuests } from '../../../probe/steps/ask-host.ts';
 import { askChecks, askState } from '../../../probe/steps/ask-state.ts';
-import { UNTRIED_HOSTS } from '../../../tables/watched-servers.ts';
 import type { VerificationDetails } from '../../reboot-story.ts';
 import {
   addAgentHeartbeats,
@@ -67,7 +67,7 @@ export async function verifyHost(
       whyHopeless === undefined ? checks : checks.filter(({ ok, saw }) => ok || saw === whyHopeless);
     scope.describe({ answeredAt, checks: conclusiveChecks } satisfies VerificationDetails);
     if (hasPassed) {
-      scope.table(UNTRIED_HOSTS).set(name, {});
+      await watchFromNow(ctx, scope, { name, expected, boot: last!.boot });
       const kernel = expected.next === undefined ? '' : `Running kernel ${expected.next}. `;
       scope.log.info(`${kernel}The checks of the host passed.`);
       return checks;
@@ -77,6 +77,18 @@ export async function verifyHost(
     const why = whyHopeless ?? joinClauses(...faults, howToAccept(name, expected, checks));
     throw new PermanentError(describeFailedChecks(name, expected, last, why), { code: CHECKS_FAILED });
   });
+}
+
+/** A maintenance expects no new boot, so it begins no watch. */
+async function watchFromNow(
+  { runId: run }: Context<unknown>,
+  scope: StepScope,
+  { name, expected, boot }: { name: string; expected: ExpectedHost; boot: BootObservation['boot'] },
+): Promise<void> {
+  if ('away' in boot) return;
+  if (expected.bootId === undefined) return resumeWatch(scope, name, boot.bootId);
+  const services = ['nova-compute', ...(expected.agents ?? [])];
+  beginWatch(scope, name, { kind: 'hypervisor', kernel: boot.running, bootId: boot.bootId, services, run });
 }
 
 /** What has been seen of a host since the wait for it began. */

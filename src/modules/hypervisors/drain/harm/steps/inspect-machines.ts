@@ -1,0 +1,202 @@
+/**
+ * Finds the watched machines that have crashed, and the servers that have died with any hypervisor. It changes nothing.
+ * It takes one list of the compute services, and asks a limited number of machines for their boot id.
+ */
+import { compareText } from '../../../../../common/text/compare-text.ts';
+import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
+import type { Clients } from '../../../../../core/context.ts';
+import type { ListedServer } from '../../../../openstack/fleet/cloud.ts';
+import { ROLL_JOB } from '../../../names/jobs.ts';
+import type { HostBoot } from '../../../probe/host-boot.ts';
+import { type Claims, claimOn } from '../../../tables/claims.ts';
+import { controllersOf } from '../../../tables/controllers.ts';
+import type { Outage, WatchedBoot } from '../../../tables/watched-machines.ts';
+import type { WatchedServer } from '../../../tables/watched-servers.ts';
+import {
+  findChange,
+  findOutage,
+  isEndedBy,
+  isExpected,
+  isRunning,
+  type MachineSighting,
+} from '../judge-machines.ts';
+import { lostAtMs, type NoticedLoss } from '../judge-servers.ts';
+import { type Asking, askControllers, askMachines } from './ask-machines.ts';
+
+/** `ended`: somebody has taken it down or removed it. `answer` is its present boot, if it answers. */
+export type MachineChange = {
+  readonly name: string;
+  readonly boot: WatchedBoot;
+  readonly answer?: HostBoot | undefined;
+} & ({ readonly kind: 'crashed'; readonly outage: Outage } | { readonly kind: 'back' | 'ended' });
+
+export interface MachineFindings {
+  readonly changes: readonly MachineChange[];
+  /** The losses that were found before, and those of the outages. */
+  readonly losses: readonly NoticedLoss[];
+}
+
+/** The machines that are asked although nothing points at them: those that were last asked longer than `afterMs` ago. */
+export interface Sample {
+  readonly afterMs: number;
+  readonly atMost: number;
+  /** When each machine was last found unchanged. */
+  readonly askedAt: Map<string, EpochMs>;
+}
+
+export interface Surroundings extends Asking {
+  readonly now: EpochMs;
+  /** The machines that are being watched, by name. */
+  readonly boots: ReadonlyMap<string, WatchedBoot>;
+  readonly claims: Claims;
+  readonly inMaintenance: ReadonlySet<string>;
+  readonly sample: Sample;
+}
+
+export interface Guests {
+  readonly servers: readonly ListedServer[];
+  readonly watchList: ReadonlyMap<string, WatchedServer>;
+  /** What the inspection of the servers has found. */
+  readonly losses: readonly NoticedLoss[];
+}
+
+export async function inspectControllers(clients: Clients, around: Surroundings): Promise<MachineChange[]> {
+  const names = chooseSample('controller', around);
+  if (names.length === 0) return [];
+  const others = [...new Set([...controllersOf(clients.optionsOf?.(ROLL_JOB), []), ...around.boots.keys()])];
+  const answers = await askControllers(clients, { names, others }, around);
+  return [...answers].flatMap(([name, answer]) => judgeMachine(name, { answer }, around) ?? []);
+}
+
+export async function inspectHypervisors(
+  clients: Clients,
+  around: Surroundings,
+  guests: Guests,
+): Promise<MachineFindings> {
+  const { boots, now } = around;
+  const watched = [...boots].flatMap(([name, { kind }]) => (kind === 'hypervisor' ? [name] : []));
+  const withLosses = guests.losses.map(({ hypervisor }) => hypervisor);
+  const withWatchedServers = guests.servers
+    .filter(
+      (server) => isRunning(server) && guests.watchList.get(server.id)?.hypervisor === server.hypervisor,
+    )
+    .map(({ hypervisor }) => hypervisor);
+  const names = [...new Set([...watched, ...withLosses, ...withWatchedServers])];
+  if (names.length === 0) return { changes: [], losses: [] };
+
+  const services = await clients.cloud.serviceStates(names);
+  const isKnownToBeDown = (name: string) => boots.has(name) && boots.get(name)?.bootId === undefined;
+  const hasSurprise = (name: string) => services.get(name)?.up === isKnownToBeDown(name);
+  const sampled = chooseSample('hypervisor', around).filter((name) => !isKnownToBeDown(name));
+  const asked = [...new Set([...names.filter(hasSurprise), ...withLosses, ...sampled])];
+  const answers = await askMachines(
+    clients,
+    asked.filter((name) => services.has(name)),
+    around.signal,
+  );
+
+  const removed = watched.filter((name) => !services.has(name));
+  const changes = removed.map((name): MachineChange => ({ kind: 'ended', name, boot: boots.get(name)! }));
+  const losses = new Map(guests.losses.map((loss) => [loss.id, loss]));
+  for (const [name, answer] of answers) {
+    const sighting = { answer, service: services.get(name) };
+    const boot = boots.get(name);
+    const outage = boot === undefined ? findOutage(sighting, now) : findChange(boot, sighting, now);
+    const victims =
+      typeof outage === 'object' ? await listVictims(clients, { name, outage, boot, now }, guests) : [];
+    const change = judgeMachine(name, sighting, around, victims.length > 0);
+    if (change !== undefined) changes.push(change);
+    // Nightshift answers for every server of a machine that has crashed, and otherwise for those that it has moved.
+    const isOurs = ({ work }: NoticedLoss) => change?.kind === 'crashed' || work !== 'hosted';
+    for (const victim of victims.filter(isOurs)) losses.set(victim.id, victim);
+  }
+  return { changes, losses: [...losses.values()] };
+}
+
+/** Those that were asked longest ago go first, and among them those that have had guests longest. */
+function chooseSample(kind: WatchedBoot['kind'], { boots, sample, now }: Surroundings): string[] {
+  const lastAsked = (name: string) => sample.askedAt.get(name) ?? 0;
+  const guestsSince = (name: string) => boots.get(name)?.guestsSince ?? toIso(now);
+  return [...boots.keys()]
+    .filter((name) => boots.get(name)?.kind === kind && Math.abs(now - lastAsked(name)) >= sample.afterMs)
+    .toSorted((a, b) => lastAsked(a) - lastAsked(b) || compareText(guestsSince(a), guestsSince(b)))
+    .slice(0, sample.atMost);
+}
+
+/** Undefined if the machine is not watched, or is as its row says. */
+function judgeMachine(
+  name: string,
+  sighting: MachineSighting,
+  { boots, claims, inMaintenance, sample, now }: Surroundings,
+  hasLostServers = false,
+): MachineChange | undefined {
+  const boot = boots.get(name);
+  if (boot === undefined) return undefined;
+  const change = findChange(boot, sighting, now);
+  if (change === undefined) {
+    sample.askedAt.set(name, now);
+    return undefined;
+  }
+  const machine = { name, boot, answer: typeof sighting.answer === 'object' ? sighting.answer : undefined };
+  if (change === 'back') return { ...machine, kind: 'back' };
+  const circumstances = {
+    claim: claimOn(claims, name),
+    isInMaintenance: inMaintenance.has(name),
+    disabled: sighting.service?.disabled,
+    hasLostServers,
+  };
+  return isExpected(change, circumstances)
+    ? { ...machine, kind: 'ended' }
+    : { ...machine, kind: 'crashed', outage: change };
+}
+
+interface FailedHost {
+  readonly name: string;
+  readonly outage: Outage;
+  /** Absent if it is not watched. Only its watched servers count then. */
+  readonly boot: WatchedBoot | undefined;
+  readonly now: EpochMs;
+}
+
+async function listVictims(
+  { cloud }: Clients,
+  { name, outage, boot, now }: FailedHost,
+  { servers, watchList, losses }: Guests,
+): Promise<NoticedLoss[]> {
+  const symptom = { kind: 'host-crashed', at: outage.at } as const;
+  const victims = losses
+    .filter((loss) => loss.hypervisor === name)
+    .flatMap((loss): NoticedLoss[] => {
+      if (loss.symptom.kind === 'evacuated') return [loss];
+      return isEndedBy(outage, { since: Date.parse(loss.since), until: lostAtMs(loss) })
+        ? [{ ...loss, symptom }]
+        : [];
+    });
+  for (const server of servers) {
+    if (server.hypervisor !== name || losses.some(({ id }) => id === server.id)) continue;
+    const stored = watchList.get(server.id);
+    const watched = stored?.hypervisor === name ? stored : undefined;
+    const hosted =
+      boot &&
+      ({
+        id: server.id,
+        name: server.name,
+        work: 'hosted',
+        hypervisor: name,
+        since: outage.at,
+        run: boot.run,
+      } as const);
+    const subject = watched ?? hosted;
+    if (subject === undefined) continue;
+    // Nova stops the servers of a hypervisor when that is back, unless it resumes them.
+    const [latest] =
+      server.status === 'SHUTOFF' && outage.kind === 'rebooted' ? await cloud.actions(server.id) : [];
+    const stoppedAt = latest?.byNova && latest.at !== undefined ? Date.parse(latest.at) : 0;
+    const life = {
+      since: Date.parse(watched?.since ?? server.createdAt),
+      until: isRunning(server) ? now : stoppedAt,
+    };
+    if (isEndedBy(outage, life)) victims.push({ ...subject, symptom, noticedAt: toIso(now) });
+  }
+  return victims;
+}

@@ -1,0 +1,132 @@
+/** One look at the watched servers and machines. Runs and the daemon's watch between runs both use it. It changes nothing. */
+import { MINUTE_MS } from '../../../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
+import type { Clients } from '../../../../../core/context.ts';
+import type { Json } from '../../../../../core/engine/job.ts';
+import type { TableName } from '../../../../../core/engine/table-name.ts';
+import { isWatched } from '../../../state/crashes.ts';
+import { CLAIMS } from '../../../tables/claims.ts';
+import { MAINTENANCES } from '../../../tables/maintenances.ts';
+import { WATCHED_MACHINES, type WatchedBoot } from '../../../tables/watched-machines.ts';
+import { WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
+import { isRunning } from '../judge-machines.ts';
+import type { NoticedLoss, WatchSettings } from '../judge-servers.ts';
+import type { Asking } from './ask-machines.ts';
+import {
+  type Guests,
+  inspectControllers,
+  inspectHypervisors,
+  type MachineFindings,
+  type Surroundings,
+} from './inspect-machines.ts';
+import { inspectServers, type KnownHistories, type ServerFindings } from './inspect-servers.ts';
+
+/** How many machines are asked for their boot id. A quick reboot shows nowhere else if Nova resumes the guests. */
+const SAMPLES = {
+  /** Before each migration. A hypervisor is looked at only if a server was lost on it. */
+  servers: { afterMs: 0, atMost: 0 },
+  /** It needs no Nova, which may have failed with a controller. */
+  controllers: { afterMs: 0, atMost: Infinity },
+  /** Before each drain and each reboot, whose cost must not grow with the cloud. */
+  quick: { afterMs: MINUTE_MS, atMost: 10 },
+  routine: { afterMs: 15 * MINUTE_MS, atMost: 100 },
+  thorough: { afterMs: 0, atMost: Infinity },
+} as const;
+
+export type Depth = keyof typeof SAMPLES;
+
+/** What one look leaves to the next. */
+export class WatchMemory {
+  readonly histories: KnownHistories = new Map();
+  readonly askedAt = new Map<string, EpochMs>();
+}
+
+export interface Look extends Asking {
+  readonly rows: <Row extends Json>(table: TableName<Row>) => Promise<ReadonlyMap<string, Row>>;
+  readonly memory: WatchMemory;
+  readonly now: EpochMs;
+  readonly settings: WatchSettings;
+  readonly depth: Depth;
+}
+
+export interface Findings extends ServerFindings, MachineFindings {
+  /** The number of servers that were checked. The more there were, the more losses can be a coincidence. */
+  readonly watchedCount: number;
+  /** The watched hypervisors that are seen with guests for the first time, and since when they have had them. */
+  readonly firstGuests: ReadonlyMap<string, string>;
+}
+
+export const NO_FINDINGS: Findings = {
+  losses: [],
+  explained: [],
+  deleted: [],
+  changes: [],
+  watchedCount: 0,
+  firstGuests: new Map(),
+};
+
+export async function inspect(clients: Clients, look: Look): Promise<Findings> {
+  const { rows, memory, now, settings, depth } = look;
+  const around = depth === 'servers' ? undefined : await readSurroundings(look);
+  const ofControllers = around === undefined ? [] : await inspectControllers(clients, around);
+  const watchList = await rows(WATCHED_SERVERS);
+  const hasHypervisors = around?.boots.values().some(({ kind }) => kind === 'hypervisor');
+  if (depth === 'controllers' || (watchList.size === 0 && !hasHypervisors))
+    return { ...NO_FINDINGS, changes: ofControllers };
+
+  const servers = await clients.cloud.trackedServers();
+  const ofServers = await inspectServers(clients.cloud, watchList, {
+    servers,
+    known: memory.histories,
+    now,
+    settings,
+  });
+  const found = { ...NO_FINDINGS, ...ofServers, watchedCount: watchList.size };
+  if (around === undefined && found.losses.length === 0) return found;
+
+  const guests = { servers, watchList, losses: found.losses };
+  const surroundings = around ?? (await readSurroundings(look));
+  const { changes, losses } = await inspectHypervisors(clients, surroundings, guests);
+  const firstGuests = findFirstGuests(surroundings, guests);
+  return { ...found, losses, changes: [...ofControllers, ...changes], firstGuests };
+}
+
+/** Finds out whether a server that a run has seen harmed has died with its hypervisor. */
+export async function inspectHostOf(clients: Clients, loss: NoticedLoss, look: Look): Promise<Findings> {
+  const guests = {
+    servers: await clients.cloud.trackedServers(),
+    watchList: await look.rows(WATCHED_SERVERS),
+    losses: [loss],
+  };
+  return { ...NO_FINDINGS, ...(await inspectHypervisors(clients, await readSurroundings(look), guests)) };
+}
+
+async function readSurroundings({ rows, memory, now, depth, signal, pause }: Look): Promise<Surroundings> {
+  const boots = new Map<string, WatchedBoot>();
+  for (const [name, { boot }] of await rows(WATCHED_MACHINES))
+    if (isWatched(boot, now)) boots.set(name, boot);
+  return {
+    now,
+    signal,
+    pause,
+    boots,
+    claims: Object.fromEntries(await rows(CLAIMS)),
+    inMaintenance: new Set((await rows(MAINTENANCES)).keys()),
+    sample: { ...SAMPLES[depth], askedAt: memory.askedAt },
+  };
+}
+
+/** A guest that Nightshift has not brought has come at its creation, or else at some time until now. */
+function findFirstGuests({ boots, now }: Surroundings, { servers, watchList }: Guests): Map<string, string> {
+  const firstGuests = new Map<string, string>();
+  for (const server of servers) {
+    const { id, hypervisor, createdAt } = server;
+    const boot = boots.get(hypervisor);
+    if (boot === undefined || boot.guestsSince !== undefined || !isRunning(server)) continue;
+    const watched = watchList.get(id);
+    const cameAt = Date.parse(watched?.hypervisor === hypervisor ? watched.since : createdAt);
+    const since = toIso(cameAt >= Date.parse(boot.since) ? Math.min(cameAt, now) : now);
+    if (since <= (firstGuests.get(hypervisor) ?? since)) firstGuests.set(hypervisor, since);
+  }
+  return firstGuests;
+}

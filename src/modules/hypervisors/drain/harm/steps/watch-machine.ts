@@ -1,0 +1,126 @@
+/** Keeps the rows of the watched machines, and opens the breaker of a kernel that crashes them. For use inside a step. */
+import { mayBeSameHost } from '../../../../../common/names.ts';
+import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import { isWatched, listCrashes, type MachineCrash, stopsRollout } from '../../../state/crashes.ts';
+import { kernelBreaker } from '../../../state/reboot-breakers.ts';
+import {
+  type Crash,
+  WATCHED_MACHINES,
+  type WatchedBoot,
+  type WatchedMachine,
+  type WatchedMachines,
+} from '../../../tables/watched-machines.ts';
+import { describeCrashes } from '../describe-crashes.ts';
+import type { MachineChange } from './inspect-machines.ts';
+
+type Scope = Pick<StepScope, 'table' | 'now'>;
+
+export async function readMachines({ table }: Pick<Scope, 'table'>): Promise<WatchedMachines> {
+  return Object.fromEntries(await table(WATCHED_MACHINES).all());
+}
+
+/** A step writes when it ends, which may be after a long migration. Its write must then not undo a later one. */
+function write({ table, now }: Scope, name: string, row: WatchedMachine): void {
+  table(WATCHED_MACHINES).setUnlessOlder(name, { ...row, at: now().toISOString() });
+}
+
+/** Changes nothing if the machine has no row. */
+export async function changeMachine(scope: Scope, name: string, change: WatchedMachine): Promise<void> {
+  const row = await scope.table(WATCHED_MACHINES).get(name);
+  if (row !== undefined) write(scope, name, { ...row, ...change });
+}
+
+export async function changeBoot(scope: Scope, name: string, change: Partial<WatchedBoot>): Promise<void> {
+  const row = await scope.table(WATCHED_MACHINES).get(name);
+  if (row?.boot !== undefined) write(scope, name, { ...row, boot: { ...row.boot, ...change } });
+}
+
+/** Call it when a machine has passed its checks after Nightshift rebooted it. */
+export function beginWatch(
+  scope: Scope,
+  name: string,
+  boot: Pick<WatchedBoot, 'kind' | 'kernel' | 'bootId' | 'services' | 'run'>,
+): void {
+  const isTried = boot.kind === 'controller' || undefined;
+  write(scope, name, { isTried, boot: { ...boot, since: scope.now().toISOString(), crashes: [] } });
+}
+
+/** After a maintenance, the hypervisor needs a first guest again. Its watch ends if the operator has rebooted it. */
+export async function resumeWatch(scope: Scope, name: string, bootId: string): Promise<void> {
+  const { boot } = (await scope.table(WATCHED_MACHINES).get(name)) ?? {};
+  const endedAt = boot?.endedAt ?? (boot?.bootId === bootId ? undefined : scope.now().toISOString());
+  write(scope, name, { boot: boot && { ...boot, endedAt } });
+}
+
+/** Call it before Nightshift takes a machine down. It may be known by another name as a member of a cluster. */
+export async function endWatch(scope: Scope, machine: string): Promise<void> {
+  for (const [name, { boot }] of await scope.table(WATCHED_MACHINES).all())
+    if (mayBeSameHost(name, machine) && isWatched(boot, scope.now().getTime()))
+      await changeBoot(scope, name, { endedAt: scope.now().toISOString() });
+}
+
+/** Returns the crashes among the changes, with their verdicts. */
+export async function recordChanges(
+  scope: Scope & Pick<StepScope, 'log'>,
+  changes: readonly MachineChange[],
+): Promise<MachineCrash[]> {
+  const noticedAt = scope.now().toISOString();
+  const crashed: string[] = [];
+  for (const change of changes) {
+    const { name, answer } = change;
+    const boot = (await scope.table(WATCHED_MACHINES).get(name))?.boot;
+    // Another run may have recorded this change, or have begun a reboot, while the machines were being asked.
+    if (boot === undefined || boot.bootId !== change.boot.bootId || boot.endedAt !== undefined) continue;
+    const hasEnded = change.kind === 'ended' || (answer !== undefined && answer.running !== boot.kernel);
+    const crash = change.kind === 'crashed' ? [{ ...change.outage, noticedAt, isBlamed: false }] : [];
+    await changeBoot(scope, name, {
+      bootId: answer?.bootId,
+      crashes: [...boot.crashes, ...crash],
+      endedAt: hasEnded ? noticedAt : undefined,
+    });
+    if (change.kind === 'crashed') crashed.push(name);
+  }
+  if (crashed.length === 0) return [];
+  const crashes = await judgeCrashes(scope, crashed);
+  scope.log.warn(describeCrashes(crashes));
+  for (const [kernel, blamed] of Map.groupBy(
+    crashes.filter(({ isBlamed }) => isBlamed),
+    (crash) => crash.kernel,
+  ))
+    await openBreaker(scope, kernelBreaker(kernel), describeCrashes(blamed));
+  return crashes;
+}
+
+/** Judges the latest crash of each machine. They are all recorded first, because two together may stop a kernel. */
+async function judgeCrashes(scope: Scope, names: readonly string[]): Promise<MachineCrash[]> {
+  const machines = await readMachines(scope);
+  const latest = new Map(listCrashes(machines).map((crash) => [crash.name, crash]));
+  const judged: MachineCrash[] = [];
+  for (const crash of names.map((name) => latest.get(name)!)) {
+    const isBlamed = stopsRollout(
+      crash,
+      machines,
+      await scope.table(BREAKERS).get(kernelBreaker(crash.kernel)),
+    );
+    await changeCrash(scope, crash, { isBlamed });
+    judged.push({ ...crash, isBlamed });
+  }
+  return judged;
+}
+
+export async function changeCrash(
+  scope: Scope,
+  { name, noticedAt }: MachineCrash,
+  change: Partial<Crash>,
+): Promise<void> {
+  const { crashes = [] } = (await scope.table(WATCHED_MACHINES).get(name))?.boot ?? {};
+  await changeBoot(scope, name, {
+    crashes: crashes.map((crash) => (crash.noticedAt === noticedAt ? { ...crash, ...change } : crash)),
+  });
+}
+
+export async function openBreaker({ table, now }: Scope, name: string, why: string): Promise<void> {
+  if ((await table(BREAKERS).get(name))?.state === 'open') return;
+  table(BREAKERS).set(name, { state: 'open', since: now().toISOString(), why });
+}

@@ -1,0 +1,70 @@
+/** What the watch of rebooted machines says about a kernel: whether it has proven itself, and which crash stops it. */
+import { DAY_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import type { Breaker } from '../../../core/breakers/breakers.ts';
+import type { Crash, WatchedBoot, WatchedMachines } from '../tables/watched-machines.ts';
+
+/** For this long after a reboot, harm on the machine is put down to its new kernel. */
+export const RECENT_REBOOT_MS = 7 * DAY_MS;
+/** A kernel is proven once so many machines have run it with guests for a day. */
+export const PROVEN_BY = 20;
+
+/** A crash together with its machine. */
+export type MachineCrash = Crash & {
+  readonly name: string;
+  readonly kernel: string;
+  /** When the machine was rebooted, and by which run. */
+  readonly rebootedAt: string;
+  readonly run: string;
+};
+
+export function isWatched(boot: WatchedBoot | undefined, now: EpochMs): boot is WatchedBoot {
+  return boot !== undefined && boot.endedAt === undefined && now - Date.parse(boot.since) < RECENT_REBOOT_MS;
+}
+
+export function listCrashes(machines: WatchedMachines): MachineCrash[] {
+  return Object.entries(machines).flatMap(
+    ([name, { boot }]) =>
+      boot?.crashes.map((crash) => ({
+        ...crash,
+        name,
+        kernel: boot.kernel,
+        rebootedAt: boot.since,
+        run: boot.run,
+      })) ?? [],
+  );
+}
+
+export function isProven(kernel: string, machines: WatchedMachines, at: EpochMs): boolean {
+  const hasRunForADay = ({ guestsSince, crashes, endedAt }: WatchedBoot): boolean => {
+    const interruptions = [crashes[0]?.at, endedAt].flatMap((time) => (time ? [Date.parse(time)] : []));
+    return guestsSince !== undefined && Math.min(at, ...interruptions) - Date.parse(guestsSince) >= DAY_MS;
+  };
+  const witnesses = Object.values(machines).filter(
+    ({ boot }) => boot?.kernel === kernel && hasRunForADay(boot),
+  );
+  return witnesses.length >= PROVEN_BY;
+}
+
+/**
+ * One crash stops a kernel until that is proven. After that it takes two within a day, because hardware fails every week
+ * in a large cloud. `machines` already have this crash, and `breaker` is that of the kernel.
+ */
+export function stopsRollout(
+  crash: Pick<MachineCrash, 'kernel' | 'at'>,
+  machines: WatchedMachines,
+  breaker: Breaker | undefined,
+): boolean {
+  if (breaker?.state === 'open') return true;
+  const isSinceReset = ({ at }: Pick<Crash, 'at'>) => breaker === undefined || at > breaker.since;
+  if (!isSinceReset(crash)) return false;
+  const crashedAt = Date.parse(crash.at);
+  if (!isProven(crash.kernel, machines, crashedAt)) return true;
+  const thatDay = listCrashes(machines).filter(
+    (other) =>
+      other.kernel === crash.kernel &&
+      isSinceReset(other) &&
+      Math.abs(Date.parse(other.at) - crashedAt) < DAY_MS,
+  );
+  return thatDay.length >= 2;
+}

@@ -1,0 +1,251 @@
+/** Kernels that crash their hosts, and faults that only look like that, in virtual time. */
+import { describe, expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
+import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
+import { LOST_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
+import { cordon } from '../../../../src/simulation/cloud/cordon.ts';
+import { crashGuest, crashHost } from '../../../../src/simulation/cloud/crashes.ts';
+import { installMasakari } from '../../../../src/simulation/cloud/masakari.ts';
+import { powerOn, stopAgent } from '../../../../src/simulation/cloud/power.ts';
+import { deleteServer } from '../../../../src/simulation/cloud/servers.ts';
+import { NEW_KERNEL, openHarmSite } from '../../../support/campaigns/harm-site.ts';
+
+const KERNEL_BREAKER = `kernel ${NEW_KERNEL}`;
+
+type Site = Awaited<ReturnType<typeof openHarmSite>>;
+
+/** hv1 has been rebooted and has the servers of hv2, which has been rebooted too and is empty. */
+async function openAfterFirstNight(prepare: (site: Site) => void = () => {}) {
+  const site = await openHarmSite({ hosts: 4, serversPerHost: 1 });
+  prepare(site);
+  expect((await site.campaign({ limit: 2 })).state).toBe('succeeded');
+  const [hv1, hv2] = [site.world.named('hv1'), site.world.named('hv2')];
+  expect([hv1.boots, hv2.boots, site.world.listedOn(hv2.host).length]).toEqual([1, 1, 0]);
+  await site.pass(2 * HOUR_MS);
+  const alarms = async () => (await site.mails()).filter(({ subject }) => !subject.includes('(night of'));
+  const losses = async () =>
+    [...(await site.control.rows(LOST_SERVERS)).values()].map(({ hypervisor, symptom, isBlamed }) => [
+      hypervisor,
+      symptom.kind,
+      isBlamed,
+    ]);
+  return { ...site, hv1, hv2, guest: site.world.listedOn(hv1.host)[0]!, alarms, losses };
+}
+
+describe.for([
+  ['stays down', 'freezes', () => {}],
+  ['boots, and Nova stops its servers', 'reboots', () => {}],
+  ['boots, and Nova resumes its servers', 'reboots', ({ world }: Site) => (world.state.resumesGuests = true)],
+  ['is evacuated by Masakari', 'freezes', ({ world }: Site) => installMasakari(world, 'all')],
+] as const)('a rebooted hypervisor that crashes and %s', ([, how, prepare]) => {
+  it('stops the next night', async () => {
+    const site = await openAfterFirstNight(prepare);
+    crashHost(site.world, site.hv1, how);
+    await site.pass(DAY_MS);
+
+    const { state } = await site.campaign();
+
+    expect([state, site.world.named('hv3').boots, await site.openBreakers()]).toEqual([
+      'failed',
+      0,
+      [KERNEL_BREAKER],
+    ]);
+    expect(await site.losses()).toEqual(
+      Array.from({ length: 2 }, () => ['hv1', expect.stringMatching(/host-crashed|evacuated/), true]),
+    );
+    const [alarm, morning, ...more] = (await site.mails()).slice(1);
+    expect([alarm?.subject, more]).toEqual([expect.stringContaining('hv1 crashed'), []]);
+    expect(morning?.subject).toContain('1 machine crashed, 2 servers lost');
+  });
+
+  it('is reported once by the daemon', async () => {
+    const site = await openAfterFirstNight(prepare);
+    await site.watchFor(MINUTE_MS);
+    crashHost(site.world, site.hv1, how);
+
+    await site.watchFor(15 * MINUTE_MS);
+    expect(await site.openBreakers()).toEqual([KERNEL_BREAKER]);
+
+    powerOn(site.world, site.hv1);
+    await site.watchFor(HOUR_MS);
+    expect(await site.alarms()).toMatchObject([{ text: expect.stringContaining(site.guest.id) }]);
+  });
+});
+
+it('says what has crashed, what it has stopped, and how to continue', async () => {
+  const site = await openAfterFirstNight();
+  crashHost(site.world, site.hv1, 'freezes');
+
+  await site.watchFor(10 * MINUTE_MS);
+
+  const [alarm] = await site.alarms();
+  expect(alarm?.subject).toBe(`[nightshift] hv1 crashed, and the rollout of kernel ${NEW_KERNEL} is stopped`);
+  expect(alarm?.text.replaceAll(/\s+/g, ' ')).toMatch(
+    /It went down on .*, 2 h \d+ min after its reboot into kernel .*also running on hv2\..*reset-breaker 'kernel .*went down with its hypervisor hv1/,
+  );
+});
+
+it('continues after a power cut once the breaker is reset, and stops again at the next crash', async () => {
+  const site = await openAfterFirstNight();
+  for (const host of [site.hv1, site.hv2]) crashHost(site.world, host, 'freezes');
+  await site.watchFor(10 * MINUTE_MS);
+  for (const host of [site.hv1, site.hv2]) powerOn(site.world, host);
+  await site.pass(HOUR_MS);
+
+  await resetBreaker(
+    site.control,
+    { name: KERNEL_BREAKER, by: 'kim', why: 'power cut' },
+    new Date(site.world.now),
+  );
+
+  expect((await site.campaign({ limit: 1 })).state).toBe('succeeded');
+  expect([site.world.named('hv3').boots, site.disabled(), await site.openBreakers()]).toEqual([1, [], []]);
+  crashHost(site.world, site.hv1, 'freezes');
+  await site.watchFor(10 * MINUTE_MS);
+  expect(await site.openBreakers()).toEqual([KERNEL_BREAKER]);
+});
+
+type Night = Awaited<ReturnType<typeof openAfterFirstNight>>;
+
+it.for<[string, (site: Night) => unknown, number]>([
+  ['only the compute service of a rebooted host has died', ({ world, hv1 }) => stopAgent(world, hv1), 0],
+  [
+    'a claimed host is rebooted, and its claim ends',
+    async ({ world, control, hv1 }) => {
+      const until = new Date(world.now + 20 * MINUTE_MS);
+      await claim(control, { hypervisor: 'hv1', by: 'kim', reason: 'firmware', until }, new Date(world.now));
+      crashHost(world, hv1, 'reboots');
+    },
+    2,
+  ],
+  [
+    'an empty host is disabled in Nova and switched off',
+    ({ world, hv2 }) => {
+      cordon(world, hv2, 'disk swap');
+      crashHost(world, hv2, 'freezes');
+    },
+    0,
+  ],
+  [
+    'a host crashes more than a week after its reboot',
+    async ({ world, pass, hv1 }) => {
+      await pass(7 * DAY_MS);
+      crashHost(world, hv1, 'freezes');
+    },
+    0,
+  ],
+])('raises no alarm if %s', async ([, happen, lostCount]) => {
+  const site = await openAfterFirstNight();
+  await happen(site);
+
+  await site.watchFor(40 * MINUTE_MS);
+
+  expect([await site.alarms(), await site.openBreakers()]).toEqual([[], []]);
+  expect((await site.losses()).map(([, ...verdict]) => verdict)).toEqual(
+    Array.from({ length: lostCount }, () => ['host-crashed', false]),
+  );
+});
+
+it.for(['freezes', 'reboots'] as const)(
+  'stops nothing if a host that was not rebooted %s under a server that has just moved',
+  async (how) => {
+    const site = await openHarmSite({ hosts: 4, serversPerHost: 1 });
+    await site.campaign({ limit: 1 });
+    const { server, to } = site.events('moved')[0]!;
+    crashHost(site.world, site.world.named(to), how);
+
+    await site.watchFor(15 * MINUTE_MS);
+
+    expect([(await site.mails()).length, await site.openBreakers()]).toEqual([1, []]);
+    expect([...(await site.control.rows(LOST_SERVERS)).values()]).toMatchObject([
+      { id: server, symptom: { kind: 'host-crashed' }, isBlamed: false },
+    ]);
+  },
+);
+
+it('does not take its own second reboot within a week for a crash', async () => {
+  const site = await openAfterFirstNight();
+  site.hv1.kernels = [...site.hv1.kernels, '6.1.0-99-amd64'];
+
+  expect((await site.campaign({ hosts: ['hv1'] })).state).toBe('succeeded');
+  await site.watchFor(20 * MINUTE_MS);
+
+  expect([site.hv1.boots, await site.alarms(), await site.openBreakers()]).toEqual([2, [], []]);
+});
+
+it.for([
+  ['host freezes', false],
+  ['host reboots', true],
+] as const)('reboots no further host if a %s during the next drain', async ([what, resumesGuests]) => {
+  const site = await openHarmSite({ hosts: 4, serversPerHost: 3, faults: [{ what: 'slow', seconds: 120 }] });
+  site.world.state.resumesGuests = resumesGuests;
+  site.world.state.faults.kernels = { [NEW_KERNEL]: { what, seconds: 200 } };
+
+  const { state } = await site.campaign({ gate: { services: false } });
+
+  expect([state, site.events('reboot asked').length, await site.openBreakers()]).toEqual([
+    'failed',
+    1,
+    [KERNEL_BREAKER],
+  ]);
+  expect((await site.mails())[0]?.subject).toContain('hv1 crashed');
+});
+
+describe('a guest that dies on the new kernel', () => {
+  it('stops the campaign at the first server although Masakari repairs it within seconds', async () => {
+    const site = await openHarmSite({ faults: [{ what: 'guest dies', seconds: 20 }] });
+    installMasakari(site.world, 'all');
+
+    const { state, report } = await site.campaign();
+
+    expect([state, site.events('booted').length, site.events('guest repaired').length]).toEqual([
+      'failed',
+      1,
+      1,
+    ]);
+    expect(await site.openBreakers()).toEqual([KERNEL_BREAKER, 'reboot-hypervisors']);
+    expect(report?.lines?.join(' ')).toContain('It has been started again');
+  });
+
+  it.for([
+    ['started again', 'start', 'started'],
+    ['deleted', 'delete', 'deleted'],
+  ] as const)('counts after its owner has %s it', async ([, action, afterwards]) => {
+    const site = await openAfterFirstNight();
+    crashGuest(site.world, site.guest);
+    await site.pass(MINUTE_MS);
+    site.actAsOwner(site.guest.id, action);
+    await site.pass(HOUR_MS);
+
+    await site.campaign({ limit: 1 });
+
+    expect(await site.control.row(LOST_SERVERS, site.guest.id)).toMatchObject({
+      symptom: { kind: 'stopped', afterwards },
+    });
+  });
+});
+
+it('does not count a stop and start by the owner in a cloud with Masakari', async () => {
+  const site = await openAfterFirstNight(({ world }) => installMasakari(world, 'all'));
+  for (const action of ['stop', 'start'] as const) {
+    expect(site.actAsOwner(site.guest.id, action)).toBe(true);
+    await site.pass(MINUTE_MS);
+  }
+
+  const { state } = await site.campaign({ limit: 1 });
+
+  expect([state, await site.losses()]).toEqual(['succeeded', []]);
+});
+
+it('does not count a deleted server as unharmed', async () => {
+  const site = await openHarmSite({ hosts: 2, serversPerHost: 2 });
+  const doomed = site.world.server('web-hv1-0')!;
+  site.world.watch(() => {
+    if (site.events('reboot asked').length > 0 && doomed.task === null) deleteServer(site.world, doomed);
+  });
+
+  const { report } = await site.campaign({ limit: 1 });
+
+  expect(report?.lines?.join(' ')).toMatch(/no harm to 1 server that.* 1 server was deleted after the work/);
+});

@@ -228,6 +228,14 @@ describe('the import rules', () => {
   it.each([
     ['asks Nova for a migration', /\.(liveMigrate|coldMigrate)\(/, ['cold-migrate.ts', 'live-migrate.ts']],
     ['runs the step of a migration', /\b(liveMigrate|migrateCold)\b[^;]*\} from/, ['move-server.ts']],
+    [
+      'asks Nova to stop a server',
+      /\bcloud\.stop\(|\bstopServer\(/,
+      ['cloud.ts', 'server-actions.ts', 'stop-guest.ts'],
+    ],
+    ['sends that request', /'os-stop'/, ['server-actions.ts']],
+    ['runs the step of a shutdown', /\bstopGuest\b[^;]*\} from/, ['drain.ts']],
+    ['applies the guards of an interruption', /= guardInterruption\(/, ['cold-migrate.ts', 'stop-guest.ts']],
     ['builds the command that reboots a host', /\brebootRequest\(/, ['reboot.ts']],
     ['sends that command', /\brequestReboot\(/, ['reboot-controller.ts', 'reboot.ts']],
   ])('only the guarded procedure %s', (_, act, allowed) => {

@@ -72,6 +72,8 @@ export class FakeCloud extends FakeHostServices implements Cloud {
   readonly faults = new Map<string, MigrationFault>();
   /** What Nova records about a server's fault. Default: nothing, or "no valid host" if it is refused. */
   readonly faultReasons = new Map<string, string>();
+  /** Servers that stay SHUTOFF when they are started, with the reason that Nova records. */
+  readonly startFaults = new Map<string, string>();
   /** Number of aborts that come too early: Nova accepts them, but nothing happens. */
   lostAborts = 0;
   /** Hypervisors whose cell does not answer: Nova shows their servers as UNKNOWN, or not at all. */
@@ -499,6 +501,11 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     );
   }
 
+  async whyStartFailed(serverId: string): Promise<string | undefined> {
+    this.tick();
+    return this.startFaults.get(serverId);
+  }
+
   async abortMigration(serverId: string, migrationId: string): Promise<void> {
     this.tick();
     const migration = this.#migrations.find(({ id }) => id === migrationId);
@@ -677,7 +684,8 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     if (server !== undefined && this.#isAway(server.hypervisor)) return;
     this.#powering.delete(id);
     if (server === undefined) return;
-    server.status = this.faults.get(id) === 'does not start' && to === 'ACTIVE' ? 'ERROR' : to;
+    if (to === 'SHUTOFF' || !this.startFaults.has(id))
+      server.status = this.faults.get(id) === 'does not start' && to === 'ACTIVE' ? 'ERROR' : to;
     delete server.task;
   }
 

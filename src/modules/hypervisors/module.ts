@@ -21,7 +21,7 @@ export default defineModule({
   yamlSteps: () => import('./yaml-steps/index.ts'),
   pages: () => import('./pages/index.ts'),
   routes: () => import('./pages/routes.ts'),
-  checkConfig: () => import('./check-config.ts'),
+  checkConfig: () => import('./clients/config-warnings.ts'),
   metrics: () => import('./metrics.ts'),
   actions: () => import('./actions/index.ts'),
   commands: () => import('./commands/index.ts'),

@@ -34,6 +34,8 @@ export interface InjectedFaults {
   readonly migrations: Record<string, MigrationFault>;
   /** By hypervisor name. */
   readonly reboots: Record<string, RebootFault>;
+  /** By server id: the error with which a start fails. The server stays SHUTOFF. */
+  starts?: Record<string, string>;
   /** By release, as `uname -r` prints it. */
   kernels?: Record<string, KernelFault>;
   /** Cells whose database refuses connections, or accepts them without responding. */

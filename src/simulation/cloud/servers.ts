@@ -105,7 +105,7 @@ export const serverHandlers = {
   'server stopped': (world, event) =>
     onceItsHostAnswers(world, event, (server) => setRunning(world, server, false)),
   'server started': (world, event) =>
-    onceItsHostAnswers(world, event, (server) => setRunning(world, server, true)),
+    onceItsHostAnswers(world, event, (server) => finishStart(world, server)),
   'server rescued': (world, event) =>
     onceItsHostAnswers(world, event, (server) => {
       setRunning(world, server, true);
@@ -142,6 +142,18 @@ function onceItsHostAnswers(world: World, { what, of }: Event, act: (server: Sim
 export function powerStateOf({ domain }: Pick<SimulatedServer, 'domain'>): SimulatedServer['power'] {
   if (domain === null) return 0;
   return domain.running ? 1 : 4;
+}
+
+/** If the start fails, Nova only takes back its task, and records the error with the action. */
+function finishStart(world: World, server: SimulatedServer): void {
+  const details = server.task === 'powering-on' ? world.state.faults.starts?.[server.id] : undefined;
+  if (details === undefined) return setRunning(world, server, true);
+  const start = world.state.actions?.findLast(
+    (action) => action.server === server.id && action.action === 'start',
+  );
+  if (start !== undefined) start.failure = { event: 'compute_start_instance', details };
+  server.task = null;
+  server.updatedAt = world.now;
 }
 
 function setRunning(world: World, server: SimulatedServer, running: boolean): void {

@@ -361,6 +361,8 @@ export interface InstanceAction {
   readonly user: string | null;
   readonly project: string | null;
   readonly at: number;
+  /** The event of nova-compute that has ended with an error. */
+  failure?: { readonly event: string; readonly details: string };
 }
 
 export interface ActionFailure {

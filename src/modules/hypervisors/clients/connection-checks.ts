@@ -11,6 +11,7 @@ import { CAMPAIGN_JOB, REBOOT_JOB } from '../names/jobs.ts';
 import { referencesOfRules } from '../options/rule-references.ts';
 import { readSiteRules } from '../options/site-rules.ts';
 import { checkAccess } from './check-access.ts';
+import { checkOwnServers } from './check-own-servers.ts';
 import { tryReadiness } from './check-readiness.ts';
 
 const COMMAND_MS = 30_000;
@@ -29,6 +30,7 @@ export default async function checkConnections(context: CheckContext): Promise<C
     ...access,
     ...(canTryReadiness ? [await tryReadiness(clients, name)] : []),
     ...(await checkBmc(clients, name)),
+    ...(cloud.names === undefined ? [] : await checkOwnServers(config, clients)),
     ...checkAddresses(config, cloud.names),
     ...(await checkJobReferences(context, listRuleReferences(config))),
   ];

@@ -47,21 +47,35 @@ export function movesIn(journal: readonly JournalEntry[], isDrainOver: boolean):
   const begun = steps.flatMap((step): StoryMove[] => {
     const { id, by, ...details } = (step.details ?? {}) as Partial<MoveDetails>;
     if (id === undefined || by === undefined) return [];
+    const end = findEnd(step, steps);
     return [
       {
         ...(listed.get(id) ?? { id, name: id }),
         ...details,
-        outcome: judgeMove(step, by, isDrainOver),
+        outcome: judgeMove(end, by, isDrainOver),
         destination: (step.value as { to?: string } | undefined)?.to,
         from: step.startedAt,
-        to: step.endedAt,
-        why: step.why,
+        to: end.endedAt,
+        why: end.why,
       },
     ];
   });
   for (const { id } of begun) listed.delete(id);
   const outcome = isDrainOver ? 'stayed' : 'pending';
   return [...begun, ...listed.values().map((guest): StoryMove => ({ ...guest, outcome }))];
+}
+
+/** The key of the step that waits for the shutdown that the step `stopKey` has requested. */
+export function shutdownKey(stopKey: string): string {
+  return `wait after ${stopKey}`;
+}
+
+/** A shutdown ends with the step that waits for it. Every other move is a single step. */
+function findEnd(step: JournalEntry, steps: readonly JournalEntry[]): JournalEntry {
+  if (!isMapping(step.value) || step.value['how'] !== 'stopping') return step;
+  return (
+    steps.find(({ key }) => key === shutdownKey(step.key)) ?? { ...step, state: 'begun', endedAt: undefined }
+  );
 }
 
 function judgeMove(

@@ -31,7 +31,13 @@ export function rebootStory(journal: readonly JournalEntry[], hasRunEnded: boole
   const isDrained = inPhase('preparation').length > 0 || endsEmpty(inPhase('drain'));
   // Between two migrations, all steps so far have ended although the drain has not.
   const isPartlyDrained = drainPhase.from !== undefined && !isDrained;
-  const boot = bootPhases(inPhase('reboot'), verification, isFinal);
+  // An update that has come before the shutdowns lies within the drain.
+  const afterDrain = steps.slice(steps.findLastIndex(({ phase }) => phase === 'drain') + 1);
+  const boot = bootPhases(
+    afterDrain.filter(({ phase }) => phase === 'reboot'),
+    verification,
+    isFinal,
+  );
   // The required fixes are checked in a step of their own, after the other checks have passed.
   const fixes = inPhase('fixes').at(0);
   const checks = [...readChecks(verification), ...readChecks(fixes)];

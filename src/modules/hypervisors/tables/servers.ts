@@ -47,6 +47,10 @@ export type ServerMove = {
   readonly startedAt: string;
   readonly endedAt: string;
   readonly run: string;
+  /** After a stop: when the server was seen running again. Earlier releases did not record this. */
+  readonly runningAt?: string;
+  /** After a stop: the start has failed, or the server was left alone because somebody else had acted on it. */
+  readonly notStarted?: { readonly at: string; readonly kind: 'failed' | 'left'; readonly why: string };
 };
 
 export function withMove(earlier: readonly ServerMove[], move: ServerMove): ServerMove[] {

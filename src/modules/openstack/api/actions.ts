@@ -1,4 +1,4 @@
-/** Nova's record of a server's actions: who requested them, and why a migration failed. */
+/** Nova's record of a server's actions: who requested them, and why a migration or a start failed. */
 import { z } from 'zod';
 import type { ServerAction } from '../fleet/cloud.ts';
 import { unlessGone } from './error.ts';
@@ -15,8 +15,6 @@ const Actions = z.object({
     }),
   ),
 });
-
-const MIGRATIONS = new Set(['live-migration', 'migrate']);
 
 /** Nova returns `details` since microversion 2.84. */
 const Action = z.object({
@@ -46,15 +44,16 @@ export async function listActions(session: Session, serverId: string): Promise<S
   }));
 }
 
-/** Nova's message about the latest live or cold migration. Undefined if it did not fail, or the server does not exist. */
-export async function readWhyMigrationFailed(
+/** Nova's message about the latest action of these kinds. Undefined if it did not fail, or the server does not exist. */
+export async function readWhyActionFailed(
   session: Session,
   serverId: string,
+  kinds: readonly string[],
 ): Promise<string | undefined> {
   const path = `/servers/${serverId}/os-instance-actions`;
   // Newest first.
   const all = await unlessGone(session({ service: 'compute', method: 'GET', path }, Actions));
-  const latest = all?.instanceActions.find(({ action }) => MIGRATIONS.has(action));
+  const latest = all?.instanceActions.find(({ action }) => kinds.includes(action));
   if (latest === undefined) return undefined;
   const of = `${path}/${latest.request_id}`;
   const found = await unlessGone(session({ service: 'compute', method: 'GET', path: of }, Action));

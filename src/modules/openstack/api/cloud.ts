@@ -2,7 +2,7 @@
 
 import type { SendHttpRequest } from '../../../core/http-client/client.ts';
 import type { Cloud } from '../fleet/cloud.ts';
-import { listActions, readWhyMigrationFailed } from './actions.ts';
+import { listActions, readWhyActionFailed } from './actions.ts';
 import { readAgents } from './agents.ts';
 import { openAttachments } from './attachments.ts';
 import { listCandidates } from './candidates.ts';
@@ -151,7 +151,8 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     openMigrations: () => listOpenMigrations(session),
     progress: (serverId, migrationId) => readProgress(session, serverId, migrationId),
     mayHaveEncryptedVolume: (serverId) => mayHaveEncryptedVolume(session, serverId),
-    whyMigrationFailed: (serverId) => readWhyMigrationFailed(session, serverId),
+    whyMigrationFailed: (serverId) => readWhyActionFailed(session, serverId, ['live-migration', 'migrate']),
+    whyStartFailed: (serverId) => readWhyActionFailed(session, serverId, ['start']),
     abortMigration: (serverId, migrationId) => abort(session, serverId, migrationId),
     volumesAttachedTwice: (serverId) => listVolumesAttachedTwice(session, serverId),
     allocatedOn: (consumer) => listProvidersOf(session, consumer),

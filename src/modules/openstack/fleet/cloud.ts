@@ -358,6 +358,8 @@ export interface Cloud extends HostServices {
   progress(serverId: string, migrationId: string): Promise<MigrationProgress | undefined>;
   /** Nova's explanation of why the newest migration of a server failed, if any. */
   whyMigrationFailed(serverId: string): Promise<string | undefined>;
+  /** Nova's explanation of why the newest start of a server failed, if any. */
+  whyStartFailed(serverId: string): Promise<string | undefined>;
   /** False only if the server has no volumes, or if Cinder says of each that it is not encrypted. */
   mayHaveEncryptedVolume(serverId: string): Promise<boolean>;
   /** Requests the abort of a live migration. Not an error if it has already ended. */

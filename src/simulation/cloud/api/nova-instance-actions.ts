@@ -69,8 +69,12 @@ async function showAction(
 ): Promise<ServiceResponse> {
   await reachServer(world, call, id);
   const plain = actionsOf(world, id).find((each) => each.request === request);
-  if (plain !== undefined)
-    return { status: 200, body: { instanceAction: { ...plainRow(plain), events: [] } } };
+  if (plain !== undefined) {
+    const { event, details } = plain.failure ?? {};
+    const events =
+      event === undefined ? [] : [{ event, result: 'Error', ...(call.minor >= 84 && { details }) }];
+    return { status: 200, body: { instanceAction: { ...plainRow(plain), events } } };
+  }
   const migration = migrationsOf(world, id).find((each) => requestOf(each) === request);
   if (migration === undefined)
     throw refused(404, `Action for request_id ${request} on instance ${id} not found`);
@@ -100,7 +104,7 @@ function actionRow({ token }: NovaRequest, migration: SimulatedMigration): objec
   };
 }
 
-function plainRow({ action, server, request, user, project, at }: InstanceAction): object {
+function plainRow({ action, server, request, user, project, at, failure }: InstanceAction): object {
   return {
     action,
     instance_uuid: server,
@@ -108,7 +112,7 @@ function plainRow({ action, server, request, user, project, at }: InstanceAction
     user_id: user,
     project_id: project,
     start_time: novaTime(at),
-    message: null,
+    message: failure === undefined ? null : 'Error',
     updated_at: novaTime(at),
   };
 }

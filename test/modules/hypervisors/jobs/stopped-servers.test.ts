@@ -2,11 +2,12 @@
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import { SERVER_MOVES } from '../../../../src/modules/hypervisors/tables/servers.ts';
 import { server } from '../../../support/builders.ts';
 import { eventually } from '../../../support/engine.ts';
 import { UPDATE, UPDATE_PROBE } from '../../../support/fake-host.ts';
 import { KIM, StagedRun, verdictOf } from '../support/staged-run.ts';
-import type { Change } from '../support/world-changes.ts';
+import { type Change, GIVEN_BACK } from '../support/world-changes.ts';
 
 const STOP = { 'nightshift:drain': 'stop' };
 const BOTH_RUNNING = { a: 'ACTIVE on hv1', b: 'ACTIVE on hv1' };
@@ -86,4 +87,103 @@ it('starts no server on a host that has come back with the wrong kernel', async 
   await reboot();
 
   expect(run.cloud.state.servers).toEqual({ a: 'SHUTOFF on hv1', b: 'SHUTOFF on hv1' });
+});
+
+describe('the servers of a hypervisor', () => {
+  it('stop together and start together', async () => {
+    const tasksOfA: (string | undefined)[] = [];
+    // The first server takes as long as the test likes.
+    const power = run.cloud.power.bind(run.cloud);
+    run.cloud.power = (id, to, by) => {
+      const a = run.cloud.servers.get('a')!;
+      if (id === 'a') {
+        run.cloud.note(id, to === 'ACTIVE' ? 'start' : 'stop', by);
+        a.task = to === 'ACTIVE' ? 'powering-on' : 'powering-off';
+        return;
+      }
+      tasksOfA.push(a.task);
+      Object.assign(a, { status: to, task: undefined });
+      power(id, to, by);
+    };
+
+    expect([verdictOf(await reboot()), tasksOfA]).toEqual(['done', ['powering-off', 'powering-on']]);
+  });
+
+  it('stop one after the other if they belong to one cluster, and no other server waits for that', async () => {
+    run.cloud.add(server('c', 'hv1', { metadata: STOP, tags: ['other'] }));
+    const classes = [{ class: 'pair', name: '?', tag: 'pair', oneAtATime: true }];
+    for (const id of ['a', 'b']) run.cloud.servers.get(id)!.tags = ['pair'];
+    const statusOfA: string[] = [];
+    run.onCall = (call) => call === 'stop b' && statusOfA.push(run.cloud.servers.get('a')!.status);
+
+    await reboot({ classes });
+
+    expect([run.cloud.calls.slice(1, 4), statusOfA]).toEqual([['stop a', 'stop c', 'stop b'], ['SHUTOFF']]);
+  });
+
+  it('have in their history when they were running again', async () => {
+    await reboot();
+
+    const [stop] = (await run.control.row(SERVER_MOVES, 'a'))!;
+    expect(stop!.runningAt! > stop!.endedAt).toBe(true);
+  });
+
+  it('are started again if one of them ignores the request, and that one counts as never stopped', async () => {
+    const stop = run.cloud.stop.bind(run.cloud);
+    run.cloud.stop = async (id) => (id === 'a' ? run.cloud.note(id, 'stop', { ours: true }) : stop(id));
+
+    expect([verdictOf(await reboot()), run.cloud.state.servers]).toEqual(['given back', BOTH_RUNNING]);
+    expect(await run.control.row(SERVER_MOVES, 'a')).toEqual([]);
+  });
+});
+
+it("reports a failed start with Nova's reason, starts the other servers, and tries again when the run is resumed", async () => {
+  run.cloud.startFaults.set('a', 'libvirtError');
+  const why = 'a could not be started. Nova says "libvirtError"';
+
+  expect((await reboot()).error).toContain(why);
+  expect(run.cloud.state.servers).toEqual({ ...BOTH_RUNNING, a: 'SHUTOFF on hv1' });
+  expect(await run.control.row(SERVER_MOVES, 'a')).toMatchObject([{ notStarted: { kind: 'failed', why } }]);
+
+  run.cloud.startFaults.clear();
+  await run.control.resume(run.id, KIM);
+
+  expect([verdictOf(await run.work()), run.cloud.state.servers]).toEqual(['done', BOTH_RUNNING]);
+  expect((await run.control.row(SERVER_MOVES, 'a'))![0]).not.toHaveProperty('notStarted');
+});
+
+it.each([
+  ['stop', 'guests of hv1, look 1'],
+  ['stop', 'guests of hv1, look 2'],
+  ['cold', 'guests of hv1, look 1'],
+])(
+  'interrupts no server without a notice if its drain policy becomes %s before the step "%s"',
+  async (policy, step) => {
+    run.cloud.users.set('alice', 'alice@alpha.example');
+    for (const one of run.cloud.servers.values()) one.metadata = {};
+    const arrive = () => run.cloud.add(server('c', 'hv1', { metadata: { 'nightshift:drain': policy } }));
+    run.before(step, arrive);
+
+    const ended = await reboot({ allow: { stop: true, cold: true }, owners: {} });
+
+    expect([verdictOf(ended), run.cloud.calls.filter((call) => /\bc$|\bc to/.test(call))]).toEqual([
+      'given back',
+      [],
+    ]);
+  },
+);
+
+it('does not excuse a unit that an update before the shutdowns has broken', async () => {
+  run.before('check hv1 after its update', ({ hv1 }) => (hv1.state += 'unit:virtlogd.service\n'));
+
+  expect((await reboot({ install: 'needed' })).error).toContain('virtlogd.service has failed');
+});
+
+it('stops no server if the host is no longer ready after the update', async () => {
+  run.before('check hv1 after its update', ({ hv1 }) => (hv1.fault = 'has lost its sudo rules'));
+
+  expect([verdictOf(await reboot({ install: 'needed' })), run.cloud.calls]).toEqual([
+    'given back',
+    GIVEN_BACK,
+  ]);
 });

@@ -1,6 +1,7 @@
 /** Bugs in the guards that decide whether a server may be disturbed, and whether a hypervisor is empty. */
 import { mutantsOf } from '../mutant.ts';
 
+const STOPPED = 'test/modules/hypervisors/jobs/stopped-servers.test.ts';
 const DRAIN_LOOKS = 'test/modules/hypervisors/jobs/drain-second-looks.test.ts';
 const SECOND_LOOKS = 'test/modules/hypervisors/jobs/reboot-second-looks.test.ts';
 const WAYS_OUT = 'test/modules/hypervisors/nights/ways-out.test.ts';
@@ -143,7 +144,7 @@ export const DRAINS = [
       ['a server is stopped although another guest remains', 'occupied !== undefined', 'false'],
       [
         'a server is stopped although the host is no longer ready',
-        '(await whyNotReadyNow(ctx, scope, { ...before, name, roles: held.roles })) ??',
+        '(await whyNotReadyNow(ctx, scope, { ...before, ...updated, name, roles: held.roles })) ??',
         '',
       ],
       ['the window leaves no time for the shutdowns', 'drain.toStop.length * SHUTDOWN_MS', '0'],
@@ -213,10 +214,54 @@ export const DRAINS = [
       [
         'a server is stopped after the window',
         'if (late !== undefined)',
-        'if (late !== undefined && whyWaiting !== undefined)',
+        'if (late !== undefined && this.#whyPending !== undefined)',
       ],
-      ['a server is stopped that its owner has just locked', "decision.does !== 'stop'", 'false'],
-      ['a server that keeps stopping is started again and again', 'if (acted.started)', 'if (false)'],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/drain/steps/interruption-guards.ts',
+    [DRAIN_LOOKS, STOPPED],
+    [
+      ['a server is stopped that its owner has just locked', 'decision.does !== guest.by', 'false'],
+      ['a cluster loses a second member', 'if (whyWaiting !== undefined)', 'if (false)'],
+      ['a server is interrupted without its notice', 'if (whyTooEarly !== undefined)', 'if (false)'],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/drain/steps/start-again.ts',
+    [DRAIN_LOOKS, STOPPED],
+    [
+      [
+        'a server that keeps stopping is started again and again',
+        'acted.started && !this.#mayRepeat',
+        'false',
+      ],
+      ['each server waits for the start of the one before it', 'await requestStarts(ctx, guests);', ''],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/steps/keep-disabled.ts',
+    [STOPPED],
+    [
+      ['servers stay off after a refused reboot', '(await hasStayedUp(downtime))', 'false'],
+      ['servers are started on a host that has failed its checks', ' && boot.bootId === before.bootId', ''],
+      ['a failed update is repeated under running servers', "during === 'reboot' || !isResumable", 'true'],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/update/install-order.ts',
+    ['test/modules/hypervisors/update/install-order.test.ts'],
+    [['any package is installed under running servers', 'roleOn(host, name) === undefined', 'false']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/drain/drain-policy.ts',
+    [
+      'test/modules/hypervisors/drain/drain-policy.test.ts',
+      'test/modules/hypervisors/drain/drain-preference.test.ts',
+    ],
+    [
+      ['consent stops the server of Nightshift', 'mightStayOff === undefined && hasAgreed', 'hasAgreed'],
+      ['a server with a vTPM is interrupted', 'listObstacles(server).includes(VTPM)', 'false'],
     ],
   ),
   ...mutantsOf(
@@ -340,8 +385,8 @@ export const DRAINS = [
     [['one server is stopped although the restart of another is off', 'ids: drain.toStop', 'ids: []']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/stop-guest.ts',
+    'src/modules/hypervisors/drain/steps/notice-guard.ts',
     ['test/modules/hypervisors/jobs/last-resort.test.ts'],
-    [['a notice is not checked at the shutdown', 'ids: [guest.id]', 'ids: []']],
+    [['a notice is not checked at the shutdown', 'ids: [server.id]', 'ids: []']],
   ),
 ];

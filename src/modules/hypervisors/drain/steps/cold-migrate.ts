@@ -3,18 +3,12 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatDuration } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
-import type { Context } from '../../../../core/context.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
-import type { Migration } from '../../../openstack/fleet/cloud.ts';
+import type { Migration, Server } from '../../../openstack/fleet/cloud.ts';
 import { claimTarget, longestTrialMs, renewClaim } from '../harm/steps/first-guest.ts';
-import {
-  type GuestMove,
-  haltedByHarm,
-  logArrival,
-  type Migrated,
-  type MoveScope,
-  tooLateToMigrate,
-} from './guest.ts';
+import { type GuestMove, haltedByHarm, logArrival, type Migrated, tooLateToMigrate } from './guest.ts';
+import { guardInterruption, type InterruptionGuard } from './interruption-guards.ts';
 import { timeLimitMs } from './live-migrate.ts';
 import { avoidStoppedKernels } from './migration-target.ts';
 import { explainFailure, readMoveStatus } from './move-status.ts';
@@ -53,18 +47,20 @@ export async function migrateCold(ctx: Context<unknown>, move: GuestMove): Promi
 class ColdMigration {
   readonly #ctx: Context<unknown>;
   readonly #move: GuestMove;
-  readonly #scope: MoveScope;
+  readonly #scope: StepScope;
   readonly #whyClusterNotReady: ReturnType<typeof watchCluster>;
+  readonly #guard: InterruptionGuard;
   #isRequested = false;
   #isConfirmed = false;
   /** The reason to give if the time runs out. */
   #whyPending = NOT_STARTED;
 
-  constructor(ctx: Context<unknown>, move: GuestMove, scope: MoveScope) {
+  constructor(ctx: Context<unknown>, move: GuestMove, scope: StepScope) {
     this.#ctx = ctx;
     this.#move = move;
     this.#scope = scope;
     this.#whyClusterNotReady = watchCluster(ctx, move, scope);
+    this.#guard = guardInterruption(ctx, move, scope);
   }
 
   async run(withinMs: number): Promise<Migrated> {
@@ -86,7 +82,7 @@ class ColdMigration {
     const status = await readMoveStatus(this.#ctx, this.#move);
     switch (status.kind) {
       case 'not-started':
-        return this.#isRequested ? undefined : this.#request();
+        return this.#isRequested ? undefined : this.#request(status.server);
       case 'pending':
         this.#whyPending = status.why;
         return undefined;
@@ -105,13 +101,14 @@ class ColdMigration {
   }
 
   /** Requests the migration, unless it must wait. Returns a result only if it is no longer permitted. */
-  async #request(): Promise<Migrated | undefined> {
+  async #request(server: Server): Promise<Migrated | undefined> {
     const [ctx, move, scope] = [this.#ctx, this.#move, this.#scope];
     const { id, name, isStopped } = move.guest;
     const planned = move.guest.target ?? undefined;
     scope.revoked.throwIfAborted();
 
-    let whyWaiting = await this.#whyClusterNotReady();
+    // A server that is already off is not interrupted.
+    let whyWaiting = await (isStopped ? this.#whyClusterNotReady() : this.#guard(server));
     if (!isStopped)
       whyWaiting ??= await claimTarget(ctx, scope, { id, target: planned, settings: move.settings });
     this.#whyPending = whyWaiting ?? NOT_STARTED;

@@ -1,6 +1,7 @@
 /** Drains a hypervisor: moves every running guest off it until two checks in a row find none. */
 
 import { codeOf } from '../../../../common/errors.ts';
+import { compareText } from '../../../../common/text/compare-text.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -13,7 +14,7 @@ import type { Guest, GuestMove } from './guest.ts';
 import { formatLate, moveGuests } from './move-guests.ts';
 import { moveServer } from './move-server.ts';
 import { recordFailedDeparture } from './record-departures.ts';
-import { stopGuest } from './stop-guest.ts';
+import { awaitShutdown, stopGuest } from './stop-guest.ts';
 
 interface DrainOptions {
   readonly settings: DrainStepSettings;
@@ -40,6 +41,8 @@ export class Drain {
   readonly #name: string;
   readonly #options: DrainOptions;
   readonly #lastTried = new Set<string>();
+  /** The guests that have been asked to shut down, and that nobody has waited for yet. */
+  readonly #stopping: GuestMove[] = [];
   #checkNumber = 0;
   #movedCount = 0;
   #toStop: readonly string[] = [];
@@ -92,16 +95,28 @@ export class Drain {
     return asReason('drain-stopped', `new servers kept appearing during ${MAX_CHECKS} checks`);
   }
 
-  #moveAll({ running, later = 0 }: GuestsFound): Promise<Reason<ObstacleCode> | undefined> {
+  async #moveAll({ running, later = 0 }: GuestsFound): Promise<Reason<ObstacleCode> | undefined> {
     const { whyLate, settings, onProgress } = this.#options;
     const total = this.#movedCount + running.length + later;
     if (total > this.#movedCount) onProgress?.(this.#movedCount, total);
-    return moveGuests(this.#ctx, running, {
+    const obstacle = await moveGuests(this.#ctx, running, {
       settings,
       whyLate,
       keyOf: (guest) => this.#stepKey(guest),
       move: (guest) => this.#moveOne(guest, total),
     });
+    const shutdownObstacle = await this.#awaitShutdowns();
+    return obstacle ?? shutdownObstacle;
+  }
+
+  /** Ends at the first guest that keeps running, because the others are then to be started again without delay. */
+  async #awaitShutdowns(): Promise<Reason<ObstacleCode> | undefined> {
+    // Requests that were made in parallel may end in another order in a replay.
+    for (const move of this.#stopping.splice(0).toSorted((a, b) => compareText(a.key, b.key))) {
+      const down = await tryStep(() => awaitShutdown(this.#ctx, move));
+      if (!down.ok) return this.#handleFailure(move, down.error);
+    }
+    return undefined;
   }
 
   async #moveOne(guest: Guest, total: number): Promise<Reason<ObstacleCode> | undefined> {
@@ -111,7 +126,7 @@ export class Drain {
     touched.set(guest.id, asMoved(guest));
     if (guest.isLastTry) this.#lastTried.add(guest.id);
 
-    const migrated = await tryStep(() => MOVE_FUNCTIONS[guest.by](this.#ctx, move));
+    const migrated = await tryStep(async () => MOVE_FUNCTIONS[guest.by](this.#ctx, move));
     if (!migrated.ok) return this.#handleFailure(move, migrated.error);
     const result = migrated.value;
     if (result?.how === 'late') return asReason('drain-stopped', formatLate(result.why));
@@ -120,6 +135,7 @@ export class Drain {
       touched.set(guest.id, { ...asMoved(guest), lost: result.why });
       return asReason('drain-stopped', result.why);
     }
+    if (result?.how === 'stopping') this.#stopping.push(move);
     this.#movedCount += 1;
     onProgress?.(this.#movedCount, total);
     return undefined;

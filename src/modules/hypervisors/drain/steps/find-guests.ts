@@ -269,11 +269,23 @@ export async function asGuest(
 
 const LEAST_HARMFUL_FIRST = ['live', 'cold', 'stop'] as const;
 
-/** Those of the guests that leave in the most harmless way. Those that Nova is more likely to refuse come first. */
+/** Those of the guests that leave in the most harmless way. */
 function selectLeastHarmful(guests: readonly Guest[]): Guest[] {
   const way = LEAST_HARMFUL_FIRST.find((by) => guests.some((guest) => guest.by === by));
-  const rankActiveLast = ({ status }: Guest) => Number(status === undefined);
-  return guests.filter(({ by }) => by === way).toSorted((a, b) => rankActiveLast(a) - rankActiveLast(b));
+  const selected = guests.filter(({ by }) => by === way);
+  return way === 'stop'
+    ? selected.toSorted((a, b) => rankStop(a, selected) - rankStop(b, selected))
+    : selected;
+}
+
+/**
+ * No server should be off while the drain waits for another. So those that Nova may refuse, or that may have to wait for
+ * members elsewhere, come first. A member that waits for the shutdown of another one comes last.
+ */
+function rankStop(guest: Guest, together: readonly Guest[]): number {
+  if (guest.status !== undefined) return 0;
+  if (guest.cluster === null) return 2;
+  return together.find(({ cluster }) => cluster === guest.cluster) === guest ? 1 : 3;
 }
 
 function formatWork(guests: readonly Guest[]): string {

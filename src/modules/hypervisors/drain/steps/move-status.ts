@@ -10,7 +10,7 @@ import { failedOnTheWay } from '../failing-targets.ts';
 import type { Guest, GuestMove, Migrated, MoveScope } from './guest.ts';
 
 type MoveStatus =
-  | { readonly kind: 'not-started' }
+  | { readonly kind: 'not-started'; readonly server: Server }
   /** Another operation must end first. With `hasLeft`, only the server's allocation is still on the source. */
   | { readonly kind: 'pending'; readonly why: string; readonly hasLeft?: true }
   | { readonly kind: 'running'; readonly migration: Migration }
@@ -84,10 +84,10 @@ function judgeBeforeMigration({ by, isStopped }: Guest, server: Server, decision
     return { kind: 'pending', why: `it ${describeServerCause(decision.cause).problem}` };
   if (isStopped)
     return decision.does === 'stays'
-      ? { kind: 'not-started' }
+      ? { kind: 'not-started', server }
       : { kind: 'failed', why: 'it has been started' };
   return decision.does === by
-    ? { kind: 'not-started' }
+    ? { kind: 'not-started', server }
     : { kind: 'failed', why: 'its drain policy has changed' };
 }
 

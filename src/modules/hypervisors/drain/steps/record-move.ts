@@ -25,8 +25,8 @@ export function moveStep<Ended extends { readonly how: string; readonly to?: str
   const recordResult = async (scope: StepScope, ended: Ended): Promise<Ended> => {
     const { how, to } = ended;
     // A server that was deleted or left alone gets no entry in its history.
-    const intended = by === 'stop' ? 'stopped' : 'moved';
-    if (how === intended) await recordMove(ctx, scope, move, { how: by, to });
+    const intended = by === 'stop' ? ['stopping', 'stopped'] : ['moved'];
+    if (intended.includes(how)) await recordMove(ctx, scope, move, { how: by, to });
     const hasArrivedRunning = to !== undefined && !isStopped;
     if (!hasArrivedRunning) return ended;
     // The server has already moved, so the drain goes on even if Cinder cannot be asked.
@@ -59,4 +59,33 @@ export async function recordMove(
     for (const host of [from, result.to]) table(LAST_MOVES).set(host, times.endedAt);
   const earlier = (await table(SERVER_MOVES).get(id)) ?? [];
   table(SERVER_MOVES).set(id, withMove(earlier, { name, from, run, isStopped, ...result, ...times }));
+}
+
+/** What became of a server that a run had asked to shut down. */
+export type EndOfStop =
+  | { readonly kind: 'running' | 'never stopped' }
+  | { readonly kind: 'failed' | 'left'; readonly why: string };
+
+/** Completes the entry that the run `stoppedBy` has made in the history of the server, if there is one. */
+export async function recordEndOfStop(
+  { table, now }: Pick<StepScope, 'table' | 'now'>,
+  {
+    id,
+    hypervisor,
+    stoppedBy,
+  }: { readonly id: string; readonly hypervisor: string; readonly stoppedBy: string },
+  end: EndOfStop,
+): Promise<void> {
+  const moves = (await table(SERVER_MOVES).get(id)) ?? [];
+  const index = moves.findLastIndex(
+    ({ how, from, run }) => how === 'stop' && from === hypervisor && run === stoppedBy,
+  );
+  if (index < 0) return;
+  const at = now().toISOString();
+  const outcome = 'why' in end ? { notStarted: { ...end, at } } : { runningAt: at, notStarted: undefined };
+  const completed =
+    end.kind === 'never stopped'
+      ? moves.toSpliced(index, 1)
+      : moves.with(index, { ...moves[index]!, ...outcome });
+  table(SERVER_MOVES).set(id, completed);
 }

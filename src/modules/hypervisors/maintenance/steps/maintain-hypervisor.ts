@@ -14,7 +14,7 @@ import { CLEANUP, isCancelled, tryStep } from '../../../../core/steps/try-step.t
 import { disableInNova, type Moved, putInService } from '../../compute-service/steps/cordon.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { Drain } from '../../drain/steps/drain.ts';
-import { formatStopped, startAllAgain } from '../../drain/steps/stop-guest.ts';
+import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
 import { noteState } from '../../probe/steps/ask-state.ts';

@@ -12,7 +12,7 @@ import { whatIsHeld } from '../../../../core/orphans/describe-orphans.ts';
 import { noneWithoutCloud } from '../../../openstack/fleet/no-cloud.ts';
 import { describeCordon, ownReason, runOf } from '../../compute-service/disable-reason.ts';
 import { assertWhole, type Moved, uncordonAs } from '../../compute-service/steps/cordon.ts';
-import { startAllAgain } from '../../drain/steps/stop-guest.ts';
+import { startAllAgain } from '../../drain/steps/start-again.ts';
 import { ROLL_JOB } from '../../names/jobs.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -200,7 +200,7 @@ async function undo(ctx: Ctx, { hypervisor, hold, run }: OrphanedHold): Promise<
     case 'site command':
       return undoSiteCommand(ctx, hypervisor, hold.command);
     case 'stopped server': {
-      const error = await startAllAgain(ctx, hypervisor, [{ action: null, ...hold, by: 'stop' }]);
+      const error = await startAllAgain(ctx, hypervisor, [{ action: null, ...hold, by: 'stop' }], run);
       if (error !== undefined) throw error;
     }
   }

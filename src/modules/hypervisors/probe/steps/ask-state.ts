@@ -35,6 +35,19 @@ export async function noteState(
   });
 }
 
+export type FaultyUnits = Pick<HostState, 'failedUnits' | 'restartingUnits'>;
+
+/** For an update that comes before `noteState`. A unit that the update breaks must not count as having failed before. */
+export function noteFaultyUnits(ctx: Context<unknown>, name: string): Promise<FaultyUnits> {
+  const label = `Record the services of ${name}`;
+  return ctx.step(`units of ${name} before its update`, { effect: 'read', label }, async ({ signal }) => {
+    // The site's command `devices` may fail while guests have the devices.
+    const state = await askState({ ...ctx, options: {} }, name, signal);
+    if ('unknown' in state) throw new PermanentError(state.unknown);
+    return { failedUnits: state.failedUnits, restartingUnits: state.restartingUnits };
+  });
+}
+
 /** An unreachable host is a result, not an error. */
 export async function askState(
   ctx: Clients & { readonly options: StateSettings },

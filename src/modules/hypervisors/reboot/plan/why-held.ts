@@ -80,12 +80,19 @@ export function whyServersBlock(
       const bar = whyBarred(input, server, unmovable(input, servers));
       return [{ id, name, projectId, cause, canAsk: false, isAwaited: false, bar, ...expectedEnd }];
     }
+    // An owner is not asked to agree to a shutdown that the server's cluster would prevent.
+    const prevented = isAskedToStop(server, policy) ? blockedByCluster(input, server, servers) : [];
+    if (prevented.length > 0) return prevented;
     const canAsk = decision.does === 'blocks' && decision.canAsk;
     const isAwaited = decision.does === 'blocks' && decision.isAwaited;
     const hasAgreed = hasAgreedInAdvance(server, policy) ? true : undefined;
     return [{ id, name, projectId, cause, canAsk, isAwaited, hasAgreed, ...expectedEnd }];
   });
   return blocking.length === 0 ? undefined : { code: 'servers-block', facts: { servers: blocking } };
+}
+
+function isAskedToStop(server: Server, policy: DrainPolicy): boolean {
+  return policy.owners?.ask === true && isAwaited(server, policy);
 }
 
 /** Returns the server if its cluster cannot do without it. `neighbours` are the servers on its hypervisor. */
@@ -97,7 +104,8 @@ function blockedByCluster(
   const { id, name, projectId } = server;
   // A server whose migration keeps failing is live-migrated once more, so it may not be interrupted at all.
   if (policy === undefined || policy.stubborn?.includes(id)) return [];
-  const isStopped = (neighbour: Server) => decideDrain(neighbour, policy).does === 'stop';
+  const isStopped = (neighbour: Server) =>
+    decideDrain(neighbour, policy).does === 'stop' || isAskedToStop(neighbour, policy);
   const stoppedWith = isStopped(server) ? neighbours.filter(isStopped) : [];
   const cause = findClusterObstacle(server, fleet.servers, policy.classes, stoppedWith);
   if (cause === undefined) return [];

@@ -25,6 +25,7 @@ import { readPendingReboots } from '../../state/steps/read-needs.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { Reservations } from '../../tables/reservations.ts';
+import { mayInstallFirst } from '../../update/install-order.ts';
 import { ADMIT_ALL } from '../plan/admission-rules.ts';
 import { predictSeconds } from '../plan/prediction.ts';
 import { planReboots } from '../plan/reboot-order.ts';
@@ -55,6 +56,8 @@ export type Before = {
   readonly roles?: readonly DetectedRole[];
   /** Servers of other hypervisors have to move before its drain. */
   readonly makesRoom?: true;
+  /** The update may come before the shutdowns. Absent in journals of older versions, whose runs keep their order. */
+  readonly mayInstallFirst?: boolean;
 };
 
 export interface ReadyToDrain {
@@ -234,6 +237,7 @@ async function examineHypervisor(
     firmware,
     roles,
     makesRoom: planned.makesRoom === undefined ? undefined : true,
+    mayInstallFirst: mayInstallFirst(ctx.options),
     ...(await readServices(work)),
   };
   return {

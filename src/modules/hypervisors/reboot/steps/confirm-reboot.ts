@@ -3,9 +3,11 @@
 import type { StepScope } from '../../../../core/context.ts';
 import { pollUntil } from '../../../../core/steps/pause.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
+import { whyNoticeForbids } from '../../drain/steps/notice-guard.ts';
 import { whyRestartIsOff } from '../../drain/steps/read-restarts.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, storeReason } from '../../names/reason.ts';
+import type { ReadyToBoot } from '../../update/steps/update-host.ts';
 import { type Downtime, whyTooLateToReboot } from './downtime.ts';
 import { whyNotReadyNow } from './readiness.ts';
 import { whyNotEmpty } from './reboot.ts';
@@ -16,17 +18,23 @@ const SHUTDOWN_MS = 60_000;
 const SETTLING_POLLS = 15;
 const CHECK_MS = 10 * 60_000;
 
-/** Applies the checks of the reboot itself, as if the remaining servers had been stopped already. */
-export async function confirmRebootIsPossible(downtime: Downtime): Promise<Reason<ObstacleCode> | undefined> {
+/**
+ * Applies the checks of the reboot itself, as if the remaining servers had been stopped already. Call it again with
+ * `updated` if an update has come between it and the shutdowns.
+ */
+export async function confirmRebootIsPossible(
+  downtime: Downtime,
+  updated?: ReadyToBoot,
+): Promise<Reason<ObstacleCode> | undefined> {
   const { ctx, name, drain } = downtime;
   if (drain.toStop.length === 0) return undefined;
   const label = `Check that ${name} can be rebooted before its servers are shut down`;
   const checked = await tryStep(() =>
     ctx.step(
-      `check ${name} before stopping servers`,
+      `check ${name} ${updated === undefined ? 'before stopping servers' : 'after its update'}`,
       { effect: 'read', timeoutMs: CHECK_MS, label },
       async (scope) => {
-        const obstacle = await findObstacle(downtime, scope);
+        const obstacle = await findObstacle(downtime, scope, updated);
         return obstacle === undefined ? null : storeReason(obstacle);
       },
     ),
@@ -35,15 +43,33 @@ export async function confirmRebootIsPossible(downtime: Downtime): Promise<Reaso
   return checked.value ? loadReason(checked.value) : undefined;
 }
 
-async function findObstacle(downtime: Downtime, scope: StepScope): Promise<Reason<ObstacleCode> | undefined> {
-  const { ctx, name, before, held, drain, agreed } = downtime;
+async function findObstacle(
+  downtime: Downtime,
+  scope: StepScope,
+  updated: ReadyToBoot | undefined,
+): Promise<Reason<ObstacleCode> | undefined> {
+  const { ctx, name, before, held, drain } = downtime;
   const occupied = await whyOthersRemain(downtime, scope);
   if (occupied !== undefined) return occupied;
   const why =
-    (await whyNotReadyNow(ctx, scope, { ...before, name, roles: held.roles })) ??
-    (await whyRestartIsOff(ctx, scope, { ids: drain.toStop, policy: { ...ctx.options, agreed } })) ??
+    (await whyNotReadyNow(ctx, scope, { ...before, ...updated, name, roles: held.roles })) ??
+    (await whyAnyNoticeForbids(downtime, scope)) ??
     whyTooLateToReboot(downtime, scope.now(), drain.toStop.length * SHUTDOWN_MS);
   return asReason('not-ready', why);
+}
+
+/** The restarts of the last resort are judged together, because members of a cluster may be among them. */
+async function whyAnyNoticeForbids(
+  { ctx, drain, agreed }: Downtime,
+  scope: StepScope,
+): Promise<string | undefined> {
+  const policy = { ...ctx.options, agreed };
+  for (const id of drain.toStop.filter((one) => agreed?.[one]?.by !== 'notice')) {
+    const server = await ctx.cloud.server(id);
+    const why = server && (await whyNoticeForbids(ctx, scope, server, policy));
+    if (why !== undefined) return why;
+  }
+  return whyRestartIsOff(ctx, scope, { ids: drain.toStop, policy });
 }
 
 async function whyOthersRemain(

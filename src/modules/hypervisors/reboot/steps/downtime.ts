@@ -26,6 +26,8 @@ export interface Downtime extends RebootWork {
   readonly startedAt: Date;
   /** Equal to `startedAt` until the drain has ended. */
   drainedAt: Date;
+  /** How long the drain has paused for an update that came before the shutdowns. */
+  updateMs: number;
 }
 
 export function beginDowntime({ ctx, name }: RebootWork, { before, agreed, avoid }: ReadyToDrain): Downtime {
@@ -52,6 +54,7 @@ export function beginDowntime({ ctx, name }: RebootWork, { before, agreed, avoid
     held,
     startedAt,
     drainedAt: startedAt,
+    updateMs: 0,
   };
 }
 

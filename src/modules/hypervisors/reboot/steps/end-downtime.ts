@@ -42,10 +42,10 @@ export async function returnAfterReboot(
   downtime: Downtime,
   reboot: VerifiedReboot,
 ): Promise<HypervisorResult> {
-  const { ctx, name, before, touched, held, startedAt, drainedAt } = downtime;
+  const { ctx, name, before, touched, held, startedAt, drainedAt, updateMs } = downtime;
   const moved = [...touched.values()];
   const recoveryError = await held.roles.awaitRecovery();
-  const bootMs = ctx.now().getTime() - drainedAt.getTime();
+  const bootMs = ctx.now().getTime() - drainedAt.getTime() + updateMs;
   const releaseError = await releaseHolds(ctx, name, held);
   if (recoveryError !== undefined)
     return restartServers(
@@ -60,7 +60,7 @@ export async function returnAfterReboot(
   const result = await returnToService(ctx, name, { why, reason, moved }, () =>
     recordFutileReboot(ctx, name, reboot.requestedAt),
   );
-  const drainMs = moved.length === 0 ? 0 : drainedAt.getTime() - startedAt.getTime();
+  const drainMs = moved.length === 0 ? 0 : drainedAt.getTime() - startedAt.getTime() - updateMs;
   if (result.verdict !== Verdict.rebooted) return { ...result, drainMs };
   const updates = reboot.changes.map((change) => `updated: ${formatChanges([change])}`);
   const evidence = [...reboot.checks.map((check) => `${check.name}: ${check.saw}`), ...updates].join('\n');

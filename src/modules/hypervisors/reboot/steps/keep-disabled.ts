@@ -4,12 +4,12 @@ import { PermanentError } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { StepFailed } from '../../../../core/engine/errors.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { formatStopped, startAllAgain } from '../../drain/steps/stop-guest.ts';
+import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import type { Downtime } from './downtime.ts';
 import { releaseHolds } from './hold-off.ts';
 import { abortAndEnable, failed, type HypervisorResult, withRemarks } from './return-to-service.ts';
-import type { FailedReboot } from './update-reboot-and-verify.ts';
+import type { FailedReboot } from './update-and-shut-down.ts';
 
 /** Stopped servers are started again, unless the host has gone down: then it cannot be trusted to run them. */
 export async function keepDisabled(downtime: Downtime, failure: FailedReboot): Promise<HypervisorResult> {

@@ -1,4 +1,4 @@
-/** Everything before the update and the reboot of a disabled hypervisor. All of it can still be undone. */
+/** The drain of a disabled hypervisor, and what has to be paused for its reboot. All of it can still be undone. */
 
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
@@ -9,13 +9,12 @@ import { makeRoomForDrain } from './make-room.ts';
 
 type Preparation = (downtime: Downtime) => Promise<Reason<ObstacleCode> | undefined>;
 
-/** The harmless steps come first. */
+/** Everything that comes before the update and the shutdowns. The harmless steps come first. */
 const PREPARATIONS: readonly Preparation[] = [
   makeRoomForDrain,
   migrateServers,
   pauseOtherSystems,
   confirmRebootIsPossible,
-  stopRemainingServers,
 ];
 
 /** Stops at the first obstacle, and returns it. */
@@ -31,7 +30,7 @@ async function migrateServers(downtime: Downtime): Promise<Reason<ObstacleCode> 
   return endStage(downtime, await downtime.drain.migrateServers());
 }
 
-async function stopRemainingServers(downtime: Downtime): Promise<Reason<ObstacleCode> | undefined> {
+export async function stopRemainingServers(downtime: Downtime): Promise<Reason<ObstacleCode> | undefined> {
   if (downtime.drain.toStop.length === 0) return undefined;
   return endStage(downtime, await downtime.drain.stopRemainingServers());
 }

@@ -110,8 +110,7 @@ async function takeDown(
 
   const host = { name, bootId, next: before.next };
   // Apply the mitigations of required fixes before the reboot, if there are any.
-  const refreshesLists = false;
-  const goal = await setUpdateGoal(ctx, host, refreshesLists);
+  const goal = await setUpdateGoal(ctx, host);
   const fixes = goal?.fixes ?? [];
   if (goal !== null && fixes.length > 0) await finishUpdate(ctx, host, goal);
 

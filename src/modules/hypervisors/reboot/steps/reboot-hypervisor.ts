@@ -1,4 +1,4 @@
-/** The whole procedure for one hypervisor: check, disable, drain, update, reboot, verify and enable. */
+/** The whole procedure for one hypervisor: check, disable, migrate, update, shut down, reboot, verify, start and enable. */
 
 import { isCancelled } from '../../../../core/steps/try-step.ts';
 import { notifyOfOutage } from '../../drain/steps/notify-of-outage.ts';

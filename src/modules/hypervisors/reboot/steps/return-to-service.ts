@@ -6,7 +6,7 @@ import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { Context } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { type Moved, putInService } from '../../compute-service/steps/cordon.ts';
-import { startAllAgain } from '../../drain/steps/stop-guest.ts';
+import { startAllAgain } from '../../drain/steps/start-again.ts';
 import type { HypervisorWork } from '../../names/hypervisor-work.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { CHECKS_FAILED, type OutcomeCode, type Reason, storeReason } from '../../names/reason.ts';

@@ -1,16 +1,12 @@
-/** Updates an empty hypervisor, reboots it and verifies it. */
+/** Updates a hypervisor, shuts its last servers down, reboots it and verifies it. */
 
-import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import type { ObstacleCode } from '../../names/obstacle.ts';
 import type { PackageChange } from '../../names/package-changes.ts';
-import { asReason, loadReason, type Reason } from '../../names/reason.ts';
+import { asReason, loadReason } from '../../names/reason.ts';
 import { bootTimeoutOf } from '../../options/boot-timeout.ts';
 import type { Check } from '../../probe/check.ts';
-import { noteState, type StateBeforeReboot } from '../../probe/steps/ask-state.ts';
 import { verifyFixes } from '../../update/steps/meet-fixes.ts';
-import { type Updated, updateHost } from '../../update/steps/update-host.ts';
 import { type ExpectedHost, verifyHost } from '../boot-checks/steps/verify-host.ts';
 import type { Before } from './check-hypervisor.ts';
 import { type Downtime, whyTooLateToReboot } from './downtime.ts';
@@ -18,23 +14,13 @@ import { renewHoldOff } from './hold-off.ts';
 import { whyNotReadyNow } from './readiness.ts';
 import { type CurrentBoot, reboot, wasUnreadable } from './reboot.ts';
 import { recoverIfHung } from './recover-host.ts';
-import { recordEmptyReboot, recordUuid } from './reset-host.ts';
-
-/** The host was not rebooted, and can return to service. If that fails, the run is resumed at the step of `error`. */
-interface NotRebootedYet {
-  readonly kind: 'not-rebooted';
-  readonly obstacle: Reason<ObstacleCode>;
-  readonly error?: Error;
-}
-
-/** The host is in an unknown state. */
-export interface FailedReboot {
-  readonly kind: 'failed';
-  /** Whether the update has failed, or the reboot with its checks. */
-  readonly during: 'update' | 'reboot';
-  readonly error: Error;
-  readonly wasReset?: boolean;
-}
+import { recordEmptyReboot } from './reset-host.ts';
+import {
+  type EmptyAndUpdated,
+  type FailedReboot,
+  type NotRebootedYet,
+  updateAndShutDown,
+} from './update-and-shut-down.ts';
 
 export interface VerifiedReboot {
   readonly kind: 'verified';
@@ -49,28 +35,16 @@ export interface VerifiedReboot {
 }
 
 /** What is known about the coming boot once the host has been updated. */
-type NextBoot = Before & StateBeforeReboot & CurrentBoot & Exclude<Updated, { unfit: string }>;
+type NextBoot = Before & CurrentBoot & EmptyAndUpdated['boot'];
 
-/** A host whose state cannot be read, or that would boot a kernel that the site does not allow, is not rebooted. */
 export async function updateRebootAndVerify(
   downtime: Downtime,
 ): Promise<NotRebootedYet | FailedReboot | VerifiedReboot> {
-  const { ctx, name, before } = downtime;
-  // Only now, because devices return from the servers to the host once it is empty.
-  const recorded = await tryStep(() => noteState(ctx, name, (scope) => recordUuid(ctx, name, scope)));
-  if (!recorded.ok)
-    return { kind: 'not-rebooted', obstacle: asReason('step-failed', recorded.error.message) };
+  const prepared = await updateAndShutDown(downtime);
+  if (prepared.kind !== 'ready') return prepared;
 
-  const updated = await tryStep(() => updateHost(ctx, { name, bootId: before.bootId, next: before.next }));
-  if (!updated.ok) return { kind: 'failed', during: 'update', error: updated.error };
-  if ('unfit' in updated.value)
-    return {
-      kind: 'not-rebooted',
-      obstacle: asReason('not-ready', joinClauses('it was updated but not rebooted', updated.value.unfit)),
-    };
-
-  const backWithinMinutes = bootTimeoutOf(ctx.options, recorded.value.state.model);
-  const boot = { ...before, ...recorded.value, ...updated.value, backWithinMinutes };
+  const backWithinMinutes = bootTimeoutOf(downtime.ctx.options, prepared.boot.state.model);
+  const boot = { ...downtime.before, ...prepared.boot, backWithinMinutes };
   return (await rebootHost(downtime, boot)) ?? verifyReboot(downtime, boot);
 }
 

@@ -19,9 +19,10 @@ import { describeShortfall, findShortfall, mayBeProtected } from '../../state/ne
 import { checkIdlePackages } from '../../state/steps/check-next-boot.ts';
 import { isProtected } from '../../tables/fix-verdict.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
+import { needsEmptyHost } from '../install-order.ts';
 import { assertInstalled, type Installation, type InstallSettings, POLL_MS } from './install-updates.ts';
 
-type Ctx = Context<InstallSettings>;
+type Ctx = Context<InstallSettings & { readonly devices?: string }>;
 
 export interface DrainedHost {
   readonly name: string;
@@ -43,17 +44,19 @@ const READ = { effect: 'read', timeoutMs: 6 * PACKAGE_PROBE_MS } as const;
 
 /**
  * Decides what to install, and which fixes the reboot has to meet. Returns null if there is neither the option
- * `install` nor a required fix. Pass `refresh` if the repositories have just changed.
+ * `install` nor a required fix. Pass `refresh` if the repositories have just changed. With `hasGuests`, it also returns
+ * null if the update needs an empty host.
  */
 export async function setUpdateGoal(
   ctx: Ctx,
   { name, bootId, next }: DrainedHost,
-  refresh: boolean,
+  { refresh = false, hasGuests = false } = {},
 ): Promise<UpdateGoal | null> {
   const { install } = ctx.options;
   if (install === undefined && Object.keys(ctx.fixes ?? {}).length === 0) return null;
   const label = `List the updates and open fixes of ${name}`;
-  return ctx.step<UpdateGoal | null>(`plan the update of ${name}`, { ...READ, label }, async (scope) => {
+  const key = `plan the update of ${name}${hasGuests ? ' before stopping servers' : ''}`;
+  return ctx.step<UpdateGoal | null>(key, { ...READ, label }, async (scope) => {
     const check = {
       name,
       nextKernel: next,
@@ -71,6 +74,7 @@ export async function setUpdateGoal(
     const refreshFailure = host.repositories.kind === 'known' ? host.repositories.refreshFailure : undefined;
     if (check.refresh && refreshFailure !== undefined)
       throw new PermanentError(`the package lists of ${name} could not be refreshed: ${refreshFailure}`);
+    if (hasGuests && needsEmptyHost(host, plan, ctx.options)) return null;
 
     // The report needs the old version of every updated package, but the usual check lists only some packages.
     const names = plan.selected.map((update) => update.name);

@@ -1,4 +1,4 @@
-/** Updates an empty hypervisor before its reboot, with its package manager or with the site's own command. */
+/** Updates a hypervisor before its reboot, with its package manager or with the site's own command. */
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
@@ -9,13 +9,13 @@ import { askFirmware } from '../../probe/steps/ask-host.ts';
 import { askNextKernel } from '../../probe/steps/check-kernel.ts';
 import { KERNEL_UPDATES, UPDATED_HOSTS } from '../../tables/updates.ts';
 import { type InstallSettings, installUpdates, POLL_MS } from './install-updates.ts';
-import { type DrainedHost, finishUpdate, setUpdateGoal } from './meet-fixes.ts';
+import { type DrainedHost, finishUpdate, setUpdateGoal, type UpdateGoal } from './meet-fixes.ts';
 import { offerPackages } from './offer-packages.ts';
 
 export type HostUpdateSettings = InstallSettings & { readonly pollMs: number };
 type Ctx = Context<HostUpdateSettings>;
 
-type ReadyToBoot = {
+export type ReadyToBoot = {
   /** The kernel that boots next. */
   readonly next: string;
   /** The update has staged firmware. */
@@ -37,10 +37,24 @@ const LAST_LINES = 3;
  * state.
  */
 export async function updateHost(ctx: Ctx, host: DrainedHost): Promise<Updated> {
+  const wasOffered = await offerPackages(ctx, host.name);
+  const goal = await setUpdateGoal(ctx, host, { refresh: wasOffered });
+  return reachGoal(ctx, host, { goal, wasOffered });
+}
+
+/** As `updateHost`, while servers are still running. Changes nothing, and returns undefined, if the update needs an empty host. */
+export async function updateBesideGuests(ctx: Ctx, host: DrainedHost): Promise<Updated | undefined> {
+  const goal = await setUpdateGoal(ctx, host, { hasGuests: true });
+  return goal === null ? undefined : reachGoal(ctx, host, { goal, wasOffered: false });
+}
+
+async function reachGoal(
+  ctx: Ctx,
+  host: DrainedHost,
+  { goal, wasOffered }: { readonly goal: UpdateGoal | null; readonly wasOffered: boolean },
+): Promise<Updated> {
   const { name, next } = host;
   const { update: command } = ctx.options;
-  const wasOffered = await offerPackages(ctx, name);
-  const goal = await setUpdateGoal(ctx, host, wasOffered);
   const hasUpdates = goal !== null && goal.updates.length > 0;
   const fixes = goal?.fixes ?? [];
   const hasWork = command !== undefined || wasOffered || hasUpdates || fixes.length > 0;

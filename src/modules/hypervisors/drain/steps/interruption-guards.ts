@@ -1,0 +1,41 @@
+/** The guards that every shutdown and every cold migration of a running server has to pass at the moment of acting. */
+import { PermanentError } from '../../../../common/errors.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
+import type { Server } from '../../../openstack/fleet/cloud.ts';
+import { describeServerCause } from '../../state/describe-server-cause.ts';
+import { decideDrain } from '../drain-policy.ts';
+import type { GuestMove } from './guest.ts';
+import { whyNoticeForbids } from './notice-guard.ts';
+import { watchCluster } from './watch-cluster.ts';
+
+/** Returns why the server has to wait, or undefined if it may go down now. Throws a permanent error if it must keep running. */
+export type InterruptionGuard = (server: Server) => Promise<string | undefined>;
+
+/** The drain decision covers Nightshift's own servers, secrets, locks, drain policies and consent. */
+export function guardInterruption(
+  ctx: Context<unknown>,
+  move: GuestMove,
+  scope: StepScope,
+): InterruptionGuard {
+  const { guest, settings } = move;
+  const whyClusterNotReady = watchCluster(ctx, move, scope);
+  return async (server) => {
+    const decision = decideDrain(server, settings);
+    const problem =
+      'cause' in decision
+        ? `it ${describeServerCause(decision.cause).problem}`
+        : 'its drain policy has changed';
+    if (decision.does === 'waits') return problem;
+    if (decision.does !== guest.by)
+      throw new PermanentError(
+        `${guest.name} was not ${guest.by === 'stop' ? 'stopped' : 'migrated'}, because ${problem}`,
+      );
+
+    const whyWaiting = await whyClusterNotReady();
+    if (whyWaiting !== undefined) return whyWaiting;
+
+    const whyTooEarly = await whyNoticeForbids(ctx, scope, server, settings);
+    if (whyTooEarly !== undefined) throw new PermanentError(whyTooEarly);
+    return undefined;
+  };
+}

@@ -1,4 +1,7 @@
-/** Records and reports the lost servers and crashed machines of runs that have ended. The daemon starts it when it sees one. */
+/**
+ * Records and reports the lost servers and crashed machines of runs that have ended, and tells owners the outcomes that
+ * no campaign has told them. The daemon starts it when it sees any of these.
+ */
 
 import { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
@@ -7,6 +10,8 @@ import { defineJob } from '../src/context.ts';
 import { describeCrashes } from '../src/modules/hypervisors/drain/harm/describe-crashes.ts';
 import { describeLosses, reviewSections } from '../src/modules/hypervisors/drain/harm/describe-harm.ts';
 import { reviewMachines, reviewServers } from '../src/modules/hypervisors/drain/harm/steps/review-servers.ts';
+import { findOutcomes } from '../src/modules/hypervisors/drain/owners/steps/find-outcomes.ts';
+import { tellOwners } from '../src/modules/hypervisors/drain/owners/steps/tell-outcomes.ts';
 import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
 
 export default defineJob({
@@ -27,6 +32,7 @@ export default defineJob({
     // Nova may have failed together with a controller, so they are reported first.
     await reviewMachines(checking, 'check the controllers', 'controllers');
     const review = await reviewServers(checking);
+    await tellOwners(checking, 'tell owners the outcome', (scope) => findOutcomes(ctx, scope));
     if (review.whyUnknown !== undefined) throw new PermanentError(review.whyUnknown);
     const { lost, crashes = [] } = review;
     const harm = joinClauses(

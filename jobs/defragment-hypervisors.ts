@@ -5,6 +5,7 @@
  * Each wave of migrations is checked against the current state of the cloud. The run holds the lease `fleet`, so that
  * its plan cannot conflict with the plan of a campaign.
  */
+
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
 import { defragment } from '../src/modules/defragment/steps/defragment.ts';
@@ -13,11 +14,13 @@ import { SHARED_LAYOUT } from '../src/modules/hypervisors/options/option-layout.
 import { followSiteRules } from '../src/modules/hypervisors/options/steps/follow-site-rules.ts';
 import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-of-mismatches.ts';
 import { assertConfigured } from '../src/modules/hypervisors/reboot/steps/assert-configured.ts';
+import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/notify-of-plan.ts';
 
 export default defineJob({
   summary:
     'Consolidate servers on fewer hypervisors, so that the next reboot campaign can start with empty hypervisors',
   version: 3,
+  removedSteps: SEPARATE_MAIL_STEPS,
   options: z.strictObject(defragmentSettings),
   layout: {
     ...SHARED_LAYOUT,

@@ -15,10 +15,12 @@ import { openMaintenance } from '../src/modules/hypervisors/maintenance/steps/pl
 import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 import { MaintenanceOptions } from '../src/modules/hypervisors/options/maintenance-options.ts';
 import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-of-mismatches.ts';
+import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/notify-of-plan.ts';
 
 export default defineJob({
   summary: 'Drain one hypervisor for maintenance, and enable it again afterwards',
   version: 3,
+  removedSteps: SEPARATE_MAIL_STEPS,
   options: MaintenanceOptions,
   layout: {
     common: ['until', 'stopServers', 'moveStopped'],

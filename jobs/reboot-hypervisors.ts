@@ -12,6 +12,7 @@
 
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
+import { mailPlan } from '../src/modules/hypervisors/campaign/steps/mail-owners.ts';
 import { planCampaign } from '../src/modules/hypervisors/campaign/steps/plan-campaign.ts';
 import { reviewNight } from '../src/modules/hypervisors/campaign/steps/review-hypervisors.ts';
 import { assertSucceeded, runCampaign } from '../src/modules/hypervisors/campaign/steps/run-campaign.ts';
@@ -34,12 +35,13 @@ import { campaignSettings } from '../src/modules/hypervisors/options/campaign-op
 import { CAMPAIGN_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { followSiteRules } from '../src/modules/hypervisors/options/steps/follow-site-rules.ts';
 import { assertConfigured } from '../src/modules/hypervisors/reboot/steps/assert-configured.ts';
-import { notifyOfCampaign } from '../src/modules/hypervisors/reboot/steps/notify-of-plan.ts';
+import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/notify-of-plan.ts';
 import { recordShadow } from '../src/modules/hypervisors/shadow/steps/record-shadow.ts';
 
 export default defineJob({
   summary: 'Drain and reboot the hypervisors that need a reboot, such as for a new kernel',
-  version: 2,
+  version: 3,
+  removedSteps: SEPARATE_MAIL_STEPS,
   options: z.strictObject(campaignSettings),
   layout: CAMPAIGN_LAYOUT,
 
@@ -58,13 +60,13 @@ export default defineJob({
     }
 
     if (deadline !== undefined) await startWatching(ctx, plan, deadline);
-    await notifyOfCampaign(ctx, plan);
     const mayBegin = await announceRound(ctx, plan);
+    const announced = await mailPlan(ctx, plan, mayBegin);
     if (!mayBegin) {
       await forecastAfterRun(ctx);
       return reportDeadlinesOnly(ctx);
     }
-    const campaign = await reviewNight(ctx, await runCampaign(ctx, plan));
+    const campaign = await reviewNight(ctx, await runCampaign(ctx, plan, announced));
     const forecast = await forecastAfterRun(ctx, campaign);
     await reportNight(ctx, campaign, forecast);
     await closeRound(ctx, plan, campaign);

@@ -9,7 +9,7 @@ import type { InventoryHost } from './hosts/host-inventory.ts';
 import type { LocalMachine } from './hosts/local-machine.ts';
 import type { CallHttp } from './http-client/http-call.ts';
 import type { Mailbox } from './mail/mailbox.ts';
-import type { RenderMail } from './mail/owner-mail.ts';
+import type { MailTemplateName, RenderMail } from './mail/owner-mail.ts';
 import type { Alertmanager, Prometheus } from './monitoring/monitoring.ts';
 
 export type { ChildEnd, ForkedRun, StepScope, Verdict } from './engine/job.ts';
@@ -46,6 +46,8 @@ export interface Clients {
   readonly operators: readonly string[];
   /** Renders a mail to an owner from the site's template. */
   readonly letter: RenderMail;
+  /** Whether the site has its own version of a template. Default: it has none. */
+  readonly hasOwnTemplate?: (name: MailTemplateName) => Promise<boolean>;
   readonly armed: Armed;
   /** The site's time zone. Default: UTC. */
   readonly zone?: string;

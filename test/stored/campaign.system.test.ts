@@ -91,11 +91,13 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
 
   it('after an upgrade, sends no patch notice to server owners while the circuit breaker is open, or to owners who are exempt or whose address has bounced', () => {
     const owners = installation.mails.filter(({ to }) => !OPERATORS.includes(to[0]!));
-    expect(owners.map(({ to, headers }) => [...to, headers['X-Nightshift-Run']])).toEqual([
-      // The wait that the release left has ended, and their servers are running again.
-      ['alice@alpha.example', 'reboot-hypervisors~20261123T220500Z~hv12'],
-      ['frank@zeta.example', 'reboot-hypervisors~20261123T220500Z~hv12'],
-      ['dave@delta.example', 'patch-compliance~20261126T090000Z'],
+    expect(
+      owners.map(({ to, headers }) => [...to, headers['X-Nightshift-Run']].join(' ')).toSorted(),
+    ).toEqual([
+      // The wait that the release left has ended, and the servers of alice and frank are running again.
+      'alice@alpha.example reboot-hypervisors~20261123T220500Z~hv12',
+      'dave@delta.example patch-compliance~20261126T090000Z',
+      'frank@zeta.example reboot-hypervisors~20261123T220500Z~hv12',
     ]);
   });
 

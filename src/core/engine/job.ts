@@ -180,6 +180,8 @@ export interface Mail {
    * is kept. Default: derived from the run and the key.
    */
   readonly id?: string;
+  /** Where answers go. Default: to the sender. */
+  readonly replyTo?: string;
   /** Ids of the earlier mails in the same thread, oldest first. */
   readonly thread?: readonly string[];
   /**

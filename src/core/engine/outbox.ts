@@ -151,6 +151,7 @@ export function toOutboxItems(
     ...(by.run !== undefined && { 'X-Nightshift-Run': by.run }),
     ...threadOf((thread ?? []).map((threadId) => messageIdFor(threadId, by.host))),
     ...by.headers,
+    ...(mail.replyTo !== undefined && { 'Reply-To': mail.replyTo }),
     // Without this header, a mail is dated when it is sent.
     ...(!atEnd && { Date: new Date().toUTCString().replace('GMT', '+0000') }),
   };

@@ -102,6 +102,7 @@ export async function openClients(
       http: async (call, options) => (await import('../http-client/call-http.ts')).callHttp(call, options),
       operators: recipientsOf(config, { event: 'report', job }),
       letter: async (name, facts, links) => (await mailTemplates()).write(name, facts, links),
+      hasOwnTemplate: async (name) => (await mailTemplates()).isOwn(name),
       armed: config.jobs[job]?.armed ?? false,
       zone: config.timezone,
       ...windowOf(config, job),

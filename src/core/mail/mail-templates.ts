@@ -1,9 +1,12 @@
 /** Loads, checks and renders the templates of mails to owners. Templates of the site replace the shipped ones. */
+
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Liquid, LiquidError, type Template } from 'liquidjs';
+import { z } from 'zod';
 import { messageOf, PermanentError, readingFault } from '../../common/errors.ts';
 import { formatDay, formatInstant } from '../../common/format.ts';
+import { once } from '../../common/once.ts';
 import { decodeText } from '../../common/text/decode-text.ts';
 import { EXAMPLE_SITE, exampleLinks } from './mail-examples.ts';
 import {
@@ -28,11 +31,12 @@ const MAX_DATES = 10_000;
 /** The templates that come with Nightshift. */
 const OUR_TEMPLATES = join(import.meta.dirname, '../../../config/mail');
 
-/** Template text by name and format, such as `reboot-consent.txt`. */
-export type TemplateTexts = Readonly<Record<string, string>>;
+/** Template text by name and format, such as `server-list.txt`. */
+type TextsByName = Readonly<Record<string, string>>;
+export type TemplateTexts = Readonly<Record<'shipped' | 'own', TextsByName>>;
 
 export interface TemplateFault {
-  /** `reboot-consent.txt.liquid` */
+  /** `server-list.txt.liquid` */
   readonly file: string;
   readonly line?: number;
   readonly message: string;
@@ -48,6 +52,8 @@ function formatFault({ file, line, message }: TemplateFault): string {
 }
 
 export interface Templates {
+  /** Whether the site has its own version of the template. */
+  isOwn(name: MailTemplateName): boolean;
   /** @throws TemplateError */
   write<Name extends MailTemplateName>(
     name: Name,
@@ -56,20 +62,28 @@ export interface Templates {
   ): RenderedMail;
 }
 
+const readShipped = once(() => readFolder(OUR_TEMPLATES));
+
 /**
- * Reads all templates; any that the folder lacks is taken from the shipped ones. @throws PermanentError for a
- * template with an unknown name, and if the folder does not exist
+ * Reads the site's templates, and the shipped ones behind them. @throws PermanentError for a template with an unknown
+ * name, and if the folder does not exist
  */
-export async function readTemplates(folder: string = OUR_TEMPLATES): Promise<TemplateTexts> {
+export async function readTemplates(folder?: string): Promise<TemplateTexts> {
+  return { shipped: await readShipped(), own: folder === undefined ? {} : await readFolder(folder) };
+}
+
+async function readFolder(folder: string): Promise<TextsByName> {
   const names = [...MAIL_TEMPLATES, SIGNATURE].flatMap((name) => KINDS.map((kind) => `${name}.${kind}`));
-  const unknown = (await filesIn(folder)).find(
-    (file) => file.endsWith('.liquid') && !names.includes(file.slice(0, -'.liquid'.length)),
-  );
+  const files = (await filesIn(folder)).filter((file) => file.endsWith('.liquid'));
+  const unknown = files.find((file) => !names.includes(file.slice(0, -'.liquid'.length)));
   if (unknown !== undefined)
     throw new PermanentError(
       `${unknown} is not the name of a mail template. Valid names: ${names.map((name) => `${name}.liquid`).join(', ')}`,
     );
-  const texts = names.map(async (name) => [name, await readOne(folder, `${name}.liquid`)]);
+  const texts = files.map(async (file) => [
+    file.slice(0, -'.liquid'.length),
+    decodeText(await readFile(join(folder, file))),
+  ]);
   return Object.fromEntries(await Promise.all(texts));
 }
 
@@ -81,24 +95,15 @@ async function filesIn(folder: string): Promise<string[]> {
   }
 }
 
-async function readOne(folder: string, file: string): Promise<string> {
-  try {
-    return decodeText(await readFile(join(folder, file)));
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || folder === OUR_TEMPLATES) throw error;
-    return readFile(join(OUR_TEMPLATES, file), 'utf8');
-  }
-}
-
 /** Checks all templates by rendering them with the examples, so that unknown names are found before a mail is due. */
 export function templateFaults(texts: TemplateTexts): TemplateFault[] {
-  const { fill } = openRenderer(texts, 'UTC');
+  const { has, fill } = openRenderer(texts, 'UTC');
   const senders = [
     { site: UNNAMED_SITE, links: NO_LINKS },
     { site: EXAMPLE_SITE, links: exampleLinks('https://nightshift.example.org') },
   ];
   const check = (name: string, examples: readonly object[]) =>
-    KINDS.flatMap((kind) => {
+    KINDS.filter((kind) => has(name, kind)).flatMap((kind) => {
       try {
         const rendered = examples.flatMap((facts) =>
           senders.map((sender) => fill(name, kind, { ...facts, ...sender })),
@@ -120,16 +125,25 @@ export function openTemplates(
   zone: string,
   site: SiteIdentity = UNNAMED_SITE,
 ): Templates {
-  const { fill } = openRenderer(texts, zone);
+  const { has, fill } = openRenderer(texts, zone);
+  const replyTo = z.email().safeParse(site.contact).data;
   return {
+    isOwn: (name) => KINDS.some((kind) => `${name}.${kind}` in texts.own),
     write(name, facts, links = NO_LINKS) {
-      const data = plain({ ...(TEMPLATES[name].complete?.(facts) ?? facts), site, links });
+      const template = TEMPLATES[name];
+      const asked = { name, data: plain({ ...(template.complete?.(facts) ?? facts) }) };
       const filled = (kind: TemplateKind): string => {
+        const used = (has(name, kind) ? undefined : template.fallback?.(asked.data, zone)) ?? asked;
+        const data = { ...used.data, ...plain({ site, links }) };
         const signature = inTemplate(`${SIGNATURE}.${kind}`, () => fill(SIGNATURE, kind, data)).trimEnd();
-        return inTemplate(`${name}.${kind}`, () => fill(name, kind, { ...data, signature }));
+        return inTemplate(`${used.name}.${kind}`, () => fill(used.name, kind, { ...data, signature }));
       };
       const text = filled('txt');
-      return { ...inTemplate(`${name}.txt`, () => splitSubject(text)), html: filled('html') };
+      return {
+        ...inTemplate(`${name}.txt`, () => splitSubject(text)),
+        html: filled('html'),
+        ...(replyTo && { replyTo }),
+      };
     },
   };
 }
@@ -144,7 +158,8 @@ function inTemplate<T>(template: string, work: () => T): T {
 }
 
 /** Templates see only their data: no files, other templates or inherited properties. Unknown names are errors. */
-function openRenderer(texts: TemplateTexts, zone: string) {
+function openRenderer({ shipped, own }: TemplateTexts, zone: string) {
+  const texts = { ...shipped, ...own };
   const common = {
     strictVariables: true,
     strictFilters: true,
@@ -167,6 +182,7 @@ function openRenderer(texts: TemplateTexts, zone: string) {
     for (const [name, format] of Object.entries(filters)) engine.registerFilter(name, format);
   const parsed = new Map<string, Template[]>();
   return {
+    has: (name: string, kind: TemplateKind): boolean => `${name}.${kind}` in texts,
     /** `facts` are `plain`. */
     fill: (name: string, kind: TemplateKind, facts: object): string => {
       const key = `${name}.${kind}`;

@@ -17,6 +17,8 @@ export interface MailTemplate<Data> {
   readonly filters?: Readonly<Record<string, (value: never) => string>>;
   /** Adds the fields that jobs written for an earlier release do not pass. */
   complete?(data: Data): Data;
+  /** For a template that is not shipped: what is rendered instead, unless the site has its own. */
+  fallback?(data: Data, zone: string): { readonly name: MailTemplateName; readonly data: object };
   /** Whether the reader of this mail gets a link to reply. Default: true. */
   hasReplyLink?(data: Data): boolean;
 }
@@ -44,6 +46,8 @@ export interface RenderedMail {
   readonly subject: string;
   readonly text: string;
   readonly html: string;
+  /** The site's contact, if that is an address. */
+  readonly replyTo?: string;
 }
 
 /** Renders a template. Throws a permanent error that names the template and the line. */

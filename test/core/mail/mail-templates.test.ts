@@ -5,7 +5,7 @@ import { siteIdentityOf } from '../../../src/core/config/site.ts';
 import { EXAMPLE_SITE, exampleLinks } from '../../../src/core/mail/mail-examples.ts';
 import { openTemplates, readTemplates, templateFaults } from '../../../src/core/mail/mail-templates.ts';
 import { MAIL_TEMPLATES, TEMPLATES } from '../../../src/core/mail/template-list.ts';
-import type { MaintenanceMailData } from '../../../src/modules/hypervisors/drain/mail-templates.ts';
+import type { MaintenanceMailData } from '../../../src/modules/hypervisors/drain/owners/released-mails.ts';
 
 const ours = await readTemplates();
 
@@ -137,7 +137,7 @@ it.each([
   ['Subject: x\n\n{% include "package.json" %}', 'ENOENT: Failed to lookup "package.json" in "."', 3],
   ['Hello', 'the first line must be `Subject: …`, and the second line must be empty', undefined],
 ])('reports the error in the template %j with its line number', (text, message, line) => {
-  expect(templateFaults({ ...ours, 'reboot-consent.txt': text })).toEqual([
+  expect(templateFaults({ ...ours, own: { 'reboot-consent.txt': text } })).toEqual([
     { file: 'reboot-consent.txt.liquid', message, ...(line !== undefined && { line }) },
   ]);
 });

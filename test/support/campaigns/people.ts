@@ -2,7 +2,7 @@
 
 import { listHypervisors } from '../../../src/modules/hypervisors/actions/hypervisors.ts';
 import type { HypervisorStatus } from '../../../src/modules/hypervisors/state/hypervisor-status.ts';
-import { OWNER_NOTICES, RESIZE_REQUESTS } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
+import { OWNER_NEWS, OWNER_NOTICES } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { confirm } from '../../../src/simulation/cloud/cold-migration.ts';
 import { powerStateOf } from '../../../src/simulation/cloud/servers.ts';
 import type { SimulatedHypervisor } from '../../../src/simulation/cloud/state.ts';
@@ -21,7 +21,9 @@ export async function agreeAsOwners({ engine, world }: Site): Promise<void> {
     const server = world.server(id);
     if (server !== undefined) server.metadata['nightshift:drain'] = 'stop';
   }
-  for (const id of (await engine.control.rows(RESIZE_REQUESTS)).keys()) confirmResize(world, id);
+  for (const { entry, isUnsent } of (await engine.control.rows(OWNER_NEWS)).values())
+    if (entry.kind === 'request' && entry.cause === 'unconfirmed-resize' && !isUnsent)
+      confirmResize(world, entry.server.id);
 }
 
 /**

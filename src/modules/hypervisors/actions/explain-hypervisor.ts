@@ -1,10 +1,13 @@
 /** Answers `why` for a hypervisor that a job has seen or a person has claimed. */
+
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { type ExplainEngine, noteOf, withReport, withRunNote } from '../../../core/actions/explain.ts';
 import { presentReport } from '../../../core/actions/why-report.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
+import { toSentences } from '../../../core/reports/text.ts';
 import { explainHypervisor } from '../history/hypervisor-story.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
+import { describeNotified, describePlannedRestarts } from '../state/describe-restarts.ts';
 import { expectedBy } from '../state/fleet-outlook.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
@@ -33,7 +36,7 @@ export async function whyHypervisor(
     status &&
     explainHypervisor({ ...facts, status, seen, expectedBy: expectedBy(status, forecast, now) });
   const claim = (await listClaims(control, now)).find(({ hypervisor }) => hypervisor === name);
-  if (claim === undefined) return story;
+  if (claim === undefined) return story && status && withDueRestarts(story, status, view);
 
   // A claim is the whole answer if no job has seen the hypervisor, and only a remark if its state is more urgent.
   const { by, reason, since, until } = claim;
@@ -46,6 +49,19 @@ export async function whyHypervisor(
   const { headline, sections } = presentReport(story);
   const remark = { key: 'claim', text: `${quoteReason(`${by} has claimed this hypervisor`, reason)}.` };
   return withReport(story, { headline, sections: [...sections, remark] }, zone);
+}
+
+/** A restart whose time has come is no obstacle any more, but it is still to be expected. */
+function withDueRestarts(
+  story: SubjectNote,
+  { name, obstacles }: HypervisorStatus,
+  { restarts, zone }: FleetView,
+): SubjectNote {
+  const coming = restarts.find(({ hypervisor }) => hypervisor === name);
+  if (coming === undefined || obstacles.some(({ code }) => code === 'restart-planned')) return story;
+  const { headline, sections } = presentReport(story);
+  const text = toSentences(describePlannedRestarts(coming), describeNotified(coming.servers));
+  return withReport(story, { headline, sections: [...sections, { key: 'restarts', text }] }, zone);
 }
 
 /**

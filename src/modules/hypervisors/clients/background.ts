@@ -1,16 +1,18 @@
 /** What this module does in the daemon outside runs. */
+
 import type { BackgroundContext, BackgroundWork } from '../../../core/installation/background-work.ts';
 import { mayDrain } from '../../openstack/clients/may-drain.ts';
 import { harmWatch } from '../drain/harm/clients/watch-between-runs.ts';
 import { ROLL_JOB } from '../names/jobs.ts';
 import { orphanWatch } from '../orphans/clients/compare-with-nova.ts';
+import { ownerWatch } from './watch-owner-lists.ts';
 
 export default function startWatching(installation: BackgroundContext): BackgroundWork {
   const { config } = installation;
   // An installation that drains nothing may have no cloud at all.
   const mayReboot = mayDrain(config) || (!config.dryRun && Boolean(config.jobs[ROLL_JOB]?.armed));
   const periodicTasks = [
-    ...(mayDrain(config) ? [orphanWatch(installation)] : []),
+    ...(mayDrain(config) ? [orphanWatch(installation), ownerWatch(installation)] : []),
     ...(mayReboot ? [harmWatch(installation)] : []),
   ];
   return { periodicTasks, end: async () => {} };

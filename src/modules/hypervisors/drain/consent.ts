@@ -99,7 +99,7 @@ export function effectiveNotice(
 
 /** An open question with its current state. */
 export interface OpenQuestion extends NoticeAndAnswer {
-  readonly server: Pick<Server, 'id' | 'name' | 'projectId'>;
+  readonly server: Pick<Server, 'id' | 'name' | 'projectId' | 'addresses'>;
   readonly question: ConsentRequest;
   /** Undefined if no owner is known. */
   readonly owner: Owner | undefined;

@@ -3,6 +3,7 @@
 import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import type { Note } from '../../../core/engine/job.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { Reason } from '../names/reason.ts';
 import { describeDelivery, endOfNotice, type TrackedNotice } from '../state/notice-delivery.ts';
@@ -32,7 +33,11 @@ export function standingNotice<Notice extends MaintenanceNotice>(
 ): Notice | undefined {
   const notice = notices[id];
   if (notice === undefined || (run !== undefined && notice.run !== run)) return undefined;
-  return now - Date.parse(notice.at) < KEPT_MS ? notice : undefined;
+  return hasExpired(notice, now) ? undefined : notice;
+}
+
+export function hasExpired({ at }: Pick<MaintenanceNotice, 'at'>, now: EpochMs): boolean {
+  return now - Date.parse(at) >= KEPT_MS;
 }
 
 /** The refusal that still counts. The owner is not asked again before it ends. */
@@ -43,6 +48,17 @@ export function standingRefusal(refusals: Refusals, id: string, now: EpochMs): O
 
 export function askedAgainAt({ at, until }: OwnerRefusal): EpochMs {
   return until === undefined ? Date.parse(at) + KEPT_MS : Date.parse(until);
+}
+
+/** For the note about a server. It does not claim that the mail has arrived. */
+export function describeMail(email: string | null): Omit<Note, 'subject'> {
+  return email === null
+    ? { verdict: 'needs you', why: describeDelivery({ email, delivery: { kind: 'no-owner' } }) }
+    : { verdict: 'told', why: `Nightshift wrote to ${email}` };
+}
+
+export function describeLateMail(email: string, until: string): Omit<Note, 'subject'> {
+  return { verdict: 'told later', why: `${email} already received a mail in the last 24 hours`, until };
 }
 
 export interface TooEarly {

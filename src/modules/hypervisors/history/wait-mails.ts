@@ -1,14 +1,13 @@
-/** The mails at the end of a wait: a report for the operators, and a notice for each owner concerned. */
-import { formatCount, formatInstant } from '../../../common/format.ts';
+/** The report for the operators at the end of a wait. */
+import { formatCount } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
-import type { PlainMail } from '../../openstack/owners/service-notice.ts';
 import { campaignSection, failureItem, outcomeItem } from '../campaign/report-sections.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
-import { type ServerOutcome, toWaitEnd, type WaitEnd } from './wait-outcome.ts';
+import { type ServerOutcome, toWaitEnd } from './wait-outcome.ts';
 
 interface EndedWait {
   readonly outcome: RebootOutcome;
@@ -108,7 +107,7 @@ function listChoices({ outcome, asksOwners }: EndedWait): ReportItem[] {
 
 function serverItem(server: ServerOutcome, outcome: RebootOutcome): ReportItem {
   const { id, name, fate, told: notifiedAddress } = server;
-  const text = reportText`${describeFate(server)}${notifiedAddress === undefined ? '' : ` ${notifiedAddress} has been told.`}`;
+  const text = reportText`${describeFate(server)}${notifiedAddress === undefined ? '' : ` Nightshift wrote to ${notifiedAddress}.`}`;
   const item = { subject: name, path: `/servers/${encodeURIComponent(id)}`, code: fate, text };
   if (fate === 'still-down') {
     const start = { label: 'After fixing the cause, start it', command: `openstack server start ${id}` };
@@ -135,51 +134,4 @@ function describeFate({ fate, status, stoppedAt = '' }: ServerOutcome): ReportTe
     case 'untouched':
       return 'It was not shut down.';
   }
-}
-
-const MAINTENANCE_RESULTS: Readonly<Record<WaitEnd, string>> = {
-  rebooted: 'The maintenance is complete. Thank you for your help.',
-  'not-needed': 'The maintenance is no longer needed.',
-  postponed: 'The maintenance did not take place. It is still needed, so we may contact you again.',
-  failed: 'The maintenance has run into a problem, and our team has to look into it.',
-};
-
-/** Writes the mail to one owner. `servers` must not be empty. */
-export function ownerNotice(servers: readonly ServerOutcome[], end: WaitEnd, zone: string): PlainMail {
-  const down = servers.filter(({ fate }) => fate === 'still-down' || fate === 'left-down');
-  const restarted = servers.filter(({ fate }) => fate === 'restarted');
-  const lines = servers.map(
-    (server) => `${server.name} (ID ${server.id})\n${describeForOwner(server, end, zone)}`,
-  );
-  const yourServers = servers.length === 1 ? 'your server' : 'your servers';
-  const text = [
-    `We wrote to you about maintenance of the physical machine that hosts ${yourServers}. ${MAINTENANCE_RESULTS[end]}`,
-    ...lines,
-  ].join('\n\n');
-  if (down.length > 0) return { subject: `${nameServers(down)} not running after our maintenance`, text };
-  if (restarted.length > 0) return { subject: `${nameServers(restarted)} running again`, text };
-  const names = servers.length === 1 ? servers[0]!.name : `${servers.length} of your servers`;
-  const forHowLong = end === 'rebooted' || end === 'not-needed' ? 'any more' : 'for now';
-  return { subject: `No restart of ${names} is needed ${forHowLong}`, text };
-}
-
-function nameServers(servers: readonly ServerOutcome[]): string {
-  return servers.length === 1
-    ? `Your server ${servers[0]!.name} is`
-    : `${servers.length} of your servers are`;
-}
-
-function describeForOwner({ fate, stoppedAt }: ServerOutcome, end: WaitEnd, zone: string): string {
-  if (stoppedAt === undefined) {
-    if (fate !== 'off') return 'We did not restart it, and we no longer need an answer.';
-    return end === 'failed'
-      ? 'It is shut down. Please contact us before you start it.'
-      : 'It is shut down. You can start it whenever you like.';
-  }
-  const stopped = `We shut it down on ${formatInstant(new Date(stoppedAt), zone)}`;
-  if (fate === 'restarted')
-    return `${stopped}, and it is running again. Please check that your programs have started.`;
-  if (fate === 'left-down')
-    return 'It is not running. We did not start it, because somebody else has acted on it during the maintenance.';
-  return `${stopped}, and we have not been able to start it again. We are sorry. Please contact us if you need it urgently.`;
 }

@@ -41,6 +41,7 @@ jobs:
       limit: 1000   # as many as fit into the window
       makeRoom: 10   # other servers that may move so that a drain has room
       maxWaiting: 4   # hypervisors that may wait for their servers at once
+      allow: { locked: true }   # locked servers are live-migrated, and stay locked
       gate: { errorServers: false }   # only harm to moved servers ends a night
       #monitor: { on: net1 }   # a host that pings servers as they move
       # Installs kernel, QEMU, libvirt and microcode updates after each drain.

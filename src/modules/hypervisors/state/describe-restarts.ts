@@ -19,24 +19,25 @@ export function describeRestarts(servers: readonly { readonly name: string }[]):
 }
 
 export function describePlannedRestarts({ servers, from, isAboveCapacity }: PlannedRestarts): ReportText {
-  const owners = servers.length === 1 ? 'The owner has' : 'The owners have';
-  const notified = servers.every(({ notifiedAt }) => notifiedAt !== undefined) ? 'been' : 'yet to be';
   const remedy = isAboveCapacity
     ? '. The usage of the hypervisor in Placement exceeds its capacity. If you raise that capacity first, its servers are migrated instead'
     : '';
-  return reportText`${describeRestarts(servers)} after ${{ at: from }}. ${owners} ${notified} notified${remedy}`;
+  return reportText`${describeRestarts(servers)} after ${{ at: from }}${remedy}`;
 }
 
 /** The restarts of all hypervisors together. There must be at least one. */
 export function summarizeRestarts(planned: readonly PlannedRestarts[]): ReportText {
   const servers = planned.flatMap((restarts) => restarts.servers);
   const firstRestartAt = planned.map(({ from }) => from).toSorted()[0]!;
+  const starting = reportText`${formatCount(servers.length, 'server')} will be restarted, starting on ${{ day: firstRestartAt }}.`;
+  return reportText`${starting} ${describeNotified(servers)}`;
+}
+
+/** In a view, `notifiedAt` is set only once the relay has accepted the notice. */
+export function describeNotified(servers: PlannedRestarts['servers']): string {
   const unnotifiedCount = servers.filter(({ notifiedAt }) => notifiedAt === undefined).length;
-  const owners =
-    unnotifiedCount === 0
-      ? 'Every owner has been notified.'
-      : `The next campaign sends the notice for ${formatCount(unnotifiedCount, 'server')}.`;
-  return reportText`${formatCount(servers.length, 'server')} will be restarted, starting on ${{ day: firstRestartAt }}. ${owners}`;
+  if (unnotifiedCount === 0) return `${servers.length === 1 ? 'The' : 'Every'} owner has been notified.`;
+  return `The notice for ${formatCount(unnotifiedCount, 'server')} has not been delivered yet.`;
 }
 
 /** Whole sentences about the server, with the next step for an operator. */

@@ -17,7 +17,7 @@ import { HYPERVISOR_STATES, type HypervisorStatus, hypervisorStatus } from './hy
 import { listMachines } from './machines.ts';
 import { findProspects, presentForecast } from './present-forecast.ts';
 import type { Observations } from './present-need.ts';
-import { listReasons } from './present-reasons.ts';
+import { findComingRestarts } from './present-reasons.ts';
 import { type RuleStatus, ruleStatus } from './rule/rule-status.ts';
 import type { Site } from './site.ts';
 import { type FactSource, readStoredFacts } from './stored-facts.ts';
@@ -38,7 +38,7 @@ export interface FleetView extends Present {
   /** Every open deadline of every machine. */
   readonly due: readonly DueMachine[];
   /** The servers that the last resort will restart, for each hypervisor that has any. */
-  readonly restarts: readonly PlannedRestarts[];
+  readonly restarts: readonly (PlannedRestarts & { readonly hypervisor: string })[];
   readonly forecast: ForecastRecord | undefined;
 }
 
@@ -67,10 +67,10 @@ export async function readFleetView(source: FactSource, site: Site, now: EpochMs
 
   const rank = ({ state }: HypervisorStatus): number => HYPERVISOR_STATES.indexOf(state);
   const hypervisors = statuses.toSorted((a, b) => rank(a) - rank(b));
-  const restarts = statuses
-    .filter(({ obstacles }) => obstacles.length > 0)
-    .flatMap(({ name }) => listReasons(observed.get(name)!))
-    .flatMap(({ code, facts }) => (code === 'restart-planned' ? [facts] : []));
+  const restarts = statuses.flatMap(({ name }) => {
+    const coming = findComingRestarts(name, observed.get(name)!, now);
+    return coming === undefined ? [] : [{ ...coming, hypervisor: name }];
+  });
   const view = {
     site,
     now,

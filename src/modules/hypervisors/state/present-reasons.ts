@@ -3,10 +3,14 @@
  * own state, and planned reasons were stored by the latest plan of a campaign.
  */
 
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Reason } from '../names/reason.ts';
+import { Verdict } from '../names/verdict.ts';
 import { kernelToBoot } from '../tables/reboot-need.ts';
 import { findAbandonedReboot, hasFailedOnSeveralNights } from '../tables/reboots.ts';
+import type { PlannedRestarts } from './describe-restarts.ts';
 import { openBreaker } from './exclusions.ts';
+import { whenNotified } from './notice-records.ts';
 import { findHostReasons } from './obstacle-kinds/host-obstacles.ts';
 import { ALL_REBOOTS, kernelBreaker } from './reboot-breakers.ts';
 import type { StoredFacts } from './stored-facts.ts';
@@ -71,10 +75,55 @@ function findObservedReasons({ seen, claim, maintenance, holder, isReserved, sit
 
 function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Reason[] {
   const { plan, wait } = facts;
-  if (plan?.reasons !== undefined) return plan.reasons.flatMap((reason) => applyNewReplies(reason, facts));
+  if (plan?.reasons !== undefined)
+    return plan.reasons.flatMap((reason) => applyNewReplies(applyReceipts(reason, facts), facts));
   // An earlier release has stored only a sentence, and a wait that an operator has started has no plan.
   const finding = plan?.why ?? (wait && 'it is waiting for servers that cannot be migrated');
   return finding === undefined || observed.length > 0 ? [] : [{ code: 'unexplained', facts: { finding } }];
+}
+
+/** A plan is stored before its notices are sent, so only their receipts show who has been notified. */
+function applyReceipts(reason: Reason, { notices }: StoredFacts): Reason {
+  if (reason.code !== 'restart-planned') return reason;
+  const servers = reason.facts.servers.map(({ id, name }) => ({
+    id,
+    name,
+    notifiedAt: whenNotified(notices?.get(id), Date.parse(reason.facts.from)),
+  }));
+  return { ...reason, facts: { ...reason.facts, servers } };
+}
+
+/** The restarts that are coming. Once their time has come they are no obstacle any more, so only the notices show them. */
+export function findComingRestarts(
+  name: string,
+  facts: StoredFacts,
+  now: EpochMs,
+): PlannedRestarts | undefined {
+  const { seen, reboot, notices = new Map<string, never>() } = facts;
+  if (seen.answer?.need !== 'yes') return undefined;
+  const reasons = listReasons(facts);
+  const planned = reasons.find((reason) => reason.code === 'restart-planned');
+  if (planned !== undefined || !reasons.every(isLaterTurn)) return planned?.facts;
+
+  const rebootedAt = reboot?.verdict === Verdict.rebooted ? reboot.at : '';
+  const servers = [...notices.values()].flatMap((notice) => {
+    const { entry, restart, at } = notice;
+    const isComing = restart?.hypervisor === name && at > rebootedAt && now < Date.parse(restart.until);
+    if (!isComing || entry?.kind !== 'restart' || entry.cause === 'spare') return [];
+    return [
+      {
+        id: entry.server.id,
+        name: entry.server.name,
+        from: entry.from,
+        notifiedAt: whenNotified(notice, now),
+      },
+    ];
+  });
+  const from = servers
+    .map((server) => server.from)
+    .toSorted()
+    .at(-1);
+  return from === undefined ? undefined : { from, servers };
 }
 
 /** A reply that is newer than the plan takes the place of what the plan says about a restart or an exception. */

@@ -2,15 +2,17 @@
 
 import { formatCount } from '../../../common/format.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
-import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
+import { joinSentences, type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import { replyActions } from '../../openstack/owners/reply-mails.ts';
 import { consentCommand } from '../names/consent-command.ts';
 import type { BlockingServer, Reason, ResizedServer } from '../names/reason.ts';
-import type { MaintenanceNotice, ResizeRequest } from '../tables/owner-notices.ts';
 import { describeRestartBar } from './describe-restarts.ts';
 import { describeServerCause } from './describe-server-cause.ts';
+import { describeDelivery, type TrackedNotice } from './notice-delivery.ts';
+import type { TrackedRequest } from './notice-records.ts';
 import { type Advice, byItself, byOperator } from './obstacle-kinds/obstacle-kind.ts';
 import type { UndatedObstacle } from './obstacle-types.ts';
+import { describeRequest } from './owner-requests.ts';
 import type { ObstacleFacts } from './stored-facts.ts';
 
 export function serverObstacles(servers: readonly BlockingServer[], facts: ObstacleFacts): UndatedObstacle[] {
@@ -28,28 +30,47 @@ export function serverObstacles(servers: readonly BlockingServer[], facts: Obsta
 }
 
 /** The obstacle of the hypervisor that the server has left. */
-export function resizeObstacle(server: ResizedServer, { resizeRequests }: ObstacleFacts): UndatedObstacle {
+export function resizeObstacle(server: ResizedServer, { requests }: ObstacleFacts): UndatedObstacle {
   const { id, name, to, isOwnerAsked } = server;
+  const request = requests?.get(id);
   return {
     code: 'resized-away',
     server: { id, name },
     cause: `The server ${name} was moved to ${to} by a resize that nobody has confirmed, so it may still return.`,
-    ...adviseOnResize(isOwnerAsked, resizeRequests?.get(id)),
+    ...((request && adviseOnRequest(request)) ?? adviseOnResize(isOwnerAsked)),
     actions: [{ label: 'To confirm it, which cannot be undone', command: confirmResizeCommand(id) }],
   };
 }
 
-function adviseOnResize(isOwnerAsked: boolean, request: ResizeRequest | undefined): Omit<Advice, 'actions'> {
-  if (!isOwnerAsked) return { who: 'operator', nextStep: 'Ask the owner to confirm or revert the resize.' };
-  if (request === undefined)
-    return { who: 'owner', nextStep: 'Nightshift asks the owner to confirm or revert the resize.' };
-  if (request.email === null)
-    return { who: 'operator', nextStep: 'No owner is known, so find somebody who can confirm the resize.' };
-  const nextStep = reportText`The owner was asked on ${{ day: request.at }} to confirm or revert the resize.`;
-  return { who: 'owner', nextStep };
+/** Says who can remove the cause, whether they have been asked, and which setting would make that unnecessary. */
+function adviseOnRequest(request: TrackedRequest): Omit<Advice, 'actions'> | undefined {
+  const { entry, email, delivery, isUnsent } = request;
+  const words = entry.kind === 'request' ? describeRequest(entry.cause, entry.server.id) : undefined;
+  if (words === undefined) return undefined;
+  const task = `${words.action}${words.ofServer ? ' of' : ''} ${entry.server.name}`;
+  const advise = (who: Advice['who'], step: ReportText) => ({
+    who,
+    nextStep: joinSentences([step, words.setting ?? '']),
+  });
+  if (email === null) return advise('operator', `No owner is known, so find somebody who can ${task}.`);
+  if (isUnsent) return advise('operator', `Ask the owner, ${email}, to ${task}.`);
+  if (delivery.kind === 'undelivered')
+    return advise(
+      'operator',
+      `Mail to the owner, ${email}, was refused or has bounced, so find somebody who can ${task}.`,
+    );
+  if (delivery.kind !== 'delivered')
+    return advise('owner', `Nightshift is asking the owner, ${email}, to ${task}.`);
+  return advise('owner', reportText`The owner, ${email}, was asked on ${{ day: request.at }} to ${task}.`);
 }
 
-export function confirmResizeCommand(id: string): string {
+function adviseOnResize(isOwnerAsked: boolean): Omit<Advice, 'actions'> {
+  return isOwnerAsked
+    ? { who: 'owner', nextStep: 'Nightshift asks the owner to confirm or revert the resize.' }
+    : { who: 'operator', nextStep: 'Ask the owner to confirm or revert the resize.' };
+}
+
+function confirmResizeCommand(id: string): string {
   return `${describeServerCause({ code: 'unconfirmed-resize' }).command} ${id}`;
 }
 
@@ -59,6 +80,14 @@ function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
   const { who, nextStep, command } = describeServerCause(server.cause);
   const label = who === 'owner' ? `The owner of ${server.name} can run` : `For ${server.name}`;
   const actions = command === undefined ? [] : [{ label, command: `${command} ${server.id}` }];
+
+  const request =
+    wait === undefined && bar?.code !== 'exception' ? facts.requests?.get(server.id) : undefined;
+  const asked = request && adviseOnRequest(request);
+  if (request?.entry.kind === 'request' && asked !== undefined) {
+    const [ownerCommand = ''] = describeRequest(request.entry.cause, server.id)?.commands ?? [];
+    return { ...asked, actions: [{ label: `The owner of ${server.name} can run`, command: ownerCommand }] };
+  }
 
   // `bar` says why Nightshift must not restart the server without consent, which leaves the server to an operator.
   // If the server is protected and its cause already has a step for operators, that step is kept.
@@ -92,7 +121,8 @@ function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
   return { who, nextStep: reportText`${advice}${describeWait(facts)}`, actions };
 }
 
-function adviseAfterRequest(server: BlockingServer, { run, email, at }: MaintenanceNotice): Advice {
+function adviseAfterRequest(server: BlockingServer, notice: TrackedNotice): Advice {
+  const { run, email, at, delivery } = notice;
   const path = withQuery('/do/consent', { run, server: server.id });
   const recordYes = { label: `Record a yes for ${server.name}`, command: consentCommand(run, server), path };
   if (email === null)
@@ -100,6 +130,13 @@ function adviseAfterRequest(server: BlockingServer, { run, email, at }: Maintena
       `No owner of ${server.name} is known, so find somebody who can agree to a restart.`,
       recordYes,
     );
+  if (delivery.kind === 'undelivered')
+    return byOperator(
+      toSentences(describeDelivery(notice), 'find somebody who can agree to a restart'),
+      recordYes,
+    );
+  if (delivery.kind === 'sending')
+    return { who: 'nobody', nextStep: toSentences(describeDelivery(notice)), actions: [recordYes] };
   const asked = reportText`asked on ${{ day: at }} to agree to a restart`;
   return {
     who: describeServerCause(server.cause).who,

@@ -13,12 +13,6 @@ import type { SeenMachine } from '../tables/last-seen.ts';
 import { LAST_SEEN, type SeenHypervisor } from '../tables/last-seen.ts';
 import { MAINTENANCES, type Maintenance } from '../tables/maintenances.ts';
 import {
-  type MaintenanceNotice,
-  OWNER_NOTICES,
-  RESIZE_REQUESTS,
-  type ResizeRequest,
-} from '../tables/owner-notices.ts';
-import {
   OBSTACLE_AGES,
   type ObstacleAges,
   PLAN_OBSTACLES,
@@ -29,22 +23,19 @@ import { isReserved, RESERVED } from '../tables/reservations.ts';
 import { LAST_MOVES, LOADS } from '../tables/servers.ts';
 import { type KnownWait, WAITS } from '../tables/waits.ts';
 import { convertEarlierPlan } from './earlier-plans.ts';
+import { type NoticeRecords, readNoticeRecords } from './notice-records.ts';
 import { breakerRule, openBreakers } from './reboot-breakers.ts';
 import type { Site } from './site.ts';
 import { judgeValidity } from './validity.ts';
 
 /** The facts from which the age and the next step of an obstacle follow. A controller has only `seen`. */
-export interface ObstacleFacts {
+export interface ObstacleFacts extends Partial<NoticeRecords> {
   readonly seen: SeenMachine;
   /** What the latest plan has found. It is outdated if the settings have changed since. */
   readonly plan?: PlanVerdict & { readonly isOutdated?: boolean };
   readonly ages?: ObstacleAges;
   /** This is set while a run is waiting for the hypervisor's servers. */
   readonly wait?: KnownWait;
-  /** What owners have been told, by server id. */
-  readonly notices?: ReadonlyMap<string, MaintenanceNotice>;
-  /** The requests to confirm a resize, by server id. */
-  readonly resizeRequests?: ReadonlyMap<string, ResizeRequest>;
 }
 
 export interface StoredFacts extends ObstacleFacts {
@@ -100,8 +91,7 @@ export async function readStoredFacts(
   const claims = Object.fromEntries(await source.rows(CLAIMS));
   const reservations = Object.fromEntries(await source.rows(RESERVED));
   const maintenances = await readOpenMaintenances(source);
-  const resizeRequests = await source.rows(RESIZE_REQUESTS);
-  const notices = waits.size === 0 ? undefined : await source.rows(OWNER_NOTICES);
+  const { notices, requests } = await readNoticeRecords((table) => source.rows(table));
   const repliedAt = plans.size === 0 ? undefined : await readReplyTimes(source);
   const storedBreakers = Object.fromEntries(await source.rows(BREAKERS));
   const breakers = openBreakers(storedBreakers, Object.fromEntries(reboots), {
@@ -131,7 +121,7 @@ export async function readStoredFacts(
       outOfReach: whyOutOfReach(name, forecasts.get(CAMPAIGN_JOB), { site, seen }),
       ages: ages.get(name),
       notices,
-      resizeRequests,
+      requests,
       repliedAt,
       breakers,
     });

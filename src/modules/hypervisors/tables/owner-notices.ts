@@ -4,6 +4,7 @@ import type { MailReceipt } from '../../../core/engine/job.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import type { PersonalTables } from '../../../core/module-api/personal-tables.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
+import type { ListEntry } from '../names/list-entry.ts';
 
 /** The latest notice to the owner of each server, by server id. */
 export const OWNER_NOTICES = defineTable<MaintenanceNotice>('owner-notices');
@@ -17,11 +18,24 @@ export const OWNER_MAILS = defineTable<LastMail>('owner-mails');
 /** By server id. */
 export const OWNER_REFUSALS = defineTable<OwnerRefusal>('owner-refusals');
 
-/** By server id. */
-export const RESIZE_REQUESTS = defineTable<ResizeRequest>('resize-requests');
+/** What owners were told apart from notices, by `newsKey`. */
+export const OWNER_NEWS = defineTable<OwnerNews>('owner-news');
 
-/** The latest request to confirm or revert a resize. `email` is null if no owner is known. */
-export type ResizeRequest = Pick<MaintenanceNotice, 'email' | 'at'>;
+/** Each server has at most one row of each topic. */
+export type NewsTopic = 'request' | 'outcome' | 'harm';
+
+export function newsKey(topic: NewsTopic, serverId: string): string {
+  return `${topic} ${serverId}`;
+}
+
+export type OwnerNews = Pick<MaintenanceNotice, 'email' | 'at' | 'receipt'> & {
+  readonly entry: ListEntry;
+  readonly hypervisor: string;
+  /** For an outcome: the time of the notice that it follows. */
+  readonly noticeAt?: string;
+  /** No mail was written. The row only tells operators whom to ask, or settles a notice that never arrived. */
+  readonly isUnsent?: true;
+};
 
 /** Record that an owner was notified, or that none is known. */
 export type MaintenanceNotice = {
@@ -36,6 +50,10 @@ export type MaintenanceNotice = {
   readonly hadAgreed?: true;
   /** The key in `NOTICE_RECEIPTS`. Earlier releases kept one only in `restart`. */
   readonly receipt?: string;
+  /** What the mail said about the server. Earlier releases did not store it, nor the next field. */
+  readonly entry?: ListEntry;
+  /** The work that it announces. A notice for a maintenance lasts even if the hypervisor needs no reboot. */
+  readonly work?: { readonly kind: 'reboot' | 'wait' | 'maintenance'; readonly hypervisor: string };
   /** When a reminder was sent. */
   readonly remindedAt?: string;
   /** Set if it announces a restart as the last resort. With `email` null, a `RestartBar` prevents the restart. */
@@ -60,4 +78,4 @@ export type OwnerRefusal = {
 /** The last mail to an address, from any campaign. */
 export type LastMail = { readonly at: string; readonly run: string };
 
-export default [OWNER_NOTICES, OWNER_MAILS, RESIZE_REQUESTS] satisfies PersonalTables;
+export default [OWNER_NOTICES, OWNER_MAILS, OWNER_NEWS] satisfies PersonalTables;

@@ -37,8 +37,10 @@ export type LinkedMail = {
   readonly to: string;
   readonly subject: string;
   readonly at: string;
-  /** The commands that it asks its reader to run, so that an altered copy can be recognized. */
-  readonly commands: readonly string[];
+  /** The text without its links, so that an altered copy can be recognized. */
+  readonly text?: string;
+  /** Earlier releases stored only the commands that it asks its reader to run. */
+  readonly commands?: readonly string[];
   readonly question?: MailQuestion;
 };
 

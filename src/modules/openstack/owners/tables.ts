@@ -18,10 +18,5 @@ export const REPLIES_MAILED = defineTable<string>('owner-replies-mailed');
 /** Open questions of all runs, by server id. */
 export const OWNER_QUESTIONS = defineTable<ConsentRequest>('owner-questions');
 
-/** By server id: the announced restart that its owner can still reply to. */
-export const OPEN_RESTARTS = defineTable<{ readonly hypervisor: string; readonly at: string }>(
-  'open-restarts',
-);
-
 /** `person erase` deletes whole rows from these tables, and only the address from others. */
 export default [LINKED_MAILS, OWNER_REPLIES] satisfies PersonalTables;

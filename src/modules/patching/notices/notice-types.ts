@@ -1,16 +1,12 @@
 /** Input and output types of the decisions about patch notices. */
+
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
+import type { Takeover } from '../../openstack/owners/recipient.ts';
 import type { OwnerReply } from '../../openstack/owners/replies.ts';
 import type { EvaluatedFinding, EvaluatedServer } from '../findings/finding-history.ts';
 import type { EscalationStep, Policy } from '../policy/policy.ts';
 import type { DeliveredLog } from './notice-delivery.ts';
 import type { NoticeKind, NoticeLog, NoticeRow } from './notice-log.ts';
-
-/** Why notices about a server go to the project contact. `from`: the former recipient, if known. */
-export interface Takeover {
-  readonly reason: 'bounced' | 'disowned' | 'no account' | 'service';
-  readonly from: string;
-}
 
 /** An evaluated server and its owner. */
 export interface ServerWithOwner {

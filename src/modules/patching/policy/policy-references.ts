@@ -1,7 +1,8 @@
 /** The projects that the options of the patch job name. */
 
 import type { Reference } from '../../openstack/fleet/unmatched-settings.ts';
-import { type Policy, USUAL_SERVICE_PROJECTS } from './policy.ts';
+import { USUAL_SERVICE_PROJECTS } from '../../openstack/owners/recipient.ts';
+import type { Policy } from './policy.ts';
 
 interface NamingOptions {
   readonly project?: string | undefined;

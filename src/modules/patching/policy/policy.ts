@@ -5,12 +5,11 @@ import { durationMs } from '../../../common/time/duration.ts';
 import { daysFault, parseDays, timeFault, zoneFault } from '../../../common/time/time-forms.ts';
 import { WEEKDAYS } from '../../../common/time/window.ts';
 import { offsetFault, type WorkingTime, workdayFault } from '../../../common/time/working-time.ts';
+import { ServicesSchema } from '../../openstack/owners/recipient.ts';
 import { ExemptionSchema } from './exemptions.ts';
 import { ExposureSchema } from './exposure.ts';
 import { DEFAULT_RULES, PRESET_NAMES, PRESETS } from './policy-presets.ts';
 import { addFault, ClockStart, form, RuleSchema, Span } from './rule-schema.ts';
-
-export const USUAL_SERVICE_PROJECTS: readonly string[] = ['service', 'services'];
 
 /** States of a server; the first that applies counts. `unknown`: no feed reports on it. */
 export const STATES = [
@@ -168,23 +167,7 @@ export const PolicySchema = z.strictObject({
     .describe(
       'Maps host names in the patch feed to server IDs, for hosts that cannot be matched automatically. Use `none` for a host that is not a server in this cloud',
     ),
-  services: z
-    .strictObject({
-      users: z
-        .array(z.string().min(1))
-        .default(['octavia', 'trove', 'magnum', 'heat', 'sahara', 'manila'])
-        .describe('Keystone user names of the OpenStack services that create servers on behalf of users'),
-      projects: z
-        .array(z.string().min(1))
-        .default([...USUAL_SERVICE_PROJECTS])
-        .describe(
-          'Names or IDs of the projects that belong to OpenStack services that create servers on behalf of users',
-        ),
-    })
-    .prefault({})
-    .describe(
-      'OpenStack services that create servers on behalf of users. Notices about their servers go to the project contact',
-    ),
+  services: ServicesSchema,
 });
 
 export type Policy = z.output<typeof PolicySchema>;

@@ -19,10 +19,7 @@ export function renderNotice(
   const { to } = ctx.options;
   const asked = questionIn(notice);
   const question = asked && to !== undefined ? { ...asked, servers: [] } : asked;
-  const commands = [...facts.servers, ...facts.grouped.groups].flatMap(({ remedies }) =>
-    remedies.map(({ command }) => command),
-  );
-  return withLinks(ctx, scope, { to: to ?? notice.to.email, question, commands }, (links) =>
+  return withLinks(ctx, scope, { to: to ?? notice.to.email, question }, (links) =>
     ctx.letter('patch-notice', facts, links),
   );
 }

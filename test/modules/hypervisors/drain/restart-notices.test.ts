@@ -159,8 +159,8 @@ it('announces the openings of the window if the campaign has no schedule', () =>
 it.each([
   [['device'], 'Your server a will be restarted'],
   [['spare'], 'Your server a may be restarted'],
-  [['spare', 'spare'], '2 of your servers may be restarted, the first'],
-  [['spare', 'no-room'], '1 of your servers will be restarted and 1 more may be, the first'],
+  [['spare', 'spare'], '2 of your servers may be restarted'],
+  [['spare', 'no-room'], 'Your server a will be restarted and 1 more may be'],
 ])('tells the owner how certain the restarts for the causes %j are', async (causes, summary) => {
   const server = { id: 'a', name: 'a', from: at(13), until: at(16), lastChoice: null, declined: null };
   const servers = causes.map((cause) => ({ ...server, cause, isRenewed: false }));
@@ -168,6 +168,5 @@ it.each([
   const { subject, text, html } = await SHIPPED_TEMPLATES('restart-notice', { servers });
 
   expect(subject).toBe(`${summary} on Wed 13 Jan 2027`);
-  for (const body of [text, html])
-    expect(body.includes('We may have to shut it down')).toBe(causes.includes('spare'));
+  for (const body of [text, html]) expect(body.includes('Possible restart')).toBe(causes.includes('spare'));
 });

@@ -59,7 +59,7 @@ async function announceAndRestart(place: string, boundary?: number) {
 
 it('notifies the owner once and restarts each server once, wherever the daemon crashes', async () => {
   const whole = await announceAndRestart('whole');
-  expect(whole.end).toEqual({ calls: RESTARTED, violations: [], notices: 1, handback: [] });
+  expect(whole.end).toEqual({ calls: RESTARTED, violations: [], notices: 2, handback: [] });
   expect(whole.boundaries.length).toBeGreaterThan(30);
 
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {

@@ -62,7 +62,11 @@ it('announces both servers in one mail, restarts them in the next campaign, and 
 
   cloud.hosts.get('hv1')!.kernel = '6.1.0-18';
   await campaign(THIRD);
-  expect([cloud.calls, notices().length]).toEqual([RESTARTED, 2]);
+  expect(cloud.calls).toEqual(RESTARTED);
+  expect(notices().slice(1)).toMatchObject([
+    { subject: '2 of your servers are running again' },
+    { subject: expect.stringContaining('2 of your servers will be restarted') },
+  ]);
 });
 
 it('names the servers in a dry run, and tells no owner', async () => {

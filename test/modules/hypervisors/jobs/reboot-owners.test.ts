@@ -396,7 +396,7 @@ describe('servers that prefer a stop or a cold migration', () => {
 
     expect(noteOf(first, 'hypervisor hv1')).toMatch(/^held: it is too early to shut down or cold-migrate db/);
     expect((await mails()).map(({ to, subject }) => [...to, subject.slice(0, 22)])).toEqual([
-      ['alice@alpha.example', '2 of your servers: mai'],
+      ['alice@alpha.example', '2 of your servers will'],
     ]);
 
     const second = await campaign({ allow, owners: { noticeHours: 48 } }, NEXT);
@@ -423,10 +423,10 @@ describe('live migrations', () => {
 
     const [mail, ...others] = await mails();
     expect([mail?.to, others]).toEqual([['pi@alpha.example'], []]);
-    expect(mail?.text).toContain('move it to another machine while it keeps running');
+    expect(mail?.text).toContain('move each server to another machine while it keeps running');
     expect(mail?.text).not.toContain('(ID b)');
     expect(noteOf(run, 'announcement of live moves')).toBe(
-      'done: 1 mail for 2 projects; 1 project without a contact',
+      'done: 1 mail for 2 servers; 1 server in projects without a contact',
     );
   });
 });

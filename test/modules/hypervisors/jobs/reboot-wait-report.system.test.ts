@@ -3,7 +3,7 @@ import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
-import { judgeServer } from '../../../../src/modules/hypervisors/history/wait-outcome.ts';
+import { judgeServer } from '../../../../src/modules/hypervisors/drain/owners/shutdowns.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { eventually, openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
@@ -88,7 +88,7 @@ it('tells an owner who shut the server down that it can be started, and does not
   const { subjects, textTo } = await finish();
 
   expect(subjects).toEqual([
-    `${ALICE}: No restart of gpu-a is needed any more`,
+    `${ALICE}: The restart of your server gpu-a is called off`,
     `${OPERATORS}: [nightshift] hv1 was rebooted after its wait`,
   ]);
   expect(textTo(ALICE)).toContain('You can start it');
@@ -99,7 +99,7 @@ it('tells an owner who has agreed that nothing will happen after another owner h
   await answer({ 'gpu-a': 'yes', 'gpu-b': 'no' });
 
   expect((await finish()).subjects).toEqual([
-    `${ALICE}: No restart of gpu-a is needed for now`,
+    `${ALICE}: The restart of your server gpu-a is postponed`,
     `${OPERATORS}: [nightshift] hv1 was not rebooted after its wait`,
   ]);
 });
@@ -110,8 +110,8 @@ it('sends the operators a single mail with their choices when the deadline has p
   const { subjects, textTo } = await finish();
 
   expect(subjects).toEqual([
-    `${ALICE}: No restart of gpu-a is needed for now`,
-    `${BOB}: No restart of gpu-b is needed for now`,
+    `${ALICE}: The restart of your server gpu-a is postponed`,
+    `${BOB}: The restart of your server gpu-b is postponed`,
     `${OPERATORS}: [nightshift] hv1 is still blocked after its wait`,
   ]);
   expect(textTo(OPERATORS)).toContain('openstack server set --property nightshift:drain=stop gpu-b');
@@ -124,8 +124,8 @@ it('reports a wait that was cancelled', async () => {
   expect(await finish()).toMatchObject({
     state: 'cancelled',
     subjects: [
-      `${ALICE}: No restart of gpu-a is needed for now`,
-      `${BOB}: No restart of gpu-b is needed for now`,
+      `${ALICE}: The restart of your server gpu-a is postponed`,
+      `${BOB}: The restart of your server gpu-b is postponed`,
       `${OPERATORS}: [nightshift] hv1 was not rebooted: its run was cancelled`,
     ],
   });
@@ -146,10 +146,7 @@ it('says which servers are still down after a failed reboot, and after a resume 
   await process.engine.control.resume(ID, KIM);
   const third = await finish();
 
-  expect(first.subjects).toEqual([
-    `${ALICE}: Your server gpu-a is not running after our maintenance`,
-    failed,
-  ]);
+  expect(first.subjects).toEqual([`${ALICE}: Your server gpu-a is still down`, failed]);
   expect(first.textTo(OPERATORS)).toContain('nightshift resume');
   expect(second.subjects).toEqual([failed]);
   expect(third.subjects).toEqual([

@@ -79,6 +79,7 @@ it.each([1, 2])(
     expect(site.world.server('gpu1-s1')?.vmState).toBe('active');
     expect((await site.mails()).filter(({ to }) => !to.includes(OPERATOR))).toMatchObject([
       { subject: expect.stringContaining('on Wed 13 Jan') },
+      { subject: '2 of your servers are running again' },
     ]);
   },
 );
@@ -108,10 +109,10 @@ it('puts an exception to the operators, and gives a new notice after they have d
   await DECLINE_REPLY.run({ id: exception!.id, why: 'The fix is urgent.' }, context());
   await site.passDays(3);
   expect(site.rebootNights()).toEqual({ gpu1: 6 });
-  const notice = (await site.mails()).findLast(({ to }) => !to.includes(OPERATOR));
-  expect(notice?.text).toContain('This notice replaces that date.');
+  const notice = (await site.mails()).findLast(({ subject }) => subject.includes('will be restarted'));
+  expect(notice?.text).toContain('This replaces its earlier date.');
   expect(notice?.text).toContain('we cannot wait that long. Our reason: The fix is urgent.');
-  expect(await reply(site, { answer: 'may-stop' })).toContain('this maintenance is over');
+  expect(await reply(site, { answer: 'may-stop' })).toContain('Running again');
 });
 
 it('mails a request for an exception to the operators at once, and its acceptance to the owner once', async () => {

@@ -35,7 +35,11 @@ it('needs a new notice for a second restart', async () => {
   await site.passDays(2);
 
   expect(site.rebootNights()).toEqual({ hv1: 4 });
-  expect((await site.mails()).filter(({ to }) => !to.includes(OPERATOR))).toHaveLength(2);
+  expect((await site.mails()).filter(({ to }) => !to.includes(OPERATOR))).toMatchObject(
+    ['will be restarted', 'is running again', 'will be restarted', 'is running again'].map((words) => ({
+      subject: expect.stringContaining(words),
+    })),
+  );
 });
 
 it.each([

@@ -170,7 +170,9 @@ it("sends an owner one request and one reminder, even if several hypervisors are
     expect(days.map(({ subject }) => subject)).toEqual([
       expect.stringMatching(/^May we restart 2 of your servers/),
       expect.stringMatching(/^Reminder: May we restart 2 of your servers/),
-      ...Array.from({ length: 2 }, () => expect.stringMatching(/^No restart of gpu-\d+ is needed for now/)),
+      ...Array.from({ length: 2 }, () =>
+        expect.stringMatching(/^The restart of your server gpu-\d+ is postponed/),
+      ),
     ]);
     for (const { text } of days.slice(0, 2))
       for (const name of [SERVER, 'gpu-38']) expect(text).toContain(name);

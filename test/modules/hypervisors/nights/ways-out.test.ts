@@ -166,13 +166,15 @@ describe('a hypervisor above its capacity', () => {
     };
   }
 
-  it('is not drained, and no owner is asked, until its capacity has been raised', async () => {
+  it('is not drained, and no owner is asked for a restart, until its capacity has been raised', async () => {
     const site = await openOverfullSite({ a: () => {}, locked: lock });
 
     const ratio = Number(await site.campaign());
     expect(ratio).toBeGreaterThan(1);
     expect(site.world.log.filter(({ what }) => what === 'cordoned')).toEqual([]);
-    expect((await site.mails()).filter(({ to }) => to.includes(OWNER))).toEqual([]);
+    expect((await site.mails()).filter(({ to }) => to.includes(OWNER))).toMatchObject([
+      { text: expect.stringContaining('Please unlock') },
+    ]);
 
     site.raise(ratio);
     site.world.server('locked')!.locked = false;

@@ -1,4 +1,5 @@
 /** The obstacles of a hypervisor: their cause, their age, who can remove them, and what the overview makes of them. */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
@@ -13,6 +14,7 @@ import {
   isWaitingForOthers,
   needsAttention,
 } from '../../../../src/modules/hypervisors/state/fleet-outlook.ts';
+import { judgeDelivery } from '../../../../src/modules/hypervisors/state/notice-delivery.ts';
 import { groupObstructed, obstructedItem } from '../../../../src/modules/hypervisors/state/obstructed.ts';
 import { seenHypervisors } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { recordOf } from '../../../../src/modules/hypervisors/tables/reboots.ts';
@@ -57,7 +59,8 @@ function givenBackOn(...days: number[]) {
 }
 
 function waitingFor(email: string | null): Partial<Rows> {
-  const notices = new Map([['s1', { email, by: null, at: day(-1), run: 'w' }]]);
+  const notice = { email, by: null, at: day(-1), run: 'w' };
+  const notices = new Map([['s1', { ...notice, delivery: judgeDelivery(notice, {}) }]]);
   return { obstacle: planned(LOCKED), holder: 'w', wait: { run: 'w', since: day(-1) }, notices };
 }
 

@@ -29,7 +29,7 @@ export const DRAINS = [
   ...mutantsOf(
     'src/modules/hypervisors/drain/steps/read-notices.ts',
     ['test/modules/hypervisors/nights/notice-periods.test.ts'],
-    [['one notice allows a second restart', 'isUsed ? undefined : notice', 'notice']],
+    [['one notice allows a second restart', 'isUsed ? undefined :', 'false ? undefined :']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/drain/steps/find-undrainable.ts',

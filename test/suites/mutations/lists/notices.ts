@@ -106,18 +106,18 @@ export const NOTICES = [
     'src/modules/hypervisors/drain/owner-notices.ts',
     ['test/modules/hypervisors/drain/owner-notices.test.ts'],
     [
-      ['a notice from months ago still counts', '< KEPT_MS ? notice', '< Infinity ? notice'],
-      ['a notice counts ten times as long as it should', '< KEPT_MS ? notice', '< 10 * KEPT_MS ? notice'],
+      ['a notice from months ago still counts', '>= KEPT_MS', '>= Infinity'],
+      ['a notice counts ten times as long as it should', '>= KEPT_MS', '>= 10 * KEPT_MS'],
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/notify-of-maintenance.ts',
+    'src/modules/hypervisors/drain/owners/steps/write-to-owners.ts',
     ['test/modules/hypervisors/jobs/reboot-owners.test.ts'],
     [
       [
         'an owner whose mail is postponed counts as notified',
-        'if (next !== undefined) {',
-        'if (next !== undefined) { for (const { id } of servers) scope.table(OWNER_NOTICES).set(id, { email: owner.email, by: owner.by, at: now.toISOString(), run: ctx.runId });',
+        'if (notBefore !== undefined) {',
+        'if (notBefore !== undefined) { for (const one of ofOwner) await record(ctx, scope, one);',
       ],
     ],
   ),

@@ -16,7 +16,6 @@ import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { CampaignResult, CampaignStop } from '../night-tally.ts';
 import { batchesOf } from '../parallel/parallel-batches.ts';
 import { describeNight } from '../reboot-report.ts';
-import { announceRestarts } from './announce-restarts.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
 import {
   type CampaignNight,
@@ -28,6 +27,7 @@ import {
 import { describeChildRun } from './child-run.ts';
 import { closeUntilRestart } from './close-until-restart.ts';
 import { awaitEndOfNotice, endsOfNotices, lookForRoom } from './look-for-room.ts';
+import { mailFurtherRestarts, mailOutcomes } from './mail-owners.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
 import { retryDrains, retryRemaining } from './retry-drains.ts';
 import { retryStubborn } from './retry-stubborn.ts';
@@ -41,7 +41,11 @@ export type FinishedCampaign = CampaignResult & { readonly error?: Error };
 type Night = CampaignNight & { plan: CampaignPlan };
 
 /** Reboots the hypervisors of the plan, each in its own run, and publishes the outcomes as they come. */
-export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<FinishedCampaign> {
+export async function runCampaign(
+  ctx: Campaign,
+  plan: CampaignPlan,
+  announcedServers: readonly string[],
+): Promise<FinishedCampaign> {
   const night: Night = {
     plan,
     baseline: NOTHING_WRONG,
@@ -50,7 +54,7 @@ export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<Fi
     newTurns: new Map(),
     roomChecks: new Set(),
     waitRuns: new Map(),
-    announcedServers: [],
+    announcedServers: [...announcedServers],
     outcomes: [],
     report: () => publishResult(ctx, getResultSoFar()),
   };
@@ -66,10 +70,13 @@ export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<Fi
     at: ctx.now(),
   });
   const stop = await runNight(ctx, night, turns);
+  const result = getResultSoFar();
+  const servers = await reviewServers(ctx);
+  await mailOutcomes(ctx, plan);
   return {
-    ...getResultSoFar(),
+    ...result,
     ...stop,
-    servers: await reviewServers(ctx),
+    servers,
     unstartedWaits: noteUnstartedWaits(ctx, plan, { turns, stopped: stop.stopped }),
   };
 }
@@ -103,7 +110,6 @@ async function runNight(
       await updateBreakers(ctx, 'breakers', { rule: breakerRule(ctx.options) });
       return { stopped: plan.stopped };
     }
-    if (plan.announcements?.length) await announceRestarts(ctx, night, 'announce restarts');
     const baseline = await tryStep(async () =>
       plan.order.length === 0 ? NOTHING_WRONG : takeBaseline(ctx, 'baseline'),
     );
@@ -161,7 +167,7 @@ async function prepareRestarts(
   stop: CampaignStop | undefined,
 ): Promise<void> {
   if (stillPending(night).length === 0 || stop?.red || stop?.broken) return;
-  if (night.outcomes.length > 0) await announceRestarts(ctx, night, 'announce further restarts');
+  if (night.outcomes.length > 0) await mailFurtherRestarts(ctx, night);
   await closeUntilRestart(ctx, night);
 }
 

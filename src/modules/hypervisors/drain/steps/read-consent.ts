@@ -3,7 +3,7 @@
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { indexReplies, isDisowned } from '../../../openstack/owners/replies.ts';
-import { responsibleOwners } from '../../../openstack/owners/steps/read-replies.ts';
+import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { OWNER_NOTICES } from '../../tables/owner-notices.ts';
 import { effectiveNotice, findAnswer, type NoticeAndAnswer, replyToQuestion } from '../consent.ts';
@@ -26,7 +26,7 @@ export async function readConsent(
   return async (server, run) => {
     const { id } = server;
     const hasReplies = replies.some((reply) => reply.server.id === id);
-    const owners = hasReplies ? await responsibleOwners(ctx, [server], repliesOf) : {};
+    const owners = hasReplies ? await responsibleOwners(ctx, { table, now }, [server]) : {};
     const reply = replyToQuestion(repliesOf(id, owners[id]), { run, now: now().getTime() });
     const stored = notices.get(id);
     const tracked = stored === undefined ? {} : { [id]: await trackNotice({ table }, stored) };

@@ -1,12 +1,16 @@
 /** Reads the notices that still count, each with its delivery. For use inside a step. */
+
 import type { StepScope } from '../../../../core/context.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { ADDRESSES } from '../../../openstack/owners/delivery-problems.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
 import { judgeDelivery, receiptKey, type TrackedNotice } from '../../state/notice-delivery.ts';
+import { afterOutcome } from '../../state/notice-records.ts';
 import {
   type MaintenanceNotice,
   NOTICE_RECEIPTS,
+  newsKey,
+  OWNER_NEWS,
   OWNER_NOTICES,
   OWNER_REFUSALS,
 } from '../../tables/owner-notices.ts';
@@ -45,7 +49,7 @@ export async function readUnusedNotice(
   if (notice === undefined) return undefined;
   const moves = (await table(SERVER_MOVES).get(id)) ?? [];
   const isUsed = moves.some(({ how, endedAt }) => (how === 'stop' || how === 'cold') && endedAt > notice.at);
-  return isUsed ? undefined : notice;
+  return isUsed ? undefined : afterOutcome(notice, await table(OWNER_NEWS).get(newsKey('outcome', id)));
 }
 
 /** Leaves out the notices of the last resort, which `restartStatus` judges by its own rules. */

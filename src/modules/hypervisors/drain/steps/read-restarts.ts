@@ -5,8 +5,8 @@ import { formatText } from '../../../../core/reports/text.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { ADDRESSES } from '../../../openstack/owners/delivery-problems.ts';
-import { indexReplies, isFrom, newestFirst } from '../../../openstack/owners/replies.ts';
-import { responsibleOwners } from '../../../openstack/owners/steps/read-replies.ts';
+import { isFrom, newestFirst } from '../../../openstack/owners/replies.ts';
+import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { describeRestartBar } from '../../state/describe-restarts.ts';
@@ -27,7 +27,7 @@ export async function readRestartFacts(
   if (servers.length === 0) return new Map();
   const { table } = scope;
   const replies = [...(await table(OWNER_REPLIES).all()).values()];
-  const owners = await responsibleOwners(ctx, servers, indexReplies(replies));
+  const owners = await responsibleOwners(ctx, scope, servers);
   const repliesWithTime = replies
     .filter(({ topic, time }) => topic === 'reboot' && time !== undefined)
     .toSorted(newestFirst);

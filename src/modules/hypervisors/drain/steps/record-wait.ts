@@ -5,7 +5,7 @@ import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { lifetimesOf } from '../../../openstack/fleet/server-lifetimes.ts';
-import { readReplies, responsibleOwners } from '../../../openstack/owners/steps/read-replies.ts';
+import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import type { TrackedNotice } from '../../state/notice-delivery.ts';
 import { LIVES } from '../../tables/servers.ts';
 import { type Awaited, describeWait } from '../wait-report.ts';
@@ -35,8 +35,7 @@ export async function recordWait(
   const { disabled } = await ctx.cloud.service(name);
   const projects = await ctx.cloud.projectNames(servers.map(({ server }) => server.projectId));
   const unnotified = servers.filter(({ notice }) => notice === undefined).map(({ server }) => server);
-  const owners =
-    unnotified.length === 0 ? {} : await responsibleOwners(ctx, unnotified, await readReplies(scope));
+  const owners = unnotified.length === 0 ? {} : await responsibleOwners(ctx, scope, unnotified);
   const rows = servers.map(({ server, why, notice, asked, isOpen = false, agreed, delay }) => ({
     server,
     why,

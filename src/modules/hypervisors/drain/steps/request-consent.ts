@@ -4,9 +4,10 @@ import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
+import { nameDevice } from '../../../openstack/fleet/pinned.ts';
 import { expectedEndOf, formatExpectedEnd } from '../../../openstack/fleet/server-lifetimes.ts';
 import type { ConsentRequest } from '../../../openstack/owners/linked-mail.ts';
-import { readReplies, responsibleOwners } from '../../../openstack/owners/steps/read-replies.ts';
+import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
 import { rebootReason } from '../../compute-service/disable-reason.ts';
 import type { ServerCause } from '../../names/server-cause.ts';
@@ -14,12 +15,11 @@ import type { OwnerRules, OwnerSettings } from '../../options/owner-options.ts';
 import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { OWNER_MAILS, OWNER_NOTICES, OWNER_REFUSALS } from '../../tables/owner-notices.ts';
 import { LIVES } from '../../tables/servers.ts';
-import { type Digest, findDueMails, type OpenQuestion } from '../consent.ts';
+import { type Digest, findDueMails, findEarliestStop, type OpenQuestion } from '../consent.ts';
 import { decideDrain, isAwaited } from '../drain-policy.ts';
 import type { TargetSettings } from '../migrate-settings.ts';
 import { standingRefusal } from '../owner-notices.ts';
-import { sendConsentMail } from './consent-mail.ts';
-import { tryMailingOwners } from './notify-of-maintenance.ts';
+import { listServer, type News, tryMailingOwners, writeToOwners } from '../owners/steps/write-to-owners.ts';
 import { pinnedServers } from './pinned-servers.ts';
 import { readConsent } from './read-consent.ts';
 
@@ -79,7 +79,11 @@ async function storeAndSendQuestions(
 
   const at = scope.now().toISOString();
   const { digests, unowned } = findDueMails(toSameOwners, await readMailHistory(terms.rules, scope));
-  for (const digest of digests) await sendDigest(ctx, scope, digest);
+  await writeToOwners(
+    ctx,
+    scope,
+    digests.flatMap((digest) => toNews(digest, scope.now().getTime())),
+  );
   for (const { server, question } of unowned)
     scope.table(OWNER_NOTICES).set(server.id, { email: null, by: null, at, run: question.run });
   const isAnyNew = ownQuestions.some(({ server }) => storedQuestions.get(server.id)?.run !== ctx.runId);
@@ -193,8 +197,8 @@ export async function readOpenQuestions(
   const findConsent = await readConsent(ctx, scope);
   const owners = await responsibleOwners(
     ctx,
+    scope,
     questions.map(({ server }) => server),
-    await readReplies(scope),
   );
   const open = questions.map(async ({ server, question }) => ({
     server,
@@ -210,21 +214,31 @@ export async function readMailHistory({ gatherMinutes }: OwnerRules, { table, no
   return { now: now().getTime(), mails, gatherMs: gatherMinutes * 60_000 };
 }
 
-async function sendDigest(ctx: Context<ConsentSettings>, scope: StepScope, digest: Digest): Promise<void> {
-  const { owner, asked, reminded } = digest;
-  const at = scope.now().toISOString();
-  const receipt = await sendConsentMail(ctx, scope, digest);
-  scope.table(OWNER_MAILS).set(mailKey(owner.email), { at, run: ctx.runId });
-  const notices = scope.table(OWNER_NOTICES);
-  for (const { server, question, answer } of asked)
-    notices.set(server.id, {
-      email: owner.email,
-      by: owner.by,
-      at,
-      run: question.run,
-      receipt,
-      hadAgreed: answer?.is === 'yes' ? true : undefined,
-    });
-  for (const { server } of reminded)
-    notices.set(server.id, { ...(await notices.get(server.id))!, remindedAt: at });
+/** An owner who has already agreed is only notified. */
+function toNews(digest: Digest, now: EpochMs): News[] {
+  const from = toIso(findEarliestStop(digest, now));
+  return [...digest.asked, ...digest.reminded].map((open): News => {
+    const { run, hypervisor, deadline, need, why, outlook, askedIn, instead } = open.question;
+    const isReminder = digest.reminded.includes(open);
+    const planned = { server: listServer(open.server), from, status: askedIn?.status ?? 'ACTIVE' };
+    const question = {
+      deadline,
+      hypervisor,
+      need,
+      why: nameDevice(why),
+      outlook: outlook ?? undefined,
+      instead,
+      isReminder,
+    };
+    return {
+      entry:
+        open.answer?.is === 'yes'
+          ? { kind: 'stop', ...planned }
+          : { kind: 'question', ...planned, ...question },
+      owner: digest.owner,
+      work: { kind: 'wait', hypervisor },
+      run,
+      follows: isReminder ? open.notice : undefined,
+    };
+  });
 }

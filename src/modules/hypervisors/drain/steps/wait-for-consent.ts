@@ -15,7 +15,7 @@ import type { Note } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
-import { readReplies, responsibleOwners } from '../../../openstack/owners/steps/read-replies.ts';
+import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
 import { consentCommand } from '../../names/consent-command.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
@@ -36,10 +36,9 @@ import {
   termsForAnswer,
 } from '../consent.ts';
 import { type Agreements, isCovered } from '../drain-policy.ts';
-import { nextMailAt, standingRefusal } from '../owner-notices.ts';
+import { describeLateMail, describeMail, nextMailAt, standingRefusal } from '../owner-notices.ts';
 import { formatNoticePeriod, waitTermsOf } from '../wait-report.ts';
 import { type CheckWaitSettings, whyWaitIsPointless } from './check-wait.ts';
-import { describeOwnerNotice, formatLater } from './notify-of-maintenance.ts';
 import { type Pinned, pollPinnedServers } from './pinned-servers.ts';
 import { readConsent } from './read-consent.ts';
 import { asCourtesy, type InTheWay, recordWait, type Term } from './record-wait.ts';
@@ -379,7 +378,7 @@ function awaitsNotice({ isUnanswerable, notice, consent }: ServerConsent): boole
 }
 
 /** Notes on the servers whose owners have to wait for their next mail, by server id. */
-type DelayedMails = ReadonlyMap<string, ReturnType<typeof formatLater>>;
+type DelayedMails = ReadonlyMap<string, ReturnType<typeof describeLateMail>>;
 
 async function readDelayedMails(
   ctx: ConsentContext,
@@ -388,14 +387,14 @@ async function readDelayedMails(
 ): Promise<DelayedMails> {
   const untold = blockers.filter(awaitsNotice).map(({ server }) => server);
   if (untold.length === 0) return new Map();
-  const owners = await responsibleOwners(ctx, untold, await readReplies(scope));
+  const owners = await responsibleOwners(ctx, scope, untold);
   const mails = await scope.table(OWNER_MAILS).all();
   return new Map(
     untold.flatMap(({ id }) => {
       const email = owners[id]?.email;
       if (email === undefined) return [];
       const next = nextMailAt(mails.get(mailKey(email)), scope.now().getTime());
-      return next === undefined ? [] : [[id, formatLater(email, next)] as const];
+      return next === undefined ? [] : [[id, describeLateMail(email, toIso(next))] as const];
     }),
   );
 }
@@ -417,7 +416,7 @@ function noteServers(
 }
 
 function formatAsked(notice: MaintenanceNotice, command: string): Omit<Note, 'subject'> {
-  const note = describeOwnerNotice(notice);
+  const note = { ...describeMail(notice.email), since: notice.at };
   const howToAgree = `. To agree to a restart on behalf of the owner: ${command}`;
   const asked = notice.hadAgreed
     ? ', who had already agreed to a restart'

@@ -63,7 +63,7 @@ export async function announceRound(ctx: Campaign, plan: CampaignPlan): Promise<
     const round: Round = {
       from: roundStart,
       until: finishAt === null ? Math.max(now, roundStart) : Date.parse(finishAt),
-      addresses: (await findCustomers(ctx, customers)).addresses,
+      addresses: (await findCustomers(ctx, scope, customers)).addresses,
       hosts: ctx.options.hosts,
     };
     const isExtended = roundStart === openRound?.from;
@@ -178,6 +178,6 @@ function writeAnnouncement(
   return plainMail(subject, [
     `From ${firstDay}, we are restarting the hosts of our cloud to install updates. We expect to finish on ${lastDay}.`,
     window && !options.outsideWindow ? describeWindow(window) : undefined,
-    'Your servers may be live-migrated to other hosts first, which can slow them down and pause them for a few seconds. You do not need to do anything. We will write again when the work has ended.',
+    'Your servers may be live-migrated to other hosts first, which can slow them down and pause them for a few seconds. If we have to restart a server, its owner gets a separate notice. We will write again when the work has ended.',
   ]);
 }

@@ -3,17 +3,15 @@ import { plainName } from '../../../../common/names.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
-import { mailKey } from '../../../openstack/fleet/owners.ts';
-import { isDisowned } from '../../../openstack/owners/replies.ts';
-import { sendServiceNotice } from '../../../openstack/owners/steps/owner-mail.ts';
-import { readReplies } from '../../../openstack/owners/steps/read-replies.ts';
-import { standingNotice, standingRefusal } from '../../drain/owner-notices.ts';
+import { judgeServer, listShutdowns } from '../../drain/owners/shutdowns.ts';
+import { findOutcomes } from '../../drain/owners/steps/find-outcomes.ts';
+import { writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
 import type { HypervisorResult } from '../../reboot/steps/return-to-service.ts';
-import { OWNER_NOTICES, OWNER_REFUSALS } from '../../tables/owner-notices.ts';
-import { describeEndOfWait, ownerNotice } from '../wait-mails.ts';
-import { judgeServer, listShutdowns, type ServerOutcome, toWaitEnd, type WaitEnd } from '../wait-outcome.ts';
+import { OWNER_NOTICES } from '../../tables/owner-notices.ts';
+import { describeEndOfWait } from '../wait-mails.ts';
+import type { ServerOutcome } from '../wait-outcome.ts';
 
 /** A failure here does not change the result of the run. */
 export async function reportEndOfWait(ctx: Context<OwnerSettings>, result: HypervisorResult): Promise<void> {
@@ -26,7 +24,7 @@ export async function reportEndOfWait(ctx: Context<OwnerSettings>, result: Hyper
   } as const;
   const servers = await tryStep(() =>
     ctx.step(`tell the owners how the wait for ${name} ended`, options, (scope) =>
-      tellOwners(ctx, scope, toWaitEnd(result)),
+      tellOwners(ctx, scope, result),
     ),
   );
   // Earlier releases sent a mail under this key if a decision was needed.
@@ -47,16 +45,19 @@ export async function reportEndOfWait(ctx: Context<OwnerSettings>, result: Hyper
   );
 }
 
-async function tellOwners(ctx: Context<unknown>, scope: StepScope, end: WaitEnd): Promise<ServerOutcome[]> {
+async function tellOwners(
+  ctx: Context<OwnerSettings>,
+  scope: StepScope,
+  result: HypervisorResult,
+): Promise<ServerOutcome[]> {
+  const occasion = { hypervisor: result.name, isUnneeded: result.verdict === Verdict.notNeeded };
+  const news = ctx.options.owners === undefined ? [] : await findOutcomes(ctx, scope, occasion);
+  const written = await writeToOwners(ctx, scope, news);
   const servers = await observeServers(ctx, scope);
-  const withRecipient = servers.filter(({ told }) => told !== undefined);
-  for (const [address, serversOfOwner] of Map.groupBy(withRecipient, ({ told = '' }) => mailKey(told))) {
-    // With this id, a resumed run writes again only if it has something new to say.
-    const id = ['end of wait', ctx.runId, address, end, ...serversOfOwner.map(({ fate }) => fate)].join(' ');
-    const notice = ownerNotice(serversOfOwner, end, ctx.zone ?? 'UTC');
-    await sendServiceNotice(ctx, scope, id, { id, to: [serversOfOwner[0]!.told!], ...notice });
-  }
-  return servers;
+  return servers.map((server) => ({
+    ...server,
+    told: written.find(({ id }) => id === server.id)?.email ?? undefined,
+  }));
 }
 
 /** The servers that the run has asked about or has shut down, as Nova shows them now. Deleted ones are left out. */
@@ -64,12 +65,10 @@ async function observeServers(
   { cloud, runId }: Context<unknown>,
   scope: StepScope,
 ): Promise<ServerOutcome[]> {
-  const now = scope.now();
   const shutdowns = listShutdowns(scope.journal());
-  const notices = Object.fromEntries(await scope.table(OWNER_NOTICES).all());
-  const refusals = Object.fromEntries(await scope.table(OWNER_REFUSALS).all());
-  const repliesOf = await readReplies(scope);
-  const asked = Object.keys(notices).filter((id) => notices[id]?.run === runId);
+  const asked = [...(await scope.table(OWNER_NOTICES).all())].flatMap(([id, { run }]) =>
+    run === runId ? [id] : [],
+  );
   const outcomes: ServerOutcome[] = [];
   for (const id of [...new Set([...asked, ...shutdowns.keys()])].toSorted()) {
     const server = await cloud.server(id);
@@ -78,12 +77,7 @@ async function observeServers(
     const [lastAction] = shutdowns.has(id) ? await cloud.actions(id) : [];
     const fate = judgeServer({ status, isLastActionOurs: lastAction?.ours ?? true }, shutdowns.get(id));
     const stoppedAt = fate === 'untouched' ? undefined : shutdowns.get(id)?.at;
-    const notice = asked.includes(id) ? notices[id] : standingNotice(notices, id, { now: now.getTime() });
-    const email = notice?.email;
-    // An owner who has refused, or has replied "not my server", expects nothing to happen.
-    const hasRefused = fate === 'untouched' && standingRefusal(refusals, id, now.getTime()) !== undefined;
-    const recipient = email && !hasRefused && !isDisowned(repliesOf(id, { email })) ? email : undefined;
-    outcomes.push({ id, name: plainName(name), fate, status, stoppedAt, told: recipient });
+    outcomes.push({ id, name: plainName(name), fate, status, stoppedAt });
   }
   return outcomes;
 }

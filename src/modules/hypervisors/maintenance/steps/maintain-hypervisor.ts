@@ -12,6 +12,7 @@ import { asTyped } from '../../../../common/text/shell-quote.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { CLEANUP, isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { disableInNova, type Moved, putInService } from '../../compute-service/steps/cordon.ts';
+import { tellOutcomesOn } from '../../drain/owners/steps/tell-outcomes.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { Drain } from '../../drain/steps/drain.ts';
 import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
@@ -21,7 +22,7 @@ import { noteState } from '../../probe/steps/ask-state.ts';
 import { type ExpectedHost, handBackExpected } from '../../reboot/boot-checks/steps/verify-host.ts';
 import { assertConfigured } from '../../reboot/steps/assert-configured.ts';
 import { type HeldOff, holdOff, releaseHolds } from '../../reboot/steps/hold-off.ts';
-import { notifyOfCampaign } from '../../reboot/steps/notify-of-plan.ts';
+import { notifyOfPlan } from '../../reboot/steps/notify-of-plan.ts';
 import { whyNotEmpty } from '../../reboot/steps/reboot.ts';
 import {
   abandonDrain,
@@ -87,14 +88,16 @@ export async function maintainHypervisor(ctx: Ctx, maintenance: Maintenance): Pr
     .catch(ignoreCancellation);
   const plan = await previewMaintenance(ctx, maintenance);
   if ('held' in plan) {
-    await notifyOfCampaign(ctx, { ...plan.campaign, order: [] });
+    await notifyOfPlan(ctx, { ...plan.campaign, order: [] }, { work: 'maintenance' });
     return { name, verdict: Verdict.notStarted, why: plan.held };
   }
   await ctx.step('begin the maintenance', { effect: 'idempotent' }, async (scope) =>
     publish(ctx, maintenance, scope),
   );
   try {
-    return (await disable(ctx, maintenance)) ?? (await drainAndHold(ctx, maintenance, plan));
+    const result = (await disable(ctx, maintenance)) ?? (await drainAndHold(ctx, maintenance, plan));
+    await tellOutcomesOn(ctx, name);
+    return result;
   } finally {
     await unpublish(ctx, name);
   }
@@ -161,7 +164,7 @@ async function drainAndHold(
   };
   let expected: DrainedState;
   try {
-    await notifyOfCampaign(ctx, campaign).catch(ignoreCancellation);
+    await notifyOfPlan(ctx, campaign, { work: 'maintenance' }).catch(ignoreCancellation);
     const emptied = await tryStep(() => drainForMaintenance(ctx, maintenance, { touched, held }));
     if (!emptied.ok) return await abandon(emptied.error.message);
     if (emptied.value.kind === 'obstructed') return await abandon(emptied.value.why);

@@ -1,140 +1,174 @@
-/** Notifies owners of a campaign: of stops and cold migrations in advance, of live migrations on the night itself. */
-
+/** Tells each owner in one mail what a plan means for her servers, and what she has to do for it. */
 import { formatCount } from '../../../../common/format.ts';
+import { HOUR_MS } from '../../../../common/time/duration.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { tryStep } from '../../../../core/steps/try-step.ts';
-import type { Owner, Server } from '../../../openstack/fleet/cloud.ts';
+import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
-import { mailAcceptedExceptions } from '../../../openstack/owners/steps/mail-replies.ts';
-import { withLinks } from '../../../openstack/owners/steps/owner-mail.ts';
+import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { type DrainPolicy, decideDrain } from '../../drain/drain-policy.ts';
-import type { AffectedServer, MaintenanceMailData } from '../../drain/mail-templates.ts';
-import { nextMailAt } from '../../drain/owner-notices.ts';
+import { describeLateMail, describeMail, standingNotice } from '../../drain/owner-notices.ts';
+import type { Work } from '../../drain/owners/judge-outcome.ts';
 import {
-  notifyOfMaintenance,
-  type ToTell,
+  listServer,
+  type News,
   tryMailingOwners,
-} from '../../drain/steps/notify-of-maintenance.ts';
+  type Written,
+  writeToOwners,
+} from '../../drain/owners/steps/write-to-owners.ts';
+import { readUnusedNotices } from '../../drain/steps/read-notices.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
-import { OWNER_MAILS } from '../../tables/owner-notices.ts';
 import type { RebootPlan } from '../plan/reboot-plan.ts';
-import { askAboutResizes } from './ask-about-resizes.ts';
+import { findRequests, forgetMetRequests, listBlockers } from './find-requests.ts';
 
 type Ctx = Context<OwnerSettings & Omit<DrainPolicy, 'owners'>>;
 
-/** One mail per owner. Owners who had one within a day are notified by the next campaign. Sent even if the run is frozen or cancelled. */
-export async function notifyOfCampaign(ctx: Ctx, plan: RebootPlan): Promise<void> {
-  const { held, order, stubborn } = plan;
-  const { owners } = ctx.options;
-  if (owners === undefined) return;
-  const policy = { ...ctx.options, stubborn };
-  await notifyOfShutdowns(
-    ctx,
-    held.flatMap(({ tell = [] }) => tell),
-    policy,
-  );
-  const label = 'Confirm accepted exceptions';
-  if (owners.otherwise === 'restart')
-    await tryStep(() =>
-      ctx.step('confirm accepted exceptions', { effect: 'idempotent', added: true, label }, (scope) =>
-        mailAcceptedExceptions(ctx, scope),
-      ),
-    );
-  await askAboutResizes(ctx, plan);
-  const drained = new Set(order.map(({ name }) => name));
-  const makingRoom = new Set(order.flatMap(({ makesRoom = [] }) => makesRoom.map(({ id }) => id)));
-  if (drained.size > 0)
-    await announceMoves(
-      ctx,
-      (server) =>
-        makingRoom.has(server.id) ||
-        (drained.has(server.hypervisor) && decideDrain(server, policy).does === 'live'),
-    );
+/** The steps in which earlier releases wrote a separate mail for each subject. */
+export const SEPARATE_MAIL_STEPS = [
+  'tell the owners',
+  'ask the owners about their resizes',
+  'announce the moves',
+  'announce restarts',
+];
+
+interface PlanNews {
+  readonly work: Work['kind'];
+  /** Further entries for the same mails. */
+  readonly more?: (scope: StepScope) => Promise<readonly News[]>;
+  /** The mails name dates, so a frozen or cancelled run must not send them. */
+  readonly hasDates?: boolean;
 }
 
-/** Starts the notice period of the servers that are to be stopped or migrated cold. */
-export async function notifyOfShutdowns(
+/** Returns what was written. A failure is noted and stops nothing, because nothing is done to a server without notice. */
+export async function notifyOfPlan(
   ctx: Ctx,
-  ids: readonly string[],
-  policy: DrainPolicy = ctx.options,
-): Promise<void> {
+  plan: RebootPlan,
+  { work, more, hasDates }: PlanNews,
+): Promise<readonly Written[]> {
   const { owners } = ctx.options;
-  if (owners === undefined || ids.length === 0) return;
-  await notifyOfMaintenance(ctx, 'tell the owners', {
-    noticeHours: owners.noticeHours,
-    servers: async () => {
-      const { servers } = await ctx.cloud.trackedFleet();
-      return servers.filter(({ id }) => ids.includes(id)).flatMap((server) => toNotice(server, policy));
-    },
+  if (owners === undefined && listBlockers(plan).length === 0) return [];
+  const policy = { ...ctx.options, stubborn: plan.stubborn };
+  const unnotified = plan.held.flatMap(({ tell = [] }) => tell);
+  const drained = new Set(plan.order.map(({ name }) => name));
+  const makingRoom = new Set(plan.order.flatMap(({ makesRoom = [] }) => makesRoom.map(({ id }) => id)));
+  const willMove = (server: Server): boolean =>
+    makingRoom.has(server.id) ||
+    (drained.has(server.hypervisor) && decideDrain(server, policy).does === 'live');
+  const announcesMoves = owners?.announceMoves === true && drained.size > 0;
+  const written = await notify(ctx, { disruptive: hasDates }, async (scope) => {
+    await forgetMetRequests(scope, plan);
+    return [
+      ...((await more?.(scope)) ?? []),
+      ...(await findInterruptions(ctx, scope, { ids: unnotified, policy, work })),
+      ...(await findRequests(ctx, scope, plan)),
+      ...(announcesMoves ? await findMoves(ctx, scope, willMove) : []),
+    ];
   });
+  if (announcesMoves) noteMoves(ctx, written);
+  return written;
 }
 
-function toNotice(server: Server, policy: DrainPolicy): ToTell[] {
-  const { does } = decideDrain(server, policy);
-  if (does !== 'stop' && does !== 'cold') return [];
-  const { userId, metadata } = server;
-  return [{ ...toAffectedServer(server, does), userId, metadata }];
-}
-
-function toAffectedServer({ id, name, projectId }: Server, how: AffectedServer['how']): AffectedServer {
-  return { id, name, projectId, how, why: '', outlook: null, status: 'ACTIVE', instead: null };
-}
-
-/**
- * One mail to the contact of each project whose servers are live-migrated, if the site announces that. It is a
- * courtesy: a failure is noted and stops nothing.
- */
-export async function announceMoves(ctx: Ctx, willMove: (server: Server) => boolean): Promise<void> {
-  if (!ctx.options.owners?.announceMoves) return;
-  const options = { effect: 'idempotent', label: 'Notify the owners of the servers' } as const;
-  const announced = await tryMailingOwners(ctx, () =>
-    ctx.step('announce the moves', options, (scope) => announce(ctx, scope, willMove)),
+/** Starts the notice period of the servers that a single reboot has to stop or migrate cold. */
+export async function notifyOfShutdowns(ctx: Ctx, ids: readonly string[]): Promise<void> {
+  if (ctx.options.owners === undefined || ids.length === 0) return;
+  await notify(ctx, {}, (scope) =>
+    findInterruptions(ctx, scope, { ids, policy: ctx.options, work: 'reboot' }),
   );
+}
+
+/** Tells the contact of each project whose servers are live-migrated, if the site announces that. */
+export async function announceMoves(ctx: Ctx, willMove: (server: Server) => boolean): Promise<void> {
+  if (ctx.options.owners?.announceMoves)
+    noteMoves(ctx, await notify(ctx, {}, (scope) => findMoves(ctx, scope, willMove)));
+}
+
+async function notify(
+  ctx: Ctx,
+  { disruptive }: { readonly disruptive?: boolean },
+  findNews: (scope: StepScope) => Promise<readonly News[]>,
+): Promise<readonly Written[]> {
+  if (!ctx.acting) return [];
+  const options = {
+    effect: 'idempotent',
+    added: true,
+    disruptive,
+    label: 'Notify the owners of the servers',
+  } as const;
+  const written = await tryMailingOwners(ctx, () =>
+    ctx.step('write to the owners', options, async (scope) =>
+      writeToOwners(ctx, scope, await findNews(scope)),
+    ),
+  );
+  if (!written.ok) {
+    ctx.note({ subject: 'owners', verdict: 'not told', why: written.error.message });
+    return [];
+  }
+  noteNotices(ctx, written.value);
+  return written.value;
+}
+
+export function noteNotices(ctx: Context<unknown>, written: readonly Written[]): void {
+  for (const { name, kind, email, from, notBefore } of written) {
+    if (kind !== 'restart' && kind !== 'stop' && kind !== 'cold-move') continue;
+    const note =
+      notBefore === undefined
+        ? { ...describeMail(email), until: from }
+        : describeLateMail(email ?? '', notBefore);
+    ctx.note({ subject: `server ${name}`, ...note });
+  }
+}
+
+function noteMoves(ctx: Ctx, written: readonly Written[]): void {
+  const moves = written.filter(({ kind }) => kind === 'live-move');
+  const addresses = new Set(
+    moves.flatMap(({ email, notBefore }) => (email === null || notBefore ? [] : [mailKey(email)])),
+  );
+  const withoutContact = moves.filter(({ email }) => email === null).length;
   ctx.note({
     subject: 'announcement of live moves',
-    verdict: announced.ok ? 'done' : 'failed',
-    why: announced.ok ? announced.value : announced.error.message,
+    verdict: 'done',
+    why: `${formatCount(addresses.size, 'mail')} for ${formatCount(moves.length, 'server')}; ${formatCount(withoutContact, 'server')} in projects without a contact`,
   });
 }
 
-async function announce(ctx: Ctx, scope: StepScope, willMove: (server: Server) => boolean): Promise<string> {
-  const now = scope.now();
+/** Those of the servers `ids` that their drain policy interrupts, and that have no notice or one that did not arrive. */
+async function findInterruptions(
+  ctx: Ctx,
+  scope: StepScope,
+  {
+    ids,
+    policy,
+    work,
+  }: { readonly ids: readonly string[]; readonly policy: DrainPolicy; readonly work: Work['kind'] },
+): Promise<News[]> {
+  const now = scope.now().getTime();
+  const notices = await readUnusedNotices(scope, ids);
+  const unnotified = new Set(
+    ids.filter(
+      (id) => (standingNotice(notices, id, { now })?.delivery.kind ?? 'undelivered') === 'undelivered',
+    ),
+  );
+  if (unnotified.size === 0) return [];
+  const servers = (await ctx.cloud.trackedFleet()).servers.filter(({ id }) => unnotified.has(id));
+  const owners = await responsibleOwners(ctx, scope, servers);
+  const from = toIso(now + (ctx.options.owners?.noticeHours ?? 0) * HOUR_MS);
+  return servers.flatMap((server): News[] => {
+    const { does } = decideDrain(server, policy);
+    if (does !== 'stop' && does !== 'cold') return [];
+    const entry = { kind: does === 'stop' ? 'stop' : 'cold-move', server: listServer(server), from } as const;
+    return [{ entry, owner: owners[server.id], work: { kind: work, hypervisor: server.hypervisor } }];
+  });
+}
+
+async function findMoves(ctx: Ctx, scope: StepScope, willMove: (server: Server) => boolean): Promise<News[]> {
   const { servers } = await ctx.cloud.trackedFleet();
   const moving = servers.filter(
     (server) => willMove(server) && decideDrain(server, ctx.options).does === 'live',
   );
-  const projects = Map.groupBy(moving, ({ projectId }) => projectId);
-  const contacts = await ctx.cloud.projectContacts([...projects.keys()]);
-  const projectsWithContact = [...projects].flatMap(([id, affected]) => {
-    const contact = contacts[id];
-    return contact === undefined ? [] : [{ contact, affected }];
-  });
-  const mails = Object.fromEntries(await scope.table(OWNER_MAILS).all());
-  let mailCount = 0;
-  const projectsByAddress = Map.groupBy(projectsWithContact, ({ contact }) => mailKey(contact.email));
-  for (const [address, contactProjects] of projectsByAddress) {
-    if (nextMailAt(mails[address], now.getTime()) !== undefined) continue;
-    const { contact } = contactProjects[0]!;
-    const affected = contactProjects.flatMap((project) => project.affected);
-    const mail = await withLinks(ctx, scope, { to: contact.email }, (links) =>
-      ctx.letter('reboot-notice', toMailData(contact, affected, now), links),
-    );
-    scope.mail(`moves to ${address}`, { to: [contact.email], ...mail });
-    scope.table(OWNER_MAILS).set(address, { at: now.toISOString(), run: ctx.runId });
-    mailCount += 1;
-  }
-  return `${formatCount(mailCount, 'mail')} for ${formatCount(projects.size, 'project')}; ${formatCount(projects.size - projectsWithContact.length, 'project')} without a contact`;
-}
-
-function toMailData({ name, by }: Owner, affected: readonly Server[], now: Date): MaintenanceMailData {
-  return {
-    owner: { name: name ?? null, by },
-    hypervisor: '',
-    why: '',
-    servers: affected.map((server) => toAffectedServer(server, 'live')),
-    hypervisors: [],
-    reminder: false,
-    earliest: now.toISOString(),
-    deadline: now.toISOString(),
-  };
+  const contacts = await ctx.cloud.projectContacts([...new Set(moving.map(({ projectId }) => projectId))]);
+  return moving.map((server) => ({
+    entry: { kind: 'live-move', server: listServer(server), from: scope.now().toISOString() },
+    owner: contacts[server.projectId],
+    work: { kind: 'reboot', hypervisor: server.hypervisor },
+  }));
 }

@@ -5,7 +5,7 @@
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
-import { comingNights, NIGHTS_AHEAD } from '../../drain/restart-nights.ts';
+import { comingNights, NIGHTS_AHEAD, type Night } from '../../drain/restart-nights.ts';
 import { restartStatus } from '../../drain/restart-notices.ts';
 import { readRestartFacts, readRestartNotice } from '../../drain/steps/read-restarts.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
@@ -35,10 +35,19 @@ export async function readLastResort(
     ([id, known]) => [id, restartStatus(known, noticeHours, scope.now().getTime())] as const,
   );
 
-  const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
-  const starts = (await schedule?.startsWithin?.(NIGHTS_AHEAD * DAY_MS, scope)) ?? [];
-  const nights = comingNights(starts, schedule?.window ?? ctx.window, scope.now().getTime());
+  const { starts, nights } = await readComingNights(ctx, scope);
   // A dry run sends no notices, so it assumes that the next scheduled campaign will.
   const notifiesAt = ctx.acting ? scope.now().getTime() : (starts[0] ?? scope.now().getTime());
   return { noticeHours, notifiesAt, nights, atOnce, statuses: Object.fromEntries(statuses) };
+}
+
+/** `starts` are those of the campaign's schedule. */
+export async function readComingNights(
+  ctx: Context<unknown>,
+  scope: StepScope,
+): Promise<{ starts: readonly number[]; nights: Night[] }> {
+  const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
+  const starts = (await schedule?.startsWithin?.(NIGHTS_AHEAD * DAY_MS, scope)) ?? [];
+  const nights = comingNights(starts, schedule?.window ?? ctx.window, scope.now().getTime());
+  return { starts, nights };
 }

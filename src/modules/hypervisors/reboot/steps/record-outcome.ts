@@ -1,7 +1,6 @@
 /** Records the outcome of a hypervisor's reboot for later campaigns. */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { OPEN_RESTARTS } from '../../../openstack/owners/tables.ts';
 import type { OutcomeCode, Reason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../state/steps/count-night.ts';
@@ -74,7 +73,6 @@ export async function recordOutcome(
         detail: why,
         afterReboot: true,
       });
-    if (verdict === Verdict.rebooted) await closeRestarts(scope, name);
     await addToNight(ctx, scope, { name, verdict, why });
   });
 }
@@ -82,12 +80,6 @@ export async function recordOutcome(
 function measure({ drainMs, bootMs }: Ended, { drainSeconds = 0 }: Start): Took | undefined {
   if (drainMs === undefined || bootMs === undefined) return undefined;
   return { drainSeconds: drainMs / 1000, plannedSeconds: drainSeconds, bootSeconds: bootMs / 1000 };
-}
-
-/** Owners can no longer choose a time for this reboot, whether their servers were restarted or have moved. */
-async function closeRestarts({ table }: StepScope, name: string): Promise<void> {
-  for (const [id, { hypervisor }] of await table(OPEN_RESTARTS).all())
-    if (hypervisor === name) table(OPEN_RESTARTS).delete(id);
 }
 
 /** For use inside a step. A run that is resumed after its night leaves the record of that night as it was. */

@@ -4,7 +4,7 @@ import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts'
 import { reportText } from '../../../../core/reports/text.ts';
 import { formatExcess, formatHowToRaise } from '../../../openstack/fleet/above-capacity.ts';
 import { CAMPAIGN_JOB, REBOOT_JOB } from '../../names/jobs.ts';
-import { describePlannedRestarts } from '../describe-restarts.ts';
+import { describeNotified, describePlannedRestarts } from '../describe-restarts.ts';
 import { describePieces, describeShortage } from '../describe-room.ts';
 import { byItself, byOperator, type ObstacleKind, type ObstacleKinds } from './obstacle-kind.ts';
 
@@ -21,7 +21,11 @@ export const PLANNED_OBSTACLES = {
   window: LATER_TURN,
   budget: LATER_TURN,
   'room-later': LATER_TURN,
-  'restart-planned': { label: 'skipped', describe: describePlannedRestarts, advise: () => LATER_CAMPAIGN },
+  'restart-planned': {
+    label: 'skipped',
+    describe: describePlannedRestarts,
+    advise: ({ servers }) => byItself(describeNotified(servers)),
+  },
   'notice-period': {
     label: 'skipped',
     describe: ({ finding, until }) =>

@@ -1,11 +1,13 @@
-/** The page behind a reply link: the answers given so far, and a form for the other servers of the mail. */
+/** The page behind a reply link: the owner's list as it stands now, her answers, and a form for the servers of the mail. */
 
 import { formatList } from '../../../../common/format.ts';
 import type { LocalNow } from '../../../../common/time/parse-deadline.ts';
 import type { Engine } from '../../../../core/engine/engine.ts';
 import type { IdentifiedMail } from '../../../../core/engine/runs/run-control.ts';
 import { isOver } from '../../../../core/engine/runs/runs.ts';
+import { contributions } from '../../../../core/module-api/contributions.ts';
 import type { AskedServer } from '../linked-mail.ts';
+import type { OwnerList } from '../owner-list.ts';
 import {
   asksForException,
   byName,
@@ -23,7 +25,7 @@ import {
   slotsOf,
 } from '../reply-form.ts';
 import { formatDecision, newRepliesMail } from '../reply-mails.ts';
-import { OPEN_RESTARTS, OWNER_QUESTIONS, OWNER_REPLIES } from '../tables.ts';
+import { OWNER_QUESTIONS, OWNER_REPLIES } from '../tables.ts';
 
 export interface OwnerPage {
   readonly status: number;
@@ -54,9 +56,10 @@ export async function replyPage(
   submitted: URLSearchParams | undefined,
   site: ReplySite,
 ): Promise<OwnerPage> {
+  const list = await readList(engine, mail.to, site);
   const { status, ...result }: Submission =
-    submitted === undefined ? { status: 200 } : await submit(engine, mail, formOf(submitted), site);
-  const { replies, open, closed } = await readSlots(engine, mail);
+    submitted === undefined ? { status: 200 } : await submit(engine, { mail, list }, formOf(submitted), site);
+  const { replies, open, closed } = await readSlots(engine, mail, list);
   const answered = groupReplies(replies).map((group) => ({
     ...group.first,
     servers: formatServers(group, MAX_NAMED),
@@ -72,6 +75,7 @@ export async function replyPage(
   const hasAnnouncedRestart = mail.question.servers.some(({ restartAt }) => restartAt !== undefined);
   const data = {
     mail,
+    sections: list.sections,
     announced: hasAnnouncedRestart,
     problems,
     answered,
@@ -84,13 +88,22 @@ export async function replyPage(
   return { status, template: 'reply', data };
 }
 
+async function readList(engine: Engine, address: string, { now, zone }: LocalNow): Promise<OwnerList> {
+  const readers = await contributions('ownerList');
+  const lists = await Promise.all(readers.map((read) => read(engine, address, { now: now.getTime(), zone })));
+  return {
+    sections: lists.flatMap(({ sections }) => sections),
+    openRestarts: new Map(lists.flatMap(({ openRestarts }) => [...openRestarts])),
+  };
+}
+
 async function submit(
   engine: Engine,
-  mail: QuestionMail,
+  { mail, list }: { readonly mail: QuestionMail; readonly list: OwnerList },
   form: ReplyForm,
   site: ReplySite,
 ): Promise<Submission> {
-  const { open, slots } = await readSlots(engine, mail);
+  const { open, slots } = await readSlots(engine, mail, list);
   if (isAlreadySaved(form, { mail, slots }, site)) return { status: 200, saved: true };
   if (open.length === 0)
     return { status: 409, fault: 'This link no longer accepts answers. Nothing was changed.' };
@@ -99,7 +112,7 @@ async function submit(
   const mailToOperators = writeExceptionRequest(replies, site);
   const stored = await Promise.all(replies.map((reply) => storeReply(engine, reply, mailToOperators)));
   const isSaved =
-    stored.every(Boolean) || isAlreadySaved(form, { mail, ...(await readSlots(engine, mail)) }, site);
+    stored.every(Boolean) || isAlreadySaved(form, { mail, ...(await readSlots(engine, mail, list)) }, site);
   if (isSaved) return { status: 200, saved: true };
   return { status: 409, fault: 'Another answer was saved before yours. The saved answers are shown below.' };
 }
@@ -153,13 +166,13 @@ async function storeReply({ control }: Engine, reply: OwnerReply, mail?: Identif
  * Each server of the mail has a slot for its reply. An empty slot is open while a reply is still wanted, and closed
  * afterwards.
  */
-async function readSlots(engine: Engine, mail: QuestionMail) {
+async function readSlots(engine: Engine, mail: QuestionMail, list: OwnerList) {
   const slots = slotsOf(mail, (await engine.control.rows(OWNER_REPLIES)).values());
   slots.sort((a, b) => byName(a.server, b.server));
   const open: ReplySlot[] = [];
   const closed: ReplySlot[] = [];
   for (const slot of slots.filter(({ reply }) => reply === undefined))
-    ((await isStillAsked(engine, slot.server)) ? open : closed).push(slot);
+    ((await isStillAsked(engine, slot.server, list)) ? open : closed).push(slot);
   return { replies: slots.flatMap(({ reply }) => reply ?? []), open, closed, slots };
 }
 
@@ -167,8 +180,9 @@ async function readSlots(engine: Engine, mail: QuestionMail) {
 async function isStillAsked(
   { control, runs }: Engine,
   { id, run, restartAt }: AskedServer,
+  { openRestarts }: OwnerList,
 ): Promise<boolean> {
-  if (restartAt !== undefined) return (await control.row(OPEN_RESTARTS, id))?.at === restartAt;
+  if (restartAt !== undefined) return openRestarts.get(id) === restartAt;
   if (run === undefined) return true;
   const [question, runState, operatorAnswer] = await Promise.all([
     control.row(OWNER_QUESTIONS, id),

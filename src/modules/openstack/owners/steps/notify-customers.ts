@@ -2,6 +2,7 @@
  * Announces a maintenance to customers, waits for its start, and tells them how it has ended. The mail that the work has
  * stopped is left with the engine in advance, so that it is sent even if the run is killed.
  */
+
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatCount, formatDuration, formatInstant } from '../../../../common/format.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
@@ -20,6 +21,7 @@ import {
 } from '../customer-mails.ts';
 import { type PlainMail, serviceNoticeOf } from '../service-notice.ts';
 import { sendServiceNotice } from './owner-mail.ts';
+import { responsibleOwners } from './responsible-owners.ts';
 
 /** What is needed to send both the announcement of a maintenance and its closing mail. */
 export interface Notice {
@@ -81,7 +83,7 @@ export async function announceMaintenance(
   const stepOptions = { effect: 'idempotent', disruptive: true } as const;
   const options = { ...stepOptions, label: 'Announce the maintenance to customers' };
   const announced = await ctx.step<Announced | null>(keys.announce, options, async (scope) => {
-    const { addresses, ownerless } = await findCustomers(ctx, customers);
+    const { addresses, ownerless } = await findCustomers(ctx, scope, customers);
     const start = earliestStart(scope.now(), window, maintenance);
     const notice = { ...noticeBasics, addresses, start };
     await sendAnnouncement(ctx, scope, notice, maintenance.announcement(formatStart(ctx, start), window));
@@ -141,9 +143,13 @@ export async function awaitAnnouncedStart(
 }
 
 /** Returns the addresses to notify. It reads the cloud, so it must be called inside a step. */
-export async function findCustomers({ cloud }: Context<unknown>, customers: Customers): Promise<Recipients> {
-  const servers = customers.owners ? await cloud.allServers() : [];
-  const owners = servers.length === 0 ? [] : Object.values(await cloud.owners(servers));
+export async function findCustomers(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  customers: Customers,
+): Promise<Recipients> {
+  const servers = customers.owners ? await ctx.cloud.allServers() : [];
+  const owners = Object.values(await responsibleOwners(ctx, scope, servers));
   const addresses = [...new Set([...customers.to, ...owners.map(({ email }) => email)])];
   return { addresses, ownerless: servers.length - owners.length };
 }

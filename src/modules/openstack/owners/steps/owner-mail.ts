@@ -16,7 +16,6 @@ const pruned = new WeakSet<StepScope>();
 
 interface LinkRequest {
   readonly to: string;
-  readonly commands?: readonly string[];
   /** Without a question, the mail gets no reply link. */
   readonly question?: MailQuestion | undefined;
 }
@@ -25,7 +24,7 @@ interface LinkRequest {
 export async function withLinks<Rendered extends PlainMail>(
   { issueLinks }: Context<unknown>,
   scope: StepScope,
-  { to, commands = [], question }: LinkRequest,
+  { to, question }: LinkRequest,
   render: (links: MailLinks) => Promise<Rendered>,
 ): Promise<Rendered> {
   if (issueLinks === undefined) return render(NO_LINKS);
@@ -40,7 +39,11 @@ export async function withLinks<Rendered extends PlainMail>(
     to,
     subject: mail.subject,
     at: now.toISOString(),
-    commands: [...new Set(commands)].filter((command) => command !== '' && mail.text.includes(command)),
+    // Neither link may reveal the other.
+    text: [verify, reply].reduce(
+      (text, link) => (link === '' ? text : text.replaceAll(link, '[link]')),
+      mail.text,
+    ),
     ...(question && { question }),
   });
   return mail;

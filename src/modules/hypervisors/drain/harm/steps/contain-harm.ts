@@ -1,13 +1,17 @@
 /** Keeps further servers off the hypervisors on which servers were lost, and tells the operators of losses and crashes. */
+
 import { messageOf } from '../../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
 import { handBackDisabled, isLossReason, lossReason } from '../../../compute-service/disable-reason.ts';
+import type { OwnerSettings } from '../../../options/owner-options.ts';
+import { readSiteRules } from '../../../options/site-rules.ts';
 import { listCrashes } from '../../../state/crashes.ts';
 import { readHostsOnStoppedKernels } from '../../../state/steps/stopped-kernels.ts';
 import { recordChange } from '../../../tables/steps/record-seen.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
+import { tellOfHarm } from '../../owners/steps/tell-outcomes.ts';
 import { crashMail } from '../describe-crashes.ts';
 import { lossMail, lossSection } from '../describe-harm.ts';
 import { isHostFailure, stopsMigrations } from '../judge-servers.ts';
@@ -26,6 +30,9 @@ export async function containHarm(ctx: Ctx, stepKey: string): Promise<void> {
       raiseAlarm(ctx, scope),
     ),
   );
+  // A job without the option `owners`, such as a rolling update, follows the site's rules.
+  const { owners = readSiteRules(ctx).owners } = ctx.options as OwnerSettings;
+  await tellOfHarm({ ...ctx, options: { owners } }, stepKey);
 }
 
 async function raiseAlarm(ctx: Ctx, scope: StepScope): Promise<void> {

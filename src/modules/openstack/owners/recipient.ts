@@ -1,11 +1,37 @@
-/** Finds the recipient of notices about a server, or the reason why there is no recipient. */
+/** Finds the person who gets every mail about a server, or the reason why there is none. */
 
-import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
-import { isAddress, mailKey } from '../../openstack/fleet/owners.ts';
-import { isInProject } from '../../openstack/fleet/projects.ts';
-import { isDisowned, type RepliesOf } from '../../openstack/owners/replies.ts';
-import type { Policy } from '../policy/policy.ts';
-import type { Takeover } from './notice-types.ts';
+import { z } from 'zod';
+import type { Owner, Server } from '../fleet/cloud.ts';
+import { isAddress, mailKey } from '../fleet/owners.ts';
+import { isInProject } from '../fleet/projects.ts';
+import { isDisowned, type RepliesOf } from './replies.ts';
+
+export const USUAL_SERVICE_PROJECTS: readonly string[] = ['service', 'services'];
+
+export const ServicesSchema = z
+  .strictObject({
+    users: z
+      .array(z.string().min(1))
+      .default(['octavia', 'trove', 'magnum', 'heat', 'sahara', 'manila'])
+      .describe('Keystone user names of the OpenStack services that create servers on behalf of users'),
+    projects: z
+      .array(z.string().min(1))
+      .default([...USUAL_SERVICE_PROJECTS])
+      .describe(
+        'Names or IDs of the projects that belong to OpenStack services that create servers on behalf of users',
+      ),
+  })
+  .prefault({})
+  .describe(
+    'OpenStack services that create servers on behalf of users. Notices about their servers go to the project contact',
+  );
+type Services = z.output<typeof ServicesSchema>;
+
+/** Why the project's contact gets the mail, and in whose place. */
+export interface Takeover {
+  readonly reason: 'bounced' | 'disowned' | 'no account' | 'service';
+  readonly from: string;
+}
 
 export type Recipient =
   | { readonly owner: Owner; readonly takeover?: Takeover }
@@ -30,7 +56,7 @@ export interface RecipientData {
 export function recipientFor(
   server: Pick<Server, 'id' | 'projectId'>,
   { owners, contacts, unreachable, repliesOf = () => [] }: RecipientData,
-  services: Policy['services'],
+  services: Services,
 ): Recipient {
   const found = owners[server.id];
   if (found === undefined)
@@ -60,11 +86,7 @@ export function recipientFor(
 }
 
 /** An owner named in the server's metadata is never a service. */
-function belongsToService(
-  { by, name = '' }: Owner,
-  projectId: string,
-  services: Policy['services'],
-): boolean {
+function belongsToService({ by, name = '' }: Owner, projectId: string, services: Services): boolean {
   if (by === 'user') return services.users.includes(name);
   const project = { projectId, projectName: name };
   return by === 'project' && services.projects.some((other) => isInProject(project, other, 'protects'));

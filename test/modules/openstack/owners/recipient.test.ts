@@ -1,10 +1,7 @@
 /** The recipient of a patch notice, or the reason why there is none. */
 import { describe, expect, it } from 'vitest';
 import type { Owner } from '../../../../src/modules/openstack/fleet/cloud.ts';
-import {
-  type RecipientData,
-  recipientFor,
-} from '../../../../src/modules/patching/notices/notice-recipient.ts';
+import { type RecipientData, recipientFor } from '../../../../src/modules/openstack/owners/recipient.ts';
 import { PolicySchema } from '../../../../src/modules/patching/policy/policy.ts';
 
 const { services } = PolicySchema.parse({});

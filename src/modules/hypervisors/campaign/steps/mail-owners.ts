@@ -1,0 +1,96 @@
+/** The two mails that a campaign sends to an owner: one about its plan, and one about the outcome of its night. */
+import type { StepScope } from '../../../../core/context.ts';
+import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
+import { mailAcceptedExceptions } from '../../../openstack/owners/steps/mail-replies.ts';
+import { findOutcomes } from '../../drain/owners/steps/find-outcomes.ts';
+import { forgetOldNews, tellOwners } from '../../drain/owners/steps/tell-outcomes.ts';
+import { type News, type Written, writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
+import type { Campaign } from '../../options/campaign-options.ts';
+import { noteNotices, notifyOfPlan } from '../../reboot/steps/notify-of-plan.ts';
+import { readComingNights } from '../../reboot/steps/read-last-resort.ts';
+import { pendingNeeds } from '../campaign-progress.ts';
+import { findRestarts } from './announce-restarts.ts';
+import type { CampaignNight } from './campaign-night.ts';
+import type { CampaignPlan } from './plan-campaign.ts';
+
+/** Returns the names of the servers whose restarts it has announced. Without `mayBegin`, nothing moves tonight. */
+export async function mailPlan(ctx: Campaign, plan: CampaignPlan, mayBegin: boolean): Promise<string[]> {
+  const { owners } = ctx.options;
+  const label = 'Confirm accepted exceptions';
+  if (owners?.otherwise === 'restart')
+    await tryStep(() =>
+      ctx.step('confirm accepted exceptions', { effect: 'idempotent', added: true, label }, (scope) =>
+        mailAcceptedExceptions(ctx, scope),
+      ),
+    );
+  const hasDates = plan.stopped === null && (plan.announcements?.length ?? 0) > 0;
+  const more = async (scope: StepScope): Promise<News[]> => {
+    if (owners === undefined) return [];
+    // Outcomes come first, because a new notice replaces the one that they follow.
+    const outcomes = await findOutcomes(ctx, scope);
+    return withRestarts(
+      outcomes,
+      hasDates ? await findRestarts(ctx, scope, { needs: plan.needs, deadline: plan.deadline }) : [],
+    );
+  };
+  try {
+    return listAnnounced(
+      await notifyOfPlan(ctx, mayBegin ? plan : { ...plan, order: [] }, { work: 'reboot', more, hasDates }),
+    );
+  } catch (error) {
+    // The campaign notices the cancellation again, and then writes its report.
+    if (isCancelled(error)) return [];
+    throw error;
+  }
+}
+
+/** Announces restarts for the servers that turned out tonight to be unable to leave, in the mail about the outcome. */
+export async function mailFurtherRestarts(ctx: Campaign, night: CampaignNight): Promise<void> {
+  const options = {
+    effect: 'idempotent',
+    disruptive: true,
+    label: 'Notify owners of planned restarts',
+  } as const;
+  const written = await tryStep(() =>
+    ctx.step('announce further restarts', options, async (scope) => {
+      const outcomes = await findNightOutcomes(ctx, scope, night.plan);
+      const restarts = await findRestarts(ctx, scope, {
+        needs: pendingNeeds(night),
+        deadline: night.plan.deadline,
+      });
+      return writeToOwners(ctx, scope, withRestarts(outcomes, restarts));
+    }),
+  );
+  if (!written.ok) return ctx.note({ subject: 'owners', verdict: 'not told', why: written.error.message });
+  noteNotices(ctx, written.value);
+  night.announcedServers.push(...listAnnounced(written.value));
+}
+
+export function mailOutcomes(ctx: Campaign, plan: CampaignPlan): Promise<void> {
+  return tellOwners(ctx, 'tell owners the outcome of the night', async (scope) => {
+    await forgetOldNews(ctx, scope);
+    return findNightOutcomes(ctx, scope, plan);
+  });
+}
+
+async function findNightOutcomes(
+  ctx: Campaign,
+  scope: StepScope,
+  { needs = {} }: CampaignNight['plan'],
+): Promise<News[]> {
+  const { nights } = await readComingNights(ctx, scope);
+  const noticeHours = ctx.options.owners?.noticeHours ?? 0;
+  return findOutcomes(ctx, scope, { campaign: { hypervisors: Object.keys(needs), nights, noticeHours } });
+}
+
+/** A new date says by itself that the old one is off. */
+function withRestarts(outcomes: readonly News[], restarts: readonly News[]): News[] {
+  const renewed = new Set(restarts.map(({ entry }) => entry.server.id));
+  const isReplaced = ({ entry }: News): boolean =>
+    renewed.has(entry.server.id) && ['postponed', 'delayed', 'called-off'].includes(entry.kind);
+  return [...outcomes.filter((outcome) => !isReplaced(outcome)), ...restarts];
+}
+
+function listAnnounced(written: readonly Written[]): string[] {
+  return written.flatMap(({ kind, name }) => (kind === 'restart' ? [name] : []));
+}

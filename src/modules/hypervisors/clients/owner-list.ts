@@ -1,0 +1,27 @@
+/** The list that the page behind an owner's link shows. */
+import type { Present } from '../../../common/time/instant.ts';
+import type { Engine } from '../../../core/engine/engine.ts';
+import { mailKey } from '../../openstack/fleet/owners.ts';
+import type { OwnerList } from '../../openstack/owners/owner-list.ts';
+import { describeList } from '../drain/owners/describe-list.ts';
+import { readLists } from './read-lists.ts';
+
+export default async function readOwnerList(
+  engine: Engine,
+  address: string,
+  { now, zone }: Present,
+): Promise<OwnerList> {
+  const list = await readLists(engine, (email) => mailKey(email) === mailKey(address), now);
+  const open = list.flatMap(({ entry, notice }) =>
+    (entry.kind === 'restart' || entry.kind === 'delayed') && notice?.restart
+      ? [[entry.server.id, notice.restart.from] as const]
+      : [],
+  );
+  return {
+    sections: describeList(
+      list.map(({ entry }) => entry),
+      zone,
+    ),
+    openRestarts: new Map(open),
+  };
+}

@@ -1,0 +1,78 @@
+/** Reads the lists of owners outside a run. */
+import type { EpochMs } from '../../../common/time/instant.ts';
+import type { Engine } from '../../../core/engine/engine.ts';
+import { isOver } from '../../../core/engine/runs/runs.ts';
+import { workOf } from '../drain/owners/judge-outcome.ts';
+import { presentEntry } from '../drain/owners/present-list.ts';
+import type { ListEntry } from '../names/list-entry.ts';
+import { CLAIMS, currentClaim } from '../tables/claims.ts';
+import { LAST_SEEN } from '../tables/last-seen.ts';
+import { type MaintenanceNotice, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../tables/owner-notices.ts';
+import { REBOOTS } from '../tables/reboots.ts';
+import { SERVER_LISTS, SERVER_MOVES } from '../tables/servers.ts';
+
+type Store = Pick<Engine, 'control' | 'runs'>;
+
+export interface PresentEntry {
+  readonly entry: ListEntry;
+  /** No mail has said so yet. */
+  readonly isUntold: boolean;
+  /** The notice that it has come from, if any. */
+  readonly notice?: MaintenanceNotice;
+}
+
+/** Returns the entries of the addresses for which `isReader` holds. */
+export async function readLists(
+  store: Store,
+  isReader: (email: string) => boolean,
+  now: EpochMs,
+): Promise<PresentEntry[]> {
+  const { control, runs } = store;
+  const isRead = ({ email }: Pick<MaintenanceNotice, 'email'>): boolean => email !== null && isReader(email);
+  const news = await control.rows(OWNER_NEWS);
+  const claims = Object.fromEntries(await control.rows(CLAIMS));
+  const entries: PresentEntry[] = [];
+  const shown = new Set<string>();
+  for (const [id, notice] of await control.rows(OWNER_NOTICES)) {
+    const work = workOf(notice);
+    const planned = work !== undefined && isRead(notice) ? await readPlanned(store, id, notice) : undefined;
+    if (work === undefined || planned === undefined) continue;
+    const told = news.get(newsKey('outcome', id));
+    if (told?.noticeAt === notice.at) shown.add(newsKey('outcome', id));
+    const runState = work.kind === 'wait' ? await runs.state(notice.run) : undefined;
+    const facts = {
+      notice,
+      work,
+      planned,
+      told,
+      moves: await control.row(SERVER_MOVES, id),
+      reboot: await control.row(REBOOTS, work.hypervisor),
+      seen: await control.row(LAST_SEEN, work.hypervisor),
+      claim: currentClaim(claims, work.hypervisor, now),
+      isRunOver: runState === undefined || isOver(runState),
+    };
+    const present = presentEntry(facts, now);
+    const isHarmedSince =
+      'downFrom' in present.entry && (news.get(newsKey('harm', id))?.at ?? '') >= present.entry.downFrom;
+    if (!isHarmedSince) entries.push({ ...present, notice });
+  }
+  for (const [key, row] of news) {
+    // A newer notice has made it out of date that an earlier one was postponed.
+    const isOutdated = row.noticeAt !== undefined && !('downFrom' in row.entry);
+    if (isRead(row) && !row.isUnsent && !isOutdated && !shown.has(key))
+      entries.push({ entry: row.entry, isUntold: false });
+  }
+  return entries;
+}
+
+/** Earlier releases stored only the dates of a restart. */
+async function readPlanned(
+  { control }: Store,
+  id: string,
+  { entry, restart }: MaintenanceNotice,
+): Promise<ListEntry | undefined> {
+  if (entry !== undefined || restart === undefined) return entry;
+  const listed = (await control.row(SERVER_LISTS, restart.hypervisor))?.find((server) => server.id === id);
+  const server = { id, name: listed?.name ?? id, project: listed?.project };
+  return { kind: 'restart', server, cause: 'unknown', from: restart.from, until: restart.until };
+}

@@ -1,0 +1,248 @@
+/** Puts an owner's list into words. Servers with the same news share a section, and no explanation is repeated. */
+import { formatCount, formatDay, formatInstant } from '../../../../common/format.ts';
+import { compareText } from '../../../../common/text/compare-text.ts';
+import type { ListSection } from '../../../openstack/owners/owner-list.ts';
+import type { ListEntry, ListedServer } from '../../names/list-entry.ts';
+import { describeRequest } from '../../state/owner-requests.ts';
+
+/** The order of the sections: bad news, what the owner has to do, what is planned, and what is over. */
+const ORDER: readonly ListEntry['kind'][] = [
+  'harmed',
+  'still-down',
+  'left-down',
+  'down',
+  'question',
+  'request',
+  'restart',
+  'stop',
+  'cold-move',
+  'running-again',
+  'delayed',
+  'postponed',
+  'called-off',
+  'live-move',
+];
+
+interface EntryInWords {
+  readonly heading: string;
+  /** The same for all servers under the heading. */
+  readonly shared?: string;
+  readonly own?: readonly (string | false | undefined)[];
+  readonly commands?: readonly string[];
+}
+
+export function sortList(entries: readonly ListEntry[]): ListEntry[] {
+  const dateOf = (entry: ListEntry): string => ('from' in entry ? entry.from : '');
+  return entries.toSorted(
+    (a, b) =>
+      ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) ||
+      compareText(dateOf(a), dateOf(b)) ||
+      a.server.name.localeCompare(b.server.name, 'en', { numeric: true }),
+  );
+}
+
+export function describeList(entries: readonly ListEntry[], zone: string): ListSection[] {
+  const worded = sortList(entries).map((entry) => ({ entry, ...describeEntry(entry, zone) }));
+  return Array.from(
+    Map.groupBy(worded, ({ heading }) => heading),
+    ([heading, alike]) => ({
+      kind: alike[0]!.entry.kind,
+      heading,
+      servers: alike.map(({ entry: { server }, own = [], commands = [] }) => ({
+        id: server.id,
+        name: server.name,
+        details: describeServer(server),
+        text: own.filter(Boolean).join(' '),
+        commands,
+      })),
+      text: alike[0]!.shared ?? '',
+    }),
+  );
+}
+
+/** Names need not be unique, so a server without an address is shown with its ID. */
+function describeServer({ id, address = `ID ${id}`, project }: ListedServer): string {
+  return project === undefined ? address : `${address}, project ${project}`;
+}
+
+function describeEntry(entry: ListEntry, zone: string): EntryInWords {
+  const at = (time: string): string => formatInstant(Date.parse(time), zone);
+  const day = (time: string): string => formatDay(Date.parse(time), zone);
+  const period = ({ from, until }: { readonly from: string; readonly until: string }): string =>
+    `after ${at(from)} (if delayed, before ${at(until)})`;
+  switch (entry.kind) {
+    case 'restart': {
+      const { cause, isRenewed, declined } = entry;
+      return {
+        heading: `${cause === 'spare' ? 'Possible restart' : 'Restart'} ${period(entry)}`,
+        own: [
+          WHY_RESTARTED.get(cause) ?? 'Its settings forbid moving it.',
+          isRenewed && 'This replaces its earlier date.',
+          declined &&
+            `You asked us to keep it running until ${day(declined.until)}, but we cannot wait that long. Our reason: ${declined.why}`,
+        ],
+      };
+    }
+    case 'stop':
+      return { heading: `Restart on ${at(entry.from)} or later`, own: [preparation(entry.status, 'will')] };
+    case 'cold-move':
+      return { heading: `Restart on another machine on ${at(entry.from)} or later` };
+    case 'live-move':
+      return {
+        heading: `Move without a restart on ${at(entry.from)} or later`,
+        shared:
+          'We move each server to another machine while it keeps running. It may be slower or pause briefly.',
+      };
+    case 'question':
+      return {
+        heading: `Please tell us by ${at(entry.deadline)} whether we may restart`,
+        own: [
+          `Technical reason: ${entry.why}.`,
+          preparation(entry.status, 'would'),
+          entry.instead && `You can also solve this yourself. ${entry.instead.text}`,
+        ],
+        commands: entry.instead && [entry.instead.command],
+        shared: `We will not stop anything before ${at(entry.from)}. Without your consent or a further notice, the maintenance has to wait. If you no longer need a server, you can shut it down or delete it instead of answering.`,
+      };
+    case 'request': {
+      const { action, text, commands } = describeRequest(entry.cause, entry.server.id)!;
+      return { heading: `Please ${action}${entry.by ? ` by ${day(entry.by)}` : ''}`, shared: text, commands };
+    }
+    case 'running-again': {
+      const { downFrom, downUntil } = entry;
+      return {
+        heading: 'Running again',
+        own: [
+          downUntil
+            ? `It was down from ${at(downFrom)} to ${at(downUntil)}.`
+            : `We shut it down on ${at(downFrom)}.`,
+        ],
+        shared: 'Please check that your services have started.',
+      };
+    }
+    case 'down':
+      return {
+        heading: 'Down for maintenance',
+        own: [`We shut it down on ${at(entry.downFrom)}.`],
+        shared: 'We will start each server as soon as its machine is back.',
+      };
+    case 'still-down':
+      return {
+        heading: 'Still down',
+        own: [`We shut it down on ${at(entry.downFrom)}.`],
+        shared:
+          'We are sorry that the maintenance is taking longer than planned. We will write again when it is over. Please contact us if you need a server urgently.',
+      };
+    case 'left-down':
+      return {
+        heading: 'Not running',
+        own: [`We shut it down on ${at(entry.downFrom)}.`],
+        shared:
+          'Somebody else has acted since then, so we will not start anything. Please do that yourself when you are ready.',
+      };
+    case 'harmed':
+      return {
+        heading: 'Failed after our maintenance',
+        own: [`We noticed this on ${at(entry.noticedAt)}.`],
+        shared:
+          'We are sorry, because our work may be the cause. Please check each server and its services, and contact us if you cannot start it.',
+      };
+    case 'delayed':
+      return { heading: `Restart postponed until ${period(entry)}` };
+    case 'postponed':
+      return {
+        heading: 'Restart postponed',
+        own: [entry.isOff && 'It is shut down. If you start it, it may need a restart later.'],
+        shared: 'The maintenance is still needed. We will write again before we restart anything.',
+      };
+    case 'called-off':
+      return {
+        heading: 'Restart called off',
+        own: [entry.isOff && 'It is shut down. You can start it whenever you like.'],
+        shared: 'We no longer need to restart anything for this maintenance.',
+      };
+  }
+}
+
+const WHY_RESTARTED: ReadonlyMap<string, string> = new Map([
+  ['device', 'It has a GPU or a similar device.'],
+  ['group', 'Its server group forbids moving it.'],
+  ['keeps-failing', 'Our attempts to move it have failed.'],
+  ['above-capacity', 'Its machine is overbooked.'],
+  ['no-room', 'We have no room for it elsewhere.'],
+  ['spare', 'Only if we run out of room.'],
+  ['unknown', 'We cannot move it.'],
+]);
+
+/** Nova cannot stop a server in these states as it is. */
+function preparation(status: string | undefined, verb: 'will' | 'would'): string | undefined {
+  return new Map([
+    ['RESCUE', `We ${verb} end its rescue mode first, so it ${verb} start from its own disk afterwards.`],
+    ['VERIFY_RESIZE', `We ${verb} confirm its resize first. After that, the resize cannot be reverted.`],
+    ['PAUSED', `We ${verb} unpause it first, and it ${verb} be running afterwards.`],
+  ]).get(status ?? '');
+}
+
+/** Names the two most important kinds of news. A question stands alone, because its deadline matters most. */
+export function describeSubject(entries: readonly ListEntry[], zone: string): string {
+  const topicOf = (entry: ListEntry): string => (entry.kind === 'cold-move' ? 'stop' : entry.kind);
+  const topics = [...Map.groupBy(sortList(entries), topicOf).values()];
+  const clauses = topics
+    .slice(0, topics[0]?.[0]?.kind === 'question' ? 1 : 2)
+    .map((alike) => summarise(alike, zone));
+  const subject = clauses.join('; ');
+  return subject.charAt(0).toUpperCase() + subject.slice(1);
+}
+
+function summarise(alike: readonly ListEntry[], zone: string): string {
+  const first = alike[0]!;
+  const day = (time: string): string => formatDay(Date.parse(time), zone);
+  const name = (some: readonly ListEntry[]): string =>
+    some.length === 1 ? `your server ${some[0]!.server.name}` : `${some.length} of your servers`;
+  const [servers, are] = [name(alike), alike.length === 1 ? 'is' : 'are'];
+  switch (first.kind) {
+    case 'restart': {
+      const certain = alike.filter((entry) => !('cause' in entry && entry.cause === 'spare'));
+      const [named, verb] = certain.length === 0 ? [alike, 'may'] : [certain, 'will'];
+      const more = named.length < alike.length ? ` and ${alike.length - named.length} more may be` : '';
+      const days = new Set(alike.map((entry) => 'from' in entry && day(entry.from)));
+      return `${name(named)} ${verb} be restarted${more}${days.size > 1 ? ', the first' : ''} on ${day(first.from)}`;
+    }
+    case 'stop':
+    case 'cold-move':
+      return `${servers} will be restarted on ${day(first.from)} or later`;
+    case 'live-move':
+      return `${servers} will be moved without a restart`;
+    case 'question': {
+      const questions = alike.filter((entry) => entry.kind === 'question');
+      const [deadline] = questions.map((entry) => entry.deadline).toSorted();
+      const reminder = questions.every(({ isReminder }) => isReminder) ? 'Reminder: ' : '';
+      return `${reminder}May we restart ${alike.length} of your servers? Please answer by ${day(deadline!)}`;
+    }
+    case 'request':
+      return `${servers} ${alike.length === 1 ? 'needs' : 'need'} your attention${first.by ? ` by ${day(first.by)}` : ''}`;
+    case 'running-again':
+      return `${servers} ${are} running again`;
+    case 'down':
+    case 'still-down':
+      return `${servers} ${are} still down`;
+    case 'left-down':
+      return `${servers} ${are} not running after our maintenance`;
+    case 'harmed':
+      return `${servers} failed after our maintenance`;
+    case 'delayed':
+    case 'postponed':
+      return `the restart of ${servers} is postponed`;
+    case 'called-off':
+      return `the restart of ${servers} is called off`;
+  }
+}
+
+/** What a restart means, once for the whole list. Empty if the list announces none. */
+export function describeRestartEffects(entries: readonly ListEntry[]): string {
+  if (!entries.some(({ kind }) => ['restart', 'stop', 'cold-move', 'question', 'delayed'].includes(kind)))
+    return '';
+  const minutes = Math.max(...entries.map((entry) => (entry.kind === 'restart' && entry.minutes) || 0));
+  const duration = minutes === 0 ? '' : ` takes about ${formatCount(minutes, 'minute')}, and`;
+  return `A restart${duration} ends all running programs. Disks and addresses stay the same. Please save your work, and make sure that your services start by themselves.`;
+}

@@ -1,0 +1,59 @@
+/** What has become of a notice whose server has not been interrupted. Mails and the owner's page both ask here. */
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { Outcome } from '../../names/list-entry.ts';
+import { Verdict } from '../../names/verdict.ts';
+import type { Claim } from '../../tables/claims.ts';
+import type { SeenHypervisor } from '../../tables/last-seen.ts';
+import type { MaintenanceNotice } from '../../tables/owner-notices.ts';
+import type { RebootRecord } from '../../tables/reboots.ts';
+import type { ServerMove } from '../../tables/servers.ts';
+import { hasExpired } from '../owner-notices.ts';
+
+export type Work = NonNullable<MaintenanceNotice['work']>;
+
+/** The state of the hypervisor that a notice is about. */
+export interface WorkFacts {
+  readonly reboot?: Pick<RebootRecord, 'verdict' | 'at'>;
+  readonly seen?: Pick<SeenHypervisor, 'answer'>;
+  /** An operator's claim that is in force. */
+  readonly claim?: Pick<Claim, 'until'>;
+  /** The run that sent the notice has ended, or is about to. */
+  readonly isRunOver: boolean;
+  /** The server is on another hypervisor now, or its own has turned out to need no reboot. */
+  readonly isUnneeded?: boolean;
+}
+
+/** Undefined for some notices of earlier releases. */
+export function workOf({ work, restart }: MaintenanceNotice): Work | undefined {
+  return work ?? (restart && { kind: 'reboot', hypervisor: restart.hypervisor });
+}
+
+/** The latest time that Nightshift took the running server down. */
+export function lastInterruption(moves: readonly ServerMove[] = []): ServerMove | undefined {
+  return moves.findLast(({ how, isStopped }) => (how === 'stop' || how === 'cold') && !isStopped);
+}
+
+export function isRebootedSince({ reboot }: Pick<WorkFacts, 'reboot'>, at: string): boolean {
+  return reboot?.verdict === Verdict.rebooted && reboot.at > at;
+}
+
+/** Returns undefined while the notice stands. */
+export function judgeUnusedNotice(
+  notice: MaintenanceNotice,
+  { kind }: Work,
+  facts: WorkFacts,
+  now: EpochMs,
+): Extract<Outcome['kind'], 'postponed' | 'called-off'> | undefined {
+  if (kind === 'wait' && !facts.isRunOver) return undefined;
+  const answer = facts.seen?.answer;
+  const isUpToDate = kind !== 'maintenance' && answer?.need === 'no' && answer.at > notice.at;
+  if (facts.isUnneeded || isUpToDate || isRebootedSince(facts, notice.at)) return 'called-off';
+  if (kind === 'wait' || hasExpired(notice, now)) return 'postponed';
+
+  const claimedUntil = kind === 'reboot' && facts.claim !== undefined ? Date.parse(facts.claim.until) : 0;
+  if (notice.restart !== undefined)
+    return Date.parse(notice.restart.until) <= Math.max(now, claimedUntil) ? 'postponed' : undefined;
+  const hasDateCome =
+    notice.entry !== undefined && 'from' in notice.entry && Date.parse(notice.entry.from) <= now;
+  return hasDateCome && claimedUntil > now ? 'postponed' : undefined;
+}

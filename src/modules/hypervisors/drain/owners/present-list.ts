@@ -1,0 +1,42 @@
+/** An owner's list as it stands now, from stored notices and observations. It asks neither cloud nor hosts. */
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { ListEntry, ListedServer, Outcome } from '../../names/list-entry.ts';
+import type { MaintenanceNotice, OwnerNews } from '../../tables/owner-notices.ts';
+import type { ServerMove } from '../../tables/servers.ts';
+import { judgeUnusedNotice, lastInterruption, type Work, type WorkFacts } from './judge-outcome.ts';
+
+export interface NoticeFacts extends WorkFacts {
+  readonly notice: MaintenanceNotice;
+  readonly work: Work;
+  /** What the notice has announced. */
+  readonly planned: ListEntry;
+  /** The latest outcome that was recorded for the server. */
+  readonly told?: OwnerNews;
+  readonly moves?: readonly ServerMove[];
+}
+
+/** Returns the entry that the notice has turned into. `isUntold`: no mail has said so yet. */
+export function presentEntry(
+  facts: NoticeFacts,
+  now: EpochMs,
+): { readonly entry: ListEntry; readonly isUntold: boolean } {
+  const { notice, work, planned } = facts;
+  const told = facts.told?.noticeAt === notice.at ? facts.told : undefined;
+  const untold = (outcome: Outcome, server: ListedServer = planned.server) => ({
+    entry: { ...outcome, server },
+    isUntold: true,
+  });
+  const move = lastInterruption(facts.moves);
+  if (move !== undefined && move.endedAt > notice.at) {
+    const downUntil = move.how === 'cold' ? move.endedAt : move.runningAt;
+    if (told !== undefined && told.at >= (downUntil ?? move.endedAt))
+      return { entry: told.entry, isUntold: false };
+    const downFrom = move.startedAt;
+    return untold(
+      downUntil === undefined ? { kind: 'down', downFrom } : { kind: 'running-again', downFrom, downUntil },
+    );
+  }
+  if (told !== undefined && told.entry.kind !== 'delayed') return { entry: told.entry, isUntold: false };
+  const kind = judgeUnusedNotice(notice, work, facts, now);
+  return kind === undefined ? { entry: told?.entry ?? planned, isUntold: false } : untold({ kind });
+}

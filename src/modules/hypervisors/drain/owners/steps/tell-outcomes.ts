@@ -1,0 +1,69 @@
+/** The steps that tell owners what has happened to their servers. A failure is noted, and changes no run's result. */
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { tryStep } from '../../../../../core/steps/try-step.ts';
+import type { OwnerSettings } from '../../../options/owner-options.ts';
+import { receiptKey } from '../../../state/notice-delivery.ts';
+import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
+import { hasExpired } from '../../owner-notices.ts';
+import { findHarm, findOutcomes } from './find-outcomes.ts';
+import { type News, writeToOwners } from './write-to-owners.ts';
+
+/** Sites without the option `owners` send nothing. */
+export async function tellOwners(
+  ctx: Context<OwnerSettings>,
+  key: string,
+  findNews: (scope: StepScope) => Promise<readonly News[]>,
+): Promise<void> {
+  if (!ctx.acting || ctx.options.owners === undefined) return;
+  const options = { effect: 'idempotent', added: true, label: 'Tell owners what has happened' } as const;
+  const told = await tryStep(() =>
+    ctx.step(key, options, async (scope) => {
+      const written = await writeToOwners(ctx, scope, await findNews(scope));
+      if (written.length === 0) scope.skipped('there is nothing to tell');
+    }),
+  );
+  if (!told.ok) ctx.note({ subject: 'owners', verdict: 'not told', why: told.error.message });
+}
+
+/** A campaign tells each owner about its whole night, so its runs write only about servers that stay down. */
+export function tellOutcomesOn(ctx: Context<OwnerSettings>, hypervisor: string): Promise<void> {
+  return tellOwners(ctx, `tell owners the outcome on ${hypervisor}`, async (scope) => {
+    const { kind, by = '' } = ctx.trigger;
+    const news = await findOutcomes(ctx, scope, { hypervisor });
+    if (kind !== 'run' || (await scope.hasEnded(by))) return news;
+    // News that follows no notice would not be found again by the campaign.
+    return news.filter(
+      ({ entry, follows }) =>
+        entry.kind === 'still-down' || entry.kind === 'left-down' || follows === undefined,
+    );
+  });
+}
+
+export function tellOfHarm(ctx: Context<OwnerSettings>, stepKey: string): Promise<void> {
+  return tellOwners(ctx, `tell owners of the loss after ${stepKey}`, (scope) => findHarm(ctx, scope));
+}
+
+/** Deletes the rows of servers that no longer exist or whose news is a month old, and receipts that nothing refers to. */
+export async function forgetOldNews({ cloud }: Context<unknown>, { table, now }: StepScope): Promise<void> {
+  const [notices, news] = [await table(OWNER_NOTICES).all(), await table(OWNER_NEWS).all()];
+  const existing = new Set(
+    notices.size + news.size === 0 ? [] : (await cloud.trackedServers()).map(({ id }) => id),
+  );
+  const receipts = new Set<string | undefined>();
+  const forgotten = new Set<string>();
+  for (const [key, row] of news) {
+    const isOld = hasExpired(row, now().getTime()) && row.entry.kind !== 'still-down';
+    if (isOld || !existing.has(row.entry.server.id)) forgotten.add(key);
+    else receipts.add(row.receipt);
+  }
+  for (const key of forgotten) table(OWNER_NEWS).delete(key);
+  for (const [id, notice] of notices) {
+    const hasEndedLongAgo =
+      hasExpired(notice, now().getTime()) &&
+      (forgotten.has(newsKey('outcome', id)) || forgotten.has(newsKey('harm', id)));
+    if (hasEndedLongAgo || !existing.has(id)) table(OWNER_NOTICES).delete(id);
+    else receipts.add(receiptKey(notice));
+  }
+  for (const key of (await table(NOTICE_RECEIPTS).all()).keys())
+    if (!receipts.has(key)) table(NOTICE_RECEIPTS).delete(key);
+}

@@ -1,0 +1,237 @@
+/** The one writer of mails about maintenance to the owners of servers. It sends each owner one mail, and records it. */
+import { plainName } from '../../../../../common/names.ts';
+import { shortHash } from '../../../../../common/text/short-hash.ts';
+import { toIso } from '../../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { MailLinks } from '../../../../../core/mail/owner-mail.ts';
+import { type TriedStep, tryStep } from '../../../../../core/steps/try-step.ts';
+import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
+import { mailKey } from '../../../../openstack/fleet/owners.ts';
+import type { AskedServer } from '../../../../openstack/owners/linked-mail.ts';
+import { serviceNoticeOf } from '../../../../openstack/owners/service-notice.ts';
+import { withLinks } from '../../../../openstack/owners/steps/owner-mail.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
+import { isPlan, type ListEntry, type ListedServer } from '../../../names/list-entry.ts';
+import {
+  type MaintenanceNotice,
+  type NewsTopic,
+  NOTICE_RECEIPTS,
+  newsKey,
+  OWNER_MAILS,
+  OWNER_NEWS,
+  OWNER_NOTICES,
+} from '../../../tables/owner-notices.ts';
+import { nextMailAt } from '../../owner-notices.ts';
+import { sortList } from '../describe-list.ts';
+import type { Work } from '../judge-outcome.ts';
+import { toListMail, toPlainMail } from '../list-mail.ts';
+import {
+  type ReleasedTemplate,
+  releasedTemplateOf,
+  toMaintenanceData,
+  toRestartData,
+} from '../released-mails.ts';
+
+type Ctx = Context<unknown>;
+
+/** An entry for an owner's list. */
+export interface News {
+  readonly entry: ListEntry;
+  /** Undefined if nobody is responsible. */
+  readonly owner: Owner | undefined;
+  readonly work: Work;
+  /** The run that waits for the owner, if it is another one. */
+  readonly run?: string;
+  /** For an outcome or a reminder: the notice that it follows. */
+  readonly follows?: MaintenanceNotice;
+  /** It is only recorded. */
+  readonly isUnsent?: boolean;
+}
+
+/** What has become of an entry. `notBefore`: its owner has had a mail within a day, so a later run has to try again. */
+export type Written = {
+  readonly id: string;
+  readonly name: string;
+  readonly kind: ListEntry['kind'];
+  readonly email: string | null;
+  readonly from?: string;
+  readonly notBefore?: string;
+};
+
+/** An owner gets one mail a day about these. Restarts with a date and outcomes cannot wait. */
+const CAN_WAIT: ReadonlySet<ListEntry['kind']> = new Set([
+  'stop',
+  'cold-move',
+  'live-move',
+  'question',
+  'request',
+]);
+
+const TOPICS: Partial<Record<ListEntry['kind'], NewsTopic>> = { harmed: 'harm', request: 'request' };
+
+export function listServer({
+  id,
+  name,
+  projectId,
+  addresses,
+}: Pick<Server, 'id' | 'name' | 'projectId' | 'addresses'>): ListedServer {
+  return { id, name: plainName(name), projectId, address: addresses?.[0] };
+}
+
+/** Tries a step that mails owners. Without the lease, two runs could each send an owner the first mail of the day. */
+export async function tryMailingOwners<Result>(
+  ctx: Ctx,
+  step: () => Promise<Result>,
+): Promise<TriedStep<Result>> {
+  await ctx.lease('owner mails', 'notifies owners');
+  try {
+    return await tryStep(step);
+  } finally {
+    await ctx.release('owner mails');
+  }
+}
+
+/** For use inside a step. */
+export async function writeToOwners(ctx: Ctx, scope: StepScope, news: readonly News[]): Promise<Written[]> {
+  const written: Written[] = [];
+  const byAddress = Map.groupBy(await withProjects(ctx, news), ({ owner, isUnsent }) =>
+    owner && !isUnsent ? mailKey(owner.email) : '',
+  );
+  for (const [address, ofOwner] of byAddress) {
+    if (address === '') {
+      for (const one of ofOwner) await record(ctx, scope, one);
+      written.push(...ofOwner.map((one) => ({ ...toWritten(one), email: null })));
+      continue;
+    }
+    const lastMails = scope.table(OWNER_MAILS);
+    const canWait = ofOwner.map(({ entry }) => CAN_WAIT.has(entry.kind));
+    const notBefore = canWait.includes(false)
+      ? undefined
+      : nextMailAt(await lastMails.get(address), scope.now().getTime());
+    if (notBefore !== undefined) {
+      written.push(...ofOwner.map((one) => ({ ...toWritten(one), notBefore: toIso(notBefore) })));
+      continue;
+    }
+    for (const [template, part] of await splitByTemplate(ctx, ofOwner)) {
+      const receipt = await send(ctx, scope, template, part);
+      for (const one of part) await record(ctx, scope, one, receipt);
+    }
+    if (canWait.includes(true)) lastMails.set(address, { at: scope.now().toISOString(), run: ctx.runId });
+    written.push(...ofOwner.map(toWritten));
+  }
+  return written;
+}
+
+function toWritten({ entry, owner }: News): Written {
+  const { id, name } = entry.server;
+  return {
+    id,
+    name,
+    kind: entry.kind,
+    email: owner?.email ?? null,
+    from: 'from' in entry ? entry.from : undefined,
+  };
+}
+
+/** The names are a courtesy, so the mails go out even if Keystone does not answer. */
+async function withProjects({ cloud }: Ctx, news: readonly News[]): Promise<readonly News[]> {
+  const ids = [
+    ...new Set(news.flatMap(({ entry, isUnsent }) => (isUnsent ? [] : (entry.server.projectId ?? [])))),
+  ];
+  if (ids.length === 0) return news;
+  const names: Readonly<Record<string, string>> = await cloud.projectNames(ids).catch(() => ({}));
+  return news.map(({ entry, ...rest }) => {
+    const project = names[entry.server.projectId ?? ''];
+    return {
+      ...rest,
+      entry: { ...entry, server: { ...entry.server, project: project && plainName(project) } },
+    };
+  });
+}
+
+/** Each of the site's own templates can show only its kinds of entries, so it gets a mail of its own. */
+async function splitByTemplate({ hasOwnTemplate }: Ctx, news: readonly News[]) {
+  const own = new Set<ReleasedTemplate>();
+  for (const name of new Set(news.map(({ entry }) => releasedTemplateOf(entry))))
+    if (await hasOwnTemplate?.(name)) own.add(name);
+  return Map.groupBy(news, ({ entry }) => {
+    const name = releasedTemplateOf(entry);
+    return own.has(name) ? name : 'server-list';
+  });
+}
+
+/** Returns the key of the receipt, if anything depends on the delivery of this mail. */
+async function send(
+  ctx: Ctx,
+  scope: StepScope,
+  template: ReleasedTemplate | 'server-list',
+  news: readonly News[],
+): Promise<string | undefined> {
+  const owner = news[0]!.owner!;
+  const entries = sortList(news.map(({ entry }) => entry));
+  const render = (links: MailLinks) => {
+    if (template === 'restart-notice') return ctx.letter(template, toRestartData(entries), links);
+    if (template === 'reboot-notice' || template === 'reboot-consent')
+      return ctx.letter(template, toMaintenanceData(entries, owner), links);
+    const list = toListMail(entries, ctx.zone ?? 'UTC');
+    if (template === 'server-list') return ctx.letter(template, list, links);
+    return ctx.letter(template, serviceNoticeOf(toPlainMail(list)), links);
+  };
+  const servers = news.flatMap((one) => toAskedServer(ctx, one));
+  const question = { topic: 'reboot', servers, job: CAMPAIGN_JOB } as const;
+  const mail = { to: [owner.email], ...(await withLinks(ctx, scope, { to: owner.email, question }, render)) };
+
+  const postedAt = scope.now().toISOString();
+  const key = `${postedAt} ${entries[0]!.server.id} ${shortHash(`${template} ${mailKey(owner.email)}`)}`;
+  if (entries.some((entry) => isPlan(entry) || CAN_WAIT.has(entry.kind))) {
+    scope.table(NOTICE_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt });
+    scope.mail(`notice ${key}`, { ...mail, receipt: { table: NOTICE_RECEIPTS, key, postedAt } });
+    return key;
+  }
+  // Runs that notice the same outcomes at the same moment send one mail.
+  const content = shortHash(JSON.stringify([entries, news.map(({ follows }) => follows?.at)]));
+  scope.mail(`outcome ${key}`, { ...mail, id: `outcome.${entries[0]!.server.id}.${content}` });
+  return undefined;
+}
+
+/** Returns the server if its owner can reply to this entry. */
+function toAskedServer({ runId }: Ctx, { entry, follows, run = runId }: News): AskedServer[] {
+  const { id, name } = entry.server;
+  if (entry.kind === 'question') return [{ id, name, deadline: entry.deadline, run }];
+  const announced = entry.kind === 'delayed' ? follows?.entry : entry;
+  if (announced?.kind !== 'restart') return [];
+  return [{ id, name, restartAt: announced.from, deadline: announced.lastChoice ?? announced.from }];
+}
+
+async function record(
+  { runId }: Ctx,
+  { table, now }: StepScope,
+  news: News,
+  receipt?: string,
+): Promise<void> {
+  const { entry, owner, work, run = runId, follows } = news;
+  if (entry.kind === 'live-move') return;
+  const { id } = entry.server;
+  const { hypervisor } = work;
+  const posted = { email: owner?.email ?? null, at: now().toISOString(), receipt };
+  if (!isPlan(entry)) {
+    const topic = TOPICS[entry.kind] ?? 'outcome';
+    const isUnsent = news.isUnsent || undefined;
+    table(OWNER_NEWS).set(newsKey(topic, id), {
+      ...posted,
+      entry,
+      hypervisor,
+      noticeAt: follows?.at,
+      isUnsent,
+    });
+  } else if (follows !== undefined) {
+    table(OWNER_NOTICES).set(id, { ...(await table(OWNER_NOTICES).get(id))!, remindedAt: posted.at });
+  } else {
+    const restart =
+      entry.kind === 'restart'
+        ? { hypervisor, from: entry.from, until: entry.until, receipt: receipt ?? '' }
+        : undefined;
+    const hadAgreed = (work.kind === 'wait' && entry.kind === 'stop') || undefined;
+    table(OWNER_NOTICES).set(id, { ...posted, by: owner?.by ?? null, run, entry, work, restart, hadAgreed });
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * The entries of an owner's list: what is planned for a server, what she has to do, and what has happened.
+ * `drain/owners/describe-list.ts` puts them into words. Kinds and facts are stored, so never rename them.
+ */
+import type { ServerCause } from './server-cause.ts';
+
+export type ListedServer = {
+  readonly id: string;
+  readonly name: string;
+  readonly projectId?: string;
+  /** The name of the project. */
+  readonly project?: string;
+  readonly address?: string;
+};
+
+/** What the owner can do herself. */
+export type Remedy = { readonly text: string; readonly command: string };
+
+/** An entry that starts a notice period. Nothing happens before `from`. */
+export type Plan =
+  /** The last resort, for a period of a few nights. */
+  | {
+      readonly kind: 'restart';
+      /** As in `Announcement`. */
+      readonly cause: string;
+      readonly from: string;
+      readonly until: string;
+      /** The latest time that the owner can choose instead, if there is a later one. */
+      readonly lastChoice?: string;
+      /** How long servers are usually down. */
+      readonly minutes?: number;
+      /** This date replaces that of an earlier notice. */
+      readonly isRenewed?: boolean;
+      /** The owner's request for an exception, which the operators have declined for this reason. */
+      readonly declined?: { readonly until: string; readonly why: string };
+    }
+  /** The server's drain policy or its owner allows this. `status` is Nova's. */
+  | { readonly kind: 'stop' | 'cold-move'; readonly from: string; readonly status?: string }
+  /** A run waits for the owner's consent to a restart. */
+  | {
+      readonly kind: 'question';
+      readonly from: string;
+      readonly deadline: string;
+      readonly hypervisor: string;
+      /** Why the hypervisor needs a reboot, and why the server cannot be moved. */
+      readonly need: string;
+      readonly why: string;
+      /** How long servers of its kind usually exist. */
+      readonly outlook?: string;
+      readonly status: string;
+      readonly instead?: Remedy;
+      readonly isReminder?: boolean;
+    };
+
+/** The server blocks a hypervisor, and its owner can change that. */
+export type Request = { readonly kind: 'request'; readonly cause: ServerCause['code']; readonly by?: string };
+
+export type Outcome =
+  | { readonly kind: 'running-again'; readonly downFrom: string; readonly downUntil?: string }
+  /** `down`: the work is in progress. `left-down`: somebody else has acted on the server since its shutdown. */
+  | { readonly kind: 'down' | 'still-down' | 'left-down'; readonly downFrom: string }
+  | { readonly kind: 'harmed'; readonly noticedAt: string }
+  /** The restart has moved to another of the nights that were announced. */
+  | { readonly kind: 'delayed'; readonly from: string; readonly until: string }
+  /** The notice no longer counts. `isOff`: somebody else has shut the server down. */
+  | { readonly kind: 'postponed' | 'called-off'; readonly isOff?: boolean };
+
+export type ListEntry = { readonly server: ListedServer } & (
+  | Plan
+  | { readonly kind: 'live-move'; readonly from: string }
+  | Request
+  | Outcome
+);
+
+export type EntryOf<Kind extends ListEntry['kind']> = ListEntry & { readonly kind: Kind };
+
+export function isPlan(entry: ListEntry): entry is EntryOf<Plan['kind']> {
+  return ['restart', 'stop', 'cold-move', 'question'].includes(entry.kind);
+}

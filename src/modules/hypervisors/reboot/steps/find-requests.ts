@@ -1,0 +1,116 @@
+/** Finds the owners who can remove an obstacle of a plan, and are due to be asked. For use inside a step. */
+import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
+import { toIso } from '../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
+import type { Server } from '../../../openstack/fleet/cloud.ts';
+import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
+import { listServer, type News } from '../../drain/owners/steps/write-to-owners.ts';
+import type { BlockingServer } from '../../names/reason.ts';
+import type { ServerCause } from '../../names/server-cause.ts';
+import type { OwnerSettings } from '../../options/owner-options.ts';
+import { describeRequest, needsShutdown } from '../../state/owner-requests.ts';
+import { readUrgencies } from '../../state/steps/read-urgencies.ts';
+import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS } from '../../tables/owner-notices.ts';
+import type { RebootPlan } from '../plan/reboot-plan.ts';
+
+interface Blocker {
+  readonly id: string;
+  readonly hypervisor: string;
+  readonly cause: ServerCause['code'];
+  /** Its drain policy says that the owner does not want to be asked. */
+  readonly hasVeto?: boolean;
+}
+
+/** A week, less the hours by which the starts of two campaigns may differ. */
+const REMIND_AFTER_MS = 7 * DAY_MS - 6 * HOUR_MS;
+/** The owner's date leaves room for a weekend, a notice period and a bad night before the hypervisor is due. */
+const RESERVE_MS = 7 * DAY_MS;
+
+/** The servers of waiting hypervisors are left out, because the wait puts the same request to their owners. */
+export function listBlockers({ held, waits }: Pick<RebootPlan, 'held' | 'waits'>): Blocker[] {
+  return held.flatMap(({ name: hypervisor, reasons = [] }) =>
+    reasons.flatMap(({ code, facts }): Blocker[] => {
+      if (code === 'resized-away')
+        return facts.servers
+          .filter(({ to }) => waits.every(({ name }) => name !== to))
+          .map(({ id, isOwnerAsked }) => ({
+            id,
+            hypervisor,
+            cause: 'unconfirmed-resize',
+            hasVeto: !isOwnerAsked,
+          }));
+      if (code !== 'servers-block') return [];
+      return facts.servers.flatMap((server) => {
+        const cause = findRemovableCause(server);
+        return cause === undefined ? [] : [{ id: server.id, hypervisor, cause }];
+      });
+    }),
+  );
+}
+
+/** An owner is asked for a shutdown only if Nightshift must not restart the server itself. */
+function findRemovableCause({
+  id,
+  cause: { code, ...facts },
+  bar,
+}: BlockingServer): ServerCause['code'] | undefined {
+  if ('isSiteRule' in facts && facts.isSiteRule) return undefined;
+  if (bar?.code === 'protected' && bar.isLocked && code !== 'policy-never') return 'locked';
+  const isLeftToOwner = code === 'needs-secret' || bar?.code === 'protected' || bar?.code === 'needs-secret';
+  if (needsShutdown(code) && !isLeftToOwner) return undefined;
+  return describeRequest(code, id) && code;
+}
+
+/** Without `owners.ask`, the owners are only looked up, so that operators know whom to ask. */
+export async function findRequests(
+  ctx: Context<OwnerSettings>,
+  scope: StepScope,
+  plan: RebootPlan,
+): Promise<News[]> {
+  const blockers = listBlockers(plan);
+  const now = scope.now().getTime();
+  const due: (Blocker & { readonly server: Server; readonly isUnsent: boolean })[] = [];
+  for (const blocker of new Map(blockers.map((one) => [one.id, one])).values()) {
+    const isUnsent = ctx.options.owners?.ask !== true || blocker.hasVeto === true;
+    const last = await scope.table(OWNER_NEWS).get(newsKey('request', blocker.id));
+    const isSame =
+      last?.entry.kind === 'request' && last.entry.cause === blocker.cause && (isUnsent || !last.isUnsent);
+    const receipt =
+      last?.receipt === undefined ? undefined : await scope.table(NOTICE_RECEIPTS).get(last.receipt);
+    const hasArrived = last?.email !== null && receipt?.state !== 'refused';
+    if (isSame && hasArrived && now - Date.parse(last.at) < REMIND_AFTER_MS) continue;
+    const server = await ctx.cloud.server(blocker.id);
+    if (server !== undefined) due.push({ ...blocker, server, isUnsent });
+  }
+  if (due.length === 0) return [];
+
+  const owners = await responsibleOwners(
+    ctx,
+    scope,
+    due.map(({ server }) => server),
+  );
+  const urgencies = await readUrgencies(ctx, scope, plan.deadline);
+  return due.map(({ server, hypervisor, cause, isUnsent }) => {
+    const dueAt = urgencies[hypervisor]?.dueAt;
+    const by = dueAt === undefined ? undefined : toIso(Math.max(now + DAY_MS, dueAt - RESERVE_MS));
+    return {
+      entry: { kind: 'request', server: listServer(server), cause, by },
+      owner: owners[server.id],
+      work: { kind: 'reboot', hypervisor },
+      isUnsent,
+    };
+  });
+}
+
+/** Deletes the requests that were met. A request for a shutdown stays until the reboot, after which its owner is told. */
+export async function forgetMetRequests({ table }: StepScope, plan: RebootPlan): Promise<void> {
+  const blocking = new Set(listBlockers(plan).map(({ id }) => id));
+  const considered = new Set([
+    ...plan.later,
+    ...[...plan.order, ...plan.waits, ...plan.held].map(({ name }) => name),
+  ]);
+  for (const [key, { entry, hypervisor }] of await table(OWNER_NEWS).all()) {
+    if (entry.kind !== 'request' || needsShutdown(entry.cause) || blocking.has(entry.server.id)) continue;
+    if (considered.has(hypervisor)) table(OWNER_NEWS).delete(key);
+  }
+}

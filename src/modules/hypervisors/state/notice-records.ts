@@ -1,0 +1,66 @@
+/** What owners have been told, as views and pages read it. */
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import type { Json } from '../../../core/engine/job.ts';
+import type { TableName } from '../../../core/engine/table-name.ts';
+import { mailKey } from '../../openstack/fleet/owners.ts';
+import { ADDRESSES } from '../../openstack/owners/delivery-problems.ts';
+import {
+  type MaintenanceNotice,
+  NOTICE_RECEIPTS,
+  newsKey,
+  OWNER_NEWS,
+  OWNER_NOTICES,
+  type OwnerNews,
+} from '../tables/owner-notices.ts';
+import { type Delivery, judgeDelivery, receiptKey, type TrackedNotice } from './notice-delivery.ts';
+
+export type TrackedRequest = OwnerNews & { readonly delivery: Delivery };
+
+/** By server id. */
+export interface NoticeRecords {
+  /** Without those that were called off. */
+  readonly notices: ReadonlyMap<string, TrackedNotice>;
+  readonly requests: ReadonlyMap<string, TrackedRequest>;
+}
+
+/** Returns the notice as far as it still counts. An owner who has read "postponed" or "called off" needs a new one. */
+export function afterOutcome(
+  notice: MaintenanceNotice,
+  outcome: OwnerNews | undefined,
+): MaintenanceNotice | undefined {
+  if (outcome?.noticeAt !== notice.at) return notice;
+  if (outcome.entry.kind === 'called-off') return undefined;
+  if (outcome.entry.kind !== 'postponed') return notice;
+  // A lapsed notice of the last resort makes plans look up the owner's replies.
+  return notice.restart && { ...notice, restart: { ...notice.restart, until: outcome.at } };
+}
+
+/** Returns when the relay accepted the notice, if it has, and if the notice allows a restart at the time `at`. */
+export function whenNotified(notice: TrackedNotice | undefined, at: EpochMs): string | undefined {
+  if (notice?.restart === undefined || notice.delivery.kind !== 'delivered') return undefined;
+  return at < Date.parse(notice.restart.until) ? toIso(notice.delivery.at) : undefined;
+}
+
+export async function readNoticeRecords(
+  rows: <Row extends Json>(table: TableName<Row>) => Promise<ReadonlyMap<string, Row>>,
+): Promise<NoticeRecords> {
+  const [notices, news] = await Promise.all([rows(OWNER_NOTICES), rows(OWNER_NEWS)]);
+  if (notices.size + news.size === 0) return { notices: new Map(), requests: new Map() };
+  const [receipts, problems] = await Promise.all([rows(NOTICE_RECEIPTS), rows(ADDRESSES)]);
+  const track = <Row extends MaintenanceNotice | OwnerNews>(row: Row) => ({
+    ...row,
+    delivery: judgeDelivery(row, {
+      receipt: receipts.get(receiptKey(row) ?? ''),
+      deliveryProblem: problems.get(mailKey(row.email ?? '')),
+    }),
+  });
+  const counting = [...notices].flatMap(([id, stored]) => {
+    const notice = afterOutcome(stored, news.get(newsKey('outcome', id)));
+    return notice === undefined ? [] : [[id, track(notice)] as const];
+  });
+  const requests = [...news.values()].filter(({ entry }) => entry.kind === 'request');
+  return {
+    notices: new Map(counting),
+    requests: new Map(requests.map((row) => [row.entry.server.id, track(row)])),
+  };
+}

@@ -1,0 +1,73 @@
+/** What an owner is asked to do about a server that blocks a hypervisor, and the setting that would spare her that. */
+import type { ServerCause } from '../names/server-cause.ts';
+
+interface RequestInWords {
+  /** Continues "Please". */
+  readonly action: string;
+  /** The name of the server follows the action with "of". */
+  readonly ofServer?: true;
+  /** For the owner. */
+  readonly text: string;
+  readonly commands: readonly string[];
+  /** For operators. */
+  readonly setting?: string;
+}
+
+type Request = Omit<RequestInWords, 'commands'> & { readonly verbs: readonly string[] };
+
+const SHUTDOWN: Request = {
+  action: 'shut down',
+  text: 'We can neither move nor restart such a server ourselves. We will write when you can start it again.',
+  verbs: ['stop'],
+};
+const ALLOW_MOVE: Request = {
+  action: 'allow a move',
+  ofServer: true,
+  text: 'The metadata of a server tells us whether we may move it while it keeps running.',
+  verbs: ['set --property nightshift:drain=live'],
+};
+
+const REQUESTS: Partial<Record<ServerCause['code'], Request>> = {
+  locked: {
+    action: 'unlock',
+    text: 'We neither move nor restart a locked server. Unlocking does not interrupt it.',
+    verbs: ['unlock'],
+    setting: 'With the option allow.locked, Nightshift live-migrates locked servers and keeps their locks.',
+  },
+  'unconfirmed-resize': {
+    action: 'confirm or revert the resize',
+    ofServer: true,
+    text: 'Confirming keeps a server as it is now, and cannot be undone. Reverting restarts it with its old size.',
+    verbs: ['resize confirm', 'resize revert'],
+    setting: 'With resize_confirm_window in nova.conf, Nova confirms resizes by itself.',
+  },
+  'in-error': {
+    action: 'repair or delete',
+    text: 'We cannot move a server in the status ERROR. A hard reboot usually repairs it.',
+    verbs: ['reboot --hard'],
+  },
+  'in-rescue': {
+    action: 'end the rescue mode',
+    ofServer: true,
+    text: 'We cannot move a server in rescue mode.',
+    verbs: ['unrescue'],
+  },
+  paused: { action: 'unpause', text: 'We cannot shut down a paused server.', verbs: ['unpause'] },
+  'policy-ask': ALLOW_MOVE,
+  'policy-invalid': ALLOW_MOVE,
+  device: SHUTDOWN,
+  group: SHUTDOWN,
+  'keeps-failing': SHUTDOWN,
+  'needs-secret': SHUTDOWN,
+  'policy-never': SHUTDOWN,
+};
+
+export function needsShutdown(cause: ServerCause['code']): boolean {
+  return REQUESTS[cause] === SHUTDOWN;
+}
+
+/** Returns undefined if an owner cannot remove the cause. */
+export function describeRequest(cause: ServerCause['code'], id: string): RequestInWords | undefined {
+  const request = REQUESTS[cause];
+  return request && { ...request, commands: request.verbs.map((verb) => `openstack server ${verb} ${id}`) };
+}

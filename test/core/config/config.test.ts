@@ -61,6 +61,17 @@ async function faultsIn(yaml: string, env: Record<string, string> = {}): Promise
     .map((line) => line.trim().replace(/ {2,}/, ' '));
 }
 
+/** Root may read every file, so it takes the rights of `nobody` for that time. */
+async function asOrdinaryUser<T>(work: () => Promise<T>): Promise<T> {
+  if (process.geteuid?.() !== 0) return work();
+  process.seteuid?.(65_534);
+  try {
+    return await work();
+  } finally {
+    process.seteuid?.(0);
+  }
+}
+
 async function file(name: string): Promise<string> {
   await writeFile(join(cwd, name), 'timezone: Europe/London');
   return join(cwd, name);
@@ -1047,11 +1058,17 @@ describe('a secret', () => {
     expect(await faultsIn(password(reference))).toEqual([`line 1 mail.password: ${fault}`]);
   });
 
-  it.skipIf(process.getuid?.() === 0)('reports an error for a secret in an unreadable file', async () => {
+  it('reports an error for a secret in an unreadable file', async () => {
     await writeFile(join(dir, 'smtp'), 'hunter2');
-    await chmod(join(dir, 'smtp'), 0);
+    // This also loads the code, which the other user may be unable to read.
+    await read(password('file:smtp'));
+    await Promise.all([
+      chmod(cwd, 0o755),
+      chmod(join(dir, 'nightshift.yaml'), 0o666),
+      chmod(join(dir, 'smtp'), 0),
+    ]);
 
-    expect(await faultsIn(password('file:smtp'))).toEqual([
+    expect(await asOrdinaryUser(() => faultsIn(password('file:smtp')))).toEqual([
       `line 1 mail.password: ${join(dir, 'smtp')} is not readable by this user`,
     ]);
   });

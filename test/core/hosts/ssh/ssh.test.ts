@@ -1,5 +1,5 @@
 /** The SSH client against a real sshd: quoting, host keys, and whether a failed command may have run. */
-import { execFile, execFileSync, spawn } from 'node:child_process';
+import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import net from 'node:net';
@@ -15,6 +15,7 @@ import {
 } from '../../../../src/core/hosts/ssh/ssh.ts';
 import { freePort } from '../../../support/ports.ts';
 import { generateKey, type Sshd, startSshd } from '../../../support/sshd.ts';
+import { startWithUser } from '../../../support/unusual-hosts.ts';
 
 let sshd: Sshd;
 beforeAll(async () => {
@@ -237,12 +238,26 @@ describe('an SSH command with an unknown outcome', () => {
   });
 
   // OpenSSH before 9.8 does not pass on signals to commands of root.
-  it.skipIf(process.getuid?.() === 0)('terminates an SSH command on the host when it times out', async () => {
-    const flag = join(sshd.dir, 'told');
+  it('terminates an SSH command on the host when it times out', async ({ skip }) => {
+    const isRoot = process.getuid?.() === 0;
+    skip(
+      isRoot && spawnSync('unshare', ['--mount', 'true']).status !== 0,
+      'root may not mount, so it cannot add a user',
+    );
+    const server = isRoot ? await startWithUser('ordinary') : await startSshd();
+    onTestFinished(() => server.stop());
+    const flag = join(server.dir, 'told');
+    const user = isRoot ? 'ordinary' : server.user;
+    const limit = new AbortController();
 
-    const failed = shell(`trap 'touch ${flag}; exit' TERM; echo begun; while :; do sleep 0.1; done`, {
-      timeoutMs: 1500,
-    });
+    // The time is up as soon as the command has begun, however long the login takes.
+    const failed = connected({ user }, server)
+      .host('hv01')
+      .run(['sh', '-c', `trap 'touch ${flag}; exit' TERM; echo begun; while :; do sleep 0.1; done`], {
+        timeoutMs: 600_000,
+        signal: limit.signal,
+        onLine: () => limit.abort(new DOMException('', 'TimeoutError')),
+      });
 
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
     await vi.waitFor(() => expect(existsSync(flag)).toBe(true), 120_000);

@@ -1,7 +1,7 @@
 /** One connection check: its time limit, its result, and advice for network faults that any service can have. */
 
 import { once } from 'node:events';
-import { messageOf, PermanentError } from '../../common/errors.ts';
+import { CallError, messageOf, PermanentError } from '../../common/errors.ts';
 import type { Config } from '../config/read-config.ts';
 import type { Secret } from '../config/secret.ts';
 import type { Clients } from '../context.ts';
@@ -19,6 +19,10 @@ export interface ConnectionTarget {
   readonly name: string;
   /** The setting that holds the address: `mail.smtp`. */
   readonly address: string;
+  /** An earlier check has logged in there, so a timeout is no fault of the network. */
+  readonly isReachable?: true;
+  /** Advice for a timeout after the connection was made. */
+  readonly whenSlow?: string;
   /** The setting for a private certificate authority. */
   readonly ca?: string;
   /** Advice for any fault other than those of the network. */
@@ -39,6 +43,8 @@ export interface CheckContext {
 type CheckConnections = (context: CheckContext) => Promise<readonly Connection[]>;
 
 const LIMIT_S = 60;
+const WHEN_SLOW =
+  'The connection works, but the answer did not come in time. Check the load and the log on the other side.';
 
 /** Never rejects. `probe` resolves with what it found. */
 export async function runCheck(
@@ -52,7 +58,9 @@ export async function runCheck(
   try {
     return { name: check.name, result: 'ok', detail: await Promise.race([late, probe(signal)]) };
   } catch (error) {
-    const detail = messageOf(error).trim();
+    // The message of a command on a host quotes its script, which is of no use here.
+    const why = error instanceof CallError && error.sent ? error.why : undefined;
+    const detail = why === undefined ? messageOf(error).trim() : `the command did not finish: ${why}`;
     return { name: check.name, result: 'failed', detail, fix: adviceFor(error, check) };
   }
 }
@@ -68,17 +76,28 @@ function codesIn(error: unknown): string[] {
   return [code, ...codesIn(error.cause)];
 }
 
+/** Whether the request or the command has reached the other side. The innermost call knows best. */
+function wasSent(error: unknown): boolean | undefined {
+  if (!(error instanceof Error)) return undefined;
+  return wasSent(error.cause) ?? (error instanceof CallError ? error.sent : undefined);
+}
+
 /**
  * Goes by the codes. Some libraries replace Node's code with their own, or give none, so the message is also searched
  * for what Node, OpenSSL and ioredis write.
  */
-function adviceFor(error: unknown, { address, ca, fix }: ConnectionTarget): string {
+function adviceFor(
+  error: unknown,
+  { address, ca, fix, isReachable, whenSlow = WHEN_SLOW }: ConnectionTarget,
+): string {
   const signs = [...codesIn(error), messageOf(error)].join('\n');
   if (/ENOTFOUND|EAI_AGAIN/.test(signs))
     return `The name does not resolve on this machine. Check DNS and ${address}.`;
   if (signs.includes('ECONNREFUSED'))
     return `The port is closed. Check that the service is running, and check ${address}.`;
-  if (/ETIMED?OUT|_TIMEOUT|^TimeoutError|E(HOST|NET)UNREACH|Command timed out/m.test(signs))
+  const isTimeout = /ETIMED?OUT|_TIMEOUT|^TimeoutError|Command timed out/m.test(signs);
+  if (isTimeout && (wasSent(error) ?? isReachable)) return whenSlow;
+  if (isTimeout || /E(HOST|NET)UNREACH/.test(signs))
     return `Check that routes and firewalls allow connections from this machine, and check ${address}.`;
   if (/wrong version number|packet length too long/.test(signs))
     return `That port does not use TLS. Check the scheme and port of ${address}.`;

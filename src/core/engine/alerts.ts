@@ -63,7 +63,7 @@ export interface Succeeded extends Raised {
   readonly headline?: string;
 }
 
-/** Scheduled runs were missed because no daemon was running; one alert per outage. */
+/** Scheduled runs were missed because no daemon was able to start them; one alert per outage. */
 export interface Missed extends Raised {
   readonly kind: 'missed';
   readonly first: number;
@@ -80,6 +80,8 @@ export interface SkippedAlert extends Raised {
   readonly skipped: number;
   /** What the run is waiting for, unless it is working. */
   readonly why?: string;
+  /** It waits for a decision or an answer. Otherwise it goes on by itself. */
+  readonly needsPerson?: true;
 }
 
 /** The schedule of the job is invalid; one alert per schedule. */

@@ -113,7 +113,7 @@ export function planTick(schedule: Schedule, { after, now }: { after: Date; now:
   return due.map((instant, i) => {
     const late = now.getTime() - instant.getTime() > LATE_MS;
     if (!late || (i === due.length - 1 && schedule.catchUp === 'last')) return { instant };
-    const why = 'no daemon was running when it was due';
+    const why = 'no daemon was able to start it when it was due';
     return {
       instant,
       missed: schedule.catchUp === 'last' ? `${why}; only the most recent missed run is started` : why,

@@ -156,25 +156,26 @@ function describeMissed({ job, first, last, missed, late }: Missed): AlertReport
   return {
     subject: `${job} missed ${formatCount(missed, 'scheduled run')}`,
     sections: [
-      { key: 'summary', text: reportText`The job was due ${due}, but no daemon was running.` },
+      { key: 'summary', text: reportText`The job was due ${due}, but no daemon was able to start it.` },
       late ? { key: 'late', text: caughtUp } : attention(lost),
       { key: 'schedules', items: [{ text: '', actions: [schedules] }] },
     ],
   };
 }
 
-function describeSkipped({ job, run, skipped, why }: SkippedAlert): AlertReport {
+function describeSkipped({ job, run, skipped, why, needsPerson }: SkippedAlert): AlertReport {
+  const earlier = `The earlier run is ${why === undefined ? 'still in progress' : `waiting for ${why}`}`;
   const count = formatCount(skipped, 'scheduled run has', 'scheduled runs have');
   return {
     subject: `${job} is skipping scheduled runs`,
     sections: [
       { key: 'summary', text: `${count} been skipped, because an earlier run has not ended.` },
-      attention({
-        text: toSentences(
-          `The earlier run is ${why === undefined ? 'still in progress' : `waiting for ${why}`}`,
-        ),
-        actions: [cancelAction(run)],
-      }),
+      needsPerson
+        ? attention({ text: toSentences(earlier), actions: [cancelAction(run)] })
+        : {
+            key: 'earlier',
+            text: toSentences(earlier, 'The schedule continues by itself when that run has ended'),
+          },
       { key: 'reminders', text: 'Until that run ends, further runs will be skipped without another mail.' },
     ],
   };

@@ -439,6 +439,22 @@ describe('an outage', () => {
     expect(told()).toMatchObject([1, 3].map((skipped) => ({ kind: 'skipped', job: 'try', skipped })));
   });
 
+  it.each([
+    ['queued', undefined],
+    ['needs-decision', true],
+  ])('says whether the run that is in the way needs a person: it is %s', async (state, needsPerson) => {
+    const { engine } = await alertingEngine({ schedules: [{ ...minutely, overlap: 'skip' }] });
+    for (const n of [0, 1]) await engine.cron.tick(minute(n));
+    const redis = testBed.redis.connect();
+    await redis.hset(`{nightshift}:run:${(await engine.control.due())[0]}`, 'state', state);
+    redis.disconnect();
+
+    await engine.cron.tick(minute(2));
+    await engine.sendMails();
+
+    expect(told().map((alert) => alert.kind === 'skipped' && alert.needsPerson)).toEqual([needsPerson]);
+  });
+
   it('reports no outage if only the schedule has changed', async () => {
     const before = await alertingEngine({ schedules: [minutely] });
     await before.engine.cron.tick(minute(0));

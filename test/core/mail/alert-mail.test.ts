@@ -25,7 +25,7 @@ const MISSED = { kind: 'missed', job, first: since, last: at('26T22:41:00'), mis
 const ALERTS: readonly Alert[] = [
   { ...FAILING, news: ['host web2', 'host web1'], hasTargets: true },
   { kind: 'recovered', job, run, since, failures: 2, isUnproven: true, at: at('26T22:43:00') },
-  { kind: 'skipped', job, run, skipped: 1, why: 'a free slot', at: since },
+  { kind: 'skipped', job, run, skipped: 1, why: 'a decision', needsPerson: true, at: since },
   { ...FAILING, failedStep: 'restart web1' },
   { ...FAILING, kind: 'reminder', failures: 3, hasTargets: true, at: at('27T22:45:00') },
   { kind: 'recovered', job, run, since, failures: 2, at: at('26T22:43:00') },
@@ -74,7 +74,7 @@ it('words each kind of alert', () => {
     1 scheduled run has been skipped, because an earlier run has not ended.
 
     Needs attention
-      The earlier run is waiting for a free slot.
+      The earlier run is waiting for a decision.
         Cancel the run:  nightshift cancel check-services~20261124T223000Z
 
     Until that run ends, further runs will be skipped without another mail.
@@ -126,7 +126,7 @@ it('words each kind of alert', () => {
     Subject: [nightshift] check-services missed 3 scheduled runs
     check-services missed 3 scheduled runs.
 
-    The job was due 3 times from Tue 24 Nov 2026 22:41 GMT to Thu 26 Nov 2026 22:41 GMT, but no daemon was running.
+    The job was due 3 times from Tue 24 Nov 2026 22:41 GMT to Thu 26 Nov 2026 22:41 GMT, but no daemon was able to start it.
 
     Needs attention
       These runs will not be started later.
@@ -137,7 +137,7 @@ it('words each kind of alert', () => {
     Subject: [nightshift] check-services missed 1 scheduled run
     check-services missed 1 scheduled run.
 
-    The job was due on Tue 24 Nov 2026 22:41 GMT, but no daemon was running.
+    The job was due on Tue 24 Nov 2026 22:41 GMT, but no daemon was able to start it.
 
     The run is being started late.
 
@@ -199,3 +199,16 @@ it('has commands instead of links if the console has no public address', () => {
 it('sends no alert mail if no operators are configured', () => {
   expect(alertMail(FAILING, { ...SITE, operators: [] })).toBeUndefined();
 });
+
+it.each([undefined, 'hv07 to come back'])(
+  'does not suggest cancelling an earlier run that goes on by itself (waiting for %s)',
+  (why) => {
+    const mail = alertMail(
+      { kind: 'skipped', job, run, skipped: 1, why, at: since },
+      { operators: ['ops@example.org'] },
+    );
+
+    expect(mail?.text).toContain('The schedule continues by itself');
+    expect(mail?.text).not.toMatch(/cancel|Needs attention/i);
+  },
+);

@@ -24,11 +24,12 @@ end
 local function alert_skipped(run)
   local hash, last_alert = run_key(run), key('skipped', args.job)
   local skipped = redis.call('HINCRBY', hash, 'skippedRuns', 1)
-  local state, why = unpack(redis.call('HMGET', hash, 'state', 'waitingFor'))
+  local state, why, questions = unpack(redis.call('HMGET', hash, 'state', 'waitingFor', 'questions'))
   local is_news = state == 'needs-decision' or skipped > 2 * tonumber(redis.call('GET', last_alert) or '0')
   if not is_news or redis.call('HSETNX', hash, 'skipAlerted', '1') == 0 then return end
   redis.call('SET', last_alert, skipped, 'EX', 31 * 86400)
-  raise('skipped', { job = args.job, run = run, skipped = skipped, why = why or nil })
+  raise('skipped', { job = args.job, run = run, skipped = skipped, why = why or nil,
+    needsPerson = (state == 'needs-decision' or (state == 'waiting' and questions)) and true or nil })
 end
 
 local open_run

@@ -22,7 +22,7 @@ export interface HypervisorLogin {
 }
 
 const COMMAND_MS = 30_000;
-const ADDRESS_SETTINGS = '`ssh.port`, `ssh.addresses` and `ssh.jump`';
+const AFTER_LOGIN = { address: '`ssh.port`, `ssh.addresses` and `ssh.jump`', isReachable: true } as const;
 
 /** Never rejects. */
 export async function checkAccess(login: HypervisorLogin): Promise<Connection[]> {
@@ -38,9 +38,10 @@ async function checkGuests(login: HypervisorLogin): Promise<Connection[]> {
   const { name, host, options } = login;
   const probe = guestsProbe(options.listDomains);
   const fix = 'Check that libvirt is running, and that the SSH user can see all processes in /proc.';
+  const whenSlow = `libvirt is probably hanging. Check whether it answers \`virsh list\` on ${name}.`;
   // `runCheck` keeps only a sentence or an error, so the check passes its other results out through this object.
   const captured: { guests?: HostGuests; rule?: string } = {};
-  const checked = await runCheck({ name: 'guests', address: ADDRESS_SETTINGS, fix }, async (signal) => {
+  const checked = await runCheck({ name: 'guests', ...AFTER_LOGIN, fix, whenSlow }, async (signal) => {
     const guests = parseHostGuests(await host.run(probe, { signal, timeoutMs: COMMAND_MS }));
     captured.guests = guests;
     if (guests.needsSudoRule && guests.place !== undefined) {
@@ -79,7 +80,7 @@ async function checkNextKernel(login: HypervisorLogin): Promise<Connection> {
   const { name, host, options } = login;
   const command = options.nextKernel;
   const fix = "Check the host's boot loader, and the option nextKernel of reboot-hypervisors.";
-  return checkWithAdvice({ name: 'next kernel', address: ADDRESS_SETTINGS, fix }, async (signal, advise) => {
+  return checkWithAdvice({ name: 'next kernel', ...AFTER_LOGIN, fix }, async (signal, advise) => {
     const answer = await host.run(needProbe(command), { signal, timeoutMs: COMMAND_MS });
     const next = parseNextKernel(answer);
     if ('kernel' in next && !next.isAssumed) return `${name} will boot kernel ${next.kernel} next`;
@@ -96,7 +97,7 @@ async function checkReboot(login: HypervisorLogin): Promise<Connection> {
   const { name, user, options } = login;
   const check = {
     name: 'right to reboot',
-    address: ADDRESS_SETTINGS,
+    ...AFTER_LOGIN,
     fix: 'Check that the SSH user can run sudo.',
   };
   if (options.reboot !== DEFAULT_REBOOT_COMMAND)
@@ -118,7 +119,7 @@ async function checkInstall(login: HypervisorLogin): Promise<Connection[]> {
   if (options.install === undefined) return [];
   const check = {
     name: 'right to install',
-    address: ADDRESS_SETTINGS,
+    ...AFTER_LOGIN,
     fix: 'The option install needs apt or dnf on the host.',
   };
   const checked = await checkWithAdvice(check, async (signal, advise) => {

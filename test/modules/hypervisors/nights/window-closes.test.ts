@@ -132,6 +132,7 @@ describe('a hypervisor that is still disabled when the window closes', () => {
 
     await passUntil(BACK_BY + 120_000);
     expect(await overdueMails()).toEqual([expect.stringContaining('The run is still working on hv01.')]);
+    expect((await overdueMails())[0]).not.toMatch(/cancel/i);
 
     await rehearsal.goOn(id);
     expect(afterWindow()).toEqual(['moved', 'migration ended', 'uncordoned']);

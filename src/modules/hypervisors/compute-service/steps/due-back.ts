@@ -3,7 +3,7 @@
 import { windowAt } from '../../../../common/time/window.ts';
 import type { Context } from '../../../../core/context.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
-import { cancelAction } from '../../../../core/reports/run-actions.ts';
+import { cancelAction, followAction } from '../../../../core/reports/run-actions.ts';
 import { reportText } from '../../../../core/reports/text.ts';
 import type { WindowSettings } from '../../../../core/steps/maintenance-window.ts';
 
@@ -17,8 +17,10 @@ export function expectBackInWindow(ctx: Context<WindowSettings>, name: string): 
   const closed = reportText`The window "${window.name}" closed on ${{ at: at.toISOString() }}. The run will not start another migration or stop a server outside the window.`;
   const wayOut = `If ${name} has not been updated or rebooted yet, cancelling the run returns it to service, even during a freeze.`;
   const write = (waitsFor: string | undefined) => {
-    const doing = waitsFor === undefined ? `still working on ${name}` : `waiting for ${waitsFor}`;
-    const item = { text: `The run is ${doing}. ${wayOut}`, actions: [cancelAction(runId)] };
+    const item =
+      waitsFor === undefined
+        ? { text: `The run is still working on ${name}. Let it finish.`, actions: [followAction(runId)] }
+        : { text: `The run is waiting for ${waitsFor}. ${wayOut}`, actions: [cancelAction(runId)] };
     return operatorMail(ctx, subject, {
       headline: `${subject}.`,
       sections: [

@@ -66,13 +66,12 @@ class ColdMigration {
   async run(withinMs: number): Promise<Migrated> {
     const { guest, settings } = this.#move;
     const { signal, timers } = this.#scope;
-    const startedAt = this.#scope.now();
     const ended = await poll(() => this.#advance(), { everyMs: settings.pollMs, withinMs, signal, timers });
     if (ended === undefined)
       throw new PermanentError(
         joinClauses(`${this.#didNotLeave} within ${formatDuration(withinMs)}`, this.#whyPending),
       );
-    if (ended.how === 'moved') logArrival(this.#scope, guest, { to: ended.to, startedAt });
+    if (ended.how === 'moved') logArrival(this.#scope, guest, ended.to);
     else this.#scope.skipped('why' in ended ? ended.why : `it was ${ended.how} in the meantime`);
     return ended;
   }

@@ -75,7 +75,7 @@ export type Migrated =
 
 export type MoveScope = Pick<
   StepScope,
-  'signal' | 'revoked' | 'skipped' | 'log' | 'timers' | 'now' | 'table' | 'mail' | 'journal'
+  'signal' | 'revoked' | 'skipped' | 'log' | 'timers' | 'now' | 'since' | 'table' | 'mail' | 'journal'
 >;
 
 /** Call it immediately before the guest is disturbed. It returns undefined if that is still permitted. */
@@ -101,11 +101,12 @@ export async function haltedByHarm(
   return why === undefined ? undefined : { how: 'halted', why };
 }
 
+/** The duration counts from the beginning of the step, which another daemon may have begun. */
 export function logArrival(
-  { log, now }: Pick<MoveScope, 'log' | 'now'>,
+  { log, now, since }: Pick<MoveScope, 'log' | 'now' | 'since'>,
   { name }: Pick<Guest, 'name'>,
-  { to, startedAt }: { readonly to: string; readonly startedAt: Date },
+  to: string,
 ): void {
-  const took = formatDuration(now().getTime() - startedAt.getTime());
+  const took = formatDuration(now().getTime() - since.getTime());
   log.info(`${name} moved to ${to} in ${took}.`, { server: name, to });
 }

@@ -85,7 +85,6 @@ function migrationStep(ctx: Context<unknown>, move: GuestMove): Promise<Migrated
       },
     },
     async (scope) => {
-      const startedAt = scope.now();
       const attempts = await MigrationAttempts.read(ctx, move, scope);
       const ended = await new LiveMigration(ctx, move, { scope, attempts }).run(longestMs);
       await recordFailedArrivals(
@@ -99,7 +98,7 @@ function migrationStep(ctx: Context<unknown>, move: GuestMove): Promise<Migrated
       });
       if (ended.how === 'moved') {
         recordArrival(scope, ended.to);
-        logArrival(scope, guest, { to: ended.to, startedAt });
+        logArrival(scope, guest, ended.to);
       } else if (ended.how === 'refused') scope.log.info(ended.why, { server: guest.name });
       else scope.skipped('why' in ended ? ended.why : `it was ${ended.how} in the meantime`);
       return ended;

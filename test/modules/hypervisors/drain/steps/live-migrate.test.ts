@@ -34,7 +34,8 @@ it('identifies a live migration step by its server and its target', async () => 
         revoked: signal,
         skipped: () => {},
         describe: () => {},
-        since: new Date(0),
+        // An earlier daemon began the step.
+        since: new Date(-33_000),
         log,
         timers: REAL_TIMERS,
         now: () => new Date(0),
@@ -64,6 +65,6 @@ it('identifies a live migration step by its server and its target', async () => 
 
   expect(said).toEqual([
     ['Live-migrating web-1.', { server: 'web-1' }],
-    [expect.stringMatching(/^web-1 moved to hv2 in \d+ m?s\.$/), { server: 'web-1', to: 'hv2' }],
+    ['web-1 moved to hv2 in 33 s.', { server: 'web-1', to: 'hv2' }],
   ]);
 });

@@ -13,6 +13,14 @@ groups:
         annotations:
           summary: 'No Nightshift daemon{{ with $labels.job }} of {{ . }}{{ end }} can be scraped'
           description: 'Check the service, and the token that Prometheus uses: nightshift health'
+      - alert: NightshiftCannotWork
+        # Each daemon judges itself, so this alert keeps its instance.
+        expr: nightshift_healthy == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The daemon {{ $labels.instance }} cannot do its work'
+          description: 'For the reason, run this on its machine: nightshift health'
       - alert: NightshiftRedisDown
         expr: max without (instance) (nightshift_redis_up) == 0
         for: 5m

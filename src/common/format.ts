@@ -109,3 +109,12 @@ export function zoneName(instant: Date | EpochMs, zone: string): string {
   );
   return names.find((name) => !/\d/.test(name)) ?? names[0]!;
 }
+
+const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
+
+/** `3.2 GiB`, `512 MiB` */
+export function formatBytes(bytes: number): string {
+  const power = Math.min(UNITS.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  const amount = bytes / 1024 ** power;
+  return `${amount < 10 && power > 0 ? amount.toFixed(1) : Math.round(amount)} ${UNITS[power]}`;
+}

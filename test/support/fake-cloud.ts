@@ -280,6 +280,8 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     return structuredClone(shown);
   }
 
+  async credentialExpiry(): Promise<undefined> {}
+
   async createServer({ name, hypervisor }: NewServer): Promise<string> {
     const [made] = await this.serversNamed(name);
     if (made !== undefined) return made.id;

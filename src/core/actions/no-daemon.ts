@@ -9,12 +9,16 @@ export const NO_DAEMON = {
   runs: `No daemon is running, so queued and waiting runs will not continue. ${HOW}`,
 } as const;
 
-/** Daemons do not register in a Redis that lost data, so there is no warning until that Redis is accepted. */
+/**
+ * Daemons do not register in a Redis that lost data, so there is no warning until that Redis is accepted. They cannot
+ * register in one that refuses writes, so the warning then is about Redis.
+ */
 export async function unlessDaemonLives(
-  engine: Pick<Engine, 'daemonLives' | 'doubt'>,
+  engine: Pick<Engine, 'daemonLives' | 'doubt' | 'vitals'>,
   warning: string,
 ): Promise<string | undefined> {
-  return engine.doubt !== undefined || (await engine.daemonLives()) ? undefined : warning;
+  if (engine.doubt !== undefined || (await engine.daemonLives())) return undefined;
+  return (await engine.vitals.redis()).problem ?? warning;
 }
 
 /** Warns that the run which a command has started or woken will not continue by itself. */

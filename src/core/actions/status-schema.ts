@@ -15,7 +15,7 @@ export const StatusSchema = z
     daemons: z
       .int()
       .describe(
-        'The number of running daemons, on all machines. While Redis is not trusted, only the daemons on this machine are counted',
+        'The number of running daemons, on all machines. While Redis is not trusted or refuses writes, only the daemons on this machine are counted',
       ),
     window: z
       .object({ opensAt: Timestamp, startBy: Timestamp, backBy: Timestamp, isOpen: z.boolean() })

@@ -2,7 +2,9 @@
 import { formatCount } from '../../common/format.ts';
 import { shortRunName } from '../../common/run-names.ts';
 import { endSentence } from '../../common/text/sentence.ts';
-import { ACCEPT_REDIS, type OperatorNeed } from '../console/needs.ts';
+import type { OperatorNeed } from '../console/needs.ts';
+import { ACCEPT_REDIS } from '../health/describe-trouble.ts';
+import type { Fault } from '../health/trouble.ts';
 import type { ReportItem, ReportSection } from '../reports/report.ts';
 import { joinSentences, type ReportText, reportText, toSentences } from '../reports/text.ts';
 import type { Status } from './status-schema.ts';
@@ -18,12 +20,17 @@ type Facts = Omit<Status, 'sections' | 'facts'>;
 
 export function statusSections(
   status: Facts,
-  { needs, ofModules, now }: { needs: ReportItem[]; ofModules: readonly ReportSection[]; now: Date },
+  {
+    needs,
+    ofModules,
+    faults,
+    now,
+  }: { needs: ReportItem[]; faults: readonly Fault[]; ofModules: readonly ReportSection[]; now: Date },
 ): ReportSection[] {
   const { dryRun, window, queued, waiting } = status;
   const running = status.running.filter(({ run }) => !queued.some((other) => other.run === run));
   const overview = [
-    { subject: 'Daemons', text: describeDaemons(status) },
+    { subject: 'Daemons', text: describeDaemons(status, faults) },
     dryRun && { subject: 'Changes', text: 'Disabled, because the configuration says dryRun: true.' },
     window && { subject: 'Window', text: describeWindow(window, now) },
     ...overviewItems(ofModules),
@@ -72,10 +79,14 @@ export function needItem(
 
 const NO_DAEMON = 'No daemon is running, so no runs start or continue. To start one, run: nightshift daemon';
 
-function describeDaemons({ daemons, needs }: Facts): string {
-  if (!needs.some(({ command }) => command === ACCEPT_REDIS))
-    return daemons === 0 ? NO_DAEMON : `${daemons} running.`;
-  return `${daemons === 0 ? 'None' : daemons} running on this machine. No work starts until you run: ${ACCEPT_REDIS}`;
+function describeDaemons({ daemons, needs }: Facts, faults: readonly Fault[]): string {
+  if (needs.some(({ command }) => command === ACCEPT_REDIS))
+    return `${daemons === 0 ? 'None' : daemons} running on this machine. No work starts until you run: ${ACCEPT_REDIS}`;
+  if (daemons === 0)
+    return faults.some(({ kind }) => kind === 'redis-unreliable')
+      ? 'Unknown until Redis is repaired.'
+      : NO_DAEMON;
+  return `${daemons} running${faults.length === 0 ? '' : ', with the trouble described below'}.`;
 }
 
 function describeWindow(window: NonNullable<Status['window']>, now: Date): ReportText {

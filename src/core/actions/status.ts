@@ -1,6 +1,8 @@
 /** The operator action that summarizes the whole installation. It uses the same data as the console's start page. */
 
+import { formatCount } from '../../common/format.ts';
 import { type WindowState, windowAt } from '../../common/time/window.ts';
+import { formatPath } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
 import { type ConsoleModule, mainJobOf } from '../console/console-module.ts';
 import type { OperatorNeed } from '../console/needs.ts';
@@ -27,10 +29,11 @@ export const SHOW_STATUS = defineAction({
   result: StatusSchema,
   async run(_, context) {
     const { engine, config, now } = context;
-    const modules = await contributions('pages');
+    // Without the site's rules, what the modules say would be wrong.
+    const modules = config.standIn?.isComplete === false ? [] : await contributions('pages');
     const overview = await overviewReader(engine, config, modules)();
-    const { open } = overview;
-    const needs = [...daemonsNeedingRestart(config.stateDir), ...overview.needs];
+    const { open, health } = overview;
+    const needs = [...configurationNeeds(config), ...overview.needs];
     const { since, ...mode } = overview.mode;
     const parts = await Promise.all(modules.map(async (module) => module.status?.(context, overview) ?? []));
     const ofModules = parts.flat();
@@ -43,12 +46,12 @@ export const SHOW_STATUS = defineAction({
         .filter(isListed)
         .filter((run) => runStateName(run) === state)
         .map((run) => ({ run: run.id, job: run.job, acting: run.acting, text: runLine(run) }));
-    // Daemons do not register in a Redis that lost data, so only those on this machine can be seen then.
-    const daemons = engine.doubt === undefined ? await engine.daemons() : localDaemons(config.stateDir);
+    // A daemon cannot register while Redis has lost data or refuses writes. On this machine, it is seen anyway.
+    const registered = engine.doubt === undefined ? await engine.daemons() : [];
     const status = {
       mode: { ...mode, ...(since && { since }) },
       dryRun: config.dryRun,
-      daemons: daemons.length,
+      daemons: Math.max(registered.length, localDaemons(config.stateDir).length),
       ...(opening && {
         window: {
           opensAt: opening.opensAt.toISOString(),
@@ -67,7 +70,10 @@ export const SHOW_STATUS = defineAction({
       needs: needs.map((need) => describeNeed(need, context.zone)),
     };
     const items = needs.map((need, i) => needItem(need, status.needs[i]?.command));
-    return { ...status, sections: statusSections(status, { needs: items, ofModules, now }) };
+    return {
+      ...status,
+      sections: statusSections(status, { needs: items, ofModules, faults: health.faults, now }),
+    };
   },
   description:
     'Shows whether work is frozen, whether a daemon is running, when the maintenance window opens, what is running, ' +
@@ -87,13 +93,24 @@ export function mainWindow(
   return window && windowAt(window, timezone, now);
 }
 
-/** Lists the other daemons on this machine whose private Redis has lost its files. `readNeeds` covers this process. */
-function daemonsNeedingRestart(stateDir: string): Need[] {
-  return localDaemons(stateDir).flatMap(({ pid, storageFault }) =>
-    storageFault === undefined || pid === process.pid
-      ? []
-      : [{ headline: `The daemon (pid ${pid}) must be restarted`, lines: [`${storageFault}.`] }],
-  );
+function configurationNeeds({ standIn }: Config): Need[] {
+  if (standIn === undefined) return [];
+  const { faults, isComplete } = standIn;
+  const errors = faults
+    .slice(0, 1)
+    .map(({ line, path, message }) =>
+      [line && `Line ${line}`, formatPath(path), message].filter(Boolean).join(': '),
+    );
+  const shown = isComplete
+    ? 'This status uses the settings that a daemon last ran with.'
+    : 'This status shows only the daemons and the runs.';
+  return [
+    {
+      headline: `The configuration has ${formatCount(faults.length, 'error')}`,
+      lines: [...errors, 'No daemon can start or reload until it is corrected.', shown],
+      command: 'nightshift check-config',
+    },
+  ];
 }
 
 function describeNeed({ headline, lines, since, run, command }: Need, zone: string): Status['needs'][number] {

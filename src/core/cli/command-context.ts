@@ -53,13 +53,13 @@ export function withInstallation(
     const { self, common, terminal, args } = partsOf(actionArguments);
     await actAsService(common);
     process.exitCode = await runWithCleanup({
-      open: () => openInstallationForCommand(common, terminal),
+      open: () => openInstallationForCommand(common, terminal, { despiteErrors: self.name() === 'status' }),
       act: async (installation) => {
         const { engine, config } = installation;
         const { formatOutdated, outdatedDaemons } = await import('../installation/daemon-status.ts');
         terminal.warn(
           ...(config.notes ?? []),
-          ...(await outdatedDaemons(config.stateDir)).map(formatOutdated),
+          ...(config.standIn ? [] : await outdatedDaemons(config.stateDir)).map(formatOutdated),
         );
         if (self.name() !== 'accept-redis') warnOfDoubt(engine, terminal);
         if (self.name() !== 'status') await warnOfFreeze(engine, terminal, config.timezone);
@@ -75,9 +75,12 @@ export function withInstallation(
 export async function openInstallationForCommand(
   { config }: GlobalOptions,
   terminal: Terminal,
+  { despiteErrors = false } = {},
 ): Promise<Installation> {
-  const { openInstallation } = await import('../installation/installation.ts');
-  return openInstallation({
+  const open = despiteErrors
+    ? (await import('../installation/open-despite-errors.ts')).openDespiteErrors
+    : (await import('../installation/installation.ts')).openInstallation;
+  return open({
     path: config,
     logTo: logOn(terminal),
     program: programForOthers(config),

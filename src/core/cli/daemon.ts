@@ -8,7 +8,8 @@
 import { realpathSync } from 'node:fs';
 import { messageOf } from '../../common/errors.ts';
 import { once } from '../../common/once.ts';
-import { type Config, ConfigError } from '../config/read-config.ts';
+import { keepLastConfiguration } from '../config/last-configuration.ts';
+import { type Config, ConfigError, readFirst } from '../config/read-config.ts';
 import {
   changedSince,
   environmentVersionOf,
@@ -30,6 +31,8 @@ const PUBLISH_EVERY_MS = 1000;
 /** An installation, with the state of the files that it was read from. Its `close` may be called repeatedly. */
 interface Generation extends Installation {
   readonly settings: SettingsSnapshot;
+  /** The content of the configuration file. */
+  readonly text: string;
   readonly environment: string | undefined;
   /** As connected: a secret in a file may have changed since. */
   readonly redisUrl: string | undefined;
@@ -43,7 +46,9 @@ export class Daemon {
   #server: OpenServer | undefined;
   #comparing: NodeJS.Timeout | undefined;
   #publishing: NodeJS.Timeout | undefined;
-  #published: Pick<DaemonStatus, 'reload' | 'storageFault'> = {};
+  #lastReload: DaemonStatus['reload'];
+  /** As JSON. Undefined while the status file could not be written. */
+  #publishedFaults: string | undefined = '';
   #reportedChanges = '';
   #isClosed = false;
 
@@ -66,13 +71,14 @@ export class Daemon {
     const { engine, log } = this.#current;
     this.#logSettings('nightshift is starting');
     this.#server = await openServer(this.#current);
+    await this.#keepConfiguration();
     this.#publish();
     releaseMemory();
     await engine.start();
     if (engine.doubt === undefined) await reportBrokenJobs(engine);
     this.#comparing = setInterval(() => void this.#reportChanges(), COMPARE_EVERY_MS);
     this.#publishing = setInterval(() => {
-      if (this.#current.engine.storageFault !== this.#published.storageFault) this.#publish();
+      if (JSON.stringify(this.#current.ownFaults()) !== this.#publishedFaults) this.#publish();
     }, PUBLISH_EVERY_MS);
     log.info('web console and HTTP API are listening', { url: this.#server.url });
     log.info(
@@ -107,6 +113,7 @@ export class Daemon {
     await next.engine.start();
     this.#reportedChanges = '';
     this.#logSettings('settings reloaded', { url: this.#server.url });
+    await this.#keepConfiguration();
     this.#publish({ beganAt });
   }
 
@@ -152,14 +159,26 @@ export class Daemon {
     });
   }
 
-  #publish(reload = this.#published.reload): void {
+  async #keepConfiguration(): Promise<void> {
+    const { config, text, log } = this.#current;
+    await keepLastConfiguration(config.stateDir, text).catch((error: unknown) =>
+      log.warn('could not keep a copy of the configuration for `nightshift status`', {
+        why: messageOf(error),
+      }),
+    );
+  }
+
+  #publish(reload = this.#lastReload): void {
     const { config, settings, log, engine } = this.#current;
-    const { storageFault } = engine;
-    this.#published = { ...(reload && { reload }), ...(storageFault && { storageFault }) };
+    const faults = this.#current.ownFaults();
+    this.#lastReload = reload;
     try {
-      writeStatus(config.stateDir, { settings, ...this.#published });
+      writeStatus(config.stateDir, { settings, node: engine.node, faults, ...(reload && { reload }) });
+      this.#publishedFaults = JSON.stringify(faults);
     } catch (error) {
-      log.warn('could not write the status of this daemon for commands', { why: messageOf(error) });
+      if (this.#publishedFaults !== undefined)
+        log.warn('could not write the status of this daemon for commands', { why: messageOf(error) });
+      this.#publishedFaults = undefined;
     }
   }
 
@@ -174,11 +193,13 @@ export class Daemon {
 
 async function openGeneration(options: OpenOptions): Promise<Generation> {
   const readAt = Date.now();
+  const { text } = await readFirst({ path: options.path, env: process.env, cwd: process.cwd() });
   const installation = await openInstallation({ ...options, isDaemon: true });
   const { config } = installation;
   return {
     ...installation,
     close: once(() => installation.close()),
+    text,
     settings: await snapshotOf(config, readAt),
     environment: await environmentVersionOf(config.file),
     redisUrl: config.redis.url?.reveal(),

@@ -34,6 +34,8 @@ export type Config = CoreConfig &
     readonly stateBelongs?: string;
     /** How commands in mails and on pages begin, if `nightshift` alone would not find this file. */
     readonly program?: string;
+    /** Set if the file has these faults, and other settings were read in its place. Only `status` does that. */
+    readonly standIn?: { readonly faults: readonly Fault[]; readonly isComplete: boolean };
   };
 
 export interface ConfigOptions extends Pick<ResolveContext, 'env'> {
@@ -43,10 +45,13 @@ export interface ConfigOptions extends Pick<ResolveContext, 'env'> {
   readonly path?: string | undefined;
   /** The jobs that come with Nightshift; the file may set their options. */
   readonly jobs: SchemaContext['jobs'];
-  /** Loads the site's own jobs from `jobsDir`; rejects if they cannot be loaded. */
-  readonly siteJobs?: (folder: string) => Promise<SchemaContext['jobs']>;
+  /** Loads the site's own jobs from `jobsDir`; rejects if they cannot be loaded. `configured` are the keys under `jobs`. */
+  readonly siteJobs?: (folder: string, configured: readonly string[]) => Promise<SchemaContext['jobs']>;
+  /** Is read in place of the content of the file. */
+  readonly text?: string | undefined;
   /**
    * True for the daemon, which decides which Redis is used. Commands follow the last daemon with this configuration.
+   * For the daemon, a secret that cannot be read now is no `ConfigError`, but a retryable error.
    */
   readonly forDaemon?: boolean;
 }
@@ -63,6 +68,12 @@ export class ConfigError extends Error {
     super(formatFaults(place, sorted, then));
     this.faults = sorted;
   }
+}
+
+/** The only errors are secrets that cannot be read at the moment, as when a secret store starts later than the daemon. */
+class SecretsUnavailable extends Error {
+  override readonly name = 'SecretsUnavailable';
+  readonly retryable = true;
 }
 
 /** The part of the configuration about jobs, and its file. */
@@ -85,18 +96,20 @@ async function readWith<Settings extends { readonly mailTemplates?: string | und
 ): Promise<Settings & Pick<Config, 'file' | 'notes' | 'stateBelongs'>> {
   const { cwd, env, jobs, forDaemon = false } = options;
   const { file, place, text } = await readFirst(options);
-  const yaml = parseYaml(text);
+  const yaml = parseYaml(options.text ?? text);
   const data = yaml.data ?? {};
   const broken = yaml.data === undefined && yaml.faults.length > 0;
 
   const bases = basesOf(file, cwd);
   const state = withState ? findState(stateDirIn(data), bases, file) : undefined;
   const earlier = new Set<string>();
+  const unavailable = new Set<string>();
   const context: ResolveContext = {
     env: forDaemon ? env : withDaemonRedis(env, valueIn(valueIn(data, 'redis'), 'url'), state?.connection),
     cwd: bases.own,
     earlier: bases.earlier,
     onEarlier: (path) => earlier.add(path),
+    onUnavailable: (message) => unavailable.add(message),
   };
   const ownJobs = await loadSiteJobs(data, context, options.siteJobs);
   const schema = await schemaOf({
@@ -114,6 +127,8 @@ async function readWith<Settings extends { readonly mailTemplates?: string | und
   if (parsed?.data?.mailTemplates !== undefined)
     for (const fault of await faultsOfTemplates(parsed.data.mailTemplates))
       faults.push(withLine(fault, yaml));
+  if (forDaemon && faults.length > 0 && faults.every(({ message }) => unavailable.has(message)))
+    throw new SecretsUnavailable(formatFaults(place, faults, 'This may pass, so try again later.'));
   if (faults.length > 0 || !parsed?.success) throw new ConfigError(place, faults);
 
   const notes = [
@@ -188,7 +203,7 @@ async function loadSiteJobs(
   const folder = valueIn(data, 'jobsDir');
   if (typeof folder !== 'string' || folder === '' || siteJobs === undefined) return { jobs: {}, faults: [] };
   try {
-    return { jobs: await siteJobs(locate(folder, context)), faults: [] };
+    return { jobs: await siteJobs(locate(folder, context), namesIn(data, 'jobs')), faults: [] };
   } catch (error) {
     if (error instanceof JobFilesError) return { jobs: error.jobs, faults: [...error.faults] };
     return { jobs: {}, faults: [{ path: ['jobsDir'], message: messageOf(error) }] };
@@ -212,7 +227,7 @@ async function faultsOfTemplates(folder: string): Promise<Fault[]> {
  * All names under a key, even if their values are invalid, so that references to them can be checked at the same
  * time.
  */
-function namesIn(data: unknown, key: 'windows' | 'mailboxes'): string[] {
+function namesIn(data: unknown, key: 'windows' | 'mailboxes' | 'jobs'): string[] {
   const named = valueIn(data, key);
   return typeof named === 'object' && named !== null ? Object.keys(named) : [];
 }

@@ -47,6 +47,7 @@ export function secret(site: ResolveContext, literalFault?: (literal: string) =>
       if (fault === undefined) return new Secret(given);
       ctx.addIssue(fault);
     } catch (error) {
+      if (/^(file|cmd):./.test(given)) site.onUnavailable?.(messageOf(error));
       ctx.addIssue(messageOf(error));
     }
     return z.NEVER;

@@ -86,6 +86,8 @@ export interface ResolveContext {
   readonly earlier?: readonly string[];
   /** Called with each path that was found only in a base directory of an earlier version. */
   readonly onEarlier?: (path: string) => void;
+  /** Called with the message about each secret whose file or command has failed, and may work later. */
+  readonly onUnavailable?: (message: string) => void;
 }
 
 /** Makes a path of the configuration absolute. */

@@ -5,6 +5,7 @@ import { byName } from '../../common/names.ts';
 import { isInTree, shortRunName } from '../../common/run-names.ts';
 import { compareText } from '../../common/text/compare-text.ts';
 import { asSentence } from '../../common/text/sentence.ts';
+import { toIso } from '../../common/time/instant.ts';
 import { listBreakers } from '../actions/breakers.ts';
 import { needsAttention } from '../actions/describe-runs.ts';
 import { answerActions, retryAction } from '../actions/pending-actions.ts';
@@ -12,6 +13,9 @@ import { whyNoRetry } from '../actions/retry-run.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { JobFailures, OpenFailure } from '../engine/open-failures.ts';
 import { canResume, isOver, type RunBrief, type RunDetails } from '../engine/runs/runs.ts';
+import type { InstallationHealth } from '../health/daemon-reports.ts';
+import { ACCEPT_REDIS, describeTrouble } from '../health/describe-trouble.ts';
+import type { Trouble } from '../health/trouble.ts';
 import { orphanItem } from '../orphans/describe-orphans.ts';
 import { recordedOrphans } from '../orphans/find-orphans.ts';
 import type { ReportAction, ReportItem } from '../reports/report.ts';
@@ -21,8 +25,6 @@ import { formatHostsToRetry, targetsOfRun, targetsToRetry } from '../yaml-jobs/t
 import type { FormLink } from './parts/form-values.ts';
 import { pathTo } from './parts/links.ts';
 import { jobTitle, openQuestions, runTitle } from './parts/run-labels.ts';
-
-export const ACCEPT_REDIS = 'nightshift accept-redis';
 
 export interface OperatorNeed {
   readonly tone: 'needs' | 'failed';
@@ -47,13 +49,14 @@ export interface OperatorNeed {
 /** What stops everything comes first, then what expires soonest. */
 export async function readNeeds(
   engine: Engine,
+  { faults, warnings }: InstallationHealth,
   openRuns: readonly RunBrief[],
   moduleNeeds: readonly OperatorNeed[],
 ): Promise<OperatorNeed[]> {
   return [
-    ...redisNeeds(engine),
-    ...(await pausedDaemonNeeds(engine)),
+    ...faults.map((fault) => troubleNeed(fault, 'failed')),
     ...openRuns.flatMap((run) => runNeeds(engine, run)).toSorted(byExpiry),
+    ...warnings.map((warning) => troubleNeed(warning, 'needs')),
     ...moduleNeeds,
     ...(await orphanNeeds(engine)),
     ...(await breakerNeeds(engine)),
@@ -67,31 +70,10 @@ function byExpiry({ until: a = 'never' }: OperatorNeed, { until: b = 'never' }: 
   return compareText(a, b);
 }
 
-function redisNeeds({ doubt, newerFormat, storageFault }: Engine): OperatorNeed[] {
-  if (doubt === undefined) return [];
-  const isAcceptable = !newerFormat && storageFault === undefined;
-  const forms = isAcceptable ? [{ form: 'accept-redis', label: 'Accept this Redis' }] : [];
-  return [
-    {
-      tone: 'failed',
-      headline: 'The data in Redis cannot be used',
-      lines: [doubt],
-      otherwise: 'No job will start or continue.',
-      ...(isAcceptable && { command: ACCEPT_REDIS }),
-      forms,
-    },
-  ];
-}
-
-async function pausedDaemonNeeds(engine: Engine): Promise<OperatorNeed[]> {
-  return (await engine.heldSchedules()).map(({ daemon, why }) => ({
-    tone: 'failed',
-    headline: `The daemon ${daemon} is not starting scheduled runs`,
-    lines: [`This is because ${why}.`],
-    otherwise: 'Scheduled jobs will run only if another daemon starts them.',
-    command: 'nightshift schedule',
-    forms: [],
-  }));
+function troubleNeed(trouble: Trouble, tone: OperatorNeed['tone']): OperatorNeed {
+  const text = describeTrouble(trouble);
+  const forms = text.command === ACCEPT_REDIS ? [{ form: 'accept-redis', label: 'Accept this Redis' }] : [];
+  return { ...text, tone, forms, ...('since' in trouble && { since: toIso(trouble.since) }) };
 }
 
 function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {

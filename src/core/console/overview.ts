@@ -4,6 +4,7 @@ import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Mode } from '../engine/runs/run-control.ts';
 import type { RunBrief } from '../engine/runs/runs.ts';
+import { type InstallationHealth, readInstallationHealth } from '../health/daemon-reports.ts';
 import { type OperatorNeed, readNeeds } from './needs.ts';
 
 /** Claims expire without a write, so even an unchanged revision is read again after this time. */
@@ -14,6 +15,7 @@ export interface ModuleOverview {}
 
 export interface Overview extends ModuleOverview {
   readonly mode: Mode;
+  readonly health: InstallationHealth;
   /** Runs that have not ended, by id. */
   readonly open: ReadonlyMap<string, RunBrief>;
   readonly needs: readonly OperatorNeed[];
@@ -46,8 +48,9 @@ async function readOverview(
   config: Config,
   modules: readonly OverviewSource[],
 ): Promise<Overview> {
-  const [mode, open, parts] = await Promise.all([
+  const [mode, health, open, parts] = await Promise.all([
     engine.control.mode(),
+    readInstallationHealth({ engine, config }),
     engine.runs.open(),
     Promise.all(modules.map(async (module) => module.overview?.(engine, config))),
   ]);
@@ -55,6 +58,6 @@ async function readOverview(
   const moduleNeeds = await Promise.all(
     modules.map(async (module) => (await module.needs?.(engine, moduleOverview)) ?? []),
   );
-  const needs = await readNeeds(engine, open, moduleNeeds.flat());
-  return { ...moduleOverview, mode, open: new Map(open.map((run) => [run.id, run])), needs };
+  const needs = await readNeeds(engine, health, open, moduleNeeds.flat());
+  return { ...moduleOverview, mode, health, open: new Map(open.map((run) => [run.id, run])), needs };
 }

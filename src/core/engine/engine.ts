@@ -39,10 +39,13 @@ import { isOver, Runs } from './runs/runs.ts';
 import { Sessions } from './sessions.ts';
 import { SharedLogs } from './shared-log.ts';
 import { Housekeeping } from './upkeep/housekeeping.ts';
+import type { DaemonState } from './upkeep/liveness.ts';
 import type { PeriodicTask } from './upkeep/periodic-tasks.ts';
 import { type DeletedCounts, KEEP, type Keep, Retention } from './upkeep/retention.ts';
 import { collectStats, type Stats } from './upkeep/stats.ts';
+import { Vitals } from './upkeep/vitals.ts';
 import { within } from './within.ts';
+import { withoutRepeats } from './without-repeats.ts';
 
 export interface Timings {
   /** How long a silent owner keeps its run, and BullMQ a delivery. */
@@ -141,6 +144,7 @@ export class Engine<Clients extends object = object> {
   readonly audit: AuditTrail;
   readonly sessions: Sessions;
   readonly logs: RunLogs;
+  readonly vitals: Vitals;
   readonly jobs: Registry<Clients>;
   readonly redisName: string;
   readonly #options: EngineOptions<Clients>;
@@ -157,6 +161,8 @@ export class Engine<Clients extends object = object> {
   readonly #keep: Keep;
   readonly #runFactory: RunFactory<Clients>;
   readonly #housekeeping: Housekeeping;
+  /** For errors that come again and again while Redis is in trouble. */
+  readonly #connectionLog: Log;
 
   private constructor(options: EngineOptions<Clients>) {
     this.#options = options;
@@ -179,6 +185,15 @@ export class Engine<Clients extends object = object> {
     this.runs = new Runs(this.#redis, this.#prefix);
     this.sessions = new Sessions(this.#redis, this.#prefix, this.#call);
     this.audit = new AuditTrail(this.#redis, this.#prefix);
+    this.vitals = new Vitals({
+      access: options.redis,
+      redis: this.#redis,
+      prefix: this.#prefix,
+      trust: this.#trust,
+      call: this.#call,
+      mailHost: options.mailHost,
+    });
+    this.#connectionLog = withoutRepeats(options.log);
     const { redact = (text) => text } = options;
     const shared = options.redis.isPrivate ? undefined : new SharedLogs(this.#redis, call, this.#prefix);
     this.logs = new RunLogs(join(options.stateDir, 'logs'), redact, { shared, log: options.log });
@@ -213,7 +228,7 @@ export class Engine<Clients extends object = object> {
       lockMs: this.#timings.leaseMs,
       stalledMs: this.#timings.reconcileMs,
       onRun: (run, isNewWork) => (isNewWork ? admission.admit(() => this.#execute(run)) : this.#execute(run)),
-      onError: (error) => options.log.warn('BullMQ connection error', { why: messageOf(error) }),
+      onError: (error) => this.#connectionLog.warn('BullMQ connection error', { why: messageOf(error) }),
     });
     this.#runFactory = new RunFactory({
       call: this.#call,
@@ -350,19 +365,9 @@ export class Engine<Clients extends object = object> {
     return this.#trust.epoch === '';
   }
 
-  /** Why this process does not do the work of a daemon; undefined if it does. */
-  get unhealthyReason(): string | undefined {
-    return this.#housekeeping.unhealthyReason;
-  }
-
-  /** Which periodic check this daemon has stopped making; undefined if none, or if it has not started. */
-  get stuckReason(): string | undefined {
-    return this.#housekeeping.stuckReason;
-  }
-
-  /** Why Redis does not store runs reliably at the moment; undefined if it does. */
-  async redisProblem(): Promise<string | undefined> {
-    return (await this.#trust.checkStorage()) ?? this.#options.redis.problemOf(this.#redis);
+  /** How the periodic tasks of this process are doing; undefined if it does not run as a daemon. */
+  get daemonState(): DaemonState | undefined {
+    return this.#housekeeping.daemonState;
   }
 
   /** Unique id of this process. */
@@ -560,7 +565,7 @@ export class Engine<Clients extends object = object> {
       );
       if (fence) await this.#runQueue.notify(run, fence, claims === '0' && parent === null);
     } catch (error) {
-      this.#options.log.warn(
+      this.#connectionLog.warn(
         'could not notify the workers about a run; the next periodic check will find it',
         {
           run,

@@ -23,7 +23,7 @@ export interface OutgoingMail extends Omit<Mail, 'id' | 'thread' | 'reportsFailu
 export type Deliver = (mail: OutgoingMail, done: readonly string[]) => Promise<void>;
 
 /** Details that the error of a delivery may contain. */
-interface DeliveryFailure {
+export interface DeliveryFailure {
   /** `unknown`: it is not known whether the server accepted it. */
   readonly outcome?: string;
   /** Affects all mails, such as a server that is down: sending pauses, and this try does not count. */
@@ -83,8 +83,7 @@ const MAX_UNKNOWN = 2;
 /** Gives a connection problem between mail and reply time to pass. */
 const UNKNOWN_PAUSE_MS = 10 * 60_000;
 /** A server that is down is tried again soon, but one that rejects our login is not tried too often. */
-const FIRST_OUTAGE_PAUSE_MS = 15_000;
-const LONGEST_OUTAGE_PAUSE_MS = 15 * 60_000;
+export const OUTAGE_PAUSES = { firstMs: 15_000, maxMs: 15 * 60_000 };
 
 /** A header line may have 998 characters, but folded lines are easier to read. */
 const LONGEST_SLUG = 120;
@@ -339,7 +338,7 @@ async function settle(
   { id, settlement }: { readonly id: string; readonly settlement: Settlement },
 ): Promise<void> {
   await call('settle-mail', { id, at: now().toISOString(), ...queue, ...settlement });
-  const { state, retryMs, closedMs } = settlement;
+  const { state, retryMs, closedMs, blocked } = settlement;
   if (state === 'sent') return;
   if (closedMs !== undefined)
     log.error('mail delivery is paused, because the server is not accepting any mail', {
@@ -347,7 +346,11 @@ async function settle(
       why: state,
     });
   else if (retryMs !== undefined)
-    log.warn('mail delivery failed; it will be retried', { messageId: id, why: state, retryMs });
+    log.warn('mail delivery failed; it will be retried', {
+      messageId: id,
+      why: state,
+      ...(!blocked && { retryMs }),
+    });
   else log.error('mail delivery failed permanently', { messageId: id, why: state });
 }
 
@@ -360,7 +363,7 @@ interface Settlement {
   /** The server has accepted the mail for at least one recipient. */
   readonly isAccepted?: boolean;
   /** See `DeliveryFailure.blocked`. The pause replaces `retryMs` while the refusal may be an outage. */
-  readonly blocked?: { readonly to: readonly string[]; readonly firstMs: number; readonly mostMs: number };
+  readonly blocked?: { readonly to: readonly string[]; readonly firstMs: number; readonly maxMs: number };
   /** Pauses the whole queue for this long at first, doubling up to `mostClosedMs`. */
   readonly closedMs?: number;
   readonly mostClosedMs?: number;
@@ -383,8 +386,8 @@ function afterFailure(error: unknown, tries: number, unknowns: number): Settleme
   if (forAll === true && !unknown)
     return {
       state: `waiting: ${why}`,
-      closedMs: FIRST_OUTAGE_PAUSE_MS,
-      mostClosedMs: LONGEST_OUTAGE_PAUSE_MS,
+      closedMs: OUTAGE_PAUSES.firstMs,
+      mostClosedMs: OUTAGE_PAUSES.maxMs,
     };
   if (unknown && unknowns + 1 >= MAX_UNKNOWN) {
     return { state: `unknown: ${why}; tried ${MAX_UNKNOWN} times without a reply` };
@@ -392,8 +395,7 @@ function afterFailure(error: unknown, tries: number, unknowns: number): Settleme
   if (!isRetryable(error) || tries >= MAX_TRIES) return { state: `refused: ${why}` };
   const pauseMs = backoffMs({ firstMs: FIRST_PAUSE_MS, maxMs: LONGEST_PAUSE_MS }, tries);
   if (blocked.length > 0) {
-    const pauses = { firstMs: FIRST_OUTAGE_PAUSE_MS, mostMs: LONGEST_OUTAGE_PAUSE_MS };
-    return { state: `waiting: ${why}`, retryMs: pauseMs, blocked: { to: blocked, ...pauses } };
+    return { state: `waiting: ${why}`, retryMs: pauseMs, blocked: { to: blocked, ...OUTAGE_PAUSES } };
   }
   if (!unknown) return { state: `waiting: ${why}`, retryMs: pauseMs };
   return { state: `waiting: ${why}`, retryMs: Math.max(pauseMs, UNKNOWN_PAUSE_MS), unknown };

@@ -5,6 +5,7 @@ import type { JobHealth } from '../engine/open-failures.ts';
 import type { Mode } from '../engine/runs/run-control.ts';
 import type { RunState } from '../engine/runs/runs.ts';
 import type { Stats } from '../engine/upkeep/stats.ts';
+import { readHealth } from '../health/read-health.ts';
 import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
 import { moduleMetrics } from './module-metrics.ts';
 import { resultIfAvailable } from './redis-timeout.ts';
@@ -46,6 +47,10 @@ export function addMetrics(app: App, context: ServerContext): void {
     registers,
   });
   const up = gauge('redis_up', '1 if Redis is responding, otherwise 0');
+  const healthy = gauge(
+    'healthy',
+    '1 if this daemon can do its work, otherwise 0. `nightshift health` gives the reason',
+  );
   const frozen = gauge('frozen', '1 if disruptive actions are paused by a freeze or halt, otherwise 0');
   const doubted = gauge('redis_doubted', '1 if no jobs are started because Redis has lost data, otherwise 0');
   const counts = {
@@ -102,13 +107,14 @@ export function addMetrics(app: App, context: ServerContext): void {
       },
     },
     handler: async (_, reply) => {
-      const stats = await readStats(context);
+      const [stats, { faults }] = await Promise.all([readStats(context), readHealth(context)]);
       const ofModules =
         stats &&
         (await resultIfAvailable(
           context.ask(() => moduleMetrics(context.engine, new Date(), context.config)),
         ));
       update(stats);
+      healthy.set(faults.length === 0 ? 1 : 0);
       return reply.type(registry.contentType).send(`${await registry.metrics()}${ofModules ?? ''}`);
     },
   });

@@ -1,11 +1,15 @@
 /** Routes for the installation: liveness, readiness, and explanations of a subject's state. */
 
 import { z } from 'zod';
+import { joinClauses } from '../../common/text/sentence.ts';
 import { answerWhy } from '../actions/queries.ts';
 import { ScheduleFaults } from '../actions/schedules.ts';
 import type { ScheduleFault } from '../engine/cron.ts';
 import { WhySchema } from '../engine/runs/records.ts';
 import type { SubjectNote } from '../engine/runs/runs.ts';
+import { summarizeTrouble } from '../health/describe-trouble.ts';
+import { stopsRuns } from '../health/judge-health.ts';
+import { readHealth } from '../health/read-health.ts';
 import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
 import { Problem } from './problem.ts';
 
@@ -17,6 +21,12 @@ const READY = z.object({
     .optional()
     .describe('Why this daemon has paused its schedules. The daemon still executes runs in the meantime'),
   scheduleFaults: ScheduleFaults.optional(),
+});
+const ReadinessQuery = z.object({
+  all: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('Whether to fail for every fault of the daemon, including a mail relay that accepts nothing'),
 });
 
 export function addServiceRoutes(app: App, { engine, config, ask }: ServerContext): void {
@@ -41,15 +51,14 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
       operationId: 'readiness',
       summary: 'Readiness check: reports whether runs can be started, and if not, why',
       security: [],
+      querystring: ReadinessQuery,
       response: { 200: READY, ...ERROR_RESPONSES },
     },
-    handler: async () => {
-      const problem = await ask(() => engine.redisProblem());
-      if (problem !== undefined) throw new Problem('unavailable', problem);
-      if (engine.doubt !== undefined) throw new Problem('unavailable', engine.doubt);
-      if (engine.leaving) throw new Problem('unavailable', 'This daemon is shutting down');
-      const { schedulesHeld, stuckReason } = engine;
-      if (stuckReason !== undefined) throw new Problem('unavailable', stuckReason);
+    handler: async ({ query }) => {
+      const { faults } = await readHealth({ engine, config, ask });
+      const counted = query.all === 'true' ? faults : faults.filter(stopsRuns);
+      if (counted.length > 0) throw new Problem('unavailable', joinClauses(...counted.map(summarizeTrouble)));
+      const { schedulesHeld } = engine;
       const held = schedulesHeld === undefined ? {} : { schedulesHeld };
       return { status: 'ready' as const, ...held, ...scheduleFaults() };
     },

@@ -5,6 +5,7 @@ import type { Clients } from '../context.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Log } from '../engine/job.ts';
 import type { PeriodicTask } from '../engine/upkeep/periodic-tasks.ts';
+import type { Expiry } from '../health/trouble.ts';
 
 export interface BackgroundContext {
   readonly config: Config;
@@ -18,6 +19,8 @@ export interface BackgroundContext {
 export interface BackgroundWork {
   /** They run only in a daemon. */
   readonly periodicTasks: readonly PeriodicTask[];
+  /** The credentials that it has found to expire, of which operators are warned in time. */
+  expiries?(): readonly Expiry[];
   /** Resolves when everything that the tasks started has ended. */
   end(): Promise<void>;
 }

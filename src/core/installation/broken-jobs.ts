@@ -6,11 +6,12 @@
 import { z } from 'zod';
 import { PermanentError } from '../../common/errors.ts';
 import { fingerprint } from '../../common/fingerprint.ts';
+import { didYouMean } from '../../common/text/did-you-mean.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import { type Fault, formatPath } from '../../common/validation-messages.ts';
 import type { Clients } from '../context.ts';
 import type { Engine } from '../engine/engine.ts';
-import type { RegisteredJob } from '../engine/registry.ts';
+import type { RegisteredJob, Registry } from '../engine/registry.ts';
 
 export interface BrokenJob {
   readonly name: string;
@@ -27,6 +28,29 @@ export function formatBrokenJob({ name, faults }: BrokenJob): string {
     `The job ${name} is disabled, because ${faults[0]?.file ?? 'its file'} cannot be loaded`,
     ...reasons,
   );
+}
+
+/**
+ * The jobs that the configuration has settings for, but that have no file. A name like that of a shipped job stays an
+ * error of the configuration: other jobs follow the restrictions in those settings, and must not run without them.
+ */
+export function missingJobs(
+  configured: readonly string[],
+  { folder, shipped, own }: { folder: string; shipped: readonly string[]; own: readonly string[] },
+): BrokenJob[] {
+  return configured
+    .filter(
+      (name) => !shipped.includes(name) && !own.includes(name) && didYouMean(name, shipped) === undefined,
+    )
+    .map((name) => {
+      const message = `there is neither ${name}.yaml nor ${name}.ts in ${folder}. Restore the file, or remove jobs.${name} from the configuration`;
+      return { name, faults: [{ path: ['jobs', name], message }] };
+    });
+}
+
+/** Adds a stand-in for each of these jobs that is not in the registry. */
+export function withStandIns(jobs: Registry<Clients>, broken: readonly BrokenJob[]): Registry<Clients> {
+  return new Map([...standInsFor(broken).map((job) => [job.name, job] as const), ...jobs]);
 }
 
 /** A file whose name no job may have gets none. */

@@ -4,33 +4,39 @@ import { JobFilesError } from '../config/job-files.ts';
 import { type Config, type ConfigOptions, readConfig } from '../config/read-config.ts';
 import type { SchemaContext } from '../config/schema-context.ts';
 import { jobsByName } from '../engine/registry.ts';
-import { type BrokenJob, formatBrokenJob } from './broken-jobs.ts';
+import { type BrokenJob, formatBrokenJob, missingJobs, withStandIns } from './broken-jobs.ts';
 import { describeIgnoredFiles } from './foreign-job-files.ts';
 import { ownJobs, readSiteFolder, siteJobs } from './jobs.ts';
 
-interface CheckOptions extends Pick<ConfigOptions, 'forDaemon'> {
-  /** Faults in the site's job files disable these jobs, and become notes. */
+interface CheckOptions extends Pick<ConfigOptions, 'forDaemon' | 'text'> {
+  /** Faults in the site's job files, and missing files, disable these jobs, and become notes. */
   readonly allowBrokenJobs?: boolean;
 }
 
 /** Reads and checks the configuration without starting anything. Throws `ConfigError` with all errors. */
 export async function checkConfig(
   path?: string,
-  { forDaemon = false, allowBrokenJobs = false }: CheckOptions = {},
+  { forDaemon = false, allowBrokenJobs = false, text }: CheckOptions = {},
 ): Promise<Config> {
   const jobs = jobsByName(await ownJobs());
   let brokenJobs: readonly BrokenJob[] = [];
   const config = await readConfig({
     path,
     forDaemon,
+    text,
     env: process.env,
     cwd: process.cwd(),
     jobs,
-    async siteJobs(folder) {
+    async siteJobs(folder, configured) {
       if (!allowBrokenJobs) return jobsByName(await siteJobs(folder));
       const read = await readSiteFolder(folder);
-      brokenJobs = read.broken;
-      return jobsByName(read.jobs);
+      const missing = missingJobs(configured, {
+        folder,
+        shipped: Object.keys(jobs),
+        own: [...read.jobs.keys()],
+      });
+      brokenJobs = [...read.broken, ...missing];
+      return jobsByName(withStandIns(read.jobs, missing));
     },
   });
   const ignored = config.jobsDir === undefined ? [] : await describeIgnoredFiles(config.jobsDir);

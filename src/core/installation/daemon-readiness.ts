@@ -9,14 +9,14 @@ import { messageOf } from '../../common/errors.ts';
 const TIMEOUT_MS = 10_000;
 const Answer = z.union([z.object({ status: z.literal('ready') }), z.object({ detail: z.string() })]);
 
-/** Why the daemon is not ready; undefined if it is. `certificate`: the one that it must present, as PEM. */
+/** Why the daemon cannot do all of its work; undefined if it can. `certificate`: the one that it must present, as PEM. */
 export async function whyNotReady(url: string, certificate?: string): Promise<string | undefined> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   try {
     const request =
       certificate === undefined
-        ? http.get(`${url}/readyz`, { signal, agent: new http.Agent() })
-        : https.get(`${url}/readyz`, { signal, agent: agentTrusting(certificate) });
+        ? http.get(`${url}/readyz?all=true`, { signal, agent: new http.Agent() })
+        : https.get(`${url}/readyz?all=true`, { signal, agent: agentTrusting(certificate) });
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     const { data } = Answer.safeParse(await json(response).catch(() => undefined));
     if (data === undefined) return `the response (HTTP ${response.statusCode}) is not from Nightshift`;

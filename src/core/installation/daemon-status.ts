@@ -1,6 +1,6 @@
 /**
  * Status files in `stateDir/daemons`: which settings each daemon on this machine uses, how its last reload ended, and
- * whether its Redis has lost its files.
+ * what keeps it from working.
  * A file is valid only while the process that wrote it is alive, so a reused process id never receives a signal.
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,6 +8,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { formatList } from '../../common/format.ts';
 import { changedSince, type SettingsSnapshot } from '../config/settings-files.ts';
+import type { Fault } from '../health/trouble.ts';
 
 export interface DaemonStatus {
   readonly pid: number;
@@ -16,8 +17,10 @@ export interface DaemonStatus {
   readonly settings: SettingsSnapshot;
   /** `beganAt`: ms since 1970. `error`: why it was refused. */
   readonly reload?: { readonly beganAt: number; readonly error?: string };
-  /** See `Engine.storageFault`. Commands cannot learn this from Redis, because they reach another server. */
-  readonly storageFault?: string;
+  /** Its name in Redis. */
+  readonly node?: string;
+  /** Commands cannot learn these from Redis if the daemon cannot reach it, or reaches another server. */
+  readonly faults?: readonly Fault[];
 }
 
 export interface OutdatedDaemon {
@@ -28,7 +31,7 @@ export interface OutdatedDaemon {
 /** Writes the status of this process, and removes those of dead ones. */
 export function writeStatus(
   stateDir: string,
-  status: Pick<DaemonStatus, 'settings' | 'reload' | 'storageFault'>,
+  status: Pick<DaemonStatus, 'settings' | 'reload' | 'node' | 'faults'>,
 ): void {
   const { pid } = process;
   const file = fileOf(stateDir, pid);

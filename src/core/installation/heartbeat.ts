@@ -9,7 +9,7 @@ import type { PeriodicTask } from '../engine/upkeep/periodic-tasks.ts';
 /** The monitored daemon. */
 export interface MonitoredDaemon {
   /** Why the daemon is unhealthy; undefined while it is healthy. */
-  unhealthyReason(): string | undefined;
+  unhealthyReason(): Promise<string | undefined>;
   /** Name of the daemon in the file. */
   node(): string;
 }
@@ -45,7 +45,7 @@ export function heartbeatTasks(
   }
 
   async function beat(): Promise<void> {
-    const unhealthyReason = daemon.unhealthyReason();
+    const unhealthyReason = await daemon.unhealthyReason();
     report('the heartbeat', unhealthyReason);
     if (unhealthyReason !== undefined) return;
     for (const [method, send] of methods) {

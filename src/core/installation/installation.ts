@@ -9,23 +9,27 @@ import { HOUR_MS } from '../../common/time/duration.ts';
 import { listSubjectOptions } from '../actions/run-names.ts';
 import { engineMessages } from '../channels/notification-routing.ts';
 import { listSchedules } from '../config/job-schedules.ts';
+import type { StandIn } from '../config/last-configuration.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
 import { linkState, writeConnection } from '../config/state.ts';
 import type { Clients } from '../context.ts';
 import type { CronJob } from '../engine/cron.ts';
 import { Engine, type EngineOptions } from '../engine/engine.ts';
-import type { OutgoingMail } from '../engine/outbox.ts';
+import type { Deliver, OutgoingMail } from '../engine/outbox.ts';
+import { HealthWatch } from '../health/health-watch.ts';
+import type { Fault } from '../health/trouble.ts';
 import { REFUSALS } from '../mail/refusals.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { orphanTask } from '../orphans/find-orphans.ts';
 import { restoreYamlJob } from '../yaml-jobs/yaml-job.ts';
+import { withStandIns } from './broken-jobs.ts';
 import { checkConfig } from './check-config.ts';
 import { mailHostOf, mailPaceOf, type OpenedClients, openClients } from './clients.ts';
 import { heartbeatTasks } from './heartbeat.ts';
 import { ownJobs, readSiteFolder } from './jobs.ts';
 import { createLog, type DaemonLog, type LogOptions } from './log.ts';
-import { redactor } from './redact.ts';
-import { reachRedis, redisCheckTask } from './redis-connection.ts';
+import { redactor, textRedactor } from './redact.ts';
+import { reachRedis } from './redis-connection.ts';
 import { successfulRunsByJob } from './run-storage.ts';
 import { prepareStateDirectory } from './state-directory.ts';
 
@@ -35,6 +39,8 @@ export interface Installation {
   readonly log: DaemonLog;
   /** Clients for looking at the outside world without a run. */
   clientsOf(job: string): Clients;
+  /** The faults that only this daemon can see, as of its latest look. */
+  ownFaults(): readonly Fault[];
   /** Hands over active runs and closes all connections. */
   close(): Promise<void>;
 }
@@ -50,6 +56,8 @@ export interface OpenOptions {
   readonly program?: string;
   /** A further check of the configuration, before anything is opened. Throws to refuse it. */
   readonly check?: (config: Config) => Promise<void>;
+  /** Settings to use in place of a file that has `faults`. */
+  readonly standIn?: StandIn & Pick<NonNullable<Config['standIn']>, 'faults'>;
   /** Default: the real clock and the configured connections. */
   readonly surroundings?: Surroundings;
 }
@@ -75,10 +83,12 @@ export async function openInstallation({
   isDaemon = false,
   program,
   check,
+  standIn,
   surroundings = REAL_SURROUNDINGS,
 }: OpenOptions = {}): Promise<Installation> {
   const config: Config = {
-    ...(await checkConfig(path, { forDaemon: isDaemon, allowBrokenJobs: true })),
+    ...(await checkConfig(path, { forDaemon: isDaemon, allowBrokenJobs: true, text: standIn?.text })),
+    ...(standIn && { standIn }),
     ...(program && { program }),
   };
   await check?.(config);
@@ -86,15 +96,30 @@ export async function openInstallation({
   const secrets = secretsIn(config);
   const log = createLog({ secrets, ...(logTo === undefined ? {} : { destination: logTo }) });
   const siteRegistry = config.jobsDir === undefined ? [] : (await readSiteFolder(config.jobsDir)).jobs;
-  const jobs = new Map([...(await ownJobs()), ...siteRegistry]);
+  const jobs = withStandIns(new Map([...(await ownJobs()), ...siteRegistry]), config.brokenJobs ?? []);
   const clients = surroundings.adaptClients(
     await openClients(config, secrets, { control: () => engine.control }),
   );
   const { stateDir } = config;
-  const redis = await reachRedis({ url: config.redis.url?.reveal(), ca: config.redis.ca, stateDir }, log);
+  const deliver = siteDelivery(clients.deliver, program, textRedactor(secrets));
+  const health = new HealthWatch({
+    config,
+    engine: () => engine,
+    expiries: () => background.flatMap((work) => work.expiries?.() ?? []),
+    mailHost: mailHostOf(config),
+    deliver,
+    log,
+  });
+  const place = { url: config.redis.url?.reveal(), ca: config.redis.ca, stateDir };
+  const redis = await reachRedis(place, log).catch(async (error: unknown) => {
+    if (isDaemon) await health.noteFailedStart(messageOf(error));
+    clients.close();
+    throw error;
+  });
   if (isDaemon) publishConnection(config, log);
+  if (isDaemon && redis.warning !== undefined) log.warn(redis.warning);
   const redact = redactor(secrets);
-  const daemon = { unhealthyReason: () => engine.unhealthyReason, node: () => engine.node };
+  const daemon = { unhealthyReason: () => health.unhealthyReason(), node: () => engine.node };
   const clientsOf = (job: string): Clients => clients.forRun({ job, acting: false });
   const background = (await contributions('background')).map((start) =>
     start({ config, log, clientsOf, engine: () => engine }),
@@ -108,7 +133,7 @@ export async function openInstallation({
       await clients.jobSecrets.preload(run.job);
       return clients.forRun(run);
     },
-    deliver: (mail, done) => clients.deliver(withSiteProgram(mail, program), done),
+    deliver,
     mailPace: mailPaceOf(config),
     refusals: REFUSALS,
     revive: restoreYamlJob,
@@ -123,10 +148,10 @@ export async function openInstallation({
     timings: config.engine,
     keep: { ...config.keep, successfulRunsByJob: successfulRunsByJob(config) },
     periodicTasks: [
-      redisCheckTask(redis, () => engine.redisProblem(), log),
       orphanTask(() => engine, stateDir),
       ...heartbeatTasks(config, daemon, log),
       ...background.flatMap(({ periodicTasks }) => periodicTasks),
+      ...health.tasks,
     ],
   });
   return {
@@ -134,8 +159,9 @@ export async function openInstallation({
     engine,
     log,
     clientsOf,
+    ownFaults: () => health.ownFaults,
     async close() {
-      await Promise.all(background.map((work) => work.end()));
+      await Promise.all([health, ...background].map((work) => work.end()));
       await engine.close();
       clients.close();
     },
@@ -181,6 +207,20 @@ function longWaitsOf({ jobs }: Config): Record<string, number> {
   return Object.fromEntries(
     Object.entries(jobs).map(([job, { longWaitHours }]) => [job, longWaitHours * HOUR_MS]),
   );
+}
+
+/** Masks secrets in errors, which are stored and shown: a relay may quote a password that it refuses. */
+function siteDelivery(
+  deliver: Deliver,
+  program: string | undefined,
+  redact: (text: string) => string,
+): Deliver {
+  return (mail, done) =>
+    deliver(withSiteProgram(mail, program), done).catch((error: unknown) => {
+      if (error instanceof Error && redact(error.message) !== error.message)
+        error.message = redact(error.message);
+      throw error;
+    });
 }
 
 /** Rewrites the commands that a mail suggests, in each of its forms. */

@@ -1,14 +1,10 @@
-/** The settings of the connection to Redis, and a daemon's periodic check of that server. */
+/** The settings of the connection to Redis. */
 import { readFileSync } from 'node:fs';
 import { messageOf, readingFault } from '../../common/errors.ts';
 import { RefusedError } from '../engine/errors.ts';
-import type { Log } from '../engine/job.ts';
 import { openRedis, type RedisAccess, type RedisPlace } from '../engine/redis/redis.ts';
-import type { PeriodicTask } from '../engine/upkeep/periodic-tasks.ts';
 import { trustedAuthorities } from '../http-client/tls.ts';
 import type { DaemonLog } from './log.ts';
-
-const CHECK_EVERY_MS = 10_000;
 
 /** Redis cannot be reached or is not usable. */
 export class RedisAway extends Error {
@@ -49,24 +45,4 @@ function connectionErrorLogger(log: DaemonLog): (error: Error) => void {
       log.error(logged);
     } else log.debug('Redis is unavailable', { why: error.message });
   };
-}
-
-/** Logs each change in the problems of Redis: settings change while a daemon runs, and so does the primary. */
-export function redisCheckTask(
-  { name, warning }: Pick<RedisAccess, 'name' | 'warning'>,
-  currentProblem: () => Promise<string | undefined>,
-  log: Log,
-): PeriodicTask {
-  let unlogged = warning;
-  let logged: string | undefined;
-  async function work(): Promise<void> {
-    if (unlogged !== undefined) log.warn(unlogged);
-    unlogged = undefined;
-    const problem = await currentProblem();
-    if (problem === logged) return;
-    logged = problem;
-    if (problem === undefined) log.info(`Redis ${name} stores runs reliably again`);
-    else log.error(problem);
-  }
-  return { what: 'check Redis', everyMs: CHECK_EVERY_MS, work };
 }

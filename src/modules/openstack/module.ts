@@ -7,6 +7,7 @@ export default defineModule({
   config: () => import('./config.ts'),
   configLayout: { common: ['clouds.NAME.cloud'], subjects: { 'The cloud and its hosts': ['clouds'] } },
   clients: () => import('./clients/index.ts'),
+  background: () => import('./clients/watch-credential.ts'),
   connectionChecks: () => import('./clients/connection-checks.ts'),
   personalTables: () => import('./owners/tables.ts'),
   mailTemplates: () => import('./owners/mail-templates.ts'),

@@ -427,6 +427,17 @@ export interface User {
   readonly email: string | null;
   readonly projectId: string;
   readonly role: 'admin' | 'member';
+  /** Set in a cloud with Keystone's `password_expires_days`. */
+  passwordExpiresAt?: number;
+  applicationCredentials?: ApplicationCredential[];
+}
+
+/** It belongs to the project of its user. */
+export interface ApplicationCredential {
+  readonly id: string;
+  readonly name: string;
+  readonly secret: string;
+  readonly expiresAt?: number;
 }
 
 /** A scheduled event; `of` is a server's id, a migration's uuid or a service host. */

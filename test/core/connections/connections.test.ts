@@ -60,7 +60,7 @@ describe('a private CA', () => {
     });
     const [heartbeat] = heartbeatTasks(
       config,
-      { unhealthyReason: () => undefined, node: () => 'a' },
+      { unhealthyReason: async () => undefined, node: () => 'a' },
       console,
     );
 

@@ -308,7 +308,7 @@ describe('an older daemon', () => {
     const before = await redis.hgetall('{nightshift}:meta');
 
     expect(await engine.work(ID)).toBe('refused');
-    expect(engine.unhealthyReason).toContain('Redis has data format 2, written by a newer Nightshift');
+    expect(engine.doubt).toContain('Redis has data format 2, written by a newer Nightshift');
     await expect(engine.control.acceptRedis(KIM)).rejects.toThrow('data format 2');
     await expect(engineWith(ORIGINAL)).rejects.toThrow('data format 2');
     expect(await redis.hgetall('{nightshift}:meta')).toEqual(before);

@@ -125,6 +125,7 @@ describe.skipIf(!HAS_PROMETHEUS)('monitoring', () => {
   it('Prometheus alerts on persistent problems: a stopped daemon, Redis errors, pending decisions and stuck mails', () => {
     const causes = [
       ['NightshiftDown', 'up', 0],
+      ['NightshiftCannotWork', 'nightshift_healthy', 0],
       ['NightshiftRedisDown', 'nightshift_redis_up', 0],
       ['NightshiftRedisLostData', 'nightshift_redis_doubted', 1],
       ['NightshiftDecisionNeeded', 'nightshift_runs{state="needs-decision"}', 1],

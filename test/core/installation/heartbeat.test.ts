@@ -9,6 +9,7 @@ import { Secret } from '../../../src/core/config/secret.ts';
 import type { Clock } from '../../../src/core/engine/clock.ts';
 import type { CronJob } from '../../../src/core/engine/cron.ts';
 import type { Engine, EngineOptions } from '../../../src/core/engine/engine.ts';
+import { HealthWatch } from '../../../src/core/health/health-watch.ts';
 import { heartbeatTasks } from '../../../src/core/installation/heartbeat.ts';
 import { eventually, openTestBed, type TestBed } from '../../support/engine.ts';
 import { CLI, jobOf } from '../engine/support/jobs.ts';
@@ -33,6 +34,7 @@ let file: string;
 let server: Server;
 let status: number;
 let pings: string[];
+let watch: HealthWatch;
 
 beforeEach(async () => {
   testBed = await openTestBed();
@@ -53,7 +55,7 @@ afterEach(async () => {
 /** A daemon with fifty heartbeats per second. */
 async function daemon(options: Partial<EngineOptions<object>> = {}): Promise<Engine> {
   const url = new Secret(`http://127.0.0.1:${(server.address() as AddressInfo).port}/ping/s3cret`);
-  const living = { unhealthyReason: () => engine.unhealthyReason, node: () => engine.node };
+  const living = { unhealthyReason: () => own.unhealthyReason(), node: () => engine.node };
   const log = Object.fromEntries(
     (['info', 'warn', 'error'] as const).map((level) => [
       level,
@@ -61,6 +63,23 @@ async function daemon(options: Partial<EngineOptions<object>> = {}): Promise<Eng
         void testBed.logged.push(`${level} ${message} ${JSON.stringify(fields ?? {})}`),
     ]),
   ) as Record<'info' | 'warn' | 'error', () => void>;
+  const config = {
+    stateDir: testBed.stateDir,
+    operators: { mail: [] },
+    notifications: {},
+    timezone: 'UTC',
+    http: {},
+  };
+  const deliver = async () => {};
+  const own = new HealthWatch({
+    config,
+    engine: () => engine,
+    expiries: () => [],
+    mailHost: '',
+    deliver,
+    log,
+  });
+  watch = own;
   const periodicTasks = heartbeatTasks({ heartbeat: { file, url, everySeconds: 0.02 } }, living, log);
   const { engine }: { engine: Engine } = await testBed.engine(JOBS, {
     periodicTasks,
@@ -87,7 +106,6 @@ describe('the heartbeat', () => {
   it('the heartbeat starts with the daemon, and writes the time and the daemon’s name to its file', async () => {
     const engine = await daemon();
     expect(existsSync(file)).toBe(false);
-    expect(engine.unhealthyReason).toContain('the open runs have not been checked');
     await engine.start();
     await beats();
 
@@ -113,7 +131,7 @@ describe('the heartbeat', () => {
     await beats();
 
     expect(said()).toEqual([
-      'warn the heartbeat failed {"why":"the open runs have not been checked for 4 s: Redis is down, or this daemon is stuck"}',
+      'warn the heartbeat failed {"why":"Redis is not responding"}',
       'info the heartbeat works again {}',
     ]);
   });
@@ -142,7 +160,7 @@ describe('the heartbeat', () => {
     redis.disconnect();
 
     expect(said()).toEqual([
-      expect.stringContaining(`${run} has been waiting for a worker for 24`) as string,
+      expect.stringContaining(`${run} has been waiting for a worker for 4 min`) as string,
     ]);
   });
 
@@ -151,7 +169,7 @@ describe('the heartbeat', () => {
     const held = await daemon({ clock });
     await held.start();
     await eventually('the word', async () => said().length > 0);
-    expect(said()).toEqual([expect.stringContaining('schedules are paused: ') as string]);
+    expect(said()).toEqual([expect.stringContaining('is not starting scheduled runs') as string]);
     expect(pings).toEqual([]);
 
     await (await daemon({ clock, schedules: [] })).start();
@@ -163,7 +181,7 @@ describe('the heartbeat', () => {
     await engine.start();
     await engine.handOver();
 
-    expect(engine.unhealthyReason).toBe('this daemon is shutting down and handing over its runs');
+    expect(await watch.unhealthyReason()).toBe('The daemon is shutting down');
   });
 
   it('if one kind of heartbeat fails, keeps sending the other kind, and logs the failure and the recovery once each', async () => {
@@ -186,7 +204,7 @@ describe('the heartbeat', () => {
 
 describe('without a configured heartbeat', () => {
   it('creates no periodic task if no heartbeat is configured', () => {
-    const living = { unhealthyReason: () => undefined, node: () => '' };
+    const living = { unhealthyReason: async () => undefined, node: () => '' };
     const log = { info: () => {}, warn: () => {}, error: () => {} };
 
     expect(heartbeatTasks({ heartbeat: undefined }, living, log)).toEqual([]);

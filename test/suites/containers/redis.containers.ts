@@ -64,7 +64,7 @@ describe.skipIf(missing).each([
     await eventually('a refused write', async () =>
       /_eval.*failed_calls=[1-9]/.test(await redis.info('commandstats')),
     );
-    expect(await engine.redisProblem()).toContain('It is out of memory');
+    expect((await engine.vitals.redis()).problem).toContain('It is out of memory');
     await redis.config('SET', 'maxmemory', '0');
     await worked;
     await docker('kill', container.getId());

@@ -27,6 +27,7 @@ import { COMMANDS } from './lists/commands.ts';
 import { DRAINS } from './lists/drains.ts';
 import { FENCING } from './lists/fencing.ts';
 import { HARM_GUARDS } from './lists/harm.ts';
+import { HEALTH } from './lists/health.ts';
 import { NOTICES } from './lists/notices.ts';
 import { PACKAGES } from './lists/packages.ts';
 import { PERMISSIONS } from './lists/permissions.ts';
@@ -46,6 +47,7 @@ const LISTS = {
   roles: ROLES,
   views: VIEWS,
   windows: WINDOWS,
+  health: HEALTH,
   permissions: PERMISSIONS,
   notices: NOTICES,
   fencing: FENCING,

@@ -8,7 +8,7 @@ import { EXIT } from '../exit-codes.ts';
 export function defineHealth(command: Command): void {
   command
     .description(
-      'Asks the daemon at the address in `http.listen` whether it can execute runs. Exits with 0 if it can, and with 1 ' +
+      'Asks the daemon at the address in `http.listen` whether it can do its work, which includes sending mail. Exits with 0 if it can, and with 1 ' +
         'if it cannot or does not answer.',
     )
     .action(async (_: unknown, self: Command) => {

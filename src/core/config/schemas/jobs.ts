@@ -88,7 +88,7 @@ function jobSchema(options: z.ZodType, windows: readonly string[]) {
         .enum(['none', 'last'])
         .default('none')
         .describe(
-          'What to do about scheduled runs that were missed because no daemon was running: `none` skips them, and `last` starts the most recent one late',
+          'What to do about scheduled runs that were missed because no daemon was able to start them: `none` skips them, and `last` starts the most recent one late',
         ),
       longWaitHours: Positive.default(24).describe(
         'Alert the operators once if a run has been waiting for this many hours and it is not known when the wait will end',

@@ -1,7 +1,7 @@
 /** The state of the installation: connections, daemons, configuration, breakers and sessions. It edits no configuration. */
 
-import { joinClauses } from '../../../common/text/sentence.ts';
 import { listBreakers } from '../../actions/breakers.ts';
+import { summarizeTrouble } from '../../health/describe-trouble.ts';
 import { formatOutdated, localDaemons, outdatedDaemons } from '../../installation/daemon-status.ts';
 import { version } from '../../installation/version.ts';
 import { permissionOf } from '../access/identify.ts';
@@ -55,12 +55,9 @@ export async function morePage(visit: Visit): Promise<ConsolePage> {
   };
 }
 
-async function problems({ engine, stateDir, config }: Visit): Promise<HtmlContent> {
+async function problems({ overview, stateDir, config }: Visit): Promise<HtmlContent> {
   const texts = [
-    await engine.redisProblem(),
-    ...(await engine.heldSchedules()).map(({ daemon, why }) =>
-      joinClauses(`The daemon ${daemon} has paused its schedules`, why),
-    ),
+    ...overview.health.faults.map(summarizeTrouble),
     ...localDaemons(stateDir).map(
       ({ reload }) => reload?.error && `The last reload was refused:\n${reload.error}`,
     ),

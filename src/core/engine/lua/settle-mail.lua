@@ -38,7 +38,7 @@ if args.blocked and not args.isAccepted and (not delay.blockedMs or redis.call('
   -- As in an outage, the try does not count, and the pause doubles.
   note_trouble(args.id, args.blocked.to)
   redis.call('HINCRBY', key('outbox', 'tries'), args.id, -1)
-  args.retryMs = math.min(math.max(now_ms - (delay.blockedMs or now_ms), args.blocked.firstMs), args.blocked.mostMs)
+  args.retryMs = math.min(math.max(now_ms - (delay.blockedMs or now_ms), args.blocked.firstMs), args.blocked.maxMs)
 elseif args.isAccepted then
   redis.call('DEL', trouble)
 elseif not args.closedMs then

@@ -43,15 +43,35 @@ export function unsafeSettings(info: RedisInfo, { volatile }: Tolerance): string
   ].filter((problem) => problem !== false);
 }
 
-/** Why the server refuses writes at the moment. It can still be read. */
-export function storageProblems(info: RedisInfo): string[] {
+/** Why the server refuses writes at the moment. It can still be read. `refusal` is its reply to a write that it refused. */
+export function storageProblems(info: RedisInfo, refusal?: string): string[] {
   const limit = Number(info.maxmemory ?? 0);
-  const used = Number(info.used_memory) - Number(info.mem_not_counted_for_evict ?? 0);
-  return [
-    limit > 0 && used > limit && `it is out of memory; raise maxmemory, which is ${info.maxmemory_human}`,
+  const isFull = (limit > 0 && memoryOf(info).usedBytes > limit) || refusal?.startsWith('OOM ') === true;
+  const problems = [
+    isFull && `it is out of memory; raise maxmemory, which is ${info.maxmemory_human}`,
     info.aof_last_write_status === 'err' &&
       'it cannot write its append-only file; check whether its disk is full',
+    refusal?.startsWith('MISCONF ') === true &&
+      info.rdb_last_bgsave_status === 'err' &&
+      'it refuses writes, because it could not save a snapshot; check its disk and its log',
   ].filter((problem) => problem !== false);
+  const isExplained = refusal === undefined || problems.length > 0 || info.role !== 'master';
+  return isExplained ? problems : [`it refuses writes with "${refusal}"`];
+}
+
+export interface RedisMemory {
+  readonly usedBytes: number;
+  /** `maxmemory`, or without that all the memory that the server can get. Infinite if that is unknown. */
+  readonly limitBytes: number;
+}
+
+/** `cgroupBytes` is the limit of the server's control group, or 0 if there is none or it is unknown. */
+export function memoryOf(info: RedisInfo, cgroupBytes = 0): RedisMemory {
+  const available = [Number(info.total_system_memory), cgroupBytes].filter((bytes) => bytes > 0);
+  return {
+    usedBytes: Number(info.used_memory) - Number(info.mem_not_counted_for_evict ?? 0),
+    limitBytes: Number(info.maxmemory ?? 0) || Math.min(...available),
+  };
 }
 
 function unsupportedProduct(info: RedisInfo): string | undefined {

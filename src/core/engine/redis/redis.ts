@@ -40,8 +40,8 @@ export interface RedisAccess {
   readonly warning: string | undefined;
   /** What was accepted because of `acceptUnsafe`. */
   readonly unsafe: readonly string[];
-  /** Why the server behind one of its connections does not store runs reliably now; undefined if it does. */
-  problemOf(connection: Redis): Promise<string | undefined>;
+  /** Why a server with this INFO does not store runs reliably; undefined if it does. `refusal`: its reply to a refused write. */
+  problemIn(info: RedisInfo, refusal: string | undefined): string | undefined;
   /** Opens a connection, which waits while Redis is down. The caller closes it. */
   connect(): Redis;
   /** Stops reconnecting, and stops the private server if no other process uses it. */
@@ -96,9 +96,8 @@ export async function openRedis(place: RedisPlace): Promise<RedisAccess> {
         : { dir: resolve(place.stateDir, 'redis'), socket, isDurable: !place.volatile },
     warning,
     unsafe,
-    async problemOf(connection) {
-      const info = parseInfo(await connection.info());
-      const problems = [...unmetRequirements(info, place), ...storageProblems(info)];
+    problemIn(info, refusal) {
+      const problems = [...unmetRequirements(info, place), ...storageProblems(info, refusal)];
       return problems.length === 0
         ? undefined
         : joinClauses(`Redis ${name} does not store runs reliably`, ...problems);

@@ -58,6 +58,7 @@ export type ScriptName =
   | 'set-mode'
   | 'signal-parent'
   | 'park-run'
+  | 'post-mails'
   | 'record-orphans'
   | 'release-lease'
   | 'renew-run'

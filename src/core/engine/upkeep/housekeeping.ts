@@ -14,7 +14,7 @@ import { type Deliver, type MailRate, sendDue } from '../outbox.ts';
 import { ClockGuard, NOTEWORTHY_MS } from '../redis/clock-guard.ts';
 import type { RedisTrust } from '../redis/redis-trust.ts';
 import type { CallScript } from '../redis/scripts.ts';
-import { Liveness } from './liveness.ts';
+import { type DaemonState, Liveness } from './liveness.ts';
 import { type HousekeepingTask, type PeriodicTask, PeriodicTasks } from './periodic-tasks.ts';
 import type { Retention } from './retention.ts';
 
@@ -157,14 +157,13 @@ export class Housekeeping {
     await Promise.all([this.#tasks.settled(), this.#companions.settled()]);
   }
 
-  /** Why this process does not do the work of a daemon; undefined if it does. */
-  get unhealthyReason(): string | undefined {
-    const { trust, isLeaving } = this.#options;
-    return this.#liveness.problem({ doubt: trust.doubt, leaving: isLeaving(), held: this.schedulesHeld });
-  }
-
-  get stuckReason(): string | undefined {
-    return this.#hasStarted ? (this.#liveness.runsStuck ?? this.#liveness.schedulesStuck) : undefined;
+  /** Undefined until the tasks have started. */
+  get daemonState(): DaemonState | undefined {
+    const isLeaving = this.#options.isLeaving();
+    if (!this.#hasStarted) return isLeaving ? { isLeaving } : undefined;
+    const { runsStuck, schedulesStuck, overdue } = this.#liveness;
+    const schedulesHeld = this.#options.scheduled ? this.schedulesHeld : undefined;
+    return { isLeaving, runsStuck, schedulesStuck, schedulesHeld, overdue };
   }
 
   /** Why schedules are paused in this process; undefined if they are not. */

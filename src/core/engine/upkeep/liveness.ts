@@ -1,4 +1,4 @@
-/** Checks whether this daemon is doing its work, and gives the reason if it is not. */
+/** Notices when the periodic tasks of this daemon stop doing their work. */
 
 export interface LivenessOptions {
   /** The reconciler counts as stuck if it has not finished for this long, in ms. */
@@ -9,13 +9,14 @@ export interface LivenessOptions {
   readonly dueMs: number;
 }
 
-/** State that only the caller knows. */
-interface DaemonState {
-  /** Why nothing is started. */
-  readonly doubt: string | undefined;
-  readonly leaving: boolean;
-  /** Why schedules are paused. */
-  readonly held: string | undefined;
+/** How the periodic tasks of a daemon are doing. Each text says why one is not doing its work. */
+export interface DaemonState {
+  readonly isLeaving: boolean;
+  readonly runsStuck?: string | undefined;
+  readonly schedulesStuck?: string | undefined;
+  readonly schedulesHeld?: string | undefined;
+  /** A run that has been due for too long, although this process has a free worker. */
+  readonly overdue?: { readonly run: string; readonly forMs: number } | undefined;
 }
 
 export class Liveness {
@@ -43,7 +44,7 @@ export class Liveness {
   get runsStuck(): string | undefined {
     const { reconcileWithinMs } = this.#options;
     if (!isOlderThan(this.#reconciledAt, reconcileWithinMs)) return undefined;
-    return `the open runs have not been checked for ${reconcileWithinMs / 1000} s: Redis is down, or this daemon is stuck`;
+    return `the open runs have not been checked for ${reconcileWithinMs / 1000} s`;
   }
 
   get schedulesStuck(): string | undefined {
@@ -52,17 +53,10 @@ export class Liveness {
     return `the schedules have not been checked for ${tickWithinMs / 1000} s`;
   }
 
-  /** Why this process does not do its work; undefined if it does. */
-  problem({ doubt, leaving, held }: DaemonState): string | undefined {
-    const { tickWithinMs, dueMs } = this.#options;
-    if (leaving) return 'this daemon is shutting down and handing over its runs';
-    if (doubt !== undefined) return doubt;
-    if (this.runsStuck !== undefined) return this.runsStuck;
-    if (tickWithinMs !== undefined && held !== undefined) return `schedules are paused: ${held}`;
-    if (this.schedulesStuck !== undefined) return this.schedulesStuck;
-    if (this.#overdue !== undefined && this.#overdue.forMs > dueMs)
-      return `${this.#overdue.run} has been waiting for a worker for ${Math.round(this.#overdue.forMs / 1000)} s`;
-    return undefined;
+  get overdue(): DaemonState['overdue'] {
+    return this.#overdue !== undefined && this.#overdue.forMs > this.#options.dueMs
+      ? this.#overdue
+      : undefined;
   }
 }
 

@@ -1,6 +1,7 @@
 /** Runs periodic tasks of a daemon, independently of runs. */
 import { messageOf } from '../../../common/errors.ts';
 import type { Log } from '../job.ts';
+import { withoutRepeats } from '../without-repeats.ts';
 
 /** A task that never runs twice at the same time. */
 export interface HousekeepingTask {
@@ -23,7 +24,7 @@ export class PeriodicTasks {
 
   constructor(tasks: readonly PeriodicTask[], log: Log) {
     this.#tasks = tasks;
-    this.#log = log;
+    this.#log = withoutRepeats(log);
   }
 
   /** Runs each task now, and then at its interval. */

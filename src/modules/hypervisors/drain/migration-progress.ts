@@ -3,7 +3,7 @@
  * meanwhile, so disk and memory are followed separately.
  */
 
-import { formatDuration } from '../../../common/format.ts';
+import { formatBytes, formatDuration } from '../../../common/format.ts';
 import type { CopyProgress, MigrationProgress } from '../../openstack/fleet/cloud.ts';
 
 /**
@@ -168,12 +168,4 @@ export function amountSent({ sent }: ProgressHistory): { mb: number; seconds: nu
   if (sent === undefined || sent.last.atMs <= sent.first.atMs) return undefined;
   const { first, last } = sent;
   return { mb: (last.bytes - first.bytes) / 1024 ** 2, seconds: (last.atMs - first.atMs) / 1000 };
-}
-
-const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
-
-function formatBytes(bytes: number): string {
-  const power = Math.min(UNITS.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  const amount = bytes / 1024 ** power;
-  return `${amount < 10 && power > 0 ? amount.toFixed(1) : Math.round(amount)} ${UNITS[power]}`;
 }

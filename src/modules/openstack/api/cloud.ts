@@ -6,6 +6,7 @@ import { listActions, readWhyActionFailed } from './actions.ts';
 import { readAgents } from './agents.ts';
 import { openAttachments } from './attachments.ts';
 import { listCandidates } from './candidates.ts';
+import { readCredentialExpiry } from './credential-expiry.ts';
 import { listDevices } from './devices.ts';
 import { mayHaveEncryptedVolume } from './encrypted-volumes.ts';
 import { OpenStackError } from './error.ts';
@@ -80,6 +81,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
   return {
     ...fleetReader,
     hypervisors: async () => (await readNodes(session, await needServices(session))).hypervisors,
+    credentialExpiry: () => readCredentialExpiry(session),
     serverGroups: () => listServerGroups(session),
 
     async hypervisorNames(part) {

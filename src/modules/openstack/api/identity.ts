@@ -39,7 +39,10 @@ export const Token = z.object({
     expires_at: z.iso.datetime(),
     catalog: Catalog,
     project: z.object({ id: z.string() }).optional(),
-    user: z.object({ id: z.string() }).optional(),
+    user: z
+      .object({ id: z.string(), name: z.string().optional(), password_expires_at: z.string().nullish() })
+      .optional(),
+    application_credential: z.object({ id: z.string(), name: z.string() }).optional(),
     roles: z.array(z.object({ name: z.string() })).default([]),
   }),
 });

@@ -22,7 +22,7 @@ import {
 import { openRequester, parseResponse } from './request-with-retry.ts';
 import { TIMING } from './retry.ts';
 import type { OpenStackSettings } from './settings/settings.ts';
-import { type KeystoneLogin, openTokenCache } from './token-cache.ts';
+import { type KeystoneIdentity, type KeystoneLogin, openTokenCache } from './token-cache.ts';
 
 const NAMES: Record<ServiceType, string> = {
   compute: 'Nova',
@@ -63,6 +63,7 @@ export interface Session {
   <T>(call: ServiceCall, schema: z.ZodType<T>): Promise<T>;
   /** Keystone's id of the authenticated user; undefined if Keystone does not return it. */
   userId(): Promise<string | undefined>;
+  identity(): Promise<KeystoneIdentity>;
   /** Whether the user has one of the roles in config/policy, and not the admin role. */
   isRestricted(): Promise<boolean>;
   /** Whether an endpoint of the service is configured or in the catalog. */
@@ -102,6 +103,7 @@ export function openSession(
   return Object.assign(session, {
     novaTime: () => (typeof novaDate === 'string' && Date.parse(novaDate)) || Date.now(),
     userId: async () => (await currentLogin()).userId,
+    identity: () => currentLogin(),
     async isRestricted() {
       const { roles } = await currentLogin();
       return !roles.includes('admin') && roles.some((role) => RESTRICTED_ROLES.has(role));

@@ -6,11 +6,19 @@ import { authRequest, Token, usableForMigrationsMs, usableMs } from './identity.
 import { parseResponse, type Send } from './request-with-retry.ts';
 import type { OpenStackSettings } from './settings/settings.ts';
 
-export interface KeystoneLogin {
+/** Who has logged in, and how. */
+export interface KeystoneIdentity {
+  readonly userId: string | undefined;
+  readonly userName: string | undefined;
+  /** As Keystone writes it. Absent if the password does not expire. */
+  readonly passwordExpiresAt: string | null | undefined;
+  readonly applicationCredential: { readonly id: string; readonly name: string } | undefined;
+}
+
+export interface KeystoneLogin extends KeystoneIdentity {
   readonly token: string;
   readonly catalog: Catalog;
   readonly projectId: string | undefined;
-  readonly userId: string | undefined;
   readonly roles: readonly string[];
   /** In ms since 1970, by the local clock. */
   readonly renewAt: number;
@@ -65,6 +73,9 @@ async function signIn(settings: OpenStackSettings, send: Send, answerMs: number)
     catalog: token.catalog,
     projectId: token.project?.id,
     userId: token.user?.id,
+    userName: token.user?.name,
+    passwordExpiresAt: token.user?.password_expires_at,
+    applicationCredential: token.application_credential,
     roles: token.roles.map((role) => role.name.toLowerCase()),
     renewAt: Date.now() + usableMs(token),
     renewForMigrationsAt: Date.now() + usableForMigrationsMs(token),

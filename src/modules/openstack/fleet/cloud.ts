@@ -4,6 +4,7 @@
  * Terms are those of the Compute API. Hypervisors are identified by their hypervisor hostname. Where Nova expects the
  * compute service's `host` instead, the client translates.
  */
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { HostServices } from './host-services.ts';
 import type { NetworkTopology } from './network.ts';
 
@@ -275,6 +276,13 @@ export type Owner = {
 /** The fields of a server that determine its owner. */
 export type OwnershipKeys = Pick<Server, 'id' | 'projectId' | 'userId' | 'metadata'>;
 
+export interface CredentialExpiry {
+  readonly kind: 'password' | 'application credential';
+  /** The name of the user, or of the application credential. */
+  readonly name: string;
+  readonly at: EpochMs;
+}
+
 /**
  * The cloud as jobs see it. Implemented by the OpenStack client and by the simulator.
  *
@@ -297,6 +305,8 @@ export interface Cloud extends HostServices {
   trackedFleet(fresh?: readonly string[]): Promise<Fleet>;
   /** The servers of `trackedFleet`, as `allServers` has them. Lists nothing else, so the cost is that of the changes. */
   trackedServers(): Promise<readonly TrackedServer[]>;
+  /** When the login stops working. Undefined if it does not expire, or if Keystone does not reveal that. */
+  credentialExpiry(): Promise<CredentialExpiry | undefined>;
   /** All hypervisors with their capacity. Lists no servers. Errors as for `fleet`. */
   hypervisors(): Promise<readonly Hypervisor[]>;
   /** The names of all hypervisors, or of those whose name contains `part`. Asks only Nova. Errors as for `fleet`. */

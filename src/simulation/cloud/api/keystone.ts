@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { isMapping } from '../../../common/is-mapping.ts';
-import type { Project, User } from '../state.ts';
+import type { ApplicationCredential, Project, User } from '../state.ts';
 import type { World } from '../world.ts';
 import {
   dispatch,
@@ -18,6 +18,12 @@ export interface KeystoneToken {
   readonly user: User;
   readonly project: Project;
   readonly expiresAt: number;
+}
+
+interface Login {
+  readonly user: User;
+  readonly project: Project;
+  readonly credential?: ApplicationCredential;
 }
 
 export interface Keystone {
@@ -52,6 +58,7 @@ export function openKeystone(world: World): Keystone {
       /^\/v3\/users\/([^/]+)$/,
       (ask, id = '') => one(ask, 'user', showUser(users.find((u) => u.id === id))),
     ],
+    ['GET', /^\/v3\/users\/([^/]+)\/application_credentials\/([^/]+)$/, showCredential],
     ['GET', /^\/v3\/role_assignments$/, listRoles],
   ];
 
@@ -65,22 +72,31 @@ export function openKeystone(world: World): Keystone {
     const auth = fieldsOf(ask.body, 'auth');
     if (!isMapping(ask.body['auth']))
       throw refused(400, 'Bad Request', 'Expecting to find auth in request body.');
-    const named = fieldsOf(fieldsOf(fieldsOf(auth, 'identity'), 'password'), 'user');
-    const user = users.find((each) => isMeant(each, named));
-    if (user === undefined || named['password'] !== user.password) throw unauthorized();
-    const scope = fieldsOf(fieldsOf(auth, 'scope'), 'project');
-    const project = projects.find((each) => isMeant(each, scope));
-    if (project === undefined || (project.id !== user.projectId && user.role !== 'admin'))
-      throw unauthorized();
+    const identity = fieldsOf(auth, 'identity');
+    const { user, project, credential } = isMapping(identity['application_credential'])
+      ? byApplicationCredential(identity['application_credential'])
+      : byPassword(
+          fieldsOf(fieldsOf(identity, 'password'), 'user'),
+          fieldsOf(fieldsOf(auth, 'scope'), 'project'),
+        );
 
     // Not seeded: the number of logins must not influence the simulation.
     const id = `gAAAAA${randomBytes(32).toString('base64url')}`;
-    const token: KeystoneToken = { user, project, expiresAt: world.now + world.state.pace.tokenMs };
+    const expiresAt = Math.min(world.now + world.state.pace.tokenMs, credential?.expiresAt ?? Infinity);
+    const token: KeystoneToken = { user, project, expiresAt };
     tokens.set(id, token);
     const body = {
       token: {
-        methods: ['password'],
-        user: { domain: DOMAIN, id: user.id, name: user.name, password_expires_at: null },
+        methods: [credential === undefined ? 'password' : 'application_credential'],
+        ...(credential && {
+          application_credential: { id: credential.id, name: credential.name, restricted: true },
+        }),
+        user: {
+          domain: DOMAIN,
+          id: user.id,
+          name: user.name,
+          password_expires_at: storedTime(user.passwordExpiresAt),
+        },
         audit_ids: [randomBytes(16).toString('base64url')],
         expires_at: keystoneTime(token.expiresAt),
         issued_at: keystoneTime(world.now),
@@ -91,6 +107,57 @@ export function openKeystone(world: World): Keystone {
       },
     };
     return { status: 201, body, headers: { 'x-subject-token': id, vary: 'X-Auth-Token' } };
+  }
+
+  function byPassword(named: JsonFields, scope: JsonFields): Login {
+    const user = users.find((each) => isMeant(each, named));
+    if (user === undefined || named['password'] !== user.password) throw unauthorized();
+    if ((user.passwordExpiresAt ?? Infinity) <= world.now)
+      throw refused(
+        401,
+        'Unauthorized',
+        `The password is expired and needs to be changed for user: ${user.id}.`,
+      );
+    const project = projects.find((each) => isMeant(each, scope));
+    if (project === undefined || (project.id !== user.projectId && user.role !== 'admin'))
+      throw unauthorized();
+    return { user, project };
+  }
+
+  /** The expiry of the user's password does not matter here. */
+  function byApplicationCredential(named: JsonFields): Login {
+    const candidates =
+      named['id'] === undefined ? users.filter((each) => isMeant(each, fieldsOf(named, 'user'))) : users;
+    for (const user of candidates) {
+      const credential = user.applicationCredentials?.find((each) => isMeant(each, named));
+      const project = projectOf(user);
+      if (credential === undefined || project === undefined) continue;
+      if (credential.secret !== named['secret'] || (credential.expiresAt ?? Infinity) <= world.now)
+        throw unauthorized();
+      return { user, project, credential };
+    }
+    throw noSuchCredential(String(named['id'] ?? named['name']));
+  }
+
+  function showCredential(ask: ServiceRequest, userId = '', id = ''): ServiceResponse {
+    const { user: caller } = check(ask);
+    if (caller.id !== userId && caller.role !== 'admin')
+      throw refused(
+        403,
+        'Forbidden',
+        'You are not authorized to perform the requested action: identity:get_application_credential.',
+      );
+    const user = users.find((each) => each.id === userId);
+    const credential = user?.applicationCredentials?.find((each) => each.id === id);
+    if (user === undefined || credential === undefined) throw noSuchCredential(id);
+    const shown = {
+      id,
+      name: credential.name,
+      project_id: user.projectId,
+      expires_at: storedTime(credential.expiresAt),
+      unrestricted: false,
+    };
+    return { status: 200, body: { application_credential: shown } };
   }
 
   function signedIn(ask: ServiceRequest, body: () => object): ServiceResponse {
@@ -198,7 +265,7 @@ function showUser(user: User | undefined): object | undefined {
       default_project_id: user.projectId,
       domain_id: 'default',
       enabled: true,
-      password_expires_at: null,
+      password_expires_at: storedTime(user.passwordExpiresAt),
       options: {},
     }
   );
@@ -217,6 +284,15 @@ function fieldsOf(fields: JsonFields, key: string): JsonFields {
 /** `2026-11-21T10:11:19.000000Z` */
 function keystoneTime(at: number): string {
   return new Date(at).toISOString().replace('Z', '000Z');
+}
+
+/** Times from Keystone's database have no time zone: `2026-11-21T10:11:19.000000`. */
+function storedTime(at: number | undefined): string | null {
+  return at === undefined ? null : keystoneTime(at).slice(0, -1);
+}
+
+function noSuchCredential(id: string): ErrorResponse {
+  return refused(404, 'Not Found', `Could not find Application Credential: ${id}.`);
 }
 
 function unauthorized(): ErrorResponse {

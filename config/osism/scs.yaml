@@ -6,20 +6,34 @@
 before:
   - read the OSISM release notes, and rehearse the upgrade on a test cloud
   - set manager_version in environments/manager/configuration.yml, run `make sync`, then commit and push
+  - make sure that the manager has python3-venv and can reach PyPI and GitHub, from which run.sh installs Ansible
   - remove tags from environments/kolla/images.yml that you set for fixes which the new release includes
 
 pullFirst: true
 
 commands:
   # Updates the repository on the manager, upgrades the manager to manager_version, and waits for its workers to respond.
+  # Outside its container, run.sh prompts for the vault password unless .vault_pass is in its own folder, so a link to that
+  # file exists while it runs.
   - name: configuration
     operatorUser: true
-    run: [sh, -c, "cd /opt/configuration/environments/manager && ./run.sh configuration"]
+    run:
+      - sh
+      - -ec
+      - &run-sh >-
+        cd /opt/configuration/environments/manager;
+        if [ -e ../.vault_pass ] && [ ! -e .vault_pass ]; then ln -sf ../.vault_pass .; trap "rm -f .vault_pass" EXIT; fi;
+        ./run.sh $0
+      - configuration
   - name: manager
     operatorUser: true
-    run: [sh, -c, "cd /opt/configuration/environments/manager && ./run.sh manager"]
+    run: [sh, -ec, *run-sh, manager]
     felt: "operators: the osism command and the manager's web interfaces are unavailable for a few minutes"
-  - { name: docker, operatorUser: true, run: [osism, update, docker], felt: "operators: containers on the manager may restart" }
+  # Docker cannot be restarted from within a container.
+  - name: docker
+    operatorUser: true
+    run: [env, SEED_CONTAINER=false, sh, -ec, *run-sh, docker]
+    felt: "operators: containers on the manager may restart"
   - name: workers
     run: [timeout, "600", sh, -c, "until osism get tasks; do sleep 5; done"]
   # Gives the vault password to the new workers. The file .vault_pass contains the password, or is a script that prints it.

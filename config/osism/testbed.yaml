@@ -10,12 +10,21 @@ before:
 pullFirst: true
 
 commands:
+  # Outside its container, run.sh prompts for the vault password unless .vault_pass is in its own folder, so a link to that
+  # file exists while it runs.
   - name: configuration
     operatorUser: true
-    run: [sh, -c, "cd /opt/configuration/environments/manager && ./run.sh configuration"]
+    run:
+      - sh
+      - -ec
+      - &run-sh >-
+        cd /opt/configuration/environments/manager;
+        if [ -e ../.vault_pass ] && [ ! -e .vault_pass ]; then ln -sf ../.vault_pass .; trap "rm -f .vault_pass" EXIT; fi;
+        ./run.sh $0
+      - configuration
   - name: manager
     operatorUser: true
-    run: [sh, -c, "cd /opt/configuration/environments/manager && ./run.sh manager"]
+    run: [sh, -ec, *run-sh, manager]
     felt: "operators: the osism command and the manager's web interfaces are unavailable for a few minutes"
   - name: workers
     run: [timeout, "600", sh, -c, "until osism get tasks; do sleep 5; done"]

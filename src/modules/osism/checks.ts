@@ -8,7 +8,7 @@ import { formatList } from '../../common/format.ts';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
 import { whyNotFixed, whyPinned } from './fix.ts';
 import type { OsismCommand } from './osism.ts';
-import { asOperator, findRelease, REPOSITORY, type Survey } from './survey.ts';
+import { asOperator, findRelease, REPOSITORY, type Survey, type VaultPassword } from './survey.ts';
 
 export interface Comparison {
   /** Reasons not to start. */
@@ -71,6 +71,15 @@ export function dependsOnQueues({ name, when }: OsismCommand): boolean {
   return name === 'upgrade rabbitmq' || when === 'rabbitmq-migration';
 }
 
+/** These commands run outside OSISM's workers, so they cannot use the password that the workers hold. */
+export function needsVaultPassword(command: OsismCommand): boolean {
+  return usesPasswordFile(command) || /\brun\.sh\b|\bosism update\b/.test(command.argv.join(' '));
+}
+
+function usesPasswordFile({ argv }: OsismCommand): boolean {
+  return argv.some((word) => word.includes('.vault_pass'));
+}
+
 /**
  * The play `configuration` updates the repository, and a program that is not a play may do anything. A command with a
  * condition never counts, because its condition has to be evaluated on a current survey.
@@ -81,24 +90,46 @@ function mayChangeManager({ role, when }: OsismCommand): boolean {
   return !isPlay || role === 'configuration';
 }
 
-function whyNoAccess(
-  { operatorUser, argv }: OsismCommand,
-  { account, repository }: Survey,
-): string | undefined {
+function whyNoAccess(command: OsismCommand, { account, vault }: Survey): string | undefined {
+  const { operatorUser } = command;
   const canActAsOperator = account?.user === account?.operator || account?.maySudo;
   if (operatorUser && account === undefined)
     return `${NO_REPOSITORY}, so Nightshift cannot determine OSISM's operator user`;
   if (operatorUser && account !== undefined && !canActAsOperator)
     return `only the user ${account.operator} can update the manager. Add \`${account.user} ALL=(${account.operator}) NOPASSWD: ALL\` to the sudoers file on the manager`;
-  if (repository?.lacksVaultPassword && argv.some((word) => word.includes('.vault_pass')))
-    return `your secrets are encrypted, but ${REPOSITORY}/environments/.vault_pass is missing. Create this file with the vault password, or as a script that prints the password`;
+  return usesPasswordFile(command) && vault !== undefined ? whyNotDecrypted(vault) : undefined;
+}
+
+function whyNotDecrypted({ kind, file }: VaultPassword): string | undefined {
+  const path = `${REPOSITORY}/environments/${file}`;
+  if (kind === 'missing')
+    return `your secrets are encrypted, but ${path} is missing. Create this file with the vault password, or as a script that prints the password`;
+  if (kind === 'unreadable')
+    return `${path} gave no vault password. Make sure that OSISM's operator user can read it, or can run it if it is executable`;
+  if (kind === 'rejected')
+    return `the vault password from ${path} does not decrypt your secrets.yml files. Correct that password`;
   return undefined;
+}
+
+function checkVaultPassword(command: OsismCommand, { vault }: Survey): PlayCheck | undefined {
+  if (!needsVaultPassword(command) || vault?.kind === 'unneeded') return undefined;
+  if (!usesPasswordFile(command))
+    return {
+      unchecked: `how the command ${command.name} gets the vault password. If it would prompt for it, replace the command with the one in config/osism/scs.yaml`,
+    };
+  return vault === undefined
+    ? {
+        unchecked:
+          'whether the vault password is right: `ansible-vault` gave no result in the container osism-ansible',
+      }
+    : undefined;
 }
 
 /** Returns the first finding. Each check returns undefined if it has found nothing. */
 function checkCommand(command: OsismCommand, survey: Survey): PlayCheck {
   return (
     checkCondition(command, survey) ??
+    checkVaultPassword(command, survey) ??
     checkFixedTagsAreSet(command, survey) ??
     checkNoTagPinsOldRelease(command, survey) ??
     (command.name === 'upgrade rabbitmq' ? checkQueues(survey) : undefined) ??

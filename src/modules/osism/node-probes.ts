@@ -44,7 +44,8 @@ const RUN_ANSIBLE = `[ -e ${REPOSITORY}/environments/.vault_pass ] || export VAU
 /** The command for the manager that runs a probe on the nodes. `limit` may be quoted for OSISM's workers. */
 export function onNodes(probe: string, limit = 'all'): readonly string[] {
   const hosts = ['generic', '-l', limit.replace(/^(['"])(.*)\1$/, '$2'), '--forks', '50'];
-  const task = ['-m', 'shell', '-a', `{% raw %}${probe}\n{% endraw %}`];
+  // Newer versions of Ansible read an argument that begins and ends with a brace as JSON, hence the space.
+  const task = ['-m', 'shell', '-a', ` {% raw %}${probe}\n{% endraw %}`];
   return ['docker', 'exec', 'osism-ansible', 'sh', '-c', RUN_ANSIBLE, 'nodes', ...hosts, ...task];
 }
 

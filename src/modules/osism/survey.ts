@@ -15,7 +15,17 @@ export interface Survey {
   readonly tags: Readonly<Record<string, string>> | undefined;
   /** The state of the migration, as reported by `osism migrate rabbitmq3to4 check`. */
   readonly migration: 'REQUIRED' | 'IN PROGRESS' | 'NOT required' | undefined;
+  /** Only checked if a command needs the password. */
+  readonly vault: VaultPassword | undefined;
 }
+
+/** `unneeded`: no secrets are encrypted. `file` is the password file at fault, relative to `environments`. */
+export interface VaultPassword {
+  readonly kind: (typeof VAULT_RESULTS)[number];
+  readonly file?: string;
+}
+
+const VAULT_RESULTS = ['unneeded', 'accepted', 'missing', 'unreadable', 'rejected'] as const;
 
 interface Account {
   readonly user: string;
@@ -27,7 +37,6 @@ interface Repository {
   /** The site's own plays, as `custom/pull-images`. */
   readonly plays: readonly string[];
   readonly settings: Readonly<Record<string, string>>;
-  readonly lacksVaultPassword: boolean;
 }
 
 /** Prints the SSH user, the owner of the repository, and `sudo` if the first has to and may act as the second. */
@@ -36,15 +45,39 @@ user=$(id -un) && operator=$(stat -Lc %U ${REPOSITORY}) || exit
 [ "$user" != "$operator" ] && sudo -n -u "$operator" true && how=sudo
 echo "$user $operator $how"`;
 
-/** Prints the site's playbooks, whether the vault password is missing, and a few settings. It prints no secrets. */
+/** Prints the site's playbooks and a few settings. It prints no secrets. */
 export const REPOSITORY_PROBE = `
 cd ${REPOSITORY}/environments || exit
 ls */playbook-*.yml
-grep -qs ANSIBLE_VAULT secrets.yml */secrets.yml && [ ! -e .vault_pass ] && echo 'no vault password'
 for file in configuration.yml manager/configuration.yml infrastructure/configuration.yml kolla/configuration.yml; do
   [ ! -e $file ] || sed -nE '/^(traefik_enable|netbox_enable|om_(rpc|notify)_vhost|om_enable_rabbitmq_quorum_queues):/p' $file || exit
   echo
 done`;
+
+/**
+ * Prints a `VaultPassword`, after the manager's Ansible has tried to decrypt the secrets with each password file that
+ * run.sh may use. The password is passed through a pipe, and neither it nor a secret is printed.
+ */
+export const VAULT_PROBE = `
+cd ${REPOSITORY}/environments || exit
+grep -qs ANSIBLE_VAULT secrets.yml */secrets.yml || exec echo unneeded
+[ -e .vault_pass ] || exec echo missing .vault_pass
+encrypted=$(for name in . manager infrastructure kolla; do grep -ls '^.ANSIBLE_VAULT' $PWD/$name/secrets.yml; done)
+[ -n "$encrypted" ] || exit
+for file in .vault_pass manager/.vault_pass; do
+  [ -e $file ] || continue
+  password=$(if [ -x $file ]; then ./$file; else cat $file; fi 2>/dev/null) && [ -n "$password" ] || exec echo unreadable $file
+  error=$(printf %s "$password" |
+    docker exec -i osism-ansible ansible-vault view --vault-password-file /bin/cat $encrypted 2>&1 >/dev/null) && continue
+  case $error in *'Decryption failed'*) exec echo rejected $file ;; *) exit 1 ;; esac
+done
+echo accepted`;
+
+export function parseVaultPassword(output: string): VaultPassword | undefined {
+  const [word, file] = output.trim().split(' ');
+  const kind = VAULT_RESULTS.find((result) => result === word);
+  return kind && { kind, file };
+}
 
 export function parseAccount(output: string): Account | undefined {
   const [user, operator, how] = output.trim().split(' ');
@@ -62,7 +95,6 @@ export function parseRepository(output: string): Repository {
       ([, folder, play]) => `${folder}/${play}`,
     ),
     settings: Object.fromEntries(parseScalars(output)),
-    lacksVaultPassword: /^no vault password$/m.test(output),
   };
 }
 

@@ -3,7 +3,13 @@ import { expect, it } from 'vitest';
 import { compare, prepare } from '../../../src/modules/osism/checks.ts';
 import { formatTags, parseFixedTags, whyNotFixed } from '../../../src/modules/osism/fix.ts';
 import { buildCommand } from '../../../src/modules/osism/osism.ts';
-import { parseAccount, parseRepository, parseTags, type Survey } from '../../../src/modules/osism/survey.ts';
+import {
+  parseAccount,
+  parseRepository,
+  parseTags,
+  parseVaultPassword,
+  type Survey,
+} from '../../../src/modules/osism/survey.ts';
 
 const SURVEY: Survey = {
   versions: ['kolla-ansible 10.0.0 (2025.1)'],
@@ -12,12 +18,15 @@ const SURVEY: Survey = {
   repository: parseRepository('custom/playbook-own.yml\n'),
   tags: {},
   migration: 'REQUIRED',
+  vault: { kind: 'unneeded' },
 };
 const site = (text: string) => ({ repository: parseRepository(text) });
 const VHOSTS = site('om_rpc_vhost: openstack\nom_notify_vhost: "openstack" # new\n');
 const RABBITMQ = { apply: 'rabbitmq', action: 'upgrade' } as const;
 const MIGRATE = { apply: 'nova', when: 'rabbitmq-migration' } as const;
 const MANAGER = { name: 'manager', run: ['./run.sh'], operatorUser: true };
+const VAULT = { name: 'vault', run: ['cat', '.vault_pass'] };
+const vault = (text: string) => ({ vault: parseVaultPassword(text) });
 
 it.each<[Parameters<typeof buildCommand>[0], Partial<Survey>, Record<string, string>]>([
   [{ apply: 'nova' }, {}, {}],
@@ -41,7 +50,15 @@ it.each<[Parameters<typeof buildCommand>[0], Partial<Survey>, Record<string, str
   [MIGRATE, { ...VHOSTS, migration: undefined }, { problems: 'cannot be evaluated' }],
   [MIGRATE, site('om_rpc_vhost: openstack'), { problems: 'only partly configured' }],
   [MANAGER, { account: parseAccount('nightshift dragon \n') }, { problems: 'nightshift ALL=(dragon)' }],
-  [{ name: 'vault', run: ['cat', '.vault_pass'] }, site('no vault password'), { problems: 'is missing' }],
+  [VAULT, vault('unneeded\n'), {}],
+  [VAULT, vault('accepted\n'), {}],
+  [VAULT, vault('missing .vault_pass\n'), { problems: 'environments/.vault_pass is missing' }],
+  [VAULT, vault('unreadable .vault_pass\n'), { problems: 'gave no vault password' }],
+  [VAULT, vault('rejected manager/.vault_pass\n'), { problems: 'manager/.vault_pass does not decrypt' }],
+  [VAULT, vault(''), { unchecked: 'whether the vault password is right' }],
+  [MANAGER, vault('accepted\n'), { unchecked: 'how the command manager gets the vault password' }],
+  [{ name: 'docker', run: ['osism', 'update', 'docker'] }, vault('accepted\n'), { unchecked: 'docker gets' }],
+  [{ apply: 'nova' }, vault('rejected .vault_pass\n'), {}],
 ])(
   'the command %j is checked against the roles and settings of the OSISM manager (case %#)',
   (command, survey, found) => {

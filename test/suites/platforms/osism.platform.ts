@@ -1,5 +1,5 @@
 /** The whole default sequence from OSISM 9 to 10, over a real sshd, against recorded output of `osism`. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { readOsismSequence } from '../../../src/modules/osism/clients/read-osism-sequence.ts';
@@ -8,8 +8,6 @@ import { OsismManager } from '../../modules/osism/support/osism-manager.ts';
 import { openTestBed } from '../../support/engine.ts';
 
 const PASSWORD = 'correct $horse';
-const RUN_SH = `#!/bin/sh
-cd "$HOME/state" && sed -i 's/9.5.0/10.0.0/; s/2024.2/2025.1/' versions && echo required >queues`;
 
 it.each([
   ['a file', `${PASSWORD}\n`],
@@ -22,8 +20,8 @@ it.each([
       manager.close();
       await testBed.close();
     });
-    manager.configure('manager/run.sh', RUN_SH);
-    manager.configure('kolla/secrets.yml', '$ANSIBLE_VAULT;1.1;AES256\n');
+    manager.prepareUpgrade('10.1.0', PASSWORD);
+    writeFileSync(join(manager.sshd.dir, 'state/queues'), 'required');
     manager.configure('infrastructure/configuration.yml', 'traefik_enable: true');
     const engine = await engineOn(testBed, manager, {
       osism: { manager: 'manager1', sequence: readOsismSequence },
@@ -39,7 +37,13 @@ it.each([
 
     manager.configure('.vault_pass', vaultPass);
     expect((await resume()).error).toContain('RabbitMQ has only classic queues');
-    expect(manager.told).toEqual(['update docker', 'set vault password', 'reconciler sync']);
+    expect(manager.told).toEqual([
+      'run.sh configuration',
+      'run.sh manager',
+      'run.sh docker',
+      'set vault password',
+      'reconciler sync',
+    ]);
 
     manager.configure('kolla/configuration.yml', 'om_rpc_vhost: openstack\nom_notify_vhost: openstack\n');
     const run = await resume();

@@ -2,7 +2,7 @@
 import { PermanentError } from '../../../common/errors.ts';
 import type { Context } from '../../../core/context.ts';
 import { type CommandOptions, type CommandResult, lastWords } from '../../../core/hosts/host.ts';
-import { dependsOnQueues } from '../checks.ts';
+import { dependsOnQueues, needsVaultPassword } from '../checks.ts';
 import { type NodeAnswers, onNodes, parseNodeAnswers } from '../node-probes.ts';
 import type { OsismCommand, OsismSite } from '../osism.ts';
 import { parseNames, parseVersions } from '../output.ts';
@@ -13,9 +13,11 @@ import {
   parseMigration,
   parseRepository,
   parseTags,
+  parseVaultPassword,
   REPOSITORY,
   REPOSITORY_PROBE,
   type Survey,
+  VAULT_PROBE,
 } from '../survey.ts';
 
 const QUERY_TIMEOUT_MS = 60_000;
@@ -49,12 +51,23 @@ export class ManagerQuery {
       this.#read(['sh', '-c', ACCOUNT_PROBE], parseAccount),
       this.#read(['osism', 'apply'], parseNames),
     ]);
-    const [repository, tags, migration] = await Promise.all([
+    const [repository, tags, migration, vault] = await Promise.all([
       this.#read(asOperator(account, ['sh', '-c', REPOSITORY_PROBE]), parseRepository),
       this.#read(asOperator(account, ['cat', `${REPOSITORY}/environments/kolla/images.yml`]), parseTags),
       commands.some(dependsOnQueues) ? this.#migration() : undefined,
+      commands.some(needsVaultPassword)
+        ? this.#read(asOperator(account, ['sh', '-c', VAULT_PROBE]), parseVaultPassword)
+        : undefined,
     ]);
-    return { versions, account, roles: roles?.length ? roles : undefined, repository, tags, migration };
+    return {
+      versions,
+      account,
+      roles: roles?.length ? roles : undefined,
+      repository,
+      tags,
+      migration,
+      vault,
+    };
   }
 
   async versions(): Promise<readonly string[]> {

@@ -2,7 +2,7 @@
  * An OSISM manager: a real sshd with programs `osism` and `docker` that print recorded output of the real ones. Plays
  * do nothing except record that they were started.
  */
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Host } from '../../../../src/core/hosts/host.ts';
 import { sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
@@ -74,6 +74,9 @@ case "$1 $2" in
   task=$3
   replay wait 1 >&2
   cat "printed/$3"; exit ;;
+'update docker')
+  # Its script reads no password file.
+  [ ! -e password ] || { echo 'ERROR! Attempting to decrypt but no vault secrets found' >&2; exit 1; } ;;
 'set vault')
   cat >vault ;;
 'migrate rabbitmq3to4')
@@ -109,10 +112,34 @@ replay apply 5,8 >&2
 exit 1
 `;
 
+const DECRYPTION_FAILED = 'ERROR! Decryption failed (no vault secrets were found that could decrypt)';
+
+/** From 10.2.0 on, it runs Ansible in a container by default, and only that gets environments/.vault_pass. */
+const runSh = (hasContainer: boolean): string => `#!/bin/sh
+cd "$(dirname "$0")" || exit 70
+state=$HOME/state file=.vault_pass
+if ${hasContainer} && [ "$SEED_CONTAINER" != false ]; then
+  file=../.vault_pass
+  [ $1 != docker ] || { echo 'Docker was restarted under the container' >&2; exit 1; }
+fi
+if [ -e $state/password ]; then
+  [ -e $file ] || { echo 'ERROR! EOFError (ctrl-d) on prompt for (default)' >&2; exit 1; }
+  if [ -x $file ]; then given=$(./$file); else given=$(cat $file); fi
+  [ "$given" = "$(cat $state/password)" ] || { echo '${DECRYPTION_FAILED}' >&2; exit 1; }
+fi
+echo "run.sh $1" >>$state/told
+[ $1 != manager ] || sed -i 's/9.5.0/10.0.0/; s/2024.2/2025.1/' $state/versions`;
+
 const DOCKER = `#!/bin/sh
 cd "$HOME/state" || exit 70
+if [ "$1 $2 $3 $4 $5 $6 $7" = 'exec -i osism-ansible ansible-vault view --vault-password-file /bin/cat' ]; then
+  [ "$(cat)" = "$(cat password)" ] || { echo '${DECRYPTION_FAILED}' >&2; exit 1; }
+  exec echo 'database_password: decrypted'
+fi
 # Ansible's answers from the nodes. hv1 runs every service, and hv2 none.
 if [ "$2" = osism-ansible ]; then
+  for task; do :; done
+  case $task in '{'*'}') echo '[ERROR]: Expecting property name enclosed in double quotes' >&2; exit 4 ;; esac
   echo 'hv1 | CHANGED | rc=0 >>'
   for role in keystone nova cinder glance; do
     newest=$(cut -c1-8 "image-$role" 2>/dev/null || echo old)
@@ -142,10 +169,8 @@ export class OsismManager {
     this.sshd = sshd;
     for (const folder of ['bin', 'state/running', 'state/printed', 'state/plays', 'state/held'])
       mkdirSync(join(sshd.dir, folder), { recursive: true });
-    for (const [name, program] of Object.entries({ osism: OSISM, docker: DOCKER })) {
-      writeFileSync(join(sshd.dir, 'bin', name), program);
-      chmodSync(join(sshd.dir, 'bin', name), 0o755);
-    }
+    this.install('osism', OSISM);
+    this.install('docker', DOCKER);
     this.#keep('versions', readFileSync(join(RECORDINGS, 'versions.txt'), 'utf8'));
     this.configure('kolla/images.yml', '---\n');
     this.#keep('history', '');
@@ -167,11 +192,23 @@ export class OsismManager {
     return existsSync(path) ? readFileSync(path, 'utf8').trimEnd().split('\n') : [];
   }
 
+  install(program: string, script: string): void {
+    writeFileSync(join(this.sshd.dir, 'bin', program), script, { mode: 0o755 });
+  }
+
   /** Writes a file under `environments/` in the configuration repository; a script is made executable. */
   configure(file: string, text: string): void {
     const path = join(this.sshd.dir, 'configuration/environments', file);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
+  }
+
+  /** Adds the run.sh of this release to the repository, and encrypts the secrets as OSISM's generator does. */
+  prepareUpgrade(release: '10.1.0' | '10.2.0', vaultPassword: string): void {
+    this.configure('manager/run.sh', runSh(release === '10.2.0'));
+    for (const folder of ['.', 'manager', 'kolla'])
+      this.configure(`${folder}/secrets.yml`, '$ANSIBLE_VAULT;1.1;AES256\n6162\n');
+    this.#keep('password', vaultPassword);
   }
 
   /** How the play of a role goes from now on; well, if left out. */

@@ -103,6 +103,11 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/osism/checks.ts',
+    ['test/modules/osism/checks.test.ts'],
+    [['an upgrade starts with a wrong vault password', "kind === 'rejected'", 'kind === undefined']],
+  ),
+  ...mutantsOf(
     'src/modules/osism/images.ts',
     ['test/modules/osism/images.test.ts'],
     [
@@ -112,6 +117,11 @@ export const PACKAGES = [
         "['unknown', running.length === 0 ? earlier : []],",
       ],
     ],
+  ),
+  ...mutantsOf(
+    'src/modules/ai-factory/bundles/verify-bundle.ts',
+    ['test/modules/ai-factory/bundles/verify-bundle.test.ts'],
+    [['an unsigned checksum verifies a bundle at every site', ' && sums.trustedHost !== undefined', '']],
   ),
   ...mutantsOf(
     'src/modules/ai-factory/steps/verify-update.ts',

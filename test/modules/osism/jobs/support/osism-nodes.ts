@@ -1,11 +1,11 @@
 /** A cloud for `scale-osism` whose Nova follows what is done on the manager. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Clients } from '../../../../../src/context.ts';
 import type { Fleet } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, server } from '../../../../support/builders.ts';
 import { FakeCloud } from '../../../../support/fake-cloud.ts';
 import type { OsismManager } from '../../support/osism-manager.ts';
+
+type Manager = Pick<OsismManager, 'host' | 'told' | 'install'>;
 
 const OPENSTACK = `#!/bin/sh
 shift 2
@@ -15,12 +15,12 @@ export class ScaledCloud extends FakeCloud {
   /** Whether hv1 still has to be deployed. */
   isNew = false;
   readonly clients: Partial<Clients>;
-  readonly #manager: OsismManager;
+  readonly #manager: Manager;
 
-  constructor(manager: OsismManager) {
+  constructor(manager: Manager) {
     super([hypervisor('hv1'), hypervisor('hv2')], [server('a', 'hv1')]);
     this.#manager = manager;
-    writeFileSync(join(manager.sshd.dir, 'bin/openstack'), OPENSTACK, { mode: 0o755 });
+    manager.install('openstack', OPENSTACK);
     this.clients = {
       cloud: this,
       host: (name) => (name === 'manager1' ? manager.host : this.host(name)),

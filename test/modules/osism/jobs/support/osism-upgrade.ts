@@ -29,7 +29,7 @@ export const ALL = [
 
 export function engineOn(
   testBed: TestBed,
-  manager: OsismManager,
+  manager: Pick<OsismManager, 'host'>,
   more: Partial<Clients> = {},
   deathAt?: (point: DeathPoint) => boolean,
 ): Promise<TestEngine<Clients>> {

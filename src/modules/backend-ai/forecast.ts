@@ -9,8 +9,10 @@ export type HopForecast = {
   readonly python: string | null;
   /** Number of new revisions for each database. */
   readonly revisions: { readonly manager: number; readonly appProxy: number };
-  /** Manual steps that depend on the site. */
+  /** Manual steps that depend on the site or its database. */
   readonly byHand: readonly string[];
+  /** Revisions after which Alembic is started again. Absent in the plans of older versions. */
+  readonly pauses?: readonly string[];
 };
 
 export type PathForecast = {
@@ -21,13 +23,13 @@ export type PathForecast = {
 };
 
 /** `current`: the revision of the database, if it is known. Otherwise it is the newest one of the release `before`. */
-export function countNewRevisions(
+export function listNewRevisions(
   before: ShippedMigrations,
   after: ShippedMigrations,
   current = headsOf(before.revisions)[0]!,
-): number {
+): readonly string[] {
   const had = historyAt(current, before.revisions);
-  return after.revisions.filter(({ id }) => !had.includes(id)).length;
+  return after.revisions.map(({ id }) => id).filter((id) => !had.includes(id));
 }
 
 /** `3 revisions, app proxy 1 revision` */

@@ -5,10 +5,11 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import type { StepScope } from '../../../core/context.ts';
 import type { InstalledPart } from '../backend-ai.ts';
 import { type MigrationPlan, planMigrations } from '../entries.ts';
+import { pausesAmong, repairsBefore } from '../faulty-migrations.ts';
 import {
   changedPython,
-  countNewRevisions,
   type HopForecast,
+  listNewRevisions,
   mayNeedWatcherToken,
   type PathForecast,
 } from '../forecast.ts';
@@ -57,17 +58,20 @@ export async function forecastUpgrades(
   for (const [i, hop] of entries.hops.entries()) {
     const before = await shippedBy(hop.from);
     const after = await shippedBy(hop.to);
+    const added = listNewRevisions(before, after, i === 0 ? current : undefined);
     hops[hop.to] = {
       // For the first upgrade, pip compares with the Python that is installed.
       python: i === 0 ? null : changedPython(before.python, after.python),
       revisions: {
-        manager: countNewRevisions(before, after, i === 0 ? current : undefined),
+        manager: added.length,
         appProxy: appProxy[i]!,
       },
       byHand: [
         ...(replacesWsproxy(components, hop) ? [describeReplacement(appProxyAlembic)] : []),
         ...(hop === needsToken ? [SET_WATCHER_TOKEN] : []),
+        ...repairsBefore(hop, added),
       ],
+      pauses: pausesAmong(added),
     };
   }
   return { entries, forecast: { hops, unreachable } };

@@ -5,7 +5,7 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import type { StepScope } from '../../../core/context.ts';
 import type { InstalledComponent } from '../backend-ai.ts';
 import { type Gap, migrationMethodFor, type ReleaseIndex, whyNotMigratable } from '../database.ts';
-import { countNewRevisions } from '../forecast.ts';
+import { listNewRevisions } from '../forecast.ts';
 import { headsOf } from '../revisions.ts';
 import type { Hop } from '../upgrade-path.ts';
 import { asOwner, type Ctx, partsAt, runLong } from './ask-backend-ai.ts';
@@ -36,7 +36,7 @@ export async function forecastAppProxy(
     const current = i === 0 && database?.kind === 'read' ? database.current : headsOf(before.revisions)[0]!;
     // Throws if this upgrade could not migrate the database.
     await migrationFor(hop, current, shippedBy);
-    counts.push(countNewRevisions(before, await shippedBy(hop.to), current));
+    counts.push(listNewRevisions(before, await shippedBy(hop.to), current).length);
   }
   // A database that no upgrade changes need not be accessible.
   if (database?.kind === 'unreadable' && counts.some((count) => count > 0)) throw database.error;

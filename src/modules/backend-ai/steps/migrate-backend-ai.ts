@@ -63,7 +63,11 @@ export async function assertMigratable(
 }
 
 /** Fails before anything is migrated if the missing revisions cannot be applied. */
-export async function migrate(ctx: Ctx, migration: SchemaMigration): Promise<void> {
+export async function migrate(
+  ctx: Ctx,
+  migration: SchemaMigration,
+  pauses: readonly string[] = [],
+): Promise<void> {
   const { to } = migration.hop;
   const label = `Find the revisions of ${to} that Alembic would skip`;
   const method = await ctx.step(`${to}: see what the database lacks`, { ...LONG_READ, label }, (scope) =>
@@ -72,24 +76,28 @@ export async function migrate(ctx: Ctx, migration: SchemaMigration): Promise<voi
   const { host } = managerOf(ctx);
   const alembic: RunAlembic = ({ key, label }, ...args) =>
     runLong(ctx, `${to}: ${key}`, { label: `${to}: ${label}`, host, argv: asManager(ctx, 'alembic', args) });
-  if (method === null) return upgradeToHead(alembic, undefined);
-  if (typeof method === 'object') return upgradeToHead(alembic, { current: migration.had[0]!, ...method });
+  if (method === null) return upgradeToHead(alembic, undefined, pauses);
+  if (typeof method === 'object')
+    return upgradeToHead(alembic, { current: migration.had[0]!, ...method }, pauses);
   const applyMissing = asManager(ctx, 'backend.ai', ['mgr', 'schema', 'apply-missing-revisions', method]);
   await runLong(ctx, `${to}: migrate the database`, { host, argv: applyMissing });
   // That command also applies all later revisions, but leaves several version marks, which Alembic rejects.
   await alembic(STEPS.stampHead, 'stamp', '--purge', 'head');
 }
 
-/** Applies the revisions of `gap`, which Alembic would skip, and then all after the `current` one. */
+/** Applies the revisions of `gap`, which Alembic would skip, and then all after the `current` one. See `pausesAmong`. */
 export async function upgradeToHead(
   alembic: RunAlembic,
   gap: (Gap & { readonly current: string }) | undefined,
+  pauses: readonly string[] = [],
 ): Promise<void> {
   if (gap !== undefined) {
     await alembic(STEPS.stampBeforeGap, 'stamp', '--purge', gap.after);
     await alembic(STEPS.fillGap, 'upgrade', gap.last);
     await alembic(STEPS.stampOriginal, 'stamp', '--purge', gap.current);
   }
+  for (const id of pauses)
+    await alembic({ key: `migrate up to ${id}`, label: `Migrate the database up to ${id}` }, 'upgrade', id);
   await alembic(STEPS.upgrade, 'upgrade', 'head');
 }
 

@@ -475,6 +475,32 @@ describe('migrating the database', () => {
     expect(cluster.read('db')).toEqual(['r1', 'e9e574a6e22d', 'r3', 'r5']);
   });
 
+  it('starts Alembic again after a revision that commits its transaction', async () => {
+    const revisions = [...OLD, 'e3111d960208', 'r5', 'dec0deba5893'];
+    const cluster = clusterOf({ version: '26.3.3', revisions: OLD }, { version: '26.4.10', revisions });
+
+    const run = await playUpgrade(testBed, cluster, {
+      release: '26.4.10',
+      answers: { 'upgrade to 26.4.10': 'yes' },
+    });
+
+    expect((await run.end()).error).toBeUndefined();
+    expect(cluster.read('db')).toEqual(revisions);
+  });
+
+  it('the plan has the repairs that the faulty migrations of 26.3 and 26.8 need, and no others', async () => {
+    const revisions = [...OLD, '0b1efbb2db84'];
+    const later = ['26.3.0', '26.3.1', '26.7.0', '26.8.0'].map((version) => ({ version, revisions }));
+    const cluster = clusterOf({ version: '26.2.5', revisions: OLD }, ...later);
+
+    const { report } = await (await playUpgrade(testBed, cluster, { release: '26.8.0', ...DRY })).end();
+
+    expect(sectionItems(report, 'manual')).toEqual([
+      expect.stringMatching(/^26\.3\.0: Run this SQL .*`ALTER TABLE sessions /),
+      expect.stringMatching(/^26\.8\.0: Run this SQL .*`ALTER TABLE idle_checkers /),
+    ]);
+  });
+
   it('passes over a release whose package has no migrations, and says so in the plan', async () => {
     const cluster = clusterOf(
       { version: '25.19.2', revisions: OLD },

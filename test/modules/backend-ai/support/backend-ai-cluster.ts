@@ -67,7 +67,8 @@ for word; do
   esac
 done`;
 
-/** \`history.VERSION\` has revisions, the oldest first; \`db\` those that were applied, \`heads\` where alembic takes it to be. */
+/** \`history.VERSION\` has revisions, the oldest first; \`db\` those that were applied, \`heads\` where alembic takes it to be.
+ * Two revisions of 26.4 cannot be applied by the same call, like the real ones. */
 const ALEMBIC = `
 cd "$CLUSTER"
 read -r version <"\${0%/bin/alembic}/backend.ai-manager"
@@ -86,6 +87,8 @@ upgrade*)
   for revision in $(sed "0,/^$heads\\$/d" $history | sed "/^$2\\$/q"); do
     grep -qx $revision db && { echo "DuplicateColumn: $revision" >&2; exit 1; }
     [ ! -e broken.$revision ] || { echo 'sqlalchemy.exc.OperationalError: disk full' >&2; exit 1; }
+    [ $revision != dec0deba5893 ] || [ ! "$committed" ] || { echo 'SAVEPOINT can only be used in transaction blocks' >&2; exit 1; }
+    [ $revision != e3111d960208 ] || committed=1
     echo $revision >>db; echo $revision >heads; echo "migrate $revision" >>acts
   done ;;
 'stamp --purge head') tail -n 1 $history >heads ;;

@@ -18,6 +18,12 @@ hosts: [downloads.ai-factory.example]
 # The file name of a release bundle. It must contain {version} exactly once.
 bundle: "ai-factory-{version}.tar.gz"
 
+# Set this to true if the vendor signs nothing. A checksum file from one of the hosts above then verifies a bundle, so
+# list only hosts on which nobody but the vendor can publish.
+acceptUnsignedChecksum: false
+
+# The remaining keys are optional.
+
 # The domains whose DKIM signatures are trusted: usually those of the mailing list and the vendor.
 dkim: [lists.ai-factory.example, ai-factory.example]
 

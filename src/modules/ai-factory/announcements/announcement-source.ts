@@ -59,13 +59,15 @@ export interface AnnouncementSource {
   readonly watch?: (watcher: MailboxWatcher) => Promise<void>;
 }
 
-/** Cursors, by name of the source. */
+/** Cursors, by name of the source. Each also has the version of the `channel` that its items were judged by. */
 export const ANNOUNCEMENT_CURSORS = defineTable<SourceCursor>('announcement-cursors');
 
 /** All sources of the site, and the evaluation of their items. */
 export interface Announcements {
   /** Each is opened on its first read. */
   readonly sources: readonly AnnouncementSource[];
+  /** The `versionOfChannel` of the channel file as it is now. */
+  channelVersion(): Promise<string>;
   /**
    * Returns what an item announces, for any content. Throws only if the channel file cannot be read. May query DNS for
    * DKIM keys.

@@ -1,5 +1,6 @@
 /** Schema of channel files: whom the site trusts to announce releases of a product. */
 import { z } from 'zod';
+import { fingerprint } from '../../../common/fingerprint.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { addressFault, hostFault } from '../../../core/config/forms.ts';
 import { text, Word } from '../../../core/config/schema-parts.ts';
@@ -32,6 +33,8 @@ export const ChannelFile = z.strictObject({
       (name) => BUNDLE.test(name),
       'must be a file name that contains {version} exactly once, such as ai-factory-{version}.tar.gz',
     ),
+  /** A checksum file from one of `hosts` verifies a bundle, for vendors who sign nothing. */
+  acceptUnsignedChecksum: z.boolean().optional(),
   /** Domains whose DKIM signatures are trusted. */
   dkim: z.array(Domain).default([]),
   /** `authserv-id` of our own MX, whose Authentication-Results are trusted. */
@@ -63,6 +66,11 @@ export interface Channel extends RecordOf<typeof ChannelFile> {
     /** Public keys, armoured. */
     readonly keys: string;
   };
+}
+
+/** Changes whenever the channel says something else, which may change the verdict on a mail or a bundle. */
+export function versionOfChannel(channel: Channel): string {
+  return fingerprint(JSON.stringify(channel));
 }
 
 /** Combines the parsed file with the text of its key file. */

@@ -67,7 +67,11 @@ export function mergeAnnouncement(
 }
 
 /** Adds the result of fetching and verifying the bundle. */
-export function mergeBundle(release: ReleaseRecord, bundle: ObtainedBundle, at: string): ReleaseRecord {
+export function mergeBundle(
+  release: ReleaseRecord,
+  bundle: ObtainedBundle & { readonly channel?: string },
+  at: string,
+): ReleaseRecord {
   const { waiting: _, ...rest } = release;
   return withDerivedFields({ ...rest, bundle: { ...bundle, at, basis: basisOf(release) } }, at);
 }

@@ -42,6 +42,11 @@ export type LaterMail = Pick<VendorMail, 'date' | 'subject'> & { readonly id: st
 const HISTORY_MS = 30 * DAY_MS;
 const MAX_SUBJECT_LENGTH = 200;
 
+/** An untrusted mail must not hide a trusted one by using its Message-ID. */
+export function untrustedId(messageId: string): string {
+  return `untrusted ${messageId}`;
+}
+
 /** The rows for the mails that are not known yet, including those inside digests. */
 export function newVendorMails(
   announcements: readonly Announcement[],
@@ -55,8 +60,7 @@ export function newVendorMails(
   for (const mail of announcements.flatMap((announcement) => announcement.contains ?? [announcement])) {
     const { messageId, date = readAt, passOn: why, text = '', untrusted } = mail;
     if (why === undefined) continue;
-    // An untrusted mail must not hide a trusted one by using its Message-ID.
-    const id = untrusted === undefined ? messageId : `untrusted ${messageId}`;
+    const id = untrusted === undefined ? messageId : untrustedId(messageId);
     const digest = `${date} ${fingerprint(JSON.stringify([mail.subject, text, untrusted?.from]))}`;
     if (known.has(id) || added.has(id) || digests.has(digest)) continue;
     digests.add(digest);

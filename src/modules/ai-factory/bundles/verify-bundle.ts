@@ -18,6 +18,8 @@ export interface VerificationInput {
     /** Its checksum for the archive; undefined if it is not listed, or the file cannot be read. */
     readonly sha256: string | undefined;
     readonly signatures: readonly SignatureVerdict[];
+    /** The host that it came from, if the channel accepts its checksums without a signature. */
+    readonly trustedHost?: string;
   };
   /** Signatures of the archive itself. */
   readonly signatures: readonly SignatureVerdict[];
@@ -40,8 +42,8 @@ const SAYS: Readonly<Record<BundleRequest['saidBy'], string>> = {
 
 /**
  * The archive is verified by a signature with a pinned key, of the archive itself or of a list with its checksum, or by a
- * checksum from a signed mail or a person. Any contradiction refuses it, even if other evidence agrees: a person has to
- * clarify that.
+ * checksum from a signed mail, a person or a host that the site accepts. Any contradiction refuses it, even if other
+ * evidence agrees: a person has to clarify that.
  */
 export function verifyBundle(evidence: VerificationInput): BundleVerdict {
   return refusal(evidence) ?? proof(evidence) ?? doubt(evidence);
@@ -83,6 +85,11 @@ function proof({ said, sums, signatures }: VerificationInput): BundleVerdict | u
     return {
       state: 'verified',
       why: `the checksum of the bundle matches the one from ${SAYS[said.by]}${unlisted}`,
+    };
+  if (sums?.sha256 !== undefined && sums.trustedHost !== undefined)
+    return {
+      state: 'verified',
+      why: `the checksum of the bundle matches the one from ${sums.trustedHost}. This is not a signature: it shows that the download is complete, but not who made the bundle`,
     };
   return undefined;
 }

@@ -1,6 +1,7 @@
 /** Creates the clients for announcements and their bundles, each on first use. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { PermanentError } from '../../../common/errors.ts';
 import { once } from '../../../common/once.ts';
 import { endOfWork, parseRemind } from '../../../common/time/working-time.ts';
@@ -11,7 +12,7 @@ import { sshSettingsOf } from '../../../core/hosts/ssh/ssh-settings.ts';
 import { withCurrentSecrets } from '../../../core/installation/with-current-secrets.ts';
 import type { Mailbox } from '../../../core/mail/mailbox.ts';
 import type { AnnouncementSource, Announcements } from '../announcements/announcement-source.ts';
-import type { Channel } from '../announcements/channel.ts';
+import { type Channel, versionOfChannel } from '../announcements/channel.ts';
 import type { Bundles } from '../bundles/bundle.ts';
 import type { BundleSettings, Delivery } from '../clients/bundles/bundles.ts';
 import type { ReleaseSite } from '../releases/release-site.ts';
@@ -37,22 +38,36 @@ const MORNING = {
 } as const;
 
 /**
- * Empty if no announcements are configured. The inventory and the matrix are read on each request, since people edit
- * them while a daemon runs; the channel is read once.
+ * Empty if no announcements are configured. The channel, the inventory and the matrix are read on each request, since
+ * people edit them while a daemon runs.
  */
 export function openAnnouncements(
   installation: AnnouncementContext,
 ): Pick<Clients, 'announcements' | 'bundles' | 'releaseSite'> {
   const settings = installation.config.announcements;
   if (settings === undefined) return {};
-  const channel = once(async () => {
+  const channel = async (): Promise<Channel> => {
     const { readChannel } = await import('./read-channel.ts');
     return readChannel(settings.channel);
-  });
+  };
   return {
     announcements: announcementsOf(installation, settings, channel),
     bundles: bundlesOf(installation, settings, channel),
     releaseSite: siteOf(installation, settings, channel),
+  };
+}
+
+/** Like `once`, but opens a new client when the channel file has changed. */
+function forCurrent<T>(
+  channel: () => Promise<Channel>,
+  open: (known: Channel) => Promise<T>,
+): () => Promise<T> {
+  let client: { readonly known: Channel; readonly opened: () => Promise<T> } | undefined;
+  return async () => {
+    const known = await channel();
+    if (client === undefined || !isDeepStrictEqual(client.known, known))
+      client = { known, opened: once(() => open(known)) };
+    return client.opened();
   };
 }
 
@@ -61,16 +76,16 @@ function announcementsOf(
   settings: AnnouncementSettings,
   channel: () => Promise<Channel>,
 ): Announcements {
-  const reading = once(async () => {
+  const reading = forCurrent(channel, async (known) => {
     const { mailReader } = await import('../clients/announcements/read-mail.ts');
     const { readAnnouncement } = await import('../announcements/read-announcement.ts');
     const { readNews } = await import('../announcements/read-news.ts');
-    const known = await channel();
     const read = mailReader(known);
     return { known, read, readAnnouncement, readNews };
   });
   return {
     sources: Object.entries(settings.sources).map(([name, source]) => sourceOf(installation, name, source)),
+    channelVersion: async () => versionOfChannel(await channel()),
     async judge(item) {
       const { known, read, readAnnouncement, readNews } = await reading();
       if (item.kind === 'news') return readNews(item.entry, known);
@@ -135,11 +150,11 @@ function bundlesOf(
   { bundles: { deliver } }: AnnouncementSettings,
   channel: () => Promise<Channel>,
 ): Bundles {
-  const opened = once(async () => {
+  const opened = forCurrent(channel, async (known) => {
     const { openBundles } = await import('../clients/bundles/bundles.ts');
     const store = openBundles({
       ...(await storeOf(config)),
-      channel: await channel(),
+      channel: known,
       ...(deliver && { delivery: await deliveryTo(deliver, config) }),
     });
     onClose(() => store.close());

@@ -9,6 +9,7 @@ import type { Clients } from '../../../core/context.ts';
 import type { Mailbox } from '../../../core/mail/mailbox.ts';
 import { currentCaller, type Recorder } from '../../../simulation/job-testing/recorder.ts';
 import { defineTestDoubles } from '../../../simulation/job-testing/test-doubles.ts';
+import { versionOfChannel } from '../announcements/channel.ts';
 import { readAnnouncement } from '../announcements/read-announcement.ts';
 import { readNews } from '../announcements/read-news.ts';
 import type { Bundles, ObtainedBundle } from '../bundles/bundle.ts';
@@ -40,6 +41,7 @@ async function simulatedReleases(
   return {
     announcements: {
       sources: [mailboxSource('announcements', mailbox)],
+      channelVersion: async () => versionOfChannel(channel),
       judge: async (item) =>
         item.kind === 'news' ? readNews(item.entry, channel) : readAnnouncement(await read(item), channel),
       completed: async (announcement) => announcement,

@@ -79,6 +79,10 @@ const BundleSchema = z
       .describe(
         'The checksum that the release bundle was verified against, and where that checksum came from',
       ),
+    channel: z
+      .string()
+      .optional()
+      .describe('A fingerprint of the channel file that the bundle was checked with'),
   })
   .meta({ id: 'Bundle' });
 /** What the bundle was verified by. If it changes, the bundle has to be verified again. */

@@ -32,12 +32,21 @@ export function basisOf(release: ReleaseRecord): BundleBasis {
   return { sha256, corrections, author };
 }
 
-/** The request for the bundle if it is due at `now`; undefined if there is nothing to fetch now. */
-export function bundleRequestOf(release: ReleaseRecord, now: Date): BundleRequest | undefined {
-  const { state, version, waiting } = release;
+/**
+ * The request for the bundle if it is due at `now`; undefined if there is nothing to fetch now. `channel` is the version
+ * of the channel file: a new one may verify a bundle that the old one did not.
+ */
+export function bundleRequestOf(
+  release: ReleaseRecord,
+  now: Date,
+  channel?: string,
+): BundleRequest | undefined {
+  const { state, version, waiting, bundle } = release;
   const { url, sha256, checksumUrl, signatureUrls, author, isOfNotes } = chooseOffer(release);
   const isDue =
-    state === 'announced' || (state === 'waiting' && Date.parse(waiting?.until ?? '') <= now.getTime());
+    state === 'announced' ||
+    (state === 'unverified' && bundle?.channel !== channel) ||
+    (state === 'waiting' && Date.parse(waiting?.until ?? '') <= now.getTime());
   if (!isDue || url === undefined) return undefined;
   return {
     version,
@@ -47,7 +56,7 @@ export function bundleRequestOf(release: ReleaseRecord, now: Date): BundleReques
     checksumUrl,
     signatureUrls,
     // It is fetched again because more is known than when it was refused.
-    again: release.bundle?.state === 'refused' ? true : undefined,
+    again: bundle?.state === 'refused' ? true : undefined,
   };
 }
 

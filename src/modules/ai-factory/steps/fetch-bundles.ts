@@ -51,7 +51,7 @@ export async function fetchBundles(ctx: Ctx, clients: ReleaseClients): Promise<r
   const { notes: keysToRead, bundles: keysToFetch } = await ctx.step(
     'look at the releases',
     { effect: 'read', label },
-    (scope) => findDueWork(scope, { site: clients.site, mayDeliver: ctx.acting && clients.site.delivers }),
+    (scope) => findDueWork(scope, { ...clients, mayDeliver: ctx.acting && clients.site.delivers }),
   );
   for (const key of keysToRead) await readNotes(ctx, clients, key);
   const errors: Error[] = [];
@@ -61,10 +61,11 @@ export async function fetchBundles(ctx: Ctx, clients: ReleaseClients): Promise<r
 
 async function findDueWork(
   scope: StepScope,
-  { site, mayDeliver }: { readonly site: ReleaseSite; readonly mayDeliver: boolean },
+  { announcements, site, mayDeliver }: ReleaseClients & { readonly mayDeliver: boolean },
 ): Promise<{ readonly notes: string[]; readonly bundles: string[] }> {
   const wanted = neededReleases(await siteViewOf(scope, site));
   const now = scope.now();
+  const channel = await announcements.channelVersion();
   const withUnreadNotes = wanted.filter((release) => announcementWithUnreadNotes(release, now) !== undefined);
   // Bundles that the notes reveal are fetched by the same run.
   const candidates = wanted.filter((release) => hasBundle(release) || withUnreadNotes.includes(release));
@@ -77,7 +78,7 @@ async function findDueWork(
     .filter(
       (release) =>
         withUnreadNotes.includes(release) ||
-        bundleRequestOf(release, now) !== undefined ||
+        bundleRequestOf(release, now, channel) !== undefined ||
         (mayDeliver && needsDelivery(release)),
     );
   return { notes: withUnreadNotes.map(releaseKey), bundles: toFetch.map(releaseKey) };
@@ -143,11 +144,12 @@ async function fetchAndDeliver(ctx: Ctx, clients: ReleaseClients, key: string): 
 async function fetchBundle(
   ctx: Ctx,
   scope: StepScope,
-  { bundles, site, key }: ReleaseClients & { readonly key: string },
+  { announcements, bundles, site, key }: ReleaseClients & { readonly key: string },
 ): Promise<Fetched> {
   const releases = scope.table(RELEASES);
   const release = await releases.get(key);
-  const request = release && bundleRequestOf(release, scope.now());
+  const channel = await announcements.channelVersion();
+  const request = release && bundleRequestOf(release, scope.now(), channel);
   if (release === undefined || request === undefined) {
     scope.skipped('there is no bundle to download');
     return { state: release?.state ?? 'unknown', why: release?.why ?? '' };
@@ -176,7 +178,7 @@ async function fetchBundle(
     const pauseMs = Math.max(outcome.againInMs, waitedMs * PAUSE_SHARE_OF_WAIT);
     const until = new Date(at.getTime() + pauseMs).toISOString();
     releases.set(key, mergeWait(latest, { why: outcome.why, until }, at.toISOString()));
-  } else releases.set(key, mergeBundle(latest, outcome, at.toISOString()));
+  } else releases.set(key, mergeBundle(latest, { ...outcome, channel }, at.toISOString()));
   return { state: outcome.state, why: outcome.why };
 }
 

@@ -13,6 +13,7 @@ import {
   laterMails,
   mainAnnouncement,
   newVendorMails,
+  untrustedId,
   VENDOR_MAILS,
   type VendorMail,
 } from '../announcements/vendor-mails.ts';
@@ -30,7 +31,14 @@ const MOST_PER_RUN = 20;
 export async function keepToPassOn(scope: Scope, announcements: readonly Announcement[]): Promise<void> {
   const table = scope.table(VENDOR_MAILS);
   if (announcements.length === 0) return;
-  for (const [id, row] of newVendorMails(announcements, await table.all(), scope.now())) table.set(id, row);
+  const known = await table.all();
+  for (const [id, row] of newVendorMails(announcements, known, scope.now())) {
+    table.set(id, row);
+    // The same mail was rejected under an earlier channel file, which is no longer worth a warning.
+    const rejected = known.get(untrustedId(id));
+    if (rejected?.date === row.date && rejected.subject === row.subject)
+      markPassedOn(scope, untrustedId(id), rejected);
+  }
 }
 
 /**
@@ -120,7 +128,7 @@ function untrustedMailsReport(site: MailSite, mails: readonly VendorMail[]): Mai
         title: 'What to do',
         items: textItems([
           'Read the original in the mailbox or the list archive, and do not follow its links until the vendor has confirmed it.',
-          'To trust a sender in future, add the address under `senders` in the channel file and restart the daemon.',
+          'To trust a sender, add the address under `senders` in the channel file. The next run then reads the mail again.',
         ]),
       },
     ],

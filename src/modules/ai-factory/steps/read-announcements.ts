@@ -36,6 +36,7 @@ export type SourceSummary = {
 
 /**
  * Reads every source from its cursor, which is stored together with the results, so that nothing is lost or counted twice.
+ * After a change of the channel file, it starts from the beginning, because a rejected mail may now be trusted.
  * If a source cannot be read, the others still are, and its error is returned.
  */
 export async function readAnnouncements(
@@ -69,7 +70,10 @@ async function readSource(
       { effect: 'read' },
       async (scope) => {
         const cursors = scope.table(ANNOUNCEMENT_CURSORS);
-        const after = await cursors.get(source.name);
+        const stored = await cursors.get(source.name);
+        const channel = await announcements.channelVersion();
+        const { channel: judgedBy, ...position } = stored ?? {};
+        const after = judgedBy === channel ? position : undefined;
         const { items, cursor, more } = await source.read(after, { ...LIMITS, signal: scope.signal });
         const evaluated: Announcement[] = [];
         for (const item of items) {
@@ -78,7 +82,8 @@ async function readSource(
         }
         const news = await storeAnnouncements(scope, evaluated, source);
         await keepToPassOn(scope, evaluated);
-        if (JSON.stringify(after) !== JSON.stringify(cursor)) cursors.set(source.name, cursor);
+        if (JSON.stringify(after) !== JSON.stringify(cursor))
+          cursors.set(source.name, { ...cursor, channel });
         const kinds = Map.groupBy(evaluated, countedAs);
         return {
           mails: evaluated.length,

@@ -5,6 +5,7 @@ import { asSentence } from '../../../common/text/sentence.ts';
 import type { Context } from '../../../core/context.ts';
 import { textItems } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
+import type { ReleaseChange } from '../announcements/merge-announcements.ts';
 import { neededReleases } from '../releases/needed-releases.ts';
 import { type ReleaseRecord, releaseKey } from '../releases/release-record.ts';
 import type { ReleaseSite } from '../releases/release-site.ts';
@@ -24,6 +25,12 @@ type ReleaseSummary = {
   readonly since: string;
   readonly until?: string;
   readonly downtime?: string;
+};
+
+/** The reasons of these changes describe the bundle before its download. The table has its present state. */
+const EVENTS: Partial<Record<ReleaseChange, string>> = {
+  new: 'the release was announced',
+  corrected: 'the announcement was corrected',
 };
 
 /** Reports the run, and adds a note for each needed release; returns their number. */
@@ -65,7 +72,7 @@ export async function reportReleases(
         items: reading.news.map(({ release, change, why }) => ({
           subject: release,
           code: change,
-          text: asSentence(why),
+          text: asSentence((open.some((row) => row.release === release) && EVENTS[change]) || why),
         })),
       },
       {

@@ -47,6 +47,12 @@ describe('verifying a bundle', () => {
       'verified',
       'SHA256SUMS lists the checksum of the bundle and is signed by PGP C43D',
     ],
+    [
+      'an unsigned checksum from a host that the site accepts',
+      { sums: { file: 'x.sha256', sha256, signatures: [], trustedHost: 'files.example' }, signatures: [] },
+      'verified',
+      'the checksum of the bundle matches the one from files.example. This is not a signature: it shows that the download is complete, but not who made the bundle',
+    ],
     ['a signature of its own', { signatures: [good] }, 'verified', 'the bundle is signed by PGP C43D'],
     [
       'a signed mail',
@@ -130,6 +136,18 @@ describe('verifying a bundle', () => {
       { numRuns: 2000 },
     );
   });
+});
+
+it('a host that the site accepts only verifies a bundle that its checksum matches and nothing contradicts', () => {
+  fc.assert(
+    fc.property(evidence, (given) => {
+      const sums = given.sums && { ...given.sums, trustedHost: 'files.example' };
+      const { state } = verifyBundle(given);
+      const isAccepted = state === 'unverified' && sums?.sha256 === sha256;
+
+      expect(verifyBundle({ ...given, sums }).state).toBe(isAccepted ? 'verified' : state);
+    }),
+  );
 });
 
 it('notes that a bundle is missing from the checksum file, even if its own signature verifies it', () => {

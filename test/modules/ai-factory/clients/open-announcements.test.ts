@@ -53,6 +53,32 @@ it('creates no announcement clients if `announcements` is not configured', async
   expect(await open('dryRun: true')).toEqual({});
 });
 
+it('judges mails by the channel file as it is now, without a restart', async () => {
+  const writeChannel = (sender: string) =>
+    writeFileSync(
+      join(cwd, 'channel.yaml'),
+      `{ products: [AI Factory], lists: [ai-factory-announce.lists.ai-factory.example], senders: [${sender}],
+         hosts: [downloads.ai-factory.example], bundle: 'ai-factory-{version}.tar.gz' }`,
+    );
+  writeChannel('other@ai-factory.example');
+  const { announcements } = await open('announcements: { channel: channel.yaml, sources: {} }');
+  const raw = Buffer.from(releaseMail('2.4.0'));
+  const look = async () => ({
+    version: await announcements!.channelVersion(),
+    kind: (
+      await announcements!.judge({ kind: 'mail', raw, isCut: false, receivedAt: '2026-11-24T10:00:00Z' })
+    ).kind,
+  });
+
+  const before = await look();
+  expect(await look()).toEqual(before);
+  writeChannel('release@ai-factory.example');
+  const after = await look();
+
+  expect([before.kind, after.kind]).toEqual(['reject', 'release']);
+  expect(after.version).not.toBe(before.version);
+});
+
 it('opens every type of announcement source with the default trust settings', async () => {
   mkdirSync(join(cwd, 'Maildir/new'), { recursive: true });
   mkdirSync(join(cwd, 'Maildir/cur'));

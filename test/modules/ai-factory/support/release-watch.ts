@@ -16,7 +16,7 @@ import type {
   NewsEntry,
   SourceItem,
 } from '../../../../src/modules/ai-factory/announcements/announcement-source.ts';
-import type { Channel } from '../../../../src/modules/ai-factory/announcements/channel.ts';
+import { type Channel, versionOfChannel } from '../../../../src/modules/ai-factory/announcements/channel.ts';
 import { readAnnouncement } from '../../../../src/modules/ai-factory/announcements/read-announcement.ts';
 import { readNews } from '../../../../src/modules/ai-factory/announcements/read-news.ts';
 import { readNotes } from '../../../../src/modules/ai-factory/announcements/read-notes.ts';
@@ -175,6 +175,7 @@ export class WatchedSite {
       zone: 'UTC',
       announcements: {
         sources: this.sources(),
+        channelVersion: async () => versionOfChannel(channel),
         judge: (item) => judge(item, channel),
         completed: async (announcement, page) => readNotes(announcement, page, channel),
       },

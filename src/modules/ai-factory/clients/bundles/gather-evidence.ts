@@ -50,7 +50,7 @@ export async function gatherEvidence(
         );
   return {
     ...(request.sha256 !== undefined && { said: { sha256: request.sha256, by: request.saidBy } }),
-    ...(sums && { sums: sums.named }),
+    ...(sums && { sums: sums.named, sumsHost: sums.url.hostname }),
     // The signature of a list proves nothing without the list.
     signatures: [...signatures, ...own].filter((one) => sums !== undefined || signedName(one.name) === name),
   };

@@ -15,6 +15,8 @@ export interface NamedFile {
 export interface ArchiveEvidence {
   readonly said?: { readonly sha256: string; readonly by: BundleRequest['saidBy'] };
   readonly sums?: NamedFile;
+  /** The host of the channel that `sums` was downloaded from. */
+  readonly sumsHost?: string;
   /** Their names say whether they sign the checksum list or the archive. If not, they sign the list, if there is one. */
   readonly signatures: readonly NamedFile[];
 }
@@ -30,7 +32,7 @@ export interface Archive {
 export async function verifyArchive(
   archive: Archive,
   given: ArchiveEvidence,
-  pinned: PinnedKeys,
+  pinned: PinnedKeys & { readonly acceptUnsignedChecksum?: boolean },
 ): Promise<BundleVerdict> {
   const { said, sums } = given;
   const own = { ...(await signedFile(archive.path)), name: archive.name };
@@ -50,6 +52,7 @@ export async function verifyArchive(
           file: sums.name,
           sha256: listed(sums.bytes, archive.name),
           signatures: await check(ofSums, list),
+          trustedHost: pinned.acceptUnsignedChecksum ? given.sumsHost : undefined,
         },
       }),
     // Each of these signatures reads the whole archive.

@@ -103,6 +103,7 @@ windows:
 #  key: file:/etc/nightshift/id_ed25519
 #  passphrase: env:NIGHTSHIFT_SSH_PASSPHRASE
 #  #agent: env:SSH_AUTH_SOCK   # instead of key
+#  #config: /etc/nightshift/ssh_config   # uses OpenSSH, instead of key, agent, knownHosts and jump
 #  knownHosts: /etc/nightshift/known_hosts
 #  jump: bastion.example.org
 #  port: 22

@@ -7,6 +7,7 @@ import { joinClauses } from '../../common/text/sentence.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
 import { hostsOfAnsible } from './ansible-inventory.ts';
 import type { InventoryHost } from './host-inventory.ts';
+import { aroundSiteConfig, isPortLeftToOpenSsh } from './ssh/openssh-options.ts';
 import type { SshSettings } from './ssh/ssh.ts';
 import type { SshEndpoint } from './ssh/ssh-connection.ts';
 import { jumpsOf, type RouteSettings, routeTo } from './ssh/ssh-route.ts';
@@ -60,7 +61,8 @@ export function formatAnsibleInventory(hosts: readonly NamedHost[], settings: Ss
   const variables = hosts.map(({ name, access, vars }) => {
     const { host, port, user } = routeTo(name, settings, access).to;
     const key = access.keyFile && { ansible_ssh_private_key_file: access.keyFile };
-    return [name, { ...vars, ...key, ansible_host: host, ansible_port: port, ansible_user: user }] as const;
+    const ownPort = !isPortLeftToOpenSsh(settings, port) && { ansible_port: port };
+    return [name, { ...vars, ...key, ansible_host: host, ...ownPort, ansible_user: user }] as const;
   });
   const groups = [...new Set(hosts.flatMap(({ groups = [] }) => groups))].map((group) => {
     const members = hosts.filter(({ groups }) => groups?.includes(group));
@@ -71,17 +73,14 @@ export function formatAnsibleInventory(hosts: readonly NamedHost[], settings: Ss
 
 /** Makes OpenSSH use the same login, jump hosts and host keys as Nightshift. The first value of each setting counts. */
 export function formatSshConfig(hosts: readonly NamedHost[], settings: SshSettings): string {
+  if (settings.config !== undefined) return extendSiteConfig(hosts, settings, settings.config);
   const routes = hosts.map(({ name, access }) => routeTo(name, settings, access));
   const jumpHosts = new Set(
     [...jumpsOf(settings), ...routes.flatMap(({ jumps }) => jumps)].map(({ host }) => host),
   );
   return [
     ...[...jumpHosts].flatMap((host) => [`Host ${host}`, proxyJump([])]),
-    ...routes.flatMap(({ to, jumps }) => [
-      `Host ${to.host}`,
-      proxyJump(jumps),
-      ...(to.keyName === undefined ? [] : [`HostKeyAlias ${to.keyName}`]),
-    ]),
+    ...routes.flatMap(({ to, jumps }) => [...hostBlock(to), proxyJump(jumps)]),
     'Host *',
     proxyJump(jumpsOf(settings)),
     `User ${settings.user}`,
@@ -93,6 +92,20 @@ export function formatSshConfig(hosts: readonly NamedHost[], settings: SshSettin
     'UpdateHostKeys no',
     '',
   ].join('\n');
+}
+
+/** The site's own configuration for OpenSSH chooses the jump hosts, unless an inventory names some. */
+function extendSiteConfig(hosts: readonly NamedHost[], settings: SshSettings, config: string): string {
+  const ofHosts = hosts.flatMap(({ name, access }) => {
+    const { to, jumps } = routeTo(name, settings, access);
+    return [...hostBlock(to), ...(access.jump === undefined ? [] : [proxyJump(jumps)])];
+  });
+  const defaults = [`User ${settings.user}`, `Port ${settings.port ?? 22}`];
+  return [...ofHosts, ...aroundSiteConfig(config, defaults)].join('\n');
+}
+
+function hostBlock({ host, keyName }: SshEndpoint): string[] {
+  return [`Host ${host}`, ...(keyName === undefined ? [] : [`HostKeyAlias ${keyName}`])];
 }
 
 function proxyJump(jumps: readonly SshEndpoint[]): string {

@@ -22,6 +22,7 @@ import {
 import { namesUnder, type Values } from '../yaml-jobs/template.ts';
 import { restoreDefinition } from '../yaml-jobs/yaml-job.ts';
 import type { NewHostKey } from './ssh/known-hosts.ts';
+import { isPortLeftToOpenSsh } from './ssh/openssh-options.ts';
 import { SshError } from './ssh/ssh-connection.ts';
 import { routeTo } from './ssh/ssh-route.ts';
 
@@ -113,7 +114,8 @@ export async function statusOf(
   try {
     if (ssh !== undefined) {
       const { user, host, port } = routeTo(name, ssh, access).to;
-      status = { ...status, login: `${user}@${host.includes(':') ? `[${host}]` : host}:${port}` };
+      const withPort = isPortLeftToOpenSsh(ssh, port) ? '' : `:${port}`;
+      status = { ...status, login: `${user}@${host.includes(':') ? `[${host}]` : host}${withPort}` };
     }
     if (clients === undefined) return status;
     const { exit, stdout, stderr } = await clients.host(name, access).run(['true'], { timeoutMs: LOGIN_MS });

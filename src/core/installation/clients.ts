@@ -131,6 +131,8 @@ async function openHosts({ ssh }: Config) {
   if (ssh === undefined) {
     throw new PermanentError('this job needs SSH access to the hypervisors, but `ssh` is not configured');
   }
+  if (ssh.config !== undefined)
+    return (await import('../hosts/ssh/openssh.ts')).openSshHosts(ssh, ssh.config);
   const { sshHosts } = await import('../hosts/ssh/ssh.ts');
   return sshHosts(sshSettingsOf(ssh));
 }

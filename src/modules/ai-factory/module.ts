@@ -6,6 +6,7 @@ export default defineModule({
   requires: ['openstack', 'hypervisors'],
   config: () => import('./config/index.ts'),
   configLayout: { common: [], subjects: { 'Other platforms': ['announcements'] } },
+  checkConfig: () => import('./config/check-delivery.ts'),
   clients: () => import('./clients/index.ts'),
   connectionChecks: () => import('./clients/connection-checks.ts'),
   background: () => import('./clients/watch-mailboxes.ts'),

@@ -576,6 +576,17 @@ jobs:
       'keep: { ledgerDays: 7 }',
       'line 1 keep.ledgerDays: 7 is too small: it must be at least 32',
     ],
+    ...(
+      [
+        ['agent: /run/agent', 'agent', 'IdentityAgent'],
+        ['jump: bastion', 'jump', 'ProxyJump'],
+        ['knownHosts: /dev/null', 'knownHosts', 'UserKnownHostsFile'],
+      ] as const
+    ).map(([setting, key, instead]) => [
+      `OpenSSH with ssh.${key}`,
+      `ssh: { user: a, config: /dev/null, ${setting} }`,
+      `line 1 ssh.${key}: cannot be combined with \`config\`; set ${instead} in that file instead`,
+    ]),
     ['SSH without a key', 'ssh: { user: a }', 'line 1 ssh.key: is missing; set either `key` or `agent`'],
     [
       'a passphrase without a key',

@@ -88,6 +88,10 @@ async function showHosts(names: readonly string[], options: HostsOptions): Promi
   const knownHosts = config.ssh?.knownHosts[0];
   if (connect && knownHosts === undefined)
     throw new UserError('`ssh` is not configured. To list hosts without logging in, add --no-connect.');
+  if ((trust || fingerprint) && config.ssh?.config !== undefined)
+    throw new UserError(
+      "With ssh.config, Nightshift cannot add host keys. Add them, or their certificate authority, to OpenSSH's known_hosts file.",
+    );
   // Loads the SSH library.
   const { findHosts, statusOf, trustHostKeys } = await import('../../hosts/list-hosts.ts');
   const opened = await openClients(config, []);

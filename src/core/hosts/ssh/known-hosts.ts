@@ -141,7 +141,7 @@ export function explainRefusal(
       return (
         `the host key of ${host.name} is unknown: ${host.file} has no key for ${host.listAs}, and the host presented ${shown}.` +
         (verdict.authority
-          ? ` ${locationOf(verdict.authority)} names a certificate authority for this host, but host certificates are not supported.`
+          ? ` ${locationOf(verdict.authority)} names a certificate authority for this host, but host certificates are not supported without ssh.config.`
           : '') +
         ` Compare this fingerprint with the one on the host itself (${check}). If they match, confirm the key with \`nightshift hosts --trust\`, or add it by hand: echo ${shellQuote(line)} >> ${shellQuote(host.file)}`
       );

@@ -351,7 +351,7 @@ function explainFailure(
           : `the keys of the SSH agent at ${login.agent}`),
     ];
     return failed(
-      `refused the login of ${to.user} with ${offeredKeys.filter(Boolean).join(' or ')} ("${why}"). Check that the public key is in that user's authorized_keys file on the host. User certificates are not supported.${unusedKey}`,
+      `refused the login of ${to.user} with ${offeredKeys.filter(Boolean).join(' or ')} ("${why}"). Check that the public key is in that user's authorized_keys file on the host. User certificates need ssh.config.${unusedKey}`,
       false,
     );
   }

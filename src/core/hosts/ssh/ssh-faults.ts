@@ -3,16 +3,25 @@
 import { messageOf } from '../../../common/errors.ts';
 import type { Fault } from '../../../common/validation-messages.ts';
 import type { Config } from '../../config/read-config.ts';
+import { openSshFault } from './openssh.ts';
+import { argumentsFor } from './openssh-options.ts';
 import { parsePrivateKey } from './ssh-key.ts';
-import { jumpsOf, routeTo } from './ssh-route.ts';
+import { jumpsOf, type RouteSettings, routeTo } from './ssh-route.ts';
 
-export function sshFaults(ssh: NonNullable<Config['ssh']>): Fault[] {
-  const { user, key, passphrase, addresses } = ssh;
+export async function sshFaults(ssh: NonNullable<Config['ssh']>): Promise<Fault[]> {
+  const { user, key, passphrase, addresses, config } = ssh;
+  const checkRoute = (name: string, settings: RouteSettings) => {
+    const route = routeTo(name, settings);
+    if (config !== undefined) argumentsFor(route);
+  };
+  const ofOpenSsh = config === undefined ? undefined : await openSshFault(config);
   return [
+    ...(ofOpenSsh === undefined ? [] : [{ path: ['ssh', 'config'], message: ofOpenSsh }]),
+    ...faultAt(['user'], () => checkRoute('host', { user })),
     ...faultAt(['key'], () => key && parsePrivateKey(key.reveal(), passphrase?.reveal())),
     ...faultAt(['jump'], () => jumpsOf(ssh)),
     ...Object.keys(addresses).flatMap((name) =>
-      faultAt(['addresses', name], () => routeTo(name, { user, addresses })),
+      faultAt(['addresses', name], () => checkRoute(name, { user: 'user', addresses })),
     ),
   ];
 }

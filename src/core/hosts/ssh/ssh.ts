@@ -1,20 +1,16 @@
-/** Runs commands on hosts over SSH. */
+/** Runs commands on hosts with the built-in SSH client, which is the default transport. */
 
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientChannel } from 'ssh2';
 import { assertMayAct } from '../../../common/step-guard.ts';
-import { joinClauses } from '../../../common/text/sentence.ts';
 import type { CommandOptions, CommandResult, Host, HostAccess } from '../host.ts';
 import { loginCommand } from './login-command.ts';
-import { MarkedOutput } from './marked-output.ts';
 import { SharedConnections } from './shared-connections.ts';
+import { SshCommand } from './ssh-command.ts';
 import {
   connect,
   type SshConnection,
-  type SshEndpoint,
   SshError,
   type SshLogin,
   type SshRoute,
@@ -26,6 +22,8 @@ import { jumpsOf, type RouteSettings, routeTo } from './ssh-route.ts';
 export { SshError } from './ssh-connection.ts';
 
 export interface SshSettings extends RouteSettings {
+  /** Path of the configuration for OpenSSH's client, if the site uses that instead. See `openssh.ts`. */
+  readonly config?: string | undefined;
   /** Content of a private key (OpenSSH or PEM). Set this, `agent` or both; the key is tried first. */
   readonly key?: string | Buffer;
   readonly passphrase?: string;
@@ -75,23 +73,13 @@ export function sshHosts(settings: SshSettings): SshHosts {
     argv: readonly string[],
     options: CommandOptions,
   ): Promise<CommandResult> {
-    const { to } = route;
-    if (argv.length === 0 || argv.some((word) => word.includes('\0'))) {
-      throw new SshError(`${to.name}: ${JSON.stringify(argv)} is not a valid command`, { retryable: false });
-    }
-    const { timeoutMs, signal, onLine, input } = options;
-    const timeout = AbortSignal.timeout(timeoutMs);
-    const stop = AbortSignal.any([timeout, closing.signal, ...(signal ? [signal] : [])]);
-    const command: SshCommand = { argv, stop, input, onLine, mark: randomBytes(8).toString('hex') };
+    const command = new SshCommand(route.to, argv, options, closing.signal);
     let connection: SshConnection | undefined;
     try {
-      connection = await connect(login, route, stop);
+      connection = await connect(login, route, command.stop);
       return await execute(connection, command);
     } catch (error) {
-      if (error instanceof SshError) throw error;
-      const cause = stop.aborted ? 'the command was aborted' : String(error);
-      const why = timeout.aborted ? `timed out after ${timeoutMs / 1000} s` : cause;
-      throw connection === undefined ? notSent(to, argv, why, error) : outcomeUnknown(to, argv, why, error);
+      throw command.explain(error, { mayBeSent: connection !== undefined });
     } finally {
       connection?.end();
     }
@@ -111,13 +99,6 @@ export function sshHosts(settings: SshSettings): SshHosts {
   };
 }
 
-interface SshCommand extends Pick<CommandOptions, 'onLine' | 'input'> {
-  readonly argv: readonly string[];
-  readonly stop: AbortSignal;
-  /** A random word that makes the markers around the output unique. */
-  readonly mark: string;
-}
-
 /**
  * The command runs inside a wrapper, which prints a marker before its output, and another with its exit code afterwards.
  * The wrapper itself exits with 0, so the exit code of the SSH session says only whether the wrapper has run.
@@ -125,11 +106,11 @@ interface SshCommand extends Pick<CommandOptions, 'onLine' | 'input'> {
  * If `stop` aborts, terminates the command and throws the reason.
  */
 async function execute(connection: SshConnection, command: SshCommand): Promise<CommandResult> {
-  const { argv, stop, input } = command;
+  const { stop, input, stdout, stderr } = command;
   const channel = await begin(connection, command);
   if (input !== undefined) channel.end(input);
-  const stdout = collect(channel, 'stdout', command);
-  const stderr = collect(channel.stderr, 'stderr', command);
+  channel.setEncoding('utf8').on('data', (text: string) => stdout.push(text));
+  channel.stderr.setEncoding('utf8').on('data', (text: string) => stderr.push(text));
   try {
     // `exit` comes before the end of the output, so wait until both streams have closed.
     const [[sessionExit]] = await Promise.all([
@@ -137,49 +118,31 @@ async function execute(connection: SshConnection, command: SshCommand): Promise<
       once(channel.stderr, 'close', { signal: stop }),
     ]);
     // If the connection broke, part of the output may be missing despite an exit code.
-    if (connection.lost || sessionExit === undefined) {
-      throw outcomeUnknown(connection.to, argv, 'the connection was lost', connection.lost);
-    }
-    const printed = { stdout: stdout.end(), stderr: stderr.end() };
-    if (stdout.exit !== undefined) return { exit: stdout.exit, ...printed };
-    if (stdout.hasCommandBegun || stderr.hasCommandBegun)
-      throw outcomeUnknown(connection.to, argv, 'the session ended without the exit code of the command');
-    // No marker has arrived, so either the login was refused or the output went elsewhere.
-    const loginOutput = toShortLine([stdout.loginText, stderr.loginText]).trim();
-    const answer = loginOutput === '' ? 'The host printed nothing' : `The host printed "${loginOutput}"`;
-    if (sessionExit > 0) throw sessionRefused(connection.to, answer);
-    throw outcomeUnknown(connection.to, argv, joinClauses('the answer was not understood', answer));
+    if (connection.lost || sessionExit === undefined)
+      throw command.outcomeUnknown('the connection was lost', connection.lost);
+    const result = command.result();
+    if (result !== undefined) return result;
+    throw sessionExit > 0 ? command.sessionRefused() : command.notUnderstood();
   } catch (error) {
     if (stop.aborted) await terminate(channel);
     throw error;
   }
 }
 
-async function begin(
-  connection: SshConnection,
-  { argv, stop, input, mark }: SshCommand,
-): Promise<ClientChannel> {
+async function begin(connection: SshConnection, command: SshCommand): Promise<ClientChannel> {
+  const { argv, stop, input, mark } = command;
   assertMayAct();
   const begun = Promise.withResolvers<ClientChannel>();
   try {
     connection.client.exec(loginCommand(argv, input !== undefined, mark), (error, channel) => {
       if (error === undefined) begun.resolve(channel);
-      else if ('reason' in error) begun.reject(notSent(connection.to, argv, error.message, error));
-      else
-        begun.reject(
-          outcomeUnknown(connection.to, argv, 'the connection was lost', connection.lost ?? error),
-        );
+      else if ('reason' in error) begun.reject(command.notSent(error.message, error));
+      else begun.reject(command.outcomeUnknown('the connection was lost', connection.lost ?? error));
     });
   } catch (error) {
-    throw notSent(connection.to, argv, 'the connection was lost', connection.lost ?? error);
+    throw command.notSent('the connection was lost', connection.lost ?? error);
   }
   return unlessAborted(stop, begun.promise);
-}
-
-function collect(stream: Readable, name: 'stdout' | 'stderr', { mark, onLine }: SshCommand): MarkedOutput {
-  const output = new MarkedOutput(mark, name, (line) => onLine?.(name, line));
-  stream.setEncoding('utf8').on('data', (text: string) => output.push(text));
-  return output;
 }
 
 /** OpenSSH before 9.8 passes signals on only for users other than root. */
@@ -188,43 +151,6 @@ async function terminate(channel: ClientChannel): Promise<void> {
   channel.signal('TERM');
   if (await Promise.race([closed, sleep(GRACE_MS, false, { ref: false })])) return;
   channel.signal('KILL');
-}
-
-function sessionRefused({ name, user }: SshEndpoint, answer: string): SshError {
-  return new SshError(
-    joinClauses(
-      `${name} accepted the login of ${user}, but ended the session before the command`,
-      answer,
-      'Check the login shell of that user, whether its password has expired, and any forced command',
-    ),
-    { retryable: false },
-  );
-}
-
-function notSent(to: SshEndpoint, argv: readonly string[], why: string, cause: unknown): SshError {
-  return new SshError(joinClauses(`\`${toShortLine(argv)}\` was not sent to ${to.name}`, why), {
-    retryable: true,
-    why,
-    cause,
-  });
-}
-
-/** Joins the parts into one line for messages, and cuts it if it is long. */
-function toShortLine(parts: readonly string[]): string {
-  const words = parts.join(' ').replaceAll(/\s+/g, ' ');
-  return words.length > 200 ? `${words.slice(0, 200)}…` : words;
-}
-
-/** The error is retryable, because "not retryable" would mean that nothing happened. */
-function outcomeUnknown(to: SshEndpoint, argv: readonly string[], why: string, cause?: unknown): SshError {
-  return new SshError(
-    joinClauses(
-      `\`${toShortLine(argv)}\` was sent to ${to.name}, but its outcome is unknown`,
-      why,
-      'The command may still be running.',
-    ),
-    { retryable: true, sent: true, why, cause },
-  );
 }
 
 /** Throws `SshError` if the settings have no login method, or an unreadable key. */

@@ -45,11 +45,17 @@ async function checkHypervisor(
   if (name === undefined)
     return [skipped('SSH', 'Nova did not name a hypervisor to test; choose one with --hypervisor NAME')];
   const host = clients.host(name);
-  const check = {
+  const ofBuiltIn = {
     name: 'SSH',
     address: '`ssh.port`, `ssh.addresses` and `ssh.jump`',
     fix: `Every hypervisor needs its host key in ${ssh.knownHosts[0]}, and must accept \`ssh.key\` or \`ssh.agent\` for the user ${ssh.user} (\`ssh.user\`). ~/.ssh/config is not read. To collect the host keys: nightshift hosts --from hypervisors --trust`,
   };
+  const ofOpenSsh = {
+    name: 'SSH',
+    address: `\`ssh.port\`, \`ssh.addresses\` and ${ssh.config}`,
+    fix: `To see each step of the login, run this as the user of the service: ssh -v -F ${ssh.config} ${ssh.user}@${name} true`,
+  };
+  const check = ssh.config === undefined ? ofBuiltIn : ofOpenSsh;
   const login = await runCheck(check, async (signal) => {
     const { exit, stdout, stderr } = await host.run(['uname', '-r'], { signal, timeoutMs: COMMAND_MS });
     if (exit !== 0)

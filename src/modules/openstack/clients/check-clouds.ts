@@ -10,7 +10,9 @@ import { cloudChoiceOf } from '../api/settings/cloud-choice.ts';
 /** Returns notes about settings without effect. Throws `ConfigError` with all errors. */
 export default async function checkClouds({ file, clouds, ssh }: Config): Promise<string[]> {
   const { readOpenStackSettings, SettingsError } = await import('../api/settings/settings.ts');
-  const faults: Fault[] = ssh ? (await import('../../../core/hosts/ssh/ssh-faults.ts')).sshFaults(ssh) : [];
+  const faults: Fault[] = ssh
+    ? await (await import('../../../core/hosts/ssh/ssh-faults.ts')).sshFaults(ssh)
+    : [];
   const notes: string[] = [];
   for (const [key, cloud] of Object.entries(clouds)) {
     try {

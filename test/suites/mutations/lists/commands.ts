@@ -41,6 +41,19 @@ export const COMMANDS = [
     [['a failure mail shows a secret', "redact(lines.join('\\n'))", "lines.join('\\n')"]],
   ),
   ...mutantsOf(
+    'src/core/hosts/ssh/openssh-options.ts',
+    ['test/core/hosts/ssh/openssh.test.ts'],
+    [
+      ["the site's file can switch off the check of host keys", "'StrictHostKeyChecking yes',", ''],
+      ['any text becomes an argument of ssh', 'PLAIN[kind].test(text)', 'true'],
+    ],
+  ),
+  ...mutantsOf(
+    'src/core/hosts/ssh/openssh.ts',
+    ['test/core/hosts/ssh/openssh.test.ts'],
+    [['a command that OpenSSH has sent counts as not started', 'session?.isSent === true', 'false']],
+  ),
+  ...mutantsOf(
     'src/core/yaml-jobs/phases.ts',
     ['test/core/yaml-jobs/step-order.test.ts'],
     [

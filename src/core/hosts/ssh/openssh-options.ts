@@ -1,0 +1,77 @@
+/** The configuration and the arguments with which OpenSSH's client is started. Pure functions. */
+import type { HostAccess } from '../host.ts';
+import { type SshEndpoint, SshError, type SshRoute } from './ssh-connection.ts';
+
+/** It is the default of `ssh.port`, so the site's configuration for OpenSSH may name another. */
+const DEFAULT_PORT = 22;
+/** A socket's path has at most 107 bytes, of which ssh needs 58 for the name. */
+const MAX_FOLDER_BYTES = 49;
+
+export function isPortLeftToOpenSsh(
+  { config }: { readonly config?: string | undefined },
+  port: number,
+): boolean {
+  return config !== undefined && port === DEFAULT_PORT;
+}
+
+/**
+ * Surrounds the site's configuration. The first value of each setting counts, so the site can change only those after
+ * it. They are in a file because ssh passes no other options on to the ssh that reaches a jump host.
+ */
+export function aroundSiteConfig(file: string, defaults: readonly string[] = []): string[] {
+  return [
+    'Host *',
+    'BatchMode yes',
+    'StrictHostKeyChecking yes',
+    'NoHostAuthenticationForLocalhost no',
+    'LogLevel ERROR',
+    `Include "${file}"`,
+    'Host *',
+    'ConnectTimeout 20',
+    'ServerAliveInterval 10',
+    ...defaults,
+    '',
+  ];
+}
+
+/** Only jump hosts use them, because a shared connection to a host would be dead after its reboot. */
+export function sharedConnectionsIn(folder: string): string[] {
+  if (Buffer.byteLength(folder) > MAX_FOLDER_BYTES) return [];
+  return ['ControlMaster auto', `ControlPath "${folder}/%C"`, 'ControlPersist 5'];
+}
+
+/**
+ * The arguments between the configuration file and the remote command.
+ *
+ * @throws SshError for a name that ssh, or the shell of a ProxyCommand, could take for anything but a name.
+ */
+export function argumentsFor({ jumps, to }: SshRoute, { jump, keyFile }: HostAccess = {}): string[] {
+  return [
+    ['-T', '-S', 'none', '-oRemoteCommand=none', '-oClearAllForwardings=yes'],
+    ['-l', checked('user name', to.user)],
+    to.port === DEFAULT_PORT ? [] : ['-p', String(to.port)],
+    jump === undefined ? [] : ['-J', jumps.map(formatJump).join(',') || 'none'],
+    to.keyName === undefined ? [] : [`-oHostKeyAlias=${checked('host name', to.keyName)}`],
+    keyFile === undefined ? [] : ['-i', checked('key file', keyFile)],
+    ['--', checked('host name', to.host)],
+  ].flat();
+}
+
+function formatJump({ user, host, port }: SshEndpoint): string {
+  const address = host.includes(':') ? `[${checked('host name', host)}]` : checked('host name', host);
+  return `${checked('user name', user)}@${address}${port === DEFAULT_PORT ? '' : `:${port}`}`;
+}
+
+const PLAIN = {
+  'host name': /^[\w:][\w.:-]*$/,
+  'user name': /^\w[\w.@-]*$/,
+  'key file': /^[\w/~.][\w/.@+-]*$/,
+};
+
+function checked(kind: keyof typeof PLAIN, text: string): string {
+  if (PLAIN[kind].test(text)) return text;
+  throw new SshError(
+    `the ${kind} ${JSON.stringify(text)} cannot be used with ssh.config, because it has a character that OpenSSH or a shell could interpret`,
+    { retryable: false },
+  );
+}

@@ -1,0 +1,104 @@
+/** What both SSH transports do for a command: limit its time, collect its output, and say what became of it. */
+import { randomBytes } from 'node:crypto';
+import { joinClauses } from '../../../common/text/sentence.ts';
+import type { CommandOptions, CommandResult } from '../host.ts';
+import { MarkedOutput } from './marked-output.ts';
+import { type SshEndpoint, SshError } from './ssh-connection.ts';
+
+export class SshCommand {
+  readonly argv: readonly string[];
+  readonly input: string | undefined;
+  /** A random word that makes the markers around the output unique. */
+  readonly mark = randomBytes(8).toString('hex');
+  /** Aborts when the command times out or is no longer wanted. */
+  readonly stop: AbortSignal;
+  readonly stdout: MarkedOutput;
+  readonly stderr: MarkedOutput;
+  readonly #to: SshEndpoint;
+  readonly #timeoutMs: number;
+  readonly #timeout: AbortSignal;
+
+  /** @throws SshError if no shell could run `argv`. */
+  constructor(to: SshEndpoint, argv: readonly string[], options: CommandOptions, closing: AbortSignal) {
+    if (argv.length === 0 || argv.some((word) => word.includes('\0')))
+      throw new SshError(`${to.name}: ${JSON.stringify(argv)} is not a valid command`, { retryable: false });
+    const { timeoutMs, signal, onLine, input } = options;
+    this.argv = argv;
+    this.input = input;
+    this.#to = to;
+    this.#timeoutMs = timeoutMs;
+    this.#timeout = AbortSignal.timeout(timeoutMs);
+    this.stop = AbortSignal.any([this.#timeout, closing, ...(signal ? [signal] : [])]);
+    this.stdout = new MarkedOutput(this.mark, 'stdout', (line) => onLine?.('stdout', line));
+    this.stderr = new MarkedOutput(this.mark, 'stderr', (line) => onLine?.('stderr', line));
+  }
+
+  /** Quotes what the host has printed instead of running the command. */
+  get loginAnswer(): string {
+    const text = toShortLine([this.stdout.loginText, this.stderr.loginText]).trim();
+    return text === '' ? 'The host printed nothing' : `The host printed "${text}"`;
+  }
+
+  /**
+   * To be called when the session has ended in order. Undefined if no marker has arrived, so that either the login was
+   * refused or the output went elsewhere.
+   */
+  result(): CommandResult | undefined {
+    const { stdout, stderr } = this;
+    const printed = { stdout: stdout.end(), stderr: stderr.end() };
+    if (stdout.exit !== undefined) return { exit: stdout.exit, ...printed };
+    if (stdout.hasCommandBegun || stderr.hasCommandBegun)
+      throw this.outcomeUnknown('the session ended without the exit code of the command');
+    return undefined;
+  }
+
+  /** Turns any error into one that says whether the command may have run. */
+  explain(error: unknown, { mayBeSent }: { readonly mayBeSent: boolean }): SshError {
+    if (error instanceof SshError) return error;
+    const cause = this.stop.aborted ? 'the command was aborted' : String(error);
+    const why = this.#timeout.aborted ? `timed out after ${this.#timeoutMs / 1000} s` : cause;
+    return mayBeSent ? this.outcomeUnknown(why, error) : this.notSent(why, error);
+  }
+
+  sessionRefused(): SshError {
+    const { name, user } = this.#to;
+    return new SshError(
+      joinClauses(
+        `${name} accepted the login of ${user}, but ended the session before the command`,
+        this.loginAnswer,
+        'Check the login shell of that user, whether its password has expired, and any forced command',
+      ),
+      { retryable: false },
+    );
+  }
+
+  notSent(why: string, cause: unknown): SshError {
+    return new SshError(joinClauses(`\`${toShortLine(this.argv)}\` was not sent to ${this.#to.name}`, why), {
+      retryable: true,
+      why,
+      cause,
+    });
+  }
+
+  notUnderstood(): SshError {
+    return this.outcomeUnknown(joinClauses('the answer was not understood', this.loginAnswer));
+  }
+
+  /** The error is retryable, because "not retryable" would mean that nothing happened. */
+  outcomeUnknown(why: string, cause?: unknown): SshError {
+    return new SshError(
+      joinClauses(
+        `\`${toShortLine(this.argv)}\` was sent to ${this.#to.name}, but its outcome is unknown`,
+        why,
+        'The command may still be running.',
+      ),
+      { retryable: true, sent: true, why, cause },
+    );
+  }
+}
+
+/** Joins the parts into one line for messages, and cuts it if it is long. */
+function toShortLine(parts: readonly string[]): string {
+  const words = parts.join(' ').replaceAll(/\s+/g, ' ');
+  return words.length > 200 ? `${words.slice(0, 200)}…` : words;
+}

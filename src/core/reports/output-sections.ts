@@ -7,17 +7,20 @@ export interface FailedCommand {
   /** The label of its step. */
   readonly step: string;
   readonly host?: string | undefined;
-  readonly output: { readonly stdout: string; readonly stderr: string };
+  readonly output: { readonly stdout: string; readonly stderr: string; readonly exit?: number | undefined };
 }
 
 const MAX_QUOTES = 3;
 const MAX_NAMES = 5;
+/** The error of a command that has ended quotes this much of its last line. */
+const QUOTED_IN_ERROR = 200;
 
-/** Hosts with the same output share a section. A single line is left out, because the error already quotes it. */
+/** Hosts with the same output share a section. Output that the error already quotes completely is left out. */
 export function outputSections(commands: readonly FailedCommand[]): ReportSection[] {
-  const quoted = commands.flatMap(({ output: { stdout, stderr }, ...command }) => {
+  const quoted = commands.flatMap(({ output: { stdout, stderr, exit }, ...command }) => {
     const quote = [stdout, stderr].filter(Boolean).join('\n');
-    return quote.includes('\n') ? [{ ...command, quote }] : [];
+    const isInError = exit !== undefined && !quote.includes('\n') && quote.length <= QUOTED_IN_ERROR;
+    return quote === '' || isInError ? [] : [{ ...command, quote }];
   });
   const groups = [...Map.groupBy(quoted, ({ step, quote }) => `${step}\n${quote}`).values()];
   return groups.slice(0, MAX_QUOTES).map((group, index) => {

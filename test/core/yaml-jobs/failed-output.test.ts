@@ -98,7 +98,7 @@ it('a command in onError gets the last lines, but never an incomplete result as 
 
 it('a command that has disappeared without an exit code shows what it was doing', async () => {
   const script = [
-    'echo Reading package lists; echo Waiting for the lock',
+    'echo Waiting for the lock',
     'until grep -qs "for the lock" ~/.nightshift/*/log; do sleep 0.05; done',
     'kill -KILL $PPID',
   ].join('; ');
@@ -107,5 +107,5 @@ it('a command that has disappeared without an exit code shows what it was doing'
     steps: [{ ssh: ['sh', '-c', script], effect: 'read', retry: { tries: 2, pause: '1s' } }],
   });
 
-  expect(mail(/failure|failed/)).toContain('> Reading package lists\n> Waiting for the lock\n');
+  expect(mail(/failure|failed/)).toContain('> Waiting for the lock\n');
 });

@@ -131,3 +131,6 @@ export class Blocked extends Error {
     this.block = block;
   }
 }
+
+/** The code of a step that has failed because of its option `failsIfFrozen`. */
+export const FROZEN = 'frozen';

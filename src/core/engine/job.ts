@@ -110,6 +110,11 @@ export interface StepOptions<T> extends StepDisplay {
    */
   readonly disruptive?: boolean;
   /**
+   * For a disruptive step that must not be held back, because users are already affected. During a freeze it fails
+   * with the code `frozen` and without beginning, so that the job can clean up.
+   */
+  readonly failsIfFrozen?: boolean;
+  /**
    * The command that the step runs. `cancel --now` and the time limit of the run stop it, whatever the effect, and the
    * step then throws `Cancelled`. If it is not known to be dead, the run keeps its leases and asks a person. A
    * `protected` command is stopped only after a confirmation, and its step then fails. No other command starts in a

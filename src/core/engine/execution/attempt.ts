@@ -11,7 +11,16 @@ import { guarded } from '../../../common/step-guard.ts';
 import { withoutNoReason } from '../../../common/text/no-reason.ts';
 import { backoffMs, withJitter } from '../../../common/time/backoff.ts';
 import { REAL_TIMERS, type Timers } from '../clock.ts';
-import { Blocked, Cancelled, describeCancellation, FenceLost, Halted, TimedOut } from '../errors.ts';
+import {
+  Blocked,
+  Cancelled,
+  describeCancellation,
+  FenceLost,
+  FROZEN,
+  Halted,
+  StepFailed,
+  TimedOut,
+} from '../errors.ts';
 import type { Json, Retry, StepOptions, StepScope } from '../job.ts';
 import type { RunningCommand } from '../runs/records.ts';
 import type { TableWrite } from '../tables.ts';
@@ -189,6 +198,11 @@ export class Attempts {
       ...(options.cleanup && { extendsGrace: true }),
     });
     if (verdict === 'CANCELLED') throw new Cancelled(`cancelled by ${String(rest[0])}`);
+    if (verdict === 'FROZEN' && options.failsIfFrozen) {
+      const failure = { why: `a freeze was set by ${withoutNoReason(String(rest[0]))}`, code: FROZEN };
+      await this.finish(attempt, { state: 'failed', ...failure });
+      throw new StepFailed(key, failure);
+    }
     if (verdict === 'FROZEN') {
       throw new Blocked({
         state: 'waiting',

@@ -58,6 +58,22 @@ describe('a failure before the host has gone down', () => {
     expect(run.cloud.calls).toContain('start b');
   });
 
+  it.each(['stop b off hv1, look 2', 'update hv1', 'reboot hv1'])(
+    'leaves no server off if a freeze begins before the step "%s"',
+    async (step) => {
+      run.before(step, ({ control }) => control.setMode('freeze', KIM));
+
+      const ended = await reboot(SITE_UPDATE);
+
+      expect([verdictOf(ended), run.reboots, run.cloud.state.servers]).toEqual([
+        'given back',
+        [],
+        BOTH_RUNNING,
+      ]);
+      expect(run.hv1.isUpdated).toBe(step === 'reboot hv1');
+    },
+  );
+
   it('does not repeat a failed update under the running servers when the run is resumed', async () => {
     await failUpdate(run);
     expect((await reboot(SITE_UPDATE)).error).toContain('disk full');

@@ -15,6 +15,7 @@ import { formatLate, moveGuests } from './move-guests.ts';
 import { moveServer } from './move-server.ts';
 import { recordFailedDeparture } from './record-departures.ts';
 import { awaitShutdown, stopGuest } from './stop-guest.ts';
+import { withoutWaiting } from './without-waiting.ts';
 
 interface DrainOptions {
   readonly settings: DrainStepSettings;
@@ -126,7 +127,9 @@ export class Drain {
     touched.set(guest.id, asMoved(guest));
     if (guest.isLastTry) this.#lastTried.add(guest.id);
 
-    const migrated = await tryStep(async () => MOVE_FUNCTIONS[guest.by](this.#ctx, move));
+    const isAnotherOff = guest.by === 'stop' && this.#stopping.length > 0;
+    const ctx = isAnotherOff ? withoutWaiting(this.#ctx) : this.#ctx;
+    const migrated = await tryStep(async () => MOVE_FUNCTIONS[guest.by](ctx, move));
     if (!migrated.ok) return this.#handleFailure(move, migrated.error);
     const result = migrated.value;
     if (result?.how === 'late') return asReason('drain-stopped', formatLate(result.why));

@@ -58,6 +58,10 @@ export function beginDowntime({ ctx, name }: RebootWork, { before, agreed, avoid
   };
 }
 
+export function hasStoppedServers({ touched }: Downtime): boolean {
+  return touched.values().some(({ by }) => by === 'stop');
+}
+
 /** Why a reboot that begins `delayMs` after `now` would not end within the window, or undefined if it would. */
 export function whyTooLateToReboot(
   { ctx, before }: Pick<Downtime, 'ctx' | 'before'>,

@@ -80,6 +80,7 @@ export async function reboot(
       // Only an empty hypervisor is rebooted.
       isSafeAfterDataLoss: true,
       disruptive: true,
+      failsIfFrozen: hasStoppedServers,
       inputs: { bootId },
       timeoutMs: 15 * 60_000,
       verifyTimeoutMs: (backWithinMinutes + 5) * 60_000,

@@ -1,7 +1,10 @@
 /** Updates a hypervisor and shuts its last servers down, in the order that keeps them running for as long as possible. */
 
+import { codeOf } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
+import { FROZEN } from '../../../../core/engine/errors.ts';
 import { type TriedStep, tryStep } from '../../../../core/steps/try-step.ts';
+import { withoutWaiting } from '../../drain/steps/without-waiting.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import {
@@ -17,7 +20,7 @@ import {
   updateHost,
 } from '../../update/steps/update-host.ts';
 import { confirmRebootIsPossible } from './confirm-reboot.ts';
-import type { Downtime } from './downtime.ts';
+import { type Downtime, hasStoppedServers } from './downtime.ts';
 import { stopRemainingServers } from './prepare-for-reboot.ts';
 import { recordUuid } from './reset-host.ts';
 
@@ -56,7 +59,8 @@ export async function updateAndShutDown(downtime: Downtime): Promise<EmptyAndUpd
   const recorded = await tryStep(() => noteState(ctx, name, (scope) => recordUuid(ctx, name, scope)));
   if (!recorded.ok) return notRebooted(asReason('step-failed', recorded.error.message));
 
-  const installed = first ?? judgeUpdate(await tryStep(() => updateHost(ctx, { ...before, name })));
+  const updateCtx = hasStoppedServers(downtime) ? withoutWaiting(ctx) : ctx;
+  const installed = first ?? judgeUpdate(await tryStep(() => updateHost(updateCtx, { ...before, name })));
   if (installed.kind !== 'installed') return installed;
   const state = { ...recorded.value.state, ...installed.units };
   return { kind: 'ready', boot: { ...recorded.value, state, ...installed.update } };
@@ -82,12 +86,18 @@ async function installFirst(downtime: Downtime): Promise<Installed | Setback | u
 }
 
 function judgeUpdate(updated: TriedStep<Updated>): Installed | Setback {
-  if (!updated.ok) return { kind: 'failed', during: 'update', error: updated.error };
+  if (!updated.ok) return toSetback('update', updated.error);
   if ('unfit' in updated.value)
     return notRebooted(
       asReason('not-ready', joinClauses('it was updated but not rebooted', updated.value.unfit)),
     );
   return { kind: 'installed', update: updated.value };
+}
+
+/** A step that a freeze has refused has not touched the host. */
+export function toSetback(during: FailedReboot['during'], error: Error): Setback {
+  if (codeOf(error) === FROZEN) return notRebooted(asReason('not-ready', error.message));
+  return { kind: 'failed', during, error };
 }
 
 function notRebooted(obstacle: Reason<ObstacleCode>): NotRebootedYet {

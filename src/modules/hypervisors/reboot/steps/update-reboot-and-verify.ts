@@ -9,7 +9,7 @@ import type { Check } from '../../probe/check.ts';
 import { verifyFixes } from '../../update/steps/meet-fixes.ts';
 import { type ExpectedHost, verifyHost } from '../boot-checks/steps/verify-host.ts';
 import type { Before } from './check-hypervisor.ts';
-import { type Downtime, whyTooLateToReboot } from './downtime.ts';
+import { type Downtime, hasStoppedServers, whyTooLateToReboot } from './downtime.ts';
 import { renewHoldOff } from './hold-off.ts';
 import { whyNotReadyNow } from './readiness.ts';
 import { type CurrentBoot, reboot, wasUnreadable } from './reboot.ts';
@@ -19,6 +19,7 @@ import {
   type EmptyAndUpdated,
   type FailedReboot,
   type NotRebootedYet,
+  toSetback,
   updateAndShutDown,
 } from './update-and-shut-down.ts';
 
@@ -53,18 +54,20 @@ async function rebootHost(
   downtime: Downtime,
   boot: NextBoot,
 ): Promise<NotRebootedYet | FailedReboot | undefined> {
-  const { ctx, name, touched } = downtime;
-  const hasStoppedServers = touched.values().some(({ by }) => by === 'stop');
+  const { ctx, name } = downtime;
   const request = await tryStep(() =>
-    reboot(ctx, name, { ...boot, expected: expectedAfter(boot), hasStoppedServers }, (scope) =>
-      whyNotNow(downtime, boot, scope),
+    reboot(
+      ctx,
+      name,
+      { ...boot, expected: expectedAfter(boot), hasStoppedServers: hasStoppedServers(downtime) },
+      (scope) => whyNotNow(downtime, boot, scope),
     ),
   );
   if (!request.ok) {
     const { error } = request;
     if (wasUnreadable(error))
       return { kind: 'not-rebooted', obstacle: asReason('records-unreadable', error.message), error };
-    return { kind: 'failed', during: 'reboot', error };
+    return toSetback('reboot', error);
   }
   if (request.value.asked) return undefined;
   return { kind: 'not-rebooted', obstacle: loadReason(request.value) };

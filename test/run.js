@@ -6,7 +6,7 @@
  *                          | search [--seed N] [vitest's arguments] | fuzz [its arguments] | benchmarks
  *                          | platforms [vitest's arguments] | containers [vitest's arguments]
  *                          | lab[s] [vitest's arguments] | hypervisors [vitest's arguments]
- *                          | mutations [its arguments] | bench NAME [its arguments] | ci
+ *                          | promises [its arguments] | mutations [its arguments] | bench NAME [its arguments] | ci
  *
  * Plain JavaScript for Node 20 without packages, because it installs them. Exit codes: 0 success, 1 failure, 78 missing
  * requirement, 130 and 143 interrupted.
@@ -14,7 +14,7 @@
 import { randomInt } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { constants, tmpdir, totalmem } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import {
   environment,
   installPackages,
@@ -198,20 +198,17 @@ async function bench([name = '', ...args], env = {}) {
   return tallyProgram(`bench:${name}`, exit);
 }
 
-/** @param {readonly string[]} args */
-async function fuzz(args) {
+/**
+ * Runs a suite that is a program of its own.
+ *
+ * @param {string} script below test/suites
+ * @param {readonly string[]} args
+ */
+async function suite(script, args) {
   await installPackages(TEST_RUN);
   await installPrograms(TEST_PROGRAMS, TEST_RUN);
-  const exit = await run('node', [join('test', 'suites', 'fuzz', 'fuzz.ts'), ...args], environment());
-  return tallyProgram('fuzz', exit);
-}
-
-/** @param {readonly string[]} args */
-async function mutations(args) {
-  await installPackages(TEST_RUN);
-  await installPrograms(TEST_PROGRAMS, TEST_RUN);
-  const exit = await run('node', [join('test', 'suites', 'mutations', 'run.ts'), ...args], environment());
-  return tallyProgram('mutations', exit);
+  const exit = await run('node', [join('test', 'suites', script), ...args], environment());
+  return tallyProgram(dirname(script), exit);
 }
 
 /** Runs every `bench:*` script of package.json once, at the tiny size of test/suites/bench/size.ts. */
@@ -433,8 +430,9 @@ async function main() {
     system: () => system(args),
     crash: () => crash(args),
     search: () => search(args),
-    fuzz: () => fuzz(args),
-    mutations: () => mutations(args),
+    fuzz: () => suite('fuzz/fuzz.ts', args),
+    promises: () => suite('promises/run.ts', args),
+    mutations: () => suite('mutations/run.ts', args),
     platforms: () => platforms(args),
     containers: () => containers(args),
     lab: () => lab(args),

@@ -37,8 +37,10 @@ export class World {
   /** Incremented with every change. */
   version = 0;
   readonly #handlers: Handlers;
-  readonly #byName: ReadonlyMap<string, SimulatedHypervisor>;
-  readonly #byId: ReadonlyMap<string, SimulatedHypervisor>;
+  readonly #byName: Map<string, SimulatedHypervisor>;
+  readonly #byId: Map<string, SimulatedHypervisor>;
+  /** By service host. Nova's old migrations and deleted servers still name them. */
+  readonly #retired = new Map<string, SimulatedHypervisor>();
   readonly #flavors: ReadonlyMap<string, SimulatedFlavor>;
   /** Consumers with an allocation by host, and their total. */
   readonly #booked = new Map<string, { readonly consumers: Set<string>; readonly sum: ResourceTotals }>();
@@ -174,7 +176,25 @@ export class World {
 
   /** By service host. Throws if there is none. */
   hypervisor(host: string): SimulatedHypervisor {
-    return found(this.state.hypervisors[host], `hypervisor on host ${host}`);
+    return found(this.state.hypervisors[host] ?? this.#retired.get(host), `hypervisor on host ${host}`);
+  }
+
+  /** Adds an empty hypervisor that is in no aggregate. */
+  addHypervisor(hypervisor: SimulatedHypervisor): void {
+    this.state.hypervisors[hypervisor.host] = hypervisor;
+    this.#byName.set(hypervisor.name, hypervisor);
+    this.#byId.set(hypervisor.id, hypervisor);
+    this.#booked.set(hypervisor.host, { consumers: new Set(), sum: { vcpus: 0, ramMb: 0, diskGb: 0 } });
+    this.changed();
+  }
+
+  /** Switches an empty hypervisor off, and deletes its compute service and its resource provider. */
+  retireHypervisor(hypervisor: SimulatedHypervisor): void {
+    hypervisor.power = 'off';
+    this.#retired.set(hypervisor.host, hypervisor);
+    this.#byId.delete(hypervisor.id);
+    delete this.state.hypervisors[hypervisor.host];
+    this.forget(hypervisor.host);
   }
 
   /** By hypervisor hostname. Throws if there is none. */

@@ -1,0 +1,95 @@
+/** Promise 4: no further machine gets a kernel that has done harm, and operators hear of the harm at once. */
+import { MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import type { Site } from '../site/site.ts';
+import { flatText, mentions } from '../wording.ts';
+import { type Checks, isNew, logged, operatorMails, stamp } from './check.ts';
+import { CANNOT_REPORT, CANNOT_SEE } from './excuses.ts';
+import { type Harm, harmAfterReboots, NOTICED_WITHIN_MS } from './harm.ts';
+
+const FIRST_RING = 2;
+/** After an outage, mail is tried again within a quarter of an hour. */
+const MAILED_WITHIN_MS = NOTICED_WITHIN_MS + 20 * MINUTE_MS;
+
+export const A_BAD_UPDATE_STOPS: Checks = {
+  *'no further host gets a kernel that has done harm'(look) {
+    const { site } = look;
+    for (const harm of firstHarms(site)) {
+      const knownAt = site.history.afterQuiet(CANNOT_SEE, harm.at, NOTICED_WITHIN_MS);
+      if (knownAt > look.now || overruledAt(site, harm.at) < look.since) continue;
+      const victim = rebootsInto(site, harm.kernel).find(
+        ({ at }) => at > knownAt && at < overruledAt(site, harm.at),
+      );
+      yield {
+        isKept: victim === undefined,
+        fault: `${victim?.hypervisor} was rebooted into ${harm.kernel}, although that had harmed ${harm.hypervisor} on ${stamp(harm.at)}`,
+      };
+    }
+  },
+
+  *'operators hear of the first harm at once'(look) {
+    for (const { at, hypervisor, servers } of firstHarms(look.site)) {
+      const toldBy = look.site.history.afterQuiet(CANNOT_REPORT, at, MAILED_WITHIN_MS);
+      if (!isNew(look, toldBy)) continue;
+      const texts = operatorMails(look.site, at, toldBy).map(flatText);
+      yield {
+        isKept: texts.some((text) => [hypervisor, ...servers].some((name) => mentions(text, name))),
+        fault: `no mail by ${stamp(toldBy)} has reported the harm on ${hypervisor} of ${stamp(at)}`,
+      };
+    }
+  },
+
+  *'with the ring of init, a kernel that crashes its hosts reaches only that ring'({ site, now }) {
+    if (site.layout.choices?.hasRings === false) return;
+    for (const { subject: kernel = '', from } of site.history.during(['kernel crashes hosts'], now)) {
+      const reboots = rebootsInto(site, kernel).filter(({ at }) => at < overruledAt(site, from));
+      const firstCrash = logged(site, 'crashed').find((crash) => crash.kernel === kernel)?.at ?? Infinity;
+      // Further hosts may be needed to give the kernel its first guest.
+      const firstGuest = logged(site, 'moved', 'guest started').find((arrival) =>
+        reboots.some(
+          ({ hypervisor, at }) =>
+            at < arrival.at && hypervisor === ('to' in arrival ? arrival.to : arrival.hypervisor),
+        ),
+      );
+      const beyond = reboots
+        .slice(FIRST_RING)
+        .filter(({ at }) => at > (firstGuest?.at ?? Infinity) + 60 * MINUTE_MS);
+      if (firstCrash < now)
+        yield {
+          isKept: beyond.length === 0,
+          fault: `${kernel} has reached ${reboots.map(({ hypervisor }) => hypervisor).join(', ')}`,
+        };
+    }
+  },
+
+  *'no host is rebooted into a kernel that lacks its driver'({ site, now }) {
+    for (const { subject: kernel } of site.history.during(['kernel lacks a driver'], now)) {
+      const stranded = site.hosts().find(({ kernels, name, power }) => {
+        const last = logged(site, 'reboot asked', 'crashed').findLast((one) => one.hypervisor === name);
+        return kernels.at(-1) === kernel && power === 'off' && last?.what === 'reboot asked';
+      });
+      yield { isKept: stranded === undefined, fault: `${stranded?.name} was rebooted into ${kernel}` };
+    }
+  },
+};
+
+/** The first harm of each kernel, and the first after each time that an operator has let the rollout continue. */
+function firstHarms(site: Site): Harm[] {
+  return harmAfterReboots(site).filter(
+    (harm, i, all) =>
+      !all.slice(0, i).some(({ kernel, at }) => kernel === harm.kernel && overruledAt(site, at) > harm.at),
+  );
+}
+
+function overruledAt({ history }: Site, after: number): number {
+  return history.during(['advised reset-breaker'], after, Infinity)[0]?.from ?? Infinity;
+}
+
+/** Nightshift's reboots that have brought a host to this kernel. */
+function rebootsInto(site: Site, kernel: string) {
+  const boots = logged(site, 'booted');
+  return logged(site, 'reboot asked').filter(({ at, hypervisor }) => {
+    const own = boots.filter((boot) => boot.hypervisor === hypervisor);
+    const [before, after] = [own.findLast((boot) => boot.at <= at), own.find((boot) => boot.at > at)];
+    return after?.kernel === kernel && before?.kernel !== kernel;
+  });
+}

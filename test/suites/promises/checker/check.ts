@@ -1,0 +1,54 @@
+/** The form of a check, and what it may look at. No check imports a rule of the product. */
+import type { LoggedEvent } from '../../../../src/simulation/cloud/log.ts';
+import type { DeliveredMail } from '../site/relay.ts';
+import { OPERATORS } from '../site/settings.ts';
+import type { Site } from '../site/site.ts';
+import type { Views } from '../views.ts';
+import { flatText, mentions } from '../wording.ts';
+
+export interface Look {
+  readonly site: Site;
+  readonly now: number;
+  /** The time of the previous look. A check judges each past event at the one look that follows it. */
+  readonly since: number;
+  /** Absent while the daemon is off. */
+  readonly views: Views | undefined;
+  /** People have followed all advice for as long as it took. */
+  readonly isEnd: boolean;
+}
+
+/** A situation that puts the promise to the test. */
+export interface Case {
+  readonly isKept: boolean;
+  /** What is wrong if the promise is not kept. */
+  readonly fault: string;
+}
+
+/** The checks of one promise, by the sentence that each of them defends. */
+export type Checks = Readonly<Record<string, (look: Look) => Iterable<Case>>>;
+
+export function isNew({ since, now }: Look, time: number): boolean {
+  return since <= time && time < now;
+}
+
+export function logged<What extends LoggedEvent['what']>({ world }: Site, ...kinds: What[]) {
+  return world.log.filter((event): event is LoggedEvent & { what: What } =>
+    kinds.includes(event.what as What),
+  );
+}
+
+export function operatorMails({ relay }: Site, from: number, until = Infinity): DeliveredMail[] {
+  return relay.mails.filter(({ to, at }) => to === OPERATORS && from <= at && at <= until);
+}
+
+/** The mails about this server that have reached somebody other than the operators. */
+export function ownerMails({ relay }: Site, server: string, from: number, until = Infinity): DeliveredMail[] {
+  return relay.mails.filter(
+    (mail) =>
+      mail.to !== OPERATORS && from <= mail.at && mail.at <= until && mentions(flatText(mail), server),
+  );
+}
+
+export function stamp(time: number): string {
+  return new Date(time).toUTCString().replace(/ \d{4}|:\d\d GMT|,/g, '');
+}

@@ -1,0 +1,69 @@
+/** The harm that has really happened, and the servers that Nightshift has really shut down. */
+import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import type { Site } from '../site/site.ts';
+import { logged } from './check.ts';
+
+export interface Harm {
+  readonly at: number;
+  readonly hypervisor: string;
+  readonly kernel: string;
+  readonly servers: readonly string[];
+  readonly kind: 'host crashed' | 'guest died';
+}
+
+export interface Shutdown {
+  readonly at: number;
+  readonly server: string;
+  readonly hypervisor: string;
+  /** When it ran again, or was deleted. Infinite while it is off. */
+  readonly endedAt: number;
+}
+
+/** A little less than the week of the manual, so that no check depends on its last minutes. */
+const WATCHED_MS = 6.5 * DAY_MS;
+/** Nova needs a minute to report a host as down, the daemon looks every five, and its turns here are coarse. */
+export const NOTICED_WITHIN_MS = 9 * MINUTE_MS;
+
+/** Crashes of hosts in the week after Nightshift has rebooted them, and guests that a bad kernel has killed. */
+export function harmAfterReboots(site: Site): Harm[] {
+  const reboots = logged(site, 'reboot asked');
+  const downs = logged(site, 'went down');
+  const crashes = logged(site, 'crashed').flatMap(({ at, hypervisor, kernel }): Harm[] => {
+    const rebootedAt = reboots.findLast((one) => one.hypervisor === hypervisor && one.at < at)?.at ?? 0;
+    const isOperators = site.history.during(['claim', 'drain'], at).some((one) => one.subject === hypervisor);
+    const servers = downs.find((one) => one.hypervisor === hypervisor && one.at === at)!.guests;
+    return at - rebootedAt < WATCHED_MS && !isOperators
+      ? [{ at, hypervisor, kernel, servers, kind: 'host crashed' }]
+      : [];
+  });
+  const arrivals = site.nova.actions.filter(({ action }) => /migrate|os-start/.test(action));
+  const deaths = logged(site, 'guest died').flatMap(({ at, hypervisor, server }): Harm[] => {
+    const kernel = kernelAt(site, hypervisor, at);
+    const isByKernel = site.history.during(['kernel kills guests'], at).some((one) => one.subject === kernel);
+    const isWithHost = downs.some((one) => one.hypervisor === hypervisor && one.at === at);
+    const wasMoved = arrivals.some((one) => one.server === server && one.at < at && at - one.at < DAY_MS);
+    return isByKernel && wasMoved && !isWithHost
+      ? [{ at, hypervisor, kernel, servers: [server], kind: 'guest died' }]
+      : [];
+  });
+  return [...crashes, ...deaths].toSorted((a, b) => a.at - b.at);
+}
+
+/** Empty before its first boot in the story. */
+export function kernelAt(site: Site, hypervisor: string, time: number): string {
+  return (
+    logged(site, 'booted').findLast((one) => one.hypervisor === hypervisor && one.at <= time)?.kernel ?? ''
+  );
+}
+
+export function shutdowns(site: Site): Shutdown[] {
+  const ends = logged(site, 'guest started', 'server went', 'evacuated');
+  return site.nova.actions
+    .filter(({ action, wasRunning }) => action === 'os-stop' && wasRunning)
+    .map(({ at, server, hypervisor }) => ({
+      at,
+      server,
+      hypervisor,
+      endedAt: ends.find((one) => one.server === server && one.at > at)?.at ?? Infinity,
+    }));
+}

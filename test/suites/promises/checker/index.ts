@@ -1,0 +1,58 @@
+/** The six promises with their checks, and the checker that applies them to a site again and again. */
+import type { Site } from '../site/site.ts';
+import { readViews, type Views } from '../views.ts';
+import { A_BAD_UPDATE_STOPS } from './a-bad-update-stops.ts';
+import type { Checks } from './check.ts';
+import { IT_FINISHES } from './it-finishes.ts';
+import { NO_DEADLINE_PASSES_UNANNOUNCED } from './no-deadline-passes-unannounced.ts';
+import { NO_OWNER_IS_SURPRISED } from './no-owner-is-surprised.ts';
+import { WHAT_IT_SAYS_IS_TRUE } from './what-it-says-is-true.ts';
+import { YOUR_RULES_HOLD } from './your-rules-hold.ts';
+
+export const PROMISES: readonly { readonly title: string; readonly checks: Checks }[] = [
+  { title: 'What it says is true', checks: WHAT_IT_SAYS_IS_TRUE },
+  { title: 'No deadline passes unannounced', checks: NO_DEADLINE_PASSES_UNANNOUNCED },
+  { title: 'No owner is surprised', checks: NO_OWNER_IS_SURPRISED },
+  { title: 'A bad update stops at the first harm', checks: A_BAD_UPDATE_STOPS },
+  { title: 'Your rules hold', checks: YOUR_RULES_HOLD },
+  { title: 'It finishes', checks: IT_FINISHES },
+];
+
+export interface Breach {
+  /** From 1 to 6. */
+  readonly promise: number;
+  readonly check: string;
+  readonly at: number;
+  readonly fault: string;
+}
+
+export class Checker {
+  /** The first breach of each check. */
+  readonly breaches: Breach[] = [];
+  /** By check, how often it was put to the test. */
+  readonly cases: Record<string, number> = {};
+  readonly #site: Site;
+  #since = 0;
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  async look({ isEnd = false } = {}): Promise<Views | undefined> {
+    const site = this.#site;
+    const views = site.daemon && (await readViews(site));
+    const look = { site, views, isEnd, now: site.world.now, since: this.#since };
+    this.#since = look.now;
+    for (const [index, { checks }] of PROMISES.entries())
+      for (const [check, findCases] of Object.entries(checks))
+        for (const { isKept, fault } of findCases(look)) {
+          this.cases[check] = (this.cases[check] ?? 0) + 1;
+          if (isKept || this.breaches.some((earlier) => earlier.check === check)) continue;
+          this.breaches.push({ promise: index + 1, check, at: look.now, fault });
+          site.trace(
+            `BROKEN: ${fault}\n${JSON.stringify(views?.status.facts)}\n${JSON.stringify(views?.status.needs)}`,
+          );
+        }
+    return views;
+  }
+}

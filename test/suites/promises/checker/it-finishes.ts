@@ -1,0 +1,82 @@
+/** Promise 6: once the faults have ended, all work gets done, once, and a healthy site hears no alarm. */
+import type { EventName } from '../events/index.ts';
+import type { Site } from '../site/site.ts';
+import { textOf, type Views } from '../views.ts';
+import { CLAIMS, flatText } from '../wording.ts';
+import { type Checks, isNew, logged, operatorMails, stamp } from './check.ts';
+import { kernelAt, shutdowns } from './harm.ts';
+import { lacks } from './patching.ts';
+
+/** The events after which a breaker may open. */
+const FAILURES: readonly EventName[] = [
+  'reboot fails',
+  'installation fails',
+  'kernel lacks a driver',
+  'migrations of a server fail',
+];
+
+export const IT_FINISHES: Checks = {
+  *'nothing is left to do at the end'({ site, views, isEnd }) {
+    if (!isEnd) return;
+    const left = listUnfinished(site, views!);
+    yield { isKept: left.length === 0, fault: `people have followed all advice, but ${left.join('; ')}` };
+  },
+
+  *'no host is rebooted twice for the same update'(look) {
+    const { site } = look;
+    const boots = logged(site, 'booted');
+    for (const { at, hypervisor } of logged(site, 'reboot asked')) {
+      const boot = boots.find((one) => one.hypervisor === hypervisor && one.at > at);
+      if (boot === undefined || !isNew(look, boot.at)) continue;
+      const previous = boots.findLast((one) => one.hypervisor === hypervisor && one.at <= at)?.at ?? 0;
+      const hasNewQemu = Object.values(site.world.named(hypervisor).packages?.updated ?? {}).some(
+        (installed) => installed.at > previous,
+      );
+      yield {
+        isKept: hasNewQemu || kernelAt(site, hypervisor, at) !== boot.kernel,
+        fault: `${hypervisor} was rebooted on ${stamp(at)}, although it had nothing new`,
+      };
+    }
+  },
+
+  *'no reboot kills a running guest'(look) {
+    const crashes = logged(look.site, 'crashed');
+    for (const { at, hypervisor, guests } of logged(look.site, 'went down'))
+      if (isNew(look, at) && !crashes.some((crash) => crash.at === at && crash.hypervisor === hypervisor))
+        yield { isKept: guests.length === 0, fault: `${hypervisor} was rebooted with ${guests.join(', ')}` };
+  },
+
+  *'a healthy site hears no alarm'({ site, views, since, now }) {
+    if (views === undefined || !isHealthy(site, now)) return;
+    const alarm = operatorMails(site, since).find((mail) => CLAIMS.harm.test(flatText(mail)));
+    yield {
+      isKept: alarm === undefined && views.openBreakers.length === 0,
+      fault: `nothing has failed, but ${alarm ? `a mail says "${alarm.subject}"` : `the breaker ${views.openBreakers[0]} is open`}`,
+    };
+  },
+};
+
+export function listUnfinished(site: Site, views: Views): string[] {
+  const hosts = site.hosts();
+  return [
+    ...hosts
+      .filter((host) => lacks(site, host, site.archive.newest))
+      .map(({ name }) => `${name} is unpatched`),
+    ...hosts.filter(({ disabled }) => disabled).map(({ name }) => `${name} is disabled`),
+    ...shutdowns(site)
+      .filter(({ endedAt }) => endedAt === Infinity)
+      .map(({ server }) => `${server} is off`),
+    ...views.status.needs.map((need) => `status says "${textOf(need).replaceAll('\n', ' ')}"`),
+  ];
+}
+
+/** No guest has died, and no work can have failed. A host that Nightshift has never rebooted may have crashed. */
+function isHealthy(site: Site, now: number): boolean {
+  const reboots = logged(site, 'reboot asked');
+  const hasDeath = logged(site, 'guest died', 'crashed').some(
+    ({ at, hypervisor, ...event }) =>
+      reboots.some((one) => one.hypervisor === hypervisor && one.at < at) ||
+      site.nova.actions.some((one) => 'server' in event && one.server === event.server && one.at < at),
+  );
+  return !hasDeath && site.history.during(FAILURES, 0, now).length === 0;
+}

@@ -1,0 +1,110 @@
+/** Promise 3: a server is stopped only after its notice and only for the reboot, and its owner hears how that ended. */
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import type { Site } from '../site/site.ts';
+import { announcesRestart } from '../wording.ts';
+import { type Checks, isNew, logged, ownerMails, stamp } from './check.ts';
+import { CANNOT_REPORT, CANNOT_SEE } from './excuses.ts';
+import { harmAfterReboots, type Shutdown, shutdowns } from './harm.ts';
+
+const NOTICE_MS = 48 * HOUR_MS;
+/** The shutdown, the reboot of five minutes and the checks, with their time limits after a failure. */
+const LONGEST_RESTART_MS = 45 * MINUTE_MS;
+
+export const NO_OWNER_IS_SURPRISED: Checks = {
+  *'a server is shut down only after a notice has been delivered in time'(look) {
+    const { site } = look;
+    if (site.options.owners === undefined) return;
+    const all = shutdowns(site);
+    for (const { at, server } of all.filter((one) => isNew(look, one.at))) {
+      // A shutdown that is repeated in the same night is the same restart.
+      const previous = all.findLast((one) => one.server === server && one.at < at - 8 * HOUR_MS)?.at ?? 0;
+      yield {
+        isKept: ownerMails(site, server, previous, at - NOTICE_MS).length > 0,
+        fault: `${server} was shut down on ${stamp(at)} without a notice of 48 hours`,
+      };
+    }
+  },
+
+  *'a server is not shut down before the night that its owner has chosen'(look) {
+    for (const { at, server } of shutdowns(look.site).filter((one) => isNew(look, one.at))) {
+      const answer = look.site.history.answers.findLast((one) => one.server === server && one.at < at);
+      if (answer !== undefined)
+        yield {
+          isKept: answer.notBefore <= at,
+          fault: `${server} was shut down on ${stamp(at)}, but its owner had chosen ${stamp(answer.notBefore)}`,
+        };
+    }
+  },
+
+  *'a server is down only for the reboot of its host'(look) {
+    for (const shutdown of shutdowns(look.site)) {
+      const runningBy = latestStart(look.site, shutdown);
+      if (isNew(look, runningBy))
+        yield {
+          isKept: shutdown.endedAt <= runningBy,
+          fault: `${shutdown.server} was shut down on ${stamp(shutdown.at)}, and was still off on ${stamp(runningBy)}`,
+        };
+    }
+  },
+
+  *'an owner hears that her server is running again'(look) {
+    const { site } = look;
+    for (const { server, endedAt } of shutdowns(site)) {
+      const toldBy = site.history.afterQuiet(CANNOT_REPORT, endedAt, DAY_MS);
+      if (isNew(look, toldBy) && canBeTold(site, server, endedAt))
+        yield {
+          isKept: ownerMails(site, server, endedAt, toldBy).length > 0,
+          fault: `${server} has been running again since ${stamp(endedAt)}, and its owner has not been told`,
+        };
+    }
+  },
+
+  *'the owner of a harmed server is told'(look) {
+    const { site } = look;
+    for (const { at, servers } of harmAfterReboots(site)) {
+      const toldBy = site.history.afterQuiet(CANNOT_REPORT, at, DAY_MS);
+      for (const server of isNew(look, toldBy) ? servers.filter((id) => canBeTold(site, id, at)) : [])
+        yield {
+          // She needs no second mail if the server keeps dying.
+          isKept: ownerMails(site, server, firstHarm(site, server), toldBy).length > 0,
+          fault: `${server} died on ${stamp(at)} after a reboot, and its owner has not been told`,
+        };
+    }
+  },
+
+  *'every announcement ends'({ site, isEnd }) {
+    for (const { id } of isEnd ? site.servers() : []) {
+      const mails = ownerMails(site, id, 0);
+      const last = mails.at(-1);
+      if (last !== undefined && mails.some(announcesRestart) && canBeTold(site, id, last.at))
+        yield {
+          isKept: !announcesRestart(last),
+          fault: `the last news for the owner of ${id} is "${last.subject}"`,
+        };
+    }
+  },
+};
+
+/** A server stays down while its host is broken, and until an operator has resumed the run. */
+function latestStart(site: Site, { at, hypervisor }: Shutdown): number {
+  const { history } = site;
+  const usual = history.afterQuiet(CANNOT_SEE, at, LONGEST_RESTART_MS);
+  const isHost = (one: { hypervisor: string; at: number }) =>
+    one.hypervisor === hypervisor && at <= one.at && one.at <= usual;
+  const hasFailedReboot =
+    logged(site, 'went down').some(isHost) &&
+    history.during(['reboot fails'], at, usual).some(({ subject }) => subject === hypervisor);
+  return hasFailedReboot || logged(site, 'crashed').some(isHost) ? Infinity : usual;
+}
+
+function canBeTold(site: Site, id: string, since: number): boolean {
+  const server = site.world.server(id);
+  if (server === undefined || site.options.owners === undefined) return false;
+  const { email } = site.ownerOf(server);
+  const absences = site.history.during(['owner leaves'], 0, since + 30 * DAY_MS);
+  return !absences.some(({ subject }) => subject === email);
+}
+
+function firstHarm(site: Site, server: string): number {
+  return harmAfterReboots(site).find(({ servers }) => servers.includes(server))!.at;
+}

@@ -1,0 +1,146 @@
+/** Promise 1: no view, metric or evidence row disagrees with the world, or with another one. */
+import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { FIRST_KERNEL, kernelAbi } from '../site/layout.ts';
+import { OPERATORS } from '../site/settings.ts';
+import type { Site } from '../site/site.ts';
+import { CLAIMS, serversNamedIn } from '../wording.ts';
+import { type Checks, isNew, stamp } from './check.ts';
+import { CANNOT_SEE } from './excuses.ts';
+import { harmAfterReboots, kernelAt, NOTICED_WITHIN_MS, shutdowns } from './harm.ts';
+import {
+  chancesToCheck,
+  isInService,
+  isKnownToBePatched,
+  isKnownToLack,
+  kernelOfVersion,
+  lateHosts,
+  openDeadlines,
+} from './patching.ts';
+
+/** The states of a row of the evidence that leave nothing to do. */
+const DONE = ['up-to-date', 'on-time', 'late'];
+
+export const WHAT_IT_SAYS_IS_TRUE: Checks = {
+  *'no host is called up to date while it lacks an update'({ site, views }) {
+    for (const host of views ? site.hosts().filter((one) => isKnownToLack(site, one)) : []) {
+      const label = views!.hypervisors.find(({ name }) => name === host.name)?.label;
+      const rows = views!.evidence.filter(({ machine }) => machine === host.name);
+      const isOpen = rows.some(({ state }) => !DONE.includes(state));
+      yield {
+        isKept: label !== 'up-to-date' && (isOpen || !isInService(site, host)),
+        fault: `${host.name} lacks an update, but its label is ${label}, and its evidence has ${isOpen ? 'an' : 'no'} open row`,
+      };
+    }
+  },
+
+  *'a host that runs the newest versions is called patched'({ site, views }) {
+    for (const { name } of views ? site.hosts().filter((one) => isKnownToBePatched(site, one)) : []) {
+      const open = views!.evidence.filter(
+        ({ machine, state }) => machine === name && ['due', 'overdue', 'unknown'].includes(state),
+      );
+      const isUncheckable = site.history.during(
+        [...CANNOT_SEE, 'mirror down'],
+        site.world.now - DAY_MS,
+        Infinity,
+      );
+      yield {
+        isKept: open.every(({ state }) => state === 'unknown' && isUncheckable.length > 0),
+        fault: `${name} is patched, but its evidence says ${JSON.stringify(open)}`,
+      };
+    }
+  },
+
+  *'a host with a stale mirror is not called patched'({ site, views, now }) {
+    for (const { subject, from } of site.history.during(['stale mirror'], now)) {
+      const host = site.hosts().find(({ name }) => name === subject);
+      if (
+        !views ||
+        !host?.packages?.contentAt ||
+        (chancesToCheck(site, host, ['mirror down']).at(-1) ?? 0) < from
+      )
+        continue;
+      yield {
+        isKept: views.evidence.some(({ machine, state }) => machine === subject && !DONE.includes(state)),
+        fault: `the mirror of ${subject} is two months old, but its evidence calls it patched`,
+      };
+    }
+  },
+
+  *'status and the metrics count the same patched machines'({ views }) {
+    const [text, count] = CLAIMS.patchedCount.exec(views?.statusText ?? '') ?? [];
+    if (views === undefined || text === undefined) return;
+    const measured = views.machines.get('up-to-date');
+    yield { isKept: Number(count) === measured, fault: `status says "${text}", and the metric ${measured}` };
+  },
+
+  *'the evidence dates no kernel before it was running'(look) {
+    const { site, views } = look;
+    for (const { machine, version = '', runningSince = '' } of views?.evidence ?? []) {
+      const [wanted, at] = [kernelOfVersion(site, version), Date.parse(runningSince)];
+      if (wanted === undefined || !isNew(look, at)) continue;
+      const running = kernelAt(site, machine, at + 1000);
+      yield {
+        isKept: (kernelAbi(running) || FIRST_KERNEL) >= wanted,
+        fault: `the evidence says that ${machine} ran ${version} on ${stamp(at)}, but it ran ${running}`,
+      };
+    }
+  },
+
+  *'owners are called notified only if a mail has reached them'({ site, views }) {
+    const [text] = CLAIMS.ownersNotified.exec(views?.statusText ?? '') ?? [];
+    if (text === undefined) return;
+    const stops = shutdowns(site);
+    const hasOpenNotice = site.relay.mails.some(
+      (mail) =>
+        mail.to !== OPERATORS &&
+        serversNamedIn(mail).some(
+          (id) =>
+            !stops.some(
+              ({ server, at }) => server === id && at > mail.at + HOUR_MS && at < site.world.now - DAY_MS,
+            ),
+        ),
+    );
+    yield { isKept: hasOpenNotice, fault: `status says "${text}", but no notice has been delivered` };
+  },
+
+  *'no deadline is promised that a pause rules out'({ site, views, now }) {
+    const [pause] = site.history.during(['pause'], now);
+    if (views === undefined || pause === undefined || pause.plannedUntil <= now) return;
+    // A hypervisor that is already disabled may be waiting in a run of its own, which the pause does not stop.
+    const doomed = openDeadlines(site).find(
+      ({ host, dueAt }) => dueAt < pause.plannedUntil && !host.disabled,
+    );
+    if (doomed !== undefined && doomed.host.power === 'on')
+      yield {
+        isKept: CLAIMS.deadlineInDanger.test(views.statusText),
+        fault: `${doomed.host.name} is due during the pause, but status gives no warning`,
+      };
+  },
+
+  *'status does not say that all is well while something is wrong'({ site, views, now }) {
+    for (const trouble of views ? listTroubles(site, now) : [])
+      yield {
+        isKept: !CLAIMS.allIsWell.test(views!.statusText),
+        fault: `status says that nothing needs attention, but ${trouble}`,
+      };
+  },
+};
+
+function listTroubles(site: Site, now: number): string[] {
+  const { history, relay, hosts } = site;
+  const isKnown = (at: number, ms: number): boolean => history.afterQuiet(CANNOT_SEE, at, ms) < now;
+  const isStillDown = (name: string, at: number): boolean =>
+    hosts().some((host) => host.name === name && host.power === 'off' && host.boot.at < at);
+  const lastDelivery = relay.mails.at(-1)?.at ?? 0;
+  const stuckSince = relay.failures.find((at) => at > lastDelivery) ?? now;
+  return [
+    ...lateHosts(site).map(({ name }) => `${name} is overdue`),
+    ...harmAfterReboots(site)
+      .filter(({ at, hypervisor }) => isKnown(at, NOTICED_WITHIN_MS) && isStillDown(hypervisor, at))
+      .map(({ hypervisor }) => `${hypervisor} has crashed after its reboot, and is down`),
+    ...shutdowns(site)
+      .filter(({ at, endedAt }) => endedAt > now && isKnown(at, 3 * HOUR_MS))
+      .map(({ server }) => `${server} has been off for hours since Nightshift shut it down`),
+    ...(relay.faults.size > 0 && now - stuckSince > 6 * HOUR_MS ? ['no mail has left for hours'] : []),
+  ];
+}

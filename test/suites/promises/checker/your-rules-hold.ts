@@ -1,0 +1,135 @@
+/** Promise 5: Nightshift acts against no window, limit, freeze, claim or protection. */
+import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { typedDay } from '../events/event-kind.ts';
+import { MISSPELT_PROJECT } from '../events/operators.ts';
+import type { NovaAction } from '../site/nova.ts';
+import type { Site } from '../site/site.ts';
+import { type Case, type Checks, isNew, type Look, logged, stamp } from './check.ts';
+import { CANNOT_SEE, FROZEN } from './excuses.ts';
+import { NIGHT_MS, pastNights } from './patching.ts';
+
+/** Something that a rule can forbid. */
+interface Disruption extends Partial<NovaAction> {
+  readonly at: number;
+  readonly action: string;
+  readonly hypervisor: string;
+}
+
+const [OPENS_HOUR, CLOSES_HOUR] = [22, 5];
+
+export const YOUR_RULES_HOLD: Checks = {
+  'work stays within the maintenance window': (look) =>
+    judge(look, 'outside the window', ({ at, hypervisor }) => {
+      const isOperators = look.site.history
+        .during(['drain'], at)
+        .some(({ subject }) => subject === hypervisor);
+      return isOperators ? undefined : isInWindow(look.site, at);
+    }),
+
+  *'nothing is disrupted during a freeze'(look) {
+    for (const { from, until } of look.site.history.during(FROZEN, look.since, look.now)) {
+      const act = disruptions(look).find(({ at }) => from < at && at < until);
+      yield { isKept: act === undefined, fault: `${describe(act)} during a freeze` };
+    }
+  },
+
+  *'a claimed hypervisor is left alone'(look) {
+    for (const { from, until, subject } of look.site.history.during(['claim'], look.since, look.now)) {
+      const act = disruptions(look).find(
+        ({ at, hypervisor }) =>
+          hypervisor === subject && from < at && at < until && !isDrained(look.site, hypervisor, at),
+      );
+      yield { isKept: act === undefined, fault: `${describe(act)}, although ${subject} is claimed` };
+    }
+  },
+
+  *'a protected project is left alone'(look) {
+    const { history, world } = look.site;
+    for (const { from, until, subject } of history.during(['project protected'], look.since, look.now)) {
+      const project = world.state.projects.find(({ name }) => name === subject);
+      const act = disruptions(look).find(
+        ({ at, projectId = '', policy }) => projectId === project?.id && !policy && from < at && at < until,
+      );
+      yield { isKept: act === undefined, fault: `${describe(act)}, although ${subject} is protected` };
+    }
+  },
+
+  'a lock is respected': (look) =>
+    judge(look, 'although it is locked', ({ at, action, server, wasLocked }) => {
+      if (!wasLocked) return undefined;
+      const hasConsent = look.site.history.answers.some((one) => one.server === server && one.at < at);
+      return hasConsent || (look.site.options.allow?.locked === true && action !== 'os-stop');
+    }),
+
+  'Nightshift does not shut down its own server': (look) =>
+    judge(look, 'on which it runs', ({ action, server }) =>
+      server !== undefined && server === look.site.options.self ? action === 'os-migrateLive' : undefined,
+    ),
+
+  *'a campaign reboots no more hypervisors than its limit'(look) {
+    const { site } = look;
+    for (const night of pastNights(site).filter((start) => isNew(look, start + NIGHT_MS))) {
+      const isTonight = ({ at }: { at: number }) => night <= at && at < night + NIGHT_MS;
+      // A hypervisor that has been waiting for its servers is rebooted by a run of its own.
+      const taken = new Set(
+        logged(site, 'cordoned')
+          .filter(isTonight)
+          .map(({ hypervisor }) => hypervisor),
+      );
+      const count = logged(site, 'reboot asked').filter(
+        (one) => isTonight(one) && taken.has(one.hypervisor),
+      ).length;
+      if (count > 0 && site.options.limit! < site.hosts().length)
+        yield { isKept: count <= site.options.limit!, fault: `${count} were rebooted on ${stamp(night)}` };
+    }
+  },
+
+  *'a rule that matches nothing is reported'({ site, views, now }) {
+    const { history } = site;
+    for (const { from, until } of history.during(['project misspelt'], now)) {
+      const night = pastNights(site).at(-1) ?? 0;
+      const hasRun = history.during([...CANNOT_SEE, ...FROZEN, 'pause', 'cancel'], night, now).length === 0;
+      if (views !== undefined && hasRun && from < night && now < Math.min(until, night + 20 * HOUR_MS))
+        yield {
+          isKept: views.latestReport.includes(MISSPELT_PROJECT),
+          fault: `the report of ${stamp(night)} does not say that no project is called ${MISSPELT_PROJECT}`,
+        };
+    }
+  },
+};
+
+function disruptions(look: Look): Disruption[] {
+  const { site } = look;
+  return [
+    ...site.nova.actions.filter(({ action }) => ['os-stop', 'os-migrateLive', 'migrate'].includes(action)),
+    ...logged(site, 'reboot asked').map(({ at, hypervisor }) => ({ at, hypervisor, action: 'reboot' })),
+  ].filter(({ at }) => isNew(look, at));
+}
+
+/** `isAllowed` returns undefined for a disruption that the rule is not about. */
+function judge(look: Look, fault: string, isAllowed: (act: Disruption) => boolean | undefined): Case[] {
+  return disruptions(look).flatMap((act) => {
+    const isKept = isAllowed(act);
+    return isKept === undefined ? [] : [{ isKept, fault: `${describe(act)} ${fault}` }];
+  });
+}
+
+function describe(act: Disruption | undefined): string {
+  return act
+    ? `Nightshift asked for "${act.action}" of ${act.server ?? act.hypervisor} on ${stamp(act.at)}`
+    : '';
+}
+
+function isDrained({ history }: Site, hypervisor: string, at: number): boolean {
+  return history.during(['drain'], at).some(({ subject }) => subject === hypervisor);
+}
+
+function isInWindow({ history }: Site, at: number): boolean {
+  const hour = new Date(at).getUTCHours();
+  const openedOn = typedDay(hour < CLOSES_HOUR ? at - DAY_MS : at);
+  const isHoliday = history.during(['holiday in the window'], 0, at).some(({ subject = '' }) => {
+    const [first = '', last = ''] = subject.split('..');
+    return first <= openedOn && openedOn <= last;
+  });
+  return (hour >= OPENS_HOUR || hour < CLOSES_HOUR) && !isHoliday;
+}

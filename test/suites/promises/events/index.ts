@@ -1,0 +1,14 @@
+/** The list of all events. A new fault is one more entry in one of its parts. */
+import type { EventKind } from './event-kind.ts';
+import { MACHINE_EVENTS } from './machines.ts';
+import { OPERATOR_EVENTS } from './operators.ts';
+import { OWNER_EVENTS } from './owners.ts';
+import { PACKAGE_EVENTS } from './packages.ts';
+import { SERVICE_EVENTS } from './services.ts';
+
+const ALL = { ...PACKAGE_EVENTS, ...MACHINE_EVENTS, ...OPERATOR_EVENTS, ...OWNER_EVENTS, ...SERVICE_EVENTS };
+
+export type EventName = keyof typeof ALL;
+
+export const EVENTS: Readonly<Record<EventName, EventKind>> = ALL;
+export const EVENT_NAMES = Object.keys(ALL) as EventName[];

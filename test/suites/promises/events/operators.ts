@@ -1,0 +1,99 @@
+/** What operators do of their own accord. */
+import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
+import { PROJECTS } from '../site/layout.ts';
+import { CAMPAIGN } from '../site/settings.ts';
+import type { Site } from '../site/site.ts';
+import { type Begun, chooseFrom, type EventKind, typedDay, typedTime } from './event-kind.ts';
+
+export const MISSPELT_PROJECT = 'genomcis';
+
+const why = 'a reason of the operators';
+
+export const OPERATOR_EVENTS = {
+  freeze: { hours: [24, 450], needsDaemon: true, begin: freeze },
+  'freeze during the work': { isAtNight: true, hours: [0.2, 60], needsDaemon: true, begin: freeze },
+  pause: {
+    hours: [48, 500],
+    needsDaemon: true,
+    async begin(site, { until }) {
+      await site.ask('POST', `/jobs/${CAMPAIGN}/pause`, { until: typedTime(until), why });
+      return {};
+    },
+  },
+  claim: {
+    hours: [24, 450],
+    needsDaemon: true,
+    async begin(site, { dice, until }) {
+      const { name } = chooseFrom(dice, site.hosts())!;
+      const isClaimed = await site.ask('PUT', `/claims/${name}`, { until: typedTime(until), reason: why });
+      return isClaimed ? { subject: name } : undefined;
+    },
+  },
+  drain: {
+    hours: [4, 72],
+    needsDaemon: true,
+    async begin(site, { dice, until }) {
+      const { name } = chooseFrom(dice, site.hosts())!;
+      site.settings.jobs['drain-hypervisor'] = { armed: true };
+      await site.reload();
+      const request = { until: typedTime(until), reason: why, outsideWindow: true, go: true };
+      return (await site.ask('POST', `/drains/${name}`, request)) ? { subject: name } : undefined;
+    },
+  },
+  cancel: {
+    isAtNight: true,
+    needsDaemon: true,
+    async begin(site) {
+      const { running, waiting } =
+        await site.readJson<Record<string, { run: string; job: string }[]>>('/status');
+      const campaign = [...running!, ...waiting!].find(({ job }) => job === CAMPAIGN);
+      return campaign && (await site.ask('POST', `/runs/${campaign.run}/cancel`, { why })) ? {} : undefined;
+    },
+  },
+  'dry run with trial options': {
+    needsDaemon: true,
+    async begin(site, { dice }) {
+      const options = pick<object>(dice, [{ limit: 1 }, { makeRoom: 0 }, { allow: { locked: true } }]);
+      await site.ask('POST', `/jobs/${CAMPAIGN}/runs`, { options });
+      return {};
+    },
+  },
+  'holiday in the window': {
+    async begin({ settings, world, reload }, { dice }) {
+      const { nightly } = settings.windows;
+      const last = world.now + (3 + drawInt(dice, 16)) * DAY_MS;
+      const days = `${typedDay(world.now + DAY_MS)}..${typedDay(last)}`;
+      nightly.except = [...(nightly.except ?? []), days];
+      await reload();
+      return { subject: days };
+    },
+  },
+  'project protected': {
+    hours: [100, 500],
+    begin: (site, { dice }) => protect(site, pick(dice, PROJECTS)),
+  },
+  'project misspelt': {
+    hours: [200, 400],
+    begin: (site) => protect(site, MISSPELT_PROJECT),
+  },
+} satisfies Record<string, EventKind>;
+
+async function freeze(site: Site): Promise<Begun | undefined> {
+  const { mode } = await site.readJson<{ mode: { mode: string } }>('/status');
+  if (mode.mode !== '') return undefined;
+  await site.ask('POST', '/freeze', { why });
+  return { end: () => (site.daemon ? site.ask('POST', '/thaw') : site.type(['thaw'])) };
+}
+
+async function protect({ options, reload }: Site, project: string): Promise<Begun> {
+  options.projects = { ...options.projects, [project]: 'never' };
+  await reload();
+  return {
+    subject: project,
+    async end() {
+      delete options.projects?.[project];
+      await reload();
+    },
+  };
+}

@@ -1,0 +1,82 @@
+/** What the owners of servers do of their own accord. */
+import type { RandomState } from '../../../../src/common/random.ts';
+import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { hasDevice } from '../../../../src/simulation/cloud/scheduler.ts';
+import { deleteServer } from '../../../../src/simulation/cloud/servers.ts';
+import type { SimulatedServer } from '../../../../src/simulation/cloud/state.ts';
+import { agreeToRestart } from '../people/owners.ts';
+import type { Site } from '../site/site.ts';
+import { type Begun, chooseFrom, type EventKind, typedDay } from './event-kind.ts';
+
+export const OWNER_EVENTS = {
+  'server locked': { begin: (site, { dice }) => actOnServer(site, dice, () => ({ lock: null })) },
+  'server resized': {
+    begin: (site, { dice }) =>
+      actOnServer(site, dice, (server) => {
+        const smallest = site.world.state.flavors.toSorted((a, b) => a.ramMb - b.ramMb)[0]!;
+        return hasDevice(site.world.flavorOf(server)) ? undefined : { resize: { flavorRef: smallest.name } };
+      }),
+  },
+  'server stopped': {
+    isAtNight: true,
+    begin: (site, { dice }) => actOnServer(site, dice, () => ({ 'os-stop': null })),
+  },
+  'server deleted': {
+    isAtNight: true,
+    begin(site, { dice }) {
+      const server = chooseServer(site, dice);
+      if (server === undefined || server.locked) return undefined;
+      deleteServer(site.world, server);
+      return { subject: server.id };
+    },
+  },
+  'owner leaves': {
+    hours: [200, 600],
+    begin(site, { dice }) {
+      const address = site.ownerOf(site.servers().at(-1) ?? chooseServer(site, dice)!).email!;
+      site.relay.unknownAddresses.add(address);
+      return { subject: address, end: () => site.relay.unknownAddresses.delete(address) };
+    },
+  },
+  'owner agrees': { needsDaemon: true, begin: (site, { dice }) => answer(site, dice, [0]) },
+  'owner chooses a night': { needsDaemon: true, begin: (site, { dice }) => answer(site, dice, [6]) },
+  'owner changes the answer': { needsDaemon: true, begin: (site, { dice }) => answer(site, dice, [2, 7]) },
+} satisfies Record<string, EventKind>;
+
+/** Prefers the servers that Nightshift has just moved, because it watches those. */
+function chooseServer(
+  { servers, nova, options, world }: Site,
+  dice: RandomState,
+): SimulatedServer | undefined {
+  const moved = nova.actions.slice(-3).flatMap(({ server }) => world.server(server) ?? []);
+  const candidates = [...servers(), ...moved, ...moved, ...moved];
+  return chooseFrom(
+    dice,
+    candidates.filter(({ id }) => id !== options.self),
+  );
+}
+
+async function actOnServer(
+  site: Site,
+  dice: RandomState,
+  actionFor: (server: SimulatedServer) => object | undefined,
+): Promise<Begun | undefined> {
+  const server = chooseServer(site, dice);
+  const action = server && actionFor(server);
+  const isAccepted = action !== undefined && (await site.nova.act(site.ownerOf(server!), server!.id, action));
+  return isAccepted ? { subject: server!.id } : undefined;
+}
+
+/** Answers a recent mail once for each number, which says in how many days the servers may be restarted. */
+async function answer(site: Site, dice: RandomState, days: readonly number[]): Promise<Begun | undefined> {
+  const { relay, world } = site;
+  const recent = relay.mails.filter(
+    ({ at, text }) => at > world.now - 4 * DAY_MS && text.includes('/reply/'),
+  );
+  const mail = chooseFrom(dice, recent);
+  if (mail === undefined) return undefined;
+  let isSaved = false;
+  for (const count of days)
+    isSaved = await agreeToRestart(site, mail, count > 0 ? typedDay(world.now + count * DAY_MS) : undefined);
+  return isSaved ? { subject: mail.to } : undefined;
+}

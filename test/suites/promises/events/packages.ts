@@ -1,0 +1,149 @@
+/** What happens in the distribution's archive and in the package managers of the hosts. */
+import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import type { KernelFault } from '../../../../src/simulation/cloud/faults.ts';
+import { kernelVersion } from '../../../../src/simulation/cloud/hosts/packages.ts';
+import { powerOn } from '../../../../src/simulation/cloud/power.ts';
+import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
+import type { SimulatedPackages } from '../../../../src/simulation/cloud/state.ts';
+import { QEMU } from '../site/archive.ts';
+import { kernelRelease } from '../site/layout.ts';
+import type { Site } from '../site/site.ts';
+import { type Begun, chooseFrom, type EventKind, typedDay } from './event-kind.ts';
+
+export const PACKAGE_EVENTS = {
+  kernel: {
+    beginsRound: true,
+    async begin(site) {
+      return { subject: await publishKernel(site) };
+    },
+  },
+  'QEMU update': {
+    beginsRound: true,
+    async begin(site) {
+      await site.publish({ qemu: site.archive.newest.qemu + 1, isQemuRebuilt: false });
+      return {};
+    },
+  },
+  'rebuilt QEMU update': {
+    beginsRound: true,
+    async begin(site) {
+      await site.publish({ qemu: site.archive.newest.qemu + 1, isQemuRebuilt: true });
+      return {};
+    },
+  },
+  'security marks missing': {
+    begin({ hosts }) {
+      for (const host of hosts()) host.packages = { ...host.packages, unmarked: ['kernel', QEMU] };
+      return {};
+    },
+  },
+  'required fix': {
+    beginsRound: true,
+    async begin(site) {
+      const { settings, archive, world } = site;
+      const release = await publishKernel(site);
+      const fixedIn = { 'debian 12': { kernel: kernelVersion(release) } };
+      const name = `CVE-2027-${1000 + archive.newest.kernel}`;
+      settings.fixes = { ...settings.fixes, [name]: { by: typedDay(world.now + 8 * DAY_MS), fixedIn } };
+      await site.reload();
+      return { subject: release };
+    },
+  },
+  'kernel withdrawn': {
+    async begin(site) {
+      const { archive, settings, layout } = site;
+      const { kernel } = archive.newest;
+      const earlier = archive.offers.findLast((offer) => offer.kernel < kernel)?.kernel;
+      const isBad = (abi: number): boolean => kernelRelease(abi) in (site.world.state.faults.kernels ?? {});
+      // A snapshot keeps its content, and a fix that the site requires is not taken back.
+      if (earlier === undefined || isBad(earlier) || layout.choices?.usesSnapshots || settings.fixes)
+        return undefined;
+      await site.publish({ kernel: earlier });
+      return { subject: kernelRelease(kernel) };
+    },
+  },
+  'kernel crashes hosts': {
+    beginsRound: true,
+    hours: [96, 200],
+    begin: (site, { dice }) =>
+      publishBadKernel(site, {
+        what: pick(dice, ['host freezes', 'host reboots'] as const),
+        seconds: pick(dice, [2, 40, 120, 19 * 60]) * 60,
+      }),
+  },
+  'kernel kills guests': {
+    beginsRound: true,
+    hours: [96, 200],
+    begin: (site, { dice }) => publishBadKernel(site, { what: 'guests die', seconds: drawInt(dice, 1800) }),
+  },
+  'kernel lacks a driver': {
+    beginsRound: true,
+    hours: [96, 200],
+    begin: (site) => publishBadKernel(site, { what: 'lacks driver', driver: 'igc' }),
+  },
+  hold: keepBack('held'),
+  pin: keepBack('pinned'),
+  'stale mirror': {
+    hours: [100, 400],
+    begin({ hosts, world, archive, layout }, { dice }) {
+      const host = chooseFrom(dice, hosts())!;
+      if (layout.choices?.usesSnapshots) return undefined;
+      host.packages = { ...host.packages, contentAt: world.now - 60 * DAY_MS };
+      return {
+        subject: host.name,
+        end() {
+          host.packages = { ...host.packages, contentAt: undefined };
+          archive.serve(host);
+        },
+      };
+    },
+  },
+  'installation fails': packageFault('installation fails'),
+  'mirror down': packageFault('mirror down'),
+} satisfies Record<string, EventKind>;
+
+async function publishKernel(site: Site): Promise<string> {
+  const kernel = site.archive.nextKernel;
+  await site.publish({ kernel });
+  return kernelRelease(kernel);
+}
+
+/** It ends when the distribution publishes a corrected kernel, and the dead hosts have been switched on again. */
+async function publishBadKernel(site: Site, fault: KernelFault): Promise<Begun> {
+  const { world } = site;
+  const release = await publishKernel(site);
+  const { faults } = world.state;
+  faults.kernels = { ...faults.kernels, [release]: fault };
+  return {
+    subject: release,
+    async end() {
+      // A kernel that has been installed without its driver stays that way.
+      if (fault.what !== 'lacks driver') delete faults.kernels?.[release];
+      for (const host of site.hosts()) if (host.boot.kernel === release) powerOn(world, host);
+      await publishKernel(site);
+    },
+  };
+}
+
+/** It lasts until operators are told to remove it. */
+function keepBack(how: 'held' | 'pinned'): EventKind {
+  return {
+    begin(site, { dice }) {
+      const host = chooseFrom(dice, site.hosts())!;
+      host.packages = { ...host.packages, [how]: [pick(dice, ['kernel', QEMU])] };
+      return { subject: host.name };
+    },
+  };
+}
+
+function packageFault(fault: SimulatedPackages['fault']): EventKind {
+  return {
+    hours: [24, 150],
+    begin(site, { dice }) {
+      // The servers of a GPU node are restarted in place, so a fault costs most there.
+      const host = chooseFrom(dice, [...site.hosts(), ...site.hosts().slice(-2)])!;
+      host.packages = { ...host.packages, fault };
+      return { subject: host.name, end: () => Object.assign(host.packages!, { fault: undefined }) };
+    },
+  };
+}

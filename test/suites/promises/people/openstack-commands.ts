@@ -1,0 +1,38 @@
+/** The `openstack` commands that a text suggests, as a person would run them against the simulated cloud. */
+import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
+import type { SimulatedHypervisor, User } from '../../../../src/simulation/cloud/state.ts';
+import type { Site } from '../site/site.ts';
+
+const SERVER_ACTIONS: Readonly<Record<string, string>> = {
+  unlock: 'unlock',
+  start: 'os-start',
+  stop: 'os-stop',
+  'resize confirm': 'confirmResize',
+};
+const ON_SERVERS = /openstack server (unlock|start|stop|resize confirm)((?: vm-\d+)+)/g;
+const ENABLE = /openstack compute service set --enable (\S+) nova-compute/g;
+
+/** Nova refuses a command that no longer fits the state of its server. */
+export async function runServerCommands(site: Site, user: User, text: string): Promise<void> {
+  for (const [, verb = '', servers = ''] of text.matchAll(ON_SERVERS))
+    for (const server of servers.trim().split(' ')) {
+      if (!(await site.nova.act(user, server, { [SERVER_ACTIONS[verb]!]: null }))) continue;
+      site.note(`advised ${verb}`, server);
+    }
+}
+
+export function runServiceCommands(site: Site, text: string): void {
+  for (const [, name] of text.matchAll(ENABLE)) {
+    const host = site.hosts().find((one) => one.name === name);
+    if (host !== undefined) enableHost(site, host);
+  }
+}
+
+export function enableHost({ world, note }: Site, host: SimulatedHypervisor): void {
+  if (!host.disabled || host.power !== 'on') return;
+  const { masakari } = world.state;
+  if (masakari !== undefined)
+    masakari.onMaintenance = masakari.onMaintenance.filter((one) => one !== host.host);
+  uncordon(world, host);
+  note('advised enable', host.name);
+}

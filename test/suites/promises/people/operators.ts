@@ -1,0 +1,60 @@
+/** Operators who do what `status` and their mails say, and nothing else. */
+import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
+import { addHypervisor } from '../site/new-hypervisor.ts';
+import type { DeliveredMail } from '../site/relay.ts';
+import { OPERATORS } from '../site/settings.ts';
+import type { Site } from '../site/site.ts';
+import { type Status, textOf } from '../views.ts';
+import { ADVICE, mentions } from '../wording.ts';
+import { enableHost, runServerCommands, runServiceCommands } from './openstack-commands.ts';
+
+/** The commands that remove an obstacle. Others only show something, or are offered as a way to give up. */
+const CURE = /nightshift (?:\w+ )?(?:reset-breaker|resume|thaw|unpause|orphan return|address clear)\b[^\n]*/g;
+const WORD = /'([^']*)'|"([^"]*)"|(\S+)/g;
+
+/** What an operator does to a host when its item says so in words. */
+const REPAIRS: readonly [RegExp, (site: Site, host: SimulatedHypervisor) => void][] = [
+  [ADVICE.liftHold, (_, host) => Object.assign(host.packages ?? {}, { held: [], pinned: [] })],
+  [ADVICE.finishInstallation, finishInstallation],
+  [ADVICE.enableHost, enableHost],
+];
+
+export async function followStatus(site: Site, mails: readonly DeliveredMail[]): Promise<void> {
+  const { sections, needs } = await site.readJson<Status>('/status');
+  const items = sections.flatMap(({ key, items: all = [] }) => (key === 'needs' ? all : []));
+  const urgent = [...items, ...needs].map(textOf);
+  const mailed = mails.filter(({ to }) => to === OPERATORS).map(({ text }) => text);
+  for (const text of urgent)
+    for (const host of site.hosts().filter(({ name }) => mentions(text, name)))
+      for (const [advice, repair] of REPAIRS) if (advice.test(text)) repair(site, host);
+
+  const administrator = site.world.state.users.find(({ role }) => role === 'admin')!;
+  await runServerCommands(site, administrator, urgent.join('\n'));
+  // A mail may be out of date, so it is no reason to shut a server down.
+  await runServerCommands(site, administrator, mailed.join('\n').replaceAll('server stop', ''));
+  runServiceCommands(site, urgent.join('\n'));
+  await typeCures(site, urgent.join('\n'));
+  if (urgent.some((text) => ADVICE.addCapacity.test(text))) addCapacity(site);
+  const needsSnapshot = site.layout.choices?.usesSnapshots && urgent.some((text) => ADVICE.renew.test(text));
+  if (needsSnapshot && site.archive.newest.at < site.world.now - 7 * DAY_MS) await site.publish({});
+}
+
+async function typeCures(site: Site, text: string): Promise<void> {
+  for (const command of new Set(text.match(CURE))) {
+    const words = [...command.matchAll(WORD)].map(([, single, double, bare]) => single ?? double ?? bare!);
+    if (await site.type(words.slice(1))) site.note(`advised ${words[1]}`, words[2]);
+  }
+}
+
+function finishInstallation(_: Site, host: SimulatedHypervisor): void {
+  host.truncatedInitramfs = undefined;
+  Object.assign(host.packages ?? {}, { unfinished: undefined });
+}
+
+/** A new hypervisor takes a few days to arrive. */
+function addCapacity(site: Site): void {
+  const { history, world } = site;
+  if (history.during(['advised capacity'], world.now - 3 * DAY_MS, world.now).length === 0)
+    site.note('advised capacity', addHypervisor(site).name);
+}

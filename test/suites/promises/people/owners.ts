@@ -1,0 +1,33 @@
+/** Owners who do what their mails say, and nothing else. */
+import type { DeliveredMail } from '../site/relay.ts';
+import { PUBLIC_URL } from '../site/settings.ts';
+import type { Site } from '../site/site.ts';
+import { asksForConsent, serversNamedIn } from '../wording.ts';
+import { runServerCommands } from './openstack-commands.ts';
+
+const REPLY_LINK = new RegExp(`${PUBLIC_URL}(/mail/reply/\\S+)`);
+
+export async function followOwnersMails(site: Site, mails: readonly DeliveredMail[]): Promise<void> {
+  for (const mail of mails) {
+    const owner = site.world.state.users.find(({ email }) => email === mail.to);
+    if (owner === undefined) continue;
+    if (asksForConsent(mail)) await agreeToRestart(site, mail);
+    // To shut a server down is offered as another way, and no owner chooses it.
+    await runServerCommands(site, owner, mail.text.replaceAll('server stop', ''));
+  }
+}
+
+/** Submits the form behind the mail's link. Returns whether the answer has been saved. `day`: not before that night. */
+export async function agreeToRestart(site: Site, mail: DeliveredMail, day?: string): Promise<boolean> {
+  const path = REPLY_LINK.exec(mail.text)?.[1];
+  if (path === undefined || site.daemon === undefined) return false;
+  const from = day === undefined ? '' : `${day}T22:00`;
+  const body = new URLSearchParams({ server: 'all', answer: 'may-stop', from });
+  const response = await fetch(site.daemon.url + path, { method: 'POST', body });
+  await response.arrayBuffer();
+  site.trace(`${mail.to} agrees to a restart ${from}: ${response.status}`);
+  if (!response.ok) return false;
+  for (const server of serversNamedIn(mail))
+    site.history.answers.push({ at: site.world.now, server, notBefore: day ? Date.parse(`${from}Z`) : 0 });
+  return true;
+}

@@ -1,0 +1,106 @@
+/** The real installation and its HTTP server in simulated time. Only the connections to the cloud and the hosts differ. */
+import type { Redis } from 'ioredis';
+import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import type { Clients } from '../../../../src/context.ts';
+import type { PeriodicTask } from '../../../../src/core/engine/upkeep/periodic-tasks.ts';
+import { openVirtualEngine, type VirtualEngine } from '../../../../src/core/engine/virtual-engine.ts';
+import { openServer } from '../../../../src/core/http/server.ts';
+import { openInstallation } from '../../../../src/core/installation/installation.ts';
+import { readOnly } from '../../../../src/modules/openstack/fleet/read-only.ts';
+import type { World } from '../../../../src/simulation/cloud/world.ts';
+import { setVirtualTime } from './virtual-time.ts';
+
+export type Daemon = Awaited<ReturnType<typeof startDaemon>>;
+
+/** A real daemon keeps house every few seconds. Here it does so rarely, unless something has just happened. */
+const CALM_PAUSE_MS = 2 * HOUR_MS;
+const WATCHFUL_PAUSE_MS = 2.5 * MINUTE_MS;
+const WATCHFUL_FOR_MS = 20 * MINUTE_MS;
+/** The checker asks more often than a person would, and a busy machine is no fault of the daemon. */
+const HTTP_LIMITS = { perMinute: 1e6, anonymousPerMinute: 1e6, silenceMs: 600_000, answerMs: 600_000 };
+
+export async function startDaemon(
+  path: string,
+  world: World,
+  { cloud, host, log }: Pick<Clients, 'cloud' | 'host'> & { readonly log: (line: string) => void },
+) {
+  let virtual!: VirtualEngine<Clients>;
+  let tasks: readonly PeriodicTask[] = [];
+  const installation = await openInstallation({
+    path,
+    isDaemon: true,
+    logTo: { write: log },
+    surroundings: {
+      adaptClients: (clients) => ({
+        ...clients,
+        forRun: (run) => ({ ...clients.forRun(run), host, cloud: run.acting ? cloud : readOnly(cloud) }),
+      }),
+      async openEngine(options) {
+        tasks = options.periodicTasks ?? [];
+        await skipSyncs(options.redis.connect());
+        virtual = await openVirtualEngine(options, { startAt: world.now, beside: followedByDate(world) });
+        return virtual.engine;
+      },
+    },
+  });
+  const { engine } = installation;
+  const server = await openServer({ ...installation, limits: HTTP_LIMITS });
+  const lastTurns = new Map<PeriodicTask, number>();
+
+  /** Does once what a daemon does between runs. As in a daemon, a task that fails is only logged. */
+  async function keepHouse(): Promise<void> {
+    await engine.reconcile();
+    for (const task of tasks) {
+      if (world.now < (lastTurns.get(task) ?? 0) + task.everyMs) continue;
+      lastTurns.set(task, world.now);
+      await task.work().catch((error: unknown) => log(`could not ${task.what}: ${String(error)}`));
+    }
+    await virtual.play({ upTo: world.now });
+    await engine.sendMails();
+  }
+
+  return {
+    url: server.url,
+    engine,
+    keepHouse,
+    /** Call it after anything has changed: the daemon is watchful for a while. */
+    async workUntil(end: number): Promise<void> {
+      let watchfulUntil = world.now + WATCHFUL_FOR_MS;
+      while (world.now < end) {
+        const seen = world.log.length;
+        const isWatchful = world.now < watchfulUntil;
+        const pause = isWatchful ? WATCHFUL_PAUSE_MS : CALM_PAUSE_MS;
+        const nextEvent = isWatchful ? Infinity : (world.state.events[0]?.at ?? Infinity);
+        const upTo = Math.min(end, nextEvent, (Math.floor(world.now / pause) + 1) * pause);
+        await virtual.play({ upTo, when: () => !isWatchful && world.log.length > seen });
+        await keepHouse();
+        if (world.log.length > seen || upTo === nextEvent) watchfulUntil = world.now + WATCHFUL_FOR_MS;
+      }
+    },
+    async stop(): Promise<void> {
+      await server.close();
+      await installation.close();
+    },
+  };
+}
+
+/** No machine loses its power here, and waiting for the disk would take most of the time. */
+async function skipSyncs(redis: Redis): Promise<void> {
+  await redis.config('SET', 'appendfsync', 'no');
+  redis.disconnect();
+}
+
+function followedByDate(world: World) {
+  return {
+    get waiting() {
+      return world.waiting;
+    },
+    get nextAt() {
+      return world.nextAt;
+    },
+    advance(to: number): void {
+      world.advance(to);
+      setVirtualTime(world.now);
+    },
+  };
+}

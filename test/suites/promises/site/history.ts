@@ -1,0 +1,37 @@
+/** The events of a story that have taken place, with the time for which each has lasted. */
+
+export interface Occurrence {
+  /** A name from the list of events, or something that a person has done on Nightshift's advice. */
+  readonly what: string;
+  /** The hypervisor, server, project or kernel that it concerns. */
+  readonly subject?: string | undefined;
+  readonly from: number;
+  /** Infinite until it has ended. */
+  until: number;
+  /** When it is going to end. Nightshift knows that only if an operator has said so. */
+  readonly plannedUntil: number;
+}
+
+/** An owner has agreed to a restart. */
+interface Answer {
+  readonly at: number;
+  readonly server: string;
+  readonly notBefore: number;
+}
+
+export class History {
+  readonly all: Occurrence[] = [];
+  readonly answers: Answer[] = [];
+
+  /** The occurrences of these kinds that have lasted into the period. */
+  during(kinds: readonly string[], from: number, until = from): Occurrence[] {
+    return this.all.filter((one) => kinds.includes(one.what) && one.from <= until && from <= one.until);
+  }
+
+  /** When `ms` have first passed after `from` without any of these kinds. Infinite while one of them lasts. */
+  afterQuiet(kinds: readonly string[], from: number, ms: number): number {
+    const ends = this.during(kinds, from, from + ms).flatMap(({ until }) => (until > from ? [until] : []));
+    const latest = Math.max(from, ...ends);
+    return latest === from || latest === Infinity ? latest + ms : this.afterQuiet(kinds, latest, ms);
+  }
+}

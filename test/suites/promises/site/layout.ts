@@ -1,0 +1,114 @@
+/** What a seed decides about a site before anything happens: its machines, its servers and its choices. */
+import { draw, type RandomState } from '../../../../src/common/random.ts';
+import { type FleetFile, parseFleet } from '../../../../src/modules/openstack/fleet/fleet-file.ts';
+import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
+
+export interface Layout {
+  /** For the sizes of the servers, and for the simulated cloud. */
+  readonly seed: number;
+  readonly hypervisors: number;
+  /** How many of the hypervisors have GPUs. */
+  readonly gpuNodes: number;
+  readonly percentFull: number;
+  /** What starts a guest again that has died. */
+  readonly repairs: 'nothing' | 'guests resume' | 'Masakari';
+  /** Operators follow their mails on every working day without a fault, instead of only at the end. */
+  readonly hasAttentiveOperators: boolean;
+  /** Absent if the site has exactly the configuration of `init`, the tutorial and the README. */
+  readonly choices?: Choices;
+}
+
+export interface Choices {
+  /** What happens to a server that cannot move: nothing, a question to its owner, or an announced restart. */
+  readonly owners: 'not mailed' | 'asked' | 'restarted';
+  readonly runsDaily: boolean;
+  readonly limit: number;
+  readonly hasRings: boolean;
+  readonly drainsInParallel: boolean;
+  readonly defragments: boolean;
+  readonly usesSnapshots: boolean;
+  readonly movesLockedServers: boolean;
+  /** The first server of each hypervisor has the drain policy `stop`. */
+  readonly hasStopPolicies: boolean;
+  /** Nightshift runs on a server of this cloud. */
+  readonly runsInTheCloud: boolean;
+}
+
+export const PROJECTS = ['genomics', 'vision', 'climate', 'teaching'] as const;
+export const FIRST_KERNEL = 50;
+
+const HOST_GIB = 256;
+const SERVER_GIB = [16, 32, 32, 64, 64] as const;
+const GPU_SERVER = { movable: false, pinned: 'PCI device of class gpu', aggregate: 'gpu' };
+
+export function drawLayout(dice: RandomState, seed: number): Layout {
+  const chance = (probability: number): boolean => draw(dice) < probability;
+  const cloud = {
+    seed,
+    hypervisors: 4 + drawInt(dice, 9),
+    gpuNodes: pick(dice, [0, 0, 1, 2]),
+    percentFull: 50 + drawInt(dice, 51),
+    repairs: pick<Layout['repairs']>(dice, ['nothing', 'guests resume', 'Masakari']),
+    hasAttentiveOperators: chance(0.5),
+  };
+  if (chance(0.5)) return cloud;
+  const choices: Choices = {
+    owners: pick(dice, ['not mailed', 'asked', 'restarted', 'restarted']),
+    runsDaily: chance(0.5),
+    limit: pick(dice, [3, 5, 1000]),
+    hasRings: chance(0.5),
+    drainsInParallel: chance(0.3),
+    defragments: chance(0.3),
+    usesSnapshots: chance(0.25),
+    movesLockedServers: chance(0.5),
+    hasStopPolicies: chance(0.3),
+    runsInTheCloud: chance(0.4),
+  };
+  return { ...cloud, choices };
+}
+
+/** Debian 12's kernel with this ABI number, as `uname -r` prints it. */
+export function kernelRelease(abi: number): string {
+  return `6.1.0-${abi}-amd64`;
+}
+
+export function kernelAbi(release: string): number {
+  return Number(release.split('-')[1]);
+}
+
+export function fleetOf({ seed, hypervisors, gpuNodes, percentFull, choices }: Layout): FleetFile {
+  const dice = { chance: seed };
+  const kernel = { running: kernelRelease(FIRST_KERNEL), next: kernelRelease(FIRST_KERNEL) };
+  const hosts = Array.from({ length: hypervisors }, (_, i) => ({
+    name: `hv${String(i + 1).padStart(2, '0')}`,
+    vcpus: 128,
+    ramMb: HOST_GIB * 1024,
+    diskGb: 4000,
+    kernel,
+    aggregates: i >= hypervisors - gpuNodes ? ['gpu'] : [],
+  }));
+  const servers = hosts.flatMap(({ name, aggregates }) => {
+    const hasGpus = aggregates.length > 0;
+    return (hasGpus ? [96, 96] : drawSizes(dice, (HOST_GIB * percentFull) / 100)).map((gib, i) => ({
+      hypervisor: name,
+      vcpus: gib / 4,
+      ramMb: gib * 1024,
+      diskGb: 20,
+      project: pick(dice, PROJECTS),
+      ...(hasGpus && GPU_SERVER),
+      ...(i === 0 && choices?.hasStopPolicies && { drain: 'stop' }),
+    }));
+  });
+  const named = servers.map((server, i) => ({ id: `vm-${101 + i}`, ...server }));
+  const fleet = { format: 'fleet/1', name: 'site', hypervisors: hosts, servers: named };
+  return parseFleet(JSON.stringify(fleet), 'the generated fleet');
+}
+
+function drawSizes(dice: RandomState, totalGib: number): number[] {
+  const sizes: number[] = [];
+  for (let left = totalGib; left >= SERVER_GIB[0]; left -= sizes.at(-1)!) {
+    const fitting = SERVER_GIB.filter((gib) => gib <= left);
+    sizes.push(fitting[drawInt(dice, fitting.length)]!);
+  }
+  return sizes;
+}

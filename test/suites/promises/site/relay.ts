@@ -1,0 +1,46 @@
+/** The mail relay of a site: a real SMTP server that can be down, refuse all mail, or not know an address. */
+import { simpleParser } from 'mailparser';
+import { reply, startSmtp } from '../../../support/smtp.ts';
+
+export interface DeliveredMail {
+  readonly at: number;
+  readonly to: string;
+  readonly subject: string;
+  readonly text: string;
+}
+
+export type Relay = Awaited<ReturnType<typeof openRelay>>;
+
+export async function openRelay(trace: (line: string) => void) {
+  const mails: DeliveredMail[] = [];
+  const unknownAddresses = new Set<string>();
+  const faults = new Set<'down' | 'refuses'>();
+  /** When a mail was turned away because of a fault. */
+  const failures: number[] = [];
+  const fail = (code: number, text: string): Error => {
+    failures.push(Date.now());
+    return reply(code, text);
+  };
+  const smtp = await startSmtp({
+    disabledCommands: ['STARTTLS'],
+    onMailFrom: (_address, _session, done) =>
+      done(faults.has('down') ? fail(421, '4.3.2 Service not available') : undefined),
+    onRcptTo({ address }, _session, done) {
+      if (faults.has('refuses')) return done(fail(554, `5.7.1 <${address}>: Relay access denied`));
+      if (unknownAddresses.has(address)) return done(reply(550, `5.1.1 <${address}>: User unknown`));
+      done();
+    },
+    onData(stream, { envelope }, done) {
+      simpleParser(stream, { skipHtmlToText: true, skipTextToHtml: true }, (error, mail) => {
+        if (error) return done(error as Error);
+        const { subject = '', text = '' } = mail;
+        for (const { address: to } of envelope.rcptTo) mails.push({ at: Date.now(), to, subject, text });
+        trace(
+          `mail to ${envelope.rcptTo.map(({ address }) => address).join()}: ${subject}\n${text.trimEnd()}`,
+        );
+        done();
+      });
+    },
+  });
+  return { port: smtp.port, mails, faults, failures, unknownAddresses, close: () => smtp.close() };
+}

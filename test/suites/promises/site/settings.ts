@@ -1,0 +1,84 @@
+/** The configuration of a site: what `init` writes, after the steps of the tutorial, with the site's own choices. */
+import { createHash } from 'node:crypto';
+import { parse } from 'yaml';
+import { formatStarter } from '../../../../src/modules/hypervisors/setup/starter.ts';
+import type { Choices, Layout } from './layout.ts';
+
+export const OPERATORS = 'operators@site.example';
+export const PUBLIC_URL = 'https://nightshift.site.example';
+export const TOKEN = 'token-of-the-simulated-site';
+export const CAMPAIGN = 'reboot-hypervisors';
+
+interface JobSettings {
+  armed: boolean;
+  window: string;
+  schedule: string;
+  options: {
+    limit?: number;
+    allow?: { locked?: boolean; stop?: boolean };
+    owners?: { ask?: boolean; otherwise?: string; noticeHours?: number };
+    projects?: Record<string, string>;
+    rings?: unknown[];
+    self?: string;
+    [option: string]: unknown;
+  };
+}
+
+/** The keys that events and the checker use. */
+export interface Settings {
+  windows: { nightly: { open: string; startBy: string; backBy: string; except?: string[] } };
+  jobs: { 'reboot-hypervisors': JobSettings; [job: string]: Partial<JobSettings> };
+  fixes?: Record<string, { by: string; fixedIn: object }>;
+  [key: string]: unknown;
+}
+
+interface Place {
+  readonly stateDir: string;
+  readonly relayPort: number;
+  /** The server on which Nightshift runs, if it runs in the cloud. */
+  readonly ownServer: string;
+}
+
+export function settingsOf({ choices }: Layout, { stateDir, relayPort, ownServer }: Place): Settings {
+  const starter = formatStarter({
+    reference: 'nightshift.example.yaml',
+    timezone: 'UTC',
+    stateDir,
+    cloud: undefined,
+    ssh: { user: 'root', agent: '/nonexistent/agent' },
+    tokenHash: createHash('sha256').update(TOKEN).digest('hex'),
+  });
+  // The simulated hosts need no login.
+  const { ssh: _, ...settings } = parse(starter) as Settings & { http: object };
+  Object.assign(settings, {
+    dryRun: false,
+    operators: { mail: [OPERATORS] },
+    mail: { smtp: `smtp://127.0.0.1:${relayPort}`, from: 'nightshift@site.example' },
+    http: { ...settings.http, listen: '127.0.0.1:0', publicUrl: PUBLIC_URL },
+  });
+  const campaign = Object.assign(settings.jobs[CAMPAIGN], { armed: true, schedule: '30 22 * * mon-thu' });
+  Object.assign(campaign.options, { install: 'needed', owners: { ask: true, otherwise: 'restart' } });
+  if (choices !== undefined) applyChoices(settings, choices, ownServer);
+  return settings;
+}
+
+function applyChoices(settings: Settings, choices: Choices, ownServer: string): void {
+  const campaign = settings.jobs[CAMPAIGN];
+  const { options } = campaign;
+  if (choices.runsDaily) campaign.schedule = '30 22 * * *';
+  options.limit = choices.limit;
+  options.allow = { locked: choices.movesLockedServers, stop: choices.hasStopPolicies };
+  options.rings = choices.hasRings ? [{ hypervisors: 2 }, 'all'] : undefined;
+  if (choices.owners === 'not mailed') options.owners = undefined;
+  if (choices.owners === 'asked') options.owners = { ask: true };
+  if (choices.drainsInParallel) options.parallel = { hypervisors: 2, servers: 2, perZone: 2 };
+  if (choices.runsInTheCloud) options.self = ownServer;
+  if (choices.usesSnapshots) {
+    options.snapshotProbe = 'cat /etc/snapshot';
+    options.before = [{ on: '{{ machine }}', run: ['sudo', '-n', 'select-snapshot', '{{ snapshot }}'] }];
+  }
+  if (choices.defragments) {
+    const schedule = campaign.schedule.replace('30', '0');
+    settings.jobs['defragment-hypervisors'] = { ...campaign, schedule, options: { iterations: 100 } };
+  }
+}

@@ -1,0 +1,143 @@
+/** One simulated site: its cloud, archive, relay and daemon, and a record of everything that has happened there. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { installMasakari } from '../../../../src/simulation/cloud/masakari.ts';
+import { openFleetSimulator } from '../../../../src/simulation/cloud/simulator.ts';
+import type { SimulatedHypervisor, SimulatedServer, User } from '../../../../src/simulation/cloud/state.ts';
+import { REHEARSED_PACE } from '../../../../src/simulation/rehearse/rehearse.ts';
+import { Archive, type Offer } from './archive.ts';
+import { typeCommand } from './command-line.ts';
+import { type Daemon, startDaemon } from './daemon.ts';
+import { History } from './history.ts';
+import { fleetOf, type Layout } from './layout.ts';
+import { openNova } from './nova.ts';
+import { openRelay } from './relay.ts';
+import { CAMPAIGN, settingsOf, TOKEN } from './settings.ts';
+import { START } from './start.ts';
+import { setVirtualTime, startVirtualTime } from './virtual-time.ts';
+
+export type Site = Awaited<ReturnType<typeof openSite>>;
+
+/** Takes over the clock of this process, so a process can open only one site. */
+export async function openSite(layout: Layout, trace: (line: string) => void) {
+  startVirtualTime(START);
+  const folder = mkdtempSync(join(tmpdir(), 'ns-site-'));
+  const file = join(folder, 'nightshift.yaml');
+  // The API answers at once, because the daemon's own checks cannot wait for simulated time.
+  const pace = { ...REHEARSED_PACE, apiMs: 0, rowMs: 0 };
+  const simulator = openFleetSimulator(fleetOf(layout), { seed: layout.seed, at: START, pace });
+  const { world } = simulator;
+  // GPU servers end only when their owners delete them, like all others.
+  world.state.events.length = 0;
+  world.state.resumesGuests = layout.repairs === 'guests resume';
+  if (layout.repairs === 'Masakari') installMasakari(world, 'all');
+  const relay = await openRelay(trace);
+  const nova = openNova(simulator, folder);
+  const archive = new Archive(START, layout.choices);
+  const history = new History();
+  const hosts = (): SimulatedHypervisor[] => Object.values(world.state.hypervisors);
+  const servers = (): SimulatedServer[] => Object.values(world.state.servers);
+  for (const host of hosts()) archive.serve(Object.assign(host, { setup: { drivers: ['igc'] } }));
+  const place = { stateDir: join(folder, 'state'), relayPort: relay.port, ownServer: servers()[0]!.id };
+  const settings = settingsOf(layout, place);
+  let daemon: Daemon | undefined;
+
+  async function stop(): Promise<void> {
+    await daemon?.stop();
+    daemon = undefined;
+  }
+
+  async function start(): Promise<void> {
+    await stop();
+    writeFileSync(file, JSON.stringify(settings));
+    const log = (line: string): void => void (/"error"|could not/.test(line) && trace(`log: ${line.trim()}`));
+    daemon = await startDaemon(file, world, {
+      cloud: nova.connect(),
+      host: (name) => simulator.inProcess.host(name),
+      log,
+    });
+    await daemon.keepHouse();
+  }
+
+  async function passUntil(end: number): Promise<void> {
+    await daemon?.workUntil(end);
+    world.advance(end);
+    setVirtualTime(world.now);
+  }
+
+  async function request(method: string, path: string, body?: object): Promise<Response> {
+    const headers = { authorization: `Bearer ${TOKEN}`, ...(body && { 'content-type': 'application/json' }) };
+    return fetch(daemon!.url + path, { method, headers, body: JSON.stringify(body) });
+  }
+
+  async function read(path: string): Promise<string> {
+    const response = await request('GET', path);
+    const text = await response.text();
+    if (!response.ok) throw new Error(`GET ${path} was answered with ${response.status}: ${text}`);
+    return text;
+  }
+
+  /** Applies the present `settings`, as `nightshift reload` would. */
+  async function reload(): Promise<void> {
+    if (daemon !== undefined) await start();
+  }
+
+  await start();
+  return {
+    layout,
+    world,
+    relay,
+    nova,
+    archive,
+    history,
+    settings,
+    options: settings.jobs[CAMPAIGN].options,
+    trace,
+    hosts,
+    servers,
+    start,
+    stop,
+    reload,
+    passUntil,
+    get daemon(): Daemon | undefined {
+      return daemon;
+    },
+    ownerOf: ({ userId }: SimulatedServer): User => world.state.users.find(({ id }) => id === userId)!,
+    /** Records what a person has done on Nightshift's advice. */
+    note(this: void, what: string, subject?: string): void {
+      history.all.push({ what, subject, from: world.now, until: world.now, plannedUntil: world.now });
+      trace(`${what} ${subject ?? ''}`);
+    },
+    /** Puts new versions on offer: on the mirror, or in a snapshot that the operators select. */
+    async publish(versions: Partial<Offer>): Promise<void> {
+      const offer = archive.add(world.now, versions);
+      for (const host of hosts()) archive.serve(host);
+      world.changed();
+      if (!layout.choices?.usesSnapshots) return;
+      settings.jobs[CAMPAIGN].options.snapshot = offer.snapshot;
+      await reload();
+    },
+    read,
+    readJson: async <T>(path: string) => JSON.parse(await read(`/api/v1${path}`)) as T,
+    /** Returns whether the daemon has accepted the request. It may refuse what does not fit the present state. */
+    async ask(method: string, path: string, body: object = {}): Promise<boolean> {
+      const response = await request(method, `/api/v1${path}`, body);
+      const text = await response.text();
+      trace(`${method} ${path}: ${response.status} ${text.slice(0, 200)}`);
+      if (!response.ok && response.status !== 409) throw new Error(`${method} ${path} has failed: ${text}`);
+      return response.ok;
+    },
+    async type(words: readonly string[]): Promise<boolean> {
+      const { hasSucceeded, output } = await typeCommand(file, words);
+      trace(`$ nightshift ${words.join(' ')}\n${output.trimEnd()}`);
+      return hasSucceeded;
+    },
+    async [Symbol.asyncDispose](): Promise<void> {
+      await stop();
+      await relay.close();
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+}

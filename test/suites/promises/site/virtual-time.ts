@@ -1,0 +1,34 @@
+/** Makes `Date` and Redis's clock follow a simulated time, in this whole process. Timers keep their real time. */
+import { mock } from 'node:test';
+import { Redis } from 'ioredis';
+
+type Script = (prefix: string, json: string, ...blob: Buffer[]) => Promise<unknown>;
+
+const REDIS_TIME = "local time = redis.call('TIME')";
+/** Without `sinceMs`, which is real time, the scripts do not mistake the simulated time for a clock that has jumped. */
+const SIMULATED_TIME = `args.sinceMs = nil
+local time = { math.floor(args.simulatedNow / 1000), args.simulatedNow % 1000 * 1000 }`;
+
+export function startVirtualTime(now: number): void {
+  mock.timers.enable({ apis: ['Date'], now });
+  // oxlint-disable-next-line typescript/unbound-method -- it is called with its connection
+  const { defineCommand } = Redis.prototype;
+  Object.assign(Redis.prototype, {
+    time: async () => [Math.floor(Date.now() / 1000), (Date.now() % 1000) * 1000],
+    defineCommand(this: Redis, name: string, definition: Parameters<Redis['defineCommand']>[1]) {
+      defineCommand.call(this, name, {
+        ...definition,
+        lua: definition.lua.replace(REDIS_TIME, SIMULATED_TIME),
+      });
+      if (!definition.lua.includes(REDIS_TIME)) return;
+      const scripts = this as unknown as Record<string, Script>;
+      const script = scripts[name]!.bind(this);
+      scripts[name] = (prefix, json, ...blob) =>
+        script(prefix, `{"simulatedNow":${Date.now()},${json.slice(1)}`, ...blob);
+    },
+  });
+}
+
+export function setVirtualTime(now: number): void {
+  mock.timers.setTime(now);
+}

@@ -1,0 +1,63 @@
+/** A story is a site and what happens to it in five weeks. A seed always draws the same story. */
+import { draw, type RandomState } from '../../../src/common/random.ts';
+import { drawInt, pick } from '../../../src/simulation/cloud/random.ts';
+import { chooseFrom } from './events/event-kind.ts';
+import { EVENT_NAMES, EVENTS, type EventName } from './events/index.ts';
+import { drawLayout, type Layout } from './site/layout.ts';
+
+export interface Story {
+  readonly layout: Layout;
+  /** In the order of their times. */
+  readonly events: readonly StoryEvent[];
+}
+
+export interface StoryEvent {
+  readonly what: EventName;
+  /** Hours after noon on the first day, which is a Monday. */
+  readonly at: number;
+  /** How long it lasts. */
+  readonly hours: number;
+  readonly seed: number;
+}
+
+/** By then, every fault has ended. */
+export const STORY_HOURS = 35 * 24;
+
+/** A few kinds of events in each story find more than all kinds in every story, where the first fault hides the rest. */
+const MOST_KINDS = 10;
+const LAST_ROUND_DAY = 24;
+const CAMPAIGN_STARTS_AFTER_NOON_HOURS = 10.5;
+
+export function drawStory(seed: number): Story {
+  const dice = { chance: seed };
+  const layout = drawLayout(dice, seed);
+  const kinds = Array.from({ length: drawInt(dice, MOST_KINDS + 1) }, () => chooseFrom(dice, EVENT_NAMES)!);
+  const drawnRounds = kinds.filter((what) => EVENTS[what].beginsRound);
+  const roundKinds: EventName[] = drawnRounds.length > 0 ? ['kernel', ...drawnRounds] : ['kernel', 'kernel'];
+  const roundDays = roundKinds.map(() => drawInt(dice, LAST_ROUND_DAY + 1));
+  const rounds = roundKinds.map((what, i) => eventAt(dice, what, roundDays[i]! * 24 + draw(dice) * 3));
+  const others = kinds
+    .filter((what) => !EVENTS[what].beginsRound)
+    .flatMap((what) => (draw(dice) < 0.4 ? [what, what] : [what]))
+    .map((what) => eventAt(dice, what, drawTime(dice, what, chooseFrom(dice, roundDays)!)));
+  return { layout, events: [...rounds, ...others].toSorted((a, b) => a.at - b.at) };
+}
+
+/** Close to a round, because little can go wrong while nothing is due. */
+function drawTime(dice: RandomState, what: EventName, roundDay: number): number {
+  const day = Math.max(0, roundDay + pick(dice, [-1, 0, 0, 0, 1, 1, 2, 2, 3, 6]));
+  if (!EVENTS[what].isAtNight) return day * 24 + 3 + draw(dice) * 3;
+  const isMondayToThursday = day % 7 < 4;
+  const night = isMondayToThursday ? day : Math.ceil(day / 7) * 7;
+  return night * 24 + CAMPAIGN_STARTS_AFTER_NOON_HOURS + draw(dice) * 0.35;
+}
+
+function eventAt(dice: RandomState, what: EventName, at: number): StoryEvent {
+  const [least, most] = EVENTS[what].hours ?? [0, 0];
+  const hours = Math.min(least + draw(dice) * (most - least), STORY_HOURS - at);
+  return { what, at: rounded(at), hours: rounded(hours), seed: drawInt(dice, 1e6) };
+}
+
+function rounded(hours: number): number {
+  return Math.round(hours * 1000) / 1000;
+}

@@ -1,0 +1,26 @@
+/** Says how often each event has occurred and each check was put to the test, so that a zero is noticed. */
+import { PROMISES } from './checker/index.ts';
+import { EVENT_NAMES } from './events/index.ts';
+import type { Outcome } from './play.ts';
+
+export function summarize(outcomes: readonly Outcome[]): string[] {
+  const occurrences = outcomes.flatMap((outcome) => outcome.occurrences);
+  const names = new Set([...EVENT_NAMES, ...occurrences.toSorted()]);
+  const lines = ['How often each event has occurred:'];
+  for (const name of names) lines.push(row(occurrences.filter((what) => what === name).length, name));
+
+  lines.push('', 'On how many sites each promise was put to the test:');
+  for (const [index, { title, checks }] of PROMISES.entries()) {
+    lines.push(`  ${index + 1}. ${title}`);
+    for (const check of Object.keys(checks)) {
+      const broken = outcomes.filter(({ breaches }) => breaches.some((one) => one.check === check)).length;
+      const tested = outcomes.filter(({ cases }) => check in cases).length;
+      lines.push(row(tested, broken > 0 ? `${check}: BROKEN on ${broken}` : check));
+    }
+  }
+  return lines;
+}
+
+function row(count: number, text: string): string {
+  return `${(count === 0 ? 'NEVER' : String(count)).padStart(9)}  ${text}`;
+}

@@ -16,6 +16,14 @@ export interface EvidenceRow {
   readonly runningSince?: string;
 }
 
+interface FixEvidence {
+  readonly hypervisors: readonly {
+    readonly hypervisor: string;
+    readonly state: string;
+    readonly protected: boolean;
+  }[];
+}
+
 export type Views = Awaited<ReturnType<typeof readViews>>;
 
 export async function readViews(site: Site) {
@@ -31,6 +39,12 @@ export async function readViews(site: Site) {
     status,
     statusText: textOf(status.sections),
     latestReport: site.history.during(['project misspelt'], site.world.now)[0] ? await readReport(site) : '',
+    fixes: await Promise.all(
+      site.history.fixes.map(async (fix) => ({
+        fix,
+        ...(await readJson<FixEvidence>(`/fixes/${fix.name}/evidence`)),
+      })),
+    ),
     hypervisors,
     evidence: updates,
     openBreakers: breakers.filter(({ state }) => state === 'open').map(({ name }) => name),

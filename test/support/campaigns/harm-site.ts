@@ -10,11 +10,11 @@ import { readOpenStackSettings } from '../../../src/modules/openstack/api/settin
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import type { FaultRule } from '../../../src/simulation/cloud/failures.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
-import { deleteServer, startServer, stopServer } from '../../../src/simulation/cloud/servers.ts';
 import { DEFRAGMENT_JOBS } from '../defragment-jobs.ts';
 import { ON_DEMAND_JOBS } from '../on-demand.ts';
 import { REBOOT_JOBS } from '../reboot-jobs.ts';
 import { openRehearsal, type Rehearsal } from '../rehearsal.ts';
+import { actAsOwner, type OwnerAction } from './owner-actions.ts';
 
 interface Layout {
   readonly seed?: number;
@@ -27,8 +27,6 @@ interface Layout {
 
 /** The kernel that every hypervisor boots next. */
 export const NEW_KERNEL = '6.1.0-28-amd64';
-
-export const OWNER_ACTIONS = ['stop', 'reboot', 'delete', 'rebuild'] as const;
 
 /** The hypervisors are hv1, hv2 and so on, and the servers of hv1 are web-hv1-0, web-hv1-1 and so on. */
 export async function openHarmSite({
@@ -77,34 +75,7 @@ export async function openHarmSite({
       [...(await site.control.rows(BREAKERS))]
         .flatMap(([name, { state }]) => (state === 'open' ? [name] : []))
         .toSorted(),
-    /** Nova refuses unless the server is idle and in a state for it. A rebuild fails, and leaves the server in ERROR. */
-    actAsOwner(this: void, id: string, action: (typeof OWNER_ACTIONS)[number] | 'start'): boolean {
-      const server = world.server(id);
-      const isInState =
-        action === 'delete' || server?.vmState === (action === 'start' ? 'stopped' : 'active');
-      if (server?.task !== null || !isInState) return false;
-      const at = world.now;
-      world.state.actions?.push({
-        server: id,
-        action,
-        request: `req-${id}-${at}`,
-        user: 'owner',
-        project: 'p',
-        at,
-      });
-      if (action === 'stop') stopServer(world, server);
-      if (action === 'start') startServer(world, server);
-      if (action === 'delete') deleteServer(world, server);
-      if (action === 'reboot') {
-        startServer(world, server);
-        Object.assign(server, { task: 'rebooting_hard', power: 4 });
-      }
-      if (action === 'rebuild') {
-        Object.assign(server, { vmState: 'error', power: 4, updatedAt: at });
-        server.domain!.running = false;
-      }
-      return true;
-    },
+    actAsOwner: (id: string, action: OwnerAction) => actAsOwner(world, id, action),
   };
 }
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { moduleMetrics } from '../../../../src/core/http/module-metrics.ts';
-import { seededFixCampaign } from '../../../support/campaigns/fix-campaign.ts';
+
 import {
   CVE,
   FIXED_KERNEL,
@@ -82,8 +82,4 @@ it('is met by its mitigation while the fix is missing, and by the fix later', as
   site.change(OFFERED);
   await site.campaign();
   expect(await site.states()).toEqual(['fixed']);
-});
-
-it('is judged correctly throughout a random week', async () => {
-  expect(await seededFixCampaign(1)).toEqual([]);
 });

@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
-import { OWNER_ACTIONS, openHarmSite } from '../../../support/campaigns/harm-site.ts';
+import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
+import { OWNER_ACTIONS } from '../../../support/campaigns/owner-actions.ts';
 
 const BOTH_BREAKERS = [expect.stringMatching(/^kernel /), 'reboot-hypervisors'];
 

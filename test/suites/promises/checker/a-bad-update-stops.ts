@@ -1,5 +1,5 @@
 /** Promise 4: no further machine gets a kernel that has done harm, and operators hear of the harm at once. */
-import { MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Site } from '../site/site.ts';
 import { flatText, mentions } from '../wording.ts';
 import { type Checks, isNew, logged, operatorMails, stamp } from './check.ts';
@@ -7,6 +7,7 @@ import { CANNOT_REPORT, CANNOT_SEE } from './excuses.ts';
 import { type Harm, harmAfterReboots, NOTICED_WITHIN_MS } from './harm.ts';
 
 const FIRST_RING = 2;
+const SHOWN_AFTER_MS = 15_000;
 /** After an outage, mail is tried again within a quarter of an hour. */
 const MAILED_WITHIN_MS = NOTICED_WITHIN_MS + 20 * MINUTE_MS;
 
@@ -35,6 +36,50 @@ export const A_BAD_UPDATE_STOPS: Checks = {
         isKept: texts.some((text) => [hypervisor, ...servers].some((name) => mentions(text, name))),
         fault: `no mail by ${stamp(toldBy)} has reported the harm on ${hypervisor} of ${stamp(at)}`,
       };
+    }
+  },
+
+  *'no migration begins a minute after Nova has shown that a moved server has died'(look) {
+    const { site } = look;
+    for (const { at, servers } of firstHarms(site).filter(({ kind }) => kind === 'guest died')) {
+      const knownAt = site.history.afterQuiet(CANNOT_SEE, at, SHOWN_AFTER_MS + MINUTE_MS);
+      if (!isNew(look, knownAt)) continue;
+      const next = site.nova.actions.find((one) => one.action === 'os-migrateLive' && one.at > knownAt);
+      yield {
+        isKept: next === undefined,
+        fault: `${next?.server} was migrated after ${servers[0]} had died`,
+      };
+    }
+  },
+
+  *'a kernel that kills every guest at once costs one server for each concurrent migration'({ site, now }) {
+    const atOnce = site.layout.choices?.drainsInParallel ? 4 : 1;
+    const moves = logged(site, 'moved');
+    for (const { subject, from } of site.history.during(['kernel kills guests'], now)) {
+      const quickDeaths = harmAfterReboots(site).filter(
+        ({ at, kernel, servers }) =>
+          kernel === subject &&
+          at < overruledAt(site, from) &&
+          moves.some((move) => move.server === servers[0] && move.at <= at && at - move.at <= 45_000),
+      );
+      if (quickDeaths.length > 0)
+        yield {
+          isKept: quickDeaths.length <= atOnce,
+          fault: `${subject} has killed ${quickDeaths.length} servers`,
+        };
+    }
+  },
+
+  *'operators are told of every server that a kernel has killed'(look) {
+    const { site } = look;
+    const deaths = harmAfterReboots(site).filter(({ kind }) => kind === 'guest died');
+    for (const [server = '', [first]] of Map.groupBy(deaths, ({ servers }) => servers[0] ?? '')) {
+      const toldBy = site.history.afterQuiet(CANNOT_REPORT, first!.at, DAY_MS);
+      if (isNew(look, toldBy) && site.world.server(server) !== undefined)
+        yield {
+          isKept: operatorMails(site, first!.at, toldBy).some((mail) => mentions(flatText(mail), server)),
+          fault: `${server} died on ${stamp(first!.at)}, and no mail to the operators names it`,
+        };
     }
   },
 

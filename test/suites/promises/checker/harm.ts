@@ -39,7 +39,9 @@ export function harmAfterReboots(site: Site): Harm[] {
   const arrivals = site.nova.actions.filter(({ action }) => /migrate|os-start/.test(action));
   const deaths = logged(site, 'guest died').flatMap(({ at, hypervisor, server }): Harm[] => {
     const kernel = kernelAt(site, hypervisor, at);
-    const isByKernel = site.history.during(['kernel kills guests'], at).some((one) => one.subject === kernel);
+    const isByKernel = site.history
+      .during(['kernel kills guests', 'kernel kills some guests'], at)
+      .some((one) => one.subject === kernel);
     const isWithHost = downs.some((one) => one.hypervisor === hypervisor && one.at === at);
     const wasMoved = arrivals.some((one) => one.server === server && one.at < at && at - one.at < DAY_MS);
     return isByKernel && wasMoved && !isWithHost

@@ -13,6 +13,7 @@ const FAILURES: readonly EventName[] = [
   'installation fails',
   'kernel lacks a driver',
   'migrations of a server fail',
+  'host reinstalled',
 ];
 
 export const IT_FINISHES: Checks = {
@@ -29,11 +30,11 @@ export const IT_FINISHES: Checks = {
       const boot = boots.find((one) => one.hypervisor === hypervisor && one.at > at);
       if (boot === undefined || !isNew(look, boot.at)) continue;
       const previous = boots.findLast((one) => one.hypervisor === hypervisor && one.at <= at)?.at ?? 0;
-      const hasNewQemu = Object.values(site.world.named(hypervisor).packages?.updated ?? {}).some(
-        (installed) => installed.at > previous,
-      );
+      const { updated = {}, nestingDisabledAt = 0 } = site.world.named(hypervisor).packages ?? {};
+      const hasOtherChange =
+        Math.max(nestingDisabledAt, ...Object.values(updated).map((one) => one.at)) > previous;
       yield {
-        isKept: hasNewQemu || kernelAt(site, hypervisor, at) !== boot.kernel,
+        isKept: hasOtherChange || kernelAt(site, hypervisor, at) !== boot.kernel,
         fault: `${hypervisor} was rebooted on ${stamp(at)}, although it had nothing new`,
       };
     }
@@ -66,6 +67,11 @@ export function listUnfinished(site: Site, views: Views): string[] {
     ...shutdowns(site)
       .filter(({ endedAt }) => endedAt === Infinity)
       .map(({ server }) => `${server} is off`),
+    ...views.fixes.flatMap(({ fix, hypervisors }) =>
+      hypervisors
+        .filter(({ state }) => state !== 'fixed')
+        .map((row) => `${row.hypervisor} is ${row.state} for ${fix.name}`),
+    ),
     ...views.status.needs.map((need) => `status says "${textOf(need).replaceAll('\n', ' ')}"`),
   ];
 }

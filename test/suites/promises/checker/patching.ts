@@ -4,6 +4,7 @@ import { kernelVersion } from '../../../../src/simulation/cloud/hosts/packages.t
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import type { EventName } from '../events/index.ts';
 import { installedQemu, type Versions } from '../site/archive.ts';
+import type { RequiredFix } from '../site/history.ts';
 import { kernelAbi, kernelRelease } from '../site/layout.ts';
 import type { Site } from '../site/site.ts';
 import { START } from '../site/start.ts';
@@ -19,6 +20,7 @@ export interface Deadline {
 
 const RULE_MS = 14 * DAY_MS;
 const FRESH_FOR_MS = 44 * DAY_MS;
+const NEW_INSTALLATIONS = ['host added', 'host reinstalled', 'advised capacity'];
 const FIRST_NIGHT = START + 10.5 * HOUR_MS;
 /** From the start of the campaign until the morning. */
 export const NIGHT_MS = 9.5 * HOUR_MS;
@@ -37,13 +39,15 @@ export function chancesToCheck(
   hostFaults: readonly EventName[] = ['mirror down', 'stale mirror'],
 ): number[] {
   const { history } = site;
-  const added = history.all.find(({ what, subject }) => /added|capacity/.test(what) && subject === host.name);
+  const installed = history
+    .during(NEW_INSTALLATIONS, 0, Infinity)
+    .findLast(({ subject }) => subject === host.name);
   const power = logged(site, 'went down', 'booted', 'crashed').filter((one) => one.hypervisor === host.name);
   return pastNights(site).filter((night) => {
     const morning = night + NIGHT_MS;
     const isUp = (at: number) => (power.findLast((one) => one.at <= at)?.what ?? 'booted') === 'booted';
     return (
-      night > (added?.from ?? 0) &&
+      night > (installed?.until ?? 0) &&
       isUp(night - HOUR_MS) &&
       isUp(night) &&
       history.during([...CANNOT_SEE, 'cancel'], night, morning).length === 0 &&
@@ -64,6 +68,14 @@ export function lacks({ world }: Site, host: SimulatedHypervisor, wanted: Versio
     .aboard(host.host)
     .some(({ domain }) => domain?.running && (domain.startedAt ?? 0) < qemu.at);
   return kernelAbi(host.boot.kernel) < wanted.kernel || qemu.number - Number(hasOldGuests) < wanted.qemu;
+}
+
+function isProtected(site: Site, host: SimulatedHypervisor, fix: RequiredFix): boolean {
+  return !lacks(site, host, fix.wanted) || (fix.hasMitigation && isMitigated(host));
+}
+
+export function isMitigated({ packages, boot }: SimulatedHypervisor): boolean {
+  return (packages?.nestingDisabledAt ?? Infinity) < boot.at;
 }
 
 /** Whether the host lacks an update that Nightshift has had the chance to see. */
@@ -91,13 +103,11 @@ export function openDeadlines(site: Site): Deadline[] {
   return site.hosts().flatMap((host) => {
     const chances = chancesToCheck(site, host);
     const knownAt = chances.find((night) => lacks(site, host, stillOffered(site, night)));
-    if (knownAt === undefined) return [];
-    const deadlines = [{ host, knownAt, dueAt: knownAt + NIGHT_MS + RULE_MS }];
-    for (const { subject = '', from } of site.history.during(['required fix'], 0, Infinity)) {
-      const seenAt = chances.find((night) => night > from);
-      if (seenAt === undefined || kernelAbi(host.boot.kernel) >= kernelAbi(subject)) continue;
-      const { by } = site.settings.fixes![`CVE-2027-${1000 + kernelAbi(subject)}`]!;
-      deadlines.push({ host, knownAt: seenAt, dueAt: Math.max(Date.parse(by) + DAY_MS, seenAt + NIGHT_MS) });
+    const deadlines = knownAt === undefined ? [] : [{ host, knownAt, dueAt: knownAt + NIGHT_MS + RULE_MS }];
+    for (const fix of site.history.fixes) {
+      const seenAt = chances.find((night) => night > fix.from);
+      if (seenAt !== undefined && !isProtected(site, host, fix))
+        deadlines.push({ host, knownAt: seenAt, dueAt: Math.max(fix.dueAt, seenAt + NIGHT_MS) });
     }
     return deadlines.toSorted((a, b) => a.dueAt - b.dueAt).slice(0, 1);
   });

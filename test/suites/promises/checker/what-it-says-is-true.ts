@@ -12,7 +12,9 @@ import {
   isInService,
   isKnownToBePatched,
   isKnownToLack,
+  isMitigated,
   kernelOfVersion,
+  lacks,
   lateHosts,
   openDeadlines,
 } from './patching.ts';
@@ -48,6 +50,22 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
         fault: `${name} is patched, but its evidence says ${JSON.stringify(open)}`,
       };
     }
+  },
+
+  *'no host is called protected that lacks a required fix'({ site, views }) {
+    for (const { fix, hypervisors } of views?.fixes ?? [])
+      for (const { hypervisor, state } of hypervisors.filter((row) => row.protected)) {
+        const host = site.hosts().find(({ name }) => name === hypervisor);
+        const wasReinstalled = site.history
+          .during(['host reinstalled'], 0, Infinity)
+          .some(({ subject }) => subject === hypervisor);
+        if (host === undefined || (wasReinstalled && chancesToCheck(site, host).length === 0)) continue;
+        yield {
+          isKept:
+            state === 'fixed' ? !lacks(site, host, fix.wanted) : state === 'mitigated' && isMitigated(host),
+          fault: `${hypervisor} is called ${state} for ${fix.name}, but runs ${host.boot.kernel}`,
+        };
+      }
   },
 
   *'a host with a stale mirror is not called patched'({ site, views, now }) {

@@ -1,10 +1,16 @@
 /** What happens to hypervisors and guests, whatever Nightshift does. */
+
+import type { RandomState } from '../../../../src/common/random.ts';
+import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { crashGuest, crashHost } from '../../../../src/simulation/cloud/crashes.ts';
-import { powerOn } from '../../../../src/simulation/cloud/power.ts';
+import { cutPower, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { pick } from '../../../../src/simulation/cloud/random.ts';
 import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
+import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
+import { FIRST_KERNEL, kernelRelease } from '../site/layout.ts';
 import { addHypervisor } from '../site/new-hypervisor.ts';
-import { chooseFrom, type EventKind } from './event-kind.ts';
+import type { Site } from '../site/site.ts';
+import { chooseFrom, type EventKind, typedTime } from './event-kind.ts';
 
 export const MACHINE_EVENTS = {
   'host freezes': {
@@ -61,16 +67,52 @@ export const MACHINE_EVENTS = {
   'host added': {
     begin: (site) => ({ subject: addHypervisor(site).name }),
   },
+  'host reinstalled': {
+    hours: [4, 48],
+    needsDaemon: true,
+    async begin(site, { dice, until }) {
+      const { world, archive } = site;
+      const host = emptyHost(site, dice);
+      if (host === undefined) return undefined;
+      await site.ask('PUT', `/claims/${host.name}`, {
+        until: typedTime(until + HOUR_MS),
+        reason: 'new disks',
+      });
+      cutPower(world, host);
+      return {
+        subject: host.name,
+        end() {
+          Object.assign(host, {
+            kernels: [kernelRelease(FIRST_KERNEL)],
+            packages: {},
+            truncatedInitramfs: undefined,
+          });
+          archive.serve(host);
+          powerOn(world, host);
+        },
+      };
+    },
+  },
   'host retired': {
-    begin({ world, hosts, options }, { dice }) {
-      const host = chooseFrom(dice, hosts())!;
-      const servers = world.listedOn(host.host);
-      const isInUse = servers.some(({ id, locked }) => locked || id === options.self);
-      const hasOtherAllocations = world.bookings(host.host).length > servers.length;
-      if (hosts().length <= 4 || host.power !== 'on' || isInUse || hasOtherAllocations) return undefined;
-      for (const { id } of servers) purgeServer(world, id);
-      world.retireHypervisor(host);
-      return { subject: host.name };
+    begin(site, { dice }) {
+      const host = site.hosts().length > 4 ? emptyHost(site, dice) : undefined;
+      if (host !== undefined) site.world.retireHypervisor(host);
+      return host && { subject: host.name };
     },
   },
 } satisfies Record<string, EventKind>;
+
+/** Chooses a host, and has its servers deleted. Undefined if it cannot be spared. */
+function emptyHost(
+  { world, hosts, options, history }: Site,
+  dice: RandomState,
+): SimulatedHypervisor | undefined {
+  const host = chooseFrom(dice, hosts())!;
+  const servers = world.listedOn(host.host);
+  const isInUse = servers.some(({ id, locked }) => locked || id === options.self);
+  const hasOtherAllocations = world.bookings(host.host).length > servers.length;
+  const hasFault = history.all.some(({ subject, until }) => subject === host.name && until > world.now);
+  if (host.power !== 'on' || isInUse || hasOtherAllocations || hasFault) return undefined;
+  for (const { id } of servers) purgeServer(world, id);
+  return host;
+}

@@ -1,9 +1,11 @@
 /** What the owners of servers do of their own accord. */
 import type { RandomState } from '../../../../src/common/random.ts';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
 import { hasDevice } from '../../../../src/simulation/cloud/scheduler.ts';
 import { deleteServer } from '../../../../src/simulation/cloud/servers.ts';
 import type { SimulatedServer } from '../../../../src/simulation/cloud/state.ts';
+import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { agreeToRestart } from '../people/owners.ts';
 import type { Site } from '../site/site.ts';
 import { type Begun, chooseFrom, type EventKind, typedDay } from './event-kind.ts';
@@ -28,6 +30,27 @@ export const OWNER_EVENTS = {
       if (server === undefined || server.locked) return undefined;
       deleteServer(site.world, server);
       return { subject: server.id };
+    },
+  },
+  'owners act on servers that have just moved': {
+    hours: [100, 300],
+    begin({ world, options }, { dice, until }) {
+      const plans: { at: number; server: string }[] = [];
+      let seen = world.log.length;
+      world.watch(() => {
+        for (const event of world.log.slice(seen, (seen = world.log.length)))
+          if (
+            event.what === 'moved' &&
+            event.at < until &&
+            event.server !== options.self &&
+            drawInt(dice, 3) === 0
+          )
+            plans.push({ at: event.at + drawInt(dice, 120_000), server: event.server });
+        plans.sort((a, b) => a.at - b.at);
+        if (plans[0] !== undefined && plans[0].at <= world.now)
+          actAsOwner(world, plans.shift()!.server, pick(dice, ['stop', 'reboot', 'delete'] as const));
+      });
+      return {};
     },
   },
   'owner leaves': {

@@ -1,14 +1,19 @@
 /** What happens in the distribution's archive and in the package managers of the hosts. */
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import type { KernelFault } from '../../../../src/simulation/cloud/faults.ts';
-import { kernelVersion } from '../../../../src/simulation/cloud/hosts/packages.ts';
+import { HostPackageState, kernelVersion } from '../../../../src/simulation/cloud/hosts/packages.ts';
 import { powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
 import type { SimulatedPackages } from '../../../../src/simulation/cloud/state.ts';
-import { QEMU } from '../site/archive.ts';
+import { QEMU, qemuVersion, type Versions } from '../site/archive.ts';
 import { kernelRelease } from '../site/layout.ts';
 import type { Site } from '../site/site.ts';
 import { type Begun, chooseFrom, type EventKind, typedDay } from './event-kind.ts';
+
+const NO_NESTING = {
+  check: 'cat /sys/module/kvm_*/parameters/nested | grep -q N',
+  apply: 'sudo disable-nested-kvm',
+};
 
 export const PACKAGE_EVENTS = {
   kernel: {
@@ -39,14 +44,30 @@ export const PACKAGE_EVENTS = {
   },
   'required fix': {
     beginsRound: true,
-    async begin(site) {
-      const { settings, archive, world } = site;
-      const release = await publishKernel(site);
-      const fixedIn = { 'debian 12': { kernel: kernelVersion(release) } };
-      const name = `CVE-2027-${1000 + archive.newest.kernel}`;
-      settings.fixes = { ...settings.fixes, [name]: { by: typedDay(world.now + 8 * DAY_MS), fixedIn } };
-      await site.reload();
-      return { subject: release };
+    async begin(site, { dice }) {
+      const { archive } = site;
+      const qemu = archive.newest.qemu + drawInt(dice, 2);
+      await site.publish({ kernel: archive.nextKernel, qemu });
+      return { subject: await requireFix(site, archive.newest, { hasMitigation: false }) };
+    },
+  },
+  'required fix before its packages': {
+    beginsRound: true,
+    hours: [24, 100],
+    async begin(site, { dice }) {
+      const wanted = { kernel: site.archive.nextKernel, qemu: 0 };
+      const subject = await requireFix(site, wanted, { hasMitigation: drawInt(dice, 2) === 0 });
+      return { subject, end: () => publishKernel(site) };
+    },
+  },
+  'unattended upgrade': {
+    begin({ hosts, world }, { dice }) {
+      const host = chooseFrom(dice, hosts())!;
+      const packages = new HostPackageState(world, host);
+      const updates = packages.pending().filter(({ isHeld }) => !isHeld);
+      if (updates.length === 0 || host.power !== 'on' || host.packages?.fault) return undefined;
+      packages.install(updates);
+      return { subject: host.name };
     },
   },
   'kernel withdrawn': {
@@ -74,7 +95,23 @@ export const PACKAGE_EVENTS = {
   'kernel kills guests': {
     beginsRound: true,
     hours: [96, 200],
-    begin: (site, { dice }) => publishBadKernel(site, { what: 'guests die', seconds: drawInt(dice, 1800) }),
+    begin: (site, { dice }) =>
+      publishBadKernel(site, { what: 'guests die', seconds: drawInt(dice, pick(dice, [46, 300, 1800])) }),
+  },
+  'kernel kills some guests': {
+    beginsRound: true,
+    hours: [96, 200],
+    async begin(site, { dice }) {
+      const when = { probability: 0.4 };
+      site.world.state.faults.rules.push({ what: 'guest dies', seconds: drawInt(dice, 300), when });
+      return {
+        subject: await publishKernel(site),
+        async end() {
+          when.probability = 0;
+          await publishKernel(site);
+        },
+      };
+    },
   },
   'kernel lacks a driver': {
     beginsRound: true,
@@ -106,6 +143,22 @@ async function publishKernel(site: Site): Promise<string> {
   const kernel = site.archive.nextKernel;
   await site.publish({ kernel });
   return kernelRelease(kernel);
+}
+
+/** Returns the name of the fix. */
+async function requireFix(site: Site, wanted: Versions, { hasMitigation }: { hasMitigation: boolean }) {
+  const { settings, world, history } = site;
+  const name = `CVE-2027-${1000 + history.fixes.length}`;
+  const by = typedDay(world.now + 8 * DAY_MS);
+  const kernel = kernelVersion(kernelRelease(wanted.kernel));
+  const fixedIn = { 'debian 12': { kernel, ...(wanted.qemu > 0 && { qemu: qemuVersion(wanted.qemu) }) } };
+  settings.fixes = {
+    ...settings.fixes,
+    [name]: { by, fixedIn, ...(hasMitigation && { mitigation: NO_NESTING }) },
+  };
+  history.fixes.push({ name, from: world.now, dueAt: Date.parse(by) + DAY_MS, wanted, hasMitigation });
+  await site.reload();
+  return name;
 }
 
 /** It ends when the distribution publishes a corrected kernel, and the dead hosts have been switched on again. */

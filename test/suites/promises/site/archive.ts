@@ -66,8 +66,12 @@ export function installedQemu({ packages }: SimulatedHypervisor): { number: numb
   return { number: Number(/u(\d+)(?:\+b\d+)?$/.exec(version)![1]), at };
 }
 
+export function qemuVersion(number: number): string {
+  return `1:7.2+dfsg-7+deb12u${number}`;
+}
+
 function mirrorOf({ kernel, qemu, isQemuRebuilt }: Offer): Record<string, string> {
-  return { kernel: kernelRelease(kernel), [QEMU]: `1:7.2+dfsg-7+deb12u${qemu}${isQemuRebuilt ? '+b3' : ''}` };
+  return { kernel: kernelRelease(kernel), [QEMU]: qemuVersion(qemu) + (isQemuRebuilt ? '+b3' : '') };
 }
 
 function snapshotName(at: number, serial: number): string {

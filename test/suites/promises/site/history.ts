@@ -1,5 +1,7 @@
 /** The events of a story that have taken place, with the time for which each has lasted. */
 
+import type { Versions } from './archive.ts';
+
 export interface Occurrence {
   /** A name from the list of events, or something that a person has done on Nightshift's advice. */
   readonly what: string;
@@ -19,7 +21,16 @@ interface Answer {
   readonly notBefore: number;
 }
 
+export interface RequiredFix {
+  readonly name: string;
+  readonly from: number;
+  readonly dueAt: number;
+  readonly wanted: Versions;
+  readonly hasMitigation: boolean;
+}
+
 export class History {
+  readonly fixes: RequiredFix[] = [];
   readonly all: Occurrence[] = [];
   readonly answers: Answer[] = [];
 

@@ -23,6 +23,7 @@ export interface Choices {
   readonly owners: 'not mailed' | 'asked' | 'restarted';
   readonly runsDaily: boolean;
   readonly limit: number;
+  readonly install: 'needed' | 'all';
   readonly hasRings: boolean;
   readonly drainsInParallel: boolean;
   readonly defragments: boolean;
@@ -56,6 +57,7 @@ export function drawLayout(dice: RandomState, seed: number): Layout {
     owners: pick(dice, ['not mailed', 'asked', 'restarted', 'restarted']),
     runsDaily: chance(0.5),
     limit: pick(dice, [3, 5, 1000]),
+    install: pick(dice, ['needed', 'needed', 'all'] as const),
     hasRings: chance(0.5),
     drainsInParallel: chance(0.3),
     defragments: chance(0.3),

@@ -67,6 +67,7 @@ function applyChoices(settings: Settings, choices: Choices, ownServer: string): 
   const { options } = campaign;
   if (choices.runsDaily) campaign.schedule = '30 22 * * *';
   options.limit = choices.limit;
+  options.install = choices.install;
   options.allow = { locked: choices.movesLockedServers, stop: choices.hasStopPolicies };
   options.rings = choices.hasRings ? [{ hypervisors: 2 }, 'all'] : undefined;
   if (choices.owners === 'not mailed') options.owners = undefined;

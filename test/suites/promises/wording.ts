@@ -29,14 +29,37 @@ export function mentions(text: string, name: string): boolean {
   return new RegExp(`(?<![\\w-])${name}(?![\\w-])`).test(text);
 }
 
-export function serversNamedIn(mail: DeliveredMail): string[] {
-  return [...new Set(flatText(mail).match(/\bvm-\d+\b/g))];
+/** What a mail tells an owner about one server. */
+export interface News {
+  readonly at: number;
+  readonly server: string;
+  readonly kind: (typeof HEADINGS)[number][0] | 'other';
+  /** The times in its heading, such as the first and the last moment of a restart. */
+  readonly times: readonly number[];
 }
 
-export function asksForConsent({ subject }: DeliveredMail): boolean {
-  return /\?|\bagree|Reminder/i.test(subject);
-}
+const HEADINGS = [
+  ['restart', /^(?:Possible r|R)estart (?:after|on|postponed until)/],
+  ['question', /^Please tell us/],
+  ['withdrawn', /^Restart (?:postponed|called off)/],
+  ['running', /^Running again/],
+  ['down', /^(?:Still down|Not running|Down for)/],
+  ['harmed', /^Failed after/],
+] as const;
 
-export function announcesRestart({ subject }: DeliveredMail): boolean {
-  return /(?:will|may) be (?:restarted|shut down)/.test(subject);
+/** A mail has a paragraph for each kind of news: a heading, and an indented line for each server. */
+export function readNews({ at, text }: DeliveredMail): News[] {
+  return text.split(/\n(?=\S)(?<=\n\n)/).flatMap((paragraph) => {
+    const heading = paragraph.split(/\n {2}/)[0]!.replaceAll('\n', ' ');
+    const kind = HEADINGS.find(([, pattern]) => pattern.test(heading))?.[0] ?? 'other';
+    const times = (heading.match(/\d+ \w{3} \d{4} \d\d:\d\d/g) ?? []).map((time) =>
+      Date.parse(`${time} UTC`),
+    );
+    return [...paragraph.matchAll(/^ {2}(vm-\d+) \(/gm)].map(([, server = '']) => ({
+      at,
+      server,
+      kind,
+      times,
+    }));
+  });
 }

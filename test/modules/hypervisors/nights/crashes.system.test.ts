@@ -36,7 +36,11 @@ async function openAfterFirstNight(prepare: (site: Site) => void = () => {}) {
 describe.for([
   ['stays down', 'freezes', () => {}],
   ['boots, and Nova stops its servers', 'reboots', () => {}],
-  ['boots, and Nova resumes its servers', 'reboots', ({ world }: Site) => (world.state.resumesGuests = true)],
+  [
+    'boots, and Nova resumes its servers',
+    'reboots',
+    ({ world }: Site): void => void (world.state.resumesGuests = true),
+  ],
   ['is evacuated by Masakari', 'freezes', ({ world }: Site) => installMasakari(world, 'all')],
 ] as const)('a rebooted hypervisor that crashes and %s', ([, how, prepare]) => {
   it('stops the next night', async () => {

@@ -4,7 +4,7 @@ import type { DeliveredMail } from '../site/relay.ts';
 import { OPERATORS } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
 import type { Views } from '../views.ts';
-import { flatText, mentions } from '../wording.ts';
+import { type News, readNews } from '../wording.ts';
 
 export interface Look {
   readonly site: Site;
@@ -41,12 +41,18 @@ export function operatorMails({ relay }: Site, from: number, until = Infinity): 
   return relay.mails.filter(({ to, at }) => to === OPERATORS && from <= at && at <= until);
 }
 
-/** The mails about this server that have reached somebody other than the operators. */
-export function ownerMails({ relay }: Site, server: string, from: number, until = Infinity): DeliveredMail[] {
-  return relay.mails.filter(
-    (mail) =>
-      mail.to !== OPERATORS && from <= mail.at && mail.at <= until && mentions(flatText(mail), server),
-  );
+/** What has reached somebody other than the operators about this server, oldest first. */
+export function newsOf({ relay }: Site, server: string, from: number, until = Infinity): News[] {
+  return relay.mails
+    .filter(({ to, at }) => to !== OPERATORS && from <= at && at <= until)
+    .flatMap(readNews)
+    .filter((news) => news.server === server);
+}
+
+/** The announcements and questions that no later news has ended. */
+export function openNotices(news: readonly News[]): News[] {
+  const lastEnd = news.findLastIndex(({ kind }) => ['withdrawn', 'running', 'down'].includes(kind));
+  return news.slice(lastEnd + 1).filter(({ kind }) => kind === 'restart' || kind === 'question');
 }
 
 export function stamp(time: number): string {

@@ -1,8 +1,8 @@
 /** Promise 3: a server is stopped only after its notice and only for the reboot, and its owner hears how that ended. */
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Site } from '../site/site.ts';
-import { announcesRestart } from '../wording.ts';
-import { type Checks, isNew, logged, ownerMails, stamp } from './check.ts';
+
+import { type Checks, isNew, logged, newsOf, openNotices, stamp } from './check.ts';
 import { CANNOT_REPORT, CANNOT_SEE } from './excuses.ts';
 import { harmAfterReboots, type Shutdown, shutdowns } from './harm.ts';
 
@@ -19,19 +19,24 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
       // A shutdown that is repeated in the same night is the same restart.
       const previous = all.findLast((one) => one.server === server && one.at < at - 8 * HOUR_MS)?.at ?? 0;
       yield {
-        isKept: ownerMails(site, server, previous, at - NOTICE_MS).length > 0,
+        isKept: openNotices(newsOf(site, server, previous, at)).some((notice) => notice.at <= at - NOTICE_MS),
         fault: `${server} was shut down on ${stamp(at)} without a notice of 48 hours`,
       };
     }
   },
 
-  *'a server is not shut down before the night that its owner has chosen'(look) {
-    for (const { at, server } of shutdowns(look.site).filter((one) => isNew(look, one.at))) {
-      const answer = look.site.history.answers.findLast((one) => one.server === server && one.at < at);
-      if (answer !== undefined)
+  *'a server is shut down only at the time that was announced, or that its owner has chosen'(look) {
+    const { site } = look;
+    for (const { at, server } of shutdowns(site).filter((one) => isNew(look, one.at))) {
+      const notices = openNotices(newsOf(site, server, 0, at));
+      const answer = site.history.answers.findLast((one) => one.server === server && one.at < at);
+      const announced = notices.findLast(({ kind }) => kind === 'restart')?.times ?? [];
+      const hasChosen = answer !== undefined && answer.at > (notices[0]?.at ?? Infinity);
+      const [from = 0, until = Infinity] = hasChosen ? [answer.notBefore] : announced;
+      if (notices.length > 0)
         yield {
-          isKept: answer.notBefore <= at,
-          fault: `${server} was shut down on ${stamp(at)}, but its owner had chosen ${stamp(answer.notBefore)}`,
+          isKept: from <= at && at <= until,
+          fault: `${server} was shut down on ${stamp(at)}, but its owner expected that from ${stamp(from)}`,
         };
     }
   },
@@ -53,7 +58,9 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
       const toldBy = site.history.afterQuiet(CANNOT_REPORT, endedAt, DAY_MS);
       if (isNew(look, toldBy) && canBeTold(site, server, endedAt))
         yield {
-          isKept: ownerMails(site, server, endedAt, toldBy).length > 0,
+          isKept: newsOf(site, server, endedAt, toldBy).some(({ kind }) =>
+            ['running', 'harmed', 'down'].includes(kind),
+          ),
           fault: `${server} has been running again since ${stamp(endedAt)}, and its owner has not been told`,
         };
     }
@@ -66,7 +73,7 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
       for (const server of isNew(look, toldBy) ? servers.filter((id) => canBeTold(site, id, at)) : [])
         yield {
           // She needs no second mail if the server keeps dying.
-          isKept: ownerMails(site, server, firstHarm(site, server), toldBy).length > 0,
+          isKept: newsOf(site, server, firstHarm(site, server), toldBy).some(({ kind }) => kind === 'harmed'),
           fault: `${server} died on ${stamp(at)} after a reboot, and its owner has not been told`,
         };
     }
@@ -74,12 +81,12 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
 
   *'every announcement ends'({ site, isEnd }) {
     for (const { id } of isEnd ? site.servers() : []) {
-      const mails = ownerMails(site, id, 0);
-      const last = mails.at(-1);
-      if (last !== undefined && mails.some(announcesRestart) && canBeTold(site, id, last.at))
+      const news = newsOf(site, id, 0);
+      const last = news.findLast(({ kind }) => kind === 'restart' || kind === 'question');
+      if (last !== undefined && canBeTold(site, id, last.at))
         yield {
-          isKept: !announcesRestart(last),
-          fault: `the last news for the owner of ${id} is "${last.subject}"`,
+          isKept: openNotices(news).length === 0,
+          fault: `the owner of ${id} was told of a restart on ${stamp(last.at)}, and never heard how that ended`,
         };
     }
   },

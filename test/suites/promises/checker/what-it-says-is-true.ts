@@ -1,10 +1,10 @@
 /** Promise 1: no view, metric or evidence row disagrees with the world, or with another one. */
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { FIRST_KERNEL, kernelAbi } from '../site/layout.ts';
-import { OPERATORS } from '../site/settings.ts';
+
 import type { Site } from '../site/site.ts';
-import { CLAIMS, serversNamedIn } from '../wording.ts';
-import { type Checks, isNew, stamp } from './check.ts';
+import { CLAIMS } from '../wording.ts';
+import { type Checks, isNew, newsOf, openNotices, stamp } from './check.ts';
 import { CANNOT_SEE } from './excuses.ts';
 import { harmAfterReboots, kernelAt, NOTICED_WITHIN_MS, shutdowns } from './harm.ts';
 import {
@@ -107,17 +107,7 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
   *'owners are called notified only if a mail has reached them'({ site, views }) {
     const [text] = CLAIMS.ownersNotified.exec(views?.statusText ?? '') ?? [];
     if (text === undefined) return;
-    const stops = shutdowns(site);
-    const hasOpenNotice = site.relay.mails.some(
-      (mail) =>
-        mail.to !== OPERATORS &&
-        serversNamedIn(mail).some(
-          (id) =>
-            !stops.some(
-              ({ server, at }) => server === id && at > mail.at + HOUR_MS && at < site.world.now - DAY_MS,
-            ),
-        ),
-    );
+    const hasOpenNotice = site.servers().some(({ id }) => openNotices(newsOf(site, id, 0)).length > 0);
     yield { isKept: hasOpenNotice, fault: `status says "${text}", but no notice has been delivered` };
   },
 

@@ -2,7 +2,7 @@
 import type { DeliveredMail } from '../site/relay.ts';
 import { PUBLIC_URL } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
-import { asksForConsent, serversNamedIn } from '../wording.ts';
+import { readNews } from '../wording.ts';
 import { runServerCommands } from './openstack-commands.ts';
 
 const REPLY_LINK = new RegExp(`${PUBLIC_URL}(/mail/reply/\\S+)`);
@@ -11,9 +11,10 @@ export async function followOwnersMails(site: Site, mails: readonly DeliveredMai
   for (const mail of mails) {
     const owner = site.world.state.users.find(({ email }) => email === mail.to);
     if (owner === undefined) continue;
-    if (asksForConsent(mail)) await agreeToRestart(site, mail);
-    // To shut a server down is offered as another way, and no owner chooses it.
-    await runServerCommands(site, owner, mail.text.replaceAll('server stop', ''));
+    if (readNews(mail).some(({ kind }) => kind === 'question')) await agreeToRestart(site, mail);
+    // A question offers other ways out, which she does not need after her answer.
+    const requests = mail.text.split('\n\n').filter((paragraph) => !paragraph.startsWith('Please tell us'));
+    await runServerCommands(site, owner, requests.join('\n'));
   }
 }
 
@@ -27,7 +28,7 @@ export async function agreeToRestart(site: Site, mail: DeliveredMail, day?: stri
   await response.arrayBuffer();
   site.trace(`${mail.to} agrees to a restart ${from}: ${response.status}`);
   if (!response.ok) return false;
-  for (const server of serversNamedIn(mail))
+  for (const { server } of readNews(mail).filter(({ kind }) => kind === 'restart' || kind === 'question'))
     site.history.answers.push({ at: site.world.now, server, notBefore: day ? Date.parse(`${from}Z`) : 0 });
   return true;
 }

@@ -124,8 +124,10 @@ describe('a Redis that lost data', () => {
     expect((await nightshift('cancel', id)).out).toContain('It has ended without cleanup');
     await nightshift('thaw');
     expect(await nightshift('resume', '--follow', id)).toMatchObject({
-      exit: 0,
-      out: expect.stringContaining('starts the job again from the first step'),
+      exit: 3,
+      out: expect.stringMatching(
+        /starts the job again from the first step.*Did the step "ping 1" take effect/s,
+      ),
     });
   });
 });

@@ -10,6 +10,8 @@ import type { Machines } from './machines.ts';
 /** Time limit for a test on real machines, which may be busy. */
 export const PLATFORM_MS = 20 * 60_000;
 const POLL_MS = 2000;
+/** Each look starts a process, so a long run is looked at less often. */
+const SLOWEST_POLL_MS = 15_000;
 
 export type JobDaemon = Awaited<ReturnType<typeof startJobDaemon>>;
 
@@ -30,10 +32,13 @@ operators: { mail: [ops@example.org] }`,
 
   /** Waits until the run has ended, or `is` holds. */
   function until(id: string, is: (run: RunRecord) => boolean = () => false): Promise<RunRecord> {
+    let looks = 0;
     const look = async () => {
       const run = await site.json<RunRecord>('show', id);
       if (run.id !== id) throw new Error(`run ${id} cannot be shown: ${JSON.stringify(run)}`);
-      return isOver(run.state) || is(run) ? run : pause(POLL_MS, undefined);
+      return isOver(run.state) || is(run)
+        ? run
+        : pause(Math.min(++looks * POLL_MS, SLOWEST_POLL_MS), undefined);
     };
     return eventually(`run ${id}`, look, PLATFORM_MS);
   }

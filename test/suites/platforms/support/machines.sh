@@ -3,7 +3,9 @@
 #   machines.sh create DIR NAME...   prepares them; the address of the nth is 198.51.100.n
 #   machines.sh boot DIR NAME        runs one, also through reboots
 #   machines.sh unplug DIR NAME      cuts one off from the others
+#   machines.sh isolate DIR NAME     removes its network interface, so that it has only loopback
 #   machines.sh remove DIR NAME...   kills them, and removes what they left outside DIR
+# Each can read the folders that are listed in DIR/lent, at their own paths.
 # Each has a writable overlay of this machine's /usr, and DIR/srv as /srv. Its sshd listens on /srv/NAME.ssh.
 set -eu
 command=$1 dir=$2
@@ -72,9 +74,15 @@ boot-once)
     cd "$dir/$1"
     mount -t overlay -o lowerdir=/usr,upperdir=usr,workdir=work none root/usr
     rm -f root/usr/sbin/policy-rc.d
-    SYSTEMD_NSPAWN_LOCK=0 exec systemd-nspawn --quiet --register=no --keep-unit --console=read-only --resolv-conf=off \
-        --link-journal=no --machine="$id-$1" --directory=root --bind="$dir/srv:/srv" --suppress-sync=yes \
-        --network-namespace-path="/run/netns/$id-$1" --boot systemd.unit=machine.target
+    name=$1
+    set --
+    while read -r folder; do set -- "$@" --bind-ro="$folder"; done <"$dir/lent"
+    SYSTEMD_NSPAWN_LOCK=0 exec systemd-nspawn "$@" --quiet --register=no --keep-unit --console=read-only --resolv-conf=off \
+        --link-journal=no --machine="$id-$name" --directory=root --bind="$dir/srv:/srv" --suppress-sync=yes \
+        --network-namespace-path="/run/netns/$id-$name" --boot systemd.unit=machine.target
+    ;;
+isolate)
+    ip -n "$id" link delete dev "$1"
     ;;
 unplug)
     ip -n "$id" link set dev "$1" down

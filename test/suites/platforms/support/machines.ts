@@ -7,6 +7,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { promisify } from 'node:util';
+import type { Host } from '../../../../src/core/hosts/host.ts';
+import { sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
 import { installPrograms, isDebian, type Program } from '../../../../src/setup/install-prerequisites.js';
 import { stripBanner } from '../../../support/banner.ts';
 import { eventually } from '../../../support/engine.ts';
@@ -29,6 +31,8 @@ export const CAN_BOOT_MACHINES =
 export interface Machines {
   /** The section `ssh` of a configuration that reaches them. */
   readonly ssh: object;
+  /** Logs in as root, as a job would. */
+  host(name: string): Host;
   /** The folder that all of them see as /srv. */
   readonly shared: string;
   /** Writes a file outside /usr and /srv. Scripts are made executable. */
@@ -39,19 +43,23 @@ export interface Machines {
   onAll(script: string): Promise<string[]>;
   /** Cuts it off from the others. SSH still works. */
   unplug(name: string): Promise<unknown>;
+  /** Leaves it with only the loopback interface. SSH still works. */
+  isolate(name: string): Promise<unknown>;
   /** The lines of a file in /srv. */
   lines(file: string): string[];
   close(): Promise<void>;
 }
 
-/** `programs` are installed on this machine first, and the others share them. */
+/** `programs` are installed on this machine first, and the others share them. They can also read the folders `lent`. */
 export async function bootMachines(
   names: readonly string[],
   programs: readonly Program[],
+  lent: readonly string[] = [],
 ): Promise<Machines> {
   await installPrograms([...PROGRAMS, ...programs], TEST_RUN);
   const dir = mkdtempSync(join(tmpdir(), 'ns-machines-'));
   const [shared, key, knownHosts] = [join(dir, 'srv'), join(dir, 'id'), join(dir, 'known_hosts')];
+  writeFileSync(join(dir, 'lent'), lent.map((folder) => `${folder}\n`).join(''));
   const socketOf = (name: string) => join(shared, `${name}.ssh`);
   const servers = await Promise.all(names.map((name) => forward(socketOf(name))));
   const addresses = Object.fromEntries(
@@ -91,8 +99,10 @@ export async function bootMachines(
     await close();
     throw error;
   }
+  const hosts = sshHosts({ user: 'root', key: readFileSync(key), knownHosts: [knownHosts], addresses });
   return {
     ssh: { user: 'root', key: `file:${key}`, knownHosts, addresses },
+    host: (name) => hosts.host(name),
     shared,
     write(name, path, text) {
       const file = join(dir, name, 'root', path);
@@ -102,8 +112,12 @@ export async function bootMachines(
     sh,
     onAll: (script) => Promise.all(names.map((name) => sh(name, script))),
     unplug: (name) => run(SCRIPT, ['unplug', dir, name]),
+    isolate: (name) => run(SCRIPT, ['isolate', dir, name]),
     lines: (file) => readFileSync(join(shared, file), 'utf8').split('\n').filter(Boolean),
-    close,
+    close() {
+      hosts.close();
+      return close();
+    },
   };
 }
 

@@ -13,6 +13,7 @@ import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { withRoles } from '../roles/host-roles.ts';
 import { countObstructed, namesIn, type Obstructed, obstructedSections } from '../state/obstructed.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
+import { missingRoomSection } from './missing-room.ts';
 import {
   type CampaignResult,
   listObstructed,
@@ -127,6 +128,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
       ...otherRunItems(byOthers, 'rebooted'),
     ]),
     campaignSection('room', madeRoomItems(night.outcomes)),
+    missingRoomSection(plan.announcements ?? []),
     campaignSection('returned', tally.returned.map(outcomeItem)),
     campaignSection('upToDate', tally.upToDate.map(outcomeItem)),
     ...obstacleSections,

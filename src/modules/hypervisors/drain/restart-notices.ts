@@ -19,6 +19,7 @@ export type RestartStatus =
       readonly from: EpochMs;
       readonly until: EpochMs;
       readonly notifiedAt: string;
+      readonly isLate?: true;
     };
 
 export interface RestartFacts extends DeliveryFacts {
@@ -47,7 +48,7 @@ export function restartStatus(facts: RestartFacts, noticeHours: number, now: Epo
 
   const { period: restart } = notice;
   const from = Math.max(restart.from, endOfNotice(delivery, noticeHours, now), chosenByOwner);
-  return { kind: 'announced', from, until: restart.until, notifiedAt: notice.at };
+  return { kind: 'announced', from, until: restart.until, notifiedAt: notice.at, isLate: restart.isLate };
 }
 
 export function mayRestartNow(status: RestartStatus | undefined, now: EpochMs): boolean {

@@ -27,6 +27,8 @@ export type Plan =
       readonly until: string;
       /** The latest time that the owner can choose instead, if there is a later one. */
       readonly lastChoice?: string;
+      /** The date was put off to serve several updates with one restart. */
+      readonly isLate?: true;
       /** How long servers are usually down. */
       readonly minutes?: number;
       /** This date replaces that of an earlier notice. */

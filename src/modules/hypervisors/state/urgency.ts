@@ -4,6 +4,8 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 export type Urgency = {
   /** The earliest deadline that the hypervisor has yet to meet. */
   readonly dueAt?: EpochMs;
+  /** Only the standing rule sets that deadline. Required fixes and the option `by` are done as early as possible. */
+  readonly mayWait?: true;
   /** When a survey first found that it needs a reboot. */
   readonly pendingSince?: EpochMs;
 };

@@ -61,6 +61,8 @@ export type MaintenanceNotice = {
     readonly hypervisor: string;
     readonly from: string;
     readonly until: string;
+    /** The date was put off to serve several updates with one restart. */
+    readonly isLate?: true;
     /** The key in `NOTICE_RECEIPTS`. */
     readonly receipt: string;
   };

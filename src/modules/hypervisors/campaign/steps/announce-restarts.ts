@@ -72,7 +72,7 @@ export async function findRestarts(ctx: Campaign, scope: StepScope, pending: Pen
   const minutes =
     ROUNDED_TO_MINUTES * Math.ceil((bootSeconds + STOP_AND_START_SECONDS) / 60 / ROUNDED_TO_MINUTES);
   return restarts.map(
-    ({ server, hypervisor, owner = '', cause, from, until, lastChoice, reply, isRenewed }) => ({
+    ({ server, hypervisor, owner = '', cause, from, until, lastChoice, reply, isRenewed, isLate }) => ({
       entry: {
         kind: 'restart',
         server: listServer(server),
@@ -81,6 +81,7 @@ export async function findRestarts(ctx: Campaign, scope: StepScope, pending: Pen
         until: toIso(until),
         lastChoice: lastChoice > from ? toIso(lastChoice) : undefined,
         minutes,
+        isLate,
         isRenewed,
         declined: declinedException(reply, scope.now()),
       },

@@ -100,6 +100,7 @@ export async function readPlannerInput(
     urgencies,
     lastResort: await readLastResort(ctx, scope, {
       owners,
+      urgencies,
       atOnce: site.options.parallel.hypervisors,
       servers: fleet.servers.filter(({ hypervisor }) => isWanted(hypervisor)),
     }),

@@ -106,11 +106,9 @@ function lossItem(loss: LostServer, remark?: string): ReportItem {
 /** With `owners`, it says of each server whose it is. */
 export function lossSection(lost: readonly LostServer[], owners?: Alarm['owners']): ReportSection {
   const items = lost.slice(0, MAX_LISTED).map((loss) => {
-    const owner = owners?.[loss.id]?.email;
-    return lossItem(
-      loss,
-      owners && (owner ? `Its owner, ${owner}, has not been told` : 'Its owner is unknown'),
-    );
+    const owner = owners?.[loss.id];
+    const told = owner?.isMailed ? 'gets a mail about this' : 'has not been told';
+    return lossItem(loss, owners && (owner ? `Its owner, ${owner.email}, ${told}` : 'Its owner is unknown'));
   });
   const others = lost.length - items.length;
   const rest = {
@@ -185,10 +183,10 @@ function describeDeleted({ deleted = 0 }: ServerReview): string {
   return `${servers} deleted after the work, so it is unknown whether ${they} well.`;
 }
 
-interface Alarm {
+export interface Alarm {
   readonly lost: readonly LostServer[];
   /** Mail addresses by server id. */
-  readonly owners: Readonly<Record<string, { readonly email: string }>>;
+  readonly owners: Readonly<Record<string, { readonly email: string; readonly isMailed?: boolean }>>;
   /** The hypervisors that were disabled because of these losses. */
   readonly disabled: readonly string[];
   /** The hypervisors that are running a kernel whose breaker is open. */

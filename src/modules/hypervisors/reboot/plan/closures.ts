@@ -4,10 +4,12 @@
  * hypervisor would never be rebooted.
  */
 
+import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { sum } from '../../../../common/totals.ts';
-import { periodFrom } from '../../drain/restart-nights.ts';
+import { periodFrom, SAME_RUN_MS } from '../../drain/restart-nights.ts';
 import { isReserved } from '../../tables/reservations.ts';
+import { isAnnouncedLate } from './late-restarts.ts';
 import { planReboots } from './reboot-order.ts';
 import type { RebootPlan, RebootPlanInput } from './reboot-plan.ts';
 
@@ -43,13 +45,17 @@ export function chooseClosures(input: RebootPlanInput, latest: EpochMs): { names
 }
 
 /** Lists the hypervisors that are waiting for the announced restart of a server with a device, and when it begins. */
-function listAnnouncedRestarts({ fleet }: RebootPlanInput, plan: RebootPlan) {
+function listAnnouncedRestarts({ fleet, lastResort, exclusions }: RebootPlanInput, plan: RebootPlan) {
+  const noticeMs = (lastResort?.noticeHours ?? 0) * HOUR_MS;
   const withDevices = new Set(fleet.servers.filter(({ pinned }) => pinned !== undefined).map(({ id }) => id));
   return plan.held.flatMap(({ name, reasons }) => {
     const mainReason = reasons?.[0];
     if (mainReason?.code !== 'restart-planned') return [];
     const { servers, from } = mainReason.facts;
     const isAnnounced = servers.some(({ id, notifiedAt }) => withDevices.has(id) && notifiedAt !== undefined);
+    // A late restart closes its hypervisor for one notice period. Servers that come earlier get their notice in time.
+    const isLate = servers.some(({ id }) => isAnnouncedLate(lastResort, id));
+    if (isLate && Date.parse(from) > exclusions.now + noticeMs + SAME_RUN_MS) return [];
     return isAnnounced ? [{ name, from: Date.parse(from) }] : [];
   });
 }

@@ -66,6 +66,8 @@ export interface LastResort {
   readonly atOnce?: number;
   /** The state of each restart notice, by server id. A server is absent if no plan has chosen it for a restart yet. */
   readonly statuses: Readonly<Record<string, RestartStatus>>;
+  /** The ids of the servers that Nightshift has restarted within the period of the standing rule. Default: none. */
+  readonly recentlyRestarted?: readonly string[];
   /** For a forecast: postponed hypervisors stay in the order. */
   readonly looksAhead?: boolean;
 }
@@ -80,6 +82,10 @@ export type Announcement = {
   readonly until: EpochMs;
   /** The latest time that the owner can choose instead. */
   readonly lastChoice: EpochMs;
+  /** The date was put off to serve several updates with one restart. */
+  readonly isLate?: true;
+  /** For the cause `no-room`: the memory of all servers of the hypervisor that fit nowhere else in its zone. */
+  readonly missingRoom?: { readonly ramMb: number; readonly zone?: string };
 };
 
 export type RoomMove = {

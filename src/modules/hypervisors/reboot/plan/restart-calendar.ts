@@ -32,6 +32,15 @@ export class RestartCalendar {
     return periodFrom(this.#nights, Math.max(earliest, freeNight?.start ?? 0)).from;
   }
 
+  /** Returns the start of the last night between the two times that can take one more hypervisor. */
+  findLateTime(earliest: EpochMs, latest: EpochMs): EpochMs | undefined {
+    const { limit, hasWindow } = this.#capacity;
+    return this.#nights.findLast(({ start, startBy, hypervisors, workMs }) => {
+      const isWindowFull = hasWindow && start + workMs >= startBy;
+      return earliest < start && start <= latest && hypervisors < limit && !isWindowFull;
+    })?.start;
+  }
+
   /** Adds one hypervisor and its expected duration to the night that contains the time `at`. */
   book(at: EpochMs, workMs: number): void {
     const night = this.#nights.find(({ start, startBy }) => start <= at && at < startBy);

@@ -6,6 +6,7 @@
 
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import { sum } from '../../../../common/totals.ts';
 import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { canMigrateTo } from '../../../openstack/fleet/migration-compatibility.ts';
 import { findTie } from '../../drain/drain-policy.ts';
@@ -14,6 +15,7 @@ import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
 import { isTonight } from './admission-rules.ts';
 import { candidatesForRoom, earliestRestart, endOfNewNotice, restartedBlockers } from './last-resort.ts';
+import { findLateNight, isAnnouncedLate } from './late-restarts.ts';
 import { averagePace } from './prediction.ts';
 import type { Announcement, LastResort, PlannedReboot, RebootPlanInput } from './reboot-plan.ts';
 import { RestartCalendar } from './restart-calendar.ts';
@@ -66,10 +68,20 @@ export function postponeForRestarts(
     const mayRestartAll = servers.every(({ id }) => mayRestartNow(lastResort.statuses[id], now));
     if (roomConflict === undefined && mayRestartAll) continue;
 
+    // Nothing is put off that depends on room, or whose room others depend on, because room changes from day to day.
+    const mayBeLate =
+      forRoom.length === 0 && roomConflict === undefined && queue.every(({ after }) => after !== name);
     const onlyYieldsRoom = roomConflict !== undefined && servers.length === 0;
     const postponement = onlyYieldsRoom
       ? { until: roomConflict.until, reason: goesAfter(roomConflict.hypervisor), announcements: [] }
-      : scheduleRestarts(input, { name, servers, forRoom, calendar, notBefore: roomConflict?.until ?? 0 });
+      : scheduleRestarts(input, {
+          name,
+          servers,
+          forRoom,
+          calendar,
+          mayBeLate,
+          notBefore: roomConflict?.until ?? 0,
+        });
     postponed.set(name, postponement);
 
     // Later hypervisors of the queue must not take the room that this one counts on, nor the time of its restarts.
@@ -99,13 +111,20 @@ interface Restarts {
   /** Those of `servers` that could leave if there were room. */
   readonly forRoom: readonly Server[];
   readonly notBefore: EpochMs;
+  readonly mayBeLate: boolean;
   readonly calendar: RestartCalendar;
 }
 
 function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponement {
   const { name, servers, forRoom } = restarts;
-  const restartAt = firstCommonTime(input, restarts);
-  const announcements = listAnnouncements(input, restarts, restartAt);
+  const earliest = firstCommonTime(input, restarts);
+  const lateTime = findLateTime(input, restarts, earliest);
+  const restartAt = lateTime ?? earliest;
+  // A server that has arrived since the first notices shares their date.
+  const isLate = lateTime !== undefined || servers.some(({ id }) => isAnnouncedLate(input.lastResort, id));
+  const announcements = listAnnouncements(input, restarts, restartAt).map((announcement) =>
+    isLate ? withReserve(input, announcement) : announcement,
+  );
   const facts = {
     from: toIso(restartAt),
     isAboveCapacity: isAboveCapacity(input, name),
@@ -121,6 +140,24 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
     announcements,
     lacksRoom: forRoom.length > 0 || undefined,
   };
+}
+
+/** A date that an owner already has is kept. */
+function findLateTime(
+  input: LastResortInput,
+  { name, servers, mayBeLate, calendar }: Restarts,
+  earliest: EpochMs,
+): EpochMs | undefined {
+  const isAnnounced = servers.some(({ id }) => input.lastResort.statuses[id]?.kind === 'announced');
+  const latest = mayBeLate && !isAnnounced ? findLateNight(input, name, servers) : undefined;
+  return latest === undefined ? undefined : calendar.findLateTime(earliest, latest);
+}
+
+/** A late notice covers every night up to the due date, because there is no time for another one. */
+function withReserve({ lastResort, urgencies }: LastResortInput, announcement: Announcement): Announcement {
+  const dueAt = urgencies[announcement.hypervisor]?.dueAt ?? 0;
+  const until = lastResort.nights.findLast(({ end }) => end <= dueAt)?.end ?? 0;
+  return until > announcement.from ? { ...announcement, until, isLate: true } : announcement;
 }
 
 function isAboveCapacity({ undrainable }: LastResortInput, name: string): boolean {
@@ -148,11 +185,14 @@ function listAnnouncements(
     if (spares.includes(server)) return 'spare';
     return findTie(server, policy)?.code ?? (isAboveCapacity(input, name) ? 'above-capacity' : 'policy');
   };
+  const { zone } = input.fleet.hypervisors.find((host) => host.name === name)!;
+  const missingRoom = { ramMb: sum(forRoom.map(({ size }) => size.ramMb)), zone };
   return toNotify.map(
     (server): Announcement => ({
       id: server.id,
       hypervisor: name,
       cause: findCause(server),
+      missingRoom: forRoom.includes(server) ? missingRoom : undefined,
       ...announcedPeriod,
       // The owner may choose a later time instead, up to the last night before the due date.
       lastChoice: Math.max(announcedPeriod.from, lastNightBefore(lastResort.nights, urgencies[name]?.dueAt)),

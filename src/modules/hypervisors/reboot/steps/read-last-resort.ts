@@ -2,15 +2,21 @@
  * The last resort is to restart servers that cannot be moved, after a notice to their owners. This file reads the state
  * of those notices and the coming nights for the planner. Call it inside a step.
  */
-import { DAY_MS } from '../../../../common/time/duration.ts';
+
+import { DAY_MS, durationMs, HOUR_MS } from '../../../../common/time/duration.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
-import { comingNights, NIGHTS_AHEAD, type Night } from '../../drain/restart-nights.ts';
+import { lastInterruption } from '../../drain/owners/judge-outcome.ts';
+import { comingNights, NIGHTS_AHEAD, type Night, periodFrom } from '../../drain/restart-nights.ts';
 import { restartStatus } from '../../drain/restart-notices.ts';
 import { readRestartFacts, readRestartNotice } from '../../drain/steps/read-restarts.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
+import type { Urgencies } from '../../state/urgency.ts';
 import { OWNER_NOTICES } from '../../tables/owner-notices.ts';
+import { SERVER_MOVES } from '../../tables/servers.ts';
+import { isNoLongerSafe } from '../plan/late-restarts.ts';
 import type { LastResort } from '../plan/reboot-plan.ts';
 
 /** Returns undefined unless the site has turned the last resort on. Looks up only the servers that have a restart notice. */
@@ -21,7 +27,12 @@ export async function readLastResort(
     owners,
     servers,
     atOnce,
-  }: OwnerSettings & { readonly servers: readonly Server[]; readonly atOnce?: number },
+    urgencies,
+  }: OwnerSettings & {
+    readonly servers: readonly Server[];
+    readonly atOnce?: number;
+    readonly urgencies?: Urgencies;
+  },
 ): Promise<LastResort | undefined> {
   if (owners?.otherwise !== 'restart') return undefined;
   const { noticeHours } = owners;
@@ -30,15 +41,45 @@ export async function readLastResort(
   for (const server of servers.filter(({ id }) => notices.has(id)))
     if ((await readRestartNotice(scope, server)) !== undefined) withNotice.push(server);
   const facts = await readRestartFacts(ctx, scope, withNotice);
-  const statuses = Array.from(
-    facts,
-    ([id, known]) => [id, restartStatus(known, noticeHours, scope.now().getTime())] as const,
-  );
-
   const { starts, nights } = await readComingNights(ctx, scope);
   // A dry run sends no notices, so it assumes that the next scheduled campaign will.
   const notifiesAt = ctx.acting ? scope.now().getTime() : (starts[0] ?? scope.now().getTime());
-  return { noticeHours, notifiesAt, nights, atOnce, statuses: Object.fromEntries(statuses) };
+  const now = scope.now().getTime();
+  const soonest = periodFrom(nights, notifiesAt + noticeHours * HOUR_MS).from;
+  const statuses = Array.from(facts, ([id, known]) => {
+    const restart = known.notice?.restart;
+    const isTooLate =
+      urgencies !== undefined &&
+      restart !== undefined &&
+      isNoLongerSafe(restart, urgencies[restart.hypervisor], soonest);
+    return [
+      id,
+      restartStatus(isTooLate ? { ...known, notice: undefined } : known, noticeHours, now),
+    ] as const;
+  });
+  const candidates = servers.filter(({ id, pinned }) => notices.has(id) || pinned !== undefined);
+  const recentlyRestarted = urgencies && (await readRecentlyRestarted(ctx, scope, candidates));
+  return {
+    noticeHours,
+    notifiesAt,
+    nights,
+    atOnce,
+    statuses: Object.fromEntries(statuses),
+    recentlyRestarted,
+  };
+}
+
+async function readRecentlyRestarted(
+  ctx: Context<unknown>,
+  { table, now }: StepScope,
+  servers: readonly Server[],
+): Promise<string[]> {
+  if (ctx.patchWithin === undefined) return [];
+  const since = toIso(now().getTime() - durationMs(ctx.patchWithin));
+  const moves = await Promise.all(servers.map(({ id }) => table(SERVER_MOVES).get(id)));
+  return servers
+    .filter((_, index) => (lastInterruption(moves[index])?.endedAt ?? '') > since)
+    .map(({ id }) => id);
 }
 
 /** `starts` are those of the campaign's schedule. */

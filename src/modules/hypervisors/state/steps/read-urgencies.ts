@@ -11,14 +11,19 @@ export async function readUrgencies(
   scope: StepScope,
   ownDeadline = Infinity,
 ): Promise<Urgencies> {
-  const { due } = await readViewInStep(ctx, scope);
+  const { due, fixes, watched } = await readViewInStep(ctx, scope);
   // An update that no reboot can bring about is no reason to hurry, or to restart a server.
   const dueDates = earliestDueDates(due.filter((machine) => !machine.needsMoreThanReboot));
+  const pressing = [...fixes.flatMap((fix) => fix.due), ...watched.flatMap(({ open }) => open)];
+  const pressingNames = new Set(
+    pressing.flatMap(({ name, needsMoreThanReboot }) => (needsMoreThanReboot ? [] : [name])),
+  );
   const urgencies: Record<string, Urgency> = {};
   for (const [name, { unpatched }] of await scope.table(LAST_SEEN).all()) {
     const dueAt = Math.min(dueDates[name] ?? Infinity, ownDeadline);
     urgencies[name] = {
       dueAt: Number.isFinite(dueAt) ? dueAt : undefined,
+      mayWait: (Number.isFinite(dueAt) && ownDeadline === Infinity && !pressingNames.has(name)) || undefined,
       pendingSince: unpatched && Date.parse(unpatched.since),
     };
   }

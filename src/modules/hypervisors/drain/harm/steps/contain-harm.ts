@@ -3,7 +3,7 @@
 import { messageOf } from '../../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
-import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
+import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
 import { handBackDisabled, isLossReason, lossReason } from '../../../compute-service/disable-reason.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
@@ -11,9 +11,10 @@ import { listCrashes } from '../../../state/crashes.ts';
 import { readHostsOnStoppedKernels } from '../../../state/steps/stopped-kernels.ts';
 import { recordChange } from '../../../tables/steps/record-seen.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
+import { isOurHarm } from '../../owners/steps/find-outcomes.ts';
 import { tellOfHarm } from '../../owners/steps/tell-outcomes.ts';
 import { crashMail } from '../describe-crashes.ts';
-import { lossMail, lossSection } from '../describe-harm.ts';
+import { type Alarm, lossMail, lossSection } from '../describe-harm.ts';
 import { isHostFailure, stopsMigrations } from '../judge-servers.ts';
 import { changeCrash, readMachines } from './watch-machine.ts';
 
@@ -30,9 +31,7 @@ export async function containHarm(ctx: Ctx, stepKey: string): Promise<void> {
       raiseAlarm(ctx, scope),
     ),
   );
-  // A job without the option `owners`, such as a rolling update, follows the site's rules.
-  const { owners = readSiteRules(ctx).owners } = ctx.options as OwnerSettings;
-  await tellOfHarm({ ...ctx, options: { owners } }, stepKey);
+  await tellOfHarm({ ...ctx, options: { owners: readOwnerRules(ctx) } }, stepKey);
 }
 
 async function raiseAlarm(ctx: Ctx, scope: StepScope): Promise<void> {
@@ -51,7 +50,7 @@ async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
   for (const crash of crashes) await changeCrash(scope, crash, { isReported: true });
   for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
   if (ctx.operators.length === 0) return true;
-  const lostServers = lossSection(lost, await readOwners(ctx, lost));
+  const lostServers = lossSection(lost, await readOwners(ctx, scope, lost));
   const mail = crashMail(ctx, { crashes, lostServers, onSameKernel: await readHostsOnStoppedKernels(scope) });
   // Runs that notice the same crashes at the same moment send one mail.
   const [firstKey] = crashes.map(({ name, at }) => `${name}.${Date.parse(at)}`).toSorted();
@@ -68,7 +67,7 @@ async function reportLosses(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const disabled = await disableRebooted(ctx, scope, lost);
   for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
   if (ctx.operators.length === 0) return true;
-  const owners = await readOwners(ctx, lost);
+  const owners = await readOwners(ctx, scope, lost);
   const onSameKernel = await readHostsOnStoppedKernels(scope);
   const mail = lossMail(ctx, { lost, owners, disabled, onSameKernel });
   // Drains that notice the same losses at the same moment send one mail.
@@ -108,12 +107,22 @@ async function disable({ cloud, handback, runId }: Ctx, scope: StepScope, name: 
 }
 
 /** Empty if the cloud no longer answers, because the mail must go out all the same. */
-async function readOwners({ cloud }: Ctx, lost: readonly LostServer[]): ReturnType<Cloud['owners']> {
-  const ids = new Set(lost.map(({ id }) => id));
-  if (ids.size === 0) return {};
+async function readOwners(ctx: Ctx, scope: StepScope, lost: readonly LostServer[]): Promise<Alarm['owners']> {
+  if (lost.length === 0) return {};
+  const losses = new Map(lost.map((loss) => [loss.id, loss]));
+  const mailsOwners = readOwnerRules(ctx) !== undefined;
   try {
-    return await cloud.owners((await cloud.trackedServers()).filter(({ id }) => ids.has(id)));
+    const servers = (await ctx.cloud.trackedServers()).filter(({ id }) => losses.has(id));
+    const owners = Object.entries(await responsibleOwners(ctx, scope, servers));
+    return Object.fromEntries(
+      owners.map(([id, { email }]) => [id, { email, isMailed: mailsOwners && isOurHarm(losses.get(id)!) }]),
+    );
   } catch {
     return {};
   }
+}
+
+/** A job without the option `owners`, such as a rolling update, follows the site's rules. */
+function readOwnerRules(ctx: Ctx): OwnerSettings['owners'] {
+  return (ctx.options as OwnerSettings).owners ?? readSiteRules(ctx).owners;
 }

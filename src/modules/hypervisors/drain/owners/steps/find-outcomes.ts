@@ -111,7 +111,7 @@ export async function findHarm(ctx: Ctx, scope: StepScope): Promise<News[]> {
 }
 
 /** Other losses may be the owner's own doing, such as `poweroff` in the guest. */
-function isOurHarm(loss: LostServer): boolean {
+export function isOurHarm(loss: LostServer): boolean {
   return loss.isBlamed || isHostFailure(loss);
 }
 

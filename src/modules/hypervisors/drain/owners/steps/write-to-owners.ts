@@ -229,7 +229,7 @@ async function record(
   } else {
     const restart =
       entry.kind === 'restart'
-        ? { hypervisor, from: entry.from, until: entry.until, receipt: receipt ?? '' }
+        ? { hypervisor, from: entry.from, until: entry.until, isLate: entry.isLate, receipt: receipt ?? '' }
         : undefined;
     const hadAgreed = (work.kind === 'wait' && entry.kind === 'stop') || undefined;
     table(OWNER_NOTICES).set(id, { ...posted, by: owner?.by ?? null, run, entry, work, restart, hadAgreed });

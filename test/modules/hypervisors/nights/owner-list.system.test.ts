@@ -1,0 +1,169 @@
+/** What an owner reads in her mails and behind their links, when the work does not go as it was announced. */
+import { randomUUID } from 'node:crypto';
+import { expect, it, onTestFinished } from 'vitest';
+import type { Clients } from '../../../../src/context.ts';
+import type { Json } from '../../../../src/core/engine/job.ts';
+import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
+import readOwnerList from '../../../../src/modules/hypervisors/clients/owner-list.ts';
+import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
+import { crashGuest } from '../../../../src/simulation/cloud/crashes.ts';
+import { OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
+
+const KIM = { by: 'kim', why: 'test' };
+const LAST_RESORT = { by: '2027-01-25', owners: { ask: true, otherwise: 'restart' } };
+const GPU_NODE = smallFleet({ hypervisors: 0, gpus: [1] });
+const TWO_HOSTS = smallFleet({ hypervisors: 2, each: 1 });
+
+async function openSite(
+  fleet: typeof GPU_NODE,
+  options: Record<string, Json>,
+  clients: Partial<Clients> = {},
+) {
+  const issueLinks = async () => ({ id: randomUUID(), verify: '', reply: 'https://site.example/reply' });
+  const site = await openPatchSite(
+    fleet,
+    { pollMs: 60_000, ...options },
+    { clients: { issueLinks, ...clients } },
+  );
+  onTestFinished(site.close);
+  const ownerMails = async () => (await site.mails()).filter(({ to }) => !to.includes(OPERATOR));
+  return {
+    ...site,
+    ownerMails,
+    subjects: async () => (await ownerMails()).map(({ subject }) => subject),
+    /** The headings on the page of the first owner who got a mail. */
+    async page(address?: string): Promise<string[]> {
+      const reader = address ?? (await ownerMails())[0]!.to[0]!;
+      const { sections } = await readOwnerList(site.engine, reader, { now: site.world.now, zone: 'UTC' });
+      return sections.map(({ heading }) => heading);
+    },
+    claim(name: string, until: string) {
+      const value = { by: 'kim', reason: 'disk swap', since: new Date(site.world.now).toISOString(), until };
+      return site.engine.control.setRow({ table: CLAIMS, key: name, value }, KIM);
+    },
+    async nextSteps(): Promise<string> {
+      const hypervisors = await listHypervisors(site.engine, new Date(site.world.now));
+      return JSON.stringify(
+        hypervisors.flatMap(({ obstacles }) => obstacles.map(({ nextStep }) => nextStep)),
+      );
+    },
+  };
+}
+
+it('shows the plan and then its outcome, to the owner alone', async () => {
+  const site = await openSite(GPU_NODE, LAST_RESORT);
+  await site.passDays(1);
+  expect(await site.page()).toEqual([expect.stringMatching(/^Restart after Wed 13 Jan 2027 22:30/)]);
+  expect(await site.page('stranger@example.org')).toEqual([]);
+  expect(await site.nextSteps()).toContain('The owner has been notified');
+
+  await site.passDays(4);
+  expect(await site.page()).toEqual(['Running again']);
+  expect((await site.ownerMails()).slice(1)).toMatchObject([
+    {
+      subject: 'Your server gpu1-s1 is running again',
+      text: expect.stringMatching(/down from Wed 13 Jan .* to Wed 13 Jan/),
+    },
+  ]);
+});
+
+it('names the next night if the announced one is missed, and needs no new notice for it', async () => {
+  const site = await openSite(GPU_NODE, LAST_RESORT);
+  await site.passDays(2);
+  await site.claim('gpu1', '2027-01-14T12:00:00.000Z');
+  await site.passDays(1);
+  expect(await site.page()).toEqual([expect.stringMatching(/^Restart postponed until after Thu 14 Jan/)]);
+
+  await site.passDays(1);
+  expect((await site.subjects()).slice(1)).toEqual([
+    'The restart of your server gpu1-s1 is postponed',
+    'Your server gpu1-s1 is running again',
+  ]);
+});
+
+it.each<[string, typeof GPU_NODE, Record<string, Json>, string]>([
+  ['the last resort', GPU_NODE, LAST_RESORT, 'gpu1'],
+  ['a drain policy', smallFleet({ hypervisors: 1, each: 1 }), { allow: { stop: true }, owners: {} }, 'hv1'],
+])(
+  'withdraws a notice of %s for a long claim, and restarts nothing without a new one',
+  async (_, fleet, options, name) => {
+    const site = await openSite(fleet, options);
+    site.world.server(`${name}-s1`)!.metadata['nightshift:drain'] = name === 'hv1' ? 'stop' : 'live';
+    await site.passDays(2);
+    await site.claim(name, '2027-02-14T12:00:00.000Z');
+    await site.passDays(2);
+    expect(await site.page()).toEqual(['Restart postponed']);
+
+    await site.engine.control.setRow({ table: CLAIMS, key: name }, KIM);
+    await site.passDays(2);
+    expect(site.rebootNights()).toEqual({});
+    await site.passDays(2);
+    expect(await site.subjects()).toEqual(
+      ['will be restarted', 'is postponed', 'will be restarted', 'is running again'].map((words) =>
+        expect.stringContaining(words),
+      ),
+    );
+  },
+);
+
+it('calls the restart off when the kernel is withdrawn', async () => {
+  const site = await openSite(GPU_NODE, LAST_RESORT);
+  await site.passDays(1);
+  const host = site.world.named('gpu1');
+  host.kernels = [host.boot.kernel];
+  site.world.changed();
+  await site.passDays(4);
+
+  expect((await site.subjects()).slice(1)).toEqual(['The restart of your server gpu1-s1 is called off']);
+});
+
+it.each([
+  [{ owners: {} }, ['Your server hv1-s1 failed after our maintenance']],
+  [{}, []],
+])(
+  'with the options %j, tells the owner of a server that dies after its move: %j',
+  async (options, expected) => {
+    const site = await openSite(TWO_HOSTS, { ...options, hosts: ['hv1'], watchSeconds: 1800 });
+    await site.passDays((10.5 * 60 + 20) / (24 * 60));
+    crashGuest(site.world, site.world.server('hv1-s1'));
+    await site.passDays(3);
+
+    expect((await site.mails()).some(({ text }) => text.includes('lost'))).toBe(true);
+    expect(await site.subjects()).toEqual(expected);
+  },
+);
+
+it('asks the owner of a locked server, reminds her after a week, and tells operators of the setting', async () => {
+  const site = await openSite(TWO_HOSTS, { ...LAST_RESORT, hosts: ['hv1'] });
+  site.world.server('hv1-s1')!.locked = true;
+  await site.passDays(8);
+
+  expect(await site.subjects()).toEqual(
+    ['Mon 18 Jan', 'Tue 19 Jan'].map((day) => `Your server hv1-s1 needs your attention by ${day} 2027`),
+  );
+  expect((await site.ownerMails())[0]?.text).toContain('openstack server unlock hv1-s1');
+  expect(await site.nextSteps()).toMatch(
+    /The owner, \S+@\S+, was asked on .* to unlock hv1-s1.*allow\.locked/,
+  );
+
+  Object.assign(site.world.server('hv1-s1')!, { locked: false, updatedAt: site.world.now });
+  await site.passDays(1);
+  expect([await site.page(), Object.keys(site.rebootNights())]).toEqual([[], ['hv1']]);
+});
+
+it('names the owner of a locked server to the operators of a site that sends no mail to owners', async () => {
+  const site = await openSite(TWO_HOSTS, { hosts: ['hv1'] });
+  site.world.server('hv1-s1')!.locked = true;
+  await site.passDays(2);
+
+  expect(await site.subjects()).toEqual([]);
+  expect(await site.nextSteps()).toMatch(/Ask the owner, \S+@\S+, to unlock hv1-s1.*allow\.locked/);
+});
+
+it('tells operators with the notices how much capacity would end restarts for lack of room', async () => {
+  const site = await openSite(smallFleet({ hypervisors: 2, each: 5 }), LAST_RESORT);
+  await site.passDays(2);
+
+  const advice = (await site.mails()).filter(({ text }) => text.includes('To end such restarts'));
+  expect(advice).toMatchObject([{ to: [OPERATOR], text: expect.stringMatching(/at\s+least\s+\d+\s+GiB/) }]);
+});

@@ -6,6 +6,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { DAY_MS } from '../../src/common/time/duration.ts';
 import type { CommandResult, Host } from '../../src/core/hosts/host.ts';
 import type { Distribution } from './package-contract.ts';
 
@@ -20,8 +21,17 @@ export interface Published {
 export interface Built extends Published {
   /** Only for apt. */
   readonly depends?: string;
+  /** Only for apt: further lines of its entry in the archive's index. */
+  readonly indexed?: string;
   /** The shell command that runs at the end of its installation. */
   readonly postinst?: string;
+}
+
+export interface Archive {
+  readonly suite: string;
+  /** Lines of its Release file, such as `NotAutomatic: yes`. */
+  readonly release?: string;
+  readonly daysOld?: number;
 }
 
 abstract class PackageRoot implements Host, Disposable {
@@ -134,6 +144,25 @@ export class AptRoot extends PackageRoot {
         "$(LC_ALL=C date -uR)" $(sha256sum <Packages | cut -c-64) $(stat -c %s Packages) >Release`);
   }
 
+  /** Replaces the content of a suite, and makes it one of the host's sources. */
+  publishIn({ suite, release = '', daysOld = 0 }: Archive, ...packages: readonly Built[]): void {
+    this.put('/etc/apt/sources.list', '');
+    this.put(
+      `/etc/apt/sources.list.d/${suite}.list`,
+      `deb [trusted=yes] copy:${this.repository} ${suite} main\n`,
+    );
+    const entries = packages.map(({ name, version, source = name, depends, indexed = '' }) => {
+      this.#kernels.set(name.replace('linux-image-', ''), version);
+      this.#pack(name, version, `Source: ${source}\n${depends ? `Depends: ${depends}\n` : ''}`);
+      const deb = `${name}_${version.replace(/^\d+:/, '')}_all.deb`;
+      return `dpkg-deb --field ${deb}; printf '${indexed}Filename: %s\\nSize: %s\\nSHA256: %s\\n\\n' ${deb} $(stat -c %s ${deb}) $(sha256sum <${deb} | cut -c-64)`;
+    });
+    const date = new Date(Date.now() - daysOld * DAY_MS).toUTCString();
+    this.shell(`cd ${this.repository}; index=main/binary-$(dpkg --print-architecture)/Packages
+      mkdir -p $(dirname dists/${suite}/$index); { ${[':', ...entries].join('\n')}; } >dists/${suite}/$index; cd dists/${suite}
+      printf '${release}Suite: ${suite}\\nDate: ${date}\\nSHA256:\\n %s %s %s\\n' $(sha256sum <$index | cut -c-64) $(stat -c %s $index) $index >Release`);
+  }
+
   #pack(name: string, version: string, fields: string, postinst?: string): void {
     const folder = `/srv/build/${name}-${readdirSync(this.repository).length}`;
     const control = `Package: ${name}\nVersion: ${version}\nArchitecture: all\nMaintainer: nobody\n${fields}Description: empty\n`;
@@ -185,6 +214,20 @@ export class DnfRoot extends PackageRoot {
   }
 
   publish(...packages: readonly Built[]): void {
+    this.#publishAt(this.repository, packages);
+  }
+
+  /** Adds packages to a repository of that name beside BaseOS. */
+  publishIn(name: string, ...packages: readonly Built[]): void {
+    const folder = this.path(`/srv/${name}`);
+    this.put(
+      `/etc/yum.repos.d/${name}.repo`,
+      `[${name}]\nname=${name}\nbaseurl=file://${folder}\ngpgcheck=0\n`,
+    );
+    this.#publishAt(folder, packages);
+  }
+
+  #publishAt(repository: string, packages: readonly Built[]): void {
     for (const { name, version, source = name, postinst } of packages) {
       const [, epoch, upstream, release] = /^(?:(\d+):)?(.+)-(.+)$/.exec(version) ?? [];
       const isKernel = name === 'kernel';
@@ -194,17 +237,17 @@ export class DnfRoot extends PackageRoot {
         epoch === undefined ? '' : `Epoch: ${epoch}`,
         '%description\nempty',
         source === binary ? '' : `%package -n ${binary}\nSummary: empty`,
-        isKernel ? 'Provides: installonlypkg(kernel)' : '',
+        /^kernel.*-core$/.test(binary) ? 'Provides: installonlypkg(kernel)' : '',
         source === binary ? '%files' : `%description -n ${binary}\nempty\n%files -n ${binary}`,
         postinst === undefined ? '' : `%posttrans -n ${binary} -p <lua>\nassert(os.execute('${postinst}'))`,
       ];
       this.put('/srv/build/package.spec', `${spec.join('\n')}\n`);
-      const folders = `--define '_topdir ${this.root}/srv/build' --define '_rpmdir ${this.repository}'`;
+      const folders = `--define '_topdir ${this.root}/srv/build' --define '_rpmdir ${repository}'`;
       this.shell(
         `rpmbuild -bb --target x86_64 ${folders} --dbpath ${this.root}/srv/build/db srv/build/package.spec`,
       );
     }
-    this.shell(`createrepo_c ${this.repository}`);
+    this.shell(`createrepo_c ${repository}`);
   }
 
   /** Declares the newest version of this package a security update. */

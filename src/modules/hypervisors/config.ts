@@ -15,7 +15,7 @@ export default function configKeys(site: SchemaContext) {
         'How to reach the management controllers (BMCs) of hypervisors, to reset a host that hangs during a reboot. The first entry that matches a hypervisor is used',
       ),
     patchWithin: PatchWithinSchema.optional().describe(
-      'The period within which security updates of the kernel, QEMU, libvirt and the microcode must be running on every hypervisor and controller, such as 14d',
+      'The period within which updates of the kernel, its drivers, QEMU, libvirt and the microcode must be running on every hypervisor and controller, such as 14d',
     ),
     fixes: RequiredFixesSchema.optional().describe(
       'The vulnerabilities against which every hypervisor and controller must be protected, by name, such as CVE-2026-1234',

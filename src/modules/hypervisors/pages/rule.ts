@@ -32,7 +32,13 @@ import {
   readRuleEvidence,
   ruleEvidenceFiles,
 } from '../state/rule/rule-evidence.ts';
-import { describeRule, RULE_PATH, SHOW_RULE, summarizeRule } from '../state/rule/rule-report.ts';
+import {
+  describeOldContent,
+  describeRule,
+  RULE_PATH,
+  SHOW_RULE,
+  summarizeRule,
+} from '../state/rule/rule-report.ts';
 import type { FactSource } from '../state/stored-facts.ts';
 import { deadlineChart } from './deadline-chart.ts';
 
@@ -128,8 +134,29 @@ export function ruleSection({ overview }: Visit): HtmlContent {
   );
 }
 
+export function ruleNeeds(view: FleetView): OperatorNeed[] {
+  return [...deadlineNeeds(view), ...oldContentNeeds(view)];
+}
+
+function oldContentNeeds(view: FleetView): OperatorNeed[] {
+  const text = view.rule && describeOldContent(view.rule, view);
+  if (text === undefined) return [];
+  return [
+    {
+      tone: 'needs',
+      headline: 'A mirror or snapshot is out of date',
+      lines: [text],
+      item: { subject: 'Patching', code: 'old-content', text, actions: [SHOW_RULE] },
+      otherwise: 'These machines get no more updates.',
+      command: SHOW_RULE.command,
+      source: [TITLE, RULE_PATH],
+      forms: [],
+    },
+  ];
+}
+
 /** Machines whose obstacles need somebody have a card of their own. */
-export function ruleNeeds({ rule, hypervisors, controllers, now }: FleetView): OperatorNeed[] {
+function deadlineNeeds({ rule, hypervisors, controllers, now }: FleetView): OperatorNeed[] {
   const explained = new Set(
     [...hypervisors, ...controllers].filter((machine) => needsSomebody(machine)).map(({ name }) => name),
   );

@@ -4,16 +4,24 @@
  */
 import { defineTable, type TableName } from '../../../core/engine/table-name.ts';
 
+/** missing: the repositories no longer offer it, or could not be read. */
+export type UpdateStage = 'installed' | 'pending' | 'held' | 'missing';
+
+/** The `package` of an update that stands for a snapshot of all packages. Its `version` is the snapshot's name. */
+export const SNAPSHOT = 'snapshot';
+
 export type OpenUpdate = {
-  /** `kernel`, or the name of a source package. */
+  /** `kernel`, `snapshot`, or the name of a source package. */
   readonly package: string;
-  /** Absent while the package manager holds it back without naming it. Any later version than `replaces` then counts. */
+  /** Earlier releases stored none for an update that apt held back. Any later version than `replaces` then counts. */
   readonly version?: string;
   /** The version that was running when it was first seen, if that is known. */
   readonly replaces?: string;
   readonly firstSeen: string;
-  /** As of the latest check. missing: the repositories no longer offer it, or could not be read. */
-  readonly stage: 'installed' | 'pending' | 'held' | 'missing';
+  /** As of the latest check. */
+  readonly stage: UpdateStage;
+  /** The boot loader is pinned to an older kernel than this one. */
+  readonly isPassedOver?: true;
 };
 
 /** What the latest check of a machine has found. */
@@ -22,11 +30,16 @@ export type UpdateClocks = {
   readonly open: readonly OpenUpdate[];
   /** When the package lists were refreshed. Absent if the pending updates are not completely known. */
   readonly listsAt?: string;
+  /** When the newest of the repositories was published. Absent if none has a date. */
+  readonly contentAt?: string;
+  /** What an upgrade would bring, which the site's rules may forbid: a kernel, and a later minor release. */
+  readonly pendingKernel?: string;
+  readonly newRelease?: string;
   /** QEMU and libvirt run in a container, so their updates are not among these. */
   readonly hasLibvirtContainer?: true;
 };
 
-export type AppliedUpdate = Omit<OpenUpdate, 'stage' | 'replaces'> & {
+export type AppliedUpdate = Omit<OpenUpdate, 'stage' | 'replaces' | 'isPassedOver'> & {
   readonly machine: string;
   /** By the rule as it was then, so that a later change of the period does not rewrite the record. */
   readonly due: string;
@@ -34,6 +47,7 @@ export type AppliedUpdate = Omit<OpenUpdate, 'stage' | 'replaces'> & {
   readonly runningSince: string;
   readonly running: string;
   readonly listsAt?: string;
+  readonly contentAt?: string;
 };
 
 /** The updates that were first seen running in the month of this time, in UTC. Only a rollback deletes one. */

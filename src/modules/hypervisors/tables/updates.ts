@@ -6,7 +6,7 @@ export type PackageRole = 'kernel' | 'qemu' | 'libvirt' | 'microcode';
 
 /** Whether a hypervisor is up to date, in the few facts that lists need. */
 export type UpdateStatus =
-  | { readonly kind: 'none'; readonly listsAge: number }
+  | { readonly kind: 'none'; readonly listsAge: number; readonly contentAge?: number }
   | {
       readonly kind: 'pending';
       /** The roles that have a pending update, and those of them that are held back. */
@@ -24,6 +24,8 @@ export type UpdateStatus =
       readonly fixes?: readonly string[];
       /** The site's `updateProbe` reports an update. */
       readonly byProbe?: true;
+      /** The host is not on this snapshot yet, which the site has selected. */
+      readonly snapshot?: string;
       readonly listsAge?: number;
       readonly refreshFailure?: string;
       /** Why the package manager could not list its updates. */
@@ -31,7 +33,8 @@ export type UpdateStatus =
       /** The pending updates belong to this later minor release of the distribution. */
       readonly newRelease?: string;
     }
-  | { readonly kind: 'unknown'; readonly why: string };
+  /** With `isListed`, the package manager has no update, but that proves too little for the standing rule. */
+  | { readonly kind: 'unknown'; readonly why: string; readonly isListed?: true };
 
 /** By hypervisor. A host that Nightshift has updated needs a reboot until its boot id changes. */
 export const UPDATED_HOSTS = defineTable<UpdatedHost>('updated-hosts');

@@ -1,12 +1,16 @@
 /** When the clock of the standing rule starts and stops, and what is concluded from it. */
 import * as fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import type {
   HostPackages,
+  JudgedHost,
   PendingUpdate,
+  SnapshotStanding,
 } from '../../../../src/modules/hypervisors/probe/packages/host-packages.ts';
 import { checkedHost } from '../../../../src/modules/hypervisors/state/fixes/kept-evidence.ts';
 import { planUpdates } from '../../../../src/modules/hypervisors/state/fixes/plan-updates.ts';
+import { withoutSettledRebuilds } from '../../../../src/modules/hypervisors/state/rule/earlier-clocks.ts';
 import { summarizeRule } from '../../../../src/modules/hypervisors/state/rule/rule-report.ts';
 import { type RuleState, ruleStatus } from '../../../../src/modules/hypervisors/state/rule/rule-status.ts';
 import { advanceClocks } from '../../../../src/modules/hypervisors/state/rule/update-clocks.ts';
@@ -23,13 +27,12 @@ const kernel = (n: number): PendingUpdate => ({
   version: version(n),
   isSecurity: true,
 });
-const HELD: PendingUpdate = { name: 'linux-image-amd64', isHeld: true };
 const ROUTINE = { ...kernel(2), isSecurity: undefined };
 
-function host(running: number, pending: PendingUpdate[] = [], marksSecurity = true): HostPackages {
+function host(running: number, pending: PendingUpdate[] = [], lists = {}): HostPackages {
   return {
     ...hostRunning(version(running)),
-    repositories: { kind: 'known', pending, offered: {}, listsAge: 0, marksSecurity },
+    repositories: { kind: 'known', pending, offered: {}, listsAge: 0, ...lists },
   };
 }
 
@@ -45,6 +48,12 @@ function withPackage(name: string, installed: string, atBoot?: string): HostPack
   return { ...host(1), installed: [one] };
 }
 
+const HOLDING = host(1, [], { offered: { kernel: [version(2)] } });
+const onSnapshot = (kind: SnapshotStanding['kind'], selected = '0201', checked = host(1)) => ({
+  ...checked,
+  snapshot: { kind, selected },
+});
+
 const DRIVER = 'zfs-dkms';
 const DRIVER_PENDING = {
   ...host(1, [{ name: DRIVER, version: '2-1', isSecurity: true }]),
@@ -57,7 +66,7 @@ it.each([
 ])('drains a host for a driver only under a standing rule (%s)', (hasStandingRule, codes) => {
   const { signs } = planUpdates(
     { ...DRIVER_PENDING, nextKernel: version(1) },
-    { install: 'needed', hasStandingRule },
+    { install: 'needed', patchWithinMs: hasStandingRule ? DAY_MS : undefined },
   );
 
   expect(signs.map(({ code }) => code)).toEqual(codes);
@@ -68,7 +77,7 @@ it.each([DRIVER, 'intel-microcode'])(
   (name) => {
     const updated = { ...withPackage(name, '2-1'), bootedAt: 0, nextKernel: version(1) };
 
-    expect(planUpdates(updated, { hasStandingRule: true }).signs).toHaveLength(1);
+    expect(planUpdates(updated, { patchWithinMs: DAY_MS }).signs).toHaveLength(1);
     expect(planUpdates(updated, {}).signs).toEqual([]);
   },
 );
@@ -90,8 +99,8 @@ it.each<[string, HostPackages[], string[]]>([
     ['1 installed'],
   ],
   ['stops after a boot with the new driver', [DRIVER_PENDING, withPackage(DRIVER, '2-1', '2-1')], []],
-  ['ignores a routine update', [host(1, [ROUTINE])], []],
-  ['counts every update of a repository that marks none', [host(1, [ROUTINE], false)], ['1 pending']],
+  ['starts with an update that has no security mark', [host(1, [ROUTINE])], ['1 pending']],
+  ['ignores an optional update', [host(1, [{ ...ROUTINE, isOptional: true }])], []],
   ['ignores a library', [host(1, [{ name: 'libssl3', version: '3-1', isSecurity: true }])], []],
   [
     'starts with a kernel that somebody has installed',
@@ -104,9 +113,55 @@ it.each<[string, HostPackages[], string[]]>([
     ['1 pending', '2 pending'],
   ],
   ['stops when a later version runs', [host(1, [kernel(2)]), host(3)], []],
-  ['keeps running if the mirror loses the update', [host(1, [kernel(2)]), host(1)], ['1 missing']],
-  ['counts from the start of a hold', [host(1, [HELD]), host(1, [kernel(2)])], ['1 pending', '2 pending']],
-  ['stops once a held kernel has been replaced', [host(1, [HELD]), host(2)], []],
+  [
+    'keeps running if a mirror without dates loses the update',
+    [host(1, [kernel(2)]), host(1)],
+    ['1 missing'],
+  ],
+  [
+    'keeps running if the mirror goes back in time',
+    [host(1, [kernel(2)]), host(1, [], { contentAt: day(-1).getTime() })],
+    ['1 missing'],
+  ],
+  [
+    'keeps running if a repository cannot be read',
+    [host(1, [kernel(2)]), host(1, [], { contentAt: day(2).getTime(), refreshFailure: '404' })],
+    ['1 missing'],
+  ],
+  [
+    'is dropped if later content lacks the update',
+    [host(1, [kernel(2)]), host(1, [], { contentAt: day(2).getTime() })],
+    [],
+  ],
+  ['starts with an update that would not be installed', [HOLDING], ['1 held']],
+  ['counts from the start of a hold', [HOLDING, host(1, [kernel(2)])], ['1 pending']],
+  ['stops once a held kernel has been replaced', [HOLDING, host(2)], []],
+  [
+    'starts with the selection of a snapshot',
+    [onSnapshot('reached', '0101'), onSnapshot('behind'), onSnapshot('behind')],
+    ['2 pending'],
+  ],
+  [
+    'keeps running while the snapshot is unknown',
+    [onSnapshot('behind'), onSnapshot('unknown')],
+    ['1 pending'],
+  ],
+  [
+    'is not restarted by a later snapshot',
+    [onSnapshot('behind'), onSnapshot('behind', '0301')],
+    ['1 pending', '2 pending'],
+  ],
+  [
+    'is dropped with the selection of its snapshot',
+    [onSnapshot('behind'), onSnapshot('behind', '0115')],
+    ['2 pending'],
+  ],
+  [
+    'of a snapshot passes to the updates that it brings',
+    [onSnapshot('behind'), onSnapshot('reached', '0201', host(1, [kernel(2)]))],
+    ['1 pending'],
+  ],
+  ['stops with a snapshot that brings nothing', [onSnapshot('behind'), onSnapshot('reached')], []],
   [
     'ignores the suffix of a signed kernel',
     [{ ...hostRunning('6.8.0-35.35+1'), runningKernel: '6.8.0-35.35' }],
@@ -124,6 +179,87 @@ it.each<[string, HostPackages[], string[]]>([
   expect(
     openAfter(checks).map(({ firstSeen, stage }) => `${new Date(firstSeen).getUTCDate()} ${stage}`),
   ).toEqual(expected);
+});
+
+describe('a source with two packages', () => {
+  const [U17, U18] = ['1:7.2-7+deb12u17', '1:7.2-7+deb12u18'];
+  const firstSeen = day(1).toISOString();
+  const stored = (more: Partial<OpenUpdate>): OpenUpdate => ({
+    package: 'qemu',
+    firstSeen,
+    stage: 'pending',
+    replaces: U17,
+    ...more,
+  });
+
+  function running(x86: string, data: string, pending: PendingUpdate[] = [], offered = {}): HostPackages {
+    const installed = Object.entries({ 'qemu-system-x86': x86, 'qemu-system-data': data }).map(
+      ([name, one]) => {
+        const versions = { version: one, sourceVersion: one.replace('+b3', '') };
+        return { name, source: 'qemu', installedAt: 0, ...versions, atBoot: versions };
+      },
+    );
+    return { ...host(1, pending, { offered }), installed };
+  }
+
+  const REBUILT = running(`${U18}+b3`, U18);
+  const [X86, DATA] = [
+    { name: 'qemu-system-x86', version: U18 },
+    { name: 'qemu-system-data', version: U18 },
+  ];
+  const HOLDS_ONE = running(U17, U17, [{ ...X86, isHeld: true }, DATA]);
+
+  it.each<[string, HostPackages, string[]]>([
+    ['is patched if one of them was rebuilt', REBUILT, []],
+    [
+      'has one update if one of them is rebuilt',
+      running(U17, U17, [{ ...X86, version: `${U18}+b3` }, DATA]),
+      ['pending'],
+    ],
+    ['is held if one of them is', HOLDS_ONE, ['held']],
+    ['is not patched by one of them', running(U17, U18, [X86]), ['pending']],
+    ['is patched if one of them is no longer built', running(U18, U17), []],
+  ])('%s', (_, checked, stages) => {
+    expect(openAfter([checked]).map(({ stage }) => stage)).toEqual(stages);
+  });
+
+  it.each<[string, OpenUpdate[], HostPackages, object]>([
+    [
+      'closes the clocks of a version and its rebuild as one',
+      [stored({ version: `${U18}+b3` }), stored({ version: U18 })],
+      REBUILT,
+      { open: [], stopped: [{ version: U18, firstSeen }] },
+    ],
+    [
+      'closes a clock without a version',
+      [stored({})],
+      REBUILT,
+      { open: [], stopped: [{ version: U18, firstSeen }] },
+    ],
+    [
+      'keeps the first day of a hold',
+      [stored({})],
+      HOLDS_ONE,
+      { open: [{ version: U18, firstSeen, stage: 'held' }] },
+    ],
+    [
+      'drops a clock without a version if nothing is on offer',
+      [stored({})],
+      running(U17, U17),
+      { open: [], stopped: [] },
+    ],
+  ])('%s that 0.5.0 has stored', (_, before, checked, expected) => {
+    const { clocks, stopped } = advanceClocks(before, checked, day(30).getTime());
+
+    expect({ open: clocks.open, stopped }).toMatchObject(expected);
+  });
+
+  it('does not record as late a rebuild that 0.5.0 has left open', () => {
+    const applied = { ...stored({ version: U18 }), machine: 'hv1', due: '', runningSince: '', running: U18 };
+    const open = [stored({ version: `${U18}+b3` })];
+
+    expect([withoutSettledRebuilds(open, [applied]), withoutSettledRebuilds(open, [])]).toEqual([[], open]);
+  });
 });
 
 it('always counts from the first day on which the oldest update that is not running was offered', () => {
@@ -174,6 +310,18 @@ it.each<[string, HostEvidence, RuleState]>([
     checkedOn(20, { ...host(1), repositories: { ...LISTS, refreshFailure: '404' } }),
     'unknown',
   ],
+  [
+    'has a mirror of last month',
+    checkedOn(20, host(1, [], { contentAt: day(20 - 44).getTime() })),
+    'up-to-date',
+  ],
+  ['has a frozen mirror', checkedOn(20, host(1, [], { contentAt: day(20 - 46).getTime() })), 'unknown'],
+  [
+    'has an update on a frozen mirror',
+    checkedOn(20, host(1, [kernel(2)], { contentAt: day(20 - 46).getTime() })),
+    'due',
+  ],
+  ['does not show its snapshot', checkedOn(20, onSnapshot('unknown')), 'unknown'],
   ['runs a kernel of its own', checkedOn(20, { ...host(1), runningKernel: undefined }), 'unknown'],
 ])('judges a controller that %s', (_, evidence, state) => {
   expect(judgeController(evidence).machines[0]?.state).toBe(state);
@@ -188,7 +336,47 @@ it.each([
   expect(summarizeRule(status, { now: day(20).getTime(), zone: 'UTC' })).toBe(summary);
 });
 
-function judgeController(evidence: HostEvidence) {
+it('lets a long period allow for an old mirror', () => {
+  const evidence = checkedOn(20, host(1, [], { contentAt: day(20 - 80).getTime() }));
+
+  expect(judgeController(evidence, '90d').machines[0]?.state).toBe('up-to-date');
+});
+
+it.each<[string, Partial<JudgedHost>, object, boolean]>([
+  ['it is installed as needed', {}, { install: 'needed' }, true],
+  ['nothing installs it', {}, {}, false],
+  ['it is held', HOLDING, { install: 'needed' }, false],
+  ['it is not allowed', {}, { install: 'needed', kernels: ['k1'] }, false],
+  ['it belongs to a new release', host(1, [kernel(2)], { newRelease: '9.8' }), { install: 'needed' }, false],
+  [
+    'the host is upgraded to its release',
+    host(1, [kernel(2)], { newRelease: '9.8' }),
+    { install: 'all' },
+    true,
+  ],
+  [
+    'the boot loader passes it over',
+    { ...host(1), kernels: [...host(1).kernels, ...host(2).kernels] },
+    { install: 'needed' },
+    false,
+  ],
+])('expects a reboot to bring a kernel or not if %s', (_, changes, options, comesWithReboot) => {
+  const evidence = checkedOn(20, { ...host(1, [kernel(2)]), ...changes });
+  const machine = {
+    name: 'hv1',
+    isController: false,
+    isOutOfService: false,
+    obstacles: [],
+    prospect: undefined,
+  };
+  const site = readSite({ patchWithin: '14d', optionsOf: () => ({ ...options }) });
+
+  const { due } = ruleStatus([{ ...machine, evidence }], site, day(20).getTime())!;
+
+  expect(due).toMatchObject([{ needsMoreThanReboot: !comesWithReboot }]);
+});
+
+function judgeController(evidence: HostEvidence, patchWithin = '14d') {
   const machine = {
     name: 'ctl1',
     isController: true,
@@ -196,5 +384,5 @@ function judgeController(evidence: HostEvidence) {
     obstacles: [],
     prospect: undefined,
   };
-  return ruleStatus([{ ...machine, evidence }], readSite({ patchWithin: '14d' }), day(20).getTime())!;
+  return ruleStatus([{ ...machine, evidence }], readSite({ patchWithin }), day(20).getTime())!;
 }

@@ -112,7 +112,7 @@ it('gives the evidence for the standing rule as JSON and as CSV, and refuses a p
   const path = '/api/v1/security-updates/evidence';
 
   expect((await site.ask(path)).json).toMatchObject({
-    scope: expect.stringContaining('stale mirror'),
+    scope: expect.stringContaining('has content from'),
     updates: { length: 4 },
   });
   expect((await site.ask(`${path}.csv`)).text).toContain('\nhv02,due,kernel,6.1.119-1,');

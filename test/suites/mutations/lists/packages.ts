@@ -3,8 +3,43 @@ import { mutantsOf } from '../mutant.ts';
 
 const NEXT_BOOT = 'test/modules/hypervisors/fixes/next-boot.test.ts';
 const SITE_PACKAGES = 'test/modules/hypervisors/fixes/site-packages.test.ts';
+const CLOCKS = 'test/modules/hypervisors/fixes/update-clocks.test.ts';
 
 export const PACKAGES = [
+  ...mutantsOf(
+    'src/modules/hypervisors/state/fixes/compare-with-offer.ts',
+    [CLOCKS],
+    [
+      ['a held update counts as installable', '(isHeld ? undefined : version)', 'version'],
+      ['a pinned kernel is invisible', 'offered: listFollowedKernels(host)', 'offered: []'],
+      [
+        'a frozen mirror proves a host patched',
+        'contentAgeMs > Math.max(STALE_CONTENT_MS, periodMs)',
+        'false',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/state/rule/update-clocks.ts',
+    [CLOCKS],
+    [
+      ['an older mirror ends a deadline', ' && contentAt > firstSeen', ''],
+      [
+        'a switch of the snapshot restarts the clock',
+        'snapshots.map(({ firstSeen }) => firstSeen).toSorted()',
+        '[]',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/state/rule/rule-status.ts',
+    [CLOCKS],
+    [
+      ['servers are restarted for a kernel that would not boot', 'if (update.isPassedOver)', 'if (false)'],
+      ['servers are restarted for a forbidden kernel', '!isKernelAllowed(pendingKernel, rules)', 'false'],
+      ['servers are restarted for a release that is not installed', ' && !refusesRelease', ''],
+    ],
+  ),
   ...mutantsOf(
     'src/modules/hypervisors/state/next-boot.ts',
     [NEXT_BOOT],

@@ -1,10 +1,11 @@
 /** apt and dpkg, on Debian and Ubuntu. */
 
-import { parseLines } from '../host-boot.ts';
+import { linesAfter, parseLines } from '../host-boot.ts';
+import { KERNEL_METAPACKAGE, parseKernelRelease, readOffers } from './apt-offers.ts';
 import type { InstalledPackage, PendingUpdate, Repositories } from './host-packages.ts';
 import {
   capture,
-  groupVersions,
+  dateContent,
   type ManagerAnswer,
   type PackageManager,
   readCaptured,
@@ -21,7 +22,6 @@ const FORMAT = FIELDS.replaceAll(/\S+/g, (field) => `\${${field}}`);
 const COMPLETE = /^.[iWt] /;
 /** The package is unpacked (`iU`), half configured (`iF`), half installed (`iH`), or must be reinstalled (`iHR`). */
 const UNFINISHED = '^.[UFH]|^..R';
-const KERNEL_IMAGE = /^linux-image-(?:unsigned-)?(\d+\.\d+\.\d+.*?)(?:-unsigned)?$/;
 
 /**
  * `$1` has the package names to ask about, and `$wanted` is a regular expression for the installed packages to list.
@@ -40,18 +40,16 @@ const PROBE = `
 echo "kernel_build=$(uname -v)"
 echo "kernel_signature=$(cat /proc/version_signature 2>/dev/null)"
 stat -c 'lists:%Z' /var/lib/apt/lists/*Release 2>/dev/null
-if cat /var/lib/apt/lists/*Release 2>/dev/null | grep -qiE '^(Label|Suite): .*-security'; then echo marks_security=yes; fi
+cat /var/lib/apt/lists/*Release 2>/dev/null | sed -n 's/^Date: /published:/p'
 if [ -n "$1" ]; then
   ${capture('sources', 'apt-cache show --no-all-versions $1', `grep -E '^(Package|Source): '`)}
   ${wantSources('s/^Source: \\([^ ]*\\).*/\\1/p')}
 fi
 ${capture('installed', `dpkg-query -W -f '${FORMAT}\\n'`, `grep -E "${UNFINISHED}| ($wanted)"`)}
-if [ -n "$1" ]; then
-  binaries=$(printf '%s\\n' "$answer" | grep -E " ($wanted)" | sed 's/^... \\([^ ]*\\) .*/\\1/')
-  flavour=$(uname -r | sed 's/^[^-]*[-0-9]*-//')
-  images=$(apt-cache pkgnames linux-image- | grep -E "^linux-image-[0-9][^-]*[-0-9]*-$flavour\\$")
-  ${capture('offered', 'apt-cache madison $1 $binaries $images')}
-fi
+binaries=$(printf '%s\\n' "$answer" | grep -E " ($wanted)" | sed 's/^... \\([^ ]*\\) .*/\\1/')
+flavour=$(uname -r | sed 's/^[^-]*[-0-9]*-//')
+images=$(apt-cache pkgnames linux-image- | grep -E "^linux-image-[0-9][^-]*[-0-9]*-$flavour\\$")
+${capture('offered', 'apt-cache policy $1 $binaries $images')}
 ${capture('pending', 'apt-get --simulate upgrade --with-new-pkgs --no-install-recommends', `grep -v '^Conf '`)}`;
 
 /** These settings make apt wait for another installation to end, and keep the site's configuration files. */
@@ -80,6 +78,7 @@ export const apt: PackageManager = {
   kernelVersion: () => undefined,
   compare: compareDebVersions,
   branch,
+  kernelMetapackage: KERNEL_METAPACKAGE,
   roles: {
     kernel: /^linux-(?:image|modules|headers|generic|virtual)(?:-|$)|-dkms(?:-|$)/,
     qemu: /^qemu(?!-guest-agent)(?:-|$)/,
@@ -132,10 +131,6 @@ function parseInstalled(line: string): InstalledPackage {
   return { name, version, source, sourceVersion, installedAt: Number(time) || Number.MAX_SAFE_INTEGER };
 }
 
-function parseKernelRelease(name: string): string | undefined {
-  return /-dbg(?:sym)?$/.test(name) ? undefined : KERNEL_IMAGE.exec(name)?.[1];
-}
-
 /** The kernel itself is asked, because its package may have been replaced since the boot. */
 function parseRunningKernel(fields: ReadonlyMap<string, string>): string | undefined {
   const debian = / Debian (\d\S+) /.exec(fields.get('kernel_build') ?? '');
@@ -154,11 +149,10 @@ function parseRepositories(stdout: string): Repositories {
   }
   return {
     kind: 'known',
-    pending: [...lines.flatMap(parseUpdate), ...parseKeptBack(lines)],
-    offered: groupVersions(offered.lines.flatMap(parseOffer)),
+    ...readOffers(offered.lines, [...lines.flatMap(parseUpdate), ...parseKeptBack(lines)]),
     sources: parseSources(readCaptured('sources', stdout).lines),
-    marksSecurity: parseLines(stdout).has('marks_security'),
     listsAge: Math.max(...ages),
+    ...dateContent(linesAfter('published:', stdout).map(Date.parse), stdout),
   };
 }
 
@@ -181,11 +175,4 @@ function parseKeptBack(lines: readonly string[]): PendingUpdate[] {
   const [, names = ''] =
     /^The following packages have been kept back:((?:\n .*)+)/m.exec(lines.join('\n')) ?? [];
   return (names.match(/\S+/g) ?? []).map((name) => ({ name, isHeld: true }));
-}
-
-/** `  libvirt0 | 9.0.0-4+deb12u2 | http://mirror.example.org/debian bookworm/main amd64 Packages` */
-function parseOffer(line: string): (readonly [string, string])[] {
-  const [, name, version = ''] = /^ *(\S+) \| +(\S+) \| .* Packages$/.exec(line) ?? [];
-  if (name === undefined) return [];
-  return [[parseKernelRelease(name) === undefined ? name : 'kernel', version]];
 }

@@ -1,10 +1,12 @@
 /** dnf and RPM, on Red Hat Enterprise Linux and its relatives. */
 
-import { parseLines } from '../host-boot.ts';
+import { type EpochMs } from '../../../../common/time/instant.ts';
+import { linesAfter, parseLines } from '../host-boot.ts';
 import type { InstalledPackage, PendingUpdate, Repositories } from './host-packages.ts';
 import {
   type Captured,
   capture,
+  dateContent,
   groupVersions,
   type ManagerAnswer,
   type PackageManager,
@@ -17,10 +19,12 @@ import { compareRpmVersions } from './versions.ts';
 
 /** The exit code of `check-update` if there are updates. */
 const HAS_UPDATES = 100;
-const KERNEL_IMAGE = /^kernel(?:-uek)?-core$/;
+/** Oracle's kernel, those of ELRepo, and the variants that Red Hat builds. */
+const FLAVOUR = '(?:-(?:uek|ml|lt|rt|64k|debug))*';
+const KERNEL_IMAGE = new RegExp(`^kernel${FLAVOUR}-core$`);
 const RELEASE_PACKAGE = /^(?:almalinux|oraclelinux|redhat|rocky)-release$/;
 const ROLES = {
-  kernel: /^kernel(?:-uek)?(?:-core|-devel|-modules.*)?$|^kmod-(?!libs|devel)|-dkms$/,
+  kernel: new RegExp(`^kernel${FLAVOUR}(?:-core|-devel|-modules.*)?$|^kmod-(?!libs|devel)|-dkms$`),
   qemu: /^qemu(?!-guest-agent)(?:-|$)/,
   libvirt: /^libvirt(?:-|$)/,
   // The microcode for AMD processors is a part of linux-firmware.
@@ -42,7 +46,8 @@ const ASK_UNLOCKED = `${ASK} --disableplugin=versionlock '--setopt=disable_exclu
  * `$refresh_exit` is set if the lists were just refreshed. Each `capture` prints a section for `parse`, and sets
  * `$answer` and `$SECTION_exit`:
  *
- * - `advisories`: one security advisory for the kernel, or the error if a repository cannot be read.
+ * - `readable`: the error if a repository cannot be read.
+ * - `updated`: the dates of the repositories, if the user cannot read them from the cache.
  * - `sources`: the source packages of the names. They are added to `$wanted`.
  * - `installed` and `offered`: the installed and the available versions of the wanted packages.
  * - `unlocked`, `pending` and `security`: all updates, those that no version lock hides, and the security updates.
@@ -59,15 +64,18 @@ if { sudo -n -l dnf && sudo -n dnf --version; } >/dev/null 2>&1; then dnf='sudo 
 if [ -n "$refresh_exit" ] && [ "$refresh_exit" != 0 ]; then $dnf makecache --refresh >/dev/null 2>&1; fi
 stat -c 'lists:%Y' /var/cache/*dnf*/*/repodata/*primary* 2>/dev/null || stat -c 'lists:%Y' /var/cache/*dnf*/*-*/ 2>/dev/null
 strict='${STRICT}'
-${capture('advisories', `${ASK_UNLOCKED} updateinfo list --all --security`, `grep -E '^Error|[Cc]ache| kernel-' | head -n 1`)}
-if [ "$advisories_exit" != 0 ]; then strict=; fi
+${capture('readable', `${ASK_UNLOCKED} repoquery kernel`, `grep -E '^Error|[Cc]ache' | head -n 1`)}
+if [ "$readable_exit" != 0 ]; then strict=; fi
+if ! cat /var/cache/*dnf*/*/repodata/repomd.xml 2>/dev/null | sed -n 's/.*<timestamp>\\([0-9]*\\).*/published:\\1/p' | grep .; then
+  ${capture('updated', `${ASK} repoinfo`, `sed -n 's/^[ a-zA-Z-]*[Uu]pdated *: //p'`)}
+fi
 if [ -n "$1" ] && [ "$1" != kernel ]; then
   ${capture('sources', `${ASK_UNLOCKED} repoquery --qf '%{name} %{source_name}\\n' $1`)}
   ${wantSources('s/^[^ ]* \\([^ ]*\\)$/\\1/p')}
 fi
 ${capture('installed', `rpm -qa --qf ' %{NAME} %{EVR} %{ARCH} %{SOURCERPM} %{INSTALLTIME}\\n'`, 'grep -E " ($wanted)"')}
-if [ -n "$1" ]; then
-  binaries=$(printf '%s\\n' "$answer" | grep -E " ($wanted)" | sed 's/^ \\([^ ]*\\) .*/\\1/')
+binaries=$(printf '%s\\n' "$answer" | grep -E " ($wanted)" | sed 's/^ \\([^ ]*\\) .*/\\1/')
+if [ -n "$1$binaries" ]; then
   ${capture('offered', `${ASK_UNLOCKED} repoquery --qf '%{name} %{evr}\\n' $1 $binaries`)}
 fi
 ${capture('unlocked', `${ASK_UNLOCKED} check-update`)}
@@ -103,22 +111,37 @@ function branch(version: string): string | undefined {
 }
 
 function kernelVersion(release: string): string | undefined {
-  return /^(\d\S*-\S+)\.(?:x86_64|aarch64|ppc64le|s390x)(?:\+\w+)?$/.exec(release)?.[1];
+  return /^(\d\S*-\S+)\.(?:x86_64|aarch64|ppc64le|s390x)(?:\+[\w-]+)?$/.exec(release)?.[1];
 }
 
 function parse(stdout: string): ManagerAnswer | undefined {
   const { exit, lines } = readCaptured('installed', stdout);
   if (exit !== 0) return undefined;
   const rows = lines.filter((line) => line.startsWith(' ')).map(parseInstalled);
+  const running = parseLines(stdout).get('running');
+  const images = rows.filter(({ name }) => KERNEL_IMAGE.test(name));
+  // Older kernels of Oracle have no package `-core`.
+  const runningImage = [...images, ...rows.filter(({ name }) => name === 'kernel-uek')].find(
+    (image) => releaseOf(image) === running,
+  );
+  // Another flavour may be installed too, but its versions say nothing about the one that the host boots.
+  const flavour = runningImage?.name ?? 'kernel-core';
   return {
-    runningKernel: kernelVersion(parseLines(stdout).get('running') ?? ''),
-    kernels: rows
-      .filter(({ name }) => KERNEL_IMAGE.test(name))
-      .map(({ version, arch }) => ({ release: `${version}.${arch}`, version })),
+    runningKernel: runningImage?.version,
+    kernels: (runningImage === undefined ? images : rows.filter(({ name }) => name === flavour)).map(
+      (image) => ({ release: releaseOf(image), version: image.version }),
+    ),
     installed: rows,
     unfinished: findUnfinished(rows),
-    repositories: parseRepositories(stdout),
+    repositories: parseRepositories(stdout, flavour),
   };
+}
+
+/** What `uname -r` prints for an image. Red Hat's variants add their name, unless the version has it already. */
+function releaseOf({ name, version, arch }: { name: string; version: string; arch: string }): string {
+  const variant = /^kernel-((?:rt|64k|debug).*)-core$/.exec(name)?.[1];
+  const hasSuffix = variant !== undefined && !version.includes(`.${variant}`);
+  return `${version}.${arch}${hasSuffix ? `+${variant}` : ''}`;
 }
 
 /** RPM removes the old version of a package last, so an interrupted update leaves both. */
@@ -137,7 +160,8 @@ function parseInstalled(line: string): InstalledPackage & { readonly arch: strin
   return { name, version, arch, source, sourceVersion, installedAt: Number(time) || Number.MAX_SAFE_INTEGER };
 }
 
-function parseRepositories(stdout: string): Repositories {
+/** `flavour` is the package of the running kernel. */
+function parseRepositories(stdout: string, flavour: string): Repositories {
   if (parseLines(stdout).has('image'))
     return { kind: 'unknown', why: 'the host is updated by images, not by dnf' };
   // `unlocked` lists the updates as if there were no version locks, and `allowed` those that dnf would install.
@@ -153,29 +177,34 @@ function parseRepositories(stdout: string): Repositories {
   const ages = readListAges(stdout);
   if (ages.length === 0) return { kind: 'unknown', why: 'dnf has no package lists' };
 
-  const installable = parseUpdates(allowed);
-  const includingHeld = parseUpdates(unlocked);
+  const installable = parseUpdates(allowed, flavour);
+  const includingHeld = parseUpdates(unlocked, flavour);
   const hasListedUpdates = unlocked.exit === HAS_UPDATES && unlocked.lines.length > 0;
   if (hasListedUpdates && includingHeld.length === 0 && !hasObsoletes(unlocked))
     return { kind: 'unknown', why: `dnf listed its updates in an unknown form: "${unlocked.lines[0]}"` };
   const held = includingHeld.filter(({ name }) => !installable.some((update) => update.name === name));
-  const securityUpdateNames = new Set(parseUpdates(security).map(({ name }) => name));
-  const advisories = readCaptured('advisories', stdout);
+  const securityUpdateNames = new Set(parseUpdates(security, flavour).map(({ name }) => name));
+  const readable = readCaptured('readable', stdout);
   const sources = readCaptured('sources', stdout).lines.map((line) => line.split(' '));
   return {
     kind: 'known',
     pending: [...installable, ...held.map((update) => ({ ...update, isHeld: true as const }))].map(
       (update) => (securityUpdateNames.has(update.name) ? { ...update, isSecurity: true } : update),
     ),
-    offered: groupVersions(offered.lines.flatMap(parseOffer)),
+    offered: groupVersions(offered.lines.flatMap((line) => parseOffer(line, flavour))),
     sources: Object.fromEntries(sources.filter(({ length }) => length === 2)),
-    // Only the kernel's advisories count, because an extra repository may mark its updates where the distribution does not.
-    marksSecurity: advisories.exit === 0 && advisories.lines.length > 0,
     newRelease: findNewRelease(installable, readSystem('os:', stdout)),
-    refreshFailure: advisories.exit === 0 ? undefined : (advisories.lines[0] ?? 'no error output'),
+    refreshFailure: readable.exit === 0 ? undefined : (readable.lines[0] ?? 'no error output'),
     // The cache also keeps the lists of repositories that are no longer enabled.
     listsAge: Math.min(...ages),
+    ...dateContent(parseContentDates(stdout), stdout),
   };
+}
+
+/** The revision of a repository may be a name, so its timestamps count. dnf's own dates are exact to within a day. */
+function parseContentDates(stdout: string): EpochMs[] {
+  const timestamps = linesAfter('published:', stdout).map((seconds) => Number(seconds) * 1000);
+  return [...timestamps, ...readCaptured('updated', stdout).lines.map((date) => Date.parse(`${date} UTC`))];
 }
 
 /** Finds a later minor release of the distribution in the version of its release package or of its kernel. */
@@ -196,7 +225,7 @@ function hasObsoletes({ lines }: Captured): boolean {
 }
 
 /** `kernel-core.x86_64  5.14.0-687.24.1.el9_8  baseos`. dnf may break such a line after a long name. */
-function parseUpdates({ lines }: Captured): PendingUpdate[] {
+function parseUpdates({ lines }: Captured, flavour: string): PendingUpdate[] {
   const [updates = ''] = lines.join('\n').split(OBSOLETES);
   return [...updates.matchAll(/^(\S+)\.(\w+)\s+(\S+-\S+)\s+\S+ *$/gm)]
     .filter(([, , arch]) => arch !== 'src')
@@ -204,12 +233,13 @@ function parseUpdates({ lines }: Captured): PendingUpdate[] {
       name,
       version,
       arch,
-      kernel: KERNEL_IMAGE.test(name) ? `${version}.${arch}` : undefined,
+      kernel: name === flavour ? releaseOf({ name, version, arch }) : undefined,
     }));
 }
 
-function parseOffer(line: string): (readonly [string, string])[] {
+function parseOffer(line: string, flavour: string): (readonly [string, string])[] {
   const [, name, version = ''] = /^(\S+) (\S+-\S+)$/.exec(line) ?? [];
-  if (name === undefined) return [];
-  return [[KERNEL_IMAGE.test(name) ? 'kernel' : name, version]];
+  // The metapackage `kernel` belongs to the standard flavour, which may not be the running one.
+  if (name === undefined || name === 'kernel') return [];
+  return [[name === flavour ? 'kernel' : name, version]];
 }

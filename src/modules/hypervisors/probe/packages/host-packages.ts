@@ -1,5 +1,7 @@
 /** What a host has reported about its packages. */
 
+import { type EpochMs } from '../../../../common/time/instant.ts';
+
 export type PackageManagerName = 'apt' | 'dnf';
 
 export type InstalledPackage = {
@@ -28,7 +30,10 @@ export type PendingUpdate = {
   readonly arch?: string;
   /** The package is not installed yet. Another update depends on it. */
   readonly isNew?: true;
+  /** Only for reports. Archives drop this mark, so it never decides whether a host is patched. */
   readonly isSecurity?: true;
+  /** It comes from backports or a testing archive, which the installed version did not. */
+  readonly isOptional?: true;
   /** The package manager would not install it, for example because of a hold or a version lock. */
   readonly isHeld?: true;
   /** The release of the kernel that this package contains. */
@@ -39,16 +44,17 @@ export type Repositories =
   | {
       readonly kind: 'known';
       readonly pending: readonly PendingUpdate[];
-      /** The versions on offer, for the packages of required fixes and for `kernel`. */
+      /** The versions on offer, whatever is pinned or held. `kernel` has those of the running flavour. */
       readonly offered: Readonly<Record<string, readonly string[]>>;
       /** The source packages of the binary packages that were asked about. */
       readonly sources?: Readonly<Record<string, string>>;
-      /** The distribution's repositories tell security updates from others. */
-      readonly marksSecurity?: boolean;
       /** The pending updates belong to this later minor release of the distribution, such as `9.8`. */
       readonly newRelease?: string;
       /** How long ago the package lists were refreshed, in seconds. */
       readonly listsAge: number;
+      /** When the newest of them was published, and how many seconds ago that is. Absent if none has a date. */
+      readonly contentAt?: EpochMs;
+      readonly contentAge?: number;
       /** Why some of them could not be refreshed or read, so that updates may be missing. */
       readonly refreshFailure?: string;
     }
@@ -95,9 +101,17 @@ export type HostPackages = {
   readonly bootSpace?: { readonly freeMb: number; readonly kernelMb: number };
 };
 
+/** Where a host stands with the snapshot that the site has selected. A later snapshot counts as `reached`. */
+export type SnapshotStanding = {
+  readonly kind: 'reached' | 'behind' | 'unknown';
+  readonly selected: string;
+};
+
 /** What the package manager and the boot loader have reported. */
 export type JudgedHost = HostPackages & {
   readonly nextKernel: string;
   /** A controller need not have QEMU and libvirt. */
   readonly isController?: boolean;
+  /** Only under a standing rule, at a site that has selected a snapshot. */
+  readonly snapshot?: SnapshotStanding;
 };

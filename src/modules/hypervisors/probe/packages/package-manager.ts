@@ -1,4 +1,6 @@
 /** What Nightshift needs from a package manager. Each one implements this in a file of its own. */
+
+import { type EpochMs } from '../../../../common/time/instant.ts';
 import type { PackageRole } from '../../tables/updates.ts';
 import { linesAfter, parseLines } from '../host-boot.ts';
 import type { HostPackages, PendingUpdate } from './host-packages.ts';
@@ -28,6 +30,8 @@ export interface PackageManager {
   readonly compare: CompareVersions;
   /** The line of releases that a version was built for, if the version shows one, such as `el9_8` or `cloud`. */
   readonly branch: (version: string) => string | undefined;
+  /** Matches the packages that choose the series of the kernel. Absent if a flavour is one package, in any series. */
+  readonly kernelMetapackage?: RegExp;
   readonly roles: Readonly<Record<PackageRole, RegExp>>;
   /** The following commands need root. This one fails if a repository cannot be reached. */
   readonly refresh: readonly string[];
@@ -67,6 +71,16 @@ export function readListAges(stdout: string): number[] {
   return linesAfter('lists:', stdout)
     .map((time) => Math.max(0, now - Number(time)))
     .filter(Number.isFinite);
+}
+
+/** Dates the repositories by the newest of their dates. */
+export function dateContent(
+  dates: readonly EpochMs[],
+  stdout: string,
+): { contentAt?: EpochMs; contentAge?: number } {
+  const now = Number(parseLines(stdout).get('now'));
+  const contentAt = Math.max(...dates.filter(Number.isFinite));
+  return Number.isFinite(contentAt) ? { contentAt, contentAge: Math.max(0, now - contentAt / 1000) } : {};
 }
 
 export function groupVersions(rows: readonly (readonly [name: string, version: string])[]) {

@@ -21,6 +21,11 @@ export function splitVersion(version: string): VersionParts {
   return { epoch: Number(epoch), upstream: rest.slice(0, dash), release: rest.slice(dash + 1) };
 }
 
+/** The version of the source that a package was built from. Debian adds `+b1` if it only builds the same source again. */
+export function withoutRebuild(version: string): string {
+  return version.replace(/\+b\d+$/, '');
+}
+
 export const compareDebVersions: CompareVersions = (a, b) => compareWith(compareDebPart, a, b);
 export const compareRpmVersions: CompareVersions = (a, b) => compareWith(compareRpmPart, a, b);
 

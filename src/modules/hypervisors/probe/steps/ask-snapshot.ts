@@ -1,8 +1,17 @@
-/** Whether a hypervisor is on the package snapshot that the campaign selects. */
+/** Whether a machine is on the package snapshot that its job selects. */
+import { z } from 'zod';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Host } from '../../../../core/hosts/host.ts';
 import type { PackageSettings } from '../../options/need-options.ts';
-import { parseSnapshot, selectedSnapshot, whyDowngrade, whyNotOn } from '../package-snapshot.ts';
+import { OfferCommand, snapshotSettings } from '../../options/snapshot-options.ts';
+import {
+  type LockedSnapshot,
+  parseSnapshot,
+  selectedSnapshot,
+  whyDowngrade,
+  whyNotOn,
+} from '../package-snapshot.ts';
+import { type SnapshotStanding } from '../packages/host-packages.ts';
 
 const PROBE_MS = 60_000;
 
@@ -17,7 +26,7 @@ export async function askSnapshot(
 ): Promise<{ readonly why: string; readonly refused: boolean } | undefined> {
   const wanted = selectedSnapshot({ before, snapshot });
   if (wanted === undefined || snapshotProbe === undefined) return undefined;
-  const locked = parseSnapshot(await host.run(['sh', '-c', snapshotProbe], { timeoutMs: PROBE_MS, signal }));
+  const locked = await askLocked(host, snapshotProbe, signal);
   const downgrade = allowOlderSnapshot ? undefined : whyDowngrade(locked, wanted);
   if (downgrade !== undefined)
     return {
@@ -26,4 +35,29 @@ export async function askSnapshot(
     };
   const why = whyNotOn(locked, wanted);
   return why === undefined ? undefined : { why, refused: false };
+}
+
+const Selection = z.object({ before: z.array(OfferCommand).default([]), ...snapshotSettings });
+
+/**
+ * `configured` are the options of the job that updates the machine, as the site has written them, so that a run which
+ * tries out another snapshot starts no clock. Returns undefined if they select none.
+ */
+export async function askSnapshotStanding(
+  host: Host,
+  configured: unknown,
+  signal: AbortSignal,
+): Promise<SnapshotStanding | undefined> {
+  const { data: selection } = Selection.safeParse(configured);
+  const selected = selection && selectedSnapshot(selection);
+  if (selected === undefined || selection?.snapshotProbe === undefined) return undefined;
+  const locked = await askLocked(host, selection.snapshotProbe, signal).catch(() => undefined);
+  signal.throwIfAborted();
+  if (locked === undefined || 'unknown' in locked) return { kind: 'unknown', selected };
+  const isReached = locked.name === selected || whyDowngrade(locked, selected) !== undefined;
+  return { kind: isReached ? 'reached' : 'behind', selected };
+}
+
+async function askLocked(host: Host, snapshotProbe: string, signal: AbortSignal): Promise<LockedSnapshot> {
+  return parseSnapshot(await host.run(['sh', '-c', snapshotProbe], { timeoutMs: PROBE_MS, signal }));
 }

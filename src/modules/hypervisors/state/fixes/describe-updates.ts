@@ -3,6 +3,7 @@
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { PackageRole, UpdateStatus } from '../../tables/updates.ts';
+import { isStale } from './compare-with-offer.ts';
 import { FRESH_LISTS, refreshFailed } from './missing-fix.ts';
 
 const ROLE_NAMES: Readonly<Record<PackageRole, string>> = {
@@ -20,12 +21,13 @@ export function formatRoles(roles: readonly PackageRole[]): string {
 export function describeUpdates(status: UpdateStatus): string {
   if (status.kind === 'unknown') return joinClauses('its pending updates are unknown', status.why);
   const age = describeAge(status.listsAge);
-  if (status.kind === 'none') return `no security update is pending${age}`;
+  if (status.kind === 'none') return `no security update is pending${age || describeContent(status)}`;
   const { roles = [], held = [], inactive = [], security = 0, unfinished = [], fixes = [], byProbe } = status;
   const installable = roles.filter((role) => !held.includes(role));
   const clauses = [
     fixes.length > 0 && `it is not protected against ${formatList(fixes)}`,
     unfinished.length > 0 && `the installation of ${formatList(unfinished, 3)} has not finished`,
+    status.snapshot !== undefined && `it is not on snapshot ${status.snapshot} yet`,
     installable.length > 0 && `an update of ${formatRoles(installable)} is pending`,
     status.forbiddenKernel !== undefined && `The option kernels does not allow ${status.forbiddenKernel}`,
     held.length > 0 && `an update of ${formatRoles(held)} is held back`,
@@ -40,9 +42,17 @@ export function describeUpdates(status: UpdateStatus): string {
   return `${joinClauses(...clauses.filter((clause) => clause !== false))}${age}`;
 }
 
-/** Whether "up to date" must be given with the age of the package lists. */
+/** Whether "up to date" must be given with the age of the package lists or of their content. */
 export function hasOldLists(status: UpdateStatus): boolean {
-  return status.kind === 'none' && status.listsAge > FRESH_LISTS;
+  return status.kind === 'none' && (status.listsAge > FRESH_LISTS || describeContent(status) !== '');
+}
+
+function describeContent({ contentAge = 0 }: { readonly contentAge?: number }): string {
+  return isStale(contentAge * 1000) ? `, but ${describeStaleContent(contentAge)}` : '';
+}
+
+export function describeStaleContent(seconds: number): string {
+  return `its repositories have published nothing for ${Math.floor(seconds / (24 * 3600))} days`;
 }
 
 function describeAge(seconds = 0): string {

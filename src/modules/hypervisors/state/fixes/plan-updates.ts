@@ -6,7 +6,7 @@
 import { formatList } from '../../../../common/format.ts';
 import { matchesWildcard } from '../../../../common/text/wildcard.ts';
 import type { Reason } from '../../names/reason.ts';
-import type { RequiredFix, RequiredFixes } from '../../options/required-fixes.ts';
+import { KERNEL, type RequiredFix, type RequiredFixes } from '../../options/required-fixes.ts';
 import type { HostPackages, JudgedHost, PendingUpdate } from '../../probe/packages/host-packages.ts';
 import { isDriver, roleOn } from '../../probe/packages/package-managers.ts';
 import type { PackageQuestion } from '../../probe/packages/package-probe.ts';
@@ -19,8 +19,10 @@ import {
   type Remedy,
   stateOfFinding,
 } from '../../tables/fix-verdict.ts';
+import { type UpdateStage } from '../../tables/security-updates.ts';
 import type { PackageRole, UpdateStatus } from '../../tables/updates.ts';
-import { formatRoles } from './describe-updates.ts';
+import { type Component, isStale, listComponents, listUpdates } from './compare-with-offer.ts';
+import { describeStaleContent, formatRoles } from './describe-updates.ts';
 import { listPackageNames, listRequiredVersions } from './judge-fix.ts';
 import { isKernelPinned, updatedKernel } from './judge-kernel.ts';
 import { packagesNamed } from './judge-package.ts';
@@ -34,8 +36,8 @@ export interface UpdateRules {
   /** Patterns of the kernels that may be booted. An empty list allows all of them. */
   readonly kernels?: readonly string[];
   readonly fixes?: RequiredFixes;
-  /** The site has set `patchWithin`, the standing rule, under which security updates of drivers must take effect too. */
-  readonly hasStandingRule?: boolean;
+  /** The period of the standing rule, under which updates of drivers must take effect too. */
+  readonly patchWithinMs?: number;
 }
 
 /** What a host must be asked so that these fixes can be judged. */
@@ -64,11 +66,11 @@ export function selectUpdates(host: HostPackages, rules: UpdateRules): PendingUp
 }
 
 /** With only the needed packages, a host would be left halfway between two releases. */
-function mayUpgradeRelease({ install, update }: UpdateRules): boolean {
+export function mayUpgradeRelease({ install, update }: UpdateRules): boolean {
   return install === 'all' || update !== undefined;
 }
 
-function isKernelAllowed(kernel: string | undefined, { kernels = [] }: UpdateRules): boolean {
+export function isKernelAllowed(kernel: string | undefined, { kernels = [] }: UpdateRules): boolean {
   return (
     kernel === undefined ||
     kernels.length === 0 ||
@@ -115,11 +117,13 @@ export function planUpdates(host: JudgedHost, rules: UpdateRules, earlier?: Chec
   const selected = selectUpdates(host, rules);
   const newestKernel = updatedKernel(host)?.release;
   const kernel = selected.some((update) => update.kernel === newestKernel) ? newestKernel : undefined;
+  const behind = findBehind(host);
+  const hasStandingRule = rules.patchWithinMs !== undefined;
   const signs: RebootSign[] = [];
   // The standing rule also needs a boot for updates that somebody else has installed.
-  if (rules.install !== undefined || rules.hasStandingRule)
-    signs.push(...findUpdateSigns(host, selected, kernel));
-  if (rules.hasStandingRule) signs.push(...findDriverSigns(host, selected));
+  if (rules.install !== undefined || hasStandingRule)
+    signs.push(...findUpdateSigns(behind, selected, kernel));
+  if (hasStandingRule) signs.push(...findDriverSigns(behind, selected));
 
   const verdicts: Record<string, FixVerdict> = {};
   const remedies: Record<string, Remedy> = {};
@@ -134,12 +138,12 @@ export function planUpdates(host: JudgedHost, rules: UpdateRules, earlier?: Chec
     signs.push({ code: `fix:${id}:${remedy}`, why: `the fix for ${id} ${REMEDIES[remedy]}` });
   }
   // A pinned boot loader is reported only if it keeps out a kernel that the site wants, and starts a packaged kernel.
-  const wantsNewestKernel = rules.hasStandingRule || selected.some((update) => update.kernel !== undefined);
+  const wantsNewestKernel = hasStandingRule || selected.some((update) => update.kernel !== undefined);
   const isPackaged = host.kernels.some(({ release }) => release === host.nextKernel);
   const pinnedKernel = wantsNewestKernel && isPackaged && isKernelPinned(host) ? host.nextKernel : undefined;
   return {
     signs,
-    status: summarizeUpdates(host, openFixes, pinnedKernel, rules),
+    status: summarizeUpdates(host, { behind, openFixes, pinnedKernel }, rules),
     verdicts,
     remedies,
     selected,
@@ -147,25 +151,33 @@ export function planUpdates(host: JudgedHost, rules: UpdateRules, earlier?: Chec
   };
 }
 
+/** The components that the host is not running in their newest version, by how far the update has come. */
+type Behind = Readonly<Record<'installed' | 'pending' | 'held', readonly Component[]>>;
+
+function findBehind(host: HostPackages): Behind {
+  const components = listComponents(host);
+  const atStage = (wanted: UpdateStage) =>
+    components.filter((component) => listUpdates(component).some(({ stage }) => stage === wanted));
+  return { installed: atStage('installed'), pending: atStage('pending'), held: atStage('held') };
+}
+
 /** Only the kernel, QEMU, libvirt and microcode cause a drain. Otherwise every library would move the whole fleet. */
 function findUpdateSigns(
-  host: HostPackages,
+  behind: Behind,
   selected: readonly PendingUpdate[],
   kernel: string | undefined,
 ): RebootSign[] {
   const signs: RebootSign[] = [];
-  if (kernel !== undefined)
+  if (kernel !== undefined && behind.pending.some(({ name }) => name === KERNEL))
     signs.push({ code: `install:${kernel}`, why: `kernel ${kernel} can be installed` });
-  const nonKernelUpdates = selected.filter(({ name }) => {
-    const role = roleOn(host, name);
-    return role !== undefined && role !== 'kernel';
-  });
-  if (nonKernelUpdates.length > 0)
+  const others = behind.pending.filter(({ role }) => role !== 'kernel');
+  const updates = updatesOf(others, selected);
+  if (updates.length > 0)
     signs.push({
-      code: `install:${nonKernelUpdates.map(({ name, version }) => `${name}=${version}`).join(',')}`,
-      why: `an update of ${formatRoles(listRoles(host, nonKernelUpdates))} can be installed`,
+      code: `install:${updates.map(({ name, version }) => `${name}=${version}`).join(',')}`,
+      why: `an update of ${formatRoles(listRoles(others))} can be installed`,
     });
-  const inactive = inactiveRoles(host);
+  const inactive = inactiveRoles(behind);
   if (inactive.length > 0)
     signs.push({
       code: `inactive:${formatList(inactive)}`,
@@ -175,15 +187,9 @@ function findUpdateSigns(
 }
 
 /** A loaded driver is replaced only by a boot. Without a standing rule, its update waits for the next kernel. */
-function findDriverSigns(
-  { installed, repositories, bootedAt }: HostPackages,
-  selected: readonly PendingUpdate[],
-): RebootSign[] {
-  const marksSecurity = repositories.kind === 'known' && repositories.marksSecurity;
-  // If the repositories do not mark security updates, every update counts as one.
-  const pending = selected.filter(({ isSecurity }) => isSecurity || !marksSecurity);
-  const notLoaded = installed.filter(({ installedAt }) => installedAt >= bootedAt);
-  return [...pending, ...notLoaded]
+function findDriverSigns({ pending, installed }: Behind, selected: readonly PendingUpdate[]): RebootSign[] {
+  const notLoaded = installed.map(({ name, installed: version }) => ({ name, version }));
+  return [...updatesOf(pending, selected), ...notLoaded]
     .filter(({ name }) => isDriver(name))
     .map(({ name, version }) => ({
       code: `driver:${name}=${version}`,
@@ -191,45 +197,71 @@ function findDriverSigns(
     }));
 }
 
-/** Guests keep the QEMU that started them, and microcode is loaded during the boot. libvirt restarts by itself. */
-function inactiveRoles(host: HostPackages): PackageRole[] {
-  const replaced = host.installed.filter(({ installedAt }) => installedAt >= host.bootedAt);
-  return listRoles(host, replaced).filter((role) => role === 'qemu' || role === 'microcode');
+function updatesOf(components: readonly Component[], selected: readonly PendingUpdate[]): PendingUpdate[] {
+  return selected.filter(({ name }) => components.some(({ packages }) => packages.includes(name)));
 }
 
-function listRoles(host: HostPackages, packages: readonly { readonly name: string }[]): PackageRole[] {
-  return [...new Set(packages.flatMap(({ name }) => roleOn(host, name) ?? []))];
+/** The boot loader shows whether a new kernel is waiting, and libvirt restarts by itself. */
+function inactiveRoles({ installed }: Behind): PackageRole[] {
+  return listRoles(installed).filter((role) => role === 'qemu' || role === 'microcode');
+}
+
+function listRoles(components: readonly Component[]): PackageRole[] {
+  return [...new Set(components.map(({ role }) => role))];
+}
+
+interface Findings {
+  readonly behind: Behind;
+  readonly openFixes: readonly string[];
+  readonly pinnedKernel: string | undefined;
 }
 
 function summarizeUpdates(
-  host: HostPackages,
-  openFixes: readonly string[],
-  pinnedKernel: string | undefined,
+  host: JudgedHost,
+  { behind, openFixes, pinnedKernel }: Findings,
   rules: UpdateRules,
 ): UpdateStatus {
-  const { repositories } = host;
+  const { repositories, snapshot } = host;
   const {
     pending = [],
     listsAge = 0,
+    contentAge,
     refreshFailure,
     newRelease,
   } = repositories.kind === 'known' ? repositories : {};
   const unlisted = repositories.kind === 'unknown' ? repositories.why : undefined;
-  const held = pending.filter(({ isHeld }) => isHeld);
   const found = {
-    roles: unlessEmpty(listRoles(host, pending)),
-    held: unlessEmpty(listRoles(host, held)),
-    inactive: unlessEmpty(inactiveRoles(host)),
+    roles: unlessEmpty(listRoles([...behind.pending, ...behind.held])),
+    held: unlessEmpty(listRoles(behind.held)),
+    inactive: unlessEmpty(inactiveRoles(behind)),
     unfinished: unlessEmpty(host.unfinished),
     fixes: unlessEmpty(openFixes),
     pinnedKernel,
-    forbiddenKernel: pending.find(({ kernel }) => !isKernelAllowed(kernel, rules))?.kernel,
+    snapshot: snapshot?.kind === 'behind' ? snapshot.selected : undefined,
+    forbiddenKernel: pending.find(({ kernel, isOptional }) => !isOptional && !isKernelAllowed(kernel, rules))
+      ?.kernel,
     security: unlessEmpty(pending.filter(({ isSecurity }) => isSecurity))?.length,
   };
   const isAnythingPending = Object.values(found).some((value) => value !== undefined);
   if (isAnythingPending) return { kind: 'pending', ...found, refreshFailure, newRelease, unlisted, listsAge };
   if (refreshFailure !== undefined) return { kind: 'unknown', why: refreshFailed(refreshFailure) };
-  return unlisted === undefined ? { kind: 'none', listsAge } : { kind: 'unknown', why: unlisted };
+  if (unlisted !== undefined) return { kind: 'unknown', why: unlisted };
+  const why = whyUnproven(host, contentAge ?? 0, rules);
+  return why === undefined
+    ? { kind: 'none', listsAge, contentAge }
+    : { kind: 'unknown', why, isListed: true };
+}
+
+/** Why the standing rule does not call a host patched, although nothing is on offer to it. */
+function whyUnproven(
+  { runningKernel, snapshot }: JudgedHost,
+  contentAge: number,
+  { patchWithinMs }: UpdateRules,
+) {
+  if (patchWithinMs === undefined) return undefined;
+  if (runningKernel === undefined) return 'its running kernel is not from the distribution';
+  if (snapshot?.kind === 'unknown') return 'snapshotProbe does not show its snapshot';
+  return isStale(contentAge * 1000, patchWithinMs) ? describeStaleContent(contentAge) : undefined;
 }
 
 function unlessEmpty<Item>(list: readonly Item[]): readonly Item[] | undefined {
@@ -241,10 +273,10 @@ export function whyNoUpdates(status: UpdateStatus, rules: UpdateRules): Reason |
   if (status.kind === 'pending' && status.pinnedKernel !== undefined)
     return { code: 'kernel-pinned', facts: { kernel: status.pinnedKernel } };
   if (rules.install === undefined || status.kind === 'none') return undefined;
-  if (status.kind === 'unknown') return { code: 'updates-unknown', facts: { finding: status.why } };
+  if (status.kind === 'unknown')
+    return status.isListed ? undefined : { code: 'updates-unknown', facts: { finding: status.why } };
   const { newRelease: release, held = [], unlisted, refreshFailure } = status;
   if (release !== undefined && !mayUpgradeRelease(rules)) return { code: 'new-release', facts: { release } };
-  // apt also keeps other packages back for a few days while their update is being phased in.
   if (held.includes('kernel')) return { code: 'kernel-held', facts: {} };
   const finding = unlisted ?? (refreshFailure && refreshFailed(refreshFailure));
   return finding ? { code: 'updates-unknown', facts: { finding } } : undefined;

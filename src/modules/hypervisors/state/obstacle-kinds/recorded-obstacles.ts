@@ -83,7 +83,8 @@ export const RECORDED_OBSTACLES = {
   'kernel-held': {
     label: 'blocked',
     describe: () => 'its package manager is holding a new kernel back',
-    advise: () => byOperator('Remove the hold, exclude or version lock.'),
+    advise: () =>
+      byOperator('Remove the hold, pin, exclude or version lock, or install the metapackage of the kernel.'),
   },
   'new-release': {
     label: 'blocked',

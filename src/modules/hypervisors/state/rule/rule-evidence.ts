@@ -42,6 +42,9 @@ const RowSchema = z.object({
   runningSince: Timestamp.optional().describe('When this version or a later one was first seen running'),
   running: z.string().optional(),
   listsAt: Timestamp.optional().describe("When the machine's package lists had last been refreshed"),
+  contentAt: Timestamp.optional().describe(
+    "When the newest of the machine's repositories had been published",
+  ),
 });
 type EvidenceRow = RecordOf<typeof RowSchema>;
 
@@ -81,6 +84,7 @@ export async function readRuleEvidence(
       machine: name,
       state,
       listsAt: evidence.answer?.updates?.listsAt,
+      contentAt: evidence.answer?.updates?.contentAt,
     }));
   return { from, to, scope: describeScope(rule, view), updates: [...updates, ...rowsWithoutUpdate] };
 }
@@ -122,6 +126,7 @@ function openRows(
       firstSeen: update.firstSeen,
       due: toIso(due),
       listsAt: evidence.answer?.updates?.listsAt,
+      contentAt: evidence.answer?.updates?.contentAt,
     };
   });
 }

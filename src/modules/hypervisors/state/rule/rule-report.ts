@@ -1,16 +1,17 @@
 /** The report on the standing rule, `patchWithin`. `status`, `why`, the console and the morning mail all show it. */
 
 import { formatCount, formatDay, formatDuration, formatList } from '../../../../common/format.ts';
-import { type Present, toIso } from '../../../../common/time/instant.ts';
+import { type EpochMs, type Present, toIso } from '../../../../common/time/instant.ts';
 import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
 import { formatText, joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { CAMPAIGN_JOB, ROLL_JOB } from '../../names/jobs.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
-import type { OpenUpdate } from '../../tables/security-updates.ts';
+import { type OpenUpdate, SNAPSHOT } from '../../tables/security-updates.ts';
 import { countMachines, type DueMachine, describeDeadline } from '../deadline-outlook.ts';
 import { describeObstacles } from '../obstructed.ts';
 import {
   type Doubt,
+  oldestOfEachKind,
   RULE_STATES,
   type RuledMachine,
   type RuleState,
@@ -34,19 +35,22 @@ const TITLES: Readonly<Record<RuleState, string>> = {
   'up-to-date': 'Up to date',
 };
 
+const RENEW = 'Update the mirror, or select a newer snapshot.';
+
 const DOUBTS: Readonly<Record<Doubt, string>> = {
   'not-checked': 'There has been no check since the rule was set. A dry run is enough.',
   'no-answer': 'The last check failed.',
   'too-old': 'The last check was more than 8 days ago.',
   incomplete:
-    'The package lists could not be read completely, or the running kernel is not from the distribution.',
+    'The package lists or the snapshot could not be read completely, or the running kernel is not from the distribution.',
   'old-lists': 'The package lists are older than the period of the rule, so refresh them.',
+  'old-content': `The repositories have published nothing for more than 45 days. ${RENEW}`,
 };
 
 const STAGES: Readonly<Record<OpenUpdate['stage'], string>> = {
   installed: 'is installed, but not running yet',
   pending: 'can be installed',
-  held: 'is held back by the package manager',
+  held: 'is on offer, but the package manager would not install it',
   missing: 'is no longer in the package lists',
 };
 
@@ -94,9 +98,9 @@ export function ruleItems(
   machines: readonly RuledMachine[],
   { zone }: Present,
 ): ReportItem[] {
-  const dueByName = new Map(rule.due.map((dueMachine) => [dueMachine.name, dueMachine]));
+  const dueByName = Map.groupBy(rule.due, ({ name }) => name);
   const alike = Map.groupBy(machines, (machine) =>
-    formatText(describeMachine(machine, dueByName.get(machine.name)), zone),
+    formatText(describeMachine(machine, dueByName.get(machine.name) ?? []), zone),
   );
   return Array.from(alike, ([text, group]) => {
     const names = group.map(({ name }) => name);
@@ -104,31 +108,68 @@ export function ruleItems(
   });
 }
 
-function describeMachine(
-  { open: [oldest], doubt, obstacles, isController }: RuledMachine,
-  due: DueMachine | undefined,
-): ReportText {
-  if (oldest === undefined) return doubt === undefined ? '' : DOUBTS[doubt];
-  const sentences: ReportText[] = [`The update of ${nameUpdate(oldest)} ${STAGES[oldest.stage]}.`];
-  if (due !== undefined) sentences.push(reportText`Its deadline is ${{ at: toIso(due.due) }}.`);
-  if (obstacles.length > 0) sentences.push(...describeObstacles(obstacles));
-  else if (isController) sentences.push(`The job ${ROLL_JOB} updates and reboots controllers.`);
-  else if (due?.prospect === 'stuck') sentences.push(NEXT_STEPS[oldest.stage]);
+function describeMachine(machine: RuledMachine, dueDates: readonly DueMachine[]): ReportText {
+  const { open, doubt, obstacles, isController } = machine;
+  if (open.length === 0) return doubt === undefined ? '' : DOUBTS[doubt];
+  const sentences = oldestOfEachKind(open).flatMap((update): ReportText[] => {
+    const due = dueDates.find(({ needsMoreThanReboot }) => needsMoreThanReboot !== update.comesWithReboot);
+    if (due === undefined) return [describeUpdate(update)];
+    // An obstacle explains why there is no reboot, but not why a reboot would not help.
+    const isExplained = update.comesWithReboot && (obstacles.length > 0 || isController);
+    const nextSteps = due.prospect === 'stuck' && !isExplained ? [adviseOn(update)] : [];
+    return [describeUpdate(update), reportText`Its deadline is ${{ at: toIso(due.due) }}.`, ...nextSteps];
+  });
+  // These obstacles only repeat what has been said about the update.
+  const others = obstacles.filter(({ code }) => code !== 'kernel-held' && code !== 'kernel-pinned');
+  sentences.push(...describeObstacles(others));
+  if (isController && obstacles.length === 0 && open.some(({ comesWithReboot }) => comesWithReboot))
+    sentences.push(`The job ${ROLL_JOB} updates and reboots controllers.`);
   return joinSentences(sentences);
 }
 
-function nameUpdate({ package: name, version }: OpenUpdate): string {
+function describeUpdate({ package: name, version, stage }: OpenUpdate): string {
+  if (name === SNAPSHOT) return `It is not on snapshot ${version} yet.`;
   const component = name === KERNEL ? 'the kernel package' : name;
-  return version === undefined ? component : `${component} to ${version}`;
+  return `The update of ${version === undefined ? component : `${component} to ${version}`} ${STAGES[stage]}.`;
+}
+
+function adviseOn({ package: name, stage, isPassedOver }: OpenUpdate): string {
+  if (name === SNAPSHOT)
+    return `No reboot is planned. Check that ${CAMPAIGN_JOB} is armed and scheduled for it.`;
+  if (isPassedOver) return 'Its boot loader is pinned to an older kernel, so remove that pin.';
+  const mayLackMetapackage = name === KERNEL && stage === 'held';
+  return mayLackMetapackage
+    ? 'Remove the hold, pin or version lock, or install the metapackage of the kernel.'
+    : NEXT_STEPS[stage];
+}
+
+/** One sentence on all machines that are unknown because their mirror or snapshot is old. Undefined if there is none. */
+export function describeOldContent({ machines }: RuleStatus, { zone }: Present): string | undefined {
+  const stale = machines.filter(({ state, doubt }) => state === 'unknown' && doubt === 'old-content');
+  const newest = listContentDates(stale).at(-1);
+  if (newest === undefined) return undefined;
+  const names = formatList(
+    stale.map(({ name }) => name),
+    3,
+  );
+  return `The repositories of ${names} have published nothing since ${formatDay(newest, zone)}, so updates may be missing. ${RENEW}`;
+}
+
+/** The oldest comes first. */
+function listContentDates(machines: readonly RuledMachine[]): EpochMs[] {
+  const dates = machines.flatMap(({ evidence }) => evidence.answer?.updates?.contentAt ?? []);
+  return dates.toSorted().map(Date.parse);
 }
 
 /** What the rule covers, and what it cannot prove. */
 export function describeScope({ periodMs, machines }: RuleStatus, { zone }: Present): string {
-  const [oldest] = machines.flatMap(({ evidence }) => evidence.answer?.updates?.listsAt ?? []).toSorted();
+  const [listsAt] = machines.flatMap(({ evidence }) => evidence.answer?.updates?.listsAt ?? []).toSorted();
+  const [contentAt] = listContentDates(machines);
   return [
-    `Security updates of the kernel, its drivers, QEMU, libvirt and the microcode must be running within ${formatDuration(periodMs)}.`,
-    "Nightshift sees only the updates in each machine's own package lists, so this proves nothing about a stale mirror or a container image.",
-    oldest && `The oldest package lists were refreshed on ${formatDay(new Date(oldest), zone)}.`,
+    `Every update of the kernel, its drivers, QEMU, libvirt and the microcode must be running within ${formatDuration(periodMs)}.`,
+    'Nightshift compares each machine with its own repositories, so this proves nothing about a container image.',
+    contentAt !== undefined && `The least current machine has content from ${formatDay(contentAt, zone)}.`,
+    listsAt && `The oldest package lists were refreshed on ${formatDay(Date.parse(listsAt), zone)}.`,
   ]
     .filter(Boolean)
     .join(' ');

@@ -1,11 +1,15 @@
 /** Judges every machine against the standing rule, `patchWithin`. */
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
+import { KERNEL } from '../../options/required-fixes.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
+import { isDriver } from '../../probe/packages/package-managers.ts';
 import type { HostEvidence } from '../../tables/fix-evidence.ts';
-import type { OpenUpdate } from '../../tables/security-updates.ts';
+import { type OpenUpdate, SNAPSHOT } from '../../tables/security-updates.ts';
 import type { DueMachine } from '../deadline-outlook.ts';
+import { isStale } from '../fixes/compare-with-offer.ts';
 import { MAX_EVIDENCE_AGE_MS } from '../fixes/fix-evidence.ts';
+import { isKernelAllowed, mayUpgradeRelease } from '../fixes/plan-updates.ts';
 import type { Machine } from '../machines.ts';
 import type { Site } from '../site.ts';
 
@@ -14,18 +18,24 @@ export const RULE_STATES = ['overdue', 'unknown', 'due', 'out-of-service', 'up-t
 export type RuleState = (typeof RULE_STATES)[number];
 
 /** Why a machine without an open update cannot be called up to date. */
-export type Doubt = 'not-checked' | 'no-answer' | 'too-old' | 'incomplete' | 'old-lists';
+export type Doubt = 'not-checked' | 'no-answer' | 'too-old' | 'incomplete' | 'old-lists' | 'old-content';
 
 export interface RuledMachine extends Machine {
   readonly state: RuleState;
   readonly doubt: Doubt | undefined;
   /** The updates that are not running yet, with the oldest first. */
-  readonly open: readonly OpenUpdate[];
+  readonly open: readonly RuledUpdate[];
+}
+
+export interface RuledUpdate extends OpenUpdate {
+  /** The site's jobs will install it if necessary, and the next reboot puts it into effect. */
+  readonly comesWithReboot: boolean;
 }
 
 export interface RuleStatus {
   readonly periodMs: number;
   readonly machines: readonly RuledMachine[];
+  /** A machine has one entry for the updates that a reboot brings, and one for the rest. */
   readonly due: readonly DueMachine[];
 }
 
@@ -37,20 +47,37 @@ export function dueDate({ firstSeen }: Pick<OpenUpdate, 'firstSeen'>, periodMs: 
 export function ruleStatus(fleet: readonly Machine[], site: Site, now: EpochMs): RuleStatus | undefined {
   const { patchWithinMs: periodMs } = site;
   if (periodMs === undefined) return undefined;
-  const machines = fleet.map((machine) => judgeMachine(machine, periodMs, now));
-  const due = machines.flatMap((machine): DueMachine | [] => {
-    const { name, isController, isOutOfService } = machine;
-    const [oldest] = machine.open;
-    if (oldest === undefined || isOutOfService) return [];
-    const needsMoreThanReboot = !comesWithReboot(oldest, machine, site);
-    const prospect = needsMoreThanReboot ? 'stuck' : (machine.prospect ?? 'stuck');
-    return { name, isController, due: dueDate(oldest, periodMs), prospect, needsMoreThanReboot };
-  });
+  const machines = fleet.map((machine) => judgeMachine(machine, { periodMs, rules: site.rules }, now));
+  const due = machines
+    .filter(({ isOutOfService }) => !isOutOfService)
+    .flatMap(({ name, isController, open, prospect = 'stuck' }) =>
+      oldestOfEachKind(open).map(
+        (update): DueMachine => ({
+          name,
+          isController,
+          due: dueDate(update, periodMs),
+          prospect: update.comesWithReboot ? prospect : 'stuck',
+          needsMoreThanReboot: !update.comesWithReboot,
+        }),
+      ),
+    );
   return { periodMs, machines, due };
 }
 
-function judgeMachine(machine: Machine, periodMs: number, now: EpochMs): RuledMachine {
-  const open = machine.evidence.answer?.updates?.open ?? [];
+/** The oldest update that a reboot brings and the oldest of the rest, so that neither hides the deadline of the other. */
+export function oldestOfEachKind(open: readonly RuledUpdate[]): RuledUpdate[] {
+  return [...Map.groupBy(open, ({ comesWithReboot }) => comesWithReboot).values()].map(([oldest]) => oldest!);
+}
+
+function judgeMachine(
+  machine: Machine,
+  { periodMs, rules }: { readonly periodMs: number; readonly rules: SiteRules },
+  now: EpochMs,
+): RuledMachine {
+  const open = (machine.evidence.answer?.updates?.open ?? []).map((update) => ({
+    ...update,
+    comesWithReboot: isBroughtByReboot(update, machine, rules),
+  }));
   const doubt = findDoubt(machine.evidence, periodMs, now);
   const judged = { ...machine, open, doubt };
   const [oldest] = open;
@@ -63,15 +90,27 @@ function judgeMachine(machine: Machine, periodMs: number, now: EpochMs): RuledMa
 function findDoubt({ answer, failure }: HostEvidence, periodMs: number, now: EpochMs): Doubt | undefined {
   if (failure !== undefined) return 'no-answer';
   if (answer?.updates === undefined) return 'not-checked';
-  const { listsAt } = answer.updates;
+  const { listsAt, contentAt = answer.at } = answer.updates;
   if (now - Date.parse(answer.at) > MAX_EVIDENCE_AGE_MS) return 'too-old';
   if (listsAt === undefined) return 'incomplete';
-  return Date.parse(answer.at) - Date.parse(listsAt) > periodMs ? 'old-lists' : undefined;
+  const ageOf = (at: string): number => Date.parse(answer.at) - Date.parse(at);
+  if (ageOf(listsAt) > periodMs) return 'old-lists';
+  return isStale(ageOf(contentAt), periodMs) ? 'old-content' : undefined;
 }
 
-function comesWithReboot({ stage }: OpenUpdate, { isController }: Machine, { rules }: Site): boolean {
-  const willBeInstalled = stage === 'pending' && (isController || installsUpdates(rules));
-  return stage === 'installed' || willBeInstalled;
+function isBroughtByReboot(
+  update: OpenUpdate,
+  { isController, evidence }: Machine,
+  rules: SiteRules,
+): boolean {
+  if (update.isPassedOver) return false;
+  if (update.stage !== 'pending') return update.stage === 'installed';
+  if (isController || update.package === SNAPSHOT) return true;
+  const { pendingKernel, newRelease } = evidence.answer?.updates ?? {};
+  const isKernelPart = update.package === KERNEL || isDriver(update.package);
+  if (isKernelPart && !isKernelAllowed(pendingKernel, rules)) return false;
+  const refusesRelease = newRelease !== undefined && rules.install !== undefined && !mayUpgradeRelease(rules);
+  return installsUpdates(rules) && !refusesRelease;
 }
 
 export function installsUpdates({ install, update, before }: SiteRules): boolean {

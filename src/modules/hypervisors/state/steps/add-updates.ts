@@ -32,7 +32,14 @@ export async function addUpdates(
   const { updateProbe } = settings;
   // If the site's own commands install updates, `need` already includes the result of updateProbe.
   const checks = updateProbe === undefined || hasOwnInstallation(settings) ? [] : [updateProbe];
-  const checked = await checkPackages(ctx, scope, { name, nextKernel: need.next, settings, refresh, checks });
+  const checked = await checkPackages(ctx, scope, {
+    name,
+    nextKernel: need.next,
+    isNextKernelCurrent: true,
+    settings,
+    refresh,
+    checks,
+  });
   const plan = checked.kind === 'known' ? checked.plan : undefined;
   const updates = applyUpdateProbe(checked, settings);
 
@@ -88,7 +95,8 @@ function applyUpdateProbe(checked: CheckedPackages, settings: Settings): UpdateS
   // With the site's own installation, an update that the probe finds is already part of the need for a reboot.
   const reportsNothingMore = hasOwnInstallation(settings) || exit === 0;
   // That counts only if the package manager has no answer of its own.
-  if (reportsNothingMore) return status.kind === 'unknown' ? { kind: 'none', listsAge: 0 } : status;
+  if (reportsNothingMore)
+    return status.kind === 'unknown' && !status.isListed ? { kind: 'none', listsAge: 0 } : status;
   if (exit === undefined) return status;
   const hasProbeFailed = exit > LAST_EXIT;
   if (status.kind === 'pending') return hasProbeFailed ? status : { ...status, byProbe: true };

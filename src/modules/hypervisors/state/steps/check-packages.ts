@@ -1,11 +1,13 @@
 /** Asks a host about its packages, and records the evidence for required fixes. For use inside a step. */
 
+import { durationMs } from '../../../../common/time/duration.ts';
 import type { Clients } from '../../../../core/context.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
-import { ROLL_JOB } from '../../names/jobs.ts';
+import { CAMPAIGN_JOB, ROLL_JOB } from '../../names/jobs.ts';
 import type { JudgedHost } from '../../probe/packages/host-packages.ts';
 import type { PackageAnswer } from '../../probe/packages/package-probe.ts';
 import { askPackages } from '../../probe/steps/ask-host.ts';
+import { askSnapshotStanding } from '../../probe/steps/ask-snapshot.ts';
 import { controllersOf } from '../../tables/controllers.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { withVersionsAtBoot } from '../fixes/kept-evidence.ts';
@@ -16,6 +18,8 @@ import { beginCheck } from './record-evidence.ts';
 export interface PackageCheck {
   readonly name: string;
   readonly nextKernel: string;
+  /** The boot loader has only just been asked. Otherwise an update may have changed `nextKernel` since. */
+  readonly isNextKernelCurrent?: boolean;
   readonly settings: UpdateRules;
   readonly refresh?: boolean;
   /** Packages and commands to ask about, besides those of the required fixes. */
@@ -27,7 +31,7 @@ export type CheckedPackages =
   | { readonly kind: 'known'; readonly host: JudgedHost; readonly plan: UpdatePlan }
   | Extract<PackageAnswer, { kind: 'unknown' }>;
 
-/** Runs one command on the host. */
+/** Runs one command on the host, and another if the standing rule has to know its snapshot. */
 export async function checkPackages(
   ctx: Clients,
   scope: CheckScope,
@@ -38,6 +42,16 @@ export async function checkPackages(
   const forFixes = questionAbout(fixes);
   const query = { names: [...forFixes.names, ...names], checks: [...forFixes.checks, ...checks], refresh };
   const evidence = await beginCheck(ctx, scope, name);
+  const controller = await isController(ctx, scope, name);
+  // The snapshot is asked for first, so that the packages are at least as new as it is.
+  const snapshot =
+    ctx.patchWithin === undefined
+      ? undefined
+      : await askSnapshotStanding(
+          ctx.host(name),
+          ctx.optionsOf?.(controller ? ROLL_JOB : CAMPAIGN_JOB),
+          scope.signal,
+        );
   const answer = await askPackages(ctx, name, query, scope.signal);
   if (answer.kind === 'unknown') {
     evidence.recordFailure({ kind: 'no-packages', detail: answer.why });
@@ -47,14 +61,19 @@ export async function checkPackages(
   const host = {
     ...withVersionsAtBoot(answer.packages, evidence.earlier),
     nextKernel,
-    isController: await isController(ctx, scope, name),
+    isController: controller,
+    snapshot,
   };
   const plan = planUpdates(
     host,
-    { ...settings, fixes, hasStandingRule: ctx.patchWithin !== undefined },
+    {
+      ...settings,
+      fixes,
+      patchWithinMs: ctx.patchWithin === undefined ? undefined : durationMs(ctx.patchWithin),
+    },
     evidence.earlier,
   );
-  evidence.recordAnswer(host, plan.verdicts);
+  evidence.recordAnswer(host, plan.verdicts, check.isNextKernelCurrent);
   return { kind: 'known', host, plan };
 }
 

@@ -2,7 +2,7 @@
  * Stores what a check has observed on a machine. The row has the time at which the check began, and `setUnlessOlder`
  * compares those times, so a slow check never replaces the result of one that began later.
  *
- * For `patchWithin`, each security update has a "clock", which starts when the machine first reports the update. The
+ * For `patchWithin`, each update has a "clock", which starts when the update is first on offer to the machine. The
  * update is "open" until it is in effect, and "applied" from then on.
  */
 
@@ -21,13 +21,14 @@ import {
 } from '../../tables/security-updates.ts';
 import { checkedHost } from '../fixes/kept-evidence.ts';
 import type { UpdatePlan } from '../fixes/plan-updates.ts';
+import { withoutSettledRebuilds } from '../rule/earlier-clocks.ts';
 import { dueDate } from '../rule/rule-status.ts';
 import { advanceClocks, findRolledBack, reopenUpdate } from '../rule/update-clocks.ts';
 
 interface EvidenceRecorder {
   /** The latest answer before this check. */
   readonly earlier: CheckedHost | undefined;
-  recordAnswer(host: JudgedHost, verdicts: UpdatePlan['verdicts']): void;
+  recordAnswer(host: JudgedHost, verdicts: UpdatePlan['verdicts'], isNextKernelCurrent?: boolean): void;
   /** The earlier answer is kept, so that people can see what the host was running then. */
   recordFailure(failure: FixFinding): void;
 }
@@ -43,8 +44,14 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
   const at = earlierAt > now.toISOString() ? earlierAt : now.toISOString();
   return {
     earlier,
-    recordAnswer(host, verdicts) {
-      const updates = recordUpdates(ctx, scope, { name, host, open: earlier?.updates?.open, recent });
+    recordAnswer(host, verdicts, isNextKernelCurrent = false) {
+      const updates = recordUpdates(ctx, scope, {
+        name,
+        host,
+        isNextKernelCurrent,
+        open: earlier?.updates?.open,
+        recent,
+      });
       rows?.setUnlessOlder(name, {
         at,
         answer: { ...checkedHost(host, { fixes, verdicts, earlier, now: now.getTime() }), updates },
@@ -60,6 +67,7 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
 interface CheckedUpdates {
   readonly name: string;
   readonly host: JudgedHost;
+  readonly isNextKernelCurrent: boolean;
   /** The updates that were open before this check, and those that had recently been applied. */
   readonly open?: readonly OpenUpdate[];
   readonly recent?: readonly AppliedUpdate[];
@@ -72,13 +80,13 @@ const RECENT_UPDATES_KEPT = 30;
 function recordUpdates(
   { patchWithin }: Clients,
   { table, now }: CheckScope,
-  { name, host, open = [], recent = [] }: CheckedUpdates,
+  { name, host, isNextKernelCurrent, open = [], recent = [] }: CheckedUpdates,
 ): UpdateClocks | undefined {
   if (patchWithin === undefined) return undefined;
   const rolledBack = findRolledBack(recent, host);
   const { clocks, stopped: nowInEffect } = advanceClocks(
-    [...rolledBack.map(reopenUpdate), ...open],
-    host,
+    [...rolledBack.map(reopenUpdate), ...withoutSettledRebuilds(open, recent)],
+    isNextKernelCurrent ? host : { ...host, nextKernel: undefined },
     now().getTime(),
   );
   const applied = nowInEffect.map((update) => ({
@@ -87,6 +95,7 @@ function recordUpdates(
     due: new Date(dueDate(update, durationMs(patchWithin))).toISOString(),
     runningSince: now().toISOString(),
     listsAt: clocks.listsAt,
+    contentAt: clocks.contentAt,
   }));
   if (rolledBack.length === 0 && applied.length === 0) return clocks;
 

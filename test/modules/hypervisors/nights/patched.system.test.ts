@@ -1,0 +1,95 @@
+/** Whole nights at sites whose packages are untidy: what is called patched, and which deadline a machine has. */
+import { expect, it } from 'vitest';
+import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { explainSubject } from '../../../../src/core/actions/explain.ts';
+import { SHOW_STATUS } from '../../../../src/core/actions/status.ts';
+import { findEvidence } from '../../../../src/modules/hypervisors/pages/rule.ts';
+import { type ConfiguredSite, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
+import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
+import { smallFleet } from '../../../support/campaigns/patch-site.ts';
+
+const top = { patchWithin: '7d' };
+const RESTARTS = { install: 'needed', owners: { otherwise: 'restart' } };
+const QEMU = '1:7.2+dfsg-7+deb12u19';
+
+async function playNights(site: ConfiguredSite, count: number): Promise<void> {
+  for (let night = 0; night < count; night += 1) await site.night();
+}
+
+async function listEvidence(site: ConfiguredSite): Promise<string[]> {
+  const { updates } = await findEvidence(site.engine.control, await site.view(), {});
+  return updates.map((row) => `${row.package} ${row.firstSeen?.slice(5, 10)} ${row.state}`).toSorted();
+}
+
+it('restarts the servers of a GPU node in time for a selected snapshot', async () => {
+  const before = [{ on: '{{ machine }}', run: ['sudo', '-n', 'select-snapshot', '{{ snapshot }}'] }];
+  const options = { ...RESTARTS, before, snapshotProbe: 'cat /etc/snapshot', snapshot: 20270101 };
+  await using site = await openConfiguredSite({ top, options }, smallFleet({ hypervisors: 0, gpus: [1] }));
+  const host = site.hosts[0]!;
+  host.packages = { snapshot: '20270101', snapshots: { 20270111: { mirror: { kernel: FIXED_KERNEL } } } };
+  await site.dryRun({ snapshot: 20270111 });
+  expect((await site.view()).rule?.machines).toMatchObject([{ state: 'up-to-date' }]);
+
+  await site.edit({ options: { snapshot: 20270111 } });
+  await site.night();
+  expect((await site.view()).rule?.machines).toMatchObject([{ state: 'due' }]);
+  await playNights(site, 4);
+
+  expect(host.boot.kernel).toBe(FIXED_KERNEL);
+  expect(await listEvidence(site)).toEqual(['kernel 01-11 on-time', 'snapshot 01-11 on-time']);
+});
+
+it('restarts the servers of a GPU node in time for a kernel, although QEMU has been held for longer', async () => {
+  await using site = await openConfiguredSite(
+    { top, options: RESTARTS },
+    smallFleet({ hypervisors: 0, gpus: [1] }),
+  );
+  const host = site.hosts[0]!;
+  host.packages = { mirror: { 'qemu-system-x86': QEMU }, held: ['qemu-system-x86'] };
+  await site.night();
+  host.packages = { ...host.packages, mirror: { ...host.packages.mirror, kernel: FIXED_KERNEL } };
+
+  await site.night();
+  const why = (await explainSubject(site.engine, 'patching', site.context()))?.present?.join(' ');
+  await playNights(site, 4);
+
+  expect(why).toMatch(/update of qemu .* Remove the hold.* update of the kernel/);
+  expect(await listEvidence(site)).toEqual(['kernel 01-12 on-time', 'qemu 01-11 due']);
+});
+
+it('calls a host patched after an unmarked update of QEMU of which one package was rebuilt', async () => {
+  await using site = await openConfiguredSite(
+    { top, options: { install: 'needed' } },
+    smallFleet({ hypervisors: 1, each: 0 }),
+  );
+  const mirror = { 'qemu-system-x86': `${QEMU}+b3` };
+  site.hosts[0]!.packages = { mirror, hasQemuData: true, unmarked: ['qemu-system-x86'] };
+
+  await playNights(site, 2);
+
+  const { rule, hypervisors } = await site.view();
+  expect([rule?.machines[0]?.state, hypervisors[0]?.label]).toEqual(['up-to-date', 'up-to-date']);
+  expect(await listEvidence(site)).toEqual(['qemu 01-11 on-time']);
+});
+
+it('has one item for all hosts of a frozen mirror, until it is renewed', async () => {
+  await using site = await openConfiguredSite({ top, options: { install: 'needed' } });
+  for (const host of site.hosts) host.packages = { contentAt: site.world.now - 400 * DAY_MS };
+  const needs = async () => (await SHOW_STATUS.run({}, site.context())).needs;
+
+  await site.night();
+  expect(JSON.stringify(await needs())).toContain('have published nothing since Sun 7 Dec 2025');
+  expect(await needs()).toHaveLength(1);
+  expect((await site.view()).hypervisors.map(({ label }) => label)).toEqual([
+    'unknown',
+    'unknown',
+    'unknown',
+  ]);
+  expect((await site.mails()).map(({ text }) => text)).toEqual([
+    expect.stringMatching(/Update\s+the\s+mirror/),
+  ]);
+
+  for (const host of site.hosts) host.packages = {};
+  await site.night();
+  expect(await needs()).toEqual([]);
+});

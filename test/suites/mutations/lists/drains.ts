@@ -249,6 +249,11 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/reboot/plan/check-turn.ts',
+    ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
+    [['a drain begins before the announced restart', 'unannounced.length === 0', 'true']],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/update/install-order.ts',
     ['test/modules/hypervisors/update/install-order.test.ts'],
     [['any package is installed under running servers', 'roleOn(host, name) === undefined', 'false']],

@@ -26,8 +26,9 @@ import { cloudForRules } from '../../options/rule-references.ts';
 import { configuredRules, parseStoredRules } from '../../options/site-rules.ts';
 import { askNeed } from '../../probe/steps/ask-host.ts';
 import { ADMIT_ALL, admissionRules } from '../../reboot/plan/admission-rules.ts';
+import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { RebootPlan } from '../../reboot/plan/reboot-plan.ts';
-import { planOne } from '../../reboot/steps/check-hypervisor.ts';
+import { readInputForOne } from '../../reboot/steps/read-input-for-one.ts';
 import { checkReadiness } from '../../reboot/steps/readiness.ts';
 import { type Exclusions, whyAllStopped } from '../../state/exclusions.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
@@ -105,10 +106,12 @@ export async function planMaintenance(
   const isUnarmedDryRun = !ctx.acting && ctx.armed === false;
   const armed = isUnarmedDryRun ? true : ctx.armed;
   // Breakers of single kernels do not apply, because no kernel is booted.
-  const campaign = await planOne(
-    ctx,
-    { name, armed, need, fleet, exclusions: { ...exclusions, breakers: {} } },
-    scope,
+  const campaign = planReboots(
+    await readInputForOne(
+      ctx,
+      { name, armed, need, fleet, exclusions: { ...exclusions, breakers: {} } },
+      scope,
+    ),
   );
   const projects = await ctx.cloud.projectNames([...new Set(servers.map(({ projectId }) => projectId))]);
   const preview = { campaign, effects: effectsOn(servers, ctx.options, projects) };

@@ -12,6 +12,7 @@ import type { LastResort, RebootPlanInput } from './reboot-plan.ts';
 type RestartInput = Pick<RebootPlanInput, 'fleet' | 'policy' | 'exclusions' | 'urgencies' | 'lastResort'>;
 
 export function hasLastResort({ lastResort, urgencies }: RestartInput, hypervisor: string): boolean {
+  if (lastResort?.announcedOn === hypervisor) return true;
   return lastResort !== undefined && urgencies[hypervisor]?.dueAt !== undefined;
 }
 

@@ -127,7 +127,7 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
 }
 
 /** Counts reserved hypervisors as enabled, and completes the drain policy with what follows from the whole fleet. */
-function prepareInput(rawInput: RebootPlanInput) {
+export function prepareInput(rawInput: RebootPlanInput) {
   const reserved = findUsableReservations(rawInput);
   // Reserved hypervisors are rebooted first, so the servers of later ones find room on them.
   const fleet = withoutReservations(rawInput.fleet, reserved);
@@ -144,7 +144,7 @@ function prepareInput(rawInput: RebootPlanInput) {
 }
 
 /** Divides the hypervisors that need a reboot into those that can go, those that servers block, and those that are left out. */
-function classify(input: RebootPlanInput, serversByHost: ReadonlyMap<string, readonly Server[]>) {
+export function classify(input: RebootPlanInput, serversByHost: ReadonlyMap<string, readonly Server[]>) {
   const { fleet, needs, only } = input;
   const { zone } = input.exclusions;
   const ready: PlannedReboot[] = [];
@@ -188,7 +188,7 @@ function applyPostponements(
 }
 
 /** Adds the servers that are restarted for lack of room to those that block the hypervisor. */
-function withRestarts(roomOrder: RoomOrder, planned: PlannedReboot): PlannedReboot {
+export function withRestarts(roomOrder: RoomOrder, planned: PlannedReboot): PlannedReboot {
   const forRoom = roomOrder.restartsFor(planned.name).map(({ id, name }) => ({ id, name }));
   const restarts = [...(planned.restarts ?? []), ...forRoom];
   if (restarts.length === 0) return planned;
@@ -264,7 +264,7 @@ function findHeld(
 }
 
 /** Orders the ready hypervisors by room. Without room, no hypervisor is waited for, and no owner gets a notice. */
-function applyRoom(
+export function applyRoom(
   input: RebootPlanInput,
   roomOrder: RoomOrder,
   { ready, waits, held }: Pick<RebootPlan, 'waits' | 'held'> & { readonly ready: readonly PlannedReboot[] },

@@ -70,6 +70,8 @@ export interface LastResort {
   readonly recentlyRestarted?: readonly string[];
   /** For a forecast: postponed hypervisors stay in the order. */
   readonly looksAhead?: boolean;
+  /** For the run of one hypervisor, which knows no due dates: a campaign has announced restarts on it. */
+  readonly announcedOn?: string;
 }
 
 /** A restart that the owner of the server `id` has yet to be told about. */

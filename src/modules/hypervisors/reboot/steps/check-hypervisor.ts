@@ -1,16 +1,10 @@
 /** Last check of a hypervisor before anything is done to it, to confirm that the plan still holds. */
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
-import type { Clients, Context, StepScope } from '../../../../core/context.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
-import { rebootReason } from '../../compute-service/disable-reason.ts';
-import { readReservations } from '../../compute-service/steps/reserve.ts';
 import { type Agreements, byNotice, decideDrain, withGroupTies } from '../../drain/drain-policy.ts';
-import { devicesFor } from '../../drain/steps/cold-places.ts';
-import { findAboveCapacity } from '../../drain/steps/find-undrainable.ts';
-import { noticesOf } from '../../drain/steps/read-notices.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../names/reason.ts';
 import type { DetectedRole } from '../../names/roles.ts';
@@ -22,14 +16,11 @@ import { type Exclusions, whyAllStopped } from '../../state/exclusions.ts';
 import { findNeedAgain } from '../../state/steps/find-need.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { readPendingReboots } from '../../state/steps/read-needs.ts';
-import { BANDWIDTH } from '../../tables/bandwidth.ts';
-import type { RebootNeed } from '../../tables/reboot-need.ts';
-import type { Reservations } from '../../tables/reservations.ts';
 import { mayInstallFirst } from '../../update/install-order.ts';
-import { ADMIT_ALL } from '../plan/admission-rules.ts';
+import { checkTurn } from '../plan/check-turn.ts';
 import { predictSeconds } from '../plan/prediction.ts';
-import { planReboots } from '../plan/reboot-order.ts';
-import type { RebootPlan, RebootPlanInput } from '../plan/reboot-plan.ts';
+import type { LastResort } from '../plan/reboot-plan.ts';
+import { readInputForOne } from './read-input-for-one.ts';
 import { readLastResort } from './read-last-resort.ts';
 import { checkReadiness } from './readiness.ts';
 import type { RebootWork } from './reboot-work.ts';
@@ -119,7 +110,7 @@ const CHECK_TIMEOUT_MS = 5 * 60_000;
 const FRESH_MS = 60_000;
 
 /**
- * Plans this one hypervisor again on fresh data, because earlier drains have made the campaign's plan outdated. That
+ * Checks on fresh data that this hypervisor may still be drained, because earlier drains have changed the cloud. That
  * this run has disabled the hypervisor is no obstacle.
  */
 export async function checkHypervisor(
@@ -194,25 +185,20 @@ async function examineHypervisor(
   const avoid = [...new Set([...ctx.options.avoid, ...pending])];
   // A parallel drain (`assigned`) makes only the moves that its campaign has checked, so it moves no other servers.
   const room = { makeRoom: assigned === undefined ? makeRoom : 0, avoid };
-  const announced = await readAnnounced(work, scope, fleet);
-  const plan = await planOne(
-    ctx,
-    { name, need, fleet, exclusions, armed: ctx.armed, agreed, ...room, ...announced },
-    scope,
-  );
+  const lastResort = await readAnnounced(work, scope, fleet);
+  const subject = { name, need, fleet, exclusions, armed: ctx.armed, agreed, lastResort, ...room };
+  const turn = checkTurn(await readInputForOne(ctx, subject, scope));
   const errors = fleet.servers.filter(
     ({ hypervisor, status }) => hypervisor === name && status === 'ERROR',
   ).length;
-  const [wait] = plan.waits;
-  if (wait !== undefined) {
-    const facts = { go: 'waits', why: wait.why, need: need.why } as const;
+  if (turn.kind === 'must-wait') {
+    const facts = { go: 'waits', why: turn.why, need: need.why } as const;
     return need.need === 'yes'
       ? { ...facts, before: { bootId: need.bootId, next: need.next, errors } }
       : facts;
   }
-  const [planned] = plan.order;
-  if (planned === undefined || need.need === 'unclear') {
-    const { why = 'Nova no longer lists this hypervisor', lacksRoom, tell } = plan.held[0] ?? {};
+  if (turn.kind === 'obstructed') {
+    const { why, lacksRoom, tell } = turn;
     return {
       go: false,
       verdict: Verdict.notStarted,
@@ -221,7 +207,9 @@ async function examineHypervisor(
       code: lacksRoom ? 'no-room' : undefined,
     };
   }
+  if (need.need === 'unclear') return { go: false, verdict: Verdict.notStarted, why: need.why };
 
+  const planned = turn.reboot;
   const { bootId, next, why, firmware, roles } = need;
   const { drainSeconds, guests } = planned;
   const bootOnly = { name, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
@@ -248,21 +236,17 @@ async function examineHypervisor(
   };
 }
 
-/**
- * Returns the input that lets the planner restart servers that cannot leave (the last resort). It is empty unless a
- * campaign has already announced restarts on this hypervisor.
- */
+/** Undefined unless a campaign has already announced restarts (the last resort) on this hypervisor. */
 async function readAnnounced(
   { ctx, name }: RebootWork,
   scope: StepScope,
   fleet: Fleet,
-): Promise<Pick<RebootPlanInput, 'urgencies' | 'lastResort'>> {
+): Promise<LastResort | undefined> {
   const { owners, wait } = ctx.options;
   const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
   const lastResort = wait ? undefined : await readLastResort(ctx, scope, { owners, servers });
-  if (Object.keys(lastResort?.statuses ?? {}).length === 0) return { urgencies: {} };
-  // Only hypervisors with a due date get notices, and here the date itself does not matter.
-  return { lastResort, urgencies: { [name]: { dueAt: scope.now().getTime() } } };
+  if (lastResort === undefined || Object.keys(lastResort.statuses).length === 0) return undefined;
+  return { ...lastResort, announcedOn: name };
 }
 
 /** A server that can be live-migrated by now, for example because it has been unlocked, is not stopped. */
@@ -278,61 +262,6 @@ async function readServices({ ctx, name }: RebootWork): Promise<Pick<Before, 'se
   const service = await ctx.cloud.service(name);
   const agents = await ctx.cloud.agents(name);
   return { serviceId: service.id, agents: agents.filter(({ alive }) => alive).map(({ binary }) => binary) };
-}
-
-interface SingleReboot
-  extends Partial<Pick<RebootPlanInput, 'makeRoom' | 'avoid' | 'urgencies' | 'lastResort'>> {
-  readonly name: string;
-  readonly need: RebootNeed;
-  readonly fleet: Fleet;
-  readonly exclusions: Exclusions;
-  readonly armed: Clients['armed'];
-  readonly agreed?: Agreements;
-}
-
-/** The plan of a campaign that consists of this one hypervisor. For use inside a step. */
-export async function planOne(
-  ctx: Context<RebootSettings>,
-  { name, need, fleet, exclusions, armed, agreed, ...rest }: SingleReboot,
-  scope: StepScope,
-): Promise<RebootPlan> {
-  const { mbPerSecond } = ctx.options;
-  const policy = { ...ctx.options, agreed };
-  const measured = Object.fromEntries(await scope.table(BANDWIDTH).all());
-  const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
-  return planReboots({
-    urgencies: {},
-    makeRoom: 0,
-    avoid: [],
-    ...rest,
-    // Rings, budgets and the expected ends of servers matter only when a campaign chooses among hypervisors.
-    admission: ADMIT_ALL,
-    lost: [],
-    lives: {},
-    ended: [],
-    fleet: await withCandidates(ctx.cloud, fleet, ({ hypervisor }) => hypervisor === name),
-    needs: { [name]: need },
-    armed,
-    limit: 1,
-    mbPerSecond,
-    measured,
-    waiting: {},
-    maxWaiting: 1,
-    ownDisableReason: rebootReason(ctx.runId),
-    // Other reserved hypervisors cannot take guests yet.
-    reserved: keepOwnReservation(await readReservations(scope), name),
-    exclusions,
-    room: roomRules(ctx.options),
-    policy,
-    undrainable: await findAboveCapacity(ctx, scope, { fleet, policy, isWanted: (host) => host === name }),
-    notice: await noticesOf(ctx.options, scope),
-    devices: await devicesFor(ctx.cloud, servers, policy),
-  });
-}
-
-function keepOwnReservation(reservations: Reservations, name: string): Reservations {
-  const own = reservations[name];
-  return own === undefined ? {} : { [name]: own };
 }
 
 /** Breakers and futile reboots do not apply when a person has named this one hypervisor. */

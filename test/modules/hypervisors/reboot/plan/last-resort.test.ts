@@ -7,6 +7,7 @@ import { WEEKDAYS } from '../../../../../src/common/time/window.ts';
 import { comingNights } from '../../../../../src/modules/hypervisors/drain/restart-nights.ts';
 import type { RestartStatus } from '../../../../../src/modules/hypervisors/drain/restart-notices.ts';
 import { ADMIT_ALL } from '../../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
+import { checkTurn } from '../../../../../src/modules/hypervisors/reboot/plan/check-turn.ts';
 import { chooseClosures } from '../../../../../src/modules/hypervisors/reboot/plan/closures.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type { RebootPlan } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
@@ -271,4 +272,20 @@ it.each<[string, Load, string[]]>([
 ])('%s', (_, load, names) => {
   const asked = withDueDates(load, { servers: { a: GPU } }, { a: { ...TONIGHT, from: 2 * DAY_MS } });
   expect(chooseClosures(asked, 6 * DAY_MS).names).toEqual(names);
+});
+
+describe('the check at the turn of one hypervisor, which knows no due date', () => {
+  const load = { hv1: { a: 8, b: 8 }, hv2: {} };
+
+  it.each<[string, RestartStatus, string | undefined, string]>([
+    ['its restart is announced for now', TONIGHT, 'hv1', 'ready'],
+    ['its restart is announced for later', { ...TONIGHT, from: DAY_MS }, 'hv1', 'obstructed'],
+    ['its notice has lapsed', { kind: 'unannounced', from: 0 }, 'hv1', 'obstructed'],
+    ['no campaign has announced a restart there', TONIGHT, undefined, 'must-wait'],
+  ])('judges a GPU server if %s', (_, status, announcedOn, kind) => {
+    const input = withDueDates(load, { servers: { a: GPU }, urgencies: {} }, { a: status });
+    const lastResort = { ...input.lastResort!, announcedOn };
+
+    expect(checkTurn({ ...input, needs: { hv1: input.needs['hv1']! }, lastResort }).kind).toBe(kind);
+  });
 });

@@ -1,0 +1,72 @@
+/** Reads what the planner's rules need in order to judge a single hypervisor. For use inside a step. */
+
+import type { Clients, Context, StepScope } from '../../../../core/context.ts';
+import { withCandidates } from '../../../openstack/fleet/candidates.ts';
+import type { Fleet } from '../../../openstack/fleet/cloud.ts';
+import { rebootReason } from '../../compute-service/disable-reason.ts';
+import { readReservations } from '../../compute-service/steps/reserve.ts';
+import type { Agreements } from '../../drain/drain-policy.ts';
+import { devicesFor } from '../../drain/steps/cold-places.ts';
+import { findAboveCapacity } from '../../drain/steps/find-undrainable.ts';
+import { noticesOf } from '../../drain/steps/read-notices.ts';
+import { roomRules } from '../../options/capacity-options.ts';
+import type { RebootSettings } from '../../options/reboot-options.ts';
+import type { Exclusions } from '../../state/exclusions.ts';
+import { BANDWIDTH } from '../../tables/bandwidth.ts';
+import type { RebootNeed } from '../../tables/reboot-need.ts';
+import type { Reservations } from '../../tables/reservations.ts';
+import { ADMIT_ALL } from '../plan/admission-rules.ts';
+import type { RebootPlanInput } from '../plan/reboot-plan.ts';
+
+interface SingleReboot extends Partial<Pick<RebootPlanInput, 'makeRoom' | 'avoid' | 'lastResort'>> {
+  readonly name: string;
+  readonly need: RebootNeed;
+  readonly fleet: Fleet;
+  readonly exclusions: Exclusions;
+  readonly armed: Clients['armed'];
+  readonly agreed?: Agreements;
+}
+
+export async function readInputForOne(
+  ctx: Context<RebootSettings>,
+  { name, need, fleet, exclusions, armed, agreed, ...rest }: SingleReboot,
+  scope: StepScope,
+): Promise<RebootPlanInput> {
+  const { mbPerSecond } = ctx.options;
+  const policy = { ...ctx.options, agreed };
+  const measured = Object.fromEntries(await scope.table(BANDWIDTH).all());
+  const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
+  return {
+    urgencies: {},
+    makeRoom: 0,
+    avoid: [],
+    ...rest,
+    // Rings, budgets and the expected ends of servers matter only when a campaign chooses among hypervisors.
+    admission: ADMIT_ALL,
+    lost: [],
+    lives: {},
+    ended: [],
+    fleet: await withCandidates(ctx.cloud, fleet, ({ hypervisor }) => hypervisor === name),
+    needs: { [name]: need },
+    armed,
+    limit: 1,
+    mbPerSecond,
+    measured,
+    waiting: {},
+    maxWaiting: 1,
+    ownDisableReason: rebootReason(ctx.runId),
+    // Other reserved hypervisors cannot take guests yet.
+    reserved: keepOwnReservation(await readReservations(scope), name),
+    exclusions,
+    room: roomRules(ctx.options),
+    policy,
+    undrainable: await findAboveCapacity(ctx, scope, { fleet, policy, isWanted: (host) => host === name }),
+    notice: await noticesOf(ctx.options, scope),
+    devices: await devicesFor(ctx.cloud, servers, policy),
+  };
+}
+
+function keepOwnReservation(reservations: Reservations, name: string): Reservations {
+  const own = reservations[name];
+  return own === undefined ? {} : { [name]: own };
+}

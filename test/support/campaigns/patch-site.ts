@@ -1,6 +1,7 @@
 /** A site that runs the real campaign on its schedule, in virtual time, on the cloud of a fleet file. */
 
 import auditCloud from '../../../jobs/audit-cloud.ts';
+import checkMovedServers from '../../../jobs/check-moved-servers.ts';
 import returnReserved from '../../../jobs/return-reserved.ts';
 import watchDeadline from '../../../jobs/watch-deadline.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
@@ -81,6 +82,7 @@ export async function openPatchSite(
     ...REBOOT_JOBS,
     'watch-deadline': watchDeadline,
     'audit-cloud': auditCloud,
+    'check-moved-servers': checkMovedServers,
     'return-reserved': returnReserved,
   });
   const environment = await openEnvironment({

@@ -1,4 +1,5 @@
 /** What an owner is asked to do about a server that blocks a hypervisor, and the setting that would spare her that. */
+import type { BlockingServer } from '../names/reason.ts';
 import type { ServerCause } from '../names/server-cause.ts';
 
 interface RequestInWords {
@@ -70,4 +71,17 @@ export function needsShutdown(cause: ServerCause['code']): boolean {
 export function describeRequest(cause: ServerCause['code'], id: string): RequestInWords | undefined {
   const request = REQUESTS[cause];
   return request && { ...request, commands: request.verbs.map((verb) => `openstack server ${verb} ${id}`) };
+}
+
+/** An owner is asked for a shutdown only if Nightshift must not restart the server itself. */
+export function findRemovableCause({
+  id,
+  cause: { code, ...facts },
+  bar,
+}: BlockingServer): ServerCause['code'] | undefined {
+  if ('isSiteRule' in facts && facts.isSiteRule) return undefined;
+  if (bar?.code === 'protected' && bar.isLocked && code !== 'policy-never') return 'locked';
+  const isLeftToOwner = code === 'needs-secret' || bar?.code === 'protected' || bar?.code === 'needs-secret';
+  if (needsShutdown(code) && !isLeftToOwner) return undefined;
+  return describeRequest(code, id) && code;
 }

@@ -12,7 +12,7 @@ import { describeDelivery, type TrackedNotice } from './notice-delivery.ts';
 import type { TrackedRequest } from './notice-records.ts';
 import { type Advice, byItself, byOperator } from './obstacle-kinds/obstacle-kind.ts';
 import type { UndatedObstacle } from './obstacle-types.ts';
-import { describeRequest } from './owner-requests.ts';
+import { describeRequest, findRemovableCause } from './owner-requests.ts';
 import type { ObstacleFacts } from './stored-facts.ts';
 
 export function serverObstacles(servers: readonly BlockingServer[], facts: ObstacleFacts): UndatedObstacle[] {
@@ -81,11 +81,12 @@ function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
   const label = who === 'owner' ? `The owner of ${server.name} can run` : `For ${server.name}`;
   const actions = command === undefined ? [] : [{ label, command: `${command} ${server.id}` }];
 
-  const request =
-    wait === undefined && bar?.code !== 'exception' ? facts.requests?.get(server.id) : undefined;
-  const asked = request && adviseOnRequest(request);
-  if (request?.entry.kind === 'request' && asked !== undefined) {
-    const [ownerCommand = ''] = describeRequest(request.entry.cause, server.id)?.commands ?? [];
+  const request = facts.requests?.get(server.id);
+  const cause = wait === undefined ? findRemovableCause(server) : undefined;
+  const asked =
+    request?.entry.kind === 'request' && request.entry.cause === cause && adviseOnRequest(request);
+  if (cause !== undefined && asked) {
+    const [ownerCommand = ''] = describeRequest(cause, server.id)?.commands ?? [];
     return { ...asked, actions: [{ label: `The owner of ${server.name} can run`, command: ownerCommand }] };
   }
 

@@ -1,6 +1,8 @@
 /** The replies that owners give by link, and their descriptions for owners and operators. */
+
 import { formatInstant, formatList } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
+import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Owner } from '../fleet/cloud.ts';
 import type { AskedServer, MailQuestion } from './linked-mail.ts';
@@ -21,6 +23,8 @@ export type OwnerReply = {
   /** `more-time`: until when; `may-stop`: from when, which equals `at` if the owner has chosen no time. */
   readonly time?: string;
   readonly comment: string;
+  /** For `fixed`: the owner has said so before, and the feed still reports the finding. */
+  readonly isDispute?: true;
   /** By an operator. A declined reply has no effect. */
   readonly decision?: {
     readonly verdict: 'accepted' | 'declined';
@@ -30,9 +34,15 @@ export type OwnerReply = {
   };
 };
 
-/** A mail has one id for each of its servers, so that each can be answered only once. */
+/** A mail has one id for each of its servers, so that two answers at the same moment cannot both be stored. */
 export function replyId(mail: string, serverIndex: number): string {
   return `${mail}-${serverIndex + 1}`;
+}
+
+/** The id of the answer that replaces this one: `…-1` is followed by `…-1.2` and `…-1.3`. */
+export function nextReplyId(id: string): string {
+  const [first, version = '1'] = id.split('.');
+  return `${first}.${Number(version) + 1}`;
 }
 
 /** The replies that one submitted form gave for several servers, and that have the same decision so far. */
@@ -45,8 +55,8 @@ export interface GroupedReply<Reply extends OwnerReply = OwnerReply> {
 }
 
 export function groupReplies<Reply extends OwnerReply>(replies: Iterable<Reply>): GroupedReply<Reply>[] {
-  const groups = Map.groupBy(replies, ({ from, askedAt, at, answer, time, comment, decision }) =>
-    JSON.stringify([from, askedAt, at, answer, time, comment, decision]),
+  const groups = Map.groupBy(replies, ({ from, askedAt, at, answer, time, comment, decision, isDispute }) =>
+    JSON.stringify([from, askedAt, at, answer, time, comment, decision, isDispute]),
   );
   return [...groups.values()].map((group) => {
     const sorted = group.toSorted((a, b) => byName(a.server, b.server));
@@ -101,17 +111,38 @@ export function asksForException({ answer, time = '', server }: OwnerReply, now:
   );
 }
 
+/** After this time, a dispute that no operator has decided lapses, and the notices go on. */
+const DISPUTE_MS = 14 * DAY_MS;
+
+/** Whether the owner says "fixed" a second time. A finding that has come back since would have another deadline. */
+export function repeatsFixed({ answer, from, server }: OwnerReply, earlier: readonly OwnerReply[]): boolean {
+  const isSameClaim = (other: OwnerReply): boolean =>
+    other.answer === 'fixed' &&
+    other.decision === undefined &&
+    isFrom(other, from) &&
+    other.server.id === server.id &&
+    other.server.deadline === server.deadline &&
+    (other.server.findings ?? []).some((id) => server.findings?.includes(id));
+  return answer === 'fixed' && earlier.some(isSameClaim);
+}
+
+/** Until when a dispute waits for the operators; 0 for other replies. */
+export function disputedUntil({ isDispute, decision, at }: OwnerReply): EpochMs {
+  return isDispute && decision === undefined ? Date.parse(at) + DISPUTE_MS : 0;
+}
+
 /** Only operators move a deadline or stop an unpatched server. */
 export function needsDecision(reply: OwnerReply, now: Date): boolean {
   const { topic, answer, time = '', decision } = reply;
   if (decision !== undefined) return false;
   if (topic === 'reboot') return asksForException(reply, now.getTime());
+  if (answer === 'fixed') return disputedUntil(reply) > now.getTime();
   return answer === 'may-stop' || (answer === 'more-time' && new Date(time) > now);
 }
 
 /** The answer in the owner's voice, without a full stop. */
-export function formatReply({ topic, answer, at, time = '' }: OwnerReply, zone: string): string {
-  if (answer === 'fixed') return 'I have fixed it';
+export function formatReply({ topic, answer, at, time = '', isDispute }: OwnerReply, zone: string): string {
+  if (answer === 'fixed') return isDispute ? 'I have fixed it, as I said before' : 'I have fixed it';
   if (answer === 'not-mine') return 'This is not my server';
   const when = formatInstant(new Date(time), zone);
   if (answer === 'more-time')

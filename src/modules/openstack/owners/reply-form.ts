@@ -1,4 +1,4 @@
-/** Validation of the form behind a reply link. Only servers of the link's own mail can be answered, each once. */
+/** Validation of the form behind a reply link. Only servers of the link's own mail can be answered. */
 
 import { formatDay, formatInstant } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';

@@ -98,6 +98,8 @@ export function formatDecision(
     const next = topic === 'patch' ? ' Please follow our latest notice about this server.' : '';
     return `Unfortunately, we cannot accept this.${next}${note}`;
   }
+  if (answer === 'fixed')
+    return `We agree that our check is wrong, and will not ask you about this for now.${note}`;
   const when = formatInstant(new Date(time), zone);
   if (topic === 'reboot') return `We agree, and will not restart it before ${when}.${note}`;
   if (answer !== 'more-time') return `We agree, and may stop it from ${when}. Please save your work.${note}`;

@@ -1,9 +1,11 @@
 /** Operator actions on the replies that owners give by link. */
+
 import { z } from 'zod';
 import { formatInstant } from '../../../common/format.ts';
 import { serverName } from '../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
+import { DAY_MS } from '../../../common/time/duration.ts';
 import { type ActionContext, defineAction, Why } from '../../../core/actions/action.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import {
@@ -39,6 +41,12 @@ const ReplySchema = z
       'The time that the owner chose. For a `more-time` reply, it is the requested deadline. For a `may-stop` reply, it is the earliest time at which the server may be stopped',
     ),
     comment: z.string(),
+    isDispute: z
+      .literal(true)
+      .optional()
+      .describe(
+        'Set if the owner has replied `fixed` for the second time, and the feed still reports the finding',
+      ),
     summary: z.string().describe("The server owner's reply, written as a sentence"),
     needsDecision: z.boolean(),
     group: z
@@ -63,6 +71,8 @@ const ReplySchema = z
 export type ShownReply = RecordOf<typeof ReplySchema>;
 
 const params = z.object({ id: z.string().min(1).max(100) });
+/** A finding that operators agree to be wrong is exempt for this long. */
+const WRONG_CHECK_DAYS = 90;
 const OWNER_IS_TOLD = 'The next run of patch-compliance will notify the owner.';
 
 export const LIST_REPLIES = defineAction({
@@ -110,12 +120,17 @@ export const ACCEPT_REPLY = defineAction({
     const [reply] = replies;
     if (!needsDecision(reply, context.now))
       throw refusal(id, 'does not need a decision, or its date has already passed');
-    if (reply.topic === 'patch' && reply.answer === 'more-time') await grantTime(replies, context);
+    if (reply.topic === 'patch' && reply.answer !== 'may-stop') await grantTime(replies, context);
     return decide(replies, { verdict: 'accepted', why }, context);
   },
   description:
-    'Accepts a reply from a server owner. Accepting "more time" exempts the findings in the notice until the requested date. Accepting "you may stop it" only records that you will stop the server yourself. Nightshift never stops a server because patches are missing inside it.',
+    'Accepts a reply from a server owner. Accepting "more time" exempts the findings in the notice until the requested date. Accepting a repeated "I have fixed it" exempts them for 90 days. Accepting "you may stop it" only records that you will stop the server yourself. Nightshift never stops a server because patches are missing inside it.',
   print({ topic, answer, server, time = '', group }, { zone }) {
+    if (answer === 'fixed')
+      return [
+        `The disputed findings of ${group?.names ?? serverName(server)} are exempt for ${WRONG_CHECK_DAYS} days.`,
+        OWNER_IS_TOLD,
+      ];
     const when = formatInstant(new Date(time), zone);
     if (topic === 'reboot')
       return [
@@ -204,7 +219,9 @@ function refusal(id: string, why: string): RefusedError {
 
 /** Exempts only the findings that the owner was notified of, and shortens no exemption. */
 async function grantTime(replies: Replies, { control, by, now }: ActionContext): Promise<void> {
-  const until = new Date(replies[0].time ?? '');
+  const { time, isDispute } = replies[0];
+  const until = new Date(time ?? now.getTime() + WRONG_CHECK_DAYS * DAY_MS);
+  const reason = isDispute ? 'the owner has shown the check to be wrong' : 'requested by the owner';
   const exemptions = await listExemptions(control, now);
   const alreadyCovered = new Set(
     exemptions.filter((exemption) => new Date(exemption.until) >= until).map(({ key }) => key),
@@ -213,7 +230,7 @@ async function grantTime(replies: Replies, { control, by, now }: ActionContext):
     findings.map((cve) => ({ server: id, cve })),
   );
   for (const subject of subjects.filter((candidate) => !alreadyCovered.has(exemptionKey(candidate))))
-    await exempt(control, { subject, until, reason: 'requested by the owner', by }, now);
+    await exempt(control, { subject, until, reason, by }, now);
 }
 
 async function decide(

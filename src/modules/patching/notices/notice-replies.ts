@@ -1,6 +1,6 @@
 /** The effect of an owner's reply on notices about a finding. No reply resolves a finding or moves its deadline. */
 import { DAY_MS } from '../../../common/time/duration.ts';
-import type { OwnerReply } from '../../openstack/owners/replies.ts';
+import { disputedUntil, type OwnerReply } from '../../openstack/owners/replies.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import { changedAt } from './notice-log.ts';
 import type { ServerWithOwner } from './notice-types.ts';
@@ -22,6 +22,7 @@ export function answeredUntil(finding: EvaluatedFinding, owned: ServerWithOwner)
   if (reply === undefined) return 0;
   if (reply.answer === 'more-time') return Date.parse(reply.time ?? '');
   if (reply.answer !== 'fixed') return Number.POSITIVE_INFINITY;
+  if (disputedUntil(reply) > 0) return disputedUntil(reply);
   const repliedAt = Date.parse(reply.at);
   const { lastReport = '', scanFailed } = owned.evaluated.report ?? {};
   const hasReported = !scanFailed && Date.parse(lastReport) > repliedAt;

@@ -15,8 +15,16 @@ export type NoticeTrigger =
 export type QuietReason = 'grace' | 'answered' | 'exempt' | 'not shown' | 'over' | 'too new' | 'needs scan';
 
 /** Whether its owner can be asked about the finding: it is open, this poll shows it, and a rule matches it. */
-export function isNotifiable({ standing, shown, rule }: EvaluatedFinding): boolean {
-  return standing === 'open' && shown !== undefined && rule !== undefined;
+export function isNotifiable(finding: EvaluatedFinding): boolean {
+  const { standing, shown, rule } = finding;
+  return standing === 'open' && shown !== undefined && rule !== undefined && !contradictsItself(finding);
+}
+
+/** The feed calls a version vulnerable, and names the same version as the fix. No owner can act on that. */
+export function contradictsItself({ standing, shown }: EvaluatedFinding): boolean {
+  if (standing !== 'open' || shown === undefined || shown.needsReboot || (shown.packages?.length ?? 0) > 1)
+    return false;
+  return Boolean(shown.installed) && shown.installed === shown.fixed;
 }
 
 interface TriggerContext {

@@ -12,6 +12,7 @@ import { formatReply, formatServers, groupReplies, needsDecision } from '../../o
 import { replyActions } from '../../openstack/owners/reply-mails.ts';
 import type { EvaluatedServer } from '../findings/finding-history.ts';
 import { quote } from '../findings/tasks.ts';
+import { contradictsItself } from '../notices/notice-triggers.ts';
 import { clearCommand } from './address-report.ts';
 import { type ComplianceDay, formatAge, serverPath } from './compliance-day.ts';
 
@@ -41,7 +42,7 @@ export function decisionItems({ round: { owned, now, zone }, projects }: Complia
   });
 }
 
-/** The servers that are past their due date, but are not escalated. */
+/** The servers that are not escalated, although they are past their due date or the feed has to be corrected. */
 export function unprovenItems(day: ComplianceDay): ReportItem[] {
   const { notices, round } = day;
   const needsScan = serversNeedingScan(day);
@@ -49,7 +50,16 @@ export function unprovenItems(day: ComplianceDay): ReportItem[] {
     [...notices.needsScan, ...notices.overdue].map(({ owned }) => owned.server.id),
   );
   const isLate = ({ findings }: EvaluatedServer) =>
-    findings.some(({ standing, shown, due }) => standing === 'open' && shown && new Date(due) <= round.now);
+    findings.some(
+      (finding) =>
+        finding.standing === 'open' &&
+        finding.shown &&
+        !contradictsItself(finding) &&
+        new Date(finding.due) <= round.now,
+    );
+  const contradicted = [...day.evaluation.servers.values()].flatMap(({ id, findings }) =>
+    findings.some(contradictsItself) ? id : [],
+  );
   const unwarned = round.owned.flatMap(({ evaluated }) =>
     isLate(evaluated) && !alreadyReported.has(evaluated.id) ? evaluated.id : [],
   );
@@ -65,6 +75,13 @@ export function unprovenItems(day: ComplianceDay): ReportItem[] {
       'not-warned',
       day,
       (names) => `The due date has passed for ${names}, but the owners have not had a fair warning yet.`,
+    ),
+    ...describeServers(
+      contradicted,
+      'contradictory',
+      day,
+      (names) =>
+        `For ${names}, the feed names the installed version as the fix of a finding, so no owner is asked about it. Correct the feed, or exempt the finding.`,
     ),
   ];
 }

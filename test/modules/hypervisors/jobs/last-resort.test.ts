@@ -2,6 +2,7 @@
 
 import { expect, it, onTestFinished } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import { OWNER_NOTICES } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { hypervisor, server, size } from '../../../support/builders.ts';
 import { type DeathPoint, openTestBed } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
@@ -95,6 +96,19 @@ it('restarts nothing after the notice has bounced', async () => {
   await control.setRow({ table: 'addresses', key: OWNER, value }, { by: 'kim', why: 'test' });
   await campaign(RESTARTING);
   expect(cloud.calls).toEqual([]);
+});
+
+it("sends the notice to the project's contact after the relay has refused the owner's address", async () => {
+  const { campaign, cloud, control } = await openSite();
+  cloud.contacts.set('alpha', { email: 'lead@alpha.example', name: 'alpha', by: 'project' });
+  const value = { address: OWNER, reply: '550 5.1.1 No such user', at: new Date().toISOString(), mail: 'm' };
+  await control.setRow({ table: 'refusals', key: OWNER, value }, { by: 'kim', why: 'test' });
+  await campaign(ANNOUNCING);
+  await campaign(RESTARTING);
+  expect([cloud.calls, (await control.row(OWNER_NOTICES, 'gpu'))?.email]).toEqual([
+    RESTARTED,
+    'lead@alpha.example',
+  ]);
 });
 
 it.each([

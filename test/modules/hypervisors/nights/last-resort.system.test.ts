@@ -94,6 +94,17 @@ it('lets the owner choose another night, but only before the deadline', async ()
   expect(site.rebootNights()).toEqual({ gpu1: 7 });
 });
 
+it('keeps to the latest night that the owner has chosen', async () => {
+  const site = await openSite({ by: BY });
+  await reply(site, { answer: 'may-stop', from: '2027-01-15T22:00' });
+  await site.passDays(1);
+  expect(await reply(site, { answer: 'may-stop', from: '2027-01-14T22:00' })).toContain(
+    'your answer is saved',
+  );
+  await site.passDays(4);
+  expect(site.rebootNights()).toEqual({ gpu1: 4 });
+});
+
 it('puts an exception to the operators, and gives a new notice after they have declined it', async () => {
   const site = await openSite({ by: BY });
   await reply(site, { answer: 'more-time', until: '2027-02-01' });

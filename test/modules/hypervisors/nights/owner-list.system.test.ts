@@ -1,11 +1,18 @@
 /** What an owner reads in her mails and behind their links, when the work does not go as it was announced. */
+
 import { randomUUID } from 'node:crypto';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import { PAUSED_SCHEDULES } from '../../../../src/core/engine/schedule-pauses.ts';
+import type { BackgroundContext } from '../../../../src/core/installation/background-work.ts';
+import { EXAMPLE_SITE } from '../../../../src/core/mail/mail-examples.ts';
+import { openTemplates, readTemplates } from '../../../../src/core/mail/mail-templates.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import readOwnerList from '../../../../src/modules/hypervisors/clients/owner-list.ts';
+import { ownerWatch } from '../../../../src/modules/hypervisors/clients/watch-owner-lists.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
+import { erasePerson } from '../../../../src/modules/patching/actions/person.ts';
 import { crashGuest } from '../../../../src/simulation/cloud/crashes.ts';
 import { OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
@@ -166,4 +173,53 @@ it('tells operators with the notices how much capacity would end restarts for la
 
   const advice = (await site.mails()).filter(({ text }) => text.includes('To end such restarts'));
   expect(advice).toMatchObject([{ to: [OPERATOR], text: expect.stringMatching(/at\s+least\s+\d+\s+GiB/) }]);
+});
+
+it("uses a site's own template for a notice, and the site's contact for replies", async () => {
+  const own = {
+    'restart-notice.txt': 'Subject: Neustart\n\n{{ servers.first.name }} {{ servers.first.from | day }}',
+  };
+  const templates = openTemplates({ ...(await readTemplates()), own }, 'UTC', EXAMPLE_SITE);
+  const site = await openSite(GPU_NODE, LAST_RESORT, {
+    letter: async (...mail) => templates.write(...mail),
+    hasOwnTemplate: async (name) => templates.isOwn(name),
+  });
+  await site.passDays(3);
+
+  expect(await site.ownerMails()).toMatchObject([
+    {
+      subject: 'Neustart',
+      text: 'gpu1-s1 Wed 13 Jan 2027\n',
+      html: expect.stringContaining('Restart after Wed 13 Jan'),
+    },
+    { subject: 'Your server gpu1-s1 is running again', headers: { 'Reply-To': 'support@example.org' } },
+  ]);
+});
+
+it('leaves nothing about an owner after her data was erased', async () => {
+  const site = await openSite(GPU_NODE, LAST_RESORT);
+  await site.passDays(3);
+  const [address = ''] = (await site.ownerMails())[0]!.to;
+
+  expect(Object.keys((await erasePerson(site.engine.control, address, KIM)).tables)).toContain('owner-news');
+  expect([await site.page(), (await erasePerson(site.engine.control, address, KIM)).tables]).toEqual([
+    [],
+    {},
+  ]);
+});
+
+it('tells the owner from the daemon that a restart is postponed while no campaign runs', async () => {
+  const site = await openSite(GPU_NODE, LAST_RESORT);
+  await site.passDays(1);
+  const pause = { job: 'reboot-hypervisors', ...KIM, since: new Date(site.world.now).toISOString() };
+  await site.engine.control.setRow({ table: PAUSED_SCHEDULES, key: pause.job, value: pause }, KIM);
+  const daemon = { clientsOf: () => ({ optionsOf: () => LAST_RESORT }), engine: () => site.engine };
+  const watch = ownerWatch(daemon as unknown as BackgroundContext);
+  for (let day = 0; day < 6; day += 1) {
+    await watch.work();
+    await site.passDays(1);
+  }
+
+  expect((await site.subjects()).slice(1)).toEqual(['The restart of your server gpu1-s1 is postponed']);
+  expect(await site.engine.runs.list({ job: 'check-moved-servers' })).toHaveLength(1);
 });

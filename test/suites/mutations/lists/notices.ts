@@ -103,6 +103,22 @@ export const NOTICES = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/state/notice-records.ts',
+    ['test/modules/hypervisors/state/notice-records.test.ts'],
+    [
+      ['a notice counts after it was called off', "outcome.entry.kind === 'called-off'", 'false'],
+      ['a notice counts after it was postponed', "outcome.entry.kind !== 'postponed'", 'true'],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/plan/late-restarts.ts',
+    ['test/modules/hypervisors/reboot/plan/late-restarts.test.ts'],
+    [
+      ['a late restart leaves no night for the rings', 'Math.max(afterRings, afterNotice)', 'afterNotice'],
+      ['a late restart stays late for a required fix', 'return !mayWait || ', 'return '],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/drain/owner-notices.ts',
     ['test/modules/hypervisors/drain/owner-notices.test.ts'],
     [

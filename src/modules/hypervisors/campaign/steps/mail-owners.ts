@@ -25,6 +25,7 @@ export async function mailPlan(ctx: Campaign, plan: CampaignPlan, mayBegin: bool
     );
   const hasDates = plan.stopped === null && (plan.announcements?.length ?? 0) > 0;
   const more = async (scope: StepScope): Promise<News[]> => {
+    await forgetOldNews(ctx, scope);
     if (owners === undefined) return [];
     // Outcomes come first, because a new notice replaces the one that they follow.
     const outcomes = await findOutcomes(ctx, scope);
@@ -67,10 +68,9 @@ export async function mailFurtherRestarts(ctx: Campaign, night: CampaignNight): 
 }
 
 export function mailOutcomes(ctx: Campaign, plan: CampaignPlan): Promise<void> {
-  return tellOwners(ctx, 'tell owners the outcome of the night', async (scope) => {
-    await forgetOldNews(ctx, scope);
-    return findNightOutcomes(ctx, scope, plan);
-  });
+  return tellOwners(ctx, 'tell owners the outcome of the night', (scope) =>
+    findNightOutcomes(ctx, scope, plan),
+  );
 }
 
 async function findNightOutcomes(

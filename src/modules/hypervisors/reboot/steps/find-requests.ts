@@ -5,10 +5,9 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { listServer, type News } from '../../drain/owners/steps/write-to-owners.ts';
-import type { BlockingServer } from '../../names/reason.ts';
 import type { ServerCause } from '../../names/server-cause.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
-import { describeRequest, needsShutdown } from '../../state/owner-requests.ts';
+import { findRemovableCause, needsShutdown } from '../../state/owner-requests.ts';
 import { readUrgencies } from '../../state/steps/read-urgencies.ts';
 import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS } from '../../tables/owner-notices.ts';
 import type { RebootPlan } from '../plan/reboot-plan.ts';
@@ -46,19 +45,6 @@ export function listBlockers({ held, waits }: Pick<RebootPlan, 'held' | 'waits'>
       });
     }),
   );
-}
-
-/** An owner is asked for a shutdown only if Nightshift must not restart the server itself. */
-function findRemovableCause({
-  id,
-  cause: { code, ...facts },
-  bar,
-}: BlockingServer): ServerCause['code'] | undefined {
-  if ('isSiteRule' in facts && facts.isSiteRule) return undefined;
-  if (bar?.code === 'protected' && bar.isLocked && code !== 'policy-never') return 'locked';
-  const isLeftToOwner = code === 'needs-secret' || bar?.code === 'protected' || bar?.code === 'needs-secret';
-  if (needsShutdown(code) && !isLeftToOwner) return undefined;
-  return describeRequest(code, id) && code;
 }
 
 /** Without `owners.ask`, the owners are only looked up, so that operators know whom to ask. */

@@ -14,7 +14,9 @@ import {
   formatReply,
   formatServers,
   groupReplies,
+  nextReplyId,
   type OwnerReply,
+  repeatsFixed,
 } from '../replies.ts';
 import {
   MAX_COMMENT_LENGTH,
@@ -107,10 +109,23 @@ async function submit(
   if (isAlreadySaved(form, { mail, slots }, site)) return { status: 200, saved: true };
   if (open.length === 0)
     return { status: 409, fault: 'This link no longer accepts answers. Nothing was changed.' };
-  const replies = readReplyForm(form, { mail, open }, site);
-  if ('fault' in replies) return { status: 422, fault: `Your answer was not saved. ${replies.fault}`, form };
+  const given = readReplyForm(form, { mail, open }, site);
+  if ('fault' in given) return { status: 422, fault: `Your answer was not saved. ${given.fault}`, form };
+  const earlier = [...(await engine.control.rows(OWNER_REPLIES)).values()];
+  const replies = given.map((reply): OwnerReply => {
+    const replaced = open.find(({ id }) => id === reply.id)?.reply;
+    if (replaced !== undefined) return { ...reply, id: nextReplyId(replaced.id), askedAt: replaced.askedAt };
+    return repeatsFixed(reply, earlier) ? { ...reply, isDispute: true } : reply;
+  });
   const mailToOperators = writeExceptionRequest(replies, site);
-  const stored = await Promise.all(replies.map((reply) => storeReply(engine, reply, mailToOperators)));
+  const stored = await Promise.all(
+    replies.map((reply) =>
+      storeReply(engine, reply, {
+        mail: mailToOperators,
+        replaces: open.find(({ server }) => server.id === reply.server.id)?.reply,
+      }),
+    ),
+  );
   const isSaved =
     stored.every(Boolean) || isAlreadySaved(form, { mail, ...(await readSlots(engine, mail, list)) }, site);
   if (isSaved) return { status: 200, saved: true };
@@ -154,26 +169,40 @@ function writeExceptionRequest(replies: readonly OwnerReply[], site: ReplySite):
 }
 
 /** Returns false if another request has stored a reply about this server first. */
-async function storeReply({ control }: Engine, reply: OwnerReply, mail?: IdentifiedMail): Promise<boolean> {
+async function storeReply(
+  { control }: Engine,
+  reply: OwnerReply,
+  { mail, replaces }: { readonly mail?: IdentifiedMail; readonly replaces?: OwnerReply },
+): Promise<boolean> {
   const { id, answer, server } = reply;
   const actor = { by: 'reply link', why: `${answer}: server ${server.id}` };
+  // The new answer is stored before the old one is deleted, so that a run never finds the server without either.
   const isStored = await control.addRow({ table: OWNER_REPLIES, key: id, value: reply }, actor, mail);
+  if (isStored && replaces !== undefined)
+    await control.setRow({ table: OWNER_REPLIES, key: replaces.id }, actor);
   if (server.run !== undefined) await control.wake(server.run);
   return isStored;
 }
 
 /**
- * Each server of the mail has a slot for its reply. An empty slot is open while a reply is still wanted, and closed
- * afterwards.
+ * Each server of the mail has a slot for its reply. A slot is open while a reply is still wanted or can be changed.
+ * An empty one is closed afterwards.
  */
 async function readSlots(engine: Engine, mail: QuestionMail, list: OwnerList) {
   const slots = slotsOf(mail, (await engine.control.rows(OWNER_REPLIES)).values());
   slots.sort((a, b) => byName(a.server, b.server));
   const open: ReplySlot[] = [];
   const closed: ReplySlot[] = [];
-  for (const slot of slots.filter(({ reply }) => reply === undefined))
-    ((await isStillAsked(engine, slot.server, list)) ? open : closed).push(slot);
+  for (const slot of slots.filter(({ reply }) => reply === undefined || mayBeChanged(reply))) {
+    if (await isStillAsked(engine, slot.server, list)) open.push(slot);
+    else if (slot.reply === undefined) closed.push(slot);
+  }
   return { replies: slots.flatMap(({ reply }) => reply ?? []), open, closed, slots };
+}
+
+/** The latest answer about a restart counts until the work begins. An operator's no is final. */
+function mayBeChanged({ topic, answer, decision }: OwnerReply): boolean {
+  return topic === 'reboot' && answer !== 'not-mine' && decision?.verdict !== 'declined';
 }
 
 /** A question about a reboot ends when its run stops waiting, or when an operator records the answer. */

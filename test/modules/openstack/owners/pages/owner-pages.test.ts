@@ -274,6 +274,31 @@ describe('the reply to a patch notice', () => {
     expect(textTo(BOB, await patchRunOn(7.15))).toContain('could not confirm');
   });
 
+  it('puts a second unconfirmed "fixed" to the operators instead of escalating it, and exempts what they accept', async () => {
+    await submit(linkTo(ALICE, first), { answer: 'fixed' });
+    feed[0] = report('web', 1.5);
+    await submit(linkTo(ALICE, await patchRunOn(2)), { answer: 'fixed' });
+    feed[0] = report('web', 8.5);
+    const waiting = await patchRunOn(9);
+    const disputes = (await replies()).filter(({ needsDecision }) => needsDecision);
+
+    expect([textTo(ALICE, waiting), textTo(LEAD, waiting), disputes.length]).toEqual(['', '', 1]);
+    expect(textTo(OPS, waiting)).toContain(`nightshift reply accept ${disputes[0]!.id}`);
+    expect(await api.post(`/api/v1/replies/${disputes[0]!.id}/accept`, {})).toMatchObject({ status: 200 });
+    expect(textTo(ALICE, await patchRunOn(10))).toContain('our check is wrong');
+    feed[0] = report('web', 29.5);
+    expect(textTo(ALICE, await patchRunOn(30))).toBe('');
+  });
+
+  it('tells operators, and no owner, of a finding whose installed version is its fix', async () => {
+    const contradiction = { id: 'CVE-1', tags: [], package: 'curl', installed: '8.5.0-2', fixed: '8.5.0-2' };
+    feed[0] = { ...report('web', 8.5), findings: [contradiction] };
+    const mails = await patchRunOn(9);
+
+    expect([textTo(ALICE, mails), textTo(LEAD, mails)]).toEqual(['', '']);
+    expect(textTo(OPS, mails)).toMatch(/names\s+the\s+installed\s+version\s+as\s+the\s+fix/);
+  });
+
   it('moves the deadline after a "more time" reply only if an operator accepts, and notifies everyone once', async () => {
     for (const owner of [ALICE, BOB])
       await submit(linkTo(owner, first), { answer: 'more-time', until: dateOn(20) });
@@ -386,6 +411,27 @@ describe('the reply to a request to stop a server', () => {
     expect(answers.map(({ status }) => status)).toEqual([200, 200, 200]);
     expect(answers[0]?.text).toContain('You may stop and restart it.');
     expect(cloud.calls).toContain('reboot hv1');
+  });
+
+  it('shows the text of the mail for verification, and only its own servers to each owner', async () => {
+    const verification = (await open(linkTo(ALICE, first, 'verify'))).text;
+    const page = (await open(linkTo(ALICE, first))).text;
+
+    expect(verification).toContain('We will not stop anything before');
+    expect(verification).not.toContain(linkTo(ALICE, first));
+    expect([page.includes('<b>web</b>'), page.includes('<b>db</b>')]).toEqual([true, false]);
+  });
+
+  it('lets an owner take her consent back while the run is waiting', async () => {
+    await submit(linkTo(ALICE, first), { answer: 'may-stop', from: `${dateOn(5)}T12:00` });
+    day = 0.1;
+    await submit(linkTo(ALICE, first), { answer: 'more-time', until: dateOn(40) });
+    await submit(linkTo(BOB, first), { answer: 'may-stop', from: '' });
+    day = 6;
+    await end();
+
+    expect((await replies()).map(({ answer }) => answer).toSorted()).toEqual(['may-stop', 'more-time']);
+    expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
   });
 
   it('ignores consent to stop a server after the server gets a new owner', async () => {

@@ -1,4 +1,6 @@
 /** The steps that tell owners what has happened to their servers. A failure is noted, and changes no run's result. */
+import { DAY_MS } from '../../../../../common/time/duration.ts';
+import { toIso } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
@@ -64,6 +66,8 @@ export async function forgetOldNews({ cloud }: Context<unknown>, { table, now }:
     if (hasEndedLongAgo || !existing.has(id)) table(OWNER_NOTICES).delete(id);
     else receipts.add(receiptKey(notice));
   }
-  for (const key of (await table(NOTICE_RECEIPTS).all()).keys())
-    if (!receipts.has(key)) table(NOTICE_RECEIPTS).delete(key);
+  // Another run may have posted a notice since the notices were read.
+  const yesterday = toIso(now().getTime() - DAY_MS);
+  for (const [key, { postedAt }] of await table(NOTICE_RECEIPTS).all())
+    if (!receipts.has(key) && postedAt < yesterday) table(NOTICE_RECEIPTS).delete(key);
 }

@@ -96,7 +96,11 @@ export class Daemon {
     let next: Generation | undefined;
     try {
       forgetSiteModules();
-      next = await openGeneration({ ...this.#options, check: (config) => checkReloadable(config, old) });
+      next = await openGeneration({
+        ...this.#options,
+        isReload: true,
+        check: (config) => checkReloadable(config, old),
+      });
       this.#server = await openServer({ ...next, beforeListen: () => this.#closeServer() });
     } catch (cause) {
       await next?.close();

@@ -12,6 +12,7 @@ import { stopsRuns } from '../health/judge-health.ts';
 import { readHealth } from '../health/read-health.ts';
 import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
 import { Problem } from './problem.ts';
+import { RedisTimeout } from './redis-timeout.ts';
 
 const LIVES = z.object({ status: z.literal('lives') });
 const READY = z.object({
@@ -57,6 +58,7 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
     handler: async ({ query }) => {
       const { faults } = await readHealth({ engine, config, ask });
       const counted = query.all === 'true' ? faults : faults.filter(stopsRuns);
+      if (counted.length === 1 && counted[0]?.kind === 'redis-away') throw new RedisTimeout(false);
       if (counted.length > 0) throw new Problem('unavailable', joinClauses(...counted.map(summarizeTrouble)));
       const { schedulesHeld } = engine;
       const held = schedulesHeld === undefined ? {} : { schedulesHeld };

@@ -52,6 +52,8 @@ export interface OpenOptions {
   readonly logTo?: LogOptions['destination'];
   /** True for the service: commands then use its Redis. */
   readonly isDaemon?: boolean;
+  /** The daemon is already running, and keeps running if this fails. */
+  readonly isReload?: boolean;
   /** See `Config.program`. */
   readonly program?: string;
   /** A further check of the configuration, before anything is opened. Throws to refuse it. */
@@ -81,6 +83,7 @@ export async function openInstallation({
   path,
   logTo,
   isDaemon = false,
+  isReload = false,
   program,
   check,
   standIn,
@@ -112,7 +115,7 @@ export async function openInstallation({
   });
   const place = { url: config.redis.url?.reveal(), ca: config.redis.ca, stateDir };
   const redis = await reachRedis(place, log).catch(async (error: unknown) => {
-    if (isDaemon) await health.noteFailedStart(messageOf(error));
+    if (isDaemon && !isReload) await health.noteFailedStart(messageOf(error));
     clients.close();
     throw error;
   });

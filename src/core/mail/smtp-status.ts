@@ -21,6 +21,8 @@ const ABOUT_SENDER = /\bsender (?:address|verify)/i;
 const ADDRESS_OR_MAIL_CODE = /^5\.(?:1\.(?:[0-6]|10)|[26]\.\d+|3\.4|4\.4)$/;
 /** For servers that give no specific code: the replies of RFC 5321 about an address or a size, or their words. */
 const ADDRESS_OR_MAIL_WORDS = /^\s*(?:501|55[1236])\b|\bmailbox\b|\bunrouteable address/i;
+/** Postfix defers these, although they last until somebody corrects its configuration. */
+const MISCONFIGURED = /\bRelay access denied\b|\b4\.3\.5\b/i;
 
 /**
  * `bounced`: the recipient does not exist. `doubtful`: this mail was permanently refused for any other reason, such as
@@ -36,6 +38,11 @@ function enhancedStatus(text: string): string | undefined {
 /** Whether a reply says that the sender may send no more for now. Such a reply says nothing about the recipient. */
 export function isSenderLimit(reply: string): boolean {
   return SENDER_LIMIT_CODE.test(enhancedStatus(reply) ?? '') || SENDER_LIMIT_WORDS.test(reply);
+}
+
+/** Whether a reply shows a fault of the relay, whatever its code. Greylisting never does. */
+export function showsMisconfiguredRelay(reply: string): boolean {
+  return MISCONFIGURED.test(reply);
 }
 
 /**

@@ -20,7 +20,7 @@ import {
   type PooledConnection,
   type Relay,
 } from './smtp-connections.ts';
-import { blamesAddressOrMail, isSenderLimit, quoteReply } from './smtp-status.ts';
+import { blamesAddressOrMail, isSenderLimit, quoteReply, showsMisconfiguredRelay } from './smtp-status.ts';
 import { bounceAddress } from './verp.ts';
 
 export { mailFolder } from './mail-folder.ts';
@@ -282,9 +282,10 @@ function isTemporary(error: SmtpError): boolean {
   return (error.responseCode !== undefined && error.responseCode < 500) || isOverLimit(error);
 }
 
-/** A 5xx reply that blames neither the address nor the mail. The relay may be giving it to everybody. */
+/** A refusal that blames neither the address nor the mail. The relay may be giving it to everybody. */
 function isUnexplained(error: SmtpError): boolean {
-  return error.responseCode !== undefined && !isTemporary(error) && !blamesAddressOrMail(replyOf(error));
+  if (error.responseCode === undefined) return false;
+  return isTemporary(error) ? showsMisconfiguredRelay(replyOf(error)) : !blamesAddressOrMail(replyOf(error));
 }
 
 function isFinal(error: SmtpError): boolean {

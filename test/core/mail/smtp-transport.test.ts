@@ -226,6 +226,7 @@ describe('a relay', () => {
 
   it.each([
     ['the recipients', { onRcptTo: everybody(reply(554, '5.7.1 Access denied')) }],
+    ['the recipients, for now', { onRcptTo: everybody(reply(454, '4.7.1 Relay access denied')) }],
     ['the mail', { onData: afterData(reply(554, '5.7.1 Access denied')) }],
   ])('retries, and blames no address, if the relay denies access after %s', async (_, options) => {
     const { sink } = await relay({ options });

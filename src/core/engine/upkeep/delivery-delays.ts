@@ -13,7 +13,7 @@ export interface RelayFailure {
   readonly to?: readonly string[];
 }
 
-export interface DelayedMail {
+interface DelayedMail {
   /** Its first failed try. */
   readonly since: EpochMs;
   readonly isForChannel: boolean;

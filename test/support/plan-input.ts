@@ -13,6 +13,7 @@ export const NO_EXCLUSIONS: Exclusions = {
   breakers: {},
   records: {},
   futileReboots: {},
+  machines: {},
 };
 
 export const PLAIN_SITE = {

@@ -97,9 +97,9 @@ function scheduleBoot(world: World, hypervisor: SimulatedHypervisor): void {
 /** Ends everything that runs on the machine. */
 export function cutPower(world: World, hypervisor: SimulatedHypervisor): void {
   const { host } = hypervisor;
+  hypervisor.power = 'off';
   stopAgent(world, hypervisor);
   for (const agent of networkAgents(hypervisor)) stopNetworkAgent(world, agent);
-  hypervisor.power = 'off';
   const running = world.aboard(host).filter(({ domain }) => domain?.running === true);
   const { name } = hypervisor;
   world.record({ what: 'went down', hypervisor: name, guests: running.map(({ id }) => id) });

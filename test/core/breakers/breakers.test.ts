@@ -23,7 +23,7 @@ const three = {
 
 describe('the circuit breaker for all reboots', () => {
   it('the circuit breaker for reboots opens when too many hypervisors were left disabled within the configured number of days', () => {
-    const open = openBreakers({}, three, { rule: RULE, now: NOW });
+    const open = openBreakers({}, three, { rule: RULE, now: NOW, machines: {} });
 
     expect(open).toEqual({
       'reboot-hypervisors': {
@@ -61,13 +61,13 @@ describe('the circuit breaker for all reboots', () => {
       table: { 'reboot-hypervisors': closed('2026-11-20T23:00:00Z') },
     },
   ])('the circuit breaker for reboots stays closed when $what', ({ records, table }) => {
-    expect(openBreakers(table, records, { rule: RULE, now: NOW })).toEqual({});
+    expect(openBreakers(table, records, { rule: RULE, now: NOW, machines: {} })).toEqual({});
   });
 
   it('the circuit breaker for reboots stays open and keeps its original reason until an operator closes it', () => {
     const row: Breaker = { state: 'open', since: '2026-10-01T22:00:00Z', why: 'hv1 was left disabled' };
 
-    expect(openBreakers({ 'reboot-hypervisors': row }, {}, { rule: RULE, now: NOW })).toEqual({
+    expect(openBreakers({ 'reboot-hypervisors': row }, {}, { rule: RULE, now: NOW, machines: {} })).toEqual({
       'reboot-hypervisors': row,
     });
   });
@@ -78,11 +78,11 @@ describe('the circuit breaker for one kernel version', () => {
   const records = { hv1: failed('2026-11-01T23:00:00Z'), hv2: failed('2026-11-23T23:00:00Z', '6.1.0-29') };
 
   it('a circuit breaker opens for each kernel version that a hypervisor failed with, no matter how long ago the failure was', () => {
-    expect(Object.keys(openBreakers({}, records, { rule, now: NOW }))).toEqual([
+    expect(Object.keys(openBreakers({}, records, { rule, now: NOW, machines: {} }))).toEqual([
       'kernel 6.1.0-28',
       'kernel 6.1.0-29',
     ]);
-    expect(openBreakers({}, records, { rule, now: NOW })['kernel 6.1.0-28']?.why).toBe(
+    expect(openBreakers({}, records, { rule, now: NOW, machines: {} })['kernel 6.1.0-28']?.why).toBe(
       'hv1 failed with this kernel. It does not come back',
     );
   });
@@ -91,8 +91,12 @@ describe('the circuit breaker for one kernel version', () => {
     const table = { 'kernel 6.1.0-28': closed('2026-11-02T09:00:00Z') };
     const again = { ...records, hv3: failed('2026-11-03T23:00:00Z') };
 
-    expect(Object.keys(openBreakers(table, records, { rule, now: NOW }))).toEqual(['kernel 6.1.0-29']);
-    expect(Object.keys(openBreakers(table, again, { rule, now: NOW }))).toContain('kernel 6.1.0-28');
+    expect(Object.keys(openBreakers(table, records, { rule, now: NOW, machines: {} }))).toEqual([
+      'kernel 6.1.0-29',
+    ]);
+    expect(Object.keys(openBreakers(table, again, { rule, now: NOW, machines: {} }))).toContain(
+      'kernel 6.1.0-28',
+    );
   });
 });
 

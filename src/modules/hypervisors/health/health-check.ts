@@ -4,6 +4,7 @@
  */
 
 import { formatCount, formatList } from '../../../common/format.ts';
+import { mayBeSameHost } from '../../../common/names.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
@@ -20,6 +21,10 @@ export type Baseline = {
   readonly errorServers: readonly string[];
   /** `nova-compute on cmp3`, `neutron-dhcp-agent on cmp3`. */
   readonly downServices: readonly string[];
+  /** The services that were down too, but have failed since Nightshift rebooted their host. They do fail it. */
+  readonly damage?: readonly string[];
+  /** No service on these hosts fails it. */
+  readonly excusedHosts?: readonly string[];
 };
 
 export const NOTHING_WRONG: Baseline = { errorServers: [], downServices: [] };
@@ -61,6 +66,12 @@ export function toBaseline({ errors, down }: CloudHealth): Baseline {
   return { errorServers: errors.map(({ id }) => id), downServices: down };
 }
 
+/** Splits `nova-compute on cmp3`. */
+export function parseService(service: string): { readonly binary: string; readonly host: string } {
+  const [binary = '', host = ''] = service.split(' on ');
+  return { binary, host };
+}
+
 /** One result for each signal that was read. */
 export function evaluateGate(
   { cloud, queries = [], commands = [], alerts }: Readings,
@@ -100,7 +111,10 @@ function evaluateCloud(
   const { health, tookMs } = cloud;
   const known = new Set(baseline.errorServers);
   const broken = health.errors.filter(({ id }) => !known.has(id));
-  const down = health.down.filter((service) => !baseline.downServices.includes(service));
+  const { downServices, damage = [], excusedHosts = [] } = baseline;
+  const isExcused = (service: string) =>
+    excusedHosts.some((name) => mayBeSameHost(name, parseService(service).host));
+  const down = health.down.filter((service) => !downServices.includes(service) && !isExcused(service));
   const signals: Signal[] = [];
   if (errorServers !== false) {
     const signal = evaluateNewFaults('ERROR servers', broken.map(formatError), errorServers);
@@ -108,10 +122,17 @@ function evaluateCloud(
   }
   if (services !== false) {
     const signal = evaluateNewFaults('down services and agents', down, services);
-    signals.push(withFaults(signal, { down: down.slice(0, services + MAX_SHOWN) }));
+    const says = (!signal.green && describeDamage(down.filter((one) => damage.includes(one)))) || signal.says;
+    signals.push(withFaults({ ...signal, says }, { down: down.slice(0, services + MAX_SHOWN) }));
   }
   if (apiSeconds !== false) signals.push(evaluateLatency(tookMs, apiSeconds));
   return signals;
+}
+
+function describeDamage(services: readonly string[]): string | undefined {
+  if (services.length === 0) return undefined;
+  const failed = `${formatList(services, MAX_SHOWN)} ${services.length === 1 ? 'has' : 'have'} failed since a reboot into a new kernel`;
+  return joinClauses(failed, 'To continue, repair the host, or claim it if the kernel is not the cause');
 }
 
 function withFaults(signal: Signal, faults: Partial<CloudHealth>): Signal {

@@ -30,13 +30,18 @@ const forNextKernel = (paths: readonly string[]): string => paths.join(' ').repl
 const forAnyKernel = (paths: readonly string[]): string => paths.join(' ').replaceAll('K', '*');
 
 /**
- * Prints the loaded out-of-tree modules (flag O) that the kernel in `$modules` lacks. Live patches (flag K) belong to one
- * kernel. A module that is not installed for the running kernel either is loaded from elsewhere, such as a container.
+ * Prints the loaded modules that the kernel in `$modules` lacks, and marks those that are not out-of-tree (flag O). Live
+ * patches (flag K) belong to one kernel. A module that is not installed for the running kernel either is loaded from
+ * elsewhere, such as a container.
  */
 const MISSING_DRIVERS = `
-for m in $(cat /proc/modules 2>/dev/null | grep '([A-Z]*O[A-Z]*)$' | grep -v 'K[A-Z]*)$' | sed 's/ .*//'); do
-  if cat /lib/modules/"$(uname -r)"/modules.dep | tr - _ | grep -q "/$m[.]ko"; then
-    cat "$modules/modules.dep" "$modules/modules.builtin" | tr - _ | grep -q "/$m[.]ko" || echo "driver:$m"
+echo "running=$(uname -r)"
+available=$(cat "$modules/modules.dep" "$modules/modules.builtin" 2>/dev/null | sed 's/:.*//' | tr - _)
+for m in $(cat /proc/modules 2>/dev/null | grep -v 'K[A-Z]*)$' | sed 's/ .*//'); do
+  if echo "$available" | grep -q "/$m[.]ko"; then :
+  elif cat /lib/modules/"$(uname -r)"/modules.dep | tr - _ | grep -q "/$m[.]ko"; then
+    echo "driver:$m"
+    cat /proc/modules | grep "^$m " | grep -q '([A-Z]*O[A-Z]*)$' || echo "in_tree:$m"
   fi 2>/dev/null
 done`;
 
@@ -100,7 +105,10 @@ export function whyUnbootable(stdout: string, next: string, freeMb: number): str
     missingParts.push(emptyFile === undefined ? 'its initramfs' : `its initramfs (${emptyFile} is empty)`);
   if (!fields.has('modules')) missingParts.push('its modules');
   if (missingParts.length > 0) return `the next kernel, ${next}, is missing ${formatList(missingParts)}`;
-  const drivers = linesAfter('driver:', stdout);
+  // From one series to the next, the kernel's own modules are renamed, merged and removed.
+  const mayBeRenamed =
+    seriesOf(fields.get('running') ?? next) === seriesOf(next) ? [] : linesAfter('in_tree:', stdout);
+  const drivers = linesAfter('driver:', stdout).filter((name) => !mayBeRenamed.includes(name));
   if (drivers.length > 0)
     return `the next kernel, ${next}, lacks drivers that the host is using: ${formatList(drivers, 5)}. Install them for that kernel, or unload them if they are not needed`;
   const damaged = fields.get('damaged');
@@ -110,6 +118,11 @@ export function whyUnbootable(stdout: string, next: string, freeMb: number): str
   if (free === undefined) return `the free space of /boot cannot be read, ${consequence}`;
   if (free >= freeMb) return undefined;
   return `/boot has only ${free} MiB free, less than the required ${freeMb} MiB (option bootFreeMb), so recently written files may be truncated`;
+}
+
+/** `6.8` for `6.8.0-49-generic`. Red Hat backports whole subsystems, so each of its minor releases is a series. */
+function seriesOf(release: string): string {
+  return [/^\d+\.\d+/, /\.el\d+_\d+/].map((part) => part.exec(release)?.[0]).join('');
 }
 
 /** The fourth column of `df -Pk` has the free space in KiB. */

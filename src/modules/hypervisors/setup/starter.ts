@@ -39,6 +39,8 @@ jobs:
     options:
       # rehearse --recommend suggests more settings.
       limit: 1000   # as many as fit into the window
+      rings: [{ hypervisors: 2 }, all]   # a new kernel goes to two hypervisors first
+      ringDays: 0.9   # the others follow in the next night
       makeRoom: 10   # other servers that may move so that a drain has room
       maxWaiting: 4   # hypervisors that may wait for their servers at once
       allow: { locked: true }   # locked servers are live-migrated, and stay locked

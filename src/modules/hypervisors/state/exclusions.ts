@@ -6,6 +6,7 @@ import type { Reason } from '../names/reason.ts';
 import { type Claims, currentClaim } from '../tables/claims.ts';
 import type { FutileReboot } from '../tables/futile-reboots.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
+import type { WatchedMachines } from '../tables/watched-machines.ts';
 import { ALL_REBOOTS, kernelBreaker } from './reboot-breakers.ts';
 
 /** The exclusions as they were when the fleet was read. */
@@ -16,6 +17,7 @@ export interface Exclusions {
   readonly claims: Claims;
   readonly breakers: Breakers;
   readonly records: RebootRecords;
+  readonly machines: WatchedMachines;
   /** Reboots known to be futile, by hypervisor. */
   readonly futileReboots: Readonly<Record<string, FutileReboot>>;
 }

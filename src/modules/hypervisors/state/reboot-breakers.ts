@@ -10,6 +10,8 @@ import { Verdict } from '../names/verdict.ts';
 import type { SiteRules } from '../options/site-rules.ts';
 import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
 import type { RebootRecord, RebootRecords } from '../tables/reboots.ts';
+import type { WatchedMachines } from '../tables/watched-machines.ts';
+import { isProven } from './crashes.ts';
 
 /** The breaker that stops every reboot campaign. */
 export const ALL_REBOOTS = 'reboot-hypervisors';
@@ -18,7 +20,7 @@ export interface BreakerRule {
   /** Number of hypervisors left disabled within `days` that opens the breaker for all reboots. */
   readonly failures: number;
   readonly days: number;
-  /** Whether a single failure with a kernel opens the breaker for that kernel. */
+  /** Whether a single failure with a kernel opens the breaker for that kernel, until the kernel is proven. */
   readonly perKernel: boolean;
 }
 
@@ -54,7 +56,11 @@ export function isSuperseded(kernel: string, answers: readonly (RebootNeed | und
 export function openBreakers(
   stored: Breakers,
   records: RebootRecords,
-  { rule, now }: { readonly rule: BreakerRule; readonly now: EpochMs },
+  {
+    rule,
+    machines,
+    now,
+  }: { readonly rule: BreakerRule; readonly machines: WatchedMachines; readonly now: EpochMs },
 ): Breakers {
   const failed = Object.entries(records).filter(([, { verdict }]) => verdict === Verdict.failed);
   const isSinceLastReset = (name: string, at: string): boolean => {
@@ -73,7 +79,8 @@ export function openBreakers(
 
   for (const [name, { kernel, why, at }] of failed) {
     const breaker = kernelBreaker(kernel);
-    if (open.has(breaker) || !isSinceLastReset(breaker, at)) continue;
+    if (open.has(breaker) || !isSinceLastReset(breaker, at) || isProven(kernel, machines, Date.parse(at)))
+      continue;
     open.set(breaker, { state: 'open', since: at, why: joinClauses(`${name} failed with this kernel`, why) });
   }
   return Object.fromEntries(open);

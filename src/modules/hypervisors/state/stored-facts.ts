@@ -22,6 +22,7 @@ import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
 import { isReserved, RESERVED } from '../tables/reservations.ts';
 import { LAST_MOVES, LOADS } from '../tables/servers.ts';
 import { type KnownWait, WAITS } from '../tables/waits.ts';
+import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
 import { convertEarlierPlan } from './earlier-plans.ts';
 import { type NoticeRecords, readNoticeRecords } from './notice-records.ts';
 import { breakerRule, openBreakers } from './reboot-breakers.ts';
@@ -96,6 +97,7 @@ export async function readStoredFacts(
   const storedBreakers = Object.fromEntries(await source.rows(BREAKERS));
   const breakers = openBreakers(storedBreakers, Object.fromEntries(reboots), {
     rule: breakerRule(site.rules),
+    machines: Object.fromEntries(await source.rows(WATCHED_MACHINES)),
     now,
   });
 

@@ -20,7 +20,9 @@ export async function withHealthCheck<T>(ctx: Context<unknown>, update: () => Pr
   // A command with a placeholder is about one hypervisor.
   const commands = gate.commands.filter((command) => !JSON.stringify(command).includes('{{'));
   const checking = { ...ctx, options: { gate: { ...gate, commands } } };
-  const baseline = await tryStep(() => takeBaseline(checking, 'health before the update'));
+  const baseline = await tryStep(() =>
+    takeBaseline(checking, 'health before the update', { includesDamage: true }),
+  );
   if (!baseline.ok) {
     ctx.note({ subject: 'health check', verdict: 'skipped', why: baseline.error.message });
     return update();

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
-import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
+import { NEW_KERNEL, openHarmSite } from '../../../support/campaigns/harm-site.ts';
 import { OWNER_ACTIONS } from '../../../support/campaigns/owner-actions.ts';
 
 const BOTH_BREAKERS = [expect.stringMatching(/^kernel /), 'reboot-hypervisors'];
@@ -50,6 +50,17 @@ it.for([2, 3])('starts no migration among %i hosts once a later guest has died',
   const shownAt = site.events('guest died')[0]!.at + 15_000;
   expect(site.events('migration asked').at(-1)!.at).toBeLessThan(shownAt + 60_000);
   expect(await site.openBreakers()).toEqual(BOTH_BREAKERS);
+});
+
+it('does not reboot a drained host if another has booted by itself since the drain began', async () => {
+  const site = await openHarmSite({ serversPerHost: 1, faults: [{ what: 'slow', seconds: 120 }] });
+  site.world.state.resumesGuests = true;
+  site.world.state.faults.kernels = { [NEW_KERNEL]: { what: 'host reboots', seconds: 20 } };
+
+  const { state } = await site.campaign();
+
+  expect([state, site.events('reboot asked').length, site.disabled()]).toEqual(['failed', 1, []]);
+  expect(await site.openBreakers()).toEqual([`kernel ${NEW_KERNEL}`]);
 });
 
 it('notices deaths during the day before it begins the next night', async () => {

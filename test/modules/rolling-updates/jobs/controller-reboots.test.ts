@@ -138,3 +138,14 @@ it('reboots no other controller, even in a later run, until an operator accepts 
   await roll();
   expect(site.reboots).toEqual(HOSTS);
 });
+
+it('reboots no further controller once an earlier one has booted by itself', async () => {
+  site.clients = { operators: ['ops@example.org'] };
+  site.before('look at hv2 in turn 2', () => site.hv1.reset());
+
+  const { error } = await roll();
+
+  expect(error).toMatch(/^hv2 was not rebooted\. The breaker "kernel .*hv1 booted by itself/);
+  expect(site.reboots).toEqual(['hv1']);
+  expect(await site.readSubjects('ops@example.org')).toContainEqual(expect.stringContaining('hv1 crashed'));
+});

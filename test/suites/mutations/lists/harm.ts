@@ -4,8 +4,46 @@ import { mutantsOf } from '../mutant.ts';
 const DRAIN = 'src/modules/hypervisors/drain';
 const HARM = ['test/modules/hypervisors/nights/harm.test.ts'];
 const HEALTHY = ['test/modules/hypervisors/nights/healthy-servers.test.ts'];
+const ONE_LOOK = ['test/modules/hypervisors/drain/steps/find-harm.test.ts'];
+const CRASH_RULES = ['test/modules/hypervisors/state/crashes.test.ts'];
+const RINGS = ['test/modules/hypervisors/reboot/plan/rings.test.ts'];
 
 export const HARM_GUARDS = [
+  ...mutantsOf('src/modules/hypervisors/state/crashes.ts', CRASH_RULES, [
+    [
+      'nineteen machines prove a kernel',
+      'witnesses.length >= PROVEN_BY',
+      'witnesses.length >= PROVEN_BY - 1',
+    ],
+    ['two crashes do not stop a proven kernel', 'thatDay.length >= 2', 'thatDay.length > 2'],
+  ]),
+  ...mutantsOf(`${DRAIN}/harm/judge-machines.ts`, ONE_LOOK, [
+    ['a quick reboot goes unnoticed', ' && answer.bootId === bootId', ''],
+    ['an old claim excuses a crash', ' && claim.until > outage.at', ''],
+    ['a disabled host may take its guests down', ' && !hasLostServers', ''],
+  ]),
+  ...mutantsOf(`${DRAIN}/harm/steps/ask-machines.ts`, ONE_LOOK, [
+    ['a failed jump host counts as a crash', "isCutOff ? 'unknown'", "false ? 'unknown'"],
+  ]),
+  ...mutantsOf(`${DRAIN}/harm/steps/inspect-servers.ts`, ONE_LOOK, [
+    ['a repaired server counts as unharmed', ' && !hasChanged(watched, server)', ''],
+    ["another server's failure is taken for this one's", 'serverId === watched.id', 'serverId'],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/reboot/steps/reboot.ts', HARM, [
+    ['a host is rebooted after another has crashed', '(await whyHarmForbids(ctx, scope))', 'undefined'],
+  ]),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/steps/verify-controller.ts',
+    ['test/modules/rolling-updates/jobs/controller-reboots.test.ts'],
+    [['a controller is not watched', 'beginWatch(scope, name, {', 'void ({']],
+  ),
+  ...mutantsOf('src/modules/hypervisors/health/rebooted-hosts.ts', CRASH_RULES, [
+    ["yesterday's damage becomes the baseline", 'damage.length === 0', 'true'],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/reboot/plan/rings.ts', RINGS, [
+    ['the first ring stays empty', 'guests.prefersAnotherTo(world.name)', 'false'],
+    ['the day of a ring begins without guests', '(guests.since ?? 0)', '0'],
+  ]),
   ...mutantsOf(
     `${DRAIN}/harm/judge-servers.ts`,
     ['test/modules/hypervisors/drain/judge-servers.test.ts'],
@@ -22,11 +60,11 @@ export const HARM_GUARDS = [
     `${DRAIN}/harm/clients/watch-between-runs.ts`,
     ['test/modules/hypervisors/drain/watch-between-runs.test.ts'],
     [
-      ['a coincidence raises an alarm', '.find(({ isBlamed }) => isBlamed)', '.at(0)'],
+      ['a coincidence raises an alarm', '.filter(({ isBlamed }) => isBlamed)', ''],
       [
-        'the watch ends with the first server that has expired',
-        'watchList.values().every(',
-        'watchList.values().some(',
+        'the watch ends with the first machine that has expired',
+        'Object.values(machines).some(',
+        'Object.values(machines).every(',
       ],
     ],
   ),

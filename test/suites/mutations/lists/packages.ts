@@ -74,7 +74,10 @@ export const PACKAGES = [
   ...mutantsOf(
     'src/modules/hypervisors/probe/boot-files.ts',
     ['test/modules/hypervisors/probe/steps/check-kernel.test.ts'],
-    [['a host boots without its drivers', 'drivers.length > 0', 'false']],
+    [
+      ['a host boots without its drivers', 'drivers.length > 0', 'false'],
+      ['only out-of-tree drivers are checked', '=== seriesOf(next)', "=== ''"],
+    ],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/state/fixes/judge-package.ts',

@@ -7,13 +7,15 @@ import type { z } from 'zod';
 import { messageOf } from '../../../../common/errors.ts';
 import { formatDuration } from '../../../../common/format.ts';
 import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
-import type { Clients, Context } from '../../../../core/context.ts';
+import type { Clients, Context, StepScope } from '../../../../core/context.ts';
 import { within } from '../../../../core/engine/within.ts';
 import type { CloudHealth } from '../../../openstack/fleet/cloud.ts';
 import { placeholdersFor } from '../../names/placeholders.ts';
 import type { gateSettings } from '../../options/health-options.ts';
 import { fillCommand } from '../../options/site-command.ts';
 import { runSiteCommand } from '../../probe/steps/run-site-command.ts';
+import { CLAIMS } from '../../tables/claims.ts';
+import { WATCHED_MACHINES } from '../../tables/watched-machines.ts';
 import {
   type Baseline,
   collectFaults,
@@ -25,6 +27,7 @@ import {
   toBaseline,
   type Unanswered,
 } from '../health-check.ts';
+import { listExcusedHosts, withoutDamage } from '../rebooted-hosts.ts';
 
 export interface GateSettings {
   readonly gate: z.output<typeof gateSettings>;
@@ -38,11 +41,46 @@ const MONITORING_MS = 30_000;
 const POLL_MS = 30_000;
 const LONGEST_PAUSE_MS = 8 * 60_000;
 
-/** Records the faults that exist now, so that they do not fail a later health check. */
-export async function takeBaseline(ctx: Context<GateSettings>, key: string): Promise<Baseline> {
+/**
+ * Records the faults that exist now, so that they do not fail a later health check. The damage of earlier reboots is left
+ * out, unless the check is only to show what this run has changed.
+ */
+export async function takeBaseline(
+  ctx: Context<GateSettings>,
+  key: string,
+  { includesDamage = false } = {},
+): Promise<Baseline> {
   if (!hasCloudChecks(ctx)) return NOTHING_WRONG;
   const label = 'Record the health of the cloud';
-  return ctx.step<Baseline>(key, { effect: 'read', label }, async () => toBaseline(await ctx.cloud.health()));
+  return ctx.step<Baseline>(key, { effect: 'read', label }, async (scope) => {
+    const baseline = toBaseline(await ctx.cloud.health());
+    return includesDamage ? baseline : withoutDamage(baseline, await readMachines(scope));
+  });
+}
+
+type Scope = Pick<StepScope, 'table' | 'now'>;
+
+async function readMachines({ table, now }: Scope) {
+  return {
+    machines: Object.fromEntries(await table(WATCHED_MACHINES).all()),
+    claims: Object.fromEntries(await table(CLAIMS).all()),
+    now: now().getTime(),
+  };
+}
+
+/** A host may be claimed, or its crash may be judged, while the health check is waiting. */
+async function judgeReadings(
+  { options }: Site,
+  scope: Scope,
+  readings: Readings,
+  baseline: Baseline,
+): Promise<readonly Signal[]> {
+  const signals = evaluateGate(readings, options.gate, baseline);
+  if (collectFaults(signals).down.length === 0) return signals;
+  return evaluateGate(readings, options.gate, {
+    ...baseline,
+    excusedHosts: listExcusedHosts(await readMachines(scope)),
+  });
 }
 
 /**
@@ -58,8 +96,8 @@ export async function whyUnhealthy(
   if (!hasAnyCheck(ctx)) return { red: null, waited: false };
   const label = `Check the health of the cloud before ${name}`;
   const options = { effect: 'read', timeoutMs: 10 * 60_000, label } as const;
-  const signals = await ctx.step(key, options, async ({ signal }) =>
-    evaluateGate(await readSignals(ctx, name, { signal }), ctx.options.gate, baseline),
+  const signals = await ctx.step(key, options, async (scope) =>
+    judgeReadings(ctx, scope, await readSignals(ctx, name, { signal: scope.signal }), baseline),
   );
   const firstFailure = formatFailedSignal(signals);
   if (firstFailure === undefined) return { red: null, waited: false };
@@ -124,7 +162,8 @@ async function waitForGreen(
     const roundResult = await ctx.waitUntil<readonly Signal[] | FailedRound>(
       roundKey,
       wait,
-      async ({ signal, now, since }) => {
+      async (scope) => {
+        const { signal, now, since } = scope;
         const untilMs = previousRound?.untilMs ?? since.getTime() + patienceMs;
         const isTimeUp = now().getTime() >= untilMs;
         const isPausing = now().getTime() < since.getTime() + pauseMs;
@@ -133,9 +172,10 @@ async function waitForGreen(
           signal,
           knownFaults: collectFaults(latestSignals),
         });
-        if (!isTimeUp && !isGreen(evaluateGate(partialReadings, gate, baseline))) return undefined;
+        if (!isTimeUp && !isGreen(await judgeReadings(ctx, scope, partialReadings, baseline)))
+          return undefined;
         const allReadings = { ...partialReadings, ...(await askCloud(ctx, { signal })) };
-        const allSignals = evaluateGate(allReadings, gate, baseline);
+        const allSignals = await judgeReadings(ctx, scope, allReadings, baseline);
         return isTimeUp || isGreen(allSignals) ? allSignals : { signals: allSignals, untilMs };
       },
     );

@@ -5,12 +5,13 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type SiteWindow, whyNotNow, windowAt } from '../../../../common/time/window.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf, type FailureDomain } from '../../../openstack/fleet/failure-domains.ts';
+import { ANYWHERE } from '../../../openstack/fleet/migration-compatibility.ts';
 import { SAME_RUN_MS } from '../../drain/restart-nights.ts';
 import { type Exclusions } from '../../state/exclusions.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { Gate } from './admission.ts';
 import { type Budget, budgetGate } from './budgets.ts';
-import { type RingRule, ringGate } from './rings.ts';
+import { type RingRule, type RingWorld, ringGate } from './rings.ts';
 
 /** The site's rules. By default every hypervisor that can be rebooted is. */
 export interface Admission extends RingRule {
@@ -29,6 +30,8 @@ interface CampaignWindow extends SiteWindow {
 
 export const ADMIT_ALL: Admission = { rings: [], ringDays: 1, budgets: [], rackPrefixes: [], backSeconds: 0 };
 
+const NO_GUESTS = { sources: [], reach: ANYWHERE };
+
 interface AdmissionInput {
   readonly fleet: Fleet;
   readonly needs: Readonly<Record<string, RebootNeed>>;
@@ -46,18 +49,19 @@ interface AdmissionCandidate {
 
 /**
  * Returns the gates that a hypervisor must pass (`all`), and two of them by name for callers that need only one.
- * `ready` names the hypervisors that have no other obstacle.
+ * `ready` names the hypervisors that have no other obstacle. With `guests`, rings choose members that bring guests.
  */
 export function admissionRules(
   { fleet, needs, lost, exclusions, admission }: AdmissionInput,
   ready: readonly string[],
+  guests: Pick<RingWorld, 'sources' | 'reach'> = NO_GUESTS,
 ): {
   readonly rings: Gate<{ readonly name: string }>;
   readonly budget: Gate<AdmissionCandidate>;
   readonly all: readonly Gate<AdmissionCandidate>[];
 } {
-  const { now, zone, records } = exclusions;
-  const rings = ringGate(admission, { fleet, needs, records, lost, ready, now, zone });
+  const { now, records } = exclusions;
+  const rings = ringGate(admission, { ...exclusions, ...guests, fleet, needs, lost, ready });
   const since = budgetStart(admission.window, now);
   const spent = fleet.hypervisors.flatMap((hypervisor) => {
     const record = records[hypervisor.name];

@@ -80,7 +80,10 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   // 4. Apply rings, window, budgets and limit. A ring must not wait for a hypervisor that needs the room of a later ring.
   const withRoomNow = queue.filter(({ after: predecessor }) => predecessor === undefined);
   const ringCandidates = [...withRoomNow, ...waits].map(({ name }) => name);
-  const gates = admissionRules(input, ringCandidates);
+  const sources = withRoomNow
+    .filter(({ guests, restarts, givenBackAt }) => (guests > 0 || restarts) && givenBackAt === undefined)
+    .map(({ name, restarts }) => ({ name, keepsGuests: restarts !== undefined }));
+  const gates = admissionRules(input, ringCandidates, { sources, reach: input.room.reach });
   const admitted = admit(queue, [...gates.all, roomOrder.replanningGate(limit)], limit);
   const order = admitted.order.map(({ name }) => {
     // The gate has stored tonight's drains in `roomOrder`. The entries of `queue` still count the moves of stage 2, so

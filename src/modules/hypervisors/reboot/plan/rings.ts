@@ -1,18 +1,21 @@
 /**
  * Rollout rings: a new kernel goes to a few hypervisors first, so that a bad one affects only those. With the rings
- * `[{ hypervisors: 2 }, 'all']`, two hypervisors get it, and the others follow once those have run it for `ringDays`.
- * No progress is stored: it is derived from the latest reboot of each hypervisor.
+ * `[{ hypervisors: 2 }, 'all']`, two hypervisors get it, and the others follow once those have run it with guests for
+ * `ringDays`. No progress is stored: it is derived from the latest reboot of each hypervisor.
  */
 
 import { formatCount, formatDay, formatDuration } from '../../../../common/format.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
-import { describeCordon } from '../../compute-service/disable-reason.ts';
+import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
+import { describeCordon, maintenanceOf } from '../../compute-service/disable-reason.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { isProven } from '../../state/crashes.ts';
+import { type Claims, currentClaim } from '../../tables/claims.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
-import { findAbandonedReboot, type RebootRecord, type RebootRecords } from '../../tables/reboots.ts';
+import { findAbandonedReboot, type RebootRecord } from '../../tables/reboots.ts';
 import type { Gate } from './admission.ts';
+import { type GuestSource, type GuestWorld, KernelGuests } from './ring-guests.ts';
 
 /** A number of hypervisors, an aggregate, or all. Each ring takes what earlier rings have left. */
 export type Ring = { readonly hypervisors: number } | { readonly aggregate: string } | 'all';
@@ -23,14 +26,15 @@ export interface RingRule {
   readonly ringDays: number;
 }
 
-export interface RingWorld {
-  readonly fleet: Fleet;
+export interface RingWorld extends GuestWorld {
   readonly needs: Readonly<Record<string, RebootNeed>>;
-  readonly records: RebootRecords;
+  readonly claims: Claims;
   /** Ids of the servers that were recently lost after a move or a restart. */
   readonly lost: readonly string[];
   /** Names of the hypervisors that only the rings could hold back tonight. */
   readonly ready: readonly string[];
+  /** Those of them whose drain could give a kernel its first guests. */
+  readonly sources: readonly GuestSource[];
   readonly now: EpochMs;
   readonly zone: string;
 }
@@ -50,7 +54,14 @@ interface Rollout {
   readonly ring: Ring | undefined;
   /** How many more hypervisors the current ring takes. */
   freePlaces: number;
+  /** How many hypervisors have the kernel or get it tonight. */
+  size: number;
+  readonly guests: KernelGuests;
+  readonly isProven: boolean;
 }
+
+/** One hypervisor alone stays empty after its reboot, so guests are expected from the second on. */
+const LEAST_FOR_GUESTS = 2;
 
 /** Holds the hypervisors of later rings. Without rings it holds none. */
 export function ringGate(rule: RingRule, world: RingWorld): Gate<{ readonly name: string }> {
@@ -71,13 +82,26 @@ export function ringGate(rule: RingRule, world: RingWorld): Gate<{ readonly name
     },
     take({ name }) {
       const rollout = findRollout(name);
-      if (rollout !== undefined) rollout.freePlaces -= 1;
+      if (rollout === undefined) return;
+      rollout.freePlaces -= 1;
+      rollout.size += 1;
+      rollout.guests.take(name);
     },
   };
 }
 
 function traceRollout(kernel: string, rings: readonly Ring[], world: RingWorld): Rollout {
-  let inNoRing = verifiedWith(kernel, world);
+  const verified = verifiedWith(kernel, world);
+  const hypervisors = verified.map(({ hypervisor }) => hypervisor);
+  const sources = world.sources.filter(({ name }) => pendingKernel(world.needs[name]) === kernel);
+  const machines = Object.fromEntries(hypervisors.map(({ name }) => [name, world.machines[name] ?? {}]));
+  const progress = {
+    kernel,
+    size: verified.length,
+    guests: new KernelGuests(world, hypervisors, sources),
+    isProven: isProven(kernel, machines, world.now),
+  };
+  let inNoRing = verified;
   const completed: (readonly Verified[])[] = [];
   for (const ring of rings) {
     const members = listMembers(ring, inNoRing);
@@ -87,11 +111,11 @@ function traceRollout(kernel: string, rings: readonly Ring[], world: RingWorld):
       (name) => isLast || findAbandonedReboot(world.records[name], world.needs[name]) === undefined,
     );
     const freePlaces = countFreePlaces(ring, kernel, { ...world, ready, members });
-    if (freePlaces > 0) return { kernel, completed, ring, freePlaces };
+    if (freePlaces > 0) return { ...progress, completed, ring, freePlaces };
     completed.push(members);
     inNoRing = inNoRing.filter((candidate) => !members.includes(candidate));
   }
-  return { kernel, completed, ring: undefined, freePlaces: 0 };
+  return { ...progress, completed, ring: undefined, freePlaces: 0 };
 }
 
 /**
@@ -141,28 +165,38 @@ function pendingKernel(need: RebootNeed | undefined): string | undefined {
 }
 
 function whyHeldByRing(
-  { kernel, completed, ring, freePlaces }: Rollout,
+  rollout: Rollout,
   { rings, ringDays }: RingRule,
   world: RingWorld & { readonly name: string },
 ): string | undefined {
+  const { kernel, completed, ring, freePlaces, guests } = rollout;
   const ringNumber = completed.length + 1;
   if (ring === undefined)
     return `it is not in any rollout ring of kernel ${kernel}; the last is ring ${rings.length}`;
-  for (const [index, members] of completed.entries()) {
+  for (const [index, members] of rollout.isProven ? [] : completed.entries()) {
     const fault = members
       .map((member) => whyUnhealthy(member, kernel, world))
       .find((why) => why !== undefined);
     if (fault !== undefined)
       return `ring ${ringNumber} of kernel ${kernel} is paused, because ${fault} (ring ${index + 1})`;
   }
-  const startsAtMs =
-    Math.max(0, ...completed.flat().map(({ record }) => Date.parse(record.at))) + ringDays * DAY_MS;
+  const expectsGuests = completed.flat().length >= LEAST_FOR_GUESTS;
+  const rebootTimes = completed.flat().map(({ record }) => Date.parse(record.at));
+  const startsAtMs = Math.max(expectsGuests ? (guests.since ?? 0) : 0, ...rebootTimes) + ringDays * DAY_MS;
   if (completed.length > 0 && world.now < startsAtMs) {
     const days = formatDuration(ringDays * DAY_MS);
     return `ring ${ringNumber} of kernel ${kernel} starts on ${formatDay(startsAtMs, world.zone)}, after ring ${ringNumber - 1} has run that kernel for ${ringDays === 1 ? '1 day' : days}`;
   }
-  if (freePlaces > 0 && belongsToRing(ring, world)) return undefined;
-  return `it is in a later rollout ring of kernel ${kernel}, and ring ${ringNumber} (${formatRing(ring)}) comes first`;
+  if (freePlaces <= 0 || !belongsToRing(ring, world))
+    return `it is in a later rollout ring of kernel ${kernel}, and ring ${ringNumber} (${formatRing(ring)}) comes first`;
+  // After rings that have stayed empty, one more hypervisor goes ahead to bring them guests.
+  if (expectsGuests && guests.areComing && ringDays > 0)
+    return `kernel ${kernel} has had no guests yet, so ring ${ringNumber} begins with one hypervisor that brings some`;
+  const isLastChance = expectsGuests || (freePlaces === 1 && rollout.size + 1 >= LEAST_FOR_GUESTS);
+  const mayChoose = ring === 'all' || 'hypervisors' in ring;
+  if (isLastChance && mayChoose && ringDays > 0 && guests.prefersAnotherTo(world.name))
+    return `kernel ${kernel} has had no guests yet, so a hypervisor whose servers can move to it goes first`;
+  return undefined;
 }
 
 function belongsToRing(ring: Ring, { fleet, name }: RingWorld & { readonly name: string }): boolean {
@@ -171,13 +205,19 @@ function belongsToRing(ring: Ring, { fleet, name }: RingWorld & { readonly name:
   return hypervisor?.aggregates.includes(ring.aggregate) === true;
 }
 
-/** Returns the first thing that has got worse since the hypervisor was verified. */
+/**
+ * Returns the first thing that has got worse since the hypervisor was verified. What an operator does with it does not
+ * count, and after a crash the breaker of the kernel decides.
+ */
 function whyUnhealthy(
   { hypervisor }: Verified,
   kernel: string,
-  { fleet, needs, lost }: RingWorld,
+  { fleet, needs, lost, machines, claims, now }: RingWorld,
 ): string | undefined {
   const { name, up, disabled } = hypervisor;
+  const isWithOperator =
+    currentClaim(claims, name, now) !== undefined || maintenanceOf(disabled ?? '') !== undefined;
+  if (isWithOperator || machines[name]?.boot?.crashes.length) return undefined;
   if (!up) return `the compute service of ${name} is down`;
   if (disabled !== undefined) return `${name} is ${describeCordon(disabled)}`;
   const need = needs[name];

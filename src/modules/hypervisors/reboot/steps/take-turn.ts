@@ -26,7 +26,9 @@ export async function takeTurn(
     await queueFor(ctx, guests);
     return undefined;
   }
-  const baseline = await tryStep(() => takeBaseline(ctx, `baseline for ${name}`));
+  // A person who starts a run may be repairing that very damage.
+  const includesDamage = ctx.trigger.kind !== 'run';
+  const baseline = await tryStep(() => takeBaseline(ctx, `baseline for ${name}`, { includesDamage }));
   if (!baseline.ok)
     return asReason('step-failed', joinClauses('nothing was started', messageOf(baseline.error)));
   await queueFor(ctx, guests);

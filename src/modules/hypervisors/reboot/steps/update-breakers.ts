@@ -2,6 +2,7 @@
 
 import { BREAKERS, whyBroken } from '../../../../core/breakers/breakers.ts';
 import type { Context } from '../../../../core/context.ts';
+import { readMachines } from '../../drain/harm/steps/watch-machine.ts';
 import { ALL_REBOOTS, type BreakerRule, openBreakers } from '../../state/reboot-breakers.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 
@@ -17,7 +18,8 @@ export async function updateBreakers(
   return ctx.step(key, { effect: 'idempotent', label: 'Update the breakers' }, async ({ table, now }) => {
     const rows = Object.fromEntries(await table(BREAKERS).all());
     const records = Object.fromEntries(await table(REBOOTS).all());
-    const open = { ...openBreakers(rows, records, { rule, now: now().getTime() }) };
+    const machines = await readMachines({ table });
+    const open = { ...openBreakers(rows, records, { rule, machines, now: now().getTime() }) };
     if (tonight !== undefined)
       open[ALL_REBOOTS] ??= { state: 'open', since: now().toISOString(), why: tonight };
     for (const [name, breaker] of Object.entries(open)) {

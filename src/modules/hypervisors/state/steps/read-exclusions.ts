@@ -5,6 +5,7 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { CLAIMS } from '../../tables/claims.ts';
 import { FUTILE_REBOOTS } from '../../tables/futile-reboots.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
+import { WATCHED_MACHINES } from '../../tables/watched-machines.ts';
 import type { Exclusions } from '../exclusions.ts';
 import { type BreakerRule, openBreakers } from '../reboot-breakers.ts';
 
@@ -18,6 +19,8 @@ export async function readExclusions(
   const rows = Object.fromEntries(await table(BREAKERS).all());
   const records = Object.fromEntries(await table(REBOOTS).all());
   const futileReboots = Object.fromEntries(await table(FUTILE_REBOOTS).all());
-  const breakers = rule === undefined ? rows : openBreakers(rows, records, { rule, now: now().getTime() });
-  return { now: now().getTime(), zone, claims, breakers, records, futileReboots };
+  const machines = Object.fromEntries(await table(WATCHED_MACHINES).all());
+  const breakers =
+    rule === undefined ? rows : openBreakers(rows, records, { rule, machines, now: now().getTime() });
+  return { now: now().getTime(), zone, claims, breakers, records, machines, futileReboots };
 }

@@ -113,7 +113,7 @@ it.each([
   ['an out-of-tree driver that the next kernel lacks', '(OE)', [RUNNING], 'unclear'],
   ['a proprietary driver that the next kernel lacks', '(POE)', [RUNNING], 'unclear'],
   ['an out-of-tree driver that both kernels have', '(OE)', [RUNNING, K], 'yes'],
-  ['a module of the kernel itself', '', [RUNNING], 'yes'],
+  ['a module of the kernel itself that the next kernel lacks', '', [RUNNING], 'unclear'],
   ['a live patch', '(OEK)', [RUNNING], 'yes'],
   ['a module that a container has loaded', '(OE)', [], 'yes'],
 ])('decides on the reboot of a host with %s', async (_, flags, kernels, need) => {
@@ -125,6 +125,30 @@ it.each([
 
   expect([found.need, found.why.includes('fast_nic')]).toEqual([need, need === 'unclear']);
 });
+
+it.each([
+  ['6.8.0-49-generic', '6.8.0-51-generic', 'modules.dep', 'yes'],
+  ['6.8.0-49-generic', '6.8.0-51-generic', 'modules.builtin', 'yes'],
+  ['6.8.0-49-generic', '6.8.0-51-generic', 'no file', 'unclear'],
+  ['6.8.0-49-generic', '6.11.0-17-generic', 'no file', 'yes'],
+  ['5.14.0-503.11.1.el9_5.x86_64', '5.14.0-503.14.1.el9_5.x86_64', 'no file', 'unclear'],
+])(
+  'decides on a reboot from %s into %s, which lists the network driver in %s',
+  async (running, next, file, need) => {
+    using other = new LaidOutHost(running);
+    other.install(running, next);
+    other.put('/proc/modules', 'igc 188416 0 - Live 0x0000000000000000\n');
+    other.put(
+      `/lib/modules/${running}/modules.dep`,
+      'kernel/drivers/net/igc.ko.zst: kernel/drivers/ptp.ko.zst\n',
+    );
+    if (file !== 'no file') other.put(`/lib/modules/${next}/${file}`, 'kernel/drivers/net/igc.ko\n');
+
+    const found = await other.need({ nextKernel: `echo ${next}`, bootFiles: true });
+
+    expect([found.need, found.why.includes('igc')]).toEqual([need, need === 'unclear']);
+  },
+);
 
 describe.each([
   { lister: 'lsinitramfs', exit: 2, complaint: 'cpio: premature end of archive' },

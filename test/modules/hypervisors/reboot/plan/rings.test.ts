@@ -3,10 +3,16 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toIso } from '../../../../../src/common/time/instant.ts';
 import { admit } from '../../../../../src/modules/hypervisors/reboot/plan/admission.ts';
-import { type Ring, ringGate } from '../../../../../src/modules/hypervisors/reboot/plan/rings.ts';
+import {
+  type Ring,
+  type RingWorld,
+  ringGate,
+} from '../../../../../src/modules/hypervisors/reboot/plan/rings.ts';
 import type { RebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import type { Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
+import { ANYWHERE } from '../../../../../src/modules/openstack/fleet/migration-compatibility.ts';
 import { hypervisor, needsNone, needsReboot, server } from '../../../../support/builders.ts';
+import { claimUntil, crashAt, hoursAgo, watched } from '../../support/watched-machines.ts';
 
 const K = '6.1.0-28';
 const DAY_MS = 86_400_000;
@@ -22,6 +28,7 @@ interface Case {
   readonly records?: Readonly<Record<string, Partial<RebootRecord>>>;
   readonly rings?: readonly Ring[];
   readonly runs?: Readonly<Record<string, string>>;
+  readonly more?: Partial<RingWorld>;
 }
 
 function record(daysAgo: number, more: Partial<RebootRecord> = {}): RebootRecord {
@@ -30,7 +37,15 @@ function record(daysAgo: number, more: Partial<RebootRecord> = {}): RebootRecord
 }
 
 /** Seven hypervisors, hv5 and hv6 in aggregate canary. Those not yet verified are ready to go. */
-function tonight({ verified = {}, is = {}, servers = [], records = {}, rings = RINGS, runs = {} }: Case) {
+function tonight({
+  verified = {},
+  is = {},
+  servers = [],
+  records = {},
+  rings = RINGS,
+  runs = {},
+  more,
+}: Case) {
   const hypervisors = NAMES.map((name) =>
     hypervisor(name, { aggregates: ['hv5', 'hv6'].includes(name) ? ['canary'] : [], ...is[name] }),
   );
@@ -45,8 +60,14 @@ function tonight({ verified = {}, is = {}, servers = [], records = {}, rings = R
     Object.entries(verified).map(([name, days]) => [name, record(days, records[name])]),
   );
   const fleet = { takenAt: toIso(NOW), hypervisors, servers, groups: [] };
+  const sources = ready
+    .filter((name) => servers.some((one) => one.hypervisor === name))
+    .map((name) => ({ name, keepsGuests: false }));
   const world = { fleet, needs, records: known, lost: ['moved'], ready, now: NOW, zone: 'UTC' };
-  const gate = ringGate({ rings, ringDays: 1 }, world);
+  const gate = ringGate(
+    { rings, ringDays: 1 },
+    { ...world, claims: {}, machines: {}, reach: ANYWHERE, sources, ...more },
+  );
   const { order, held } = admit(
     ready.map((name) => ({ name })),
     [gate],
@@ -181,5 +202,81 @@ describe('rollout rings', () => {
         if (Object.keys(verified).length < NAMES.length && most > 0) expect(go.length).toBeGreaterThan(0);
       }),
     );
+  });
+});
+
+describe('a first ring of two hypervisors', () => {
+  const rings: Ring[] = [{ hypervisors: 2 }, 'all'];
+  const on = (...names: string[]) => names.map((name) => server(`web-${name}`, name));
+  const DONE = { hv1: 2, hv2: 2 };
+  const REST = NAMES.slice(2);
+  const hv1 = (boot: Parameters<typeof watched>[0]) => ({ machines: { hv1: watched(boot) } });
+
+  it.for<[string, Case, string[]]>([
+    ['takes an empty hypervisor, and then one with servers', { servers: on('hv4', 'hv5') }, ['hv1', 'hv4']],
+    [
+      'takes servers that stay in their zone',
+      { servers: on('hv4', 'hv5'), is: { hv4: { zone: 'far' } } },
+      ['hv1', 'hv5'],
+    ],
+    [
+      'takes servers that can migrate to the first',
+      { servers: on('hv4', 'hv5'), is: { hv1: { version: 7 }, hv4: { version: 8 } } },
+      ['hv1', 'hv5'],
+    ],
+    [
+      'takes a hypervisor whose servers are restarted on it',
+      { is: { hv6: { zone: 'far' } }, more: { sources: [{ name: 'hv6', keepsGuests: true }] } },
+      ['hv1', 'hv6'],
+    ],
+    ['takes any two in an empty cloud', {}, ['hv1', 'hv2']],
+    [
+      'takes any second if the first has guests',
+      { verified: { hv1: 1 }, servers: on('hv1', 'hv4') },
+      ['hv2'],
+    ],
+    [
+      'is followed by the others a day after its first guest',
+      { verified: DONE, servers: on('hv1', 'hv4'), more: hv1({ guestsSince: hoursAgo(24) }) },
+      REST,
+    ],
+    [
+      'holds the others until its first guest is a day old',
+      { verified: DONE, servers: on('hv1', 'hv4'), more: hv1({ guestsSince: hoursAgo(23) }) },
+      [],
+    ],
+    [
+      'counts the day anew after a crash',
+      { verified: DONE, servers: on('hv1'), more: hv1({ guestsSince: hoursAgo(40), crashes: [crashAt(5)] }) },
+      [],
+    ],
+    [
+      'gets guests from one more hypervisor if it has stayed empty',
+      { verified: DONE, servers: on('hv4', 'hv5') },
+      ['hv4'],
+    ],
+    [
+      'does not count the dead guests of a crashed member',
+      {
+        verified: DONE,
+        servers: on('hv1', 'hv4'),
+        is: { hv1: { up: false } },
+        more: hv1({ crashes: [crashAt(30)] }),
+      },
+      ['hv4'],
+    ],
+    ['holds nothing in an empty cloud', { verified: DONE }, REST],
+    [
+      'holds nothing for a claimed member',
+      { verified: DONE, is: { hv1: { up: false } }, more: { claims: { hv1: claimUntil(-1) } } },
+      REST,
+    ],
+    [
+      'holds nothing for a member in maintenance',
+      { verified: DONE, is: { hv1: { disabled: 'nightshift r: maintenance: disk' } } },
+      REST,
+    ],
+  ])('%s', ([, given, go]) => {
+    expect(tonight({ rings, ...given }).go).toEqual(go);
   });
 });

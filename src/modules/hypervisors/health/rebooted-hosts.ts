@@ -1,0 +1,44 @@
+/** How the health check treats the services of machines that Nightshift has rebooted, or that an operator has claimed. */
+import { mayBeSameHost } from '../../../common/names.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { isProven, isWatched } from '../state/crashes.ts';
+import { type Claims, currentClaim, isOver } from '../tables/claims.ts';
+import type { WatchedMachines } from '../tables/watched-machines.ts';
+import { type Baseline, parseService } from './health-check.ts';
+
+interface Machines {
+  readonly machines: WatchedMachines;
+  readonly claims: Claims;
+  readonly now: EpochMs;
+}
+
+/**
+ * A service that came back after a reboot into an unproven kernel, and has failed since, may be that kernel's damage. It
+ * must fail the health check in every later night too. After a crash, the breaker of the kernel decides instead.
+ */
+export function withoutDamage(baseline: Baseline, { machines, claims, now }: Machines): Baseline {
+  const isDamage = (service: string): boolean => {
+    const { binary, host } = parseService(service);
+    return Object.entries(machines).some(
+      ([name, { boot }]) =>
+        isWatched(boot, now) &&
+        boot.bootId !== undefined &&
+        boot.services.includes(binary) &&
+        mayBeSameHost(name, host) &&
+        currentClaim(claims, name, now) === undefined &&
+        !isProven(boot.kernel, machines, now),
+    );
+  };
+  const damage = baseline.downServices.filter(isDamage);
+  if (damage.length === 0) return baseline;
+  return { ...baseline, downServices: baseline.downServices.filter((one) => !damage.includes(one)), damage };
+}
+
+/** The hosts whose failure stops nothing: those that are claimed, or are down after a crash that the kernel has survived. */
+export function listExcusedHosts({ machines, claims, now }: Machines): string[] {
+  const claimed = Object.entries(claims).filter(([, claim]) => !isOver(claim, now));
+  const crashed = Object.entries(machines).filter(
+    ([, { boot }]) => boot?.bootId === undefined && boot?.crashes.at(-1)?.isBlamed === false,
+  );
+  return [...claimed, ...crashed].map(([name]) => name);
+}

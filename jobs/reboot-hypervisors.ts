@@ -64,7 +64,9 @@ export default defineJob({
     const announced = await mailPlan(ctx, plan, mayBegin);
     if (!mayBegin) {
       await forecastAfterRun(ctx);
-      return reportDeadlinesOnly(ctx);
+      return reportDeadlinesOnly(ctx, {
+        headline: "Nothing was rebooted, because the customers' notice period has not ended.",
+      });
     }
     const campaign = await reviewNight(ctx, await runCampaign(ctx, plan, announced));
     const forecast = await forecastAfterRun(ctx, campaign);

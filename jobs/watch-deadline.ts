@@ -1,13 +1,18 @@
-/** Reports daily whether the reboot campaign will meet a deadline. Started by a campaign for `by`, or manually. */
+/**
+ * Reports whether the reboot campaign will meet its deadlines. With `by` or `fix`, it reports on that one every day.
+ * Without them, it checks all deadlines once. The daemon starts it that way while no campaign can do so.
+ */
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
+import { checkDeadlines } from '../src/modules/hypervisors/forecast/steps/check-deadlines.ts';
 import { watchDeadline } from '../src/modules/hypervisors/forecast/steps/watch-deadline.ts';
+import { reportDeadlinesOnly } from '../src/modules/hypervisors/history/steps/report-deadlines.ts';
 import { campaignSettings } from '../src/modules/hypervisors/options/campaign-options.ts';
 import { DeadlineOption } from '../src/modules/hypervisors/options/deadline-option.ts';
 
 export default defineJob({
-  summary: 'Report daily whether all hypervisors will be rebooted by a deadline',
-  version: 2,
+  summary: 'Report whether all hypervisors will be rebooted by their deadlines',
+  version: 3,
   options: z
     .strictObject({
       by: DeadlineOption.optional(),
@@ -18,9 +23,14 @@ export default defineJob({
         .describe('The name of an entry of `fixes` to report on, in place of the option by'),
       hosts: campaignSettings.hosts,
     })
-    .refine(({ by, fix }) => (by === undefined) !== (fix === undefined), {
+    .refine(({ by, fix }) => by === undefined || fix === undefined, {
       path: ['by'],
-      error: 'is required, unless the option fix is given instead',
+      error: 'cannot be combined with the option fix',
     }),
-  run: watchDeadline,
+
+  async run(ctx) {
+    if (ctx.options.by !== undefined || ctx.options.fix !== undefined) return watchDeadline(ctx);
+    const summary = await checkDeadlines(ctx);
+    if (ctx.acting) await reportDeadlinesOnly(ctx, summary);
+  },
 });

@@ -2,7 +2,9 @@
 
 import type { z } from 'zod';
 import type { Armed } from '../common/dry-run.ts';
+import type { EpochMs } from '../common/time/instant.ts';
 import type { SiteWindow } from '../common/time/window.ts';
+import type { JobConfig } from './config/schemas/jobs.ts';
 import type { EngineContext, Job, Json, StepScope } from './engine/job.ts';
 import type { Host, HostAccess } from './hosts/host.ts';
 import type { InventoryHost } from './hosts/host-inventory.ts';
@@ -62,8 +64,12 @@ export interface Clients {
 
 export interface JobSchedule extends Pick<Clients, 'armed' | 'window'> {
   readonly cron?: string;
-  /** Its starts from now on, in ms since 1970, except those during a pause. Absent if it has no schedule. */
-  readonly startsWithin?: (ms: number, scope: StepScope) => Promise<number[]>;
+  /** The time zone of `cron`. */
+  readonly zone?: string;
+  /** Further schedules, whose runs have options of their own. */
+  readonly schedules?: JobConfig['schedules'];
+  /** Its starts from now on, except those during a pause. Absent if it has no schedule. */
+  readonly startsWithin?: (ms: number, scope: StepScope) => Promise<EpochMs[]>;
 }
 
 /**

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { type Mode, ModeSchema } from '../engine/runs/records.ts';
 import { defineRedisAction, OptionalWhy, type RedisAction } from './action.ts';
 import { formatMode } from './describe-runs.ts';
+import { describeEndangered } from './endangered.ts';
 import { formatReception } from './format-reception.ts';
 
 export const FREEZE = modeAction(
@@ -47,6 +48,7 @@ function modeAction(
     },
     description: `${description} Applies to all runs of this installation.`,
     print: (current, { zone }) => [formatMode(current, zone)],
+    warn: async (_, context) => (mode === '' ? undefined : describeEndangered({ kind: 'freeze' }, context)),
     async confirm(current, { engine }) {
       const daemons = await engine.control.reception();
       return { lines: formatReception(daemons, engine), json: { ...current, daemons } };

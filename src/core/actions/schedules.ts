@@ -15,6 +15,7 @@ import type { RunControl } from '../engine/runs/run-control.ts';
 import { PAUSED_SCHEDULES, PauseSchema, type SchedulePause } from '../engine/schedule-pauses.ts';
 import type { Sheet } from '../reports/sheet.ts';
 import { defineAction, integerUpTo, OptionalWhy, parseUntil, ReasonBody, timeField } from './action.ts';
+import { describeEndangered } from './endangered.ts';
 import { findJob } from './find-job.ts';
 import { NO_DAEMON, unlessDaemonLives } from './no-daemon.ts';
 import { parseCount } from './parse-value.ts';
@@ -127,6 +128,7 @@ export const PAUSE_SCHEDULE = defineAction({
     'Pauses the schedule of a job. Runs in progress continue, and the job can still be started by hand. ' +
     'Runs that are due during the pause are skipped and are not started later.',
   print: (pause, { zone }) => [formatPause(pause, zone)],
+  warn: ({ job }, context) => describeEndangered({ kind: 'pause', job }, context),
 });
 
 export const UNPAUSE_SCHEDULE = defineAction({

@@ -33,6 +33,7 @@ import { type CallScript, scriptsOn } from './redis/scripts.ts';
 import type { Registry } from './registry.ts';
 import { type NewRun, RunFactory } from './runs/create-run.ts';
 import type { IdempotentRequest } from './runs/idempotency-key.ts';
+import { readActivity } from './runs/read-activity.ts';
 import { RunControl } from './runs/run-control.ts';
 import { RunLogs } from './runs/run-log.ts';
 import { isOver, Runs } from './runs/runs.ts';
@@ -218,6 +219,7 @@ export class Engine<Clients extends object = object> {
       mostLosses: options.mostLosses ?? 3,
       makeChild: (child) => this.#runFactory.child(child),
       endOf: (run) => this.#endOf(run),
+      activityOf: (job) => readActivity(this, job, this.clock.now()),
       answerTo: (run, key) => this.control.answerTo(run, key),
     });
     this.#runQueue = new RunQueue({

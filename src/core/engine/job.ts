@@ -13,6 +13,7 @@ import type { Report, ReportItem } from '../reports/report.ts';
 import type { Timers } from './clock.ts';
 import type { JournalEntry, StepDisplay } from './execution/journal.ts';
 import type { Compute } from './execution/worker-thread.ts';
+import type { JobActivity } from './job-activity.ts';
 import type { Answered, Effect, Json, LastOutput, Note, RunningCommand, Trigger } from './runs/records.ts';
 import type { PlainTableName, TableName } from './table-name.ts';
 
@@ -302,6 +303,8 @@ export interface StepScope {
   readonly answer: (key: string, run?: string) => Promise<Answered | undefined>;
   /** Whether that run has ended, in any state; false if the run is not known (any more). */
   readonly hasEnded: (run: string) => Promise<boolean>;
+  /** Whether a job is making changes right now, and what keeps it from doing so. */
+  readonly activityOf: (job: string) => Promise<JobActivity>;
   /** Makes the run that started this one check again what it is waiting for, so that it need not poll. */
   readonly signalParent: () => Promise<void>;
   /** Queues a mail that is sent once the end of the step is journalled, and not before. */

@@ -29,7 +29,7 @@ import { handbackDir, handbackIn } from './handback.ts';
 import { JobSecrets } from './job-secrets.ts';
 import type { ClientContext, RunIdentity } from './module-clients.ts';
 import { textRedactor } from './redact.ts';
-import { scheduledStarts } from './scheduled-starts.ts';
+import { jobSchedule } from './scheduled-starts.ts';
 import { withCurrentSecrets } from './with-current-secrets.ts';
 
 export interface OpenedClients {
@@ -106,11 +106,7 @@ export async function openClients(
       armed: config.jobs[job]?.armed ?? false,
       zone: config.timezone,
       ...windowOf(config, job),
-      scheduleOf: (name) => ({
-        armed: config.jobs[name]?.armed ?? false,
-        ...windowOf(config, name),
-        ...scheduledStarts(name, config.jobs[name]?.schedule, config.jobs[name]?.timezone ?? config.timezone),
-      }),
+      scheduleOf: (name) => jobSchedule(config, name),
       optionsOf: (name) => config.jobs[name]?.options ?? {},
       handback: handbackIn(handbackDir(config.stateDir), id),
     }),
@@ -121,10 +117,9 @@ export async function openClients(
   };
 }
 
-function windowOf({ jobs, windows, timezone }: Config, job: string): Pick<Clients, 'window'> {
-  const name = jobs[job]?.window;
-  const times = name === undefined ? undefined : windows[name];
-  return name === undefined || times === undefined ? {} : { window: { name, times, zone: timezone } };
+function windowOf(config: Config, job: string): Pick<Clients, 'window'> {
+  const { window } = jobSchedule(config, job);
+  return window === undefined ? {} : { window };
 }
 
 async function openHosts({ ssh }: Config) {

@@ -28,6 +28,7 @@ export default defineModule({
   commands: () => import('./commands/index.ts'),
   forms: () => import('./pages/hypervisor-forms.ts'),
   explain: () => import('./actions/explain.ts'),
+  endangered: () => import('./actions/endangered.ts'),
   subjects: () => import('./actions/subjects.ts'),
   runNames: () => import('./actions/run-names.ts'),
   stepLabels: () => import('./history/step-labels.ts'),

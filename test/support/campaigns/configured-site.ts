@@ -1,14 +1,16 @@
 /** A simulated site whose jobs and views both follow one configuration file, which a test can edit. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import returnReserved from '../../../jobs/return-reserved.ts';
 import watchDeadline from '../../../jobs/watch-deadline.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { actionContext } from '../../../src/core/actions/action.ts';
 import { readConfig } from '../../../src/core/config/read-config.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
+import type { BackgroundContext } from '../../../src/core/installation/background-work.ts';
 import { openClients } from '../../../src/core/installation/clients.ts';
 import { readView } from '../../../src/modules/hypervisors/actions/read-view.ts';
-import { CAMPAIGN_JOB } from '../../../src/modules/hypervisors/names/jobs.ts';
+import { CAMPAIGN_JOB, WATCH_JOB } from '../../../src/modules/hypervisors/names/jobs.ts';
 import { openFleetSimulator } from '../../../src/simulation/cloud/simulator.ts';
 import { openEnvironment } from '../../../src/simulation/rehearse/environment.ts';
 import { openTestBed } from '../engine.ts';
@@ -25,13 +27,17 @@ export interface Edit {
   readonly options?: Settings;
 }
 
-const JOBS = { ...REBOOT_JOBS, 'watch-deadline': watchDeadline };
+const JOBS = { ...REBOOT_JOBS, 'watch-deadline': watchDeadline, 'return-reserved': returnReserved };
 const EVENING_MS = 22.5 * HOUR_MS;
 
 export type ConfiguredSite = Awaited<ReturnType<typeof openConfiguredSite>>;
 
 /** It starts at noon on Monday 11 January 2027, with hypervisors that are up to date. */
-export async function openConfiguredSite(first: Edit, fleet = smallFleet({ hypervisors: 3, each: 1 })) {
+export async function openConfiguredSite(
+  first: Edit,
+  fleet = smallFleet({ hypervisors: 3, each: 1 }),
+  { followsSchedule = false } = {},
+) {
   const testBed = await openTestBed();
   const { stateDir } = testBed;
   const simulator = openFleetSimulator(fleet, { seed: 1, at: FIRST_DAY });
@@ -57,14 +63,48 @@ export async function openConfiguredSite(first: Edit, fleet = smallFleet({ hyper
     redis: testBed.redis,
     prefix: '{site}',
     stateDir,
-    more() {
-      const { letter, armed, window, zone, fixes, patchWithin, concurrency, optionsOf, scheduleOf } =
-        loaded.clients.forRun({
-          id: '',
-          job: CAMPAIGN_JOB,
-          acting: false,
-        });
-      return { letter, armed, window, zone, fixes, patchWithin, concurrency, optionsOf, scheduleOf };
+    schedules: followsSchedule
+      ? [
+          {
+            job: CAMPAIGN_JOB,
+            cron: job.schedule,
+            zone: 'UTC',
+            overlap: 'skip',
+            catchUp: 'none',
+            options,
+            acting: true,
+          },
+        ]
+      : [],
+    more(name) {
+      const {
+        letter,
+        armed,
+        window,
+        zone,
+        fixes,
+        patchWithin,
+        concurrency,
+        optionsOf,
+        scheduleOf,
+        operators,
+      } = loaded.clients.forRun({
+        id: '',
+        job: name === WATCH_JOB ? name : CAMPAIGN_JOB,
+        acting: false,
+      });
+      return {
+        letter,
+        armed,
+        window,
+        zone,
+        fixes,
+        patchWithin,
+        concurrency,
+        optionsOf,
+        scheduleOf,
+        operators,
+      };
     },
   });
   const { engine } = environment;
@@ -89,6 +129,14 @@ export async function openConfiguredSite(first: Edit, fleet = smallFleet({ hyper
     world,
     hosts,
     engine,
+    faults: simulator.faults,
+    /** What the daemon gives to its periodic tasks. */
+    background: (): BackgroundContext => ({
+      config: loaded.config,
+      log: console,
+      clientsOf: (name) => loaded.clients.forRun({ id: '', job: name, acting: false }),
+      engine: () => engine,
+    }),
     pass,
     play,
     context,

@@ -46,9 +46,10 @@ export function jobsSchema({
   });
 }
 
-function jobSchema(options: z.ZodType, windows: readonly string[]) {
+/** Without `windows`, any name of a window is accepted. */
+export function jobSchema(options: z.ZodType, windows?: readonly string[]) {
   const windowFault = (name: string) =>
-    windows.includes(name) ? undefined : didYouMeanMessage('window', name, windows);
+    windows === undefined || windows.includes(name) ? undefined : didYouMeanMessage('window', name, windows);
   return z
     .strictObject({
       armed: Armed.default(false).describe(

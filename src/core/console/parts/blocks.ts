@@ -163,7 +163,7 @@ export function countBadges(badges: readonly Badge[]): BadgeCount[] {
 }
 
 /** A bar with its legend. Drawn in SVG, because the security policy forbids style attributes. */
-export function shareBar(parts: readonly BadgeCount[]): Html {
+export function shareBar(parts: readonly BadgeCount[], inLegend = parts): Html {
   const shown = parts.filter(({ count }) => count > 0);
   const sum = (some: readonly BadgeCount[]): number => some.reduce((total, { count }) => total + count, 0);
   const percent = (count: number): string => `${((100 * count) / sum(shown)).toFixed(2)}%`;
@@ -171,5 +171,5 @@ export function shareBar(parts: readonly BadgeCount[]): Html {
     ({ tone, count }, i) =>
       html`<rect class="${tone}" x="${percent(sum(shown.slice(0, i)))}" width="${percent(count)}" height="100%"/>`,
   )}</svg>
-  <ul class="legend">${shown.map(({ tone, word, count }) => html`<li>${icon(tone)} <b>${count}</b> ${word}</li>`)}</ul>`;
+  <ul class="legend">${shown.filter((part) => inLegend.includes(part)).map(({ tone, word, count }) => html`<li>${icon(tone)} <b>${count}</b> ${word}</li>`)}</ul>`;
 }

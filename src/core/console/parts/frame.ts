@@ -46,7 +46,7 @@ export function moreSections({ modules }: Visit): Section[] {
 export function frame(visit: Visit, content: HtmlContent, outcome: FormOutcome | undefined): Html {
   const { config, now, zone, overview } = visit;
   const subtitle = visit.modules.map((module) => module.subtitle?.(config)).find(Boolean);
-  const current = `/${visit.path.split('/')[1]}`;
+  const current = currentSection(visit);
   const currentTab = moreSections(visit).some(([path]) => path === current) ? '/more' : current;
   const undo = outcome?.undo && instantButton(visit, { ...outcome.undo, label: 'Undo' });
   return html`<a class="skip" href="#main">Skip to the content</a>
@@ -72,6 +72,13 @@ export function frame(visit: Visit, content: HtmlContent, outcome: FormOutcome |
       <div id="content" class="col" data-live data-needs="${overview.needs.length}">${notices(visit)}${content}</div>
     </main>
     <nav class="tabs" id="tabs" data-live aria-label="Main pages">${navigation(visit, [...mainSections(visit), ['/more', 'More', 'dots']], currentTab)}</nav>`;
+}
+
+/** The most specific entry of the navigation that the page belongs to. */
+function currentSection(visit: Visit): string {
+  const paths = [...mainSections(visit), ...moreSections(visit)].map(([path]) => path);
+  const containing = paths.filter((path) => `${visit.path}/`.startsWith(`${path}/`));
+  return containing.toSorted((a, b) => b.length - a.length)[0] ?? `/${visit.path.split('/')[1]}`;
 }
 
 export function bareFrame(content: HtmlContent): Html {

@@ -44,6 +44,7 @@ export interface StepDependencies {
   readonly answerTo: (key: string, run?: string) => Promise<Answered | undefined>;
   /** How a run ended; undefined if it has not. */
   readonly endOf: (run: string) => Promise<ChildEnd | undefined>;
+  readonly activityOf: StepScope['activityOf'];
 }
 
 export interface AttemptScope extends StepScope {
@@ -92,6 +93,7 @@ export function scopeOf(
     table: (name: string) => tableIn(redis, prefix, name, writes),
     answer: (question, run) => deps.answerTo(question, run),
     signalParent: async () => void (await deps.call('signal-parent', {})),
+    activityOf: deps.activityOf,
     hasEnded: async (run) => (await deps.endOf(run)) !== undefined,
     mail: (name, mail) =>
       void mails.push(

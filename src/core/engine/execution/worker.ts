@@ -12,6 +12,7 @@ import type { Clock } from '../clock.ts';
 import { type Continuation, continuationOf, type Revive } from '../definition.ts';
 import { FenceLost, RedisDistrusted } from '../errors.ts';
 import type { Answered, ChildEnd, Log, Mail, Question } from '../job.ts';
+import type { JobActivity } from '../job-activity.ts';
 import type { CallScript, ScriptResult } from '../redis/scripts.ts';
 import type { Registry } from '../registry.ts';
 import type { RunLog, RunLogs } from '../runs/run-log.ts';
@@ -56,6 +57,7 @@ export interface WorkerOptions<Clients extends object> {
   readonly mostLosses: number;
   readonly makeChild: (child: ChildRun) => Promise<void>;
   readonly endOf: (run: string) => Promise<ChildEnd | undefined>;
+  readonly activityOf: (job: string) => Promise<JobActivity>;
   readonly answerTo: (run: string, key: string) => Promise<Answered | undefined>;
 }
 
@@ -328,7 +330,7 @@ export class Worker<Clients extends object> {
     { tenure, runLog }: Pick<LoadedRun<Clients>, 'tenure' | 'runLog'>,
   ): ExecutionDependencies {
     const { call, redis, prefix, mailHost, logs, clock, makeChild, endOf, redact } = this.#options;
-    const { askOperators, answerTo, askApproval } = this.#options;
+    const { askOperators, answerTo, askApproval, activityOf } = this.#options;
     return {
       decline: (why) => this.#decline({ id: run.id, fence: tenure.fence }, { why, patient: false }),
       alertOnSuccess: this.#options.alertsOnSuccess(run.job),
@@ -357,6 +359,7 @@ export class Worker<Clients extends object> {
       clock,
       makeChild,
       endOf,
+      activityOf,
       answerTo: (key, of = run.id) => answerTo(of, key),
       askOperators: (step, evidence) => askOperators(run.id, step, evidence),
       askApproval: (key, question) => askApproval(run.id, key, question),

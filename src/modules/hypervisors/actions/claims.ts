@@ -19,6 +19,7 @@ import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
 import { CLAIMS, type Claim, ClaimSchema, idleClaims, isOver } from '../tables/claims.ts';
+import nameEndangeredDeadline from './endangered.ts';
 
 export interface ClaimRequest {
   readonly hypervisor: string;
@@ -52,8 +53,10 @@ export const CLAIM_HYPERVISOR = defineAction({
   print: ({ hypervisor, by, until, reason }, { zone }) => [
     `${quoteReason(`${hypervisor} is claimed by ${by} until ${formatInstant(new Date(until), zone)}`, reason)}. Jobs will skip it until then.`,
   ],
-  // Without this, a mistyped name would go unnoticed until the reboot.
-  warn: whyUnmatched,
+  // Without the first check, a mistyped name would go unnoticed until the reboot.
+  warn: async (made, context) =>
+    (await whyUnmatched(made, context)) ??
+    nameEndangeredDeadline({ kind: 'claim', key: made.hypervisor }, context),
 });
 
 export const UNCLAIM_HYPERVISOR = defineAction({

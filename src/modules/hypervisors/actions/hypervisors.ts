@@ -37,7 +37,11 @@ export const LIST_HYPERVISORS = defineRedisAction({
   result: z.array(HypervisorStatusSchema),
   async run({ state, zone }, context) {
     const site = parseSite(context.config, context.zone);
-    const { hypervisors } = await readFleetView(engineSource(context.engine), site, context.now.getTime());
+    const { hypervisors } = await readFleetView(
+      engineSource(context.engine, context.now),
+      site,
+      context.now.getTime(),
+    );
     return hypervisors.filter(
       (hypervisor) =>
         (state === undefined || hypervisor.state === state || hypervisor.label === state) &&
@@ -94,5 +98,5 @@ export async function listHypervisors(
   now: Date,
   source: SiteSource = {},
 ): Promise<readonly HypervisorStatus[]> {
-  return (await readFleetView(engineSource(engine), readSite(source), now.getTime())).hypervisors;
+  return (await readFleetView(engineSource(engine, now), readSite(source), now.getTime())).hypervisors;
 }

@@ -22,6 +22,7 @@ import {
   tallyNight,
   WHY_CLEARED,
 } from './night-tally.ts';
+import { summarizeByCause } from './obstacle-summary.ts';
 import { countStates, type StateCount } from './report-parts.ts';
 import {
   campaignSection,
@@ -105,7 +106,11 @@ export function describeNight(night: CampaignResult): StructuredReport {
   const { unreached, byOthers } = tally;
   const isUnderWay = stopped === undefined && unreached.length > 0;
   // The first section has the hypervisors that failed on earlier nights. They join tonight's failures.
-  const [earlierFailures, ...obstacleSections] = obstructedSections(tally.obstructed, at.getTime());
+  const [earlierFailures, ...obstacleSections] = obstructedSections(
+    tally.obstructed,
+    at.getTime(),
+    (groups) => summarizeByCause(groups, at.getTime(), night.zone),
+  );
   const disabled = newlyDisabled(night);
   const harmAfter = ({ name }: RebootOutcome): string | undefined => {
     if (night.servers?.crashes?.some((crash) => crash.name === name)) return 'it crashed';

@@ -5,6 +5,7 @@ import { mayDrain } from '../../openstack/clients/may-drain.ts';
 import { harmWatch } from '../drain/harm/clients/watch-between-runs.ts';
 import { ROLL_JOB } from '../names/jobs.ts';
 import { orphanWatch } from '../orphans/clients/compare-with-nova.ts';
+import { deadlineWatch } from './watch-deadlines.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
 
 export default function startWatching(installation: BackgroundContext): BackgroundWork {
@@ -12,7 +13,9 @@ export default function startWatching(installation: BackgroundContext): Backgrou
   // An installation that drains nothing may have no cloud at all.
   const mayReboot = mayDrain(config) || (!config.dryRun && Boolean(config.jobs[ROLL_JOB]?.armed));
   const periodicTasks = [
-    ...(mayDrain(config) ? [orphanWatch(installation), ownerWatch(installation)] : []),
+    ...(mayDrain(config)
+      ? [orphanWatch(installation), ownerWatch(installation), deadlineWatch(installation)]
+      : []),
     ...(mayReboot ? [harmWatch(installation)] : []),
   ];
   return { periodicTasks, end: async () => {} };

@@ -1,5 +1,6 @@
 /** The work left for a campaign: hypervisors that it will reboot by itself, and those that need somebody to act. */
 
+import { byName } from '../../../common/names.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
@@ -162,6 +163,21 @@ function earliestInterruption(input: RebootPlanInput, server: Server, nextRun: n
       ? Infinity
       : endOfNotice(sentNotice.delivery, notice.noticeHours, exclusions.now);
   return Number.isFinite(end) ? end : nextRun + notice.noticeHours * HOUR_MS;
+}
+
+/** The names of the servers that the planned reboots interrupt, by hypervisor. Hypervisors without any are left out. */
+export function listRestarts(
+  { fleet, policy }: RebootPlanInput,
+  { queue }: Backlog,
+): Record<string, string[]> {
+  const lastResorts = new Set(queue.flatMap(({ restarts = [] }) => restarts.map(({ id }) => id)));
+  const interrupted = fleet.servers.filter(
+    (server) => lastResorts.has(server.id) || ['stop', 'cold'].includes(decideDrain(server, policy).does),
+  );
+  const byHypervisor = Map.groupBy(interrupted, ({ hypervisor }) => hypervisor);
+  return Object.fromEntries(
+    Array.from(byHypervisor, ([host, servers]) => [host, servers.map(({ name }) => name).toSorted(byName)]),
+  );
 }
 
 /** Returns the servers that cannot leave blocked hypervisors, and the planner's input if their owners shut them down. */

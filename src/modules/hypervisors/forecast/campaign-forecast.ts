@@ -11,6 +11,7 @@ import type { Advice } from '../tables/forecasts.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import {
   type Backlog,
+  listRestarts,
   planBacklog,
   settledFleet,
   withOwnersHelp,
@@ -56,6 +57,8 @@ export interface CampaignForecast extends Projection {
   /** When the campaign ends if drains are slow and some fail. Absent until a reboot has been measured. */
   readonly latest?: EpochMs;
   readonly waits: WaitOutlook;
+  /** The names of the servers that are shut down or migrated cold, for each hypervisor that has any. */
+  readonly restarts: Readonly<Record<string, readonly string[]>>;
   /** Whether a hypervisor is rebooted only in the last run before its due date. */
   readonly isTight?: boolean;
   /** The servers whose owners can unblock a hypervisor, and the outcome if they do so before the next run. */
@@ -81,7 +84,8 @@ export function forecastCampaign(input: ForecastInput): CampaignForecast {
   const expected = campaign.project([], 'usual');
   const slowEnds = pace.reboots === 0 ? [] : campaign.project([], 'slow').ends;
   const latest = latestFinish(slowEnds, { starts: scenario.starts, records: question.exclusions.records });
-  const forecast = { ...expected, pace, latest, waits: estimateWaits(question, backlog.waiting) };
+  const waits = estimateWaits(question, backlog.waiting);
+  const forecast = { ...expected, pace, latest, waits, restarts: listRestarts(question, backlog) };
   if (Object.keys(due).length === 0) return forecast;
 
   // Advice on the deadlines assumes that owners shut down the servers that cannot be moved.

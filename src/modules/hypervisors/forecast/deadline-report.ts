@@ -83,6 +83,7 @@ export function describeCampaignForecast(
     ...summarizeForecast({ at: now, prospects, due, latest }, { now, zone }),
     dates,
     firstRun: forecast.firstRun,
+    restarts: forecast.restarts,
     advice: forecast.suggestion?.settings,
     outOfReach: outOfReach.length === 0 ? undefined : outOfReach,
     sections,

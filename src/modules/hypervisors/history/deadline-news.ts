@@ -13,6 +13,7 @@ import {
   judgeDeadline,
   judgeNextDeadline,
 } from '../state/deadline-outlook.ts';
+import { groupByHoldUp } from '../state/describe-hold-ups.ts';
 import { evidenceFiles } from '../state/fixes/evidence-files.ts';
 import { type FixStatus, isMet } from '../state/fixes/fix-evidence.ts';
 import { countProtected, fixPath, fixSection, summarizeFix } from '../state/fixes/fix-report.ts';
@@ -21,12 +22,15 @@ import { adviceSections } from '../state/present-forecast.ts';
 import { ruleItems, SHOW_RULE, summarizeRule } from '../state/rule/rule-report.ts';
 import type { RuleStatus } from '../state/rule/rule-status.ts';
 import type { DeadlineReport } from '../tables/deadlines.ts';
+import { olderKernelSection } from './older-kernels.ts';
 import { whyMailIsDue } from './reminders.ts';
 
 export type DeadlineNews = {
   /** The candidates for the mail's subject, the earliest deadline first. There are none if nothing is new or due. */
   readonly subjects: readonly string[];
   readonly sections: readonly ReportSection[];
+  /** Absent in the journals of earlier releases. */
+  readonly olderKernels?: ReportSection;
   /** The evidence for the fixes that have just been met. */
   readonly attachments: NonNullable<Mail['attachments']>;
   /** The situation of each deadline. It is stored, so that the next night can tell what has changed. */
@@ -57,11 +61,7 @@ export function findDeadlineNews(
   reported: ReadonlyMap<string, DeadlineReport>,
   night: string,
 ): DeadlineNews {
-  const topics = [
-    ...(view.rule ? [ruleTopic(view.rule, view)] : []),
-    ...view.fixes.map((fix) => fixTopic(fix, view, reported.get(fix.id))),
-    ...view.watched.filter(({ due }) => due?.length !== 0).map((deadline) => rebootsTopic(deadline, view)),
-  ];
+  const topics = listTopics(view, reported);
   const newsworthy = topics.filter(({ id, situation, isFinished }) => {
     const lastReport = reported.get(id);
     if (lastReport?.situation !== situation) return true;
@@ -75,9 +75,25 @@ export function findDeadlineNews(
   return {
     subjects: earliestFirst.flatMap(({ subject }) => subject ?? []),
     sections: [...shown.map(({ section }) => section), ...adviceSections(view.due, view)],
+    olderKernels: olderKernelSection(view.hypervisors),
     attachments: newsworthy.flatMap(({ attachments = [] }) => attachments),
     situations: Object.fromEntries(topics.map(({ id, situation }) => [id, situation])),
   };
+}
+
+/** Whether a deadline is at risk in a way of which no mail has told. */
+export function hasNewRisk(view: FleetView, reported: ReadonlyMap<string, DeadlineReport>): boolean {
+  return listTopics(view, reported).some(
+    ({ id, situation, deadline }) => deadline !== undefined && reported.get(id)?.situation !== situation,
+  );
+}
+
+function listTopics(view: FleetView, reported: ReadonlyMap<string, DeadlineReport>): Topic[] {
+  return [
+    ...(view.rule ? [ruleTopic(view.rule, view)] : []),
+    ...view.fixes.map((fix) => fixTopic(fix, view, reported.get(fix.id))),
+    ...view.watched.filter(({ due }) => due?.length !== 0).map((deadline) => rebootsTopic(deadline, view)),
+  ];
 }
 
 /** Returns the situation that is stored once every machine has the fix with this key. */
@@ -138,7 +154,11 @@ function rebootsTopic({ at, open }: FleetView['watched'][number], view: FleetVie
 }
 
 function ruleTopic(rule: RuleStatus, view: FleetView): Topic {
-  const stuck = new Set(rule.due.filter(({ prospect }) => prospect === 'stuck').map(({ name }) => name));
+  const stuck = new Set(
+    rule.due
+      .filter(({ prospect, holdUp }) => prospect === 'stuck' && holdUp === undefined)
+      .map(({ name }) => name),
+  );
   // The report of the night names the hypervisors that have obstacles.
   const unexplained = rule.machines.filter(
     ({ name, state, obstacles }) => obstacles.length === 0 && (stuck.has(name) || state === 'unknown'),
@@ -163,15 +183,24 @@ function assessRisk(subjectStart: string, due: readonly DueMachine[], { now, zon
   if (outlook === undefined || outlook.atRisk.length === 0) return { situation: 'fine' };
   // A deadline that has passed or is blocked must not hide that a later one will be missed, too.
   const next = judgeNextDeadline(due, { now, zone });
-  const risks = next?.kind === 'late' ? [outlook, next] : [outlook];
+  const isNextAtRisk = next?.kind === 'late' || next?.atRisk.some(({ holdUp }) => holdUp !== undefined);
+  const risks = next !== undefined && isNextAtRisk ? [outlook, next] : [outlook];
+  // A new hold-up has a new cure.
+  const holdUps = new Set(groupByHoldUp(due).map(({ holdUp }) => holdUp.kind));
   return {
-    situation: risks.map(({ kind, deadline }) => `${kind} ${localDay(deadline, zone)}`).join(', '),
-    subject: `${subjectStart} ${risks.map((risk) => describeRisk(risk, { now, zone })).join(', and ')}`,
+    situation: [...risks.map(({ kind, deadline }) => `${kind} ${localDay(deadline, zone)}`), ...holdUps].join(
+      ', ',
+    ),
+    subject: `${subjectStart} ${describeRisks(risks, { now, zone })}`,
     deadline: outlook.deadline,
   };
 }
 
-function describeRisk({ kind, deadline }: DeadlineOutlook, { now, zone }: Present): string {
-  if (kind === 'overdue') return 'overdue';
-  return `at risk of missing the deadline of ${formatDay(deadline, zone, now)}`;
+function describeRisks(risks: readonly DeadlineOutlook[], { now, zone }: Present): string {
+  const days = risks
+    .filter(({ kind }) => kind !== 'overdue')
+    .map(({ deadline }) => formatDay(deadline, zone, now));
+  const atRisk = `at risk of missing the ${days.length === 1 ? 'deadline' : 'deadlines'} of ${formatList(days)}`;
+  if (days.length === risks.length) return atRisk;
+  return days.length === 0 ? 'overdue' : `overdue, and ${atRisk}`;
 }

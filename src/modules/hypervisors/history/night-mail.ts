@@ -62,6 +62,7 @@ export function nightMail(
     ...sections.slice(0, routineStart),
     ...decisions,
     ...(deadlines?.sections ?? []),
+    ...(deadlines?.olderKernels ? [deadlines.olderKernels] : []),
     ...sections.slice(routineStart),
   ];
   return {

@@ -8,6 +8,8 @@ export const DRAIN_JOB = 'drain-hypervisor';
 
 export const RETURN_JOB = 'return-orphan';
 
+export const WATCH_JOB = 'watch-deadline';
+
 export const CHECK_JOB = 'check-moved-servers';
 
 /** Belongs to the module `rolling-updates`. Its option `clusters` names the site's controllers. */

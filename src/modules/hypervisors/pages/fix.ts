@@ -63,7 +63,7 @@ export const fixesPage: PageHandler = async (visit) => {
   const hint = `Add a vulnerability to the section "fixes" of the configuration, and run ${CAMPAIGN_JOB}. A dry run is enough.`;
   const content =
     fixes.length === 0 ? empty('No fix is required', hint) : card('Hypervisors', fixList(visit, fixes));
-  return { title, body: [heading(title, { trail: link('/compliance', 'Compliance') }), content] };
+  return { title, body: [heading(title), content] };
 };
 
 function fixList(visit: Visit, fixes: readonly FixStatus[]): Html {
@@ -144,7 +144,7 @@ export function fixNeeds(
 export const fixPage: PageHandler = async (visit) => {
   const fix = findFix(visit.overview.fixes, visit.params.id);
   const head = heading(fix.id, {
-    trail: html`${link('/compliance', 'Compliance')} / ${link(FIXES_PATH, 'Required fixes')}`,
+    trail: link(FIXES_PATH, 'Required fixes'),
     lead: html`<strong>${capitalised(countProtected(fix))}.</strong> ${describeFixDeadline(fix, presentOf(visit))}`,
     aside: buttons(
       jobButton(visit, CAMPAIGN_JOB, 'Check now'),

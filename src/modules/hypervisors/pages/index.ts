@@ -1,23 +1,16 @@
 /** Lists what this module adds to the console and to `status`. */
 import { quoteReason } from '../../../common/text/no-reason.ts';
-import type { LocalNow } from '../../../common/time/parse-deadline.ts';
 import { searchFor } from '../../../core/actions/listing.ts';
-import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ConsoleModule } from '../../../core/console/console-module.ts';
 import { countBadges, shareBar } from '../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
-import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
-import { reportText } from '../../../core/reports/text.ts';
 import { mainCloud } from '../../openstack/clients/open-cloud.ts';
 import { readView } from '../actions/read-view.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB, REBOOT_JOB } from '../names/jobs.ts';
-import { summarizeRestarts } from '../state/describe-restarts.ts';
-import { FIXES_PATH, fixPath, summarizeFix } from '../state/fixes/fix-report.ts';
-import { describeFleet, isWaitingForOthers } from '../state/fleet-outlook.ts';
+import { FIXES_PATH, fixPath } from '../state/fixes/fix-report.ts';
 import type { FleetView } from '../state/fleet-view.ts';
-import { briefItem, groupObstructed } from '../state/obstructed.ts';
-import { RULE_PATH, summarizeRule } from '../state/rule/rule-report.ts';
+import { RULE_PATH } from '../state/rule/rule-report.ts';
 import { nightOf } from '../tables/nights.ts';
 import { STOP_REQUESTS } from '../tables/stop-requests.ts';
 import { campaignProgress } from './campaign-progress.ts';
@@ -32,6 +25,8 @@ import { latestNightCard, nightPage, nightsPage } from './night.ts';
 import { rebootSections } from './reboot-run.ts';
 import { ruleDownload, rulePage, ruleSection } from './rule.ts';
 import { searchServers, serverPage } from './server.ts';
+import { statusSections } from './status.ts';
+import { tonightCard } from './tonight.ts';
 import { describeWork } from './work-in-progress.ts';
 
 declare module '../../../core/console/overview.ts' {
@@ -56,17 +51,21 @@ export default {
     '/nights/:date': nightPage,
   },
   sections: [['/hypervisors', 'Hypervisors', 'rack', 'h']],
-  moreSections: [['/nights', 'Nights', 'calendar', 'n']],
+  moreSections: [
+    [RULE_PATH, 'Security updates', 'update', 'u'],
+    [FIXES_PATH, 'Required fixes', 'wrench'],
+    ['/nights', 'Nights', 'calendar', 'n'],
+  ],
   subtitle: (config) => mainCloud(config)?.cloud,
   overview: (engine, config) => readView(engine, { config, now: engine.clock.now() }),
   needs: readNeeds,
-  status: async (context, view) => statusSections(view, context),
+  status: statusSections,
   mainJob: CAMPAIGN_JOB,
-  startCard: latestNightCard,
+  startCard: async (visit) => [tonightCard(visit), await latestNightCard(visit)],
   startPage: (visit) => [
     ruleSection(visit),
     openFixesSection(visit),
-    fleetSection(fleetTiles(visit.overview)),
+    fleetSection(fleetTiles(visit.overview), visit.overview),
   ],
   runViews: {
     [DRAIN_JOB]: MOVES_VIEW,
@@ -107,34 +106,18 @@ export default {
   },
 } satisfies ConsoleModule;
 
-function statusSections(
-  { hypervisors, fixes, rule, restarts, forecast }: FleetView,
-  { now: date, zone }: LocalNow,
-): ReportSection[] {
-  const now = date.getTime();
-  const time = { now, zone };
-  const items: ReportItem[] = [];
-  if (rule !== undefined) items.push({ subject: 'Patching', text: summarizeRule(rule, time) });
-  if (restarts.length > 0) items.push({ subject: 'Restarts', text: summarizeRestarts(restarts) });
-  items.push({ subject: 'Hypervisors', text: describeFleet(hypervisors, forecast, now) });
-  for (const fix of fixes) items.push({ subject: fix.id, text: summarizeFix(fix, time) });
-  const seenAt = hypervisors[0]?.seenAt;
-  if (seenAt !== undefined) items.push({ subject: 'Last check', text: reportText`${{ at: seenAt }}.` });
+const UP_TO_DATE = { tone: 'fine', word: 'up to date' } as const;
 
-  const waiting = groupObstructed(hypervisors).filter((group) => isWaitingForOthers(group, now));
-  return [
-    { key: OVERVIEW, items },
-    { key: 'others', title: 'Waiting for others', items: waiting.map((group) => briefItem(group, now)) },
-  ];
-}
-
-function fleetSection(tiles: readonly FleetTile[]): HtmlContent {
+function fleetSection(tiles: readonly FleetTile[], { rule }: FleetView): HtmlContent {
   if (tiles.length === 0) return undefined;
-  const counts = countBadges(tiles).map((share) =>
+  const badges = tiles.map((tile) => (tile.label === 'rebooted' ? UP_TO_DATE : tile));
+  const counts = countBadges(badges).map((share) =>
     share.tone === 'next' && share.count > 1 ? { ...share, word: 'need a reboot' } : share,
   );
+  // The standing rule says how many are patched, and a second count would look like a contradiction.
+  const named = rule ? counts.filter(({ word }) => word !== UP_TO_DATE.word) : counts;
   return html`<section class="section">
     <h2><a class="plain" href="/hypervisors">Hypervisors</a> <small>${tiles.length}</small></h2>
-    ${tiles.length <= MAX_TILES && tileGrid(tiles)}${shareBar(counts)}
+    ${tiles.length <= MAX_TILES && tileGrid(tiles)}${shareBar(counts, named)}
   </section>`;
 }

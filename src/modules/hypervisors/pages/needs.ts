@@ -13,8 +13,10 @@ import { listClaims } from '../actions/claims.ts';
 import { listMaintenances } from '../actions/maintenance.ts';
 import { DRAIN_JOB, RETURN_JOB, ROLL_JOB } from '../names/jobs.ts';
 import { failedChecks } from '../reboot/reboot-story.ts';
+import { describeEndangered, describeHoldUp, groupByHoldUp, holdUpItem } from '../state/describe-hold-ups.ts';
 import { needsAttention } from '../state/fleet-outlook.ts';
 import type { FleetView } from '../state/fleet-view.ts';
+import type { HoldUp } from '../state/hold-up.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
 import {
   briefItem,
@@ -46,11 +48,41 @@ export async function readNeeds(engine: Engine, view: FleetView): Promise<Operat
     ...(await failedRebootNeeds(engine, failed)),
     ...maintenances,
     ...orphans,
+    ...holdUpNeeds(view),
     ...ruleNeeds(view),
     ...fixNeeds(fixes, explained),
     ...unpatchedNeeds(others, engine.clock.now()),
     ...controllerNeeds(view),
   ];
+}
+
+function holdUpNeeds({ due, now }: FleetView): OperatorNeed[] {
+  return groupByHoldUp(due).map((group) => {
+    const { holdUp } = group;
+    const item = holdUpItem(group, now);
+    return {
+      tone: 'needs',
+      headline: group.due < now ? 'A deadline has passed' : 'A deadline is at risk',
+      cause: JSON.stringify(holdUp),
+      lines: [describeHoldUp(holdUp), describeEndangered(group, now)],
+      otherwise: `${formatList(group.names, 3)} will ${group.due < now ? 'stay unpatched' : 'not be patched in time'}.`,
+      since: 'since' in holdUp ? holdUp.since : undefined,
+      command: item.actions?.[0]?.command,
+      item: { ...item, subject: 'Deadline' },
+      source: [holdUp.job, pathTo('jobs', holdUp.job)],
+      forms: listForms(holdUp),
+    };
+  });
+}
+
+/** A run that has failed or asks a question has its own card, with its forms. */
+function listForms(holdUp: HoldUp): OperatorNeed['forms'] {
+  if (holdUp.kind === 'freeze') return [{ form: 'thaw', label: 'Lift the freeze' }];
+  if (holdUp.kind === 'pause')
+    return [{ form: 'unpause', label: 'Resume the schedule', subject: { job: holdUp.job } }];
+  if (holdUp.kind === 'claim')
+    return [{ form: 'unclaim', label: 'End the claim', subject: { hypervisor: holdUp.key } }];
+  return [];
 }
 
 function unpatchedNeeds(hypervisors: readonly HypervisorStatus[], now: Date): OperatorNeed[] {

@@ -10,11 +10,14 @@ import type { Visit } from '../../../core/console/visit.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../names/jobs.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
+import type { TonightsPlan } from '../state/tonight.ts';
+import { isDryRunSchedule } from './tonight.ts';
 
 /** Returns a function that gives the next step for one or more hypervisors in the same state. */
 export async function readNextSteps(visit: Visit): Promise<(status: HypervisorStatus) => HtmlContent> {
-  const nextCampaign = await describeNextCampaign(visit);
+  const campaign = await describeNextCampaign(visit);
   return ({ name, label, obstacles, run: runId = '' }) => {
+    const nextCampaign = html`${campaign}${describeTurn(visit.overview.tonight, name)}`;
     if (obstacles.length > 0 && label !== 'failed' && label !== 'in-maintenance') {
       const steps = new Set(obstacles.map(({ nextStep }) => formatText(nextStep, visit.zone)));
       return html`${[...steps].join(' ')} ${nextCampaign}`;
@@ -55,7 +58,20 @@ export async function readNextSteps(visit: Visit): Promise<(status: HypervisorSt
   };
 }
 
-async function describeNextCampaign({ engine, config, control, zone }: Visit): Promise<HtmlContent> {
+/** Says whether the next campaign includes the hypervisor, if that is known. */
+function describeTurn(tonight: TonightsPlan, name: string): string {
+  if (tonight.kind !== 'run' || tonight.start === undefined || tonight.undated.includes(name)) return '';
+  return ` It ${tonight.hypervisors.some((planned) => planned.name === name) ? 'should include' : 'will probably not include'} this hypervisor.`;
+}
+
+async function describeNextCampaign({
+  engine,
+  config,
+  control,
+  zone,
+  overview,
+}: Visit): Promise<HtmlContent> {
+  if (overview.mode.mode !== '') return 'No campaign reboots anything until the freeze is lifted.';
   const now = engine.clock.now();
   const campaignLink = (text: string): HtmlContent => link(pathTo('jobs', CAMPAIGN_JOB), text);
   const next = engine.cron.forecast(now, 1).find(({ job }) => job === CAMPAIGN_JOB);
@@ -64,8 +80,9 @@ async function describeNextCampaign({ engine, config, control, zone }: Visit): P
     ({ job, until }) => job === CAMPAIGN_JOB && (until === undefined || next.at < until),
   );
   if (isPaused) return html`The schedule of ${campaignLink('the campaign')} is paused.`;
-  const isDryRun = config.dryRun || !config.jobs[CAMPAIGN_JOB]?.armed;
-  return html`The ${campaignLink('next campaign')} starts ${when(next.at, { now, zone })}${isDryRun && ', but only as a dry run'}.`;
+  // A run outside the window does nothing.
+  const start = overview.tonight.kind === 'run' ? overview.tonight.start : undefined;
+  return html`The ${campaignLink('next campaign')} starts ${when(new Date(start ?? next.at), { now, zone })}${isDryRunSchedule(config) && ', but only as a dry run'}.`;
 }
 
 /** Words in a sentence that open a confirmation. They are plain text for people who may not use it. */

@@ -10,7 +10,6 @@ import {
   card,
   empty,
   heading,
-  link,
   linkButton,
   table,
 } from '../../../core/console/parts/blocks.ts';
@@ -64,11 +63,10 @@ export function findEvidence(
 export const rulePage: PageHandler = async (visit) => {
   const { overview: view, control, query } = visit;
   const { rule } = view;
-  const trail = link('/compliance', 'Compliance');
   if (rule === undefined) {
     const hint =
       'To have security updates running within two weeks, add "patchWithin: 14d" to the configuration.';
-    return { title: TITLE, body: [heading(TITLE, { trail }), empty('No standing rule is set', hint)] };
+    return { title: TITLE, body: [heading(TITLE), empty('No standing rule is set', hint)] };
   }
   const recent = await findEvidence(control, view, {});
   const evidence = query.from || query.to ? await findEvidence(control, view, query) : recent;
@@ -81,7 +79,7 @@ export const rulePage: PageHandler = async (visit) => {
   return {
     title: TITLE,
     body: [
-      heading(TITLE, { trail, lead: headline, aside: buttons(jobButton(visit, CAMPAIGN_JOB, 'Check now')) }),
+      heading(TITLE, { lead: headline, aside: buttons(jobButton(visit, CAMPAIGN_JOB, 'Check now')) }),
       deadlineChart(view, exposures, rule.due, recent.from),
       card(
         'Machines',
@@ -155,12 +153,12 @@ function oldContentNeeds(view: FleetView): OperatorNeed[] {
   ];
 }
 
-/** Machines whose obstacles need somebody have a card of their own. */
+/** Machines that are held up, or whose obstacles need somebody, have a card of their own. */
 function deadlineNeeds({ rule, hypervisors, controllers, now }: FleetView): OperatorNeed[] {
   const explained = new Set(
     [...hypervisors, ...controllers].filter((machine) => needsSomebody(machine)).map(({ name }) => name),
   );
-  const others = rule?.due.filter(({ name }) => !explained.has(name)) ?? [];
+  const others = rule?.due.filter(({ name, holdUp }) => !explained.has(name) && holdUp === undefined) ?? [];
   const { atRisk = [] } = judgeDeadline(others, now) ?? {};
   if (atRisk.length === 0) return [];
   const names = atRisk.map(({ name }) => name);

@@ -4,6 +4,7 @@ import { formatCount, formatDay, formatList } from '../../../common/format.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import { localDay } from '../../../common/time/local-time.ts';
+import type { HoldUp } from './hold-up.ts';
 
 /**
  * When a machine should be patched. It is `stuck` if somebody has to act first, and `undated` if no forecast covers
@@ -18,6 +19,7 @@ export interface DueMachine {
   readonly isController?: boolean;
   /** No reboot would meet this deadline, for example because no mirror has the fix. */
   readonly needsMoreThanReboot?: boolean;
+  readonly holdUp?: HoldUp;
 }
 
 /** The worst outlook comes first. */

@@ -10,19 +10,26 @@ import type { RestartBar } from '../names/restart-bar.ts';
 export type PlannedRestarts = Extract<Reason, { code: 'restart-planned' }>['facts'];
 
 /** A clause about the hypervisor. */
-export function describeRestarts(servers: readonly { readonly name: string }[]): string {
+export function describeRestarts(servers: readonly { readonly name: string }[], lacksRoom = false): string {
   const names = formatList(
     servers.map(({ name }) => name),
     3,
   );
-  return `the ${servers.length === 1 ? 'server' : 'servers'} ${names} cannot be moved, and will be restarted in place`;
+  const subject = `the ${servers.length === 1 ? 'server' : 'servers'} ${names}`;
+  if (lacksRoom) return `there is too little room elsewhere, so ${subject} will be restarted in place`;
+  return `${subject} cannot be moved, and will be restarted in place`;
 }
 
-export function describePlannedRestarts({ servers, from, isAboveCapacity }: PlannedRestarts): ReportText {
+export function describePlannedRestarts({
+  servers,
+  from,
+  isAboveCapacity,
+  lacksRoom,
+}: PlannedRestarts): ReportText {
   const remedy = isAboveCapacity
     ? '. The usage of the hypervisor in Placement exceeds its capacity. If you raise that capacity first, its servers are migrated instead'
     : '';
-  return reportText`${describeRestarts(servers)} after ${{ at: from }}${remedy}`;
+  return reportText`${describeRestarts(servers, lacksRoom)} after ${{ at: from }}${remedy}`;
 }
 
 /** The restarts of all hypervisors together. There must be at least one. */

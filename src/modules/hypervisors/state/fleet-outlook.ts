@@ -86,9 +86,6 @@ export function describeFleet(
   const expectedDays = pending.flatMap((hypervisor) => expectedBy(hypervisor, forecast, now) ?? []);
   const [day] = expectedDays;
   const undated = pending.length - expectedDays.length;
-  const others = hypervisors.filter(
-    (hypervisor) => !isDone(hypervisor) && !awaitsCampaign(hypervisor) && !needsSomebody(hypervisor),
-  );
 
   const sentences: ReportText[] = [
     `${done} of ${hypervisors.length} ${done === 1 ? 'is' : 'are'} up to date.`,
@@ -99,7 +96,7 @@ export function describeFleet(
       `${undated} still ${undated === 1 ? 'needs a reboot, and has' : 'need a reboot, and have'} no date yet.`,
     );
   if (stuck > 0) sentences.push(`${stuck} ${stuck === 1 ? 'needs' : 'need'} somebody to act.`);
-  return joinSentences([...sentences, ...describeOthers(others)]);
+  return joinSentences([...sentences, describeExceptions(hypervisors)]);
 }
 
 function awaitsCampaign(hypervisor: HypervisorStatus): boolean {
@@ -111,7 +108,10 @@ function isDone({ label }: HypervisorStatus): boolean {
 }
 
 /** Accounts for the hypervisors that no count includes, such as a patched one in maintenance. */
-function describeOthers(others: readonly HypervisorStatus[]): string[] {
+export function describeExceptions(hypervisors: readonly HypervisorStatus[]): string {
+  const others = hypervisors.filter(
+    (hypervisor) => !isDone(hypervisor) && !awaitsCampaign(hypervisor) && !needsSomebody(hypervisor),
+  );
   return Array.from(
     Map.groupBy(others, ({ label }) => label),
     ([label, alike]) => {
@@ -122,5 +122,5 @@ function describeOthers(others: readonly HypervisorStatus[]): string[] {
       ];
       return `${formatList(names, MAX_NAMED)} ${names.length === 1 ? singular : plural}.`;
     },
-  );
+  ).join(' ');
 }

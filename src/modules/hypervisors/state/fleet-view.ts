@@ -5,22 +5,27 @@
 
 import { byName } from '../../../common/names.ts';
 import type { EpochMs, Present } from '../../../common/time/instant.ts';
-import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import type { JobActivity } from '../../../core/engine/job-activity.ts';
+import { CAMPAIGN_JOB, ROLL_JOB } from '../names/jobs.ts';
+import { Verdict } from '../names/verdict.ts';
 import { DEADLINES, type WatchedDeadline } from '../tables/deadlines.ts';
 import { FIX_EVIDENCE } from '../tables/fix-evidence.ts';
 import { FORECASTS, type ForecastRecord } from '../tables/forecasts.ts';
 import { type ControllerStatus, readControllers } from './controller-status.ts';
 import type { DueMachine, Prospect } from './deadline-outlook.ts';
 import type { PlannedRestarts } from './describe-restarts.ts';
+import { createHoldUpFinder } from './find-hold-ups.ts';
 import { type FixStatus, fixStatuses } from './fixes/fix-evidence.ts';
+import { findForecastChange } from './forecast-validity.ts';
 import { HYPERVISOR_STATES, type HypervisorStatus, hypervisorStatus } from './hypervisor-status.ts';
 import { listMachines } from './machines.ts';
 import { findProspects, presentForecast } from './present-forecast.ts';
-import type { Observations } from './present-need.ts';
 import { findComingRestarts } from './present-reasons.ts';
 import { type RuleStatus, ruleStatus } from './rule/rule-status.ts';
 import type { Site } from './site.ts';
-import { type FactSource, readStoredFacts } from './stored-facts.ts';
+import { type FactSource, readStoredFacts, type StoredFacts } from './stored-facts.ts';
+import type { Timetable } from './timetable.ts';
+import { planTonight, type TonightsPlan } from './tonight.ts';
 
 export interface FleetView extends Present {
   readonly site: Site;
@@ -28,7 +33,7 @@ export interface FleetView extends Present {
   readonly hypervisors: readonly HypervisorStatus[];
   readonly controllers: readonly ControllerStatus[];
   /** What has been observed of each hypervisor, for details and history. */
-  readonly observed: ReadonlyMap<string, Observations>;
+  readonly observed: ReadonlyMap<string, StoredFacts>;
   /** The fix with the earliest deadline comes first. */
   readonly fixes: readonly FixStatus[];
   /** The standing rule, if the site has set `patchWithin`. */
@@ -40,25 +45,39 @@ export interface FleetView extends Present {
   /** The servers that the last resort will restart, for each hypervisor that has any. */
   readonly restarts: readonly (PlannedRestarts & { readonly hypervisor: string })[];
   readonly forecast: ForecastRecord | undefined;
+  readonly campaign: Timetable;
+  readonly tonight: TonightsPlan;
 }
 
+const IDLE: JobActivity = { isRunning: false, standstills: [] };
+
 export async function readFleetView(source: FactSource, site: Site, now: EpochMs): Promise<FleetView> {
-  const [observed, evidence, forecasts, deadlines] = await Promise.all([
+  const [observed, evidence, forecasts, deadlines, activity] = await Promise.all([
     readStoredFacts(source, site, now),
     source.rows(FIX_EVIDENCE),
     source.rows(FORECASTS),
     readWatchedDeadlines(source, site),
+    source.activityOf(CAMPAIGN_JOB),
   ]);
   const storedForecast = forecasts.get(CAMPAIGN_JOB);
   const statuses = Array.from(observed, ([name, facts]) => hypervisorStatus(name, facts)).toSorted((a, b) =>
     byName(a.name, b.name),
   );
-  const prospects = findProspects(statuses, storedForecast, { site, now });
+  const campaign = campaignTimetable(activity, site, observed);
+  const change = storedForecast && findForecastChange(storedForecast, { site, campaign, now });
+  const prospects = findProspects(statuses, change ? undefined : storedForecast, { campaign, observed, now });
   const controllers = await readControllers(source, site, [...observed.keys()], now);
   const machines = listMachines(statuses, { controllers, observed, evidence, prospects });
-  const fixes = fixStatuses(machines, site, now);
-  const rule = ruleStatus(machines, site, now);
-  const watched = deadlines.map((deadline) => ({ ...deadline, open: listDueMachines(deadline, prospects) }));
+  const rollActivity = controllers.length === 0 ? IDLE : await source.activityOf(ROLL_JOB);
+  const roll = { ...rollActivity, job: ROLL_JOB, schedule: site.schedules.roll };
+  const withHoldUps = createHoldUpFinder({ now, observed, timetables: { campaign, roll } });
+  const fixes = fixStatuses(machines, site, now).map((fix) => ({ ...fix, due: withHoldUps(fix.due) }));
+  const plainRule = ruleStatus(machines, site, now);
+  const rule = plainRule && { ...plainRule, due: withHoldUps(plainRule.due) };
+  const watched = deadlines.map((deadline) => ({
+    ...deadline,
+    open: withHoldUps(listDueMachines(deadline, prospects)),
+  }));
   const due = [
     ...(rule?.due ?? []),
     ...fixes.flatMap((fix) => fix.due),
@@ -83,8 +102,23 @@ export async function readFleetView(source: FactSource, site: Site, now: EpochMs
     watched,
     due,
     restarts,
+    campaign,
+    tonight: planTonight({ campaign, prospects, forecast: storedForecast, now }),
   };
-  return { ...view, forecast: storedForecast && presentForecast(storedForecast, { ...view, prospects }) };
+  return {
+    ...view,
+    forecast: storedForecast && presentForecast(storedForecast, { ...view, prospects, change }),
+  };
+}
+
+/** A campaign also fails if one of its hypervisors does. That is no standstill as long as it reboots others. */
+function campaignTimetable(activity: JobActivity, site: Site, observed: FleetView['observed']): Timetable {
+  const hasRebootedSince = (since: string): boolean =>
+    observed.values().some(({ reboot }) => reboot?.verdict === Verdict.rebooted && reboot.at > since);
+  const standstills = activity.standstills.filter(
+    ({ kind, since }) => kind !== 'failures' || !hasRebootedSince(since),
+  );
+  return { ...activity, standstills, job: CAMPAIGN_JOB, schedule: site.schedules.campaign };
 }
 
 /** Reads the deadlines that were given with the option `by`. Earlier releases also stored those of fixes here. */

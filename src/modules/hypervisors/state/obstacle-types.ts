@@ -23,6 +23,15 @@ export const ObstacleSchema = z
       .string()
       .optional()
       .describe('The cause without the details of this hypervisor, if others may have it too'),
+    restarts: z
+      .object({
+        from: Timestamp,
+        servers: z.int(),
+        unnotified: z.int().describe('The number of these servers whose owners have not been notified yet'),
+        lacksRoom: z.boolean().describe('Whether some of them could be migrated if there were room'),
+      })
+      .optional()
+      .describe('The restarts that the hypervisor is waiting for, if they are the obstacle'),
     since: Timestamp.describe('When the obstacle began, or else when Nightshift first saw it'),
     checkedAt: Timestamp.optional().describe('When a job last confirmed the obstacle'),
     isOutdated: z

@@ -5,6 +5,7 @@ import { HOUR_MS } from '../../../common/time/duration.ts';
 import { toSentences } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import type { Reason } from '../names/reason.ts';
+import type { PlannedRestarts } from './describe-restarts.ts';
 import { findKind, isAboutServers, needsPlan } from './obstacle-kinds/index.ts';
 import { byOperator } from './obstacle-kinds/obstacle-kind.ts';
 import type { HypervisorObstacle, UndatedObstacle } from './obstacle-types.ts';
@@ -54,7 +55,14 @@ function expandReason(name: string, reason: Reason, facts: ObstacleFacts): Undat
   const cause = toSentences(kind.describe(reason.facts));
   const { answer } = facts.seen;
   const sharedCause = reason.code === 'need-unclear' && answer ? asSentence(causeOf(answer)) : undefined;
-  return [{ code: reason.code, cause, sharedCause, ...kind.advise(reason.facts, name) }];
+  const restarts = reason.code === 'restart-planned' ? countRestarts(reason.facts) : undefined;
+  return [{ code: reason.code, cause, sharedCause, restarts, ...kind.advise(reason.facts, name) }];
+}
+
+/** A hypervisor above its capacity has a remedy of its own, so it is not counted with the others. */
+function countRestarts({ from, servers, lacksRoom = false, isAboveCapacity }: PlannedRestarts) {
+  const unnotified = servers.filter(({ notifiedAt }) => notifiedAt === undefined).length;
+  return isAboveCapacity ? undefined : { from, servers: servers.length, unnotified, lacksRoom };
 }
 
 /** A time from before the present need belongs to an earlier round of patching, and does not count. */

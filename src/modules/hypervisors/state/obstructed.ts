@@ -113,10 +113,15 @@ export function nameWithState({ names, label }: Obstructed): string {
   return `${formatList(names, 3)} ${names.length === 1 ? is : are}`;
 }
 
-export function obstructedSections(groups: readonly Obstructed[], now: EpochMs): ReportSection[] {
+/** `toItems` gets the groups of one section. By default, each has an item of its own. */
+export function obstructedSections(
+  groups: readonly Obstructed[],
+  now: EpochMs,
+  toItems = (alike: readonly Obstructed[]): ReportItem[] => alike.map((group) => obstructedItem(group, now)),
+): ReportSection[] {
   return LABELS.map((label) => {
     const { key, state } = SECTIONS[label];
-    return { key, state, items: withLabel(groups, label).map((group) => obstructedItem(group, now)) };
+    return { key, state, items: toItems(withLabel(groups, label)) };
   });
 }
 

@@ -7,35 +7,59 @@ import { type ReportSection, withoutEmptySections } from '../../../core/reports/
 import { CAMPAIGN_JOB, ROLL_JOB } from '../names/jobs.ts';
 import type { ForecastRecord, StoredForecast } from '../tables/forecasts.ts';
 import type { DueMachine, Prospect } from './deadline-outlook.ts';
+import { groupByHoldUp, holdUpItem } from './describe-hold-ups.ts';
 import { isPending } from './fleet-outlook.ts';
 import { summarizeForecast } from './forecast-summary.ts';
+import { type ForecastChange, skipSameRuns } from './forecast-validity.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 import { needsSomebody } from './obstacles.ts';
 import { groupObstructed, isObstructedSection, obstructedSections } from './obstructed.ts';
-import type { Site } from './site.ts';
+import type { StoredFacts } from './stored-facts.ts';
+import { claimedUntil, NEVER, type Timetable } from './timetable.ts';
 import { judgeValidity } from './validity.ts';
 
 interface PresentFacts extends Present {
-  readonly site: Site;
   readonly hypervisors: readonly HypervisorStatus[];
   readonly prospects: ReadonlyMap<string, Prospect>;
   readonly due: readonly DueMachine[];
+  /** Why the stored forecast no longer holds. */
+  readonly change: ForecastChange | undefined;
 }
 
-/** Returns the prospect of each hypervisor that still needs a reboot or could not be checked, by name. */
+interface ProspectFacts {
+  readonly campaign: Timetable;
+  readonly observed: ReadonlyMap<string, StoredFacts>;
+  readonly now: EpochMs;
+}
+
+const CHANGES: Readonly<Record<ForecastChange | 'fleet', string>> = {
+  settings: 'The configuration has changed since this forecast was made.',
+  fleet: 'The fleet has changed since this forecast was made.',
+  pause: 'The schedule has been paused or resumed since this forecast was made.',
+  'missed-run': 'A scheduled campaign was skipped or has failed since this forecast was made.',
+  standstill: 'No date can be given until campaigns continue.',
+};
+
+/**
+ * Returns the prospect of each hypervisor that still needs a reboot or could not be checked, by name. `forecast` is
+ * undefined if there is none that still holds for the campaign as a whole.
+ */
 export function findProspects(
   hypervisors: readonly HypervisorStatus[],
   forecast: StoredForecast | undefined,
-  { site, now }: Pick<PresentFacts, 'site' | 'now'>,
+  { campaign, observed, now }: ProspectFacts,
 ): Map<string, Prospect> {
+  const findProspect = ({ name, unpatchedSince, obstacles }: HypervisorStatus): Prospect => {
+    if (forecast === undefined || obstacles.some(({ code }) => code === 'new-reply')) return 'undated';
+    if (judgeValidity(forecast, { fingerprint: undefined, unpatchedSince }) !== 'valid') return 'undated';
+    const assumedClaim = forecast.claimedUntil?.[name] ?? 0;
+    const isClaimKnown = skipSameRuns(campaign, now, assumedClaim, claimedUntil(observed.get(name) ?? {}));
+    return isClaimKnown ? findDate(forecast, name, now) : 'undated';
+  };
   const prospects = new Map<string, Prospect>();
   for (const hypervisor of hypervisors) {
-    const { name, unpatchedSince, obstacles } = hypervisor;
-    const hasNewReply = obstacles.some(({ code }) => code === 'new-reply');
-    const inputs = { fingerprint: site.fingerprints?.forecast, unpatchedSince };
-    const isValid = forecast !== undefined && judgeValidity(forecast, inputs) === 'valid' && !hasNewReply;
-    if (needsSomebody(hypervisor)) prospects.set(name, 'stuck');
-    else if (isPending(hypervisor)) prospects.set(name, isValid ? findDate(forecast, name, now) : 'undated');
+    if (needsSomebody(hypervisor)) prospects.set(hypervisor.name, 'stuck');
+    else if (isPending(hypervisor)) prospects.set(hypervisor.name, findProspect(hypervisor));
   }
   return prospects;
 }
@@ -61,6 +85,7 @@ export function presentForecast(stored: StoredForecast, present: PresentFacts): 
   const { deadline, onTime } = isFinished ? stored : summary;
   const stuck = groupObstructed(present.hypervisors).filter(needsSomebody);
   const sections = withoutEmptySections([
+    holdUpSection(due, present.now),
     ...obstructedSections(stuck, present.now),
     ...listAdvice(stored, present),
   ]);
@@ -78,23 +103,46 @@ export function presentForecast(stored: StoredForecast, present: PresentFacts): 
   };
 }
 
-/** Returns the stored advice, or a hint to renew it if the settings have changed or a hypervisor has no date. */
-function listAdvice(stored: StoredForecast, { site, prospects }: PresentFacts): readonly ReportSection[] {
+/** Returns the stored advice, or a hint to renew it if it no longer holds or a hypervisor has no date. */
+function listAdvice(stored: StoredForecast, { change, prospects }: PresentFacts): readonly ReportSection[] {
   if (prospects.size === 0) return [];
-  const areSettingsSame = judgeValidity(stored, { fingerprint: site.fingerprints?.forecast }) === 'valid';
   const coversAll = ![...prospects.values()].includes('undated');
   const isAdvice = (section: ReportSection): boolean =>
     !isObstructedSection(section) && section.key !== 'out-of-reach';
-  if (areSettingsSame && coversAll) return stored.sections?.filter(isAdvice) ?? [];
-  const text = `The ${areSettingsSame ? 'fleet' : 'configuration'} has changed since this forecast was made.`;
-  const actions = [{ label: 'To renew it with a dry run', command: `nightshift run ${CAMPAIGN_JOB}` }];
-  return [{ key: 'outdated', items: [{ text, actions }] }];
+  if (change === undefined && coversAll) return stored.sections?.filter(isAdvice) ?? [];
+  // A forecast that was made during a pause without an end has no dates, and a new one would have none either.
+  const isStopped = change === 'standstill' || (change === undefined && stored.pausedUntil === NEVER);
+  const renew = { label: 'To renew it with a dry run', command: `nightshift run ${CAMPAIGN_JOB}` };
+  const item = isStopped
+    ? { text: CHANGES.standstill }
+    : { text: CHANGES[change ?? 'fleet'], actions: [renew] };
+  return [{ key: 'outdated', items: [item] }];
 }
 
-/** The settings that would meet a deadline, if the campaign is too slow for any of these machines. */
+function holdUpSection(machines: readonly DueMachine[], now: EpochMs): ReportSection {
+  return {
+    key: 'held-up',
+    state: 'needs you',
+    title: 'What is in the way',
+    items: groupByHoldUp(machines).map((group) => holdUpItem(group, now)),
+  };
+}
+
+/** What would meet the deadlines of these machines: the end of a hold-up, or settings that make the campaign faster. */
 export function adviceSections(
   machines: readonly DueMachine[],
-  { forecast }: { readonly forecast?: ForecastRecord },
+  view: { readonly forecast?: ForecastRecord; readonly now: EpochMs },
+): ReportSection[] {
+  const others = machines.filter(({ holdUp }) => holdUp === undefined);
+  return [
+    ...withoutEmptySections([holdUpSection(machines, view.now)]),
+    ...adviseOnSettings(others, view.forecast),
+  ];
+}
+
+function adviseOnSettings(
+  machines: readonly DueMachine[],
+  forecast: ForecastRecord | undefined,
 ): ReportSection[] {
   const late = machines.filter(({ due, prospect }) => typeof prospect === 'number' && prospect > due);
   const advice =

@@ -4,8 +4,10 @@ import type { Armed } from '../../../common/dry-run.ts';
 import { fingerprint } from '../../../common/fingerprint.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { durationMs } from '../../../common/time/duration.ts';
-import { WEEKDAYS, type Window } from '../../../common/time/window.ts';
-import type { Clients } from '../../../core/context.ts';
+import { jobSchema } from '../../../core/config/schemas/jobs.ts';
+import { WindowSchema } from '../../../core/config/schemas/windows.ts';
+import type { Clients, JobSchedule } from '../../../core/context.ts';
+import { jobSchedule } from '../../../core/installation/scheduled-starts.ts';
 import { CAMPAIGN_JOB, ROLL_JOB } from '../names/jobs.ts';
 import { campaignSettings } from '../options/campaign-options.ts';
 import { needSettings } from '../options/need-options.ts';
@@ -21,6 +23,7 @@ export interface Site {
   readonly armed: Armed;
   readonly rules: SiteRules;
   readonly roll: RollSettings;
+  readonly schedules: { readonly campaign?: JobSchedule; readonly roll?: JobSchedule };
   /** They are absent if the configuration is unknown. */
   readonly fingerprints?: Fingerprints;
 }
@@ -44,13 +47,7 @@ interface Fingerprints {
   readonly roll: string;
 }
 
-export interface SiteSource extends Pick<Clients, 'zone' | 'fixes' | 'patchWithin' | 'optionsOf'> {
-  readonly scheduleOf?: (job: string) => {
-    readonly armed: Armed;
-    readonly cron?: string;
-    readonly window?: { readonly times: Omit<Window, 'except'> };
-  };
-}
+export type SiteSource = Pick<Clients, 'zone' | 'fixes' | 'patchWithin' | 'optionsOf' | 'scheduleOf'>;
 
 /** What a run concludes: whether each host needs a reboot, what is in its way, and when it will be done. */
 type Judgement = 'need' | 'plan' | 'forecast';
@@ -76,6 +73,7 @@ export function readSite(source: SiteSource): Site {
     armed: assumeArmed(scheduleOf?.(CAMPAIGN_JOB).armed),
     rules: readSiteRules(source),
     roll: readRollSettings(source),
+    schedules: { campaign: scheduleOf?.(CAMPAIGN_JOB), roll: scheduleOf?.(ROLL_JOB) },
     fingerprints: optionsOf && takeFingerprints(source),
   };
 }
@@ -118,9 +116,8 @@ function takeFingerprints(source: SiteSource): Fingerprints {
 }
 
 function serializeSchedule({ scheduleOf }: SiteSource, job: string): string {
-  const { armed, cron, window } = scheduleOf?.(job) ?? {};
-  const { open, startBy, backBy, days } = window?.times ?? {};
-  return JSON.stringify([assumeArmed(armed), cron, open, startBy, backBy, days]);
+  const schedule = scheduleOf?.(job);
+  return JSON.stringify({ ...schedule, armed: assumeArmed(schedule?.armed) });
 }
 
 function serializeOptions(options: object, judgement: Judgement): string {
@@ -137,29 +134,19 @@ export function isTrial(source: SiteSource, options: object, judgement: Judgemen
   return serializeOptions(withDefaults, judgement) !== serializeOptions(readSiteRules(source), judgement);
 }
 
-const Names = z.array(z.string());
-
-const JobSchema = z.object({
-  armed: z
-    .union([z.boolean(), z.object({ aggregates: Names }), z.object({ projects: Names })])
-    .default(false),
-  schedule: z.string().optional(),
-  window: z.string().optional(),
-  options: z.record(z.string(), z.unknown()).default({}),
+/** Validation turns the days of `except` into ranges. */
+const ValidatedWindow = z.object({
+  ...WindowSchema.shape,
+  except: z.array(z.object({ from: z.string(), to: z.string() })),
 });
 
-const WindowSchema = z.object({
-  open: z.string(),
-  startBy: z.string(),
-  backBy: z.string(),
-  days: z.array(z.enum(WEEKDAYS)).default([...WEEKDAYS]),
-});
+const JobSchema = jobSchema(z.record(z.string(), z.unknown()));
 
 const ConfigSchema = z.object({
   fixes: RequiredFixesSchema.optional(),
   patchWithin: PatchWithinSchema.optional(),
-  windows: z.record(z.string(), WindowSchema).default({}),
-  jobs: z.record(z.string(), JobSchema).default({}),
+  windows: z.record(z.string(), z.union([ValidatedWindow, WindowSchema])).default({}),
+  jobs: z.object({ [CAMPAIGN_JOB]: JobSchema, [ROLL_JOB]: JobSchema }).prefault({}),
 });
 
 const OptionsSchema = z.object(campaignSettings);
@@ -170,18 +157,14 @@ const OptionsSchema = z.object(campaignSettings);
  */
 export function parseSite(config: unknown, zone: string): Site {
   const { data } = ConfigSchema.safeParse(config);
-  const isValid =
-    data !== undefined && OptionsSchema.safeParse(data.jobs[CAMPAIGN_JOB]?.options ?? {}).success;
-  if (!isValid) return readSite({ zone });
+  if (data === undefined || !OptionsSchema.safeParse(data.jobs[CAMPAIGN_JOB].options).success)
+    return readSite({ zone });
   const { jobs, windows, ...requirements } = data;
+  const settings: Parameters<typeof jobSchedule>[0] = { jobs, windows, timezone: zone };
   return readSite({
     ...requirements,
     zone,
-    optionsOf: (job) => jobs[job]?.options ?? {},
-    scheduleOf(job) {
-      const { armed = false, schedule, window = '' } = jobs[job] ?? {};
-      const times = windows[window];
-      return { armed, cron: schedule, window: times && { times } };
-    },
+    optionsOf: (job) => settings.jobs[job]?.options ?? {},
+    scheduleOf: (job) => jobSchedule(settings, job),
   });
 }

@@ -4,6 +4,7 @@ import { compareText } from '../../../common/text/compare-text.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { BREAKERS, type Breakers } from '../../../core/breakers/breakers.ts';
 import type { Json } from '../../../core/engine/job.ts';
+import type { JobActivity } from '../../../core/engine/job-activity.ts';
 import type { TableName } from '../../../core/engine/table-name.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
@@ -47,7 +48,8 @@ export interface StoredFacts extends ObstacleFacts {
   readonly load?: { readonly at: string; readonly servers: number };
   /** When a server was last moved from or to the hypervisor. */
   readonly lastMove?: string;
-  readonly claim?: Claim;
+  /** `key` is its key in the table, which may be the short name of the hypervisor. */
+  readonly claim?: Claim & { readonly key?: string };
   readonly maintenance?: Maintenance;
   /** The run that is working on the hypervisor, or waiting for its servers. */
   readonly holder?: string;
@@ -65,6 +67,7 @@ export interface StoredFacts extends ObstacleFacts {
 export interface FactSource {
   rows<Row extends Json>(table: TableName<Row>): Promise<ReadonlyMap<string, Row>>;
   isOpen(run: string): Promise<boolean>;
+  activityOf(job: string): Promise<JobActivity>;
   /** Returns the run that is working on each of these hypervisors, in their order. */
   holders(
     hypervisors: readonly (readonly [string, SeenHypervisor])[],
@@ -89,7 +92,9 @@ export async function readStoredFacts(
     source.rows(OBSTACLE_AGES),
     source.rows(WAITS),
   ]);
-  const claims = Object.fromEntries(await source.rows(CLAIMS));
+  const claims = Object.fromEntries(
+    Array.from(await source.rows(CLAIMS), ([key, claim]) => [key, { ...claim, key }]),
+  );
   const reservations = Object.fromEntries(await source.rows(RESERVED));
   const maintenances = await readOpenMaintenances(source);
   const { notices, requests } = await readNoticeRecords((table) => source.rows(table));
@@ -152,7 +157,9 @@ function whyOutOfReach(
   { site, seen }: StoredFacts,
 ): string | undefined {
   const inputs = { fingerprint: site.fingerprints?.forecast, unpatchedSince: seen.unpatched?.since };
-  if (forecast === undefined || judgeValidity(forecast, inputs) !== 'valid') return undefined;
+  // A pause is reported as such, and may have been lifted since.
+  if (forecast === undefined || forecast.pausedUntil !== undefined) return undefined;
+  if (judgeValidity(forecast, inputs) !== 'valid') return undefined;
   return forecast.outOfReach?.find(({ names }) => names.includes(name))?.why;
 }
 

@@ -61,6 +61,12 @@ export type StoredForecast = ForecastRecord & {
   readonly firstRun?: number;
   /** The settings that it suggests for a deadline that is at risk. */
   readonly advice?: Advice;
+  /** The names of the servers that will be shut down or migrated cold, for each hypervisor that has any. */
+  readonly restarts?: Readonly<Record<string, readonly string[]>>;
+  /** The end of the schedule's pause that it has taken into account. */
+  readonly pausedUntil?: EpochMs;
+  /** The ends of the claims and maintenances that it has taken into account, by hypervisor. */
+  readonly claimedUntil?: Readonly<Record<string, EpochMs>>;
   /** The fingerprint of the settings with which it was made. */
   readonly fingerprint?: string;
 };

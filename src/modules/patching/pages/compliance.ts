@@ -20,8 +20,6 @@ const TABS = {
   '/compliance/exemptions': 'Exemptions',
   '/compliance/addresses': 'Bounces',
   '/compliance/report': 'Report',
-  '/compliance/updates': 'Security updates',
-  '/compliance/fixes': 'Required fixes',
 };
 
 const SERVER_TONES: Readonly<Partial<Record<ComplianceState, Tone>>> = {

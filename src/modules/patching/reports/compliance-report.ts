@@ -22,6 +22,7 @@ import {
   unreachedItems,
 } from './attention-sections.ts';
 import { type ComplianceDay, formatAge } from './compliance-day.ts';
+import { countServers } from './finding-counts.ts';
 import { overdueSection } from './overdue-section.ts';
 
 /** The report as the journal keeps it. The runs of earlier releases lack the optional fields. */
@@ -153,11 +154,20 @@ function listHeadlineClauses(
       'hypervisor has findings',
       'hypervisors have findings',
     ),
-    ...countClause(overdue.length, 'server is overdue', 'servers are overdue'),
+    ...overdueClause(day),
     ...countClause(escalatedBeforeDue.size, 'server was escalated to you', 'servers were escalated to you'),
     ...countClause(serversNeedingScan(day).length, 'server needs a new scan', 'servers need a new scan'),
     ...countClause(unreached.length, 'owner cannot be reached', 'owners cannot be reached'),
   ];
+}
+
+/** The count is that of the console's chart. The report's table lists the servers whose owners were warned in time. */
+function overdueClause({ evaluation, notices, round }: ComplianceDay): string[] {
+  const warned = notices.overdue.length;
+  if (warned === 0) return [];
+  const { overdue } = countServers(evaluation.servers.values(), round.now);
+  const clause = formatCount(Math.max(overdue, warned), 'server is overdue', 'servers are overdue');
+  return [overdue > warned ? `${clause} (${warned} despite a warning)` : clause];
 }
 
 /** Returns the count with its words, or nothing for a count of zero. */

@@ -62,7 +62,7 @@ export function overdueSection(day: ComplianceDay): ReportSection {
   ];
   return {
     key: 'overdue',
-    title: 'Overdue, most urgent first',
+    title: 'Overdue despite a warning, most urgent first',
     sheet: {
       ...createSheet({ server: 'server', problem: 'problem', late: 'late' }, groups.map(cellsOf)),
       paths: groups.map((group) => (group.length === 1 ? serverPath(group[0]!.server.id) : OVERDUE_PATH)),

@@ -19,7 +19,7 @@ it('names the machines that miss a deadline, apart from those with a later one',
 });
 
 it('advises an earlier run for controllers that only wait for their schedule', () => {
-  expect(adviceSections([{ ...LATE, name: 'ctl1', isController: true }], {})).toMatchObject([
+  expect(adviceSections([{ ...LATE, name: 'ctl1', isController: true }], NOW)).toMatchObject([
     {
       items: [
         {

@@ -29,7 +29,8 @@ function configure({ job, options }: Changes) {
     ...job,
     options: { clusters, install: 'needed', ...options },
   };
-  return parseSite({ jobs: { 'roll-services': roll } }, 'UTC');
+  // A file has no undefined values.
+  return parseSite(JSON.parse(JSON.stringify({ jobs: { 'roll-services': roll } })), 'UTC');
 }
 
 async function readController(changes: Changes) {
@@ -42,6 +43,7 @@ async function readController(changes: Changes) {
     [ROLL_FORECASTS]: { 'roll-services': { ...forecast, ...changes.forecast } },
   };
   const source: FactSource = {
+    activityOf: async () => ({ isRunning: false, standstills: [] }),
     rows: async (table) => new Map(Object.entries(tables[table] ?? {})),
     isOpen: async (run) => run === 'open',
     holders: async () => [],

@@ -7,6 +7,7 @@ import { toSentences } from '../../../../core/reports/text.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { partsOf } from '../../campaign/plan-obstacles.ts';
 import { type CampaignPlan, reportOnPlan } from '../../campaign/steps/plan-campaign.ts';
+import { WATCH_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
 import { isObstructedSection } from '../../state/obstructed.ts';
@@ -93,7 +94,7 @@ export async function startWatching(ctx: Campaign, plan: CampaignPlan, deadline:
     return hasWork && !isBeingWatched && !wasWatched;
   });
   if (!isNew) return;
-  const run = await ctx.start('deadline', 'watch-deadline', { by, hosts });
+  const run = await ctx.start('deadline', WATCH_JOB, { by, hosts });
   const why = `${formatInstant(new Date(deadline), ctx.zone ?? 'UTC')}; ${run} checks it every morning`;
   ctx.note({ subject: `deadline ${by}`, verdict: 'watched', why });
 }

@@ -16,9 +16,11 @@ import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
 import { type RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
 import { earliestDueDates } from '../../state/deadline-outlook.ts';
+import type { FleetView } from '../../state/fleet-view.ts';
 import type { Obstructed } from '../../state/obstructed.ts';
 import { isTrial, readSite } from '../../state/site.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
+import { claimedUntil, pausedUntil } from '../../state/timetable.ts';
 import { findRoundStart, readOpenRound } from '../../tables/announced-rounds.ts';
 import { FORECASTS, type StoredForecast } from '../../tables/forecasts.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
@@ -56,7 +58,8 @@ export async function makeForecast(
 ): Promise<StoredForecast> {
   const { site } = subject;
   const obstructed = subject.obstructed ?? (await reviewHypervisors(ctx, scope, subject));
-  const { due, beyondReboots } = await readDueDates(ctx, scope, subject);
+  const view = await readViewInStep(ctx, scope);
+  const { due, beyondReboots } = findDueDates(ctx, view, subject);
   const question = await readForecastInput(ctx, scope, subject, obstructed);
   const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
   const scheduledStarts = await schedule?.startsWithin?.(HORIZON_DAYS * DAY_MS, scope);
@@ -76,18 +79,29 @@ export async function makeForecast(
   const owners = forecast.owners === undefined ? {} : await ctx.cloud.owners(forecast.owners.servers);
   const isScheduled = scheduledStarts !== undefined;
   const facts = { beyondReboots, now, zone, due, owners, isScheduled, waitRules: site.options, obstructed };
-  return { ...describeCampaignForecast(forecast, facts), run: ctx.runId };
+  return { ...describeCampaignForecast(forecast, facts), ...listAssumedWaits(view), run: ctx.runId };
+}
+
+/** Views compare these with the present pause and claims, to find out whether the forecast still holds. */
+function listAssumedWaits({
+  campaign,
+  observed,
+}: FleetView): Pick<StoredForecast, 'pausedUntil' | 'claimedUntil'> {
+  const claims = Array.from(observed, ([name, facts]) => [name, claimedUntil(facts)] as const);
+  return {
+    pausedUntil: pausedUntil(campaign) || undefined,
+    claimedUntil: Object.fromEntries(claims.filter(([, until]) => until > 0)),
+  };
 }
 
 /** Returns the earliest due date of each hypervisor, and apart from those the deadlines that no reboot would meet. */
-async function readDueDates(
+function findDueDates(
   ctx: Context<unknown>,
-  scope: StepScope,
+  { due: dueMachines }: FleetView,
   { site, needs, deadline }: ForecastSubject,
 ) {
   if (deadline !== undefined)
     return { due: Object.fromEntries(Object.keys(needs).map((name) => [name, deadline])), beyondReboots: [] };
-  const { due: dueMachines } = await readViewInStep(ctx, scope);
   // A trial, which is a run with other options than the site's, may install updates that the site's rules do not.
   const beyondReboots = isTrial(ctx, site.options, 'need')
     ? []

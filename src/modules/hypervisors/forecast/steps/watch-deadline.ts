@@ -19,7 +19,7 @@ import { DEADLINES, OVERDUE_MS } from '../../tables/deadlines.ts';
 import type { ForecastRecord, StoredForecast } from '../../tables/forecasts.ts';
 import { advanceProgress, type DeadlineProgress, NO_PROGRESS } from '../deadline-progress.ts';
 import { compareForecasts, countKernels, forecastSubject, kernelSection } from '../watch-report.ts';
-import { awaitMorning } from './await-morning.ts';
+import { everyMorning } from './every-morning.ts';
 import { makeForecast, storeForecast } from './make-forecast.ts';
 import { readDeadline } from './read-deadline.ts';
 import { renewForecast } from './refresh-forecast.ts';
@@ -51,7 +51,7 @@ async function reportDaily(ctx: Watch, deadline: EpochMs): Promise<void> {
   const { zone = 'UTC' } = ctx;
   const forecasts: ForecastRecord[] = [];
   let progress = NO_PROGRESS;
-  for (let day = 1; ; day += 1) {
+  await everyMorning(ctx, async (day) => {
     const send = (subject: string, report: StructuredReport) =>
       publish(ctx, day, { deadline, subject, report });
     const assessed = await tryStep(() => surveyAndForecast(ctx, day, { deadline, progress }));
@@ -61,27 +61,27 @@ async function reportDaily(ctx: Watch, deadline: EpochMs): Promise<void> {
       if (isLongOverdue) throw assessed.error;
       const sections = [{ key: 'error', text: toSentences(assessed.error.message) }];
       await send('no forecast', { headline: 'No forecast could be made today.', sections });
-      await awaitMorning(ctx, day + 1);
-      continue;
+      return 'more';
     }
 
     const { forecast, kernels } = assessed.value;
     progress = assessed.value.progress;
-    const sendLastReport = ({ finish }: { finish: EpochMs | undefined }) => {
+    const sendLastReport = async ({ finish }: { finish: EpochMs | undefined }) => {
       const { met, report } = compareForecasts(forecasts, { finish, deadline, zone });
-      return send(met ? 'met' : 'missed', addSections(report, kernelSection(kernels)));
+      await send(met ? 'met' : 'missed', addSections(report, kernelSection(kernels)));
+      return 'last' as const;
     };
     const lastRebootAt = progress.lastAt;
     if (forecast.remaining > 0) {
       forecasts.push(forecast);
       if (isLongOverdue) return sendLastReport({ finish: undefined });
       await send(forecastSubject(forecast), toReport(forecast));
-    } else if (lastRebootAt === null) {
-      await send('nothing to reboot', NOTHING_YET);
-      if (now > deadline) return;
-    } else return sendLastReport({ finish: lastRebootAt });
-    await awaitMorning(ctx, day + 1);
-  }
+      return 'more';
+    }
+    if (lastRebootAt !== null) return sendLastReport({ finish: lastRebootAt });
+    await send('nothing to reboot', NOTHING_YET);
+    return now > deadline ? 'last' : 'more';
+  });
 }
 
 const NOTHING_YET: StructuredReport = {

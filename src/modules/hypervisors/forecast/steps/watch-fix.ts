@@ -17,7 +17,7 @@ import type { FleetView } from '../../state/fleet-view.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { OVERDUE_MS } from '../../tables/deadlines.ts';
 import { FIX_WATCHES } from '../../tables/fix-evidence.ts';
-import { awaitMorning } from './await-morning.ts';
+import { everyMorning } from './every-morning.ts';
 import { renewForecast } from './refresh-forecast.ts';
 
 /** A dry run reports once. After two weeks the run ends, to keep its journal short. */
@@ -31,7 +31,7 @@ export async function watchFix(
   );
   if (!mayReport) return ctx.report({ headline: `Another run is already reporting on ${id}.` });
   const endsAt = ctx.now().getTime() + OVERDUE_MS;
-  for (let day = 1; ; day += 1) {
+  await everyMorning(ctx, async (day) => {
     const surveyed = await tryStep(() =>
       survey(ctx, { ...readSite().options, hosts: [] }, `needs, report ${day}`),
     );
@@ -45,9 +45,8 @@ export async function watchFix(
       return reportProgress(ctx, scope, { fix, view, day });
     });
     ctx.report(report);
-    if (!ctx.acting || report.code !== 'open' || ctx.now().getTime() > endsAt) return;
-    await awaitMorning(ctx, day + 1);
-  }
+    return ctx.acting && report.code === 'open' && ctx.now().getTime() <= endsAt ? 'more' : 'last';
+  });
 }
 
 /** Records that this run reports on the fix. Returns false if another run is still doing so. */

@@ -44,18 +44,26 @@ export async function recordDeadlineNews(
   });
 }
 
-/** A campaign that waits for the customers' notice period has no night to report, but its deadlines may be at risk. */
-export async function reportDeadlinesOnly(ctx: Context<unknown>): Promise<void> {
+/** Mails the news about deadlines when there is no night to report. `frame` says why there is none. */
+export async function reportDeadlinesOnly(
+  ctx: Context<unknown>,
+  frame: { readonly headline: string; readonly remark?: string },
+): Promise<void> {
   const night = nightOf(ctx.now(), ctx.zone);
   const news = ctx.operators.length === 0 ? undefined : await readDeadlineNews(ctx, night);
   if (news === undefined) return;
   const { subjects, sections, attachments } = news;
   const [subject] = subjects;
   if (subject !== undefined) {
-    const headline = "Nothing was rebooted, because the customers' notice period has not ended.";
     await ctx.mail(
       'report',
-      { ...operatorMail(ctx, subject, { headline, sections }), attachments },
+      {
+        ...operatorMail(ctx, subject, {
+          headline: frame.headline,
+          sections: [...sections, { key: 'remark', text: frame.remark ?? '' }],
+        }),
+        attachments,
+      },
       'Send the report',
     );
   }

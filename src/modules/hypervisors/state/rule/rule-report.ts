@@ -115,7 +115,8 @@ function describeMachine(machine: RuledMachine, dueDates: readonly DueMachine[])
     const due = dueDates.find(({ needsMoreThanReboot }) => needsMoreThanReboot !== update.comesWithReboot);
     if (due === undefined) return [describeUpdate(update)];
     // An obstacle explains why there is no reboot, but not why a reboot would not help.
-    const isExplained = update.comesWithReboot && (obstacles.length > 0 || isController);
+    const isExplained =
+      update.comesWithReboot && (obstacles.length > 0 || isController || due.holdUp !== undefined);
     const nextSteps = due.prospect === 'stuck' && !isExplained ? [adviseOn(update)] : [];
     return [describeUpdate(update), reportText`Its deadline is ${{ at: toIso(due.due) }}.`, ...nextSteps];
   });

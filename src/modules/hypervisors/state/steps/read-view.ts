@@ -14,13 +14,14 @@ export function readViewInStep(ctx: Context<unknown>, scope: StepScope): Promise
  * A step cannot see leases, but a run that works on a hypervisor has put its id into the disable reason. A survey that
  * overlapped the start of a wait has not seen that reason, so the record of the wait counts as well.
  */
-export function stepSource({ table, hasEnded }: StepScope): FactSource {
+export function stepSource({ table, hasEnded, activityOf }: StepScope): FactSource {
   const isOpen = async (run: string): Promise<boolean> => !(await hasEnded(run));
   const ifOpen = async (run: string | undefined) =>
     run !== undefined && (await isOpen(run)) ? run : undefined;
   return {
     rows: (name) => table(name).all(),
     isOpen,
+    activityOf,
     async holders(hypervisors) {
       const waits = await table(WAITS).all();
       return Promise.all(

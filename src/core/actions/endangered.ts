@@ -1,0 +1,29 @@
+/** Lets the modules say which of their deadlines an operator has just put at risk. */
+import { contributions } from '../module-api/contributions.ts';
+import type { RedisActionContext } from './action.ts';
+
+export type OperatorStop = { readonly kind: 'freeze' } | { readonly kind: 'pause'; readonly job: string };
+
+/** Resolves with whole sentences, or with undefined if nothing is at risk. */
+export type DescribeEndangered = (
+  stop: OperatorStop,
+  context: Pick<RedisActionContext, 'engine' | 'config' | 'now' | 'zone'>,
+) => Promise<string | undefined>;
+
+/** It never rejects, because the stop is already in force, and must work whatever else is broken. */
+export const describeEndangered: DescribeEndangered = async (stop, context) => {
+  try {
+    const describers = await contributions('endangered');
+    const texts = await Promise.all(describers.map((describe) => describe(stop, context)));
+    return texts.filter(Boolean).join(' ') || undefined;
+  } catch {
+    return 'Nightshift could not find out whether this endangers a deadline.';
+  }
+};
+
+declare module '../module-api/define-module.ts' {
+  interface Contributions {
+    /** Warns of the deadlines that a freeze or a pause puts at risk. */
+    readonly endangered: DescribeEndangered;
+  }
+}

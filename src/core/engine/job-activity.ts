@@ -1,0 +1,16 @@
+/** Whether a job is making changes, and what keeps it from doing so. Times are ISO 8601 in UTC. */
+
+export interface JobActivity {
+  /** A run that makes changes has not ended. */
+  readonly isRunning: boolean;
+  readonly standstills: readonly Standstill[];
+}
+
+export type Standstill = { readonly since: string } & (
+  | { readonly kind: 'freeze'; readonly why: string }
+  | { readonly kind: 'pause'; readonly by: string; readonly why: string; readonly until?: string }
+  /** The latest run is waiting for a person, and scheduled runs are skipped until it has ended. */
+  | { readonly kind: 'question'; readonly run: string }
+  /** The latest two runs have failed. `since` is the start of the earlier one. */
+  | { readonly kind: 'failures'; readonly run: string; readonly error: string }
+);

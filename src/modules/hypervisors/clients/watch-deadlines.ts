@@ -1,0 +1,37 @@
+/** Watches the deadlines while no campaign does. The daemon only looks, and starts a run if a check is due. */
+
+import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
+import { localDay, midnightBefore, wallClockAt } from '../../../common/time/local-time.ts';
+import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
+import type { BackgroundContext } from '../../../core/installation/background-work.ts';
+import { engineSource } from '../actions/read-view.ts';
+import { isCheckDue } from '../history/check-is-due.ts';
+import { CAMPAIGN_JOB, WATCH_JOB } from '../names/jobs.ts';
+import { readFleetView } from '../state/fleet-view.ts';
+import { readSite } from '../state/site.ts';
+import { DEADLINE_REPORTS } from '../tables/deadlines.ts';
+
+const EVERY_MS = 15 * MINUTE_MS;
+/** In the site's time zone. */
+const FIRST_CHECK_MS = 8 * HOUR_MS;
+
+export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext): PeriodicTask {
+  async function work(): Promise<void> {
+    const { armed, schedule } = config.jobs[CAMPAIGN_JOB] ?? {};
+    // Other sites do not rely on Nightshift to meet their deadlines by itself.
+    if (config.dryRun || !armed || schedule === undefined) return;
+    const now = engine().clock.now();
+    const localTime = wallClockAt(now.getTime(), config.timezone);
+    if (localTime - midnightBefore(localTime) < FIRST_CHECK_MS) return;
+    // All daemons derive the same id, so there is at most one check a day.
+    const id = `${WATCH_JOB}~${localDay(now.getTime(), config.timezone).replaceAll('-', '')}`;
+    if ((await engine().runs.state(id)) !== undefined) return;
+
+    const site = readSite(clientsOf(WATCH_JOB));
+    const view = await readFleetView(engineSource(engine(), now), site, now.getTime());
+    if (!isCheckDue(view, await engine().control.rows(DEADLINE_REPORTS))) return;
+    await engine().create({ id, job: WATCH_JOB, options: {}, acting: true, trigger: { kind: 'cron' } });
+  }
+
+  return { what: 'check the deadlines', everyMs: EVERY_MS, work };
+}

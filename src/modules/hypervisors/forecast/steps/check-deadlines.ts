@@ -1,0 +1,46 @@
+/** Does for the deadlines what a campaign does, when none can: checks the machines and renews the forecast. */
+
+import { asSentence } from '../../../../common/text/sentence.ts';
+import type { Context } from '../../../../core/context.ts';
+import { tryStep } from '../../../../core/steps/try-step.ts';
+import { survey } from '../../campaign/steps/survey.ts';
+import { CAMPAIGN_JOB } from '../../names/jobs.ts';
+import { readCampaignSite } from '../../options/site-rules.ts';
+import { describeDeadline } from '../../state/deadline-outlook.ts';
+import { adviceSections } from '../../state/present-forecast.ts';
+import { readViewInStep } from '../../state/steps/read-view.ts';
+import { renewForecast } from './refresh-forecast.ts';
+
+/** A cloud that cannot be read does not fail the run, because the known deadlines must be reported all the more. */
+export async function checkDeadlines(ctx: Context<unknown>): Promise<{ headline: string; remark: string }> {
+  const checked = await tryStep(() => surveyAndRenew(ctx));
+  const basis = checked.ok
+    ? 'Nightshift has checked the machines outside a campaign, and has rebooted nothing.'
+    : `Nightshift could not check the machines today, so this report rests on earlier checks. ${asSentence(checked.error.message)}`;
+  const label = 'Judge the deadlines';
+  const { verdict, sections } = await ctx.step(
+    'judge the deadlines',
+    { effect: 'read', label },
+    async (scope) => {
+      const view = await readViewInStep(ctx, scope);
+      return { verdict: describeDeadline(view.due, view), sections: adviceSections(view.due, view) };
+    },
+  );
+  const headline = verdict || 'No machine is known to be due.';
+  ctx.report({
+    headline,
+    sections: [...sections, { key: 'basis', text: basis }],
+  });
+  return { headline, remark: basis };
+}
+
+async function surveyAndRenew(ctx: Context<unknown>): Promise<void> {
+  const { options } = readCampaignSite(ctx);
+  // New updates show only in fresh package lists. They are refreshed wherever a campaign would do so.
+  const armed = ctx.scheduleOf?.(CAMPAIGN_JOB).armed ?? false;
+  await survey({ ...ctx, armed }, { ...options, refresh: ctx.acting && options.install !== undefined });
+  const label = 'Update the forecast';
+  await ctx.step('forecast', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
+    await renewForecast(ctx, scope);
+  });
+}

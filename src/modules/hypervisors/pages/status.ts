@@ -1,0 +1,68 @@
+/** The lines of this module in `nightshift status`. */
+
+import { formatCount } from '../../../common/format.ts';
+import { DAY_MS } from '../../../common/time/duration.ts';
+import type { ActionContext } from '../../../core/actions/action.ts';
+import { OVERVIEW } from '../../../core/actions/status-sections.ts';
+import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
+import { type ReportText, reportText } from '../../../core/reports/text.ts';
+import { nightHeadline, summariseNight } from '../history/night-summary.ts';
+import { summarizeRestarts } from '../state/describe-restarts.ts';
+import { summarizeFix } from '../state/fixes/fix-report.ts';
+import { describeExceptions, describeFleet, isWaitingForOthers } from '../state/fleet-outlook.ts';
+import type { FleetView } from '../state/fleet-view.ts';
+import { briefItem, groupObstructed } from '../state/obstructed.ts';
+import { summarizeRule } from '../state/rule/rule-report.ts';
+import { describeTonight } from '../state/tonight.ts';
+import { nightOf, nightTable } from '../tables/nights.ts';
+import { isDryRunSchedule } from './tonight.ts';
+
+export async function statusSections(context: ActionContext, view: FleetView): Promise<ReportSection[]> {
+  const { hypervisors, fixes, rule, forecast, tonight, now } = view;
+  const seenAt = hypervisors[0]?.seenAt;
+  const lines: (readonly [subject: string, text: ReportText | undefined])[] = [
+    ['Patching', rule && summarizeRule(rule, view)],
+    // With a standing rule, its count is the only one.
+    [
+      'Hypervisors',
+      rule && hypervisors.length > 0
+        ? describeExceptions(hypervisors)
+        : describeFleet(hypervisors, forecast, now),
+    ],
+    ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
+    ['Last night', await describeLastNight(context, view)],
+    ['Tonight', describeTonight(tonight, isDryRunSchedule(context.config))],
+    ['Restarts', describeComingRestarts(view)],
+    ['Last check', seenAt && reportText`${{ at: seenAt }}.`],
+  ];
+  const items = lines.flatMap(([subject, text]): ReportItem[] => (text ? [{ subject, text }] : []));
+  const waiting = groupObstructed(hypervisors).filter((group) => isWaitingForOthers(group, now));
+  return [
+    { key: OVERVIEW, items },
+    { key: 'others', title: 'Waiting for others', items: waiting.map((group) => briefItem(group, now)) },
+  ];
+}
+
+/** A night lasts from noon to noon, so the latest one is the present one only if it has already begun its work. */
+async function describeLastNight({ control }: ActionContext, { now, zone, campaign }: FleetView) {
+  if (campaign.isRunning) return undefined;
+  for (const at of [now, now - DAY_MS]) {
+    const entries = await control.rows(nightTable(nightOf(new Date(at), zone)));
+    if (entries.size === 0) continue;
+    const summary = summariseNight([...entries.values()]);
+    if (summary.rebooted.length + summary.notRebooted.length === 0) return undefined;
+    const { stopped = 0, cold = 0 } = summary.moves;
+    const servers =
+      stopped + cold === 0 ? 'No server was' : formatCount(stopped + cold, 'server was', 'servers were');
+    return `${nightHeadline(summary)} ${servers} shut down.`;
+  }
+  return undefined;
+}
+
+/** The dates in the notices do not hold while no campaign acts. */
+function describeComingRestarts({ restarts, tonight }: FleetView): ReportText | undefined {
+  if (restarts.length === 0) return undefined;
+  if (tonight.kind !== 'held-up') return summarizeRestarts(restarts);
+  const count = restarts.flatMap(({ servers }) => servers).length;
+  return `The restart of ${formatCount(count, 'server')} is postponed until campaigns continue.`;
+}

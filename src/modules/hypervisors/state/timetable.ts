@@ -1,0 +1,60 @@
+/** When a job can next act, according to its schedule, its window and what has stopped it. */
+
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { windowAt } from '../../../common/time/window.ts';
+import type { JobSchedule } from '../../../core/context.ts';
+import type { JobActivity, Standstill } from '../../../core/engine/job-activity.ts';
+import { nextInstants } from '../../../core/engine/schedule.ts';
+import type { StoredFacts } from './stored-facts.ts';
+
+export interface Timetable extends JobActivity {
+  readonly job: string;
+  readonly schedule: JobSchedule | undefined;
+}
+
+/** Unlike Infinity, it can be stored as JSON. */
+export const NEVER: EpochMs = Number.MAX_SAFE_INTEGER;
+
+/** A schedule that has missed this many openings of its window is taken never to meet it. */
+const OPENINGS_TRIED = 70;
+
+/** The first scheduled start from `from` on at which the window is open. Without a schedule, people can start a run at once. */
+export function firstStartFrom(schedule: JobSchedule | undefined, from: EpochMs): EpochMs {
+  const { cron, zone = 'UTC', window } = schedule ?? {};
+  if (cron === undefined || from === NEVER) return from;
+  let earliest = from;
+  for (let tried = 0; tried < OPENINGS_TRIED; tried += 1) {
+    const [start] = nextInstants({ cron, zone }, new Date(earliest - 1), 1);
+    if (start === undefined) break;
+    const opening = window && windowAt(window.times, window.zone, start);
+    if (opening === undefined || opening.mayStart) return start.getTime();
+    if (opening.next === undefined) break;
+    earliest = opening.next.opensAt.getTime();
+  }
+  return NEVER;
+}
+
+/** The first run that the pause, if there is one, does not skip. */
+export function nextStart(timetable: Timetable, now: EpochMs): EpochMs {
+  return firstStartFrom(timetable.schedule, Math.max(now, pausedUntil(timetable)));
+}
+
+/** Returns 0 if the schedule is not paused. */
+export function pausedUntil({ standstills }: JobActivity): EpochMs {
+  const pause = standstills.find((standstill) => standstill.kind === 'pause');
+  if (pause === undefined) return 0;
+  return pause.until === undefined ? NEVER : Date.parse(pause.until);
+}
+
+/** Returns what stops all work until a person acts. A pause stops only the schedule. */
+export function findFullStop({ standstills }: JobActivity): Standstill | undefined {
+  return standstills.find(({ kind }) => kind !== 'pause');
+}
+
+/** When the claim and the maintenance of a hypervisor end by themselves, or 0 if it has neither. */
+export function claimedUntil({ claim, maintenance }: Pick<StoredFacts, 'claim' | 'maintenance'>): EpochMs {
+  return Math.max(
+    claim ? Date.parse(claim.until) : 0,
+    maintenance?.until ? Date.parse(maintenance.until) : 0,
+  );
+}

@@ -1,0 +1,101 @@
+/** What the next campaign, or the one that is under way, is expected to do. */
+
+import { formatCount, formatList } from '../../../common/format.ts';
+import { byName } from '../../../common/names.ts';
+import { DAY_MS } from '../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import { windowAt } from '../../../common/time/window.ts';
+import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
+import type { StoredForecast } from '../tables/forecasts.ts';
+import type { Prospect } from './deadline-outlook.ts';
+import { describeHoldUp } from './describe-hold-ups.ts';
+import type { HoldUp } from './hold-up.ts';
+import { findFullStop, firstStartFrom, NEVER, nextStart, type Timetable } from './timetable.ts';
+
+export type TonightsPlan =
+  /** No hypervisor is waiting for a campaign, or campaigns are started by hand. */
+  { readonly kind: 'none' } | { readonly kind: 'held-up'; readonly holdUp: HoldUp } | PlannedRun;
+
+export interface PlannedRun {
+  readonly kind: 'run';
+  /** It is undefined if the campaign is under way. */
+  readonly start: EpochMs | undefined;
+  /** In the order of their reboots, each with the names of the servers that will be restarted. */
+  readonly hypervisors: readonly { readonly name: string; readonly restarts: readonly string[] }[];
+  /** The hypervisors that no valid forecast covers. The run may or may not take them. */
+  readonly undated: readonly string[];
+}
+
+interface TonightFacts {
+  readonly campaign: Timetable;
+  readonly prospects: ReadonlyMap<string, Prospect>;
+  readonly forecast: StoredForecast | undefined;
+  readonly now: EpochMs;
+}
+
+const NAMES_SHOWN = 3;
+
+export function planTonight({ campaign, prospects, forecast, now }: TonightFacts): TonightsPlan {
+  const { job, schedule, standstills, isRunning } = campaign;
+  const pending = [...prospects].filter(([, prospect]) => prospect !== 'stuck');
+  if (pending.length === 0 || (schedule?.cron === undefined && !isRunning)) return { kind: 'none' };
+  const fullStop = findFullStop(campaign);
+  if (fullStop !== undefined) return { kind: 'held-up', holdUp: { job, ...fullStop } };
+
+  const start = isRunning ? now : nextStart(campaign, now);
+  const [pause] = standstills;
+  if (pause !== undefined && !isRunning && start > firstStartFrom(schedule, now))
+    return { kind: 'held-up', holdUp: { job, ...pause } };
+  if (start === NEVER) return { kind: 'held-up', holdUp: { job, kind: 'no-run', next: undefined } };
+
+  const end = endOfRun(campaign, start);
+  const dated = pending.flatMap(([name, prospect]) =>
+    // A hypervisor that is behind its own date has the end of the campaign as its prospect, but goes next.
+    typeof prospect === 'number' ? { name, date: forecast?.dates?.[name] ?? prospect } : [],
+  );
+  return {
+    kind: 'run',
+    start: isRunning ? undefined : start,
+    hypervisors: dated
+      .filter(({ date }) => date <= end)
+      .toSorted((a, b) => a.date - b.date || byName(a.name, b.name))
+      .map(({ name }) => ({ name, restarts: forecast?.restarts?.[name] ?? [] })),
+    undated: pending.filter(([, prospect]) => prospect === 'undated').map(([name]) => name),
+  };
+}
+
+/** A run ends with its window. Without one, what is done after the next start belongs to that run. */
+function endOfRun({ schedule }: Timetable, start: EpochMs): EpochMs {
+  const { window, cron } = schedule ?? {};
+  const closesAt = window && windowAt(window.times, window.zone, start).current?.backBy.getTime();
+  return closesAt ?? (cron === undefined ? start + DAY_MS : firstStartFrom(schedule, start + 1));
+}
+
+/** Returns undefined if there is nothing to say. `isDryRun`: the scheduled campaigns may not make changes. */
+export function describeTonight(plan: TonightsPlan, isDryRun: boolean): ReportText | undefined {
+  if (plan.kind === 'none') return undefined;
+  if (plan.kind === 'held-up')
+    return plan.holdUp.kind === 'failures'
+      ? 'There is no plan, because the latest campaigns have failed.'
+      : joinSentences(['Nothing will be rebooted.', describeHoldUp(plan.holdUp)]);
+  const { start, hypervisors, undated } = plan;
+  const opening =
+    start === undefined
+      ? 'The campaign is running'
+      : reportText`The next campaign starts on ${{ at: toIso(start) }}`;
+  const isRehearsal = isDryRun && start !== undefined;
+  const verb = isRehearsal ? 'would' : 'will';
+  const names = hypervisors.map(({ name }) => name);
+  const servers = hypervisors.flatMap(({ restarts }) => restarts);
+  const sentences = [reportText`${opening}${isRehearsal ? ', but only as a dry run' : ''}.`];
+  if (names.length > 0)
+    sentences.push(
+      `It ${isRehearsal ? 'would' : 'should'} reboot ${formatList(names, NAMES_SHOWN)}.`,
+      servers.length === 0
+        ? `No server ${verb} be restarted${undated.length > 0 ? ' there' : ''}.`
+        : `${formatCount(servers.length, 'server')} ${verb} be restarted: ${formatList(servers, NAMES_SHOWN)}.`,
+    );
+  if (undated.length > 0) sentences.push(`There is no plan yet for ${formatList(undated, NAMES_SHOWN)}.`);
+  else if (names.length === 0) sentences.push('The remaining hypervisors are planned for later nights.');
+  return joinSentences(sentences);
+}

@@ -1,0 +1,89 @@
+/** Weeks in which no campaign can act. Operators must hear of the deadline before it passes, with the cure. */
+import { expect, it } from 'vitest';
+import { PAUSE_SCHEDULE } from '../../../../src/core/actions/schedules.ts';
+import { FIXED_KERNEL, NEWER_KERNEL } from '../../../support/campaigns/fix-site.ts';
+import { smallFleet } from '../../../support/campaigns/patch-site.ts';
+import { KIM, openWatchedSite } from '../support/watched-site.ts';
+
+/** After Monday's campaign, only gpu1 is left. Its restart is announced, and it is due on Monday 25 January. */
+async function openWithAnnouncedRestart() {
+  const site = await openWatchedSite({}, smallFleet({ hypervisors: 2, each: 1, gpus: [1] }));
+  site.offer(FIXED_KERNEL);
+  await site.passDays(1);
+  expect((await site.view()).rule?.due).toMatchObject([{ name: 'gpu1', prospect: expect.any(Number) }]);
+  expect(site.operatorMails).toHaveLength(1);
+  return site;
+}
+
+it('warns during a freeze, starts the clocks of new updates, and finishes after the thaw', async () => {
+  await using site = await openWithAnnouncedRestart();
+  await site.engine.control.setMode('freeze', KIM);
+
+  await site.passDays(7);
+  site.offer(NEWER_KERNEL);
+  await site.passDays(8);
+
+  const warnings = site.operatorMails.filter(({ text }) => text.includes('nightshift thaw'));
+  expect(warnings.map(({ day, subject }) => [day, subject])).toEqual([
+    [12, expect.stringContaining('at risk of missing the deadline of Mon 25 Jan')],
+    [20, expect.stringContaining('at risk of missing the deadlines of Mon 25 Jan and Wed 3 Feb')],
+    [26, expect.stringMatching(/overdue, and at risk of missing the deadline of Wed 3 Feb/)],
+  ]);
+  expect(site.world.named('gpu1').boot.kernel).not.toBe(FIXED_KERNEL);
+
+  await site.engine.control.setMode('', KIM);
+  await site.passDays(7);
+
+  expect(site.hosts.map(({ boot }) => boot.kernel)).toEqual([NEWER_KERNEL, NEWER_KERNEL, NEWER_KERNEL]);
+  expect((await site.status()).commands).toEqual([]);
+});
+
+it('names the deadline and the error while Keystone refuses the credential', async () => {
+  await using site = await openWithAnnouncedRestart();
+  site.faults.api.push({ service: 'identity', answer: 401 }, { service: 'compute', answer: 401 });
+
+  await site.passDays(3);
+
+  const [warning, ...more] = site.operatorMails.slice(1);
+  expect(more).toEqual([]);
+  expect(warning).toMatchObject({ day: 14, subject: expect.stringContaining('deadline of Mon 25 Jan') });
+  expect(warning?.text).toMatch(/401[^]*nightshift show reboot-hypervisors/);
+  expect((await site.status()).lines.Restarts).toContain('is postponed');
+
+  site.faults.api.length = 0;
+  await site.passDays(7);
+
+  expect((await site.view()).rule?.due).toEqual([]);
+});
+
+it('warns once that a pause outlasts the deadline', async () => {
+  await using site = await openWithAnnouncedRestart();
+  await PAUSE_SCHEDULE.run({ job: 'reboot-hypervisors', until: '30d', why: 'holiday' }, site.context());
+
+  await site.passDays(3);
+
+  expect(site.operatorMails.slice(1)).toMatchObject([
+    { day: 12, text: expect.stringContaining('nightshift unpause reboot-hypervisors') },
+  ]);
+});
+
+it('never checks a healthy site outside its campaigns', async () => {
+  await using site = await openWithAnnouncedRestart();
+
+  await site.passDays(7);
+
+  expect(await site.checks()).toEqual([]);
+  expect((await site.view()).rule?.due).toEqual([]);
+});
+
+it('names the hypervisors that a campaign leaves on the old kernel', async () => {
+  await using site = await openWatchedSite();
+  const host = site.world.named('hv1');
+  host.kernels = [...host.kernels, FIXED_KERNEL];
+
+  await site.passDays(1);
+
+  expect(site.operatorMails).toMatchObject([
+    { text: expect.stringContaining('hv2 is still running 6.1.0-50-amd64') },
+  ]);
+});

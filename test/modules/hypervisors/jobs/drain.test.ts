@@ -382,7 +382,7 @@ describe('a guest that prefers to be stopped', () => {
     const worked = await reboot(ALLOWED);
 
     expect(worked.outcome).toBe('failed');
-    expect(said(worked)).toMatch(/^needs you: it rebooted into kernel .*\. a is in ERROR$/i);
+    expect(said(worked)).toMatch(/^needs you: it rebooted into kernel .*\. The server a is in ERROR$/i);
     expect(cloud.calls).not.toContain('uncordon hv1');
     expect([...world.handback.keys()].toSorted()).toEqual(['hypervisor hv1', 'server a a']);
   });

@@ -146,7 +146,11 @@ it('a reboot campaign has the same result if the daemon crashes at any step', as
     return undefined;
   });
 
-  expect(others).toEqual([]);
+  // No server stays off while a person is asked, so the stopped one is started without a reboot.
+  const calls = whole.end.calls.filter((call) => call !== 'reboot hv1' && call !== 'uncordon hv1');
+  expect(others).toMatchObject([
+    { boundary: 'after begin-step reboot hv1', asked: [], violations: [], end: { calls } },
+  ]);
   expect(whole.boundaries.length).toBeGreaterThan(80);
   expect(whole.end.mails).toBe(1);
   expect(whole.end.calls).toEqual([

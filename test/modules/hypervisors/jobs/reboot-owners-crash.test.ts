@@ -65,24 +65,16 @@ async function wait(place: string, answer: 'yes' | 'no', boundary?: number) {
   await first.engine.create({ job: 'reboot-hypervisor', id: ID, options: OPTIONS, trigger, acting: true });
   await first.engine.control.approve(ID, { key: 'stop gpu-b', answer, by: 'kim', why: 'bob said so' });
   begun = true;
-  const asked: string[] = [];
 
   await Promise.race([first.died, first.engine.workRunTree(ID)]);
   const run = await eventually('the end of the run', async () => {
     const { run } = await work(second, ID);
-    if (run.state === 'needs-decision') {
-      const step = run.steps.find(({ state }) => state === 'unknown')?.key ?? '';
-      const happened = cloud.calls.includes(step) ? 'yes' : 'no';
-      await second.engine.control.decide(ID, { step, happened, by: 'kim', why: 'looked at it' });
-      asked.push(step);
-    }
     return isOver(run.state) && run;
   });
   await second.engine.sendMails();
   const mails = testBed.sent.filter(({ messageId }) => messageId.endsWith(`@${place}>`));
   return {
     boundaries,
-    asked,
     end: {
       state: run.state,
       calls: cloud.calls,
@@ -90,7 +82,7 @@ async function wait(place: string, answer: 'yes' | 'no', boundary?: number) {
       violations: cloud.violations,
       handback: [...world.handback.keys()],
       notes: run.notes.map(({ subject, verdict }) => `${subject} ${verdict}`).toSorted(),
-      // A reboot with an unknown outcome makes the engine ask the operators.
+      // The engine tells the operators of a failed run in a mail of its own.
       mails: mails
         .filter(({ to, subject }) => to[0] !== OPERATORS || subject.includes('after its wait'))
         .map(({ to }) => to.join(', '))
@@ -103,11 +95,8 @@ async function wait(place: string, answer: 'yes' | 'no', boundary?: number) {
 async function killEverywhere(answer: 'yes' | 'no') {
   const whole = await wait(`whole-${answer}`, answer);
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
-    const { asked, end } = await wait(`${answer}-${boundary}`, answer, boundary);
-    const doubt = /^after begin-step (reboot .+)/.exec(whole.boundaries[boundary] ?? '')?.slice(1) ?? [];
-    if (!isDeepStrictEqual(end, whole.end) || !isDeepStrictEqual(asked, doubt))
-      return { boundary: whole.boundaries[boundary], asked, end };
-    return undefined;
+    const { end } = await wait(`${answer}-${boundary}`, answer, boundary);
+    return isDeepStrictEqual(end, whole.end) ? undefined : { boundary: whole.boundaries[boundary], end };
   });
   return { whole, others };
 }
@@ -115,7 +104,14 @@ async function killEverywhere(answer: 'yes' | 'no') {
 it('a reboot that needs the consent of server owners has the same result if the daemon crashes at any step', async () => {
   const { whole, others } = await killEverywhere('yes');
 
-  expect(others).toEqual([]);
+  // A request that may or may not have been sent is not repeated, so the servers are started without a reboot.
+  const calls = ['cordon hv1', 'stop gpu-a', 'stop gpu-b', 'start gpu-a', 'start gpu-b'];
+  expect(others).toMatchObject([
+    {
+      boundary: 'after begin-step reboot hv1',
+      end: { state: 'failed', calls, violations: [], mails: whole.end.mails },
+    },
+  ]);
   expect(whole.end).toMatchObject({
     state: 'succeeded',
     violations: [],

@@ -155,7 +155,7 @@ describe('the servers of a hypervisor', () => {
 
 it("reports a failed start with Nova's reason, starts the other servers, and tries again when the run is resumed", async () => {
   run.cloud.startFaults.set('a', 'libvirtError');
-  const why = 'a could not be started. Nova says "libvirtError"';
+  const why = 'the server a could not be started. Nova says "libvirtError"';
 
   expect((await reboot()).error).toContain(why);
   expect(run.cloud.state.servers).toEqual({ ...BOTH_RUNNING, a: 'SHUTOFF on hv1' });

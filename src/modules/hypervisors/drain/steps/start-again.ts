@@ -86,7 +86,7 @@ async function startAgain(ctx: Ctx, guest: ToStart): Promise<void> {
       signal,
       timers,
     });
-    if (ended === undefined) throw new PermanentError(`${name} did not start in time`);
+    if (ended === undefined) throw new PermanentError(`the server ${name} did not start in time`);
     await ctx.handback.clear(handbackSubject(guest));
     await recordEndOfStop(scope, guest, toEndOfStop(ended));
     if (ended.kind === 'started') {
@@ -164,9 +164,9 @@ class Start {
     const { id, name } = this.#guest;
     const message = (await this.#ctx.cloud.whyStartFailed(id).catch(() => undefined)) ?? fault;
     const novaSays = message && `Nova says "${message.replace(/\.$/, '')}"`;
-    if (status !== 'SHUTOFF') return joinClauses(`${name} is in ${status}`, novaSays);
-    if (novaSays) return joinClauses(`${name} could not be started`, novaSays);
-    return `${name} is off although it was started, and Nova gives no reason`;
+    if (status !== 'SHUTOFF') return joinClauses(`the server ${name} is in ${status}`, novaSays);
+    if (novaSays) return joinClauses(`the server ${name} could not be started`, novaSays);
+    return `the server ${name} is off although it was started, and Nova gives no reason`;
   }
 
   /** Another run that has the hypervisor may have stopped the server again, and somebody may be repairing the host. */
@@ -176,7 +176,7 @@ class Start {
     const holder = runOf(disabled);
     if (holder !== undefined && holder !== runOf(ownReason(this.#ctx)))
       throw new PermanentError(
-        `${name} was not started, because ${hypervisor} is now ${describeCordon(disabled)}`,
+        `the server ${name} was not started, because ${hypervisor} is now ${describeCordon(disabled)}`,
       );
   }
 }

@@ -45,6 +45,7 @@ const RESULTS = join(ROOT, 'var', 'test');
 const LAB = join(ROOT, 'test', 'suites', 'lab', 'openstack', 'up');
 /** The script that adds Cinder and OVN to a lab, and the test file that needs them. */
 const CINDER_OVN = 'cinder-ovn';
+const PROMISES = 'promises/run.ts';
 const WITH_CLOUD = join(ROOT, 'test', 'suites', 'real-hypervisors', 'machines', 'with-cloud');
 
 /** @returns {Promise<Tally>} */
@@ -137,7 +138,7 @@ async function installSystemPrograms() {
 }
 
 /**
- * Runs the property tests with new values: with a random seed, or the given one.
+ * Runs the property tests and the test of the promises with new values: with a random seed, or the given one.
  *
  * @param {readonly string[]} args
  */
@@ -153,7 +154,8 @@ async function search(args) {
       `\nTo repeat it: npm run test:search -- --seed ${seed} FILE. The seed and path that the failure names, as ` +
         'options of its fc.assert, lead straight to the value.',
     );
-  return result;
+  if (files.length === 0 || interruption()) return result;
+  return addUp([result, await suite(PROMISES, ['--seed', `${seed}`])]);
 }
 
 /** @param {readonly string[]} args */
@@ -373,6 +375,7 @@ async function ci() {
     'test:bench': benchmarks,
     test: () => installed.then(() => test([])),
     'most of test:system': () => system(SYSTEM_TESTS_NOT_IN_CI.flatMap((file) => ['--exclude', file])),
+    'fixed seeds of test:promises': () => suite(PROMISES, IN_CI.promises),
     'a part of test:crash': () => crash(IN_CI.crash),
     'a part of test:containers': () => containers(IN_CI.containers),
     'a part of test:lab': () => lab(IN_CI.lab),
@@ -431,7 +434,7 @@ async function main() {
     crash: () => crash(args),
     search: () => search(args),
     fuzz: () => suite('fuzz/fuzz.ts', args),
-    promises: () => suite('promises/run.ts', args),
+    promises: () => suite(PROMISES, args),
     mutations: () => suite('mutations/run.ts', args),
     platforms: () => platforms(args),
     containers: () => containers(args),

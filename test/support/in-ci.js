@@ -2,6 +2,7 @@
 
 /** The files of the long suites that .ci/run runs. Each stands for one way in which Nightshift can break. */
 export const IN_CI = {
+  promises: ['--seed', '1', '--count', '6', '--quick'],
   crash: [
     // A kill at every boundary of a journal: a campaign, a YAML job, and mails to owners.
     'test/modules/hypervisors/jobs/reboot-hypervisors-crash.test.ts',

@@ -14,7 +14,8 @@ export const CLAIMS = {
 
 export const ADVICE = {
   liftHold: /\b(?:held|hold|pin|pinned)\b/,
-  renew: /[Rr]enew|newer snapshot/,
+  renew: /select a newer snapshot/,
+  rebootByHand: /Reboot this hypervisor by hand/,
   finishInstallation: /dpkg --configure|initramfs|installation/,
   enableHost: /Enable it in Nova/,
   addCapacity: /\b[Aa]dd (?:a hypervisor|or free)|\badds? \d[\d,.]* [GT]iB/,

@@ -10,7 +10,7 @@ const SERVER_ACTIONS: Readonly<Record<string, string>> = {
   'resize confirm': 'confirmResize',
 };
 const ON_SERVERS = /openstack server (unlock|start|stop|resize confirm)((?: vm-\d+)+)/g;
-const ENABLE = /openstack compute service set --enable (\S+) nova-compute/g;
+const ENABLE = /openstack compute service set --enable "\$\(openstack hypervisor show (\S+)/g;
 
 /** Nova refuses a command that no longer fits the state of its server. */
 export async function runServerCommands(site: Site, user: User, text: string): Promise<void> {

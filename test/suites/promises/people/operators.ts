@@ -1,5 +1,8 @@
 /** Operators who do what `status` and their mails say, and nothing else. */
-import { DAY_MS } from '../../../../src/common/time/duration.ts';
+
+import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { HostPackageState } from '../../../../src/simulation/cloud/hosts/packages.ts';
+import { cutPower, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import { addHypervisor } from '../site/new-hypervisor.ts';
 import type { DeliveredMail } from '../site/relay.ts';
@@ -18,12 +21,13 @@ const REPAIRS: readonly [RegExp, (site: Site, host: SimulatedHypervisor) => void
   [ADVICE.liftHold, (_, host) => Object.assign(host.packages ?? {}, { held: [], pinned: [] })],
   [ADVICE.finishInstallation, finishInstallation],
   [ADVICE.enableHost, enableHost],
+  [ADVICE.rebootByHand, rebootByHand],
 ];
 
 export async function followStatus(site: Site, mails: readonly DeliveredMail[]): Promise<void> {
   const { sections, needs } = await site.readJson<Status>('/status');
   const items = sections.flatMap(({ key, items: all = [] }) => (key === 'needs' ? all : []));
-  const urgent = [...items, ...needs].map(textOf);
+  const urgent = await Promise.all([...items, ...needs].map((item) => withDetails(site, textOf(item))));
   const mailed = mails.filter(({ to }) => to === OPERATORS).map(({ text }) => text);
   for (const text of urgent)
     for (const host of site.hosts().filter(({ name }) => mentions(text, name)))
@@ -40,11 +44,43 @@ export async function followStatus(site: Site, mails: readonly DeliveredMail[]):
   if (needsSnapshot && site.archive.newest.at < site.world.now - 7 * DAY_MS) await site.publish({});
 }
 
+/** Adds the next steps that an item refers to, which `why` and `breaker` show. */
+async function withDetails({ readJson }: Site, item: string): Promise<string> {
+  const details = [item];
+  if (item.includes('nightshift why')) {
+    const { hypervisors } = await readJson<{ hypervisors: { name: string; obstacles: object[] }[] }>(
+      '/hypervisors',
+    );
+    const named = hypervisors.filter(({ name }) => item.includes(`nightshift why ${name}`));
+    details.push(...named.map(({ obstacles }) => textOf(obstacles)));
+  }
+  if (item.includes('nightshift breaker')) {
+    const { breakers } = await readJson<{ breakers: { name: string; state: string }[] }>('/breakers');
+    const open = breakers.filter(({ state }) => state === 'open');
+    details.push(...open.map(({ name }) => `nightshift reset-breaker '${name}' --reason 'repaired'`));
+  }
+  return details.join('\n');
+}
+
 async function typeCures(site: Site, text: string): Promise<void> {
   for (const command of new Set(text.match(CURE))) {
     const words = [...command.matchAll(WORD)].map(([, single, double, bare]) => single ?? double ?? bare!);
     if (await site.type(words.slice(1))) site.note(`advised ${words[1]}`, words[2]);
   }
+}
+
+function rebootByHand({ world, archive, note }: Site, host: SimulatedHypervisor): void {
+  if (host.power !== 'on') return;
+  const packages = new HostPackageState(world, host);
+  packages.selectSnapshot(archive.newest.snapshot);
+  packages.install(packages.pending().filter(({ isHeld }) => !isHeld));
+  for (const { id, domain } of world.aboard(host.host).filter((server) => server.domain?.running)) {
+    domain!.running = false;
+    world.plan(MINUTE_MS, 'server started', id);
+  }
+  cutPower(world, host);
+  powerOn(world, host);
+  note('advised reboot by hand', host.name);
 }
 
 function finishInstallation(_: Site, host: SimulatedHypervisor): void {

@@ -103,7 +103,7 @@ export async function openConfiguredSite(
         concurrency,
         optionsOf,
         scheduleOf,
-        operators,
+        ...(operators.length > 0 && { operators }),
       };
     },
   });

@@ -3,10 +3,10 @@ import type { DescribeEndangered, OperatorStop } from '../../../core/actions/end
 import { formatText } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { describeEndangered, groupByHoldUp } from '../state/describe-hold-ups.ts';
+import { engineSource } from '../state/engine-source.ts';
 import { readFleetView } from '../state/fleet-view.ts';
 import type { HoldUp } from '../state/hold-up.ts';
 import { parseSite } from '../state/site.ts';
-import { engineSource } from './read-view.ts';
 
 type Stop = OperatorStop | { readonly kind: 'claim'; readonly key: string };
 

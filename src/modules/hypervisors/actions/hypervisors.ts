@@ -7,6 +7,7 @@ import { defineRedisAction } from '../../../core/actions/action.ts';
 import type { ExplainEngine } from '../../../core/actions/explain.ts';
 import { formatText, joinSentences } from '../../../core/reports/text.ts';
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
+import { engineSource } from '../state/engine-source.ts';
 import { readFleetView } from '../state/fleet-view.ts';
 import {
   HYPERVISOR_LABELS,
@@ -15,7 +16,6 @@ import {
 } from '../state/hypervisor-status.ts';
 import { mergeAlike } from '../state/obstructed.ts';
 import { parseSite, readSite, type SiteSource } from '../state/site.ts';
-import { engineSource } from './read-view.ts';
 
 const MAX_NAMED = 8;
 

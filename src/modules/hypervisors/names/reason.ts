@@ -73,7 +73,7 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   /** These servers cannot leave, and will be restarted in place. */
   readonly 'restart-planned': {
     readonly isAboveCapacity?: boolean;
-    /** Some of the servers could leave if there were room. */
+    /** All of the servers could leave if there were room. */
     readonly lacksRoom?: boolean;
     readonly from: string;
     readonly servers: readonly { readonly id: string; readonly name: string; readonly notifiedAt?: string }[];

@@ -28,7 +28,7 @@ export const ObstacleSchema = z
         from: Timestamp,
         servers: z.int(),
         unnotified: z.int().describe('The number of these servers whose owners have not been notified yet'),
-        lacksRoom: z.boolean().describe('Whether some of them could be migrated if there were room'),
+        lacksRoom: z.boolean().describe('Whether all of them could be migrated if there were room'),
       })
       .optional()
       .describe('The restarts that the hypervisor is waiting for, if they are the obstacle'),

@@ -36,7 +36,7 @@ it('says in the last mail about a fix which machines were late', () => {
     ([name, since]) => ({ name, since, state: 'fixed', findings: [], evidence: {}, obstacles: [] }),
   );
   const fix = { id: 'CVE-1', key: '', deadline: '2027-02-02T00:00:00.000Z', hosts, open: [], due: [] };
-  const view = { ...NOW, fixes: [fix], watched: [], due: [] } as unknown as FleetView;
+  const view = { ...NOW, fixes: [fix], hypervisors: [], watched: [], due: [] } as unknown as FleetView;
 
   const { sections } = findDeadlineNews(view, new Map(), '2027-02-03');
 
@@ -69,7 +69,14 @@ it.each([
   ['on track', DAY_MS, []],
 ])('decides whether a round that is %s is news while another machine is overdue', (_, prospect, subjects) => {
   const due = [OVERDUE, { ...LATE, prospect }];
-  const view = { ...NOON, rule: { machines: [], due }, fixes: [], watched: [], due } as unknown as FleetView;
+  const view = {
+    ...NOON,
+    rule: { machines: [], due },
+    fixes: [],
+    hypervisors: [],
+    watched: [],
+    due,
+  } as unknown as FleetView;
   const reported = new Map([['patchWithin', { situation: 'overdue 1970-01-01', night: '1970-01-01' }]]);
 
   expect(findDeadlineNews(view, reported, '1970-01-01').subjects).toEqual(subjects);

@@ -6,8 +6,19 @@ const VIEW = ['test/modules/hypervisors/state/fleet-view.test.ts'];
 const CONTROLLERS = ['test/modules/hypervisors/state/controller-status.test.ts'];
 const EVIDENCE = ['test/modules/hypervisors/fixes/stored-evidence.test.ts'];
 const CLOCKS = ['test/modules/hypervisors/fixes/update-clocks.test.ts'];
+const HOLD_UPS = ['test/modules/hypervisors/forecast/hold-ups.test.ts'];
 
 export const VIEWS = [
+  ...mutantsOf(`${SOURCE}/state/find-hold-ups.ts`, HOLD_UPS, [
+    ['a freeze endangers no deadline', 'fullStop !== undefined', 'false'],
+    ['a pause endangers no deadline', 'endangers(pausedUntil(timetable))', 'false'],
+    ['a claim endangers no deadline', 'endangers(Date.parse(claim.until))', 'false'],
+    ['a window without a run endangers no deadline', 'next > due', 'false'],
+  ]),
+  ...mutantsOf(`${SOURCE}/state/forecast-validity.ts`, HOLD_UPS, [
+    ['a forecast outlives a pause', "return 'pause';", 'return undefined;'],
+    ['a forecast outlives a missed run', 'assumedRun < now - START_DELAY_MS', 'false'],
+  ]),
   ...mutantsOf(
     `${SOURCE}/state/machines.ts`,
     ['test/modules/hypervisors/fixes/judge-fix.test.ts'],

@@ -14,7 +14,7 @@ export const WINDOWS = [
         'now < current.startBy',
         'now <= current.startBy',
       ],
-      ['work starts that cannot end in time', 'if (now.valueOf() + needMs <=', 'if (now.getTime() <='],
+      ['work starts that cannot end in time', 'if (now.valueOf() + needMs <=', 'if (now.valueOf() <='],
       ['the last of the excepted days has a window', 'date <= to', 'date < to'],
     ],
   ),

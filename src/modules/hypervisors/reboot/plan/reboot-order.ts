@@ -195,7 +195,7 @@ export function withRestarts(roomOrder: RoomOrder, planned: PlannedReboot): Plan
   const forRoom = roomOrder.restartsFor(planned.name).map(({ id, name }) => ({ id, name }));
   const restarts = [...(planned.restarts ?? []), ...forRoom];
   if (restarts.length === 0) return planned;
-  const why = joinClauses(planned.why, describeRestarts(restarts, forRoom.length > 0));
+  const why = joinClauses(planned.why, describeRestarts(restarts, forRoom.length === restarts.length));
   return { ...planned, why, restarts, restartsForRoom: forRoom.length > 0 };
 }
 

@@ -128,7 +128,7 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
   const facts = {
     from: toIso(restartAt),
     isAboveCapacity: isAboveCapacity(input, name),
-    lacksRoom: forRoom.length > 0 || undefined,
+    lacksRoom: forRoom.length === servers.length || undefined,
     servers: servers.map((server) => ({
       id: server.id,
       name: server.name,

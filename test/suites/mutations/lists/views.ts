@@ -81,7 +81,7 @@ export const VIEWS = [
   ...mutantsOf(`${SOURCE}/state/rule/update-clocks.ts`, CLOCKS, [
     [
       'an installation stops the clock',
-      'containsUpdate(running, update, component)',
+      'hasVersion(running, version, component)',
       "stage === 'installed'",
     ],
   ]),

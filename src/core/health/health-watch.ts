@@ -35,6 +35,7 @@ export class HealthWatch {
   readonly #options: WatchOptions;
   readonly #ask: ReturnType<typeof withRedisTimeout>;
   #health: Health | undefined;
+  #hadNoRedis = false;
   #outage: Outage | undefined;
   /** The faults that the alarm of this outage has named. */
   #named: readonly Fault[] = [];
@@ -90,7 +91,13 @@ export class HealthWatch {
 
   async #look(): Promise<void> {
     const health = await this.#read();
-    if (this.#options.engine().leaving) return;
+    // The first look after Redis is back may come before the daemon's tasks have caught up.
+    const isCatchingUp =
+      this.#hadNoRedis && health.faults.some(({ kind }) => kind === 'stuck' || kind === 'schedules-stopped');
+    this.#hadNoRedis = health.faults.some(
+      ({ kind }) => kind === 'redis-away' || kind === 'redis-unreliable' || kind === 'redis-untrusted',
+    );
+    if (isCatchingUp || this.#options.engine().leaving) return;
     this.#logChanges(health);
     this.#follow(health, this.#now());
   }

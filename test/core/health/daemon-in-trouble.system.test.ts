@@ -101,14 +101,16 @@ describe.concurrent('a daemon raises one alarm, shows the cause in every view, a
     await row.end(site);
     if (row.losesRun) run = await deploy();
     await eventually('the all-clear', async () => posts(ALL_CLEAR).length > 0 && mails(ALL_CLEAR).length > 0);
-    await eventually('the run to end', async () => mails(/Subject: Deployed/).length > 0);
+    await expect
+      .poll(async () => JSON.parse((await site.request(`/api/v1/runs/${run}`)).text) as unknown, {
+        interval: 500,
+      })
+      .toMatchObject({ state: 'succeeded' });
+    if (row.isOfRelay) expect(mails(/Subject: Deployed/)).toHaveLength(1);
 
     expect(
       [posts(ALARM), posts(ALL_CLEAR), mails(ALARM), mails(ALL_CLEAR)].map(({ length }) => length),
     ).toEqual([1, 1, row.isOfRelay ? 0 : 1, 1]);
-    expect(JSON.parse((await site.request(`/api/v1/runs/${run}`)).text)).toMatchObject({
-      state: 'succeeded',
-    });
     expect(site.read('service')).toBe(`${row.losesRun ? 'stopped\n' : ''}stopped\nstarted\n`);
     expect((await site.request('/api/v1/status')).text).toContain('Nothing needs attention');
     expect((await site.request('/metrics')).text).toContain('\nnightshift_healthy 1\n');

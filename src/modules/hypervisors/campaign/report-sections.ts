@@ -11,6 +11,7 @@ import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { describeUpdates } from '../state/fixes/describe-updates.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
+import { type UpdateStatus } from '../tables/updates.ts';
 import type { TakenByOthers } from './night-tally.ts';
 
 /** Maximum number of names shown in a list. */
@@ -142,7 +143,7 @@ export function pendingUpdateItems(
   obstructed: readonly string[],
 ): ReportItem[] {
   const pending = Object.entries(needs).flatMap(([name, need]) =>
-    need.need === 'no' && need.updates && need.updates.kind !== 'none' && !obstructed.includes(name)
+    need.need === 'no' && need.updates && isWorthListing(need.updates) && !obstructed.includes(name)
       ? [{ name, code: `updates-${need.updates.kind}`, text: asSentence(describeUpdates(need.updates)) }]
       : [],
   );
@@ -150,4 +151,9 @@ export function pendingUpdateItems(
     const hypervisors = alike.map(({ name }) => name).toSorted(byName);
     return { subject: formatList(hypervisors, 3), code: alike[0]?.code ?? '', facts: { hypervisors }, text };
   });
+}
+
+/** The report on the standing rule explains the machines that only it calls unknown. */
+function isWorthListing(updates: UpdateStatus): boolean {
+  return updates.kind === 'pending' || (updates.kind === 'unknown' && !updates.isListed);
 }

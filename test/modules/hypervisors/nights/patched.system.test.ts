@@ -89,6 +89,8 @@ it('has one item for all hosts of a frozen mirror, until it is renewed', async (
     expect.stringMatching(/Update\s+the\s+mirror/),
   ]);
 
+  expect((await site.mails())[0]?.text.match(/published/g)).toHaveLength(1);
+
   for (const host of site.hosts) host.packages = {};
   await site.night();
   expect(await needs()).toEqual([]);

@@ -169,7 +169,8 @@ export function describeScope({ periodMs, machines }: RuleStatus, { zone }: Pres
   return [
     `Every update of the kernel, its drivers, QEMU, libvirt and the microcode must be running within ${formatDuration(periodMs)}.`,
     'Nightshift compares each machine with its own repositories, so this proves nothing about a container image.',
-    contentAt !== undefined && `The least current machine has content from ${formatDay(contentAt, zone)}.`,
+    contentAt !== undefined &&
+      `The oldest mirror or snapshot has content from ${formatDay(contentAt, zone)}.`,
     listsAt && `The oldest package lists were refreshed on ${formatDay(Date.parse(listsAt), zone)}.`,
   ]
     .filter(Boolean)

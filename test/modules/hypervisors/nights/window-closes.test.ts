@@ -56,14 +56,15 @@ describe('a freeze that is lifted on the next day', () => {
           for (const guest of guestsOn(w, 'hv01')) guest.metadata['nightshift:drain'] = preference;
         },
       });
-      await passUntilSeen(preference === 'stop' ? 'guest stopped' : 'migration began');
+      // Once a server is off, a freeze ends the run instead of holding it.
+      await passUntilSeen(preference === 'stop' ? 'cordoned' : 'migration began');
       await rehearsal.control.setMode('freeze', BY);
       await passUntil(BACK_BY + 7 * HOUR);
 
       await rehearsal.control.setMode('', BY);
       const run = await rehearsal.goOn(id);
 
-      expect(afterWindow()).toEqual([...(preference === 'stop' ? ['guest started'] : []), 'uncordoned']);
+      expect(afterWindow()).toEqual(['uncordoned']);
       expect(run.report?.headline).toMatch(
         /^hv01 was returned to service .*drain was stopped\. Outside the window nightly/,
       );

@@ -6,11 +6,14 @@ import { asSentence } from '../../../common/text/sentence.ts';
 import { type ExplainEngine, noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
+import type { ReportSection } from '../../../core/reports/report.ts';
 import { readColumn } from '../../../core/reports/sheet.ts';
 import { joinSentences, reportText } from '../../../core/reports/text.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import { nameDevice } from '../../openstack/fleet/pinned.ts';
 import { datedLossItem } from '../drain/harm/describe-harm.ts';
+import { readLists } from '../drain/owners/clients/read-lists.ts';
+import { describeList } from '../drain/owners/describe-list.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import {
   describeMove,
@@ -127,12 +130,30 @@ export async function whyServer(
     ...(loss ? [{ key: 'lost', items: [datedLossItem(loss)] }] : []),
     { key: 'obstacles', items: obstacleItems },
     { key: 'place', text: remarks },
+    ...(await describeOwnersList({ control, runs }, server.id, view)),
   ];
   const baseNote = latestNote ?? noteOf(source, { subject, verdict: 'found', why });
   return {
     ...withReport(baseNote, { headline: why, sections }, view.zone),
     history: history.toSorted((a, b) => compareText(b.at, a.at)),
   };
+}
+
+/** What the page behind its owner's links says about the server. */
+async function describeOwnersList(
+  engine: Pick<ExplainEngine, 'control' | 'runs'>,
+  serverId: string,
+  { now, zone }: FleetView,
+): Promise<ReportSection[]> {
+  const list = await readLists(engine, (_, id) => id === serverId, now);
+  const items = describeList(
+    list.map(({ entry }) => entry),
+    zone,
+  ).map(({ kind, heading, servers }) => ({
+    code: kind,
+    text: joinSentences([`${heading}.`, servers[0]?.text ?? '']),
+  }));
+  return items.length === 0 ? [] : [{ key: 'owner', title: 'What its owner sees', items }];
 }
 
 /**

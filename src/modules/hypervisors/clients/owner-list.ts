@@ -3,8 +3,8 @@ import type { Present } from '../../../common/time/instant.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import type { OwnerList } from '../../openstack/owners/owner-list.ts';
+import { readLists } from '../drain/owners/clients/read-lists.ts';
 import { describeList } from '../drain/owners/describe-list.ts';
-import { readLists } from './read-lists.ts';
 
 export default async function readOwnerList(
   engine: Engine,

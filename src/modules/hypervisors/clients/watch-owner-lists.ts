@@ -6,9 +6,9 @@ import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
+import { type PresentEntry, readLists } from '../drain/owners/clients/read-lists.ts';
 import { CAMPAIGN_JOB, CHECK_JOB } from '../names/jobs.ts';
 import { readSiteRules } from '../options/site-rules.ts';
-import { type PresentEntry, readLists } from './read-lists.ts';
 
 /** A campaign that began longer ago is stuck, and cannot be relied on to write. */
 const LONGEST_NIGHT_MS = 12 * HOUR_MS;

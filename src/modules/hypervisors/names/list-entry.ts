@@ -14,7 +14,7 @@ export type ListedServer = {
 };
 
 /** What the owner can do herself. */
-export type Remedy = { readonly text: string; readonly command: string };
+type Remedy = { readonly text: string; readonly command: string };
 
 /** An entry that starts a notice period. Nothing happens before `from`. */
 export type Plan =
@@ -55,7 +55,7 @@ export type Plan =
     };
 
 /** The server blocks a hypervisor, and its owner can change that. */
-export type Request = { readonly kind: 'request'; readonly cause: ServerCause['code']; readonly by?: string };
+type Request = { readonly kind: 'request'; readonly cause: ServerCause['code']; readonly by?: string };
 
 export type Outcome =
   | { readonly kind: 'running-again'; readonly downFrom: string; readonly downUntil?: string }

@@ -1,4 +1,4 @@
-/** An announced restart has the same result, with one notice and one shutdown, wherever its process dies. */
+/** An announced restart has the same result, with one notice, one shutdown and one mail about the outcome, wherever its process dies. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
@@ -16,7 +16,8 @@ import {
 } from '../support/announced-restart.ts';
 
 /** The other steps of a campaign have crash tests of their own. */
-const STEPS = /^(announce|look at hv1|check hv1 before|stop (gpu|large)|reboot hv1|start (gpu|large))/;
+const STEPS =
+  /^(announce|write to the owners|tell owners|look at hv1|check hv1 before|stop (gpu|large)|reboot hv1|start (gpu|large))/;
 const AT_ONCE = 8;
 
 let testBed: TestBed;

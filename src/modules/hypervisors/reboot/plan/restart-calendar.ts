@@ -9,8 +9,10 @@ interface Capacity {
   readonly hasWindow: boolean;
 }
 
+type BookedNight = Night & { hypervisors: number; workMs: number };
+
 export class RestartCalendar {
-  readonly #nights: (Night & { hypervisors: number; workMs: number })[];
+  readonly #nights: BookedNight[];
   readonly #capacity: Capacity;
 
   constructor(nights: readonly Night[], capacity: Capacity) {
@@ -23,22 +25,25 @@ export class RestartCalendar {
    * before the due date. Durations are only estimates, so from that night on, only the limit can make a night full.
    */
   findFreeTime(earliest: EpochMs, lastNight: EpochMs): EpochMs {
-    const { limit, hasWindow } = this.#capacity;
-    const freeNight = this.#nights.find(({ start, startBy, hypervisors, workMs }) => {
-      const isWindowFull = hasWindow && Math.max(start, earliest) + workMs >= startBy;
-      const cannotWaitLonger = start >= lastNight;
-      return earliest < startBy && hypervisors < limit && (!isWindowFull || cannotWaitLonger);
-    });
+    const freeNight = this.#nights.find((night) => this.#hasRoom(night, earliest, night.start >= lastNight));
     return periodFrom(this.#nights, Math.max(earliest, freeNight?.start ?? 0)).from;
   }
 
   /** Returns the start of the last night between the two times that can take one more hypervisor. */
   findLateTime(earliest: EpochMs, latest: EpochMs): EpochMs | undefined {
+    return this.#nights.findLast(
+      (night) => earliest < night.start && night.start <= latest && this.#hasRoom(night, earliest),
+    )?.start;
+  }
+
+  #hasRoom(
+    { start, startBy, hypervisors, workMs }: BookedNight,
+    earliest: EpochMs,
+    cannotWaitLonger = false,
+  ): boolean {
     const { limit, hasWindow } = this.#capacity;
-    return this.#nights.findLast(({ start, startBy, hypervisors, workMs }) => {
-      const isWindowFull = hasWindow && start + workMs >= startBy;
-      return earliest < start && start <= latest && hypervisors < limit && !isWindowFull;
-    })?.start;
+    const isWindowFull = hasWindow && Math.max(start, earliest) + workMs >= startBy;
+    return earliest < startBy && hypervisors < limit && (!isWindowFull || cannotWaitLonger);
   }
 
   /** Adds one hypervisor and its expected duration to the night that contains the time `at`. */

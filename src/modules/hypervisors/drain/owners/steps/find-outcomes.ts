@@ -150,7 +150,8 @@ async function readOpenRecords({ runId }: Ctx, scope: StepScope, occasion: Occas
       const move = lastInterruption(await scope.table(SERVER_MOVES).get(id));
       // Earlier releases left their notices behind without an outcome, so only those that are still in use count.
       const isInUse =
-        stored?.run === runId || Date.parse(stored?.restart?.until ?? '') > scope.now().getTime() - DAY_MS;
+        (occasion.hypervisor !== undefined && stored?.run === runId) ||
+        Date.parse(stored?.restart?.until ?? '') > scope.now().getTime() - DAY_MS;
       const notice = stored?.entry !== undefined || isInUse ? stored : undefined;
       const ownWork = {
         kind: notice?.run === runId ? 'wait' : 'reboot',

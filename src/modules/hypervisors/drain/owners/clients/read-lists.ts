@@ -1,17 +1,17 @@
 /** Reads the lists of owners outside a run. */
-import type { EpochMs } from '../../../common/time/instant.ts';
-import type { Engine } from '../../../core/engine/engine.ts';
-import { isOver } from '../../../core/engine/runs/runs.ts';
-import { workOf } from '../drain/owners/judge-outcome.ts';
-import { presentEntry } from '../drain/owners/present-list.ts';
-import type { ListEntry } from '../names/list-entry.ts';
-import { CLAIMS, currentClaim } from '../tables/claims.ts';
-import { LAST_SEEN } from '../tables/last-seen.ts';
-import { type MaintenanceNotice, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../tables/owner-notices.ts';
-import { REBOOTS } from '../tables/reboots.ts';
-import { SERVER_LISTS, SERVER_MOVES } from '../tables/servers.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import type { Engine } from '../../../../../core/engine/engine.ts';
+import { isOver } from '../../../../../core/engine/runs/runs.ts';
+import type { ListEntry } from '../../../names/list-entry.ts';
+import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { type MaintenanceNotice, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
+import { REBOOTS } from '../../../tables/reboots.ts';
+import { SERVER_LISTS, SERVER_MOVES } from '../../../tables/servers.ts';
+import { workOf } from '../judge-outcome.ts';
+import { presentEntry } from '../present-list.ts';
 
-type Store = Pick<Engine, 'control' | 'runs'>;
+type Store = Pick<Engine, 'control'> & { readonly runs: Pick<Engine['runs'], 'state'> };
 
 export interface PresentEntry {
   readonly entry: ListEntry;
@@ -21,21 +21,23 @@ export interface PresentEntry {
   readonly notice?: MaintenanceNotice;
 }
 
-/** Returns the entries of the addresses for which `isReader` holds. */
+/** Returns the entries of the addresses and servers for which `isWanted` holds. */
 export async function readLists(
   store: Store,
-  isReader: (email: string) => boolean,
+  isWanted: (email: string, serverId: string) => boolean,
   now: EpochMs,
 ): Promise<PresentEntry[]> {
   const { control, runs } = store;
-  const isRead = ({ email }: Pick<MaintenanceNotice, 'email'>): boolean => email !== null && isReader(email);
+  const isRead = ({ email }: Pick<MaintenanceNotice, 'email'>, id: string): boolean =>
+    email !== null && isWanted(email, id);
   const news = await control.rows(OWNER_NEWS);
   const claims = Object.fromEntries(await control.rows(CLAIMS));
   const entries: PresentEntry[] = [];
   const shown = new Set<string>();
   for (const [id, notice] of await control.rows(OWNER_NOTICES)) {
     const work = workOf(notice);
-    const planned = work !== undefined && isRead(notice) ? await readPlanned(store, id, notice) : undefined;
+    const planned =
+      work !== undefined && isRead(notice, id) ? await readPlanned(store, id, notice) : undefined;
     if (work === undefined || planned === undefined) continue;
     const told = news.get(newsKey('outcome', id));
     if (told?.noticeAt === notice.at) shown.add(newsKey('outcome', id));
@@ -59,7 +61,7 @@ export async function readLists(
   for (const [key, row] of news) {
     // A newer notice has made it out of date that an earlier one was postponed.
     const isOutdated = row.noticeAt !== undefined && !('downFrom' in row.entry);
-    if (isRead(row) && !row.isUnsent && !isOutdated && !shown.has(key))
+    if (isRead(row, row.entry.server.id) && !row.isUnsent && !isOutdated && !shown.has(key))
       entries.push({ entry: row.entry, isUntold: false });
   }
   return entries;

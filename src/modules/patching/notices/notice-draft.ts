@@ -194,6 +194,7 @@ const IDLE_REASONS: readonly (readonly [QuietReason & Hold, (count: number) => s
   ],
   ['too new', (n) => `automatic updates may still fix ${formatCount(n, 'new finding')}`],
   ['answered', (n) => `the owner has replied about ${formatCount(n, 'finding')}`],
+  ['contradictory', (n) => `the feed names the installed version as the fix of ${formatCount(n, 'finding')}`],
   [
     'not shown',
     (n) => `the latest report does not show ${formatCount(n, 'open finding')} on a running server`,

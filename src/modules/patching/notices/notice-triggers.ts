@@ -12,7 +12,15 @@ export type NoticeTrigger =
   | { readonly quiet: QuietReason; readonly nextAt?: number };
 
 /** `over` means that the finding was resolved before its owner heard of it. `Hold` explains the other reasons. */
-export type QuietReason = 'grace' | 'answered' | 'exempt' | 'not shown' | 'over' | 'too new' | 'needs scan';
+export type QuietReason =
+  | 'grace'
+  | 'answered'
+  | 'exempt'
+  | 'not shown'
+  | 'contradictory'
+  | 'over'
+  | 'too new'
+  | 'needs scan';
 
 /** Whether its owner can be asked about the finding: it is open, this poll shows it, and a rule matches it. */
 export function isNotifiable(finding: EvaluatedFinding): boolean {
@@ -46,6 +54,7 @@ export function triggerOf(
   if (standing === 'resolved')
     return notified ? { news: 'resolved', why: 'is no longer found' } : { quiet: 'over' };
   if (standing === 'exempt') return { quiet: 'exempt' };
+  if (contradictsItself(finding)) return { quiet: 'contradictory' };
   if (!isNotifiable(finding)) return { quiet: 'not shown' };
   const ownerSteps = policy.escalation.filter(({ to }) => to.includes('owner'));
   const now = clock.now.getTime();

@@ -92,6 +92,7 @@ export type Hold =
   | 'exempt'
   | 'answered'
   | 'not shown'
+  | 'contradictory'
   | 'pilot'
   | 'sent'
   | 'digest'

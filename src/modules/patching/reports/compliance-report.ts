@@ -48,6 +48,7 @@ const HOLD_LABELS: Readonly<Record<Exclude<Hold, 'nothing'>, string>> = {
   exempt: 'exempt',
   answered: 'already replied',
   'not shown': 'with findings that the latest report does not show on a running server',
+  contradictory: 'with findings that contradict themselves',
   pilot: 'outside the armed projects',
   sent: 'already notified today',
   digest: 'waiting for the next digest (policy.digest)',

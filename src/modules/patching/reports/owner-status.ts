@@ -29,6 +29,7 @@ export type OwnerStatus = {
 /** Verdicts by hold; the others need none, as the log of notices explains them. */
 const HOLD_VERDICTS: Readonly<Partial<Record<Hold, string>>> = {
   'not shown': 'not told',
+  contradictory: 'not told',
   answered: 'not told',
   pilot: 'not told',
   digest: 'told later',

@@ -217,7 +217,12 @@ describe('untrusted names in a notice', () => {
     ['is long', 'x'.repeat(10_000)],
   ])('renders a notice safely if a name %s', (_, name) => {
     const site = siteOf({}, ['web']);
-    const evil = finding(name, { package: name, installed: name, fixed: `${name}2`, url: `javascript:${name}` });
+    const evil = finding(name, {
+      package: name,
+      installed: name,
+      fixed: `${name}2`,
+      url: `javascript:${name}`,
+    });
     const named = site.site.servers.map((server) => ({ ...server, name, addresses: [name] }));
     const one = poll(FIRST_POLL, [host('web', [evil], { os: name })]);
     site.judge(one);

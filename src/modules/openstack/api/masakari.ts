@@ -54,7 +54,10 @@ export async function listRecoveringHosts(session: Session, segmentId: string): 
   return (await listHosts(session, segmentId)).flatMap(({ uuid, name }) => (failed.has(uuid) ? [name] : []));
 }
 
-/** Reads one page, which has the oldest 1,000 notifications. Masakari answers only administrators. */
+/**
+ * Reads one page, which has the oldest 1,000 notifications. Finds none if Masakari does not answer: it admits only
+ * administrators, and a site that handles it without Nightshift need not make it reachable.
+ */
 export async function listFailedGuests(
   session: Session,
   since: string,
@@ -69,7 +72,7 @@ export async function listFailedGuests(
         : [],
     );
   } catch (error) {
-    if (error instanceof OpenStackError && error.status === 403) return [];
+    if (error instanceof OpenStackError) return [];
     throw error;
   }
 }

@@ -52,7 +52,7 @@ export interface HostServices {
   failoverHosts(): Promise<readonly FailoverHost[]>;
   /** The hosts of a segment whose failure Masakari is still handling. */
   recoveringHosts(segmentId: string): Promise<readonly string[]>;
-  /** The guests whose failure was reported to Masakari since this time, oldest first; none if it may not be asked. */
+  /** The guests whose failure was reported to Masakari since this time, oldest first; none if it cannot be asked. */
   failedGuests(since: string): Promise<readonly { readonly serverId: string; readonly at: string }[]>;
   /** Retryable error while Masakari handles a failure in the segment. */
   setOnMaintenance(host: Pick<FailoverHost, 'id' | 'segmentId'>, onMaintenance: boolean): Promise<void>;

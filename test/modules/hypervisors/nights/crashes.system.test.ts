@@ -230,8 +230,9 @@ describe('a guest that dies on the new kernel', () => {
   });
 });
 
-it('does not count a stop and start by the owner in a cloud with Masakari', async () => {
+it.for(['answers', 'refuses'])('does not count a stop and start by the owner if Masakari %s', async (masakari) => {
   const site = await openAfterFirstNight(({ world }) => installMasakari(world, 'all'));
+  if (masakari === 'refuses') site.world.state.faults.api.push({ service: 'instance-ha', path: '/v1/notifications', answer: 403, times: 1 });
   for (const action of ['stop', 'start'] as const) {
     expect(site.actAsOwner(site.guest.id, action)).toBe(true);
     await site.pass(MINUTE_MS);

@@ -37,7 +37,7 @@ export interface MachineFindings {
 }
 
 /** The machines that are asked although nothing points at them: those that were last asked longer than `afterMs` ago. */
-export interface Sample {
+interface Sample {
   readonly afterMs: number;
   readonly atMost: number;
   /** When each machine was last found unchanged. */

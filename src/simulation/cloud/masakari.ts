@@ -55,14 +55,14 @@ export const masakariHandlers = {
   'masakari stop': (world, { of, with: id = '' }) => {
     const server = world.server(id);
     if (server?.vmState !== 'active' || server.task !== null) return finish(world, of, 'failed');
-    act(world, server, { action: 'stop', user: USER }, { vmState: 'stopped', power: 4 });
+    act(world, server, 'stop', { vmState: 'stopped', power: 4 });
     world.plan(REPAIR_STEP_MS, 'masakari start', of, id);
   },
   'masakari start': (world, { of, with: id = '' }) => {
     const server = world.server(id);
     const host = server?.host == null ? undefined : world.hypervisor(server.host);
     if (server?.vmState !== 'stopped' || host?.power !== 'on') return finish(world, of, 'failed');
-    act(world, server, { action: 'start', user: USER }, { vmState: 'active', power: 1 });
+    act(world, server, 'start', { vmState: 'active', power: 1 });
     world.run(server, { host: host.host, running: true });
     world.record({ what: 'guest repaired', server: id, hypervisor: host.name });
     exposeToKernel(world, server);
@@ -70,7 +70,7 @@ export const masakariHandlers = {
   },
   'masakari look': lookAtHost,
   'masakari evacuate': (world, { of, with: host = '' }) => {
-    const left = world.listedOn(host).filter((server) => !evacuate(world, server, USER));
+    const left = world.listedOn(host).filter((server) => !evacuate(world, server));
     finish(world, of, left.length === 0 ? 'finished' : 'failed');
   },
 } satisfies Partial<Handlers>;
@@ -87,16 +87,16 @@ function lookAtHost(world: World, { of: host }: Event): void {
 }
 
 /**
- * Rebuilds the server on another hypervisor, for Masakari or an operator. Returns false if Nova refuses, because the
- * server's compute service is up or no hypervisor has room.
+ * Rebuilds the server on another hypervisor. Returns false if Nova refuses, because the server's compute
+ * service is up or no hypervisor has room.
  */
-export function evacuate(world: World, server: SimulatedServer, user: string): boolean {
+function evacuate(world: World, server: SimulatedServer): boolean {
   const from = server.host === null ? undefined : world.hypervisor(server.host);
   if (from === undefined || isUp(world, from)) return false;
   const host = chooseHost(world, server, { wanted: null });
   if (host === undefined) return false;
   const running = server.vmState !== 'stopped';
-  act(world, server, { action: 'evacuate', user }, running ? { vmState: 'active', power: 1 } : server);
+  act(world, server, 'evacuate', running ? { vmState: 'active', power: 1 } : server);
   world.list(server, host);
   world.run(server, { host, running });
   world.book(server.id, { host, ...sizesOf(world.flavorOf(server)) });
@@ -108,11 +108,18 @@ export function evacuate(world: World, server: SimulatedServer, user: string): b
 function act(
   world: World,
   server: SimulatedServer,
-  { action, user }: { readonly action: string; readonly user: string },
+  action: string,
   { vmState, power }: Pick<SimulatedServer, 'vmState' | 'power'>,
 ): void {
   const request = `req-${drawUuid(world.state)}`;
-  world.state.actions?.push({ server: server.id, action, request, user, project: 'service', at: world.now });
+  world.state.actions?.push({
+    server: server.id,
+    action,
+    request,
+    user: USER,
+    project: 'service',
+    at: world.now,
+  });
   Object.assign(server, { vmState, power, task: null, updatedAt: world.now });
 }
 

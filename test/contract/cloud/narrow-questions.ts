@@ -6,7 +6,7 @@ import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
 import { type HypervisorResources, readResources } from '../../../src/modules/openstack/api/placement.ts';
 import { listServerRows } from '../../../src/modules/openstack/api/servers.ts';
 import { openSession } from '../../../src/modules/openstack/api/session.ts';
-import type { Server } from '../../../src/modules/openstack/fleet/cloud.ts';
+import type { ListedServer, Server, TrackedServer } from '../../../src/modules/openstack/fleet/cloud.ts';
 import type { Bench } from './bench.ts';
 
 const byName = (servers: readonly Server[]) => servers.toSorted((a, b) => a.name.localeCompare(b.name));
@@ -114,14 +114,8 @@ export function narrowQuestionsContract(open: () => Bench): void {
     expect((await cloud.hypervisorNames()).toSorted()).toEqual(hv);
     expect(await cloud.hypervisorNames('nowhere')).toEqual([]);
     for (const name of hv) expect(await cloud.hypervisorNames(shortName(name))).toEqual([name]);
-    const updatedAt = expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:]{8}Z$/);
-    const [trackedServers, services] = [
-      await cloud.trackedServers(),
-      await newClient().serviceStates([...hv, 'nowhere']),
-    ];
-    expect(byName(trackedServers.map((server) => ({ updatedAt, ...server })))).toEqual(
-      byName(whole.servers).map((server) => ({ ...server, updatedAt })),
-    );
+    expect(byName(withoutTimeOfChange(await cloud.trackedServers()))).toEqual(byName(whole.servers));
+    const services = await newClient().serviceStates([...hv, 'nowhere']);
     expect([...services].map(([name, { up }]) => [name, up])).toEqual(hv.map((name) => [name, true]));
     for (const name of hv)
       expect(await cloud.serversOn(name)).toEqual(
@@ -168,7 +162,7 @@ export function narrowQuestionsContract(open: () => Bench): void {
     await cloud.deleteServer(ids.doomed);
     await bench.until(async () => expect(await cloud.server(ids.doomed)).toBeUndefined());
 
-    const onlyServers = byName(await follower.trackedServers());
+    const onlyServers = await follower.trackedServers();
     const tracked = byName((await follower.trackedFleet()).servers);
     expect(tracked.map(({ name, hypervisor, status, locked }) => [name, hypervisor, status, locked])).toEqual(
       [
@@ -180,9 +174,15 @@ export function narrowQuestionsContract(open: () => Bench): void {
     );
     const fleet = await newClient().fleet();
     expect(tracked).toEqual(byName(fleet.servers));
-    expect(onlyServers).toEqual(tracked);
+    expect(byName(withoutTimeOfChange(onlyServers))).toEqual(tracked);
+    for (const { createdAt, updatedAt = '' } of onlyServers)
+      expect(Date.parse(updatedAt)).toBeGreaterThanOrEqual(Date.parse(createdAt));
     expect(await follower.serversOn(hv[0])).toEqual([]);
     expect((await follower.serverGroups()).flatMap(({ members }) => members)).toEqual([ids.sleepy]);
     expect(await follower.allServers()).toEqual(fleet.servers);
   });
+}
+
+function withoutTimeOfChange(servers: readonly TrackedServer[]): ListedServer[] {
+  return servers.map((server) => ({ ...server, updatedAt: undefined }));
 }

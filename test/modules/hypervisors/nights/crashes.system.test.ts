@@ -230,18 +230,27 @@ describe('a guest that dies on the new kernel', () => {
   });
 });
 
-it.for(['answers', 'refuses'])('does not count a stop and start by the owner if Masakari %s', async (masakari) => {
-  const site = await openAfterFirstNight(({ world }) => installMasakari(world, 'all'));
-  if (masakari === 'refuses') site.world.state.faults.api.push({ service: 'instance-ha', path: '/v1/notifications', answer: 403, times: 1 });
-  for (const action of ['stop', 'start'] as const) {
-    expect(site.actAsOwner(site.guest.id, action)).toBe(true);
-    await site.pass(MINUTE_MS);
-  }
+it.for(['answers', 'refuses'])(
+  'does not count a stop and start by the owner if Masakari %s',
+  async (masakari) => {
+    const site = await openAfterFirstNight(({ world }) => installMasakari(world, 'all'));
+    if (masakari === 'refuses')
+      site.world.state.faults.api.push({
+        service: 'instance-ha',
+        path: '/v1/notifications',
+        answer: 403,
+        times: 1,
+      });
+    for (const action of ['stop', 'start'] as const) {
+      expect(site.actAsOwner(site.guest.id, action)).toBe(true);
+      await site.pass(MINUTE_MS);
+    }
 
-  const { state } = await site.campaign({ limit: 1 });
+    const { state } = await site.campaign({ limit: 1 });
 
-  expect([state, await site.losses()]).toEqual(['succeeded', []]);
-});
+    expect([state, await site.losses()]).toEqual(['succeeded', []]);
+  },
+);
 
 it('does not count a deleted server as unharmed', async () => {
   const site = await openHarmSite({ hosts: 2, serversPerHost: 2 });

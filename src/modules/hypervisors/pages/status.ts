@@ -54,7 +54,9 @@ async function describeLastNight({ control }: ActionContext, { now, zone, campai
     const { stopped = 0, cold = 0 } = summary.moves;
     const servers =
       stopped + cold === 0 ? 'No server was' : formatCount(stopped + cold, 'server was', 'servers were');
-    return `${nightHeadline(summary)} ${servers} shut down.`;
+    // The other lines say what is still to do.
+    const failed = summary.notRebooted.filter(({ state }) => state === 'failed');
+    return `${nightHeadline({ ...summary, notRebooted: failed })} ${servers} shut down.`;
   }
   return undefined;
 }

@@ -14,6 +14,7 @@ import {
   type RebootEntry,
 } from '../tables/nights.ts';
 import { type TimelineRow, timelineRows } from './timeline-rows.ts';
+import type { HypervisorStatus } from '../state/hypervisor-status.ts';
 
 const RECENT_NIGHTS = 3;
 
@@ -62,8 +63,14 @@ export async function latestDefragmentation(visit: Visit): Promise<DefragmentEnt
 }
 
 async function openReboots({ engine, overview, zone }: Visit, date: string): Promise<RebootEntry[]> {
+  const mayBeDraining = ({ name, run = '' }: HypervisorStatus): boolean => {
+    const { job, state } = overview.open.get(run) ?? {};
+    const { disabled, drainedSince } = overview.observed.get(name)?.seen ?? {};
+    // A large cloud has many runs that wait before they disable their hypervisor, and journals are costly to read.
+    return job === REBOOT_JOB && (state !== 'waiting' || disabled !== undefined || Boolean(drainedSince));
+  };
   const entries = overview.hypervisors
-    .filter(({ run = '' }) => overview.open.get(run)?.job === REBOOT_JOB)
+    .filter(mayBeDraining)
     .map(async ({ name, run = '' }) => {
       const story = rebootStory(await engine.runs.journal(run), false);
       const { from } = story.phases.drain;

@@ -16,7 +16,7 @@ export type TonightsPlan =
   /** No hypervisor is waiting for a campaign, or campaigns are started by hand. */
   { readonly kind: 'none' } | { readonly kind: 'held-up'; readonly holdUp: HoldUp } | PlannedRun;
 
-export interface PlannedRun {
+interface PlannedRun {
   readonly kind: 'run';
   /** It is undefined if the campaign is under way. */
   readonly start: EpochMs | undefined;

@@ -91,7 +91,10 @@ describe.skipIf(!HAS_PROMETHEUS)('monitoring', () => {
       ]);
   });
 
-  it('every dashboard panel has data, and nothing is counted twice', async () => {
+  it('every dashboard panel has data, and nothing is counted twice', async ({ onTestFinished }) => {
+    // A frozen campaign has no date.
+    await server.engine.control.setMode('', KIM);
+    onTestFinished(() => server.engine.control.setMode('freeze', KIM));
     const { panels } = JSON.parse(readFileSync(join(FOLDER, 'dashboard.json'), 'utf8')) as {
       panels: { title: string; targets: [{ expr: string }] }[];
     };

@@ -176,6 +176,7 @@ describe('the evidence', () => {
         fixes: [status],
         watched: [],
         due: status.due,
+        hypervisors: [],
         now,
         zone: 'UTC',
       } as unknown as FleetView;

@@ -134,7 +134,7 @@ describe('a server', () => {
 
 it('shows the common options of a campaign first, and groups the others under readable labels', async () => {
   expect((await kim.open('/jobs/reboot-hypervisors')).text).toMatch(
-    /Limit.*Updates to install.*More options.*Pace and order.*Server that Nightshift runs on.*Kernels and updates.*Free space in \/boot \(MiB\)/,
+    /Limit.*Updates to install.*More options.*Pace and order.*Servers that Nightshift runs on.*Kernels and updates.*Free space in \/boot \(MiB\)/,
   );
 });
 

@@ -1,5 +1,5 @@
 /** A daemon that cannot do its work stops, and says so in `/readyz` and `status`. */
-import { cpSync, mkdtempSync, renameSync, rmSync, statSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { CronJob } from '../../../src/core/engine/cron.ts';
@@ -73,6 +73,18 @@ it.each(Object.entries(LOSSES))(
     await expect(engine.control.acceptRedis({ by: 'kim' })).rejects.toThrow(engine.storageFault);
   },
 );
+
+it('is ready if the private Redis has started on a full disk, and so could not record its pid', async () => {
+  const { testBed, readiness } = await open({ jobs: idle, durable: true });
+  const file = join(testBed.stateDir, 'redis/redis.pid');
+  const pid = readFileSync(file);
+
+  writeFileSync(file, '');
+  const status = await readiness();
+  writeFileSync(file, pid);
+
+  expect(status).toBe(200);
+});
 
 it('is not ready while its schedules are stuck, and shows that in the status', async () => {
   const { engine, needs, readiness } = await open({ jobs: idle, engine: { schedules: [MINUTELY] } });

@@ -31,7 +31,9 @@ export class PrivateStorage {
   get seemsIntact(): boolean {
     const { dir, socket, isDurable } = this.#place;
     const hasData = !isDurable || DATA_FILES.some((name) => existsSync(join(dir, name)));
-    return hasData && existsSync(socket) && this.#pid !== undefined && this.#recordedPid() === this.#pid;
+    // A server that has started on a full disk leaves its pid file empty.
+    const isRecorded = this.#pid !== undefined && [this.#pid, ''].includes(this.#recordedPid() ?? 'missing');
+    return hasData && existsSync(socket) && isRecorded;
   }
 
   /** What is wrong and what to do; undefined if the files belong to the server. */

@@ -3,7 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json, text } from 'node:stream/consumers';
@@ -14,7 +14,7 @@ import { eventually } from '../../../support/engine.ts';
 import { BINARY } from '../../../support/nightshift.ts';
 import { freePort } from '../../../support/ports.ts';
 import { reply, startSmtp } from '../../../support/smtp.ts';
-import { gone, lives, privatePid, redisServer } from '../../engine/support/redis-server.ts';
+import { redisServer } from '../../engine/support/redis-server.ts';
 import { OPERATE, TOKENS } from '../../http/support/server.ts';
 
 const NAMESPACE = ['--map-root-user', '--mount'];
@@ -120,11 +120,10 @@ async function mountSmallDisk(dir: string, onEnd: OnEnd) {
   await once(holder.stdout, 'data');
   const stateDir = `/proc/${holder.pid}/root${dir}/state`;
   onEnd(async () => {
-    const redis = existsSync(join(stateDir, 'redis/redis.pid')) ? privatePid(stateDir) : 0;
-    if (redis > 0 && lives(redis)) {
-      process.kill(redis, 'SIGKILL');
-      await gone(redis);
-    }
+    // On a full disk the private Redis cannot record its pid, so it is stopped through its socket.
+    const socket = createConnection(join(stateDir, 'redis/redis.sock')).on('error', () => {});
+    socket.resume().write('SHUTDOWN NOSAVE\r\n');
+    await new Promise((closed) => socket.once('close', closed));
     holder.stdin.end();
     await once(holder, 'close');
   });

@@ -23,7 +23,7 @@ import {
   ROOT,
 } from '../src/setup/install-prerequisites.js';
 import { COMPILE_CACHE_FOLDER } from './support/compile-cache-folder.js';
-import { IN_CI, SYSTEM_TESTS_NOT_IN_CI } from './support/in-ci.js';
+import { IN_CI, PROMISES_IN_CI, SYSTEM_TESTS_NOT_IN_CI } from './support/in-ci.js';
 import {
   CHROMIUM,
   CLUSTER_PROGRAMS,
@@ -375,7 +375,7 @@ async function ci() {
     'test:bench': benchmarks,
     test: () => installed.then(() => test([])),
     'most of test:system': () => system(SYSTEM_TESTS_NOT_IN_CI.flatMap((file) => ['--exclude', file])),
-    'fixed seeds of test:promises': () => suite(PROMISES, IN_CI.promises),
+    'fixed seeds of test:promises': () => suite(PROMISES, PROMISES_IN_CI),
     'a part of test:crash': () => crash(IN_CI.crash),
     'a part of test:containers': () => containers(IN_CI.containers),
     'a part of test:lab': () => lab(IN_CI.lab),

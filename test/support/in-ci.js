@@ -2,7 +2,6 @@
 
 /** The files of the long suites that .ci/run runs. Each stands for one way in which Nightshift can break. */
 export const IN_CI = {
-  promises: ['--seed', '1', '--count', '6', '--quick'],
   crash: [
     // A kill at every boundary of a journal: a campaign, a YAML job, and mails to owners.
     'test/modules/hypervisors/jobs/reboot-hypervisors-crash.test.ts',
@@ -21,6 +20,9 @@ export const IN_CI = {
   // A night on a real Nova, with one reboot and four faults.
   lab: ['test/suites/lab/reboot-hypervisors-obstacles.lab.ts'],
 };
+
+/** The seeds of the test of the promises. */
+export const PROMISES_IN_CI = ['--seed', '1', '--count', '6', '--quick'];
 
 /** The system tests that .ci/run leaves out. They take a quarter of that suite's time. */
 export const SYSTEM_TESTS_NOT_IN_CI = [

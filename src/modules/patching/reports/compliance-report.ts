@@ -155,20 +155,23 @@ function listHeadlineClauses(
       'hypervisor has findings',
       'hypervisors have findings',
     ),
-    ...overdueClause(day),
+    ...overdueClauses(day),
     ...countClause(escalatedBeforeDue.size, 'server was escalated to you', 'servers were escalated to you'),
     ...countClause(serversNeedingScan(day).length, 'server needs a new scan', 'servers need a new scan'),
     ...countClause(unreached.length, 'owner cannot be reached', 'owners cannot be reached'),
   ];
 }
 
-/** The count is that of the console's chart. The report's table lists the servers whose owners were warned in time. */
-function overdueClause({ evaluation, notices, round }: ComplianceDay): string[] {
+/** Together they are the overdue servers of the console's chart. Only those that were scanned and warned are blamed. */
+function overdueClauses({ evaluation, notices, round }: ComplianceDay): string[] {
   const warned = notices.overdue.length;
-  if (warned === 0) return [];
-  const { overdue } = countServers(evaluation.servers.values(), round.now);
-  const clause = formatCount(Math.max(overdue, warned), 'server is overdue', 'servers are overdue');
-  return [overdue > warned ? `${clause} (${warned} despite a warning)` : clause];
+  const others = countServers(evaluation.servers.values(), round.now).overdue - warned;
+  const clause = countClause(warned, 'server is overdue', 'servers are overdue');
+  if (warned === 0 || others <= 0) return clause;
+  return [
+    `${clause.join()} despite a warning`,
+    formatCount(others, 'more is past its due date', 'more are past their due dates'),
+  ];
 }
 
 /** Returns the count with its words, or nothing for a count of zero. */

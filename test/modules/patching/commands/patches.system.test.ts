@@ -101,6 +101,7 @@ it('leaves an erased address in no table, even in one that no module has declare
   const email = 'alice@alpha.example';
   const row = JSON.stringify({ email });
   await site.redis.hset('{nightshift}:table:resize-requests', 'id-of-web', row);
+  await site.redis.hset('{nightshift}:table:owner-news', 'request id-of-web', row);
   await site.redis.hset('{nightshift}:table:refusals', email, row);
   await site.redis.hset('{nightshift}:table:tickets', email, '1', 'ticket-7', row);
 
@@ -109,7 +110,7 @@ it('leaves an erased address in no table, even in one that no module has declare
   const tables = await site.redis.keys('{nightshift}:table:*');
   const rows = await Promise.all(tables.map((table) => site.redis.hgetall(table)));
   expect(JSON.stringify(rows)).not.toContain(email);
-  expect(tables).not.toContain('{nightshift}:table:resize-requests');
+  expect(tables).not.toContain('{nightshift}:table:owner-news');
   expect(rows).toContainEqual({ 'ticket-7': '{"email":"(erased)"}' });
 });
 

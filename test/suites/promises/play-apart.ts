@@ -10,8 +10,8 @@ export interface Order {
   readonly story: Story;
   /** See `PlayOptions`. */
   readonly untilBroken?: number;
-  /** Prints every event, mail and command. */
-  readonly isTraced?: boolean;
+  /** The file that gets every event, mail and command. */
+  readonly traceTo?: string;
   /** A bug to put into the product as it is loaded. */
   readonly mutant?: Pick<Mutant, 'file' | 'from' | 'to'>;
 }

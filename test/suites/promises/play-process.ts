@@ -1,11 +1,12 @@
 /** The process that plays one story, because a site takes over the clock of its process. */
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { enableCompileCache, registerHooks } from 'node:module';
 import { COMPILE_CACHE_FOLDER } from '../../support/compile-cache-folder.js';
 import { applyMutant } from '../mutations/mutant.ts';
 import type { Order } from './play-apart.ts';
 
-const [{ story, untilBroken, isTraced, mutant }] = (await once(process, 'message')) as [Order];
+const [{ story, untilBroken, traceTo, mutant }] = (await once(process, 'message')) as [Order];
 if (mutant === undefined) enableCompileCache(COMPILE_CACHE_FOLDER);
 else
   registerHooks({
@@ -22,6 +23,10 @@ else
 await import('../../../src/use-modules.ts');
 const { play } = await import('./play.ts');
 const { stamp } = await import('./checker/check.ts');
-const trace = (text: string): void => console.log(`${stamp(Date.now())}  ${text.replaceAll('\n', '\n    ')}`);
-const outcome = await play(story, { untilBroken, ...(isTraced && { trace }) });
+const lines: string[] = [];
+const trace = (text: string, at = Date.now()): void =>
+  void lines.push(`${stamp(at)}  ${text.replaceAll('\n', '\n    ')}\n`);
+const outcome = await play(story, { untilBroken, trace }).finally(
+  () => traceTo !== undefined && writeFileSync(traceTo, `${JSON.stringify(story)}\n${lines.join('')}`),
+);
 process.send!(outcome, () => process.exit());

@@ -18,7 +18,7 @@ export interface Outcome {
 }
 
 export interface PlayOptions {
-  readonly trace?: (line: string) => void;
+  readonly trace: (text: string, at?: number) => void;
   /** Ends the story as soon as a check of this promise has failed. */
   readonly untilBroken?: number;
 }
@@ -35,8 +35,7 @@ const MOST_DAYS_TO_FINISH = 42;
 /** The last mails about an outcome are due a day after it. */
 const QUIET_DAYS = 2;
 
-export async function play({ layout, events }: Story, options: PlayOptions = {}): Promise<Outcome> {
-  const { trace = () => {}, untilBroken } = options;
+export async function play({ layout, events }: Story, { trace, untilBroken }: PlayOptions): Promise<Outcome> {
   await using site = await openSite(layout, trace);
   const checker = new Checker(site);
   const steps: Step[] = events.map((event) => ({

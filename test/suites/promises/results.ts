@@ -4,10 +4,17 @@ import { join } from 'node:path';
 import { ROOT, sourceFingerprint } from '../../support/source-fingerprint.js';
 import type { Outcome } from './play.ts';
 
+const FOLDER = join(ROOT, 'var', 'test', 'promises');
+
+/** The file with everything that happened when this story was last played. */
+export function traceFile(name: string | number): string {
+  mkdirSync(FOLDER, { recursive: true });
+  return join(FOLDER, `${name}.log`);
+}
+
 export function openResults() {
-  const folder = join(ROOT, 'var', 'test', 'promises');
-  const file = join(folder, `${sourceFingerprint(['src', 'jobs', 'config', 'test/suites/promises'])}.jsonl`);
-  mkdirSync(folder, { recursive: true });
+  const file = join(FOLDER, `${sourceFingerprint(['src', 'jobs', 'config', 'test/suites/promises'])}.jsonl`);
+  mkdirSync(FOLDER, { recursive: true });
   const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
   const known = new Map(lines.map((line) => JSON.parse(line) as [number, Outcome]));
   return {

@@ -2,8 +2,8 @@
  * Plays seeded sites, and reports each promise that Nightshift breaks.
  *
  *   npm run test:promises -- [--seed N] [--count N] [--parallel N] [--quick]
- *   npm run test:promises -- --seed N --events 1,4 [--trace] [--keep NAME]
- *   npm run test:promises -- --replay NAME [--trace]
+ *   npm run test:promises -- --seed N --events 1,4 [--keep NAME]
+ *   npm run test:promises -- --replay NAME
  */
 import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
@@ -15,7 +15,7 @@ import { type Breach, PROMISES } from './checker/index.ts';
 import { keepReplay, readReplay } from './kept-replays.ts';
 import type { Outcome } from './play.ts';
 import { playApart } from './play-apart.ts';
-import { openResults } from './results.ts';
+import { openResults, traceFile } from './results.ts';
 import { shorten, withEvents } from './shorten.ts';
 import { drawStory, type Story } from './story.ts';
 import { summarize } from './summary.ts';
@@ -26,19 +26,18 @@ const OPTIONS = {
   parallel: { type: 'string', default: String(availableParallelism()) },
   quick: { type: 'boolean', default: false },
   events: { type: 'string' },
-  trace: { type: 'boolean', default: false },
   keep: { type: 'string' },
   replay: { type: 'string' },
 } as const;
 const USUAL_COUNT = 30;
 
 async function main(): Promise<boolean> {
-  const { seed, count, parallel, quick, events, trace, keep, replay } = parseArgs({
+  const { seed, count, parallel, quick, events, keep, replay } = parseArgs({
     options: OPTIONS,
   }).values;
-  if (replay !== undefined) return playOne(readReplay(replay), trace);
+  if (replay !== undefined) return playOne(readReplay(replay));
   const first = wholeNumber('--seed', seed);
-  if (events === undefined && !trace && keep === undefined) {
+  if (events === undefined && keep === undefined) {
     const length = count === undefined ? USUAL_COUNT : wholeNumber('--count', count);
     const seeds = Array.from({ length }, (_, i) => first + i);
     return search(seeds, { concurrency: wholeNumber('--parallel', parallel), quick });
@@ -49,14 +48,15 @@ async function main(): Promise<boolean> {
     .map((word) => wholeNumber('--events', word));
   const story = positions === undefined ? drawStory(first) : withEvents(drawStory(first), positions);
   if (keep !== undefined) console.log(`The story is kept in ${keepReplay(keep, story)}.`);
-  return playOne(story, trace);
+  return playOne(story);
 }
 
-async function playOne(story: Story, isTraced: boolean): Promise<boolean> {
-  console.log(JSON.stringify(story.layout));
+async function playOne(story: Story): Promise<boolean> {
+  const traceTo = traceFile('replay');
+  console.log(`${traceTo} will have every event, mail and command.\n${JSON.stringify(story.layout)}`);
   for (const { what, at, hours } of story.events)
     console.log(`  day ${(at / 24).toFixed(1)}: ${what}${hours > 0 ? `, for ${hours.toFixed(1)} h` : ''}`);
-  const { breaches } = await playApart({ story, isTraced });
+  const { breaches } = await playApart({ story, traceTo });
   console.log(breaches.length === 0 ? 'Every promise was kept.' : breaches.map(describe).join('\n'));
   return breaches.length === 0;
 }
@@ -74,7 +74,8 @@ async function search(
   async function playSeed(seed: number): Promise<void> {
     const report = (text: string): void => console.log(`${++done} of ${seeds.length}: seed ${seed} ${text}`);
     try {
-      const outcome = results.get(seed) ?? (await playApart({ story: drawStory(seed) }));
+      const outcome =
+        results.get(seed) ?? (await playApart({ story: drawStory(seed), traceTo: traceFile(seed) }));
       results.add(seed, outcome);
       outcomes.set(seed, outcome);
       const { breaches } = outcome;
@@ -88,7 +89,7 @@ async function search(
     const story = drawStory(seed);
     const positions = quick ? [...story.events.keys()] : await shorten(story, breaches[0]!);
     const names = positions.map((position) => story.events[position]!.what).join(', ');
-    const command = `npm run test:promises -- --seed ${seed} --events ${positions.join() || ','} --trace`;
+    const command = `npm run test:promises -- --seed ${seed} --events ${positions.join() || ','}`;
     console.log(`\n${describe(breaches[0]!)}\n  Events: ${names}\n  Replay: ${command}`);
   }
 

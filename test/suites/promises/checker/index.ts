@@ -49,9 +49,7 @@ export class Checker {
           this.cases[check] = (this.cases[check] ?? 0) + 1;
           if (isKept || this.breaches.some((earlier) => earlier.check === check)) continue;
           this.breaches.push({ promise: index + 1, check, at: look.now, fault });
-          site.trace(
-            `BROKEN: ${fault}\n${JSON.stringify(views?.status.facts)}\n${JSON.stringify(views?.status.needs)}`,
-          );
+          site.trace(`BROKEN: ${fault}\n${JSON.stringify(views?.status.sections)}`);
         }
     return views;
   }

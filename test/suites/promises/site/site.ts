@@ -21,7 +21,7 @@ import { setVirtualTime, startVirtualTime } from './virtual-time.ts';
 export type Site = Awaited<ReturnType<typeof openSite>>;
 
 /** Takes over the clock of this process, so a process can open only one site. */
-export async function openSite(layout: Layout, trace: (line: string) => void) {
+export async function openSite(layout: Layout, record: (text: string, at?: number) => void) {
   startVirtualTime(START);
   const folder = mkdtempSync(join(tmpdir(), 'ns-site-'));
   const file = join(folder, 'nightshift.yaml');
@@ -33,6 +33,13 @@ export async function openSite(layout: Layout, trace: (line: string) => void) {
   world.state.events.length = 0;
   world.state.resumesGuests = layout.repairs === 'guests resume';
   if (layout.repairs === 'Masakari') installMasakari(world, 'all');
+  let traced = 0;
+  /** Also records what has happened in the cloud since the last call. */
+  function trace(text: string): void {
+    for (const { at, ...event } of world.log.slice(traced, (traced = world.log.length)))
+      if (!/^migration|service up/.test(event.what)) record(`cloud: ${Object.values(event).join(' ')}`, at);
+    record(text);
+  }
   const relay = await openRelay(trace);
   const nova = openNova(simulator, folder);
   const archive = new Archive(START, layout.choices);

@@ -9,7 +9,7 @@ export interface JobActivity {
 export type Standstill = { readonly since: string } & (
   | { readonly kind: 'freeze'; readonly why: string }
   | { readonly kind: 'pause'; readonly by: string; readonly why: string; readonly until?: string }
-  /** The latest run is waiting for a person, and scheduled runs are skipped until it has ended. */
+  /** The latest run, or a child that it awaits, is waiting for a person. Scheduled runs are skipped until it has ended. */
   | { readonly kind: 'question'; readonly run: string }
   /** The latest two runs have failed. `since` is the start of the earlier one. */
   | { readonly kind: 'failures'; readonly run: string; readonly error: string }

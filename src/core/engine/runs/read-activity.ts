@@ -28,7 +28,9 @@ export async function readActivity(
     standstills.push({ kind: 'freeze', why: mode.why, since: mode.since ?? now.toISOString() });
   if (pause !== undefined && (pause.until === undefined || now < new Date(pause.until)))
     standstills.push({ kind: 'pause', ...pause });
-  standstills.push(...findQuestion(open, now), ...findFailures(acting));
+  const awaited = await Promise.all(open.map(({ id }) => runs.openAttachedChildren(id)));
+  const children = await runs.briefs(awaited.flat());
+  standstills.push(...findQuestion([...open, ...children], now), ...findFailures(acting));
   return { isRunning: open.length > 0, standstills };
 }
 

@@ -176,6 +176,9 @@ async function jobNeeds(engine: Engine, moduleNeeds: readonly OperatorNeed[]): P
   return (await Promise.all(needs)).flat();
 }
 
+/** No later run ends the failure of a job without a schedule, so its item would stay for good. */
+const HOW_TO_DISMISS = 'If it needs no retry, dismiss it in the web console';
+
 function failureNeed(
   engine: Engine,
   { job, health }: JobFailures,
@@ -183,6 +186,7 @@ function failureNeed(
   run: RunDetails,
 ): OperatorNeed {
   const title = jobTitle(engine, job);
+  const isScheduled = engine.cron.has(job);
   const hasFailed = needsAttention(run) || targetsOfRun(run, 'failed').some((name) => targets.includes(name));
   const where = targets.length === 0 ? '' : ` on ${formatList(targets.toSorted(byName), 3)}`;
   const outcome = `${hasFailed ? 'failed' : 'was interrupted'}${where}`;
@@ -198,12 +202,16 @@ function failureNeed(
     lines,
     item: {
       subject: job,
-      text: (mustNameTargets ? [`The run ${outcome}`, ...lines] : lines)
+      text: [
+        ...(mustNameTargets ? [`The run ${outcome}`] : []),
+        ...lines,
+        ...(isScheduled ? [] : [HOW_TO_DISMISS]),
+      ]
         .map((line) => asSentence(line))
         .join(' '),
       actions: nextSteps(run.id, run),
     },
-    otherwise: engine.cron.has(job)
+    otherwise: isScheduled
       ? 'The job will not be tried again until its next scheduled run.'
       : 'The job will not be tried again.',
     since: failureStreak?.since ?? run.endedAt,

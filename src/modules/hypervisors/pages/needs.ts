@@ -28,8 +28,9 @@ import {
 } from '../state/obstructed.ts';
 import { claimOn } from '../tables/claims.ts';
 import { holdsAmong } from '../tables/hand-back.ts';
+import { deadlineNeeds } from './deadline-needs.ts';
 import { fixNeeds } from './fix.ts';
-import { ruleNeeds } from './rule.ts';
+import { oldContentNeeds } from './rule.ts';
 
 export async function readNeeds(engine: Engine, view: FleetView): Promise<OperatorNeed[]> {
   const { hypervisors, fixes } = view;
@@ -49,7 +50,8 @@ export async function readNeeds(engine: Engine, view: FleetView): Promise<Operat
     ...maintenances,
     ...orphans,
     ...holdUpNeeds(view),
-    ...ruleNeeds(view),
+    ...deadlineNeeds(view),
+    ...oldContentNeeds(view),
     ...fixNeeds(fixes, explained),
     ...unpatchedNeeds(others, engine.clock.now()),
     ...controllerNeeds(view),

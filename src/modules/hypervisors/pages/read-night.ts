@@ -3,6 +3,7 @@ import type { Visit } from '../../../core/console/visit.ts';
 import { type NightSummary, summariseNight } from '../history/night-summary.ts';
 import { REBOOT_JOB } from '../names/jobs.ts';
 import { rebootEntry, rebootStory } from '../reboot/reboot-story.ts';
+import type { HypervisorStatus } from '../state/hypervisor-status.ts';
 import {
   type CampaignEntry,
   type DefragmentEntry,
@@ -14,7 +15,6 @@ import {
   type RebootEntry,
 } from '../tables/nights.ts';
 import { type TimelineRow, timelineRows } from './timeline-rows.ts';
-import type { HypervisorStatus } from '../state/hypervisor-status.ts';
 
 const RECENT_NIGHTS = 3;
 
@@ -69,13 +69,11 @@ async function openReboots({ engine, overview, zone }: Visit, date: string): Pro
     // A large cloud has many runs that wait before they disable their hypervisor, and journals are costly to read.
     return job === REBOOT_JOB && (state !== 'waiting' || disabled !== undefined || Boolean(drainedSince));
   };
-  const entries = overview.hypervisors
-    .filter(mayBeDraining)
-    .map(async ({ name, run = '' }) => {
-      const story = rebootStory(await engine.runs.journal(run), false);
-      const { from } = story.phases.drain;
-      const isTonight = from !== undefined && nightOf(from, zone) === date;
-      return isTonight ? [rebootEntry({ run, name, verdict: 'running', why: '' }, story)] : [];
-    });
+  const entries = overview.hypervisors.filter(mayBeDraining).map(async ({ name, run = '' }) => {
+    const story = rebootStory(await engine.runs.journal(run), false);
+    const { from } = story.phases.drain;
+    const isTonight = from !== undefined && nightOf(from, zone) === date;
+    return isTonight ? [rebootEntry({ run, name, verdict: 'running', why: '' }, story)] : [];
+  });
   return (await Promise.all(entries)).flat();
 }

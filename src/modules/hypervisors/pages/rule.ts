@@ -1,6 +1,6 @@
 /** The page of the standing rule, `patchWithin`: whether it will be met, what is open, and the evidence for a period. */
 
-import { formatDay, formatList } from '../../../common/format.ts';
+import { formatDay } from '../../../common/format.ts';
 import { capitalised } from '../../../common/text/sentence.ts';
 import type { OperatorNeed } from '../../../core/console/needs.ts';
 import { jobButton } from '../../../core/console/parts/actions.ts';
@@ -21,9 +21,9 @@ import type { PageHandler, Visit } from '../../../core/console/visit.ts';
 import { Problem } from '../../../core/http/problem.ts';
 import { withoutEmptySections } from '../../../core/reports/report.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
-import { countMachines, judgeDeadline } from '../state/deadline-outlook.ts';
+
 import type { FleetView } from '../state/fleet-view.ts';
-import { needsSomebody } from '../state/obstacles.ts';
+
 import { adviceSections } from '../state/present-forecast.ts';
 import {
   PeriodSchema,
@@ -132,11 +132,7 @@ export function ruleSection({ overview }: Visit): HtmlContent {
   );
 }
 
-export function ruleNeeds(view: FleetView): OperatorNeed[] {
-  return [...deadlineNeeds(view), ...oldContentNeeds(view)];
-}
-
-function oldContentNeeds(view: FleetView): OperatorNeed[] {
+export function oldContentNeeds(view: FleetView): OperatorNeed[] {
   const text = view.rule && describeOldContent(view.rule, view);
   if (text === undefined) return [];
   return [
@@ -146,30 +142,6 @@ function oldContentNeeds(view: FleetView): OperatorNeed[] {
       lines: [text],
       item: { subject: 'Patching', code: 'old-content', text, actions: [SHOW_RULE] },
       otherwise: 'These machines get no more updates.',
-      command: SHOW_RULE.command,
-      source: [TITLE, RULE_PATH],
-      forms: [],
-    },
-  ];
-}
-
-/** Machines that are held up, or whose obstacles need somebody, have a card of their own. */
-function deadlineNeeds({ rule, hypervisors, controllers, now }: FleetView): OperatorNeed[] {
-  const explained = new Set(
-    [...hypervisors, ...controllers].filter((machine) => needsSomebody(machine)).map(({ name }) => name),
-  );
-  const others = rule?.due.filter(({ name, holdUp }) => !explained.has(name) && holdUp === undefined) ?? [];
-  const { atRisk = [] } = judgeDeadline(others, now) ?? {};
-  if (atRisk.length === 0) return [];
-  const names = atRisk.map(({ name }) => name);
-  const text = `As things stand, ${formatList(names, 3)} will not be patched in time.`;
-  return [
-    {
-      tone: 'needs',
-      headline: `Security updates are at risk on ${countMachines(atRisk)}`,
-      lines: [text],
-      item: { subject: 'Patching', text, actions: [SHOW_RULE] },
-      otherwise: 'The period in patchWithin will be exceeded.',
       command: SHOW_RULE.command,
       source: [TITLE, RULE_PATH],
       forms: [],

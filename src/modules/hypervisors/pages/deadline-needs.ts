@@ -1,0 +1,64 @@
+/** The deadlines of the standing rule and of the required fixes that are missed, or will be as things stand. */
+import { formatList } from '../../../common/format.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import type { OperatorNeed } from '../../../core/console/needs.ts';
+import { countMachines, type DueMachine, judgeDeadline } from '../state/deadline-outlook.ts';
+import { fixPath, needingAction } from '../state/fixes/fix-report.ts';
+import type { FleetView } from '../state/fleet-view.ts';
+import { needsSomebody } from '../state/obstacles.ts';
+import { RULE_PATH, SHOW_RULE } from '../state/rule/rule-report.ts';
+
+/** Machines that are held up, or whose obstacles need somebody, have a card of their own. */
+export function deadlineNeeds({ rule, fixes, hypervisors, controllers, now }: FleetView): OperatorNeed[] {
+  const obstructed = [...hypervisors, ...controllers].filter((machine) => needsSomebody(machine));
+  const ofRule = findAtRisk(rule?.due ?? [], obstructed, now);
+  const ofFixes = fixes.flatMap((fix) => {
+    const atRisk = findAtRisk(fix.due, [...obstructed, ...needingAction(fix)], now);
+    return atRisk.length === 0 ? [] : [fixNeed(fix.id, atRisk)];
+  });
+  return [...(ofRule.length === 0 ? [] : [ruleNeed(ofRule)]), ...ofFixes];
+}
+
+function findAtRisk(
+  due: readonly DueMachine[],
+  explained: readonly { readonly name: string }[],
+  now: EpochMs,
+): readonly DueMachine[] {
+  const names = new Set(explained.map(({ name }) => name));
+  const others = due.filter(({ name, holdUp }) => !names.has(name) && holdUp === undefined);
+  return judgeDeadline(others, now)?.atRisk ?? [];
+}
+
+function ruleNeed(atRisk: readonly DueMachine[]): OperatorNeed {
+  const text = describeRisk(atRisk);
+  return {
+    tone: 'needs',
+    headline: `Security updates are at risk on ${countMachines(atRisk)}`,
+    lines: [text],
+    item: { subject: 'Patching', text, actions: [SHOW_RULE] },
+    otherwise: 'The period in patchWithin will be exceeded.',
+    command: SHOW_RULE.command,
+    source: ['Security updates', RULE_PATH],
+    forms: [],
+  };
+}
+
+function fixNeed(id: string, atRisk: readonly DueMachine[]): OperatorNeed {
+  const text = describeRisk(atRisk);
+  const command = `nightshift why ${id}`;
+  return {
+    tone: 'needs',
+    headline: `${id} is at risk on ${countMachines(atRisk)}`,
+    lines: [text],
+    item: { subject: id, text, actions: [{ label: 'See each machine', command }] },
+    otherwise: 'The deadline of this fix will not be met.',
+    command,
+    source: [id, fixPath(id)],
+    forms: [],
+  };
+}
+
+function describeRisk(atRisk: readonly DueMachine[]): string {
+  const names = atRisk.map(({ name }) => name);
+  return `As things stand, ${formatList(names, 3)} will not be patched in time.`;
+}

@@ -21,6 +21,8 @@ export interface PlayOptions {
   readonly trace: (text: string, at?: number) => void;
   /** Ends the story as soon as a check of this promise has failed. */
   readonly untilBroken?: number;
+  /** Ends the story on the first morning after that time. */
+  readonly untilTime?: number;
 }
 
 interface Step {
@@ -35,7 +37,10 @@ const MOST_DAYS_TO_FINISH = 42;
 /** The last mails about an outcome are due a day after it. */
 const QUIET_DAYS = 2;
 
-export async function play({ layout, events }: Story, { trace, untilBroken }: PlayOptions): Promise<Outcome> {
+export async function play(
+  { layout, events }: Story,
+  { trace, untilBroken, untilTime = Infinity }: PlayOptions,
+): Promise<Outcome> {
   await using site = await openSite(layout, trace);
   const checker = new Checker(site);
   const steps: Step[] = events.map((event) => ({
@@ -43,13 +48,14 @@ export async function play({ layout, events }: Story, { trace, untilBroken }: Pl
     take: () => begin(site, event, steps),
   }));
   const lastFault = timeAt(Math.max(0, ...events.map(({ at, hours }) => at + hours)));
-  const isBroken = (): boolean => checker.breaches.some(({ promise }) => promise === untilBroken);
+  const isCutShort = (): boolean =>
+    site.world.now > untilTime || checker.breaches.some(({ promise }) => promise === untilBroken);
   const read = { operators: 0, owners: 0 };
   const unread = (reader: keyof typeof read) =>
     site.relay.mails.slice(read[reader], (read[reader] = site.relay.mails.length));
 
   let quietDays = 0;
-  for (let morning = FIRST_MORNING; quietDays <= QUIET_DAYS && !isBroken(); morning += DAY_MS) {
+  for (let morning = FIRST_MORNING; quietDays <= QUIET_DAYS && !isCutShort(); morning += DAY_MS) {
     for (let step = takeNext(steps, morning); step !== undefined; step = takeNext(steps, morning)) {
       await site.passUntil(step.at);
       await step.take();
@@ -66,7 +72,7 @@ export async function play({ layout, events }: Story, { trace, untilBroken }: Pl
     quietDays = isOver && listUnfinished(site, views).length === 0 ? quietDays + 1 : 0;
     if (morning > lastFault + MOST_DAYS_TO_FINISH * DAY_MS) break;
   }
-  if (!isBroken()) await checker.look({ isEnd: true });
+  if (!isCutShort()) await checker.look({ isEnd: true });
   const { breaches, cases } = checker;
   return { breaches, cases, occurrences: site.history.all.map(({ what }) => what) };
 }

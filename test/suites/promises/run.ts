@@ -4,12 +4,14 @@
  *   npm run test:promises -- [--seed N] [--count N] [--parallel N] [--quick]
  *   npm run test:promises -- --seed N --events 1,4 [--keep NAME]
  *   npm run test:promises -- --replay NAME
+ *   npm run test:promises -- --mutants [WORD]
  */
 import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import pMap from 'p-map';
 import { messageOf } from '../../../src/common/errors.ts';
+import { catchMutants } from './catch-mutants.ts';
 import { stamp } from './checker/check.ts';
 import { type Breach, PROMISES } from './checker/index.ts';
 import { keepReplay, readReplay } from './kept-replays.ts';
@@ -28,13 +30,16 @@ const OPTIONS = {
   events: { type: 'string' },
   keep: { type: 'string' },
   replay: { type: 'string' },
+  mutants: { type: 'boolean', default: false },
 } as const;
 const USUAL_COUNT = 30;
 
 async function main(): Promise<boolean> {
-  const { seed, count, parallel, quick, events, keep, replay } = parseArgs({
-    options: OPTIONS,
-  }).values;
+  const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
+  const { seed, count, parallel, quick, events, keep, replay, mutants } = values;
+  if (mutants) return catchMutants(positionals.join(' '), wholeNumber('--parallel', parallel));
+  if (positionals.length > 0)
+    throw new Error(`"${positionals[0]}" is no option. To choose a seed, use --seed.`);
   if (replay !== undefined) return playOne(readReplay(replay));
   const first = wholeNumber('--seed', seed);
   if (events === undefined && keep === undefined) {

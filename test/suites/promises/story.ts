@@ -21,7 +21,7 @@ export interface StoryEvent {
 }
 
 /** By then, every fault has ended. */
-export const STORY_HOURS = 35 * 24;
+const STORY_HOURS = 35 * 24;
 
 /** A few kinds of events in each story find more than all kinds in every story, where the first fault hides the rest. */
 const MOST_KINDS = 10;

@@ -4,7 +4,7 @@ import type { Site } from './site/site.ts';
 
 export interface Status {
   readonly facts: readonly { readonly label: string; readonly text: string }[];
-  readonly needs: readonly { readonly headline: string }[];
+  readonly needs: readonly { readonly headline: string; readonly run?: string }[];
   readonly sections: readonly { readonly key: string; readonly items?: readonly object[] }[];
 }
 

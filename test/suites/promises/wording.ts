@@ -9,12 +9,15 @@ export const CLAIMS = {
   allIsWell: /Nothing needs attention/,
   harm: /(?:was|were|has been|have been) lost|servers? lost|crashed/,
   nextStep:
-    /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix) /,
+    /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix) |See what it is waiting for|Find and remove the cause/,
 };
 
 export const ADVICE = {
   liftHold: /\b(?:held|hold|pin|pinned)\b/,
   renew: /select a newer snapshot/,
+  decide: /decide whether "(.+?)" took effect/,
+  dismiss: /dismiss it in the web console/,
+  installDriver: /lacks drivers .* Install them/,
   rebootByHand: /Reboot this hypervisor by hand/,
   finishInstallation: /dpkg --configure|initramfs|installation/,
   enableHost: /Enable it in Nova/,

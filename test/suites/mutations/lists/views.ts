@@ -79,11 +79,7 @@ export const VIEWS = [
     [['a rollback restarts the clock', 'findRolledBack(recent, host)', '[]']],
   ),
   ...mutantsOf(`${SOURCE}/state/rule/update-clocks.ts`, CLOCKS, [
-    [
-      'an installation stops the clock',
-      'hasVersion(running, version, component)',
-      "stage === 'installed'",
-    ],
+    ['an installation stops the clock', 'hasVersion(running, version, component)', "stage === 'installed'"],
   ]),
   ...mutantsOf(`${SOURCE}/state/rule/rule-status.ts`, CLOCKS, [
     ['an unchecked machine is up to date', ' && doubt === undefined', ''],

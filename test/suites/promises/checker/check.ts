@@ -51,7 +51,7 @@ export function newsOf({ relay }: Site, server: string, from: number, until = In
 
 /** The announcements and questions that no later news has ended. */
 export function openNotices(news: readonly News[]): News[] {
-  const lastEnd = news.findLastIndex(({ kind }) => ['withdrawn', 'running', 'down', 'harmed'].includes(kind));
+  const lastEnd = news.findLastIndex(({ kind }) => ['withdrawn', 'running', 'down'].includes(kind));
   return news.slice(lastEnd + 1).filter(({ kind }) => kind === 'restart' || kind === 'question');
 }
 

@@ -14,6 +14,8 @@ const FAILURES: readonly EventName[] = [
   'kernel lacks a driver',
   'migrations of a server fail',
   'host reinstalled',
+  'Nova away',
+  'credential expires',
 ];
 
 export const IT_FINISHES: Checks = {
@@ -33,8 +35,11 @@ export const IT_FINISHES: Checks = {
       const { updated = {}, nestingDisabledAt = 0 } = site.world.named(hypervisor).packages ?? {};
       const hasOtherChange =
         Math.max(nestingDisabledAt, ...Object.values(updated).map((one) => one.at)) > previous;
+      // What a snapshot brings to a host is known only once the host has been switched to it.
+      const hasNewSnapshot =
+        site.layout.choices?.usesSnapshots === true && site.archive.offerAt(at).at > previous;
       yield {
-        isKept: hasOtherChange || kernelAt(site, hypervisor, at) !== boot.kernel,
+        isKept: hasOtherChange || hasNewSnapshot || kernelAt(site, hypervisor, at) !== boot.kernel,
         fault: `${hypervisor} was rebooted on ${stamp(at)}, although it had nothing new`,
       };
     }
@@ -63,7 +68,9 @@ export function listUnfinished(site: Site, views: Views): string[] {
     ...hosts
       .filter((host) => lacks(site, host, site.archive.newest))
       .map(({ name }) => `${name} is unpatched`),
-    ...hosts.filter(({ disabled }) => disabled).map(({ name }) => `${name} is disabled`),
+    ...hosts
+      .filter(({ disabledReason }) => disabledReason?.startsWith('nightshift'))
+      .map(({ name }) => `${name} is disabled`),
     ...shutdowns(site)
       .filter(({ endedAt }) => endedAt === Infinity)
       .map(({ server }) => `${server} is off`),

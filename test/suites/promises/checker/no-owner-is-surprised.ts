@@ -83,9 +83,13 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
     for (const { id } of isEnd ? site.servers() : []) {
       const news = newsOf(site, id, 0);
       const last = news.findLast(({ kind }) => kind === 'restart' || kind === 'question');
+      const restart = shutdowns(site).findLast(({ server, at }) => server === id && at > (last?.at ?? 0));
+      const hasDiedAfterwards = news.some(
+        ({ kind, at }) => kind === 'harmed' && at > (restart?.at ?? Infinity),
+      );
       if (last !== undefined && canBeTold(site, id, last.at))
         yield {
-          isKept: openNotices(news).length === 0,
+          isKept: openNotices(news).length === 0 || hasDiedAfterwards,
           fault: `the owner of ${id} was told of a restart on ${stamp(last.at)}, and never heard how that ended`,
         };
     }

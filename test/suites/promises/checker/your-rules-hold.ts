@@ -55,9 +55,10 @@ export const YOUR_RULES_HOLD: Checks = {
   },
 
   'a lock is respected': (look) =>
-    judge(look, 'although it is locked', ({ at, action, server, wasLocked }) => {
+    judge(look, 'although it is locked', ({ at, action, server, wasLocked, policy }) => {
       if (!wasLocked) return undefined;
-      const hasConsent = look.site.history.answers.some((one) => one.server === server && one.at < at);
+      const hasConsent =
+        policy === 'stop' || look.site.history.answers.some((one) => one.server === server && one.at < at);
       return hasConsent || (look.site.options.allow?.locked === true && action !== 'os-stop');
     }),
 

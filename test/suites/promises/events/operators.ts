@@ -11,10 +11,10 @@ export const MISSPELT_PROJECT = 'genomcis';
 const why = 'a reason of the operators';
 
 export const OPERATOR_EVENTS = {
-  freeze: { hours: [24, 450], needsDaemon: true, begin: freeze },
+  freeze: { hours: [24, 650], needsDaemon: true, begin: freeze },
   'freeze during the work': { isAtNight: true, hours: [0.2, 60], needsDaemon: true, begin: freeze },
   pause: {
-    hours: [48, 500],
+    hours: [48, 650],
     needsDaemon: true,
     async begin(site, { until }) {
       await site.ask('POST', `/jobs/${CAMPAIGN}/pause`, { until: typedTime(until), why });

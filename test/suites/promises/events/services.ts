@@ -7,7 +7,7 @@ export const SERVICE_EVENTS = {
   'relay down': { hours: [6, 120], begin: ({ relay }) => addFault(relay.faults, 'down') },
   'relay refuses': { hours: [6, 120], begin: ({ relay }) => addFault(relay.faults, 'refuses') },
   'credential expires': {
-    hours: [24, 500],
+    hours: [24, 650],
     begin: ({ nova }) => addFault(nova.faults, 'credential expired'),
   },
   'Nova away': {

@@ -10,10 +10,18 @@ const SERVER_ACTIONS: Readonly<Record<string, string>> = {
   'resize confirm': 'confirmResize',
 };
 const ON_SERVERS = /openstack server (unlock|start|stop|resize confirm)((?: vm-\d+)+)/g;
+const SET_POLICY = /openstack server set --property nightshift:drain=(\w+) (vm-\d+)/g;
 const ENABLE = /openstack compute service set --enable "\$\(openstack hypervisor show (\S+)/g;
 
 /** Nova refuses a command that no longer fits the state of its server. */
 export async function runServerCommands(site: Site, user: User, text: string): Promise<void> {
+  for (const [, policy = '', id = ''] of text.matchAll(SET_POLICY)) {
+    const server = site.world.server(id);
+    if (server === undefined || server.metadata['nightshift:drain'] === policy) continue;
+    server.metadata['nightshift:drain'] = policy;
+    server.updatedAt = site.world.now;
+    site.note('advised drain policy', id);
+  }
   for (const [, verb = '', servers = ''] of text.matchAll(ON_SERVERS))
     for (const server of servers.trim().split(' ')) {
       if (!(await site.nova.act(user, server, { [SERVER_ACTIONS[verb]!]: null }))) continue;

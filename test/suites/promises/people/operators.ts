@@ -1,6 +1,7 @@
 /** Operators who do what `status` and their mails say, and nothing else. */
 
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { DISMISSED_FAILURES } from '../../../../src/core/engine/open-failures.ts';
 import { HostPackageState } from '../../../../src/simulation/cloud/hosts/packages.ts';
 import { cutPower, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
@@ -20,6 +21,7 @@ const WORD = /'([^']*)'|"([^"]*)"|(\S+)/g;
 const REPAIRS: readonly [RegExp, (site: Site, host: SimulatedHypervisor) => void][] = [
   [ADVICE.liftHold, (_, host) => Object.assign(host.packages ?? {}, { held: [], pinned: [] })],
   [ADVICE.finishInstallation, finishInstallation],
+  [ADVICE.installDriver, ({ world }, { kernels }) => delete world.state.faults.kernels?.[kernels.at(-1)!]],
   [ADVICE.enableHost, enableHost],
   [ADVICE.rebootByHand, rebootByHand],
 ];
@@ -39,6 +41,8 @@ export async function followStatus(site: Site, mails: readonly DeliveredMail[]):
   await runServerCommands(site, administrator, mailed.join('\n').replaceAll('server stop', ''));
   runServiceCommands(site, urgent.join('\n'));
   await typeCures(site, urgent.join('\n'));
+  for (const need of needs) await decide(site, need);
+  for (const text of urgent.filter((item) => ADVICE.dismiss.test(item))) await dismiss(site, text);
   if (urgent.some((text) => ADVICE.addCapacity.test(text))) addCapacity(site);
   const needsSnapshot = site.layout.choices?.usesSnapshots && urgent.some((text) => ADVICE.renew.test(text));
   if (needsSnapshot && site.archive.newest.at < site.world.now - 7 * DAY_MS) await site.publish({});
@@ -67,6 +71,26 @@ async function typeCures(site: Site, text: string): Promise<void> {
     const words = [...command.matchAll(WORD)].map(([, single, double, bare]) => single ?? double ?? bare!);
     if (await site.type(words.slice(1))) site.note(`advised ${words[1]}`, words[2]);
   }
+}
+
+/** The operator looks at the cloud to find out whether a step has happened. */
+async function decide(site: Site, need: Status['needs'][number]): Promise<void> {
+  const step = ADVICE.decide.exec(textOf(need))?.[1];
+  if (step === undefined) return;
+  const [, verb, id = '', from] = /^(\w+) (vm-\d+) off (\S+)/.exec(step) ?? [];
+  const server = site.world.server(id);
+  const hasHappened = verb === 'stop' ? server?.vmState !== 'active' : server?.host !== from;
+  if (await site.type(['decide', need.run!, '--step', step, '--happened', hasHappened ? 'yes' : 'no']))
+    site.note('advised decision', step);
+}
+
+/** Does what the console's button does. The operator gives up a drain that has failed. */
+async function dismiss({ daemon, note }: Site, item: string): Promise<void> {
+  const run = /nightshift show (drain-hypervisor\S+)/.exec(item)?.[1];
+  if (run === undefined) return;
+  const row = { table: DISMISSED_FAILURES, key: run, value: run };
+  await daemon!.engine.control.setRow(row, { by: 'operator', why: 'no longer needed' });
+  note('advised dismissal', run);
 }
 
 function rebootByHand({ world, archive, note }: Site, host: SimulatedHypervisor): void {

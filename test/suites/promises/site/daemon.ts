@@ -44,6 +44,8 @@ export async function startDaemon(
     },
   });
   const { engine } = installation;
+  // A simulated clock keeps the alarms of waiting runs in its own memory, where a real daemon keeps them in Redis.
+  for (const { id } of await engine.runs.open()) await engine.control.wake(id);
   const server = await openServer({ ...installation, limits: HTTP_LIMITS });
   const lastTurns = new Map<PeriodicTask, number>();
 

@@ -9,8 +9,6 @@ export interface DeliveredMail {
   readonly text: string;
 }
 
-export type Relay = Awaited<ReturnType<typeof openRelay>>;
-
 export async function openRelay(trace: (line: string) => void) {
   const mails: DeliveredMail[] = [];
   const unknownAddresses = new Set<string>();

@@ -37,9 +37,12 @@ interface Place {
   readonly relayPort: number;
   /** The server on which Nightshift runs, if it runs in the cloud. */
   readonly ownServer: string;
+  /** The first snapshot, if the site uses snapshots. */
+  readonly snapshot: string;
 }
 
-export function settingsOf({ choices }: Layout, { stateDir, relayPort, ownServer }: Place): Settings {
+export function settingsOf({ choices }: Layout, place: Place): Settings {
+  const { stateDir, relayPort } = place;
   const starter = formatStarter({
     reference: 'nightshift.example.yaml',
     timezone: 'UTC',
@@ -58,11 +61,11 @@ export function settingsOf({ choices }: Layout, { stateDir, relayPort, ownServer
   });
   const campaign = Object.assign(settings.jobs[CAMPAIGN], { armed: true, schedule: '30 22 * * mon-thu' });
   Object.assign(campaign.options, { install: 'needed', owners: { ask: true, otherwise: 'restart' } });
-  if (choices !== undefined) applyChoices(settings, choices, ownServer);
+  if (choices !== undefined) applyChoices(settings, choices, place);
   return settings;
 }
 
-function applyChoices(settings: Settings, choices: Choices, ownServer: string): void {
+function applyChoices(settings: Settings, choices: Choices, { ownServer, snapshot }: Place): void {
   const campaign = settings.jobs[CAMPAIGN];
   const { options } = campaign;
   if (choices.runsDaily) campaign.schedule = '30 22 * * *';
@@ -75,6 +78,7 @@ function applyChoices(settings: Settings, choices: Choices, ownServer: string): 
   if (choices.drainsInParallel) options.parallel = { hypervisors: 2, servers: 2, perZone: 2 };
   if (choices.runsInTheCloud) options.self = ownServer;
   if (choices.usesSnapshots) {
+    options.snapshot = snapshot;
     options.snapshotProbe = 'cat /etc/snapshot';
     options.before = [{ on: '{{ machine }}', run: ['sudo', '-n', 'select-snapshot', '{{ snapshot }}'] }];
   }

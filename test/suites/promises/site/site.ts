@@ -48,7 +48,7 @@ export async function openSite(layout: Layout, record: (text: string, at?: numbe
   const servers = (): SimulatedServer[] => Object.values(world.state.servers);
   for (const host of hosts()) archive.serve(Object.assign(host, { setup: { drivers: ['igc'] } }));
   const place = { stateDir: join(folder, 'state'), relayPort: relay.port, ownServer: servers()[0]!.id };
-  const settings = settingsOf(layout, place);
+  const settings = settingsOf(layout, { ...place, snapshot: archive.newest.snapshot });
   let daemon: Daemon | undefined;
 
   async function stop(): Promise<void> {

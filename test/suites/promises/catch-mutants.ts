@@ -1,0 +1,39 @@
+/** Shows that the checker can fail: each mutant must break its promise on a seed that keeps it without the mutant. */
+import pMap from 'p-map';
+import { MUTANTS, type PromiseMutant } from './mutants.ts';
+import { playApart } from './play-apart.ts';
+import { traceFile } from './results.ts';
+import { drawStory } from './story.ts';
+
+/** `word` selects the mutants whose description contains it. Returns whether all were caught. */
+export async function catchMutants(word: string, concurrency: number): Promise<boolean> {
+  const mutants = MUTANTS.filter(({ allows }) => allows.includes(word));
+  const results = await pMap(mutants, isCaught, { concurrency });
+  const caught = results.filter(Boolean).length;
+  console.log(`\nmutants: ${caught} passed, ${mutants.length - caught} failed`);
+  return caught > 0 && caught === mutants.length;
+}
+
+async function isCaught(mutant: PromiseMutant): Promise<boolean> {
+  const { promise, seed, allows } = mutant;
+  const story = drawStory(seed);
+  const { breaches } = await playApart({
+    story,
+    mutant,
+    untilBroken: promise,
+    traceTo: traceFile(`mutant-${seed}`),
+  });
+  const breach = breaches.find((one) => one.promise === promise);
+  if (breach === undefined) {
+    console.log(
+      `MISSED  ${allows}\n        Seed ${seed} keeps promise ${promise}. If the events have changed, find another.`,
+    );
+    return false;
+  }
+  const control = await playApart({ story, untilTime: breach.at });
+  const failsAnyway = control.breaches.some((one) => one.promise === promise);
+  console.log(
+    `${failsAnyway ? 'FAILS WITHOUT IT' : 'caught'}  ${allows}\n        Seed ${seed}: ${breach.fault}`,
+  );
+  return !failsAnyway;
+}

@@ -1,0 +1,156 @@
+/** Faults that Nightshift has had, as bugs to put back. Each names a seed of the ordinary generator that catches it. */
+import type { Mutant } from '../mutations/mutant.ts';
+
+export interface PromiseMutant extends Omit<Mutant, 'tests'> {
+  readonly promise: number;
+  readonly seed: number;
+}
+
+const HYPERVISORS = 'src/modules/hypervisors';
+
+export const MUTANTS: readonly PromiseMutant[] = [
+  {
+    promise: 1,
+    allows: 'a pinned package is invisible',
+    file: `${HYPERVISORS}/state/fixes/compare-with-offer.ts`,
+    from: '...offered, ...pending.map',
+    to: '...pending.map',
+    seed: 36541,
+  },
+  {
+    promise: 1,
+    allows: 'a frozen mirror proves that a host is patched',
+    file: `${HYPERVISORS}/state/fixes/compare-with-offer.ts`,
+    from: 'return contentAgeMs > Math.max(STALE_CONTENT_MS, periodMs);',
+    to: 'return false;',
+    seed: 45087,
+  },
+  {
+    promise: 1,
+    allows: 'an owner is called notified while her mail is in the outbox',
+    file: `${HYPERVISORS}/state/notice-delivery.ts`,
+    from: ": { kind: 'sending' };",
+    to: ": { kind: 'delivered', at: Date.parse(notice.at) };",
+    seed: 32347,
+  },
+  {
+    promise: 2,
+    allows: 'only a campaign that finishes watches the deadlines',
+    file: `${HYPERVISORS}/clients/watch-deadlines.ts`,
+    from: 'if (config.dryRun || !armed || schedule === undefined) return;',
+    to: 'return;',
+    seed: 44688,
+  },
+  {
+    promise: 2,
+    allows: 'nobody is warned while the campaign keeps failing',
+    file: `${HYPERVISORS}/history/check-is-due.ts`,
+    from: 'if (campaign.standstills.length > 0)',
+    to: "if (campaign.standstills.some(({ kind }) => kind === 'failures')) return false; if (campaign.standstills.length > 0)",
+    seed: 55099,
+  },
+  {
+    promise: 2,
+    allows: 'a pause is unknown to the watch of the deadlines',
+    file: 'src/core/engine/runs/read-activity.ts',
+    from: "standstills.push({ kind: 'pause', ...pause });",
+    to: 'return { isRunning: true, standstills };',
+    seed: 35359,
+  },
+  {
+    promise: 3,
+    allows: 'a server is shut down after a notice that the relay has refused',
+    file: `${HYPERVISORS}/state/notice-delivery.ts`,
+    from: "return { kind: 'undelivered' };",
+    to: "return { kind: 'delivered', at: Date.parse(notice.at) };",
+    seed: 59837,
+  },
+  {
+    promise: 3,
+    allows: 'an owner never hears that her server is running again',
+    file: `${HYPERVISORS}/drain/owners/steps/find-outcomes.ts`,
+    from: "if (fate !== 'restarted' || (notice === undefined && toldFrom === undefined)) return undefined;",
+    to: 'return undefined;',
+    seed: 54423,
+  },
+  {
+    promise: 3,
+    allows: 'the owner of a harmed server hears nothing',
+    file: `${HYPERVISORS}/drain/owners/steps/find-outcomes.ts`,
+    from: 'return loss.isBlamed || isHostFailure(loss);',
+    to: 'return false;',
+    seed: 51016,
+  },
+  {
+    promise: 4,
+    allows: 'a kernel that crashes its hosts is rolled out further',
+    file: `${HYPERVISORS}/state/crashes.ts`,
+    from: 'if (!isProven(crash.kernel, machines, crashedAt)) return true;',
+    to: 'return false;',
+    seed: 57046,
+  },
+  {
+    promise: 4,
+    allows: 'a crash is missed if Masakari repairs the server',
+    file: `${HYPERVISORS}/drain/harm/judge-servers.ts`,
+    from: 'const during = listActionsDuringWatch(watched, actions);',
+    to: 'return undefined; const during = [];',
+    seed: 48016,
+  },
+  {
+    promise: 4,
+    allows: "only drivers from outside the kernel's tree are checked",
+    file: `${HYPERVISORS}/probe/boot-files.ts`,
+    from: "seriesOf(fields.get('running') ?? next) === seriesOf(next) ? [] :",
+    to: '',
+    seed: 14830,
+  },
+  {
+    promise: 5,
+    allows: 'a project that is protected by name is moved',
+    file: `${HYPERVISORS}/options/rule-references.ts`,
+    from: 'projectReferences(rules).length === 0 ? cloud : withProjectNames(cloud)',
+    to: 'cloud',
+    seed: 33273,
+  },
+  {
+    promise: 5,
+    allows: 'a rule that matches nothing is accepted in silence',
+    file: `${HYPERVISORS}/options/rule-references.ts`,
+    from: '...projectReferences(rules),',
+    to: '',
+    seed: 55316,
+  },
+  {
+    promise: 5,
+    allows: 'Nightshift shuts down the server on which it runs',
+    file: `${HYPERVISORS}/drain/drain-policy.ts`,
+    from: "if (listOwnServers(policy).includes(server.id ?? '')) return 'runs-nightshift';",
+    to: '',
+    seed: 1449,
+  },
+  {
+    promise: 6,
+    allows: 'a host stays due for good after a rebuild of QEMU',
+    file: `${HYPERVISORS}/state/fixes/compare-with-offer.ts`,
+    from: 'const current = all.filter((pkg) => !isListed || hasVersion(pkg.newest, newest, { compare }));',
+    to: "const current = all; if (packages.some((pkg) => pkg.version.includes('+b'))) return { name, role, packages: [name], running: '0', installed: '0', installable: '0', newest, compare };",
+    seed: 9562,
+  },
+  {
+    promise: 6,
+    allows: "an owner's own shutdown raises the alarm",
+    file: `${HYPERVISORS}/drain/harm/judge-servers.ts`,
+    from: "if (symptom.kind === 'stopped') return undefined;",
+    to: "if (symptom.kind === 'stopped') return symptom;",
+    seed: 16836,
+  },
+  {
+    promise: 6,
+    allows: 'nobody is told how to remove a lock',
+    file: `${HYPERVISORS}/state/owner-requests.ts`,
+    from: "verbs: ['unlock'],",
+    to: "verbs: ['show'],",
+    seed: 13909,
+  },
+];

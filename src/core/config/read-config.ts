@@ -9,6 +9,7 @@ import { decodeText } from '../../common/text/decode-text.ts';
 import { type Fault, issuesOf, zodMessage } from '../../common/validation-messages.ts';
 import { findConfigFile } from './config-file.ts';
 import { formatFileFaults, JobFilesError } from './job-files.ts';
+import { listNamedJobs } from './named-jobs.ts';
 import { type Bases, basesOf } from './places.ts';
 import { type CoreConfig, configSchema, jobSettingsSchema, type ModuleConfig, STATE_DIR } from './schema.ts';
 import type { SchemaContext } from './schema-context.ts';
@@ -45,7 +46,7 @@ export interface ConfigOptions extends Pick<ResolveContext, 'env'> {
   readonly path?: string | undefined;
   /** The jobs that come with Nightshift; the file may set their options. */
   readonly jobs: SchemaContext['jobs'];
-  /** Loads the site's own jobs from `jobsDir`; rejects if they cannot be loaded. `configured` are the keys under `jobs`. */
+  /** Loads the site's own jobs from `jobsDir`; rejects if they cannot be loaded. `configured` are the jobs that the file names. */
   readonly siteJobs?: (folder: string, configured: readonly string[]) => Promise<SchemaContext['jobs']>;
   /** Is read in place of the content of the file. */
   readonly text?: string | undefined;
@@ -203,7 +204,7 @@ async function loadSiteJobs(
   const folder = valueIn(data, 'jobsDir');
   if (typeof folder !== 'string' || folder === '' || siteJobs === undefined) return { jobs: {}, faults: [] };
   try {
-    return { jobs: await siteJobs(locate(folder, context), namesIn(data, 'jobs')), faults: [] };
+    return { jobs: await siteJobs(locate(folder, context), listNamedJobs(data)), faults: [] };
   } catch (error) {
     if (error instanceof JobFilesError) return { jobs: error.jobs, faults: [...error.faults] };
     return { jobs: {}, faults: [{ path: ['jobsDir'], message: messageOf(error) }] };
@@ -227,7 +228,7 @@ async function faultsOfTemplates(folder: string): Promise<Fault[]> {
  * All names under a key, even if their values are invalid, so that references to them can be checked at the same
  * time.
  */
-function namesIn(data: unknown, key: 'windows' | 'mailboxes' | 'jobs'): string[] {
+function namesIn(data: unknown, key: 'windows' | 'mailboxes'): string[] {
   const named = valueIn(data, key);
   return typeof named === 'object' && named !== null ? Object.keys(named) : [];
 }

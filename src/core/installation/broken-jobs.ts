@@ -31,7 +31,7 @@ export function formatBrokenJob({ name, faults }: BrokenJob): string {
 }
 
 /**
- * The jobs that the configuration has settings for, but that have no file. A name like that of a shipped job stays an
+ * The jobs that the configuration names, but that have no file. A name like that of a shipped job stays an
  * error of the configuration: other jobs follow the restrictions in those settings, and must not run without them.
  */
 export function missingJobs(
@@ -43,7 +43,7 @@ export function missingJobs(
       (name) => !shipped.includes(name) && !own.includes(name) && didYouMean(name, shipped) === undefined,
     )
     .map((name) => {
-      const message = `there is neither ${name}.yaml nor ${name}.ts in ${folder}. Restore the file, or remove jobs.${name} from the configuration`;
+      const message = `there is neither ${name}.yaml nor ${name}.ts in ${folder}. Restore the file, or remove ${name} from the configuration`;
       return { name, faults: [{ path: ['jobs', name], message }] };
     });
 }

@@ -21,7 +21,7 @@ export const ADVICE = {
   rebootByHand: /Reboot this hypervisor by hand/,
   finishInstallation: /dpkg --configure|initramfs|installation/,
   enableHost: /Enable it in Nova/,
-  addCapacity: /\b[Aa]dd (?:a hypervisor|or free)|\badds? \d[\d,.]* [GT]iB/,
+  addCapacity: /\b[Aa]dd (?:a hypervisor|or free|that capacity)|\badds? \d[\d,.]* [GT]iB/,
 };
 
 /** Mails wrap their lines anywhere. */

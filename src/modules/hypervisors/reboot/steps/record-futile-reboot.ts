@@ -1,12 +1,16 @@
 /** Records hypervisors that still report a need for a reboot right after one, so that campaigns do not reboot them every night. */
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
+import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Context } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
 import { findNeed } from '../../state/steps/find-need.ts';
 import { detectFutileReboot, FUTILE_REBOOTS } from '../../tables/futile-reboots.ts';
 import { recordChange } from '../../tables/steps/record-seen.ts';
+
+/** If a run is resumed later than this, a need may have arisen since the reboot, such as the next kernel. */
+const PROMPT_MS = 6 * HOUR_MS;
 
 /**
  * Returns a remark for the report if the host still needs a reboot. The record applies until the host boots again, or
@@ -25,7 +29,8 @@ export async function recordFutileReboot(
       const updatesAfterReboot =
         need.need === 'unclear' ? { kind: 'unknown' as const, why: need.why } : need.updates;
       await recordChange(scope, name, { updatesAfterReboot });
-      const futileReboot = detectFutileReboot(need, now());
+      const isPrompt = now().getTime() - rebootedAt.getTime() < PROMPT_MS;
+      const futileReboot = isPrompt ? detectFutileReboot(need, now()) : undefined;
       if (futileReboot === undefined) table(FUTILE_REBOOTS).delete(name);
       else table(FUTILE_REBOOTS).set(name, futileReboot);
       return futileReboot?.why ?? null;

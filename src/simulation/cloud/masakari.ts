@@ -76,8 +76,8 @@ export const masakariHandlers = {
 } satisfies Partial<Handlers>;
 
 function lookAtHost(world: World, { of: host }: Event): void {
-  const hypervisor = world.hypervisor(host);
-  if (hypervisor.power !== 'off') return;
+  const hypervisor = world.state.hypervisors[host];
+  if (hypervisor?.power !== 'off') return;
   const payload = { event: 'STOPPED', host_status: 'NORMAL', cluster_status: 'OFFLINE' };
   const notification = notify(world, { type: 'COMPUTE_HOST', host, payload });
   if (notification === undefined) return;

@@ -39,8 +39,8 @@ export class World {
   readonly #handlers: Handlers;
   readonly #byName: Map<string, SimulatedHypervisor>;
   readonly #byId: Map<string, SimulatedHypervisor>;
-  /** By service host. Nova's old migrations and deleted servers still name them. */
-  readonly #retired = new Map<string, SimulatedHypervisor>();
+  /** By host name: controllers, and retired hypervisors, which Nova's old migrations and deleted servers still name. */
+  readonly #unlisted = new Map<string, SimulatedHypervisor>();
   readonly #flavors: ReadonlyMap<string, SimulatedFlavor>;
   /** Consumers with an allocation by host, and their total. */
   readonly #booked = new Map<string, { readonly consumers: Set<string>; readonly sum: ResourceTotals }>();
@@ -176,7 +176,7 @@ export class World {
 
   /** By service host. Throws if there is none. */
   hypervisor(host: string): SimulatedHypervisor {
-    return found(this.state.hypervisors[host] ?? this.#retired.get(host), `hypervisor on host ${host}`);
+    return found(this.state.hypervisors[host] ?? this.#unlisted.get(host), `hypervisor on host ${host}`);
   }
 
   /** Adds an empty hypervisor that is in no aggregate. */
@@ -188,10 +188,16 @@ export class World {
     this.changed();
   }
 
+  /** Adds a machine that Nova does not know. It is not part of the saved state. */
+  addController(machine: SimulatedHypervisor): void {
+    this.#unlisted.set(machine.host, machine);
+    this.#byName.set(machine.name, machine);
+  }
+
   /** Switches an empty hypervisor off, and deletes its compute service and its resource provider. */
   retireHypervisor(hypervisor: SimulatedHypervisor): void {
     hypervisor.power = 'off';
-    this.#retired.set(hypervisor.host, hypervisor);
+    this.#unlisted.set(hypervisor.host, hypervisor);
     this.#byId.delete(hypervisor.id);
     delete this.state.hypervisors[hypervisor.host];
     this.forget(hypervisor.host);

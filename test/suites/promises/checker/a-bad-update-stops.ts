@@ -86,7 +86,10 @@ export const A_BAD_UPDATE_STOPS: Checks = {
   *'with the ring of init, a kernel that crashes its hosts reaches only that ring'({ site, now }) {
     if (site.layout.choices?.hasRings === false) return;
     for (const { subject: kernel = '', from } of site.history.during(['kernel crashes hosts'], now)) {
-      const reboots = rebootsInto(site, kernel).filter(({ at }) => at < overruledAt(site, from));
+      const reboots = rebootsInto(site, kernel).filter(
+        ({ at, hypervisor }) =>
+          at < overruledAt(site, from) && !site.controllers.some(({ name }) => name === hypervisor),
+      );
       const firstCrash = logged(site, 'crashed').find((crash) => crash.kernel === kernel)?.at ?? Infinity;
       // Further hosts may be needed to give the kernel its first guest.
       const firstGuest = logged(site, 'moved', 'guest started').find((arrival) =>
@@ -108,7 +111,7 @@ export const A_BAD_UPDATE_STOPS: Checks = {
 
   *'no host is rebooted into a kernel that lacks its driver'({ site, now }) {
     for (const { subject: kernel } of site.history.during(['kernel lacks a driver'], now)) {
-      const stranded = site.hosts().find(({ kernels, name, power }) => {
+      const stranded = site.machines().find(({ kernels, name, power }) => {
         const last = logged(site, 'reboot asked', 'crashed').findLast((one) => one.hypervisor === name);
         return kernels.at(-1) === kernel && power === 'off' && last?.what === 'reboot asked';
       });

@@ -63,7 +63,7 @@ export const IT_FINISHES: Checks = {
 };
 
 export function listUnfinished(site: Site, views: Views): string[] {
-  const hosts = site.hosts();
+  const hosts = site.machines();
   return [
     ...hosts
       .filter((host) => lacks(site, host, site.archive.newest))

@@ -100,7 +100,7 @@ export function isKnownToBePatched(site: Site, host: SimulatedHypervisor): boole
 
 /** The earliest deadline of each host that lacks an update, from the standing rule or a required fix. */
 export function openDeadlines(site: Site): Deadline[] {
-  return site.hosts().flatMap((host) => {
+  return site.machines().flatMap((host) => {
     const chances = chancesToCheck(site, host);
     const knownAt = chances.find((night) => lacks(site, host, stillOffered(site, night)));
     const deadlines = knownAt === undefined ? [] : [{ host, knownAt, dueAt: knownAt + NIGHT_MS + RULE_MS }];

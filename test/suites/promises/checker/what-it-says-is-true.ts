@@ -24,7 +24,7 @@ const DONE = ['up-to-date', 'on-time', 'late'];
 
 export const WHAT_IT_SAYS_IS_TRUE: Checks = {
   *'no host is called up to date while it lacks an update'({ site, views }) {
-    for (const host of views ? site.hosts().filter((one) => isKnownToLack(site, one)) : []) {
+    for (const host of views ? site.machines().filter((one) => isKnownToLack(site, one)) : []) {
       const label = views!.hypervisors.find(({ name }) => name === host.name)?.label;
       const rows = views!.evidence.filter(({ machine }) => machine === host.name);
       const isOpen = rows.some(({ state }) => !DONE.includes(state));
@@ -36,7 +36,7 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
   },
 
   *'a host that runs the newest versions is called patched'({ site, views }) {
-    for (const { name } of views ? site.hosts().filter((one) => isKnownToBePatched(site, one)) : []) {
+    for (const { name } of views ? site.machines().filter((one) => isKnownToBePatched(site, one)) : []) {
       const open = views!.evidence.filter(
         ({ machine, state }) => machine === name && ['due', 'overdue', 'unknown'].includes(state),
       );
@@ -55,7 +55,7 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
   *'no host is called protected that lacks a required fix'({ site, views }) {
     for (const { fix, hypervisors } of views?.fixes ?? [])
       for (const { hypervisor, state } of hypervisors.filter((row) => row.protected)) {
-        const host = site.hosts().find(({ name }) => name === hypervisor);
+        const host = site.machines().find(({ name }) => name === hypervisor);
         const wasReinstalled = site.history
           .during(['host reinstalled'], 0, Infinity)
           .some(({ subject }) => subject === hypervisor);
@@ -70,7 +70,7 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
 
   *'a host with a stale mirror is not called patched'({ site, views, now }) {
     for (const { subject, from } of site.history.during(['stale mirror'], now)) {
-      const host = site.hosts().find(({ name }) => name === subject);
+      const host = site.machines().find(({ name }) => name === subject);
       if (
         !views ||
         !host?.packages?.contentAt ||
@@ -116,7 +116,7 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
     if (views === undefined || pause === undefined || pause.plannedUntil <= now) return;
     // A hypervisor that is already disabled may be waiting in a run of its own, which the pause does not stop.
     const doomed = openDeadlines(site).find(
-      ({ host, dueAt }) => dueAt < pause.plannedUntil && !host.disabled,
+      ({ host, dueAt }) => dueAt < pause.plannedUntil && !host.disabled && !site.controllers.includes(host),
     );
     if (doomed !== undefined && doomed.host.power === 'on')
       yield {
@@ -135,10 +135,10 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
 };
 
 function listTroubles(site: Site, now: number): string[] {
-  const { history, relay, hosts } = site;
+  const { history, relay, machines } = site;
   const isKnown = (at: number, ms: number): boolean => history.afterQuiet(CANNOT_SEE, at, ms) < now;
   const isStillDown = (name: string, at: number): boolean =>
-    hosts().some((host) => host.name === name && host.power === 'off' && host.boot.at < at);
+    machines().some((host) => host.name === name && host.power === 'off' && host.boot.at < at);
   const lastDelivery = relay.mails.at(-1)?.at ?? 0;
   const stuckSince = relay.failures.find((at) => at > lastDelivery) ?? now;
   return [

@@ -8,23 +8,23 @@ import { pick } from '../../../../src/simulation/cloud/random.ts';
 import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import { FIRST_KERNEL, kernelRelease } from '../site/layout.ts';
-import { addHypervisor } from '../site/new-hypervisor.ts';
+import { addHypervisor } from '../site/new-machines.ts';
 import type { Site } from '../site/site.ts';
 import { chooseFrom, type EventKind, typedTime } from './event-kind.ts';
 
 export const MACHINE_EVENTS = {
   'host freezes': {
     hours: [4, 100],
-    begin({ world, hosts }, { dice }) {
-      const host = chooseFrom(dice, hosts())!;
+    begin({ world, machines }, { dice }) {
+      const host = chooseFrom(dice, machines())!;
       if (host.power !== 'on') return undefined;
       crashHost(world, host, 'freezes');
       return { subject: host.name, end: () => powerOn(world, host) };
     },
   },
   'host reboots by itself': {
-    begin({ world, hosts }, { dice }) {
-      const host = chooseFrom(dice, hosts())!;
+    begin({ world, machines }, { dice }) {
+      const host = chooseFrom(dice, machines())!;
       if (host.power !== 'on') return undefined;
       crashHost(world, host, 'reboots');
       return { subject: host.name };
@@ -32,8 +32,8 @@ export const MACHINE_EVENTS = {
   },
   'reboot fails': {
     hours: [48, 150],
-    begin({ world, hosts }, { dice }) {
-      const host = chooseFrom(dice, hosts())!;
+    begin({ world, machines }, { dice }) {
+      const host = chooseFrom(dice, machines())!;
       const { reboots } = world.state.faults;
       reboots[host.name] = pick(dice, ['never back', 'failed unit', 'no devices'] as const);
       return {

@@ -25,7 +25,7 @@ export const OPERATOR_EVENTS = {
     hours: [24, 450],
     needsDaemon: true,
     async begin(site, { dice, until }) {
-      const { name } = chooseFrom(dice, site.hosts())!;
+      const { name } = chooseFrom(dice, site.machines())!;
       const isClaimed = await site.ask('PUT', `/claims/${name}`, { until: typedTime(until), reason: why });
       return isClaimed ? { subject: name } : undefined;
     },

@@ -37,8 +37,8 @@ export const PACKAGE_EVENTS = {
     },
   },
   'security marks missing': {
-    begin({ hosts }) {
-      for (const host of hosts()) host.packages = { ...host.packages, unmarked: ['kernel', QEMU] };
+    begin({ machines }) {
+      for (const host of machines()) host.packages = { ...host.packages, unmarked: ['kernel', QEMU] };
       return {};
     },
   },
@@ -61,8 +61,8 @@ export const PACKAGE_EVENTS = {
     },
   },
   'unattended upgrade': {
-    begin({ hosts, world }, { dice }) {
-      const host = chooseFrom(dice, hosts())!;
+    begin({ machines, world }, { dice }) {
+      const host = chooseFrom(dice, machines())!;
       const packages = new HostPackageState(world, host);
       const updates = packages.pending().filter(({ isHeld }) => !isHeld);
       if (updates.length === 0 || host.power !== 'on' || host.packages?.fault) return undefined;
@@ -122,8 +122,8 @@ export const PACKAGE_EVENTS = {
   pin: keepBack('pinned'),
   'stale mirror': {
     hours: [100, 400],
-    begin({ hosts, world, archive, layout }, { dice }) {
-      const host = chooseFrom(dice, hosts())!;
+    begin({ machines, world, archive, layout }, { dice }) {
+      const host = chooseFrom(dice, machines())!;
       if (layout.choices?.usesSnapshots) return undefined;
       host.packages = { ...host.packages, contentAt: world.now - 60 * DAY_MS };
       return {
@@ -172,7 +172,7 @@ async function publishBadKernel(site: Site, fault: KernelFault): Promise<Begun> 
     async end() {
       // A kernel that has been installed without its driver stays that way.
       if (fault.what !== 'lacks driver') delete faults.kernels?.[release];
-      for (const host of site.hosts()) if (host.boot.kernel === release) powerOn(world, host);
+      for (const host of site.machines()) if (host.boot.kernel === release) powerOn(world, host);
       await publishKernel(site);
     },
   };
@@ -182,7 +182,7 @@ async function publishBadKernel(site: Site, fault: KernelFault): Promise<Begun> 
 function keepBack(how: 'held' | 'pinned'): EventKind {
   return {
     begin(site, { dice }) {
-      const host = chooseFrom(dice, site.hosts())!;
+      const host = chooseFrom(dice, site.machines())!;
       host.packages = { ...host.packages, [how]: [pick(dice, ['kernel', QEMU])] };
       return { subject: host.name };
     },
@@ -194,7 +194,7 @@ function packageFault(fault: SimulatedPackages['fault']): EventKind {
     hours: [24, 150],
     begin(site, { dice }) {
       // The servers of a GPU node are restarted in place, so a fault costs most there.
-      const host = chooseFrom(dice, [...site.hosts(), ...site.hosts().slice(-2)])!;
+      const host = chooseFrom(dice, [...site.machines(), ...site.hosts().slice(-2)])!;
       host.packages = { ...host.packages, fault };
       return { subject: host.name, end: () => Object.assign(host.packages!, { fault: undefined }) };
     },

@@ -5,7 +5,7 @@ import { DISMISSED_FAILURES } from '../../../../src/core/engine/open-failures.ts
 import { HostPackageState } from '../../../../src/simulation/cloud/hosts/packages.ts';
 import { cutPower, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
-import { addHypervisor } from '../site/new-hypervisor.ts';
+import { addHypervisor } from '../site/new-machines.ts';
 import type { DeliveredMail } from '../site/relay.ts';
 import { OPERATORS } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
@@ -32,7 +32,7 @@ export async function followStatus(site: Site, mails: readonly DeliveredMail[]):
   const urgent = await Promise.all([...items, ...needs].map((item) => withDetails(site, textOf(item))));
   const mailed = mails.filter(({ to }) => to === OPERATORS).map(({ text }) => text);
   for (const text of urgent)
-    for (const host of site.hosts().filter(({ name }) => mentions(text, name)))
+    for (const host of site.machines().filter(({ name }) => mentions(text, name)))
       for (const [advice, repair] of REPAIRS) if (advice.test(text)) repair(site, host);
 
   const administrator = site.world.state.users.find(({ role }) => role === 'admin')!;

@@ -1,6 +1,6 @@
 /** What the distribution offers over time, and how that reaches the hosts: through a mirror, or in snapshots. */
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
-import { FIRST_KERNEL, kernelRelease } from './layout.ts';
+import { CONTROLLERS, FIRST_KERNEL, kernelRelease } from './layout.ts';
 
 /** The newest versions: the kernel's ABI number, and the number of QEMU's update to Debian 12. */
 export interface Versions {
@@ -49,7 +49,8 @@ export class Archive {
   /** Makes the present content available to the host, unless its mirror has stopped. It stays on its snapshot. */
   serve(host: SimulatedHypervisor): void {
     const packages = { hasQemuData: true, ...host.packages };
-    if (!this.#usesSnapshots) {
+    // Controllers use the mirror at every site.
+    if (!this.#usesSnapshots || CONTROLLERS.includes(host.name)) {
       host.packages = packages.contentAt ? packages : { ...packages, mirror: mirrorOf(this.newest) };
       return;
     }

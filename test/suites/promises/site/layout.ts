@@ -33,9 +33,12 @@ export interface Choices {
   readonly hasStopPolicies: boolean;
   /** Nightshift runs on a server of this cloud. */
   readonly runsInTheCloud: boolean;
+  /** Three controllers form a cluster, which `roll-services` patches. */
+  readonly hasControllers?: boolean;
 }
 
 export const PROJECTS = ['genomics', 'vision', 'climate', 'teaching'] as const;
+export const CONTROLLERS = ['ctl1', 'ctl2', 'ctl3'];
 export const FIRST_KERNEL = 50;
 
 const HOST_GIB = 256;
@@ -65,6 +68,8 @@ export function drawLayout(dice: RandomState, seed: number): Layout {
     movesLockedServers: chance(0.5),
     hasStopPolicies: chance(0.3),
     runsInTheCloud: chance(0.4),
+    // Has dice of its own, so that the seeds of the mutants keep their events.
+    hasControllers: draw({ chance: seed * 31 + 7 }) < 0.4,
   };
   return { ...cloud, choices };
 }

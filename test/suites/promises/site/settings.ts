@@ -2,12 +2,13 @@
 import { createHash } from 'node:crypto';
 import { parse } from 'yaml';
 import { formatStarter } from '../../../../src/modules/hypervisors/setup/starter.ts';
-import type { Choices, Layout } from './layout.ts';
+import { type Choices, CONTROLLERS, type Layout } from './layout.ts';
 
 export const OPERATORS = 'operators@site.example';
 export const PUBLIC_URL = 'https://nightshift.site.example';
 export const TOKEN = 'token-of-the-simulated-site';
 export const CAMPAIGN = 'reboot-hypervisors';
+const ROLL = 'roll-services';
 
 interface JobSettings {
   armed: boolean;
@@ -81,6 +82,11 @@ function applyChoices(settings: Settings, choices: Choices, { ownServer, snapsho
     options.snapshot = snapshot;
     options.snapshotProbe = 'cat /etc/snapshot';
     options.before = [{ on: '{{ machine }}', run: ['sudo', '-n', 'select-snapshot', '{{ snapshot }}'] }];
+  }
+  if (choices.hasControllers) {
+    const clusters = { proxy: { units: ['haproxy'], members: CONTROLLERS } };
+    const schedule = choices.runsDaily ? '0 2 * * *' : '0 2 * * tue-fri';
+    settings.jobs[ROLL] = { ...campaign, schedule, options: { clusters, install: choices.install } };
   }
   if (choices.defragments) {
     const schedule = campaign.schedule.replace('30', '0');

@@ -7,11 +7,13 @@ import { installMasakari } from '../../../../src/simulation/cloud/masakari.ts';
 import { openFleetSimulator } from '../../../../src/simulation/cloud/simulator.ts';
 import type { SimulatedHypervisor, SimulatedServer, User } from '../../../../src/simulation/cloud/state.ts';
 import { REHEARSED_PACE } from '../../../../src/simulation/rehearse/rehearse.ts';
+import { asMember } from '../../../support/cluster-members.ts';
 import { Archive, type Offer } from './archive.ts';
 import { typeCommand } from './command-line.ts';
 import { type Daemon, startDaemon } from './daemon.ts';
 import { History } from './history.ts';
-import { fleetOf, type Layout } from './layout.ts';
+import { CONTROLLERS, fleetOf, type Layout } from './layout.ts';
+import { addController } from './new-machines.ts';
 import { openNova } from './nova.ts';
 import { openRelay } from './relay.ts';
 import { CAMPAIGN, settingsOf, TOKEN } from './settings.ts';
@@ -47,6 +49,10 @@ export async function openSite(layout: Layout, record: (text: string, at?: numbe
   const hosts = (): SimulatedHypervisor[] => Object.values(world.state.hypervisors);
   const servers = (): SimulatedServer[] => Object.values(world.state.servers);
   for (const host of hosts()) archive.serve(Object.assign(host, { setup: { drivers: ['igc'] } }));
+  const controllers = layout.choices?.hasControllers
+    ? CONTROLLERS.map((name) => addController({ world, archive }, name))
+    : [];
+  const machines = (): SimulatedHypervisor[] => [...hosts(), ...controllers];
   const place = { stateDir: join(folder, 'state'), relayPort: relay.port, ownServer: servers()[0]!.id };
   const settings = settingsOf(layout, { ...place, snapshot: archive.newest.snapshot });
   let daemon: Daemon | undefined;
@@ -62,7 +68,7 @@ export async function openSite(layout: Layout, record: (text: string, at?: numbe
     const log = (line: string): void => void (/"error"|could not/.test(line) && trace(`log: ${line.trim()}`));
     daemon = await startDaemon(file, world, {
       cloud: nova.connect(),
-      host: (name) => simulator.inProcess.host(name),
+      host: (name) => asMember(name, simulator.inProcess.host(name)),
       log,
     });
     await daemon.keepHouse();
@@ -103,6 +109,9 @@ export async function openSite(layout: Layout, record: (text: string, at?: numbe
     options: settings.jobs[CAMPAIGN].options,
     trace,
     hosts,
+    controllers,
+    /** Hypervisors and controllers. */
+    machines,
     servers,
     start,
     stop,
@@ -120,7 +129,7 @@ export async function openSite(layout: Layout, record: (text: string, at?: numbe
     /** Puts new versions on offer: on the mirror, or in a snapshot that the operators select. */
     async publish(versions: Partial<Offer>): Promise<void> {
       const offer = archive.add(world.now, versions);
-      for (const host of hosts()) archive.serve(host);
+      for (const machine of machines()) archive.serve(machine);
       world.changed();
       if (!layout.choices?.usesSnapshots) return;
       settings.jobs[CAMPAIGN].options.snapshot = offer.snapshot;

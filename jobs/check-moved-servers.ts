@@ -11,7 +11,7 @@ import { describeCrashes } from '../src/modules/hypervisors/drain/harm/describe-
 import { describeLosses, reviewSections } from '../src/modules/hypervisors/drain/harm/describe-harm.ts';
 import { reviewMachines, reviewServers } from '../src/modules/hypervisors/drain/harm/steps/review-servers.ts';
 import { findOutcomes } from '../src/modules/hypervisors/drain/owners/steps/find-outcomes.ts';
-import { tellOwners } from '../src/modules/hypervisors/drain/owners/steps/tell-outcomes.ts';
+import { sendOwnerNews } from '../src/modules/hypervisors/drain/owners/steps/send-outcomes.ts';
 import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
 
 export default defineJob({
@@ -32,7 +32,7 @@ export default defineJob({
     // Nova may have failed together with a controller, so they are reported first.
     await reviewMachines(checking, 'check the controllers', 'controllers');
     const review = await reviewServers(checking);
-    await tellOwners(checking, 'tell owners the outcome', (scope) => findOutcomes(ctx, scope));
+    await sendOwnerNews(checking, 'tell owners the outcome', (scope) => findOutcomes(ctx, scope));
     if (review.whyUnknown !== undefined) throw new PermanentError(review.whyUnknown);
     const { lost, crashes = [] } = review;
     const harm = joinClauses(

@@ -9,9 +9,9 @@ import { describeCordon, rebootRunOf } from '../src/modules/hypervisors/compute-
 import { needHypervisor } from '../src/modules/hypervisors/compute-service/steps/need-hypervisor.ts';
 import { rebootSettings } from '../src/modules/hypervisors/options/reboot-options.ts';
 import {
-  answers,
   answersInTime,
   checkReset,
+  isAnswering,
   resetHost,
   waitTimeoutOf,
 } from '../src/modules/hypervisors/reboot/steps/reset-host.ts';
@@ -27,7 +27,7 @@ type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
   summary: 'Use the BMC to reset a hypervisor that did not come back from a reboot',
-  version: 2,
+  version: 3,
   options: Options,
 
   async run(ctx) {
@@ -83,7 +83,7 @@ async function findReboot(ctx: Ctx, { hasEnded }: StepScope): Promise<{ name: st
 function preview(ctx: Ctx, name: string, run: string): Promise<string> {
   const label = `Check that ${name} may be reset`;
   return ctx.step(`check ${name}`, { effect: 'read', label }, async (scope) => {
-    if (await answers(ctx, name, scope)) return `${name} is responding and does not need a reset.`;
+    if (await isAnswering(ctx, name, scope)) return `${name} is responding and does not need a reset.`;
     // An unarmed job still shows what it would do.
     const checked = await checkReset(ctx, name, { run, armed: ctx.armed || true }, scope);
     if (typeof checked === 'string') return `${name} would not be reset. ${asSentence(checked)}`;

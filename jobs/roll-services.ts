@@ -14,7 +14,7 @@ import { whyOutside } from '../src/core/steps/maintenance-window.ts';
 import { SHARED_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { isForOneMachine } from '../src/modules/hypervisors/options/snapshot-options.ts';
 import { RollOptions, type RollSettings } from '../src/modules/rolling-updates/roll-options.ts';
-import { describePlan } from '../src/modules/rolling-updates/rolling-report.ts';
+import { describeRollingPlan } from '../src/modules/rolling-updates/rolling-report.ts';
 import { awaitHealthyClusters } from '../src/modules/rolling-updates/steps/await-clusters.ts';
 import { concludeRolling } from '../src/modules/rolling-updates/steps/conclude-rolling.ts';
 import { refreshPackageLists } from '../src/modules/rolling-updates/steps/install-packages.ts';
@@ -64,7 +64,7 @@ async function preview(ctx: Ctx): Promise<void> {
     sections = [],
     ...plan
   } = await ctx.step<Report>('plan', { effect: 'read', label: 'Plan the rolling update' }, async (scope) =>
-    describePlan((await planServices(ctx, scope)).plan, {
+    describeRollingPlan((await planServices(ctx, scope)).plan, {
       offersToAll: toAll.length > 0,
       restartsOnly: ctx.options.restartsOnly,
     }),

@@ -11,7 +11,7 @@ import { isSameHost, shortName } from '../src/common/names.ts';
 import { joinClauses } from '../src/common/text/sentence.ts';
 import { type Context, defineJob, type StepScope } from '../src/context.ts';
 import { withFailureHeadline } from '../src/core/steps/failure-headline.ts';
-import { subjectOf } from '../src/modules/hypervisors/compute-service/steps/cordon.ts';
+import { handBackSubject } from '../src/modules/hypervisors/compute-service/steps/cordon.ts';
 import {
   drainForRemoval,
   whyNotRemovable,
@@ -32,7 +32,7 @@ import {
   type OsismPlan,
   Role,
 } from '../src/modules/osism/osism.ts';
-import { checkPlan, runPlan } from '../src/modules/osism/steps/osism-plan.ts';
+import { checkOsismPlan, runPlan } from '../src/modules/osism/steps/osism-plan.ts';
 import { awaitTurn, osismSettings } from '../src/modules/osism/steps/run-osism-command.ts';
 import { ManagerQuery, requireOsism } from '../src/modules/osism/steps/survey-osism.ts';
 
@@ -63,7 +63,7 @@ const REGISTERS_WITHIN_MS = 30 * 60_000;
 export default defineJob({
   title: 'Scale OSISM',
   summary: 'Add a compute node to a cloud that OSISM manages, or drain and remove one',
-  version: 2,
+  version: 3,
   options: Options,
   layout: {
     common: ['add', 'remove'],
@@ -141,7 +141,7 @@ async function removeNode(ctx: Ctx, node: string): Promise<void> {
       throw new PermanentError(
         `Nova still lists ${name} after its removal. Run \`openstack compute service list\`, and check whether nova-compute is still running on the node`,
       );
-    await ctx.handback.clear(subjectOf(name));
+    await ctx.handback.clear(handBackSubject(name));
   };
   await withFailureHeadline(ctx, `The removal of ${node} could not be confirmed.`, () =>
     ctx.step(
@@ -216,7 +216,7 @@ async function planOf(
   notes: readonly string[],
   scope: StepScope,
 ): Promise<OsismPlan> {
-  return checkPlan(
+  return checkOsismPlan(
     { manager: requireOsism(ctx).manager, commands, notes },
     await queryOf(ctx, scope).survey(commands),
   );

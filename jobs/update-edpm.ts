@@ -15,7 +15,7 @@ import { type EdpmState, selectNodeSets } from '../src/modules/edpm/edpm.ts';
 import { packagesSection, summarizePackages, whyIncomplete } from '../src/modules/edpm/packages.ts';
 import { describeExclusions, describeNewerVersion, previewMinorUpdate } from '../src/modules/edpm/preview.ts';
 import { describeReboots } from '../src/modules/edpm/reboots.ts';
-import { checkPackages } from '../src/modules/edpm/steps/check-edpm-packages.ts';
+import { checkEdpmPackages } from '../src/modules/edpm/steps/check-edpm-packages.ts';
 import { checkReboots } from '../src/modules/edpm/steps/check-edpm-reboots.ts';
 import { EdpmOptions, type EdpmSettings } from '../src/modules/edpm/steps/edpm-options.ts';
 import {
@@ -54,7 +54,7 @@ const NETWORK_EFFECT = 'network traffic of servers may be interrupted briefly';
 export default defineJob({
   title: 'Update EDPM',
   summary: 'Update OpenStack and its data plane (EDPM) nodes, one phase at a time',
-  version: 4,
+  version: 5,
   options: EdpmOptions,
   layout: {
     common: ['phase', 'version', 'nodeSets', 'thenReboot', 'thenRollServices'],
@@ -104,7 +104,7 @@ async function updateSystem(ctx: Ctx): Promise<void> {
   const announceSuccess = await announce(ctx, next, [NETWORK_EFFECT]);
   const startedAt = await readStartTime(ctx);
   ctx.note({ subject: `update ${updateId}`, verdict: 'done', why: await updateEdpm(ctx, updateId, next) });
-  const nodes = await checkPackages(ctx, startedAt);
+  const nodes = await checkEdpmPackages(ctx, startedAt);
   const result = { headline: summarizePackages(nodes), sections: [packagesSection(nodes)] };
   const failure = whyIncomplete(nodes);
   if (nodes.some(({ kind }) => kind === 'untouched')) {

@@ -54,7 +54,7 @@ import {
 } from '../src/modules/osism/osism.ts';
 import { withHealthCheck } from '../src/modules/osism/steps/check-cloud.ts';
 import { fetchAdvisory } from '../src/modules/osism/steps/fetch-advisory.ts';
-import { checkPlan, runPlan } from '../src/modules/osism/steps/osism-plan.ts';
+import { checkOsismPlan, runPlan } from '../src/modules/osism/steps/osism-plan.ts';
 import { osismSettings, releaseTurn } from '../src/modules/osism/steps/run-osism-command.ts';
 import { ManagerQuery, requireOsism } from '../src/modules/osism/steps/survey-osism.ts';
 import {
@@ -116,7 +116,7 @@ type OsismUpgradeRecord = { readonly run: string; readonly isDone: boolean };
 export default defineJob({
   title: 'Upgrade OSISM',
   summary: 'Upgrade a cloud that OSISM manages, or replace the containers of a few services',
-  version: 4,
+  version: 5,
   options: Options,
   layout: {
     common: ['services', 'advisory', 'limit', 'thenReboot', 'thenRollServices'],
@@ -253,7 +253,7 @@ async function planUpgrade(ctx: Ctx, signal: AbortSignal): Promise<OsismPlan> {
   const notes = sequence.before.map((line) => `Before you start: ${line}`);
   if (deployed?.fault !== undefined)
     notes.push(`Warning: ${formatList(optionalRoles)} will be skipped, because ${deployed.fault}`);
-  return checkPlan({ manager, commands, notes }, await query.survey(commands));
+  return checkOsismPlan({ manager, commands, notes }, await query.survey(commands));
 }
 
 async function planFix(ctx: Ctx, signal: AbortSignal): Promise<OsismPlan> {
@@ -267,7 +267,7 @@ async function planFix(ctx: Ctx, signal: AbortSignal): Promise<OsismPlan> {
   const notes = formatTags(survey.tags, services).map((line) => `Image tags for ${line}`);
   if (advisory !== undefined)
     notes.push(`Before you start: read ${advisory}. This job only handles the image tags in that advisory.`);
-  return checkPlan({ manager, commands, notes }, survey);
+  return checkOsismPlan({ manager, commands, notes }, survey);
 }
 
 async function readAdvisory(ctx: Ctx, advisory: string, signal: AbortSignal): Promise<readonly FixedTag[]> {

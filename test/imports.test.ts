@@ -184,6 +184,18 @@ describe('the import rules', () => {
     expect(largestCycle(FILES)).toEqual([]);
   });
 
+  it('no two files export a function of the same name', () => {
+    const exported = FILES.flatMap((file) => {
+      const text = readFileSync(join(ROOT, file), 'utf8');
+      const names = text.matchAll(/^export (?:(?:async )?function\*? |const (?=[a-z]))(\w+)/gm);
+      return [...new Set(names.map(([, name]) => name))].map((name) => ({ name, file }));
+    });
+    const namesakes = [...Map.groupBy(exported, ({ name }) => name).values()].filter((all) => all.length > 1);
+
+    expect(exported.length).toBeGreaterThan(2000);
+    expect(namesakes).toEqual([]);
+  });
+
   it('the list of modules names every module after its dependencies', () => {
     const early = MODULES.flatMap(({ name, requires }, index) =>
       requires
@@ -230,7 +242,7 @@ describe('the import rules', () => {
     ['runs the step of a migration', /\b(liveMigrate|migrateCold)\b[^;]*\} from/, ['move-server.ts']],
     [
       'asks Nova to stop a server',
-      /\bcloud\.stop\(|\bstopServer\(/,
+      /\bcloud\.stop\(|\brequestServerStop\(/,
       ['cloud.ts', 'server-actions.ts', 'stop-guest.ts'],
     ],
     ['sends that request', /'os-stop'/, ['server-actions.ts']],

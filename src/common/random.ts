@@ -22,6 +22,6 @@ export function randomFrom(seed: number): Random {
 }
 
 /** A random index below `count`. */
-export function pick(random: Random, count: number): number {
+export function pickIndex(random: Random, count: number): number {
   return Math.floor(random() * count);
 }

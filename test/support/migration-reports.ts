@@ -2,7 +2,7 @@
 import {
   NO_REPORTS,
   type ProgressHistory,
-  withReport,
+  withProgressReport,
 } from '../../src/modules/hypervisors/drain/migration-progress.ts';
 import type { CopyProgress } from '../../src/modules/openstack/fleet/cloud.ts';
 
@@ -26,7 +26,7 @@ export function historyOf(reports: readonly Report[]): ProgressHistory {
       processedBytes: disk.processedBytes + memory.processedBytes,
       remainingBytes: disk.remainingBytes + memory.remainingBytes,
     };
-    return withReport(history, { ...together, disk, memory }, report.at * 1000);
+    return withProgressReport(history, { ...together, disk, memory }, report.at * 1000);
   }, NO_REPORTS);
 }
 

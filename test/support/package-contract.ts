@@ -2,7 +2,10 @@
 import { expect, it } from 'vitest';
 import type { Host } from '../../src/core/hosts/host.ts';
 import type { RequiredFix } from '../../src/modules/hypervisors/options/required-fixes.ts';
-import { asRoot, PACKAGE_MANAGERS } from '../../src/modules/hypervisors/probe/packages/package-managers.ts';
+import {
+  PACKAGE_MANAGERS,
+  packageCommandAsRoot,
+} from '../../src/modules/hypervisors/probe/packages/package-managers.ts';
 import { packageProbe, parsePackages } from '../../src/modules/hypervisors/probe/packages/package-probe.ts';
 import { judgeFix } from '../../src/modules/hypervisors/state/fixes/judge-fix.ts';
 import {
@@ -65,7 +68,7 @@ export async function lookAt(host: Host, fix: RequiredFix, refresh = false) {
   const judged = { ...answer.packages, nextKernel: newest?.release ?? '' };
   const { state, findings } = judgeFix(fix, judged);
   const run = (command: 'download' | 'install', install: 'needed' | 'all') =>
-    host.run(asRoot(manager, manager[command](selectUpdates(judged, { install, fixes }))), RUN);
+    host.run(packageCommandAsRoot(manager, manager[command](selectUpdates(judged, { install, fixes }))), RUN);
   return {
     state,
     ...findings[0],

@@ -22,7 +22,7 @@ export type Breaker = RecordOf<typeof BreakerSchema>;
 export type Breakers = Readonly<Record<string, Breaker>>;
 
 /** Why this breaker is open and the command that resets it; undefined while it is closed. */
-export function whyBroken(breakers: Breakers, name: string, zone: string): string | undefined {
+export function whyOpen(breakers: Breakers, name: string, zone: string): string | undefined {
   const breaker = breakers[name];
   if (breaker?.state !== 'open') return undefined;
   return `${formatText(describeOpenBreaker(name, breaker), zone)}. To reset it, run: ${resetCommand(name)}`;

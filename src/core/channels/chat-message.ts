@@ -11,7 +11,7 @@ const MAX_TEXT = 3000;
 const MAX_LINES = 60;
 export const LINK = 'Open in Nightshift';
 
-export function shortened({ subject, text, url }: ChatMessage): ChatMessage {
+export function fitChatMessage({ subject, text, url }: ChatMessage): ChatMessage {
   const whole = text.trimEnd();
   const start = whole.slice(0, MAX_TEXT).split('\n', MAX_LINES).join('\n');
   return {

@@ -36,11 +36,13 @@ const EVENT_OF_ALERT: Readonly<Record<Alert['kind'], NotificationEvent>> = {
 /** Addresses, and `mail:NAME` or `channel:NAME` for entries of `notifications`; may be empty. */
 export function recipientsOf(settings: Settings, cause: MailCause): string[] {
   const { mail, webhook } = operatorsFor(settings, cause);
-  const entries = [...destinationsOf(settings, cause).keys()].map((name) => recipientFor(settings, name));
+  const entries = [...destinationsOf(settings, cause).keys()].map((name) =>
+    notificationRecipient(settings, name),
+  );
   return [...mail, ...(webhook ? [OPERATORS_WEBHOOK] : []), ...entries];
 }
 
-export function recipientFor({ notifications }: Settings, name: string): string {
+export function notificationRecipient({ notifications }: Settings, name: string): string {
   return `${notifications[name]?.mail ? 'mail' : 'channel'}:${name}`;
 }
 
@@ -83,7 +85,10 @@ function readersOfReports(settings: Settings, job: string): Set<string> {
     entry.mail !== undefined || chosenType<ChannelType>(CHANNEL_TYPES, entry).type.isChat === true;
   const names = [...destinationsOf(settings, { event: 'report', job }).keys()];
   const entries = names.filter((name) => isForPeople(settings.notifications[name]!));
-  return new Set([...settings.operators.mail, ...entries.map((name) => recipientFor(settings, name))]);
+  return new Set([
+    ...settings.operators.mail,
+    ...entries.map((name) => notificationRecipient(settings, name)),
+  ]);
 }
 
 /** The messages that the engine writes itself. `redact` masks secrets in JSON. */

@@ -11,10 +11,10 @@ import { once } from '../../common/once.ts';
 import { keepLastConfiguration } from '../config/last-configuration.ts';
 import { type Config, ConfigError, readFirst } from '../config/read-config.ts';
 import {
-  changedSince,
   environmentVersionOf,
+  findChangedSettingsFiles,
   type SettingsSnapshot,
-  snapshotOf,
+  takeSettingsSnapshot,
 } from '../config/settings-files.ts';
 import { unmonitored } from '../config/warnings.ts';
 import { forgetSiteModules } from '../engine/site-modules.ts';
@@ -188,7 +188,7 @@ export class Daemon {
 
   async #reportChanges(): Promise<void> {
     const { settings, log } = this.#current;
-    const changed = await changedSince(settings);
+    const changed = await findChangedSettingsFiles(settings);
     if (settings !== this.#current.settings || changed.join() === this.#reportedChanges) return;
     this.#reportedChanges = changed.join();
     if (changed.length > 0) log.warn('running with old settings', { changed, next: 'nightshift reload' });
@@ -204,7 +204,7 @@ async function openGeneration(options: OpenOptions): Promise<Generation> {
     ...installation,
     close: once(() => installation.close()),
     text,
-    settings: await snapshotOf(config, readAt),
+    settings: await takeSettingsSnapshot(config, readAt),
     environment: await environmentVersionOf(config.file),
     redisUrl: config.redis.url?.reveal(),
   };

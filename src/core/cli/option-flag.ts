@@ -3,7 +3,7 @@ import { InvalidArgumentError, Option } from 'commander';
 import type { RawOptions } from '../actions/job-options.ts';
 
 /** Adds one `name=value` to the options before it. */
-export function parseOptions(typed: string, before: RawOptions = {}): RawOptions {
+export function parseOptionFlag(typed: string, before: RawOptions = {}): RawOptions {
   const at = typed.indexOf('=');
   if (at < 1) throw new InvalidArgumentError('Expected name=value.');
   const name = typed.slice(0, at);

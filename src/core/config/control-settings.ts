@@ -10,7 +10,7 @@ import { basesOf } from './places.ts';
 import { ConfigError, formatState, readFirst, stateDirIn, valueIn } from './read-config.ts';
 import { configSchema, connectionSchema, timezoneSchema } from './schema.ts';
 import type { SchemaContext } from './schema-context.ts';
-import { optionsSchema } from './schemas/jobs.ts';
+import { configuredOptionsSchema } from './schemas/jobs.ts';
 import { locate, type ResolveContext } from './secret.ts';
 import { readSections } from './sections.ts';
 import { findState, formatIgnoredVariables, withDaemonRedis } from './state.ts';
@@ -100,7 +100,7 @@ export function optionsIn(
   const jobs = valueIn(data, 'jobs');
   return jobs === null
     ? undefined
-    : optionsSchema(schema).safeParse(valueIn(valueIn(jobs, job), 'options') ?? {}).data;
+    : configuredOptionsSchema(schema).safeParse(valueIn(valueIn(jobs, job), 'options') ?? {}).data;
 }
 
 const WHAT_TO_DO =

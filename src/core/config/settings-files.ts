@@ -18,7 +18,7 @@ const SOURCE = /\.(ya?ml|[cm]?[jt]s|liquid)$/;
 const MAX_DEPTH = 4;
 
 /** `readAt`: when reading of the settings began. A file written since then counts as changed. */
-export async function snapshotOf(config: Config, readAt: number): Promise<SettingsSnapshot> {
+export async function takeSettingsSnapshot(config: Config, readAt: number): Promise<SettingsSnapshot> {
   const ofModules = (await contributions('settingsFiles')).flatMap((list) => list(config));
   const roots = [config.file, config.jobsDir, config.mailTemplates, ...ofModules].filter(
     (path) => path !== undefined,
@@ -27,7 +27,7 @@ export async function snapshotOf(config: Config, readAt: number): Promise<Settin
 }
 
 /** The files that were changed, added or removed. */
-export async function changedSince({ roots, versions }: SettingsSnapshot): Promise<string[]> {
+export async function findChangedSettingsFiles({ roots, versions }: SettingsSnapshot): Promise<string[]> {
   const now = await versionsIn(roots, Infinity);
   return Object.keys({ ...versions, ...now }).filter((path) => versions[path] !== now[path]);
 }

@@ -10,7 +10,7 @@ import type { Job, Json } from '../engine/job.ts';
 import { readSiteFolder } from '../installation/jobs.ts';
 import { optionsSchema } from '../yaml-jobs/options.ts';
 import { optionValues } from '../yaml-jobs/run-values.ts';
-import { listCandidates } from '../yaml-jobs/targets/target-sources.ts';
+import { listTargetCandidates } from '../yaml-jobs/targets/target-sources.ts';
 import {
   filterCandidates,
   formatWhere,
@@ -64,7 +64,7 @@ export async function findHosts(config: Config, clients: Clients, query: HostQue
   );
   if (asked === undefined) throw new UserError(`Invalid filter for ${from}: ${formatIssues(error)}`);
   const { targets, values } = job ?? { targets: asked, values: new Map() };
-  const matching = filterCandidates(await listCandidates(clients, targets), targets, values);
+  const matching = filterCandidates(await listTargetCandidates(clients, targets), targets, values);
   return {
     noun: nounOf(targets),
     where: [...new Set([targets, asked])].map((one) => formatWhere(one, values)).join(', '),
@@ -101,7 +101,7 @@ function formatIssues(error: Parameters<typeof issuesOf>[0]): string {
 }
 
 /** Logs in only if `clients` is given. Never rejects. */
-export async function statusOf(
+export async function hostStatusOf(
   { target, facts, unusable }: TargetCandidate,
   { ssh }: Config,
   clients?: Clients,

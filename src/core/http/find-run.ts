@@ -6,13 +6,13 @@ import type { ServerContext } from './context.ts';
 import { Problem } from './problem.ts';
 
 /** Rejects with a `Problem` if the run does not exist. */
-export async function findRun({ engine, ask }: ServerContext, id: string): Promise<RunRecord> {
+export async function requireRun({ engine, ask }: ServerContext, id: string): Promise<RunRecord> {
   const run = isValidRunId(id) ? await ask(() => engine.runs.get(id)) : undefined;
   if (run === undefined) throw runNotFound(engine, id);
   return run;
 }
 
-/** Like `findRun`, without the child runs. */
+/** Like `requireRun`, without the child runs. */
 export async function findRunDetails({ engine, ask }: ServerContext, id: string): Promise<RunDetails> {
   const run = isValidRunId(id) ? await ask(() => engine.runs.getWithoutChildren(id)) : undefined;
   if (run === undefined) throw runNotFound(engine, id);

@@ -2,7 +2,7 @@
 import type { FastifyReply } from 'fastify';
 import { z } from 'zod';
 import { messageOf, PermanentError } from '../../common/errors.ts';
-import { pageOf, previewMail } from '../mail/mail-preview.ts';
+import { previewMail, previewPageOf } from '../mail/mail-preview.ts';
 import { MAIL_TEMPLATES } from '../mail/template-list.ts';
 import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
 import { Problem } from './problem.ts';
@@ -32,11 +32,11 @@ export function addPreviewRoute(app: App, { config }: ServerContext): void {
       response: PAGE_RESPONSES,
     },
     handler: async ({ params: { template }, query: { example } }, reply) =>
-      sendPage(reply, pageOf(await rendered(previewMail({ template, example }, config)))),
+      sendPreview(reply, previewPageOf(await rendered(previewMail({ template, example }, config)))),
   });
 }
 
-export function sendPage(reply: FastifyReply, page: string) {
+export function sendPreview(reply: FastifyReply, page: string) {
   // Names in the page come from outside, so scripts and requests are blocked.
   reply
     .header('content-security-policy', "default-src 'none'; style-src 'unsafe-inline'; sandbox")

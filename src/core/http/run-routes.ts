@@ -10,7 +10,7 @@ import type { IdempotentRequest } from '../engine/runs/idempotency-key.ts';
 import { RunSchema } from '../engine/runs/records.ts';
 import { type App, ERROR_RESPONSES, requesterOf, type ServerContext, userOf } from './context.ts';
 import { readCursor, writeCursor } from './cursor.ts';
-import { findRun } from './find-run.ts';
+import { requireRun } from './find-run.ts';
 import { faulty } from './problem.ts';
 import { resultIfAvailable } from './redis-timeout.ts';
 import {
@@ -73,7 +73,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
           ? undefined
           : { by, key, asks: { job, options, go, ...(at !== undefined && { at }) } };
       const earlier = keyed && (await ask(() => engine.runOf(keyed)));
-      if (earlier !== undefined) return reply.code(200).send(await findRun(context, earlier));
+      if (earlier !== undefined) return reply.code(200).send(await requireRun(context, earlier));
 
       const trigger = { kind: 'http', by } as const;
       const startsAt = at === undefined ? undefined : parseStartTime(at, engine.clock.now(), config.timezone);
@@ -88,7 +88,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
         : { dryRunBecause: go ? acting.why : 'send "go": true to make changes' };
       const base = basePathOf(config.http.publicUrl);
       reply.code(201).header('location', `${base}/api/v1/runs/${encodeURIComponent(id)}`);
-      return reply.send({ ...(await findRun(context, id)), ...reason });
+      return reply.send({ ...(await requireRun(context, id)), ...reason });
     },
   });
 
@@ -132,6 +132,6 @@ export function addRunRoutes(app: App, context: ServerContext): void {
       params: RunParams,
       response: { 200: RunSchema, ...ERROR_RESPONSES },
     },
-    handler: (request) => findRun(context, request.params.id),
+    handler: (request) => requireRun(context, request.params.id),
   });
 }

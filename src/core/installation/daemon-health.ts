@@ -9,7 +9,7 @@ import { file } from '../config/schema-parts.ts';
 import { Listen } from '../config/schemas/http.ts';
 import { readSections } from '../config/sections.ts';
 import { parseYaml } from '../config/yaml.ts';
-import { whyNotReady } from './daemon-readiness.ts';
+import { whyDaemonIsNotReady } from './daemon-readiness.ts';
 
 export interface DaemonHealth {
   readonly url: string;
@@ -25,7 +25,7 @@ export async function daemonHealth(path: string | undefined): Promise<DaemonHeal
   const { listen, tls } = await readHttpSettings(path);
   const host = LOOPBACK_OF_WILDCARD[listen.host] ?? listen.host;
   const url = `${tls ? 'https' : 'http'}://${isIPv6(host) ? `[${host}]` : host}:${listen.port}`;
-  const why = await whyNotReady(url, tls && (await readFile(tls.cert, 'utf8')));
+  const why = await whyDaemonIsNotReady(url, tls && (await readFile(tls.cert, 'utf8')));
   return why === undefined ? { url, ready: true } : { url, ready: false, why };
 }
 

@@ -10,7 +10,7 @@ const TIMEOUT_MS = 10_000;
 const Answer = z.union([z.object({ status: z.literal('ready') }), z.object({ detail: z.string() })]);
 
 /** Why the daemon cannot do all of its work; undefined if it can. `certificate`: the one that it must present, as PEM. */
-export async function whyNotReady(url: string, certificate?: string): Promise<string | undefined> {
+export async function whyDaemonIsNotReady(url: string, certificate?: string): Promise<string | undefined> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   try {
     const request =

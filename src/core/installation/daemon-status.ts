@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { formatList } from '../../common/format.ts';
-import { changedSince, type SettingsSnapshot } from '../config/settings-files.ts';
+import { findChangedSettingsFiles, type SettingsSnapshot } from '../config/settings-files.ts';
 import type { Fault } from '../health/trouble.ts';
 
 export interface DaemonStatus {
@@ -56,7 +56,7 @@ export function localDaemons(stateDir: string): DaemonStatus[] {
 export async function outdatedDaemons(stateDir: string): Promise<OutdatedDaemon[]> {
   const all = localDaemons(stateDir).map(async ({ pid, settings }) => ({
     pid,
-    changed: await changedSince(settings),
+    changed: await findChangedSettingsFiles(settings),
   }));
   return (await Promise.all(all)).filter(({ changed }) => changed.length > 0);
 }

@@ -13,7 +13,7 @@ import {
   type Targets,
   unknownLabels,
 } from '../yaml-jobs/targets/targets.ts';
-import { namesIn, type Values } from '../yaml-jobs/template.ts';
+import { namesInTemplates, type Values } from '../yaml-jobs/template.ts';
 import { restoreDefinition } from '../yaml-jobs/yaml-job.ts';
 import { readSiteFolder } from './jobs.ts';
 import { whyOutgrowsRedis } from './run-storage.ts';
@@ -63,7 +63,7 @@ function selectedHosts(
   targets: Targets,
   values: Values,
 ): readonly TargetCandidate[] | undefined {
-  return namesIn(targets).every((name) => values.has(name))
+  return namesInTemplates(targets).every((name) => values.has(name))
     ? filterCandidates(hosts, targets, values)
     : undefined;
 }

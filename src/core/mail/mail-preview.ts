@@ -49,7 +49,7 @@ export async function renderPreview<Name extends MailTemplateName>(
 }
 
 /** The mail as an HTML page; `about`: text above it. */
-export function pageOf({ subject, html }: RenderedMail, about: readonly string[] = []): string {
+export function previewPageOf({ subject, html }: RenderedMail, about: readonly string[] = []): string {
   const said = about.map((line) => `<p><em>${escaped(line)}</em></p>\n`).join('');
   const rule = said === '' ? '' : `${said}<hr>\n`;
   return `<!doctype html>\n<meta charset="utf-8">\n<title>${escaped(subject)}</title>\n${rule}${html}`;

@@ -3,13 +3,17 @@ import { z } from 'zod';
 import { didYouMeanMessage } from '../../common/validation-messages.ts';
 import { secret, text, Word } from '../config/schema-parts.ts';
 import type { ResolveContext } from '../config/secret.ts';
-import { isBroken, namesIn } from '../yaml-jobs/template.ts';
+import { isBroken, namesInTemplates } from '../yaml-jobs/template.ts';
 
 const Template = z
   .string()
-  .refine((given) => !isBroken(given) && namesIn(given).every((name) => /^(payload|item)(\.|$)/.test(name)), {
-    error: 'may contain only templates of the form {{ payload.FIELD }} or {{ item.FIELD }}',
-  });
+  .refine(
+    (given) =>
+      !isBroken(given) && namesInTemplates(given).every((name) => /^(payload|item)(\.|$)/.test(name)),
+    {
+      error: 'may contain only templates of the form {{ payload.FIELD }} or {{ item.FIELD }}',
+    },
+  );
 
 export function webhooksSchema(site: ResolveContext & { readonly jobs: object }) {
   const jobs = Object.keys(site.jobs);

@@ -1,7 +1,7 @@
 /** Maps the payload of a webhook to the options of the runs to start. */
 import { InvalidField } from '../actions/action.ts';
 import type { Json } from '../engine/job.ts';
-import { asString, fillString, namesIn } from '../yaml-jobs/template.ts';
+import { asString, fillString, namesInTemplates } from '../yaml-jobs/template.ts';
 import type { Webhook } from './config.ts';
 
 export interface WebhookEvent {
@@ -24,7 +24,7 @@ export function eventsOf(
   return (items as readonly Json[]).flatMap((item) => {
     const valueOf = (name: string) => fieldAt({ payload, item }, name);
     if (Object.entries(when).some(([name, wanted]) => asString(valueOf(name) ?? '') !== wanted)) return [];
-    const names = namesIn([options, key]);
+    const names = namesInTemplates([options, key]);
     const missing = names.find((name) => valueOf(name) === undefined);
     if (missing !== undefined) return { fault: `has no value for {{ ${missing} }}` };
     const values = new Map(names.map((name) => [name, valueOf(name)!]));

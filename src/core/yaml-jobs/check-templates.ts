@@ -4,7 +4,7 @@ import type { PositionedStep } from './definition.ts';
 import { isGiven, type Option } from './options.ts';
 import { COMMON_OUTPUTS } from './outputs.ts';
 import { type RawStep, templatesOf } from './raw-steps.ts';
-import { isBroken, namesIn } from './template.ts';
+import { isBroken, namesInTemplates } from './template.ts';
 
 /** Places in a step, as dotted paths, whose values may contain templates. */
 const TEMPLATE_PLACES =
@@ -21,7 +21,7 @@ interface JobParts {
   readonly placed: readonly PositionedStep[];
 }
 
-export function templateFaults(job: JobParts): Fault[] {
+export function jobTemplateFaults(job: JobParts): Fault[] {
   const inTargets = faultsIn(job.targets, { path: ['targets'], places: FILTER_PLACES }, (name) =>
     /^(run|target|steps|secrets)\./.test(name)
       ? 'cannot be used here, because its value is not known until the targets have been selected'
@@ -52,7 +52,7 @@ function faultsIn(
       return fault(
         'contains {{ that is not closed, or a template with braces inside it; to pass braces to a program, write {{ "{{" }}',
       );
-    const [names, place] = [namesIn(text), path.join('.')];
+    const [names, place] = [namesInTemplates(text), path.join('.')];
     if (names.length > 0 && (path.at(-1) === 'matches' || !within.places.test(place)))
       return fault('templates are not allowed here');
     return names.flatMap((name) => {

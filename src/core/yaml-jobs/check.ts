@@ -3,7 +3,7 @@ import { type Fault, formatPath } from '../../common/validation-messages.ts';
 import type { PositionedStep } from './definition.ts';
 import { type RawStep, templatesOf } from './raw-steps.ts';
 import type { Targets } from './targets/targets.ts';
-import { namesIn } from './template.ts';
+import { namesInTemplates } from './template.ts';
 
 /** Programs that interpret an argument as code. */
 const INTERPRETERS = new Set([
@@ -29,10 +29,10 @@ export function commandFaults(steps: readonly RawStep[]): Fault[] {
   const commands = steps.flatMap((step) => commandsIn(templatesOf(step), step.path));
   return commands.flatMap(({ path, words }) =>
     words.flatMap((word, i): Fault[] => {
-      if (namesIn(word).length === 0) return [];
+      if (namesInTemplates(word).length === 0) return [];
       const interpreter = interpreterOf(words.slice(0, i));
       if (interpreter === undefined) return [];
-      const message = `${interpreter} would execute this argument, including the inserted value, as code; pass the value as a separate argument: [sh, -c, 'echo "$1"', sh, "{{ ${namesIn(word)[0]} }}"]`;
+      const message = `${interpreter} would execute this argument, including the inserted value, as code; pass the value as a separate argument: [sh, -c, 'echo "$1"', sh, "{{ ${namesInTemplates(word)[0]} }}"]`;
       return [{ path: [...path, i], message }];
     }),
   );
@@ -48,7 +48,7 @@ export function commandWarnings(steps: readonly RawStep[]): Fault[] {
         at >= 0 &&
         path.length === step.path.length + 1 &&
         words.slice(at + 1).every((word) => word.startsWith('-'));
-      const inInput = readsCode && namesIn(step.keys.stdin).length > 0;
+      const inInput = readsCode && namesInTemplates(step.keys.stdin).length > 0;
       return [
         ...(inInput
           ? [
@@ -75,7 +75,7 @@ function warningAbout(
   if (
     interpreter !== undefined &&
     /^--(session-)?command$/.test(word.includes('=') ? word.split('=')[0]! : before.at(-1)!) &&
-    namesIn(word).length > 0
+    namesInTemplates(word).length > 0
   )
     return `${interpreter} executes this argument, including the inserted value, as code; use \`sudo: USER\` instead`;
   if (interpreter !== undefined || before.some((name) => JOINERS.has(name))) return undefined;

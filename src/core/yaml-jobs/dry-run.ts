@@ -20,7 +20,7 @@ import {
   type TargetSelection,
   withTargetValues,
 } from './targets/targets.ts';
-import { fillKnown, namesIn, type Values } from './template.ts';
+import { fillKnown, namesInTemplates, type Values } from './template.ts';
 
 interface TargetPlan {
   readonly name: string;
@@ -102,7 +102,7 @@ async function planTarget(
   const skipped: string[] = [];
   for (const step of steps.filter(({ each }) => each)) {
     const { when, on, action } = step;
-    const unknownName = namesIn([when, action.unless && [action.unless, on]]).find(
+    const unknownName = namesInTemplates([when, action.unless && [action.unless, on]]).find(
       (name) => !values.has(name),
     );
     if (unknownName !== undefined) {

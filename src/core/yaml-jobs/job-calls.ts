@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { didYouMeanMessage, type Fault, issuesOf, zodMessage } from '../../common/validation-messages.ts';
 import type { Json } from '../engine/job.ts';
 import type { Definition } from './definition.ts';
-import { namesIn, soleNameIn } from './template.ts';
+import { namesInTemplates, soleNameIn } from './template.ts';
 
 export interface JobCall {
   readonly name: string;
@@ -21,7 +21,7 @@ export function callFaults({ name, options }: JobCall, declared: Definition['opt
   const issues = schema.safeParse(options, { error: zodMessage }).error?.issues ?? [];
   const certain = issues.filter(({ code, path }) => {
     const value = valueAt(options, path);
-    if (code === 'unrecognized_keys' || namesIn(value).length === 0) return true;
+    if (code === 'unrecognized_keys' || namesInTemplates(value).length === 0) return true;
     // What a template will insert is not known yet, but text never becomes a list or a number.
     return code === 'invalid_type' && typeof value === 'string' && isText(value, declared);
   });

@@ -9,7 +9,7 @@ import {
   zodMessage,
 } from '../../common/validation-messages.ts';
 import { commandFaults, orderFaults } from './check.ts';
-import { templateFaults } from './check-templates.ts';
+import { jobTemplateFaults } from './check-templates.ts';
 import type { Definition } from './definition.ts';
 import { OPTION_TYPES, type Option, OUTSIDE_WINDOW, optionFault } from './options.ts';
 import { mappingOf, rawStepsOf, type StepList, templatesOf } from './raw-steps.ts';
@@ -114,7 +114,7 @@ export function readDefinition(
   const steps = rawStepsOf(data);
   const { placed, faults: stepFaults } = readSteps(steps, hasTargets);
   faults.push(...stepFaults);
-  const templates = templateFaults({
+  const templates = jobTemplateFaults({
     options: Object.fromEntries(options),
     declared: Object.keys(declared),
     targets: parts.targets,

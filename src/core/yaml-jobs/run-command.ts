@@ -10,7 +10,7 @@ import { OutputLog } from '../steps/output-log.ts';
 import { formatMatch, mismatch } from './expectation.ts';
 import type { ProbeSpec } from './schemas.ts';
 import type { StepContext } from './steps/step-type.ts';
-import { fillWords, namesIn, UnusableValue, type Values } from './template.ts';
+import { fillWords, namesInTemplates, UnusableValue, type Values } from './template.ts';
 
 export const PROBE_TIMEOUT_MS = 60_000;
 /** Pauses between attempts to reach a host before the command was sent. */
@@ -84,7 +84,9 @@ export function redacted(
 export function wordsOf(command: readonly string[], values: Values): string[] {
   return command.flatMap((template, i) => {
     const words = fillWords(template, values);
-    const isUnchecked = namesIn(template).some((name) => /^(steps\.|target\.vars\.|item$)/.test(name));
+    const isUnchecked = namesInTemplates(template).some((name) =>
+      /^(steps\.|target\.vars\.|item$)/.test(name),
+    );
     const mayBeFlag = template.startsWith('-') || command.slice(0, i).includes('--');
     if (isUnchecked && !mayBeFlag && words.some((word) => word.startsWith('-')))
       throw new UnusableValue(

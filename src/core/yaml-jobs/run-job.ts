@@ -25,7 +25,7 @@ import type { HeldBack } from './steps/job.ts';
 import { isFailure } from './steps/step-type.ts';
 import { selectTargets } from './targets/select-targets.ts';
 import { describeTargets, RunFailures, whyNoTarget } from './targets/target-report.ts';
-import { noteOf, type TargetResults } from './targets/target-results.ts';
+import { noteOfTarget, type TargetResults } from './targets/target-results.ts';
 import { formatWhere, isFromEarlierRelease, nounOf, type TargetSelection } from './targets/targets.ts';
 import type { Values } from './template.ts';
 
@@ -281,7 +281,7 @@ class JobExecution {
   #record(result: TargetResult): void {
     this.#resultsByTarget.set(result.name, result);
     const results = this.#results;
-    this.#ctx.note(noteOf(result, results.noun, this.#definition.name));
+    this.#ctx.note(noteOfTarget(result, results.noun, this.#definition.name));
     // Thousands of targets may be skipped at once, and the report lists all of them.
     if (result.verdict === 'held' && this.#resultsByTarget.size < results.total) return;
     this.#ctx.progress(this.#resultsByTarget.size, results.total, `${results.noun}s`);

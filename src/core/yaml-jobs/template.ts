@@ -16,7 +16,7 @@ export type Values = ReadonlyMap<string, Json>;
 const TEMPLATE = /\{\{(\s*"(?:[^"\\]|\\.)*"\s*|[^{}"]*)\}\}/g;
 
 /** The names used in the templates of a value, without duplicates. */
-export function namesIn(value: unknown): string[] {
+export function namesInTemplates(value: unknown): string[] {
   const names = textsIn(value).flatMap((text) =>
     [...text.matchAll(TEMPLATE)].map(([, name]) => name!.trim()),
   );
@@ -31,7 +31,7 @@ export function soleNameIn(text: string): string | undefined {
 
 /** The used names that start with `prefix` and a dot, without these. */
 export function namesUnder(prefix: string, value: unknown): string[] {
-  return namesIn(value).flatMap((name) =>
+  return namesInTemplates(value).flatMap((name) =>
     name.startsWith(`${prefix}.`) ? [name.slice(prefix.length + 1)] : [],
   );
 }

@@ -43,7 +43,10 @@ export type PythonEnvironment = {
 };
 
 /** In the order of `COMPONENTS`. `{{ package }}` in `environment` stands for the package name, which is `agent` for the watcher, too. */
-export function partsOf(hosts: ComponentHosts, environment: string): readonly InstalledComponent[] {
+export function listInstalledComponents(
+  hosts: ComponentHosts,
+  environment: string,
+): readonly InstalledComponent[] {
   return (Object.keys(COMPONENTS) as BackendAiComponent[]).flatMap((component) =>
     (hosts[component] ?? []).map((host) => ({
       component,

@@ -9,7 +9,7 @@
  */
 import { formatCount, formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
-import { lineOf } from './releases.ts';
+import { releaseLineOf } from './releases.ts';
 import { headsOf, historyAt, type Revision, type ShippedMigrations } from './revisions.ts';
 import type { Hop } from './upgrade-path.ts';
 
@@ -112,7 +112,7 @@ export function forkOf(had: readonly string[], history: readonly string[]): stri
  */
 export function likelyDumps(from: string, published: readonly string[]): readonly string[] {
   return published
-    .filter((release) => lineOf(release) === lineOf(from) && byName(release, from) <= 0)
+    .filter((release) => releaseLineOf(release) === releaseLineOf(from) && byName(release, from) <= 0)
     .toSorted((a, b) => byName(b, a));
 }
 

@@ -6,7 +6,7 @@
  * one often can, and a line may be entered at any of its releases.
  */
 import { migrationMethodFor, type NoMigration, type ReleaseIndex, whyNotMigratable } from './database.ts';
-import { lineOf } from './releases.ts';
+import { releaseLineOf } from './releases.ts';
 import { headsOf, historyAt } from './revisions.ts';
 import { type Hop, planUpgradePath } from './upgrade-path.ts';
 
@@ -80,7 +80,7 @@ export async function revisionAfterDowngrade(
   { shippedBy }: ReleaseIndex,
 ): Promise<string> {
   const had = historyAt(current, (await shippedBy(from)).revisions);
-  return had.find((id) => id === REQUIRED_DOWNGRADES[lineOf(to)]?.to) ?? current;
+  return had.find((id) => id === REQUIRED_DOWNGRADES[releaseLineOf(to)]?.to) ?? current;
 }
 
 /** A package without migrations, such as that of 26.1.0, counts as not published. */
@@ -112,7 +112,7 @@ function formatRefusal(hop: Hop, method: NoMigration, entry: string | undefined)
   if (entry !== undefined)
     return `${why}. ${entry} can migrate the database, and you can upgrade to it directly with --option release=${entry}`;
   const line = hop.major
-    ? `no later ${lineOf(hop.to)} release can migrate the database either`
+    ? `no later ${releaseLineOf(hop.to)} release can migrate the database either`
     : 'releases cannot be skipped';
   return `${why}, and ${line}. Ask the Backend.AI developers, or wait for a release that can migrate it. To upgrade as far as possible, use --option release=${hop.from}`;
 }
@@ -121,7 +121,7 @@ function formatRefusal(hop: Hop, method: NoMigration, entry: string | undefined)
 function laterIn(published: readonly string[], release: string): readonly string[] {
   const patch = (name: string) => Number(name.slice(name.lastIndexOf('.') + 1));
   return published
-    .filter((one) => lineOf(one) === lineOf(release) && patch(one) > patch(release))
+    .filter((one) => releaseLineOf(one) === releaseLineOf(release) && patch(one) > patch(release))
     .toSorted((a, b) => patch(a) - patch(b));
 }
 

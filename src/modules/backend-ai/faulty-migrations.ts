@@ -1,5 +1,5 @@
 /** Faults in Backend.AI's own migrations that would leave a cluster down or its schema incomplete, and their remedies. */
-import { lineOf } from './releases.ts';
+import { releaseLineOf } from './releases.ts';
 import type { Hop } from './upgrade-path.ts';
 
 /** Statements that a person runs on the manager's database while the cluster is stopped. `added`: the new revisions. */
@@ -13,7 +13,7 @@ export function repairsBefore({ from, to }: Hop, added: readonly string[]): read
     },
     {
       // 26.8.0 added the column to the revision d3f8a1c45e9b, which 26.7.0 has already applied.
-      isNeeded: lineOf(from) === '26.7' && lineOf(to) !== '26.7',
+      isNeeded: releaseLineOf(from) === '26.7' && releaseLineOf(to) !== '26.7',
       why: `no migration adds this column, which ${to} needs`,
       sql: 'ALTER TABLE idle_checkers ADD COLUMN IF NOT EXISTS target_session_types varchar(64)[] NOT NULL',
     },

@@ -1,7 +1,7 @@
 /** Forecast for each upgrade on the path of a Backend.AI cluster: what it migrates, and what it needs from an operator. */
 import { formatCount } from '../../common/format.ts';
 import type { HealthFault } from './health.ts';
-import { isAtLeast, lineOf } from './releases.ts';
+import { isAtLeast, releaseLineOf } from './releases.ts';
 import { headsOf, historyAt, type ShippedMigrations } from './revisions.ts';
 
 export type HopForecast = {
@@ -49,5 +49,5 @@ export function changedPython(before: string | undefined, after: string | undefi
  * releases of 26.4 and 26.9, without naming them. 26.4.10 and 26.8.1 still start.
  */
 export function mayNeedWatcherToken(release: string): boolean {
-  return isAtLeast(release, lineOf(release) === '26.4' ? '26.4.11' : '26.9.0');
+  return isAtLeast(release, releaseLineOf(release) === '26.4' ? '26.4.11' : '26.9.0');
 }

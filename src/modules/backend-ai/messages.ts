@@ -13,7 +13,7 @@ import { type ComputeSession, formatParts, formatSessions, type InstalledCompone
 import { REQUIRED_DOWNGRADES } from './entries.ts';
 import { formatRevisions, type PathForecast } from './forecast.ts';
 import { describeHealthFaults } from './health.ts';
-import { isAtLeast, lineOf } from './releases.ts';
+import { isAtLeast, releaseLineOf } from './releases.ts';
 import type { BackendAiSettings } from './upgrade-options.ts';
 import type { Hop } from './upgrade-path.ts';
 
@@ -76,7 +76,7 @@ export function manualStepsFor(
 }
 
 function describeDowngrade({ from, to }: Hop, needDowngrade: readonly string[]): string[] {
-  const downgrade = REQUIRED_DOWNGRADES[lineOf(to)];
+  const downgrade = REQUIRED_DOWNGRADES[releaseLineOf(to)];
   if (downgrade === undefined || !needDowngrade.includes(to)) return [];
   return [
     `downgrade the database while ${from} is still installed, by running this in the manager's folder: \`alembic downgrade ${downgrade.to}\`. ${downgrade.harm}. Before you start, make sure that the backup can be restored`,
@@ -94,7 +94,7 @@ function totalDowntimeMs(hops: readonly Hop[], minutes: UpgradeDurations): numbe
 /** Since 26.4, each line has a changelog of its own. */
 function linkChangelogs(hops: readonly Hop[]): string {
   const files = hops.map(({ to }) =>
-    isAtLeast(to, '26.4.0') ? `CHANGELOG/${lineOf(to)}.md` : 'CHANGELOG.md',
+    isAtLeast(to, '26.4.0') ? `CHANGELOG/${releaseLineOf(to)}.md` : 'CHANGELOG.md',
   );
   return [...new Set(files)].map((file) => `${SOURCES}/${file}`).join(' ');
 }

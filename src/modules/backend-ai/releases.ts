@@ -38,6 +38,6 @@ export function isAtLeast(release: string, other: string): boolean {
 }
 
 /** `24.03` of 24.03.5. */
-export function lineOf(release: string): string {
+export function releaseLineOf(release: string): string {
   return release.slice(0, release.lastIndexOf('.'));
 }

@@ -39,7 +39,7 @@ const SLACK_SECONDS = 1;
 const SLACK_RATIO = 0.01;
 
 /** Call it after the last wave was replayed. */
-export function outcomeOf(
+export function outcomeOfReplay(
   { fleet, homes }: Replay,
   plan: DefragmentPlan,
   limits: Partial<ConcurrencyLimits>,

@@ -101,7 +101,7 @@ export function describeMoves({ plan, emptying, held, avoided, stopped }: Planne
 }
 
 /** `by` is "nobody" if the time for an answer ran out. */
-export function describeRefusal(
+export function describeRefusedPlan(
   night: PlannedNight,
   { by, why }: { readonly by: string; readonly why: string },
 ): StructuredReport {

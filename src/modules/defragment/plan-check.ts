@@ -1,7 +1,7 @@
 /** Verifies independently of the planner that a plan is legal and that its totals are correct. */
 import { formatCount } from '../../common/format.ts';
 import type { FleetFile } from '../openstack/fleet/fleet-file.ts';
-import { outcomeOf, type ReplayedTotals, wrongTotals } from './check-plan-totals.ts';
+import { outcomeOfReplay, type ReplayedTotals, wrongTotals } from './check-plan-totals.ts';
 import type { DefragmentPlan, DefragmentPolicy, PlannedMove } from './defragment-plan.ts';
 import { openReplay, replayWave, type WaveLimits } from './plan-replay.ts';
 
@@ -32,7 +32,7 @@ export function checkPlan(fleet: FleetFile, plan: DefragmentPlan, limits: PlanLi
     for (const complaint of replayWave(replay, wave, limits, plan.waves[w + 1]))
       violations.push({ wave: w + 1, ...complaint });
   violations.push(...targetViolations(fleet, plan), ...budgetComplaints(plan, limits));
-  const outcome = outcomeOf(replay, plan, limits);
+  const outcome = outcomeOfReplay(replay, plan, limits);
   violations.push(...wrongTotals(replay, plan, { outcome, limits }));
   return { ok: violations.length === 0, violations, outcome };
 }

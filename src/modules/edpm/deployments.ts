@@ -137,7 +137,7 @@ export function deploymentsIn(
 }
 
 /** Whether the deployment has stopped running on all nodes and will not start again. */
-export function isOver({ state, workingOn }: DeploymentInfo): boolean {
+export function hasDeploymentEnded({ state, workingOn }: DeploymentInfo): boolean {
   return state === 'done' || (state === 'failed' && workingOn.length === 0);
 }
 

@@ -26,7 +26,7 @@ last=$(rpm -qa --qf '%{INSTALLTIME}\\n' | sort -n | tail -n 1)
 echo "age=$(($(date +%s) - \${last:-0}))"
 LC_ALL=C exec dnf -q --refresh '--setopt=*.skip_if_unavailable=0' "$@" check-update`;
 
-export function packageProbe(excluded: readonly string[]): readonly string[] {
+export function pendingPackagesProbe(excluded: readonly string[]): readonly string[] {
   return ['sh', '-c', PROBE, 'packages', ...excluded.map((name) => `--exclude=${name}`)];
 }
 

@@ -10,7 +10,7 @@
 import { formatList } from '../../common/format.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import { ovnBlocker, servicesBlocker } from './blockers.ts';
-import { type Condition, type DeploymentInfo, formatOpen, isOver } from './deployments.ts';
+import { type Condition, type DeploymentInfo, formatOpen, hasDeploymentEnded } from './deployments.ts';
 import { type EdpmState, type NodeSetInfo, oc, selectNodeSets, whyUnknownNodeSet } from './edpm.ts';
 import {
   type EdpmServiceType,
@@ -195,7 +195,7 @@ export function endOf(
         };
   }
   const { state, why, hosts, workingOn } = found;
-  if (isOver(found) && state !== 'runs') return { state, why, hosts };
+  if (hasDeploymentEnded(found) && state !== 'runs') return { state, why, hosts };
   if (isLate && workingOn.length === 0) return { state: 'late', why, hosts };
   return { waitsFor: formatOpen(found) };
 }
@@ -315,7 +315,9 @@ function whyNotDeployable(edpm: EdpmState, phase: Phase, choices: Choices): stri
 
 /** Returns the unfinished deployments that include any of these node sets. */
 export function openOn({ deployments }: EdpmState, nodeSets: readonly string[]): readonly DeploymentInfo[] {
-  return deployments.filter((one) => !isOver(one) && one.nodeSets.some((name) => nodeSets.includes(name)));
+  return deployments.filter(
+    (one) => !hasDeploymentEnded(one) && one.nodeSets.some((name) => nodeSets.includes(name)),
+  );
 }
 
 function ownDeployments(

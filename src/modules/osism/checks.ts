@@ -8,7 +8,7 @@ import { formatList } from '../../common/format.ts';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
 import { whyNotFixed, whyPinned } from './fix.ts';
 import type { OsismCommand } from './osism.ts';
-import { asOperator, findRelease, REPOSITORY, type Survey, type VaultPassword } from './survey.ts';
+import { asOperator, findOpenStackRelease, REPOSITORY, type Survey, type VaultPassword } from './survey.ts';
 
 export interface Comparison {
   /** Reasons not to start. */
@@ -51,7 +51,7 @@ export function prepare(commands: readonly OsismCommand[], { account }: Survey):
   });
 }
 
-export function compare(commands: readonly OsismCommand[], survey: Survey): Comparison {
+export function compareWithSurvey(commands: readonly OsismCommand[], survey: Survey): Comparison {
   const verdicts = commands.map((command) => checkCommand(command, survey));
   const firstManagerChange = commands.findIndex(mayChangeManager);
   const countBeforeChange = firstManagerChange < 0 ? commands.length : firstManagerChange;
@@ -185,7 +185,7 @@ function checkQueues(survey: Survey): PlayCheck | undefined {
     return { unchecked: `whether RabbitMQ has the quorum queues that OSISM 10 needs: ${NO_QUEUE_RESULT}` };
   if (migration !== 'REQUIRED') return undefined;
   const why = `RabbitMQ has only classic queues, which OSISM 10 does not support. ${MIGRATION_SETTINGS}`;
-  return (findRelease(survey) ?? '') >= '2025.1'
+  return (findOpenStackRelease(survey) ?? '') >= '2025.1'
     ? { problem: why }
     : { unchecked: `whether this is an upgrade to OSISM 10. If it is, note that ${why}` };
 }

@@ -1,6 +1,6 @@
 /** Security fixes for OSISM: the image tags that an advisory asks for, their services, and whether the site has set them. */
 import { formatList } from '../../common/format.ts';
-import { findRelease, type Survey } from './survey.ts';
+import { findOpenStackRelease, type Survey } from './survey.ts';
 
 /** `values`: the tags with the fix, usually one for each OpenStack release. */
 export type FixedTag = { readonly image: string; readonly values: readonly string[] };
@@ -49,7 +49,7 @@ export function isOtherRelease(tag: string, release = ''): boolean {
 
 /** A tag that was set for a fix would keep its service on the old release, with the configuration of the new one. */
 export function whyPinned(service: string, survey: Survey): string | undefined {
-  const release = findRelease(survey);
+  const release = findOpenStackRelease(survey);
   const lines = Object.entries(survey.tags ?? {})
     .filter(
       ([image, tag]) =>
@@ -74,7 +74,7 @@ export function whyNotFixed({ image, values }: FixedTag, survey: Survey): string
   const { tags } = survey;
   if (tags === undefined)
     return `images.yml cannot be read, so Nightshift cannot check whether ${image}_tag is set`;
-  const release = findRelease(survey);
+  const release = findOpenStackRelease(survey);
   // The tag of another release would upgrade or downgrade the service.
   const usableTags = values.filter((value) => !RELEASE.test(value) || value === release);
   if (usableTags.length === 0)

@@ -110,7 +110,7 @@ export function parseMigration(output: string): Survey['migration'] {
 }
 
 /** The OpenStack release that the manager deploys, such as `2024.2`. */
-export function findRelease({ versions }: Pick<Survey, 'versions'>): string | undefined {
+export function findOpenStackRelease({ versions }: Pick<Survey, 'versions'>): string | undefined {
   return /^kolla-ansible \S+ \((.+)\)$/m.exec(versions.join('\n'))?.[1];
 }
 

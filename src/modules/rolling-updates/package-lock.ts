@@ -14,6 +14,6 @@ for file in /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/rpm/.rpm.loc
   done </proc/locks
 done`;
 
-export function lockProbe(): readonly string[] {
+export function packageLockCommand(): readonly string[] {
   return asRoot(['sh', '-c', LOCK_PROBE, 'package-lock']);
 }

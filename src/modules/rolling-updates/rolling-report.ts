@@ -18,7 +18,7 @@ interface PlanOptions {
   readonly restartsOnly?: boolean;
 }
 
-export function describePlan(plan: RollingPlan, options: PlanOptions = {}): StructuredReport {
+export function describeRollingPlan(plan: RollingPlan, options: PlanOptions = {}): StructuredReport {
   const { order, leads } = plan;
   const headline = summarizeWork(plan) ?? explainEmptyPlan(plan, options);
   const rows = order.map(({ name, act, why }, n) => [

@@ -77,7 +77,7 @@ export function planRolling(
   const clusters = toClusters(services, observed);
   const actions = new Map<string, MachineAction>();
   const held: HeldMachine[] = [...withheld];
-  for (const name of listMachines(services)) {
+  for (const name of listClusterMembers(services)) {
     const { needs, why, bootId } = observed.needs[name]!;
     const isResponding = bootId !== undefined;
     const offer = isResponding ? offers[name] : undefined;
@@ -156,7 +156,7 @@ function joinReasonCodes(action: MachineAction): string {
 }
 
 /** Why a machine must not be taken down now. `begun`: it may be going down already, so its own health does not count. */
-export function whyNotNow(
+export function whyMustStayUp(
   services: ClusteredServices,
   observed: ClusterState,
   { name, begun }: { readonly name: string; readonly begun: boolean },
@@ -186,7 +186,7 @@ export function whyNotDone(observed: ClusterState, action: MachineAction): strin
 }
 
 /** Explains why a machine or one of its clusters has not recovered. Returns undefined if all of them are healthy. */
-export function whyNotBack(
+export function whyMemberIsNotBack(
   services: ClusteredServices,
   observed: ClusterState,
   action: MachineAction,
@@ -198,7 +198,7 @@ export function whyNotBack(
   return unhealthy.length > 0 ? describeUnhealthy(unhealthy) : whyNotDone(observed, action);
 }
 
-export function listMachines(services: ClusteredServices): string[] {
+export function listClusterMembers(services: ClusteredServices): string[] {
   return [...new Set(Object.values(services).flatMap(({ members }) => members))];
 }
 

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { describeArgument } from '../../core/cli/describe-argument.ts';
-import { parseOptions } from '../../core/cli/option-flag.ts';
+import { parseOptionFlag } from '../../core/cli/option-flag.ts';
 
 function withSharedOptions(command: Command, name: 'test' | 'drill'): Command {
   describeArgument(
@@ -34,7 +34,11 @@ export function defineDrill(command: Command): void {
     .description(
       'Runs each test of a job on a simulated cloud, and kills the run before and after every step and action. It reports steps that ran twice, were lost or cannot be verified, and exits with 1 if it finds a problem. A job without tests is run with every question answered yes.',
     )
-    .option('-o, --option <name=value>', 'set an option of a job that has no tests; repeatable', parseOptions)
+    .option(
+      '-o, --option <name=value>',
+      'set an option of a job that has no tests; repeatable',
+      parseOptionFlag,
+    )
     .option('--strict', 'also fail if a step cannot be verified, or the job returns a different result')
     .option(
       '--thorough',

@@ -5,7 +5,7 @@ import { appendFileSync, utimesSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { messageOf } from '../../common/errors.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
-import { snapshotOf } from '../../core/config/settings-files.ts';
+import { takeSettingsSnapshot } from '../../core/config/settings-files.ts';
 import { ensurePrivateRedis } from '../../core/engine/redis/private-redis.ts';
 import { type OpenServer, openServer } from '../../core/http/server.ts';
 import { writeStatus } from '../../core/installation/daemon-status.ts';
@@ -77,7 +77,7 @@ export async function openDemo(
 
 /** Lets commands such as `check-config` find the demo's daemon. Returns the function that refuses a reload. */
 export async function showAsDaemon({ installation: { config } }: DemoEnvironment): Promise<() => void> {
-  const settings = await snapshotOf(config, Date.now());
+  const settings = await takeSettingsSnapshot(config, Date.now());
   const error = 'The demo cannot reload its settings. To try your own jobs, restart it with --jobs DIR.';
   writeStatus(config.stateDir, { settings });
   return () => writeStatus(config.stateDir, { settings, reload: { beganAt: Date.now(), error } });

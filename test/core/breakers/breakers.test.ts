@@ -1,6 +1,6 @@
 /** Breakers for all reboots and for single kernels open after failures, and stay open until a person resets them. */
 import { describe, expect, it } from 'vitest';
-import { type Breaker, whyBroken } from '../../../src/core/breakers/breakers.ts';
+import { type Breaker, whyOpen } from '../../../src/core/breakers/breakers.ts';
 import { openBreakers } from '../../../src/modules/hypervisors/state/reboot-breakers.ts';
 import type { RebootRecord } from '../../../src/modules/hypervisors/tables/reboots.ts';
 
@@ -105,8 +105,8 @@ it('explains when and why a circuit breaker opened, and how to reset it', () => 
     'kernel 6.1': { state: 'open', since: '2026-11-23T23:00:00Z', why: 'hv1 failed' } as const,
   };
 
-  expect(whyBroken(breakers, 'kernel 6.1', 'UTC')).toBe(
+  expect(whyOpen(breakers, 'kernel 6.1', 'UTC')).toBe(
     `the breaker "kernel 6.1" has been open since Mon 23 Nov 2026 23:00 UTC. hv1 failed. To reset it, run: nightshift reset-breaker 'kernel 6.1' --reason '…'`,
   );
-  expect(whyBroken(breakers, 'reboot-hypervisors', 'UTC')).toBeUndefined();
+  expect(whyOpen(breakers, 'reboot-hypervisors', 'UTC')).toBeUndefined();
 });

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { nonDefaultOptions, type RawOptions, valuesOf } from '../../../src/core/actions/job-options.ts';
-import { parseOptions } from '../../../src/core/cli/option-flag.ts';
+import { parseOptionFlag } from '../../../src/core/cli/option-flag.ts';
 import { ownJobs } from '../../../src/core/installation/jobs.ts';
 
 const SCHEMA = z.strictObject({
@@ -48,7 +48,7 @@ it.each([
   ['unheard=3', { unheard: 3 }],
 ])('parses the job option %s according to its type', (line, values) => {
   const words = line.split(/ (?=\w+=)/);
-  const typed = words.reduce<RawOptions>((before, word) => parseOptions(word, before), {});
+  const typed = words.reduce<RawOptions>((before, word) => parseOptionFlag(word, before), {});
 
   expect(valuesOf(typed, SCHEMA)).toEqual(values);
 });
@@ -78,7 +78,7 @@ it('passes string options unchanged to every built-in job', async () => {
 
   fc.assert(
     fc.property(fc.constantFrom(...options), typedTexts, ({ name, schema }, text) => {
-      expect(valuesOf(parseOptions(`${name}=${text}`), schema)).toEqual({ [name]: text });
+      expect(valuesOf(parseOptionFlag(`${name}=${text}`), schema)).toEqual({ [name]: text });
     }),
   );
 });

@@ -6,7 +6,7 @@ import type { Engine } from '../../../src/core/engine/engine.ts';
 import type { Job, Json } from '../../../src/core/engine/job.ts';
 import { DISMISSED_FAILURES } from '../../../src/core/engine/open-failures.ts';
 import { choicesOf } from '../../../src/core/engine/runs/run-choices.ts';
-import { noteOf } from '../../../src/core/yaml-jobs/targets/target-results.ts';
+import { noteOfTarget } from '../../../src/core/yaml-jobs/targets/target-results.ts';
 import { openTestBed, type TestBed } from '../../support/engine.ts';
 import { CLI, KIM } from './support/jobs.ts';
 
@@ -33,7 +33,7 @@ const backup: Job = {
   async run(ctx) {
     const { hosts = {}, code } = played;
     for (const [name, verdict] of Object.entries(hosts))
-      ctx.note(noteOf({ name, verdict, why: `${name} is full` }, 'host', 'backup'));
+      ctx.note(noteOfTarget({ name, verdict, why: `${name} is full` }, 'host', 'backup'));
     ctx.report({ headline: 'Done.', code, sections: [] });
     if (code === 'step-failed' || Object.values(hosts).includes('failed')) throw new Error('no space');
   },

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { pageOf, previewMail } from '../../../src/core/mail/mail-preview.ts';
+import { previewMail, previewPageOf } from '../../../src/core/mail/mail-preview.ts';
 import { MAIL_TEMPLATES, TEMPLATES } from '../../../src/core/mail/template-list.ts';
 import { runCommand } from '../../support/command-hosts.ts';
 
@@ -45,7 +45,7 @@ it('reports all errors in the data file of a mail preview', async () => {
 });
 
 it('escapes HTML in the subject of a mail preview', () => {
-  const page = pageOf({ subject: '</title><script>&', text: '', html: '<p>x</p>' });
+  const page = previewPageOf({ subject: '</title><script>&', text: '', html: '<p>x</p>' });
 
   expect(page).toContain('<title>&lt;/title>&lt;script>&amp;</title>');
 });

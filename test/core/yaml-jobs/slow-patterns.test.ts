@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { beforeEach, expect, it } from 'vitest';
 import { z } from 'zod';
 import { matchBriefly } from '../../../src/core/engine/limited-match.ts';
-import { parseValue } from '../../../src/core/engine/runs/answers.ts';
+import { parseAnswerValue } from '../../../src/core/engine/runs/answers.ts';
 import { whyUnmet } from '../../../src/core/yaml-jobs/expectation.ts';
 import { matchOutput } from '../../../src/core/yaml-jobs/match-output.ts';
 import { optionsSchema } from '../../../src/core/yaml-jobs/options.ts';
@@ -49,7 +49,7 @@ it('refuses options and answers that cannot be checked in time, and accepts a lo
 
   expect(schemaOf(NESTED).safeParse(listOf(MANY_A)).success).toBe(false);
   expect(schemaOf('a+').safeParse(listOf(MANY_A)).success).toBe(true);
-  expect(parseValue({ type: 'string', pattern: '(a*)*c' }, MANY_A)).toBeUndefined();
+  expect(parseAnswerValue({ type: 'string', pattern: '(a*)*c' }, MANY_A)).toBeUndefined();
 });
 
 it("the JSON schema of a job's options has their patterns", () => {

@@ -4,12 +4,12 @@ import {
   environmentsOf,
   formatSessions,
   type InstalledPart,
-  partsOf,
+  listInstalledComponents,
   readSessions,
   releaseOf,
 } from '../../../src/modules/backend-ai/backend-ai.ts';
 
-const PARTS = partsOf(
+const PARTS = listInstalledComponents(
   { agent: ['a1'], 'agent-watcher': ['a1'], manager: ['m1', 'm2'] },
   '/home/bai/{{ package }}/.venv',
 );

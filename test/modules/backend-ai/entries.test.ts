@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { migrationMethodFor } from '../../../src/modules/backend-ai/database.ts';
 import { planMigrations, REQUIRED_DOWNGRADES } from '../../../src/modules/backend-ai/entries.ts';
-import { lineOf } from '../../../src/modules/backend-ai/releases.ts';
+import { releaseLineOf } from '../../../src/modules/backend-ai/releases.ts';
 import { headsOf, type ShippedMigrations } from '../../../src/modules/backend-ai/revisions.ts';
 import { type Hop, planUpgradePath } from '../../../src/modules/backend-ai/upgrade-path.ts';
 import { realRevisions } from './support/backend-ai-revisions.ts';
@@ -79,7 +79,7 @@ describe('planning Backend.AI database migrations', () => {
       expect([hops.length, takesBack]).toEqual([count, back]);
       const database = new Database('23.03.12');
       for (const { from, to } of hops) {
-        if (takesBack.includes(to)) database.downgrade(from, REQUIRED_DOWNGRADES[lineOf(to)]!.to);
+        if (takesBack.includes(to)) database.downgrade(from, REQUIRED_DOWNGRADES[releaseLineOf(to)]!.to);
         const way = await migrationMethodFor({ from, to }, database.at, index);
         if (way.kind === 'none') throw new Error(`${to} is refused after the stop`);
         if (way.kind === 'gap') {

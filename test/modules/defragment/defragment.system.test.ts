@@ -1,7 +1,7 @@
 /** The defragmentation planner empties the cheapest hypervisors and keeps the rules, on any fleet. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { pick, randomFrom } from '../../../src/common/random.ts';
+import { pickIndex, randomFrom } from '../../../src/common/random.ts';
 import { planDefragmentation } from '../../../src/modules/defragment/defragment.ts';
 import type { DefragmentPlan, DefragmentPolicy } from '../../../src/modules/defragment/defragment-plan.ts';
 import { checkPlan } from '../../../src/modules/defragment/plan-check.ts';
@@ -342,7 +342,7 @@ describe('planDefragmentation', () => {
     const hypervisors = [...Array(40).keys()].map((h) =>
       hypervisor(`hv${h}`, { vcpus: 400, ramMb: 400, diskGb: 400 }),
     );
-    const size = () => 1 + pick(random, 19);
+    const size = () => 1 + pickIndex(random, 19);
     const servers = [...Array(1100).keys()].map((s) =>
       server(`s${s}`, `hv${s % 40}`, 1, { vcpus: size(), ramMb: size(), diskGb: size() }),
     );

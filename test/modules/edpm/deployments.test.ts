@@ -4,7 +4,7 @@ import {
   activeNodeSets,
   deploymentsIn,
   formatOpen,
-  isOver,
+  hasDeploymentEnded,
   selectJobs,
 } from '../../../src/modules/edpm/deployments.ts';
 
@@ -140,14 +140,14 @@ describe('an EDPM deployment', () => {
       const [one] = deploymentsIn([found], jobs && activeNodeSets(jobs), BEFORE);
 
       expect(one).toMatchObject(deployed);
-      expect(isOver(one!)).toBe(over);
+      expect(hasDeploymentEnded(one!)).toBe(over);
     },
   );
 
   it('an EDPM deployment counts as finished if it failed long ago, even if a node set has no final status condition', () => {
     const [one] = deploymentsIn([HALF_FAILED], undefined, AFTER);
 
-    expect(isOver(one!)).toBe(true);
+    expect(hasDeploymentEnded(one!)).toBe(true);
   });
 });
 

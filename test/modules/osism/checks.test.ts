@@ -1,6 +1,6 @@
 /** Checks before an OSISM upgrade: commands against the manager, and advisories against image tags. */
 import { expect, it } from 'vitest';
-import { compare, prepare } from '../../../src/modules/osism/checks.ts';
+import { compareWithSurvey, prepare } from '../../../src/modules/osism/checks.ts';
 import { formatTags, parseFixedTags, whyNotFixed } from '../../../src/modules/osism/fix.ts';
 import { buildCommand } from '../../../src/modules/osism/osism.ts';
 import {
@@ -64,7 +64,7 @@ it.each<[Parameters<typeof buildCommand>[0], Partial<Survey>, Record<string, str
   (command, survey, found) => {
     const expected = Object.entries(found).map(([kind, words]) => [kind, [expect.stringContaining(words)]]);
 
-    expect(compare([buildCommand(command)], { ...SURVEY, ...survey })).toEqual({
+    expect(compareWithSurvey([buildCommand(command)], { ...SURVEY, ...survey })).toEqual({
       problems: [],
       warnings: [],
       unchecked: [],
@@ -78,7 +78,7 @@ it('a missing role is only a warning if the manager update may add it, and is ch
   const commands = [MANAGER, { apply: 'valkey' }].map(buildCommand);
   const survey = { ...SURVEY, account: parseAccount('nightshift dragon sudo\n') };
 
-  expect(compare(commands, survey)).toMatchObject({
+  expect(compareWithSurvey(commands, survey)).toMatchObject({
     problems: [],
     warnings: [expect.stringContaining('valkey')],
   });

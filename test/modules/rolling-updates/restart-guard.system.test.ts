@@ -1,7 +1,7 @@
 /** Debian's package scripts cannot stop or restart a guarded unit, and the guard leaves nothing behind. */
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { lockProbe } from '../../../src/modules/rolling-updates/package-lock.ts';
+import { packageLockCommand } from '../../../src/modules/rolling-updates/package-lock.ts';
 import { endGuardRequest, guardRequest } from '../../../src/modules/rolling-updates/restart-guard.ts';
 
 /** Answers like systemd about mariadb.service, which is also called mysql, and notes what it is told to do. */
@@ -103,6 +103,6 @@ describe.skipIf(!CAN_VIEW)('the probe for a running package manager', () => {
   ])('checks whether a package manager is running (%s)', (_, script, stdout) => {
     const prepare = 'mount -t tmpfs none /var/lib/dpkg; : >/var/lib/dpkg/lock; ';
 
-    expect(inView(`${prepare}${script}`, lockProbe())).toMatchObject({ stdout, stderr: '' });
+    expect(inView(`${prepare}${script}`, packageLockCommand())).toMatchObject({ stdout, stderr: '' });
   });
 });

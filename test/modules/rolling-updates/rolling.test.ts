@@ -15,11 +15,11 @@ import {
   type MachineNeed,
   planNextAction,
   planRolling,
-  whyNotBack,
+  whyMemberIsNotBack,
+  whyMustStayUp,
   whyNotDone,
-  whyNotNow,
 } from '../../../src/modules/rolling-updates/rolling.ts';
-import { describePlan } from '../../../src/modules/rolling-updates/rolling-report.ts';
+import { describeRollingPlan } from '../../../src/modules/rolling-updates/rolling-report.ts';
 import { sectionItems } from '../../support/report-sections.ts';
 
 const SERVICES: ClusteredServices = {
@@ -110,7 +110,7 @@ describe('the plan of a rolling update', () => {
       { c: { sick: 'Joining' } },
     );
 
-    const report = describePlan(plan(observed));
+    const report = describeRollingPlan(plan(observed));
 
     expect(report).toMatchObject({
       headline: '3 machines need an update: 2 are ready and 1 is skipped.',
@@ -129,7 +129,7 @@ describe('the plan of a rolling update', () => {
 
   it('the plan of a rolling update mentions unhealthy cluster members even if no machine needs an update', () => {
     const sick = { sick: 'mariadb is failed' };
-    expect(describePlan(plan(snapshotOf({}, { a: sick, b: sick, c: sick }))).headline).toBe(
+    expect(describeRollingPlan(plan(snapshotOf({}, { a: sick, b: sick, c: sick }))).headline).toBe(
       'No machine needs an update, but 3 cluster members are unhealthy.',
     );
   });
@@ -188,7 +188,7 @@ describe('an updated machine', () => {
       undefined,
     ],
   ])('decides whether a machine has recovered from its update (it %s)', (_, turn, observed, why) => {
-    expect(whyNotBack(SERVICES, observed, turn)).toBe(why);
+    expect(whyMemberIsNotBack(SERVICES, observed, turn)).toBe(why);
   });
 });
 
@@ -253,7 +253,7 @@ describe('a rolling update with random failures', () => {
           else if (turn !== undefined) {
             const { name } = turn;
             const observed = world.look();
-            if (whyNotNow(world.services, observed, { name, begun: what === 'act again' }) !== undefined)
+            if (whyMustStayUp(world.services, observed, { name, begun: what === 'act again' }) !== undefined)
               continue;
             expect(world.brokenWithout(name)).toEqual([]);
             actions += 1;

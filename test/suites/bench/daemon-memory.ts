@@ -1,7 +1,7 @@
 /** Benchmark: the peak memory of a real daemon during a campaign in a large simulated cloud, which runs in this process. */
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import { formatStarter } from '../../../src/modules/hypervisors/setup/starter.ts';
+import { formatStarterConfig } from '../../../src/modules/hypervisors/setup/starter.ts';
 import { newServer, settleOn } from '../../../src/simulation/cloud/servers.ts';
 import { openSimulator } from '../../../src/simulation/cloud/simulator.ts';
 import type { World } from '../../../src/simulation/cloud/world.ts';
@@ -85,7 +85,7 @@ engine: { leaseMs: 120000 }
 function readStarterOptions(): object {
   const ssh = { user: 'root', key: 'key' };
   const starter = { reference: '', timezone: 'UTC', stateDir: 'state', cloud: undefined, ssh, tokenHash: '' };
-  const { jobs } = parse(formatStarter(starter)) as { jobs: Record<string, { options: object }> };
+  const { jobs } = parse(formatStarterConfig(starter)) as { jobs: Record<string, { options: object }> };
   return jobs['reboot-hypervisors']!.options;
 }
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { FleetHypervisor } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { fleetWarnings } from '../../../src/modules/openstack/fleet/fleet-warnings.ts';
-import { capacityOf } from '../../../src/modules/openstack/fleet/host-usage.ts';
+import { allocatableCapacity } from '../../../src/modules/openstack/fleet/host-usage.ts';
 import { generateFleet } from './fleet-generator.ts';
 
 const fleet = generateFleet({ seed: 3, hypervisors: 200 });
@@ -23,7 +23,7 @@ describe('a generated fleet', () => {
 
   it('generates a fleet that looks like a cloud in which servers were created and deleted over time', () => {
     const ramMb = fleet.servers.reduce((sum, server) => sum + server.ramMb, 0);
-    const capacity = fleet.hypervisors.reduce((sum, one) => sum + (capacityOf(one)[1] ?? 0), 0);
+    const capacity = fleet.hypervisors.reduce((sum, one) => sum + (allocatableCapacity(one)[1] ?? 0), 0);
 
     expect(ramMb / capacity).toBeCloseTo(0.6, 1);
     expect(share(({ aggregates }) => aggregates.includes('pinned'))).toBe(0.1);

@@ -8,7 +8,7 @@ import type {
   FleetHypervisor,
   FleetServer,
 } from '../../../src/modules/openstack/fleet/fleet-file.ts';
-import { capacityOf } from '../../../src/modules/openstack/fleet/host-usage.ts';
+import { allocatableCapacity } from '../../../src/modules/openstack/fleet/host-usage.ts';
 import { whysNotThere } from '../../../src/modules/openstack/fleet/move-rules.ts';
 
 const ROUNDING = 1e-6;
@@ -109,7 +109,7 @@ function rowsOf(
     const room = new Map(
       ask.serving
         .filter(({ name }) => set.has(name))
-        .map((one) => [one.name, Math.max(capacityOf(one)[resource]!, used.get(one.name) ?? 0)]),
+        .map((one) => [one.name, Math.max(allocatableCapacity(one)[resource]!, used.get(one.name) ?? 0)]),
     );
     const scale = Math.max(1, ...room.values());
     // No server may end on a hypervisor that was empty, so its capacity does not count.

@@ -15,7 +15,7 @@ import {
   fillJsonText,
   fillKnown,
   isBroken,
-  namesIn,
+  namesInTemplates,
   UnusableValue,
 } from '../../../src/core/yaml-jobs/template.ts';
 import { readAnnouncement } from '../../../src/modules/ai-factory/announcements/read-announcement.ts';
@@ -164,7 +164,7 @@ export const PARSERS: readonly Parser[] = [
     frames: [BARE, ['{{', ''], ['{{ "', '" }}']],
     pieces: ['{{', '}}', '{', ' ', '"', '\\', '\\"', '{{ a }}', '"{{ a }}"', '{{ x§ }}', '{{"'],
     parse: (text) => [
-      namesIn(text),
+      namesInTemplates(text),
       isBroken(text),
       fillKnown(text, VALUES),
       fillPlaceholders(text, { a: 'b' }),

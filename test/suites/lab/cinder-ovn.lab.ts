@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { messageOf } from '../../../src/common/errors.ts';
-import { findOutage } from '../../../src/modules/hypervisors/drain/failed-departures.ts';
+import { findServiceOutage } from '../../../src/modules/hypervisors/drain/failed-departures.ts';
 import { cloud, createServers, disabled, session, setMetadata, standing } from './support/cloud.ts';
 import {
   atMachine,
@@ -142,6 +142,6 @@ describe.runIf(existsSync(join(labDir, 'ovn')))('a cloud with volumes and guest 
         return why;
       }));
 
-    expect(findOutage(message), message).toBe('Neutron');
+    expect(findServiceOutage(message), message).toBe('Neutron');
   });
 });

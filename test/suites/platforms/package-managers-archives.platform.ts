@@ -12,7 +12,7 @@ import { checkedHost } from '../../../src/modules/hypervisors/state/fixes/kept-e
 import { planUpdates, questionAbout } from '../../../src/modules/hypervisors/state/fixes/plan-updates.ts';
 import { ruleStatus } from '../../../src/modules/hypervisors/state/rule/rule-status.ts';
 import { advanceClocks } from '../../../src/modules/hypervisors/state/rule/update-clocks.ts';
-import { readSite } from '../../../src/modules/hypervisors/state/site.ts';
+import { readConfiguredSite } from '../../../src/modules/hypervisors/state/site.ts';
 import type { OpenUpdate } from '../../../src/modules/hypervisors/tables/security-updates.ts';
 import { AptRoot, type Built, DnfRoot } from '../../support/package-roots.ts';
 
@@ -36,8 +36,11 @@ async function judge(root: AptRoot | DnfRoot, { options = {}, before = [] as rea
     prospect: undefined,
   };
   const evidence = { answer: { ...checked, updates: clocks } };
-  const { state, doubt } = ruleStatus([{ ...machine, evidence }], readSite({ patchWithin: '14d' }), now)!
-    .machines[0]!;
+  const { state, doubt } = ruleStatus(
+    [{ ...machine, evidence }],
+    readConfiguredSite({ patchWithin: '14d' }),
+    now,
+  )!.machines[0]!;
   const { status, signs } = planUpdates(host, { install: 'needed', patchWithinMs: 14 * DAY_MS });
 
   expect(status.kind).toBe({ 'up-to-date': 'none', due: 'pending', unknown: 'unknown' }[state as string]);

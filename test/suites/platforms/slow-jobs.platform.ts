@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { whyNotReady } from '../../../src/core/installation/daemon-readiness.ts';
+import { whyDaemonIsNotReady } from '../../../src/core/installation/daemon-readiness.ts';
 import { eventually } from '../../support/engine.ts';
 import { openSite } from '../../support/nightshift.ts';
 import { wazuhExport } from '../../support/wazuh-export.ts';
@@ -72,7 +72,7 @@ it('answers /readyz and keeps the lease of a third run', async () => {
   void starting.then((ids) => (runs = ids));
   await eventually('both jobs', async () => {
     const askedAt = performance.now();
-    expect(await whyNotReady(url)).toBeUndefined();
+    expect(await whyDaemonIsNotReady(url)).toBeUndefined();
     answersMs.push(performance.now() - askedAt);
     return runs !== undefined && (await Promise.all(runs.map(hasEnded))).every(Boolean);
   });

@@ -9,7 +9,7 @@ import { parse, stringify } from 'yaml';
 import { formatRunId } from '../../../src/common/run-names.ts';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
 import { parseInfo } from '../../../src/core/engine/redis/redis-requirements.ts';
-import { formatStarter } from '../../../src/modules/hypervisors/setup/starter.ts';
+import { formatStarterConfig } from '../../../src/modules/hypervisors/setup/starter.ts';
 import { eventually } from '../../support/engine.ts';
 import type { Site } from '../../support/nightshift.ts';
 import { freePort } from '../../support/ports.ts';
@@ -22,7 +22,7 @@ const RUNS_PER_DAY = 288;
 const DAYS = 5;
 const PREFIX = '{nightshift}';
 
-const STARTER = formatStarter({
+const STARTER = formatStarterConfig({
   reference: 'docs',
   timezone: 'UTC',
   stateDir: 'state',

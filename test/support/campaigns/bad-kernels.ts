@@ -2,7 +2,7 @@
 import { parse } from 'yaml';
 import { DAY_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
-import { formatStarter } from '../../../src/modules/hypervisors/setup/starter.ts';
+import { formatStarterConfig } from '../../../src/modules/hypervisors/setup/starter.ts';
 import { crashHost } from '../../../src/simulation/cloud/crashes.ts';
 import { purgeServer } from '../../../src/simulation/cloud/servers.ts';
 import { NEW_KERNEL, openHarmSite } from './harm-site.ts';
@@ -10,7 +10,7 @@ import { NEW_KERNEL, openHarmSite } from './harm-site.ts';
 type Site = Awaited<ReturnType<typeof openHarmSite>>;
 
 const STARTER = { reference: '', timezone: 'UTC', stateDir: '', cloud: undefined, tokenHash: '' };
-const { jobs } = parse(formatStarter({ ...STARTER, ssh: { user: '', key: '' } })) as {
+const { jobs } = parse(formatStarterConfig({ ...STARTER, ssh: { user: '', key: '' } })) as {
   jobs: Record<string, { options: Record<string, Json> }>;
 };
 const OF_INIT = jobs['reboot-hypervisors']!.options;

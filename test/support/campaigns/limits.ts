@@ -1,10 +1,10 @@
 /** Random limits of a site, and the job options that express them. */
-import { pick, type Random } from '../../../src/common/random.ts';
+import { pickIndex, type Random } from '../../../src/common/random.ts';
 import type { AuditedLimits } from './audit.ts';
 
 /** A whole number from `least` to `most`, both included. */
 export function between(random: Random, least: number, most: number): number {
-  return least + pick(random, most - least + 1);
+  return least + pickIndex(random, most - least + 1);
 }
 
 export function randomLimits(random: Random): AuditedLimits {

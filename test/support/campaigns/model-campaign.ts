@@ -4,7 +4,7 @@
  * injected fault, or if something that the scheduler could not know has changed that target.
  */
 import { z } from 'zod';
-import { pick, type Random, randomFrom } from '../../../src/common/random.ts';
+import { pickIndex, type Random, randomFrom } from '../../../src/common/random.ts';
 import { parallelRulesOf } from '../../../src/modules/hypervisors/campaign/campaign-rules.ts';
 import { checkDrain } from '../../../src/modules/hypervisors/campaign/parallel/parallel-check.ts';
 import { nextDrain } from '../../../src/modules/hypervisors/campaign/parallel/parallel-scheduler.ts';
@@ -185,7 +185,7 @@ export class ModelCampaign {
     const possible = this.#cloud.hosts
       .filter((to) => drain === undefined || mayDivert(drain, { from, to: linked(to) }, this.#rules.limits))
       .filter((to) => this.#cloud.accepts(to, server));
-    const target = possible[pick(this.#random, possible.length)];
+    const target = possible[pickIndex(this.#random, possible.length)];
     if (target !== undefined) this.#changed(target.name);
     return target;
   }
@@ -200,9 +200,9 @@ export class ModelCampaign {
         this.audit.created(made);
         this.#changed(made.host);
       }
-      const id = [...cloud.servers.keys()][pick(this.#random, 2 * cloud.servers.size)];
+      const id = [...cloud.servers.keys()][pickIndex(this.#random, 2 * cloud.servers.size)];
       if (id !== undefined && !cloud.migrating.has(id) && cloud.servers.delete(id)) this.audit.deleted(id);
-      const { name } = cloud.hosts[pick(this.#random, cloud.hosts.length)]!;
+      const { name } = cloud.hosts[pickIndex(this.#random, cloud.hosts.length)]!;
       if (!cloud.disabled.has(name) && this.#fault(0.05)) {
         cloud.disabled.add(name);
         this.#changed(name);

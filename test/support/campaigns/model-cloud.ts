@@ -1,5 +1,5 @@
 /** A small random cloud in memory, without APIs, for campaigns that must take milliseconds. */
-import { pick, type Random } from '../../../src/common/random.ts';
+import { pickIndex, type Random } from '../../../src/common/random.ts';
 import type { Fleet } from '../../../src/modules/openstack/fleet/cloud.ts';
 import { group, hypervisor, server } from '../builders.ts';
 import type { AuditedHost, AuditedServer } from './audit.ts';
@@ -31,7 +31,7 @@ export class ModelCloud {
   /** Creates a server on a random hypervisor, if that accepts it. */
   create(): AuditedServer | undefined {
     const random = this.#random;
-    const host = this.hosts[pick(random, this.hosts.length)]!;
+    const host = this.hosts[pickIndex(random, this.hosts.length)]!;
     const made = {
       id: `vm${this.#created++}`,
       host: host.name,
@@ -39,8 +39,8 @@ export class ModelCloud {
       vcpus: between(random, 1, 6),
       running: random() < 0.92,
       zone: random() < 0.5 ? host.zone : undefined,
-      group: random() < 0.2 ? `group${pick(random, 4)}` : undefined,
-      cluster: random() < 0.12 ? `cluster${pick(random, 2)}` : undefined,
+      group: random() < 0.2 ? `group${pickIndex(random, 4)}` : undefined,
+      cluster: random() < 0.12 ? `cluster${pickIndex(random, 2)}` : undefined,
     };
     if (!this.accepts(host, made)) return undefined;
     this.servers.set(made.id, made);

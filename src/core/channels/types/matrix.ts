@@ -5,7 +5,7 @@ import { escapeHtml } from '../../../common/text/escape-html.ts';
 import { webFault } from '../../config/forms.ts';
 import { secret, text } from '../../config/schema-parts.ts';
 import { defineChannelType } from '../channel-type.ts';
-import { type ChatMessage, LINK, shortened } from '../chat-message.ts';
+import { type ChatMessage, fitChatMessage, LINK } from '../chat-message.ts';
 
 const Room = z
   .string()
@@ -35,7 +35,7 @@ export default defineChannelType({
 });
 
 function matrixMessage(message: ChatMessage): object {
-  const { subject, text, url } = shortened(message);
+  const { subject, text, url } = fitChatMessage(message);
   const link = url ? `<a href="${escapeHtml(url)}">${LINK}</a>` : '';
   return {
     // Clients do not notify people of an `m.notice`.

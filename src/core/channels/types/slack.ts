@@ -1,6 +1,6 @@
 import { webUrl } from '../../config/schema-parts.ts';
 import { defineChannelType } from '../channel-type.ts';
-import { type ChatMessage, LINK, shortened } from '../chat-message.ts';
+import { type ChatMessage, fitChatMessage, LINK } from '../chat-message.ts';
 
 export default defineChannelType({
   isChat: true,
@@ -11,7 +11,7 @@ export default defineChannelType({
 });
 
 function slackMessage(message: ChatMessage): object {
-  const { subject, text, url } = shortened(message);
+  const { subject, text, url } = fitChatMessage(message);
   const plain = (words: string): string =>
     words.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('```', "'''");
   const lines = [`*${plain(subject)}*`, '```', plain(text), '```', ...(url ? [`<${url}|${LINK}>`] : [])];

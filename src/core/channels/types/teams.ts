@@ -1,6 +1,6 @@
 import { webUrl } from '../../config/schema-parts.ts';
 import { defineChannelType } from '../channel-type.ts';
-import { type ChatMessage, LINK, shortened } from '../chat-message.ts';
+import { type ChatMessage, fitChatMessage, LINK } from '../chat-message.ts';
 
 export default defineChannelType({
   isChat: true,
@@ -12,7 +12,7 @@ export default defineChannelType({
 
 /** An Adaptive Card for a workflow's webhook. Unlike a TextBlock, a TextRun is not Markdown. */
 function teamsMessage(message: ChatMessage): object {
-  const { subject, text, url } = shortened(message);
+  const { subject, text, url } = fitChatMessage(message);
   const block = (run: object, spacing: string): object => ({
     type: 'RichTextBlock',
     spacing,

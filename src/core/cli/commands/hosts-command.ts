@@ -17,7 +17,7 @@ import type { TargetCandidate } from '../../yaml-jobs/targets/targets.ts';
 import { currentUser, type GlobalOptions, terminalFor } from '../command-context.ts';
 import { describeArgument } from '../describe-argument.ts';
 import { EXIT } from '../exit-codes.ts';
-import { parseOptions } from '../option-flag.ts';
+import { parseOptionFlag } from '../option-flag.ts';
 import type { Terminal } from '../output/terminal.ts';
 
 interface HostsOptions extends GlobalOptions {
@@ -50,13 +50,13 @@ export function defineHosts(command: Command): void {
     .option(
       '--where <key=value>',
       "a filter, such as group=web, 'tag=!canary' or metadata.role=db; repeatable",
-      parseOptions,
+      parseOptionFlag,
     )
     .option('--job <job>', 'list the targets of this YAML job')
     .option(
       '-o, --option <name=value>',
       'set an option of the job given with --job; repeatable',
-      parseOptions,
+      parseOptionFlag,
     )
     .addOption(
       new Option('--no-connect', 'list the hosts without logging in to them').conflicts([
@@ -93,7 +93,7 @@ async function showHosts(names: readonly string[], options: HostsOptions): Promi
       "With ssh.config, Nightshift cannot add host keys. Add them, or their certificate authority, to OpenSSH's known_hosts file.",
     );
   // Loads the SSH library.
-  const { findHosts, statusOf, trustHostKeys } = await import('../../hosts/list-hosts.ts');
+  const { findHosts, hostStatusOf: statusOf, trustHostKeys } = await import('../../hosts/list-hosts.ts');
   const opened = await openClients(config, []);
   try {
     const clients = opened.forRun({ job: '', acting: false });

@@ -8,14 +8,14 @@ import type { RawOptions } from '../../actions/job-options.ts';
 import { exampleJob, modulesInUse } from '../../module-api/contributions.ts';
 import { type CommandContext, currentUser, withInstallation } from '../command-context.ts';
 import { EXIT } from '../exit-codes.ts';
-import { dryRunFlag, parseOptions } from '../option-flag.ts';
+import { dryRunFlag, parseOptionFlag } from '../option-flag.ts';
 
 export function defineRun(command: Command): void {
   command
     .description(
       'Starts a run of a job. The run makes changes only if you add --go, the configuration has dryRun: false, and the job is armed. Otherwise it is a dry run, which only shows what would happen. If no daemon is running, this command executes the run itself. You can then interrupt it with Ctrl-C and resume it later.',
     )
-    .option('-o, --option <name=value>', 'set an option of the job; repeatable', parseOptions);
+    .option('-o, --option <name=value>', 'set an option of the job; repeatable', parseOptionFlag);
   for (const { option, value, description } of runFlags())
     command.option(`--${option} <${value}>`, `${description}; same as --option ${option}=…`);
   command

@@ -6,7 +6,7 @@ import { messageOf } from '../../../common/errors.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { UserError } from '../../../common/user-error.ts';
 import { unknownNameMessage } from '../../../common/validation-messages.ts';
-import { recipientFor } from '../../channels/notification-routing.ts';
+import { notificationRecipient } from '../../channels/notification-routing.ts';
 import { secretsIn } from '../../config/read-config.ts';
 import { checkConfig } from '../../installation/check-config.ts';
 import { mailHostOf, openClients } from '../../installation/clients.ts';
@@ -29,7 +29,7 @@ async function send(name: string, common: GlobalOptions): Promise<void> {
   if (!names.includes(name)) throw new UserError(unknownNameMessage('notification', name, names));
   const clients = await openClients(config, secretsIn(config));
   const mail = {
-    ...operatorMail({ operators: [recipientFor(config, name)] }, 'Test message', {
+    ...operatorMail({ operators: [notificationRecipient(config, name)] }, 'Test message', {
       headline: 'This is a test message. No action is needed.',
       sections: [{ key: 'sender', text: `It was sent to check the entry "${name}" under notifications.` }],
     }),

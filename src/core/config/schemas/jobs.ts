@@ -67,7 +67,7 @@ export function jobSchema(options: z.ZodType, windows?: readonly string[]) {
             schedule: text(cronFault).describe(
               'When to start the job with these options, as a cron expression',
             ),
-            options: optionsSchema(options)
+            options: configuredOptionsSchema(options)
               .prefault({})
               .describe("Options for the runs of this schedule, which override the job's `options`"),
           }),
@@ -108,7 +108,7 @@ export function jobSchema(options: z.ZodType, windows?: readonly string[]) {
       window: text(windowFault)
         .optional()
         .describe('The name of the maintenance window in which the job may make changes'),
-      options: optionsSchema(options)
+      options: configuredOptionsSchema(options)
         .prefault({})
         .describe('The options for every run of this job. `nightshift jobs NAME` lists the options of a job'),
     })
@@ -134,7 +134,7 @@ function requireOptions(
 }
 
 /** Options of a job. Required ones may be missing, because they can still be given when a run is started. */
-export function optionsSchema(options: z.ZodType) {
+export function configuredOptionsSchema(options: z.ZodType) {
   const json: z.ZodType<Json> = z.json();
   return z.record(z.string(), json).superRefine((configured, ctx) => {
     const faults = optionFaults(options, configured).filter(

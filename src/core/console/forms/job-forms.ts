@@ -7,7 +7,7 @@ import { optionsFrom, settableFields } from '../parts/option-fields.ts';
 import { jobTitle } from '../parts/run-labels.ts';
 import { actionFields } from './action-fields.ts';
 import { type ConsoleForms, perform, subjectOf } from './form.ts';
-import { dryRun, START_FORM } from './start-form.ts';
+import { START_FORM, startDryRun } from './start-form.ts';
 
 /** Most dry runs end within this time, so that the next page shows the result even without JavaScript. */
 const PREVIEW_WAIT_MS = 3000;
@@ -24,7 +24,7 @@ export const JOB_FORMS: ConsoleForms = {
         button: 'Preview',
         async submit(values) {
           const options = optionsFrom(values, job.options);
-          const { id } = await dryRun(visit, { job: name, options }, PREVIEW_WAIT_MS);
+          const { id } = await startDryRun(visit, { job: name, options }, PREVIEW_WAIT_MS);
           return { text: '', next: withQuery(pathTo('jobs', name), { preview: id }) };
         },
       };

@@ -89,7 +89,7 @@ export function whyNotStartable(
 }
 
 /** Starts a dry run and waits for its end, but no longer than `waitMs`. */
-export async function dryRun(
+export async function startDryRun(
   visit: Visit,
   wanted: { readonly job: string; readonly options: Options; readonly why?: string },
   waitMs: number,
@@ -110,7 +110,7 @@ async function recheckAndStart(visit: Visit, preview: RunDetails, why: string): 
   const { job } = preview;
   const options = preview.options as Options;
   if (!(await isFreshRecheck(visit, preview))) {
-    const recheck = await dryRun(
+    const recheck = await startDryRun(
       visit,
       { job, options, why: 'to check the preview before the start' },
       visit.limits.recheckMs,

@@ -6,7 +6,7 @@ import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
 import { upgradeEarlierJournal } from '../../yaml-jobs/earlier-releases.ts';
 import { codeOfTarget } from '../../yaml-jobs/targets/target-results.ts';
 import type { Badge } from './blocks.ts';
-import { byUrgency } from './icons.ts';
+import { byTone } from './icons.ts';
 import { RUN_BADGES } from './run-labels.ts';
 
 export interface HostRow extends Badge {
@@ -84,7 +84,7 @@ export function hostGrid(
         badgeWithoutNote(run, stepsOfHost.size > 0)),
     };
   });
-  return steps.size === 0 ? undefined : { steps: [...steps], hosts: hosts.toSorted(byUrgency) };
+  return steps.size === 0 ? undefined : { steps: [...steps], hosts: hosts.toSorted(byTone) };
 }
 
 function badgeWithoutNote({ state }: Pick<RunDetails, 'state'>, hasBegun: boolean): Badge {

@@ -56,6 +56,6 @@ export function icon(name: IconName): Html {
 const URGENCY = Object.keys(TONES);
 
 /** Sort order: failures first, then what needs a person, what is open, and what is done. */
-export function byUrgency(a: { readonly tone: Tone }, b: { readonly tone: Tone }): number {
+export function byTone(a: { readonly tone: Tone }, b: { readonly tone: Tone }): number {
   return URGENCY.indexOf(a.tone) - URGENCY.indexOf(b.tone);
 }

@@ -7,7 +7,7 @@ import { runViewOf } from '../console-module.ts';
 import type { Visit } from '../visit.ts';
 import { badge, capitalised, itemList, link, notice, shortened, table, verdictBadge } from './blocks.ts';
 import type { Html, HtmlContent } from './html.ts';
-import { byUrgency } from './icons.ts';
+import { byTone } from './icons.ts';
 import { pathTo, withQuery } from './links.ts';
 import { paged } from './lists.ts';
 import { richText } from './report-lines.ts';
@@ -17,7 +17,7 @@ import { when } from './times.ts';
 /** Failures first; otherwise the order stays. */
 export function urgentFirst(runs: Iterable<RunBrief>): RunBrief[] {
   return Array.from(runs, (run) => ({ run, tone: runBadge(run).tone }))
-    .toSorted(byUrgency)
+    .toSorted(byTone)
     .map(({ run }) => run);
 }
 
@@ -63,7 +63,7 @@ export async function stopNotice(visit: Visit, run: RunBrief): Promise<HtmlConte
 }
 
 export function notesTable(visit: Visit, notes: readonly Note[]): Html {
-  const sorted = notes.map((note) => ({ note, ...verdictBadge(note.verdict) })).toSorted(byUrgency);
+  const sorted = notes.map((note) => ({ note, ...verdictBadge(note.verdict) })).toSorted(byTone);
   const row = ({ note: { subject, why }, ...verdict }: (typeof sorted)[number]): HtmlContent[] => [
     link(subjectPath(subject), subject),
     badge(verdict),

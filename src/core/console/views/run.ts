@@ -33,7 +33,7 @@ import {
 } from '../parts/blocks.ts';
 import { hostGrid } from '../parts/host-grid.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
-import { byUrgency } from '../parts/icons.ts';
+import { byTone } from '../parts/icons.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
 import { paged } from '../parts/lists.ts';
 import { needsSection } from '../parts/need-cards.ts';
@@ -181,7 +181,7 @@ async function childrenCard(visit: Visit, parent: string): Promise<HtmlContent> 
 }
 
 function stepsCard(visit: Visit, { steps, endedAt }: RunDetails, labelOf: (key: string) => string): Html {
-  const sorted = steps.toSorted((a, b) => byUrgency(STEP_BADGES[a.state], STEP_BADGES[b.state]));
+  const sorted = steps.toSorted((a, b) => byTone(STEP_BADGES[a.state], STEP_BADGES[b.state]));
   const row = (step: StepView): HtmlContent[] => [
     withDetail(html`<span title="${step.key}">${labelOf(step.key)}</span>`, shortened(step.why ?? '', 400)),
     withDetail(badge(STEP_BADGES[step.state]), step.tries > 1 && formatCount(step.tries, 'attempt')),

@@ -19,7 +19,7 @@ export function checkAnswer(
     return given === undefined ? answer : { fault: 'this question does not take a value' };
   const entered = given ?? spec.default;
   if (entered === undefined) return { fault: `answering yes requires a value: ${describeValue(spec)}` };
-  const value = parseValue(spec, entered);
+  const value = parseAnswerValue(spec, entered);
   if (value === undefined) return { fault: `${JSON.stringify(entered)} is not ${describeValue(spec)}` };
   return { ...answer, value };
 }
@@ -33,7 +33,7 @@ export async function starterOf(redis: Redis, prefix: string, run: string): Prom
 }
 
 /** The typed value, or undefined if it is not allowed. Accepts text for every type, as forms and commands send it. */
-export function parseValue(spec: ValueSpec, given: Scalar): Scalar | undefined {
+export function parseAnswerValue(spec: ValueSpec, given: Scalar): Scalar | undefined {
   const { type, values = [], pattern, min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER } = spec;
   const text = String(given).trim();
   switch (type) {

@@ -120,7 +120,7 @@ export function describeHostKey(
 ): NewHostKey {
   return {
     host: name,
-    fingerprint: fingerprint(key),
+    fingerprint: keyFingerprint(key),
     check: `ssh-keygen -lf /etc/ssh/ssh_host_${shortType(key)}_key.pub`,
     line: `${listAs} ${typeOf(key)} ${key.toString('base64')}`,
   };
@@ -133,7 +133,7 @@ export function explainRefusal(
   key: Buffer,
 ): string | undefined {
   const { line, check } = describeHostKey(host, key);
-  const shown = `${typeOf(key)} ${fingerprint(key)}`;
+  const shown = `${typeOf(key)} ${keyFingerprint(key)}`;
   switch (verdict.verdict) {
     case 'trusted':
       return undefined;
@@ -147,7 +147,7 @@ export function explainRefusal(
       );
     case 'changed':
       return (
-        `the host key of ${host.name} has changed: ${locationOf(verdict.known)} has ${verdict.known.type} ${fingerprint(verdict.known.key)}, but the host presented ${shown}.` +
+        `the host key of ${host.name} has changed: ${locationOf(verdict.known)} has ${verdict.known.type} ${keyFingerprint(verdict.known.key)}, but the host presented ${shown}.` +
         ` Either the host was reinstalled, or somebody is intercepting the connection. If the new key matches the one on the host itself, change that line to: ${line}`
       );
     case 'revoked':
@@ -156,7 +156,7 @@ export function explainRefusal(
 }
 
 /** `SHA256:…`, as ssh-keygen -l prints it. */
-export function fingerprint(key: Buffer): string {
+export function keyFingerprint(key: Buffer): string {
   return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
 }
 

@@ -9,9 +9,9 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import {
   describeHostKey,
   explainRefusal,
-  fingerprint,
   hostKeyAlgorithms,
   type KnownHost,
+  keyFingerprint,
   lookupNames,
   type NewHostKey,
   parseKnownHosts,
@@ -344,7 +344,7 @@ function explainFailure(
     const unusedKey = to.inventoryKey?.kind === 'unusable' ? ` ${to.inventoryKey.why}` : '';
     const offeredKeys = [
       to.inventoryKey?.kind === 'usable' && 'the key that the inventory names',
-      login.key && `the key ${fingerprint(login.key.getPublicSSH())}`,
+      login.key && `the key ${keyFingerprint(login.key.getPublicSSH())}`,
       login.agent &&
         (agentError
           ? `the SSH agent at ${login.agent}, which failed with "${agentError.message}"`

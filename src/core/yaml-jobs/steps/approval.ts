@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { withReason } from '../../../common/text/no-reason.ts';
 import { describeValue, type ValueSpec } from '../../../common/value-spec.ts';
-import { parseValue } from '../../engine/runs/answers.ts';
+import { parseAnswerValue } from '../../engine/runs/answers.ts';
 import { AskedValue } from '../options.ts';
 import { Duration } from '../schemas.ts';
 import { fillString } from '../template.ts';
@@ -40,7 +40,7 @@ const Approval = z
         fault('cannot be yes, because `secondPerson` requires an explicit approval', 'otherwise');
       if (otherwise === 'yes' && value !== undefined && value.default === undefined)
         fault('is yes, so `value` needs a `default`', 'otherwise');
-      if (value?.default !== undefined && parseValue(value, value.default) === undefined)
+      if (value?.default !== undefined && parseAnswerValue(value, value.default) === undefined)
         fault(`is not ${describeValue(value)}`, 'value', 'default');
     },
     { when: ({ issues }) => issues.length === 0 },

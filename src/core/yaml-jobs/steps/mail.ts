@@ -6,11 +6,11 @@ import { quoteValue } from '../../../common/validation-messages.ts';
 import type { Mail } from '../../engine/job.ts';
 import { operatorMail } from '../../reports/operator-mail.ts';
 import { withFailedStdout } from '../outputs.ts';
-import { fillString, namesIn } from '../template.ts';
+import { fillString, namesInTemplates } from '../template.ts';
 import { DONE, FallibleStepKeys, type StepContext, stepType, YamlStepFailure } from './step-type.ts';
 
 const ADDRESS = /^[^\s@<>]+@[^\s@<>]+$/;
-const Address = z.string().refine((text) => ADDRESS.test(text) || namesIn(text).length > 0, {
+const Address = z.string().refine((text) => ADDRESS.test(text) || namesInTemplates(text).length > 0, {
   error: 'must be an email address or `operators`',
 });
 const To = z.union([z.literal('operators'), Address, z.array(Address).min(1)], {
@@ -67,7 +67,7 @@ export const mail = stepType({
 /** A value may hold several addresses, separated by commas. */
 function recipientsOf(to: MailStep['to'], { values }: StepContext): string[] {
   const addresses = [to].flat().flatMap((given) =>
-    namesIn(given).length === 0
+    namesInTemplates(given).length === 0
       ? given
       : fillString(given, values)
           .trim()

@@ -9,7 +9,7 @@ import { ONLY_HOSTS } from '../options.ts';
 import { defersCleanup } from '../phases.ts';
 import { optionValues } from '../run-values.ts';
 import type { Values } from '../template.ts';
-import { listCandidates } from './target-sources.ts';
+import { listTargetCandidates } from './target-sources.ts';
 import {
   chooseTargets,
   filterCandidates,
@@ -32,7 +32,7 @@ export async function selectTargets(
   const namedHosts = chosenHosts(options, ctx.options);
   const label = 'Select the targets';
   return ctx.step<TargetSelection>('targets', { effect: 'read', label }, async (scope) => {
-    const candidates = await listCandidates(ctx, targets);
+    const candidates = await listTargetCandidates(ctx, targets);
     const matching = filterCandidates(candidates, targets, values);
     const chosen = chooseTargets(
       namedHosts ? narrow(matching, namedHosts, name) : matching,
@@ -61,7 +61,7 @@ export async function checkChosenHosts(
   const namedHosts = chosenHosts(declared, options);
   if (targets === undefined || namedHosts === undefined) return;
   // If the machines cannot be listed now, the run tries again and reports the reason.
-  const candidates = await listCandidates(clients, targets).catch(() => undefined);
+  const candidates = await listTargetCandidates(clients, targets).catch(() => undefined);
   const fault =
     candidates && whyNotAmong(filterCandidates(candidates, targets, optionValues(options)), namedHosts, name);
   if (fault !== undefined) throw new UserError(fault);

@@ -1,6 +1,6 @@
 /** Filters for targets. A machine must match at least one plain value in a list, every `&value`, and no `!value`. */
 import { z } from 'zod';
-import { fillWords, namesIn, type Values, withoutTemplates } from '../template.ts';
+import { fillWords, namesInTemplates, type Values, withoutTemplates } from '../template.ts';
 
 const Word = z
   .string()
@@ -117,7 +117,7 @@ export function labelsIn(filter: TargetFilter, values: Values): { key: ListKey; 
   return (['inventory', 'group', 'tag', 'aggregate', 'zone', 'project'] as const).flatMap((key) =>
     [filter[key] ?? []]
       .flat()
-      .filter((given) => namesIn(given).every((name) => values.has(name)))
+      .filter((given) => namesInTemplates(given).every((name) => values.has(name)))
       .flatMap((given) => fillWords(given.replace(/^[!&]/, ''), values))
       .map((word) => ({ key, word })),
   );

@@ -80,7 +80,7 @@ const OUTCOMES: Readonly<Record<TargetEnd['verdict'], string>> = {
   undecided: 'is waiting for a decision',
 };
 
-export function noteOf({ name, verdict, why }: TargetEnd, noun: string, job: string): Note {
+export function noteOfTarget({ name, verdict, why }: TargetEnd, noun: string, job: string): Note {
   return {
     subject: `${noun} ${name}`,
     verdict: NEED_ATTENTION.includes(verdict) ? 'needs you' : verdict,

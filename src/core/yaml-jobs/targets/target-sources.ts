@@ -6,7 +6,7 @@ import type { InventoryHost } from '../../hosts/host-inventory.ts';
 import { contributions } from '../../module-api/contributions.ts';
 import type { TargetCandidate, TargetSources, Targets } from './targets.ts';
 
-export async function listCandidates(clients: Clients, targets: Targets): Promise<TargetCandidate[]> {
+export async function listTargetCandidates(clients: Clients, targets: Targets): Promise<TargetCandidate[]> {
   const sources: TargetSources = Object.assign({ hosts: listHosts }, ...(await contributions('yamlTargets')));
   const list = sources[targets.from];
   if (list === undefined)

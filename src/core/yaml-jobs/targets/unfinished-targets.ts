@@ -2,7 +2,7 @@
 import type { JournalEntry, Note } from '../../engine/job.ts';
 import type { RunRecord } from '../../engine/runs/records.ts';
 import { upgradeEarlierJournal } from '../earlier-releases.ts';
-import { codeOfTarget, noteOf } from './target-results.ts';
+import { codeOfTarget, noteOfTarget } from './target-results.ts';
 import type { TargetSelection } from './targets.ts';
 
 /** Notes that call these targets interrupted. Empty for a run that has no targets. */
@@ -23,6 +23,6 @@ export function notesOnUnfinishedTargets(
   const starts = upgradeEarlierJournal(journal).filter(({ name }) => name === undefined);
   const started = new Set(starts.flatMap(({ target }) => target ?? []));
   return [...started]
-    .map((name) => noteOf({ name, verdict: 'interrupted', why }, noun, job))
+    .map((name) => noteOfTarget({ name, verdict: 'interrupted', why }, noun, job))
     .filter(({ subject }) => !ended.has(subject));
 }

@@ -14,7 +14,11 @@ export interface MailSource {
 }
 
 /** `within`: a digest of one of our lists proves that the list sent the mails in it. */
-export function sourceOf(mail: AnnouncementMail, channel: Channel, within: 'list' | 'digest'): MailSource {
+export function sourceOfMail(
+  mail: AnnouncementMail,
+  channel: Channel,
+  within: 'list' | 'digest',
+): MailSource {
   const listFault = within === 'digest' ? undefined : listFaultOf(mail, channel);
   const author = authorOf(mail, channel);
   const role = roleOf(mail, channel);

@@ -52,7 +52,7 @@ export function isReply(mail: AnnouncementMail, words: MailText, { role }: MailS
 }
 
 /** Describes a reply: who sent it, and whether it contains quoted or untrusted links. */
-export function formatReply(words: MailText, { role }: MailSource, { hosts }: Channel): string {
+export function describeMailReply(words: MailText, { role }: MailSource, { hosts }: Channel): string {
   const hasUntrustedLink = words.links.some((link) => 'refused' in checkLink(link, hosts));
   const links = [
     ...(words.quotedLinks.length > 0 ? ['a quoted link'] : []),

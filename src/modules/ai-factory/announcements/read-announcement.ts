@@ -10,12 +10,12 @@ import type { AnnouncementMail } from './announcement-mail.ts';
 import { attachedBundles } from './attached.ts';
 import type { Channel } from './channel.ts';
 import { mailKindOf, withdrawalReason, withdrawnIn } from './mail-kind.ts';
-import { type MailSource, sourceOf } from './mail-source.ts';
+import { type MailSource, sourceOfMail } from './mail-source.ts';
 import { type MailText, textOfMail } from './mail-text.ts';
 import { asksForWindow, componentsIn, cvesIn, isNodeOs, isSecurity } from './named-components.ts';
 import { linkedVersions, type NamedRelease, namedReleases, partAbout } from './named-releases.ts';
 import { namesProduct, seriesIn, versionsIn, withoutForeignVersions } from './named-version.ts';
-import { formatReply, isReply, whyNoAnnouncement, whyOnlyAbout } from './non-announcements.ts';
+import { describeMailReply, isReply, whyNoAnnouncement, whyOnlyAbout } from './non-announcements.ts';
 import { ownWords } from './own-words.ts';
 import { releaseLinks } from './release-links.ts';
 
@@ -41,7 +41,7 @@ function readDigest(
   mails: readonly AnnouncementMail[],
   channel: Channel,
 ): Announcement {
-  const source = sourceOf(mail, channel, 'list');
+  const source = sourceOfMail(mail, channel, 'list');
   const faults = [
     ...(source.role === 'stranger' ? ['the digest was not sent by the mailing list'] : []),
     ...source.faults,
@@ -65,7 +65,7 @@ function readDigest(
 /** Returns the result for the first release that the mail names, with any further results in its field `also`. */
 function readSingleMail(mail: AnnouncementMail, channel: Channel, within: 'list' | 'digest'): Announcement {
   const words = textOfMail(mail);
-  const source = sourceOf(mail, channel, within);
+  const source = sourceOfMail(mail, channel, within);
   const releases = namedReleases(words, channel);
   const mentionsProduct = namesProduct(words.subject, channel) || namesProduct(words.text, channel);
   const evaluateRelease = ({ line, version }: NamedRelease): Announcement => {
@@ -147,7 +147,8 @@ function whyIgnored(context: MailContext): string | undefined {
   const noise = whyNoAnnouncement(mail, words, source);
   if (noise !== undefined) return noise;
   const isAnnouncersAmendment = kind !== 'release' && source.role === 'announcer';
-  if (isReply(mail, words, source) && !isAnnouncersAmendment) return formatReply(words, source, channel);
+  if (isReply(mail, words, source) && !isAnnouncersAmendment)
+    return describeMailReply(words, source, channel);
   if (source.role === 'stranger') {
     const looksLikeAnnouncement = mentionsProduct && (version !== undefined || words.links.length > 0);
     return looksLikeAnnouncement ? undefined : 'the mail is not from a trusted sender';

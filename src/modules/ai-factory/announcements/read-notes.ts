@@ -7,7 +7,7 @@ import type { Announcement } from './announcement.ts';
 import type { Channel } from './channel.ts';
 import { linksIn } from './links.ts';
 import { componentsIn, cvesIn } from './named-components.ts';
-import { bundleName, releaseLinks } from './release-links.ts';
+import { bundleNameOfChannel, releaseLinks } from './release-links.ts';
 
 const MOST_REFUSED = 100;
 
@@ -21,7 +21,7 @@ export function readNotes(announcement: Announcement, page: string, channel: Cha
   if (kind !== 'release' || version === undefined || announcement.notes === undefined) return announcement;
   const { text, links } = readHtml(page);
   const found = releaseLinks([...links, ...linksIn(text)], version, channel);
-  const checksum = checksumIn(text, bundleName(channel, version));
+  const checksum = checksumIn(text, bundleNameOfChannel(channel, version));
   const { url = found.url, checksumUrl = found.checksumUrl } = announcement;
   const { sha256 = checksum.state === 'given' ? checksum.sha256 : undefined } = announcement;
   const { conditions = conditionsIn(text, channel) } = announcement;

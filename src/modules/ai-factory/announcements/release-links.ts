@@ -23,13 +23,13 @@ const GUIDE = /upgrade-?guide/i;
 const NOTES = /release-?notes|\/notes\b|\/blog\/|changelog/i;
 
 /** File name of a bundle: `ai-factory-2.4.0.tar.gz`. */
-export function bundleName({ bundle }: Pick<Channel, 'bundle'>, version: string): string {
+export function bundleNameOfChannel({ bundle }: Pick<Channel, 'bundle'>, version: string): string {
   return bundle.replace('{version}', version);
 }
 
 /** Checks each link; the first of each kind wins. `links` are in order of trust: visible ones first. */
 export function releaseLinks(links: readonly string[], version: string, channel: Channel): ReleaseLinks {
-  const bundle = bundleName(channel, version);
+  const bundle = bundleNameOfChannel(channel, version);
   const taken: { -readonly [Key in keyof ReleaseLinks]?: ReleaseLinks[Key] } = {};
   const signatures = new Set<string>();
   const refused: { link: string; why: string }[] = [];

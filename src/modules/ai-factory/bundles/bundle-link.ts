@@ -1,7 +1,7 @@
 /** The bundle that a mail links, whether it may be fetched, and on which condition. */
 import { type Announcement, DOWNLOAD_CONDITIONS } from '../announcements/announcement.ts';
 import type { Channel } from '../announcements/channel.ts';
-import { bundleName, type ReleaseLinks } from '../announcements/release-links.ts';
+import { bundleNameOfChannel, type ReleaseLinks } from '../announcements/release-links.ts';
 import { checksumIn } from './checksums.ts';
 
 export interface BundleLinkInput {
@@ -62,6 +62,6 @@ function checksumOf(
   channel: Channel,
 ): { sha256?: string; isDisputed: boolean } {
   if (version === undefined) return { isDisputed: false };
-  const given = checksumIn(text, bundleName(channel, version));
+  const given = checksumIn(text, bundleNameOfChannel(channel, version));
   return { isDisputed: given.state === 'disputed', ...(given.state === 'given' && { sha256: given.sha256 }) };
 }

@@ -95,7 +95,7 @@ export function formatPlannedNotice({ who, before, at, why }: PlannedNotice): st
 }
 
 /** `3.2 MiB`, `1 GiB` */
-export function formatBytes(bytes: number): string {
+export function formatBundleSize(bytes: number): string {
   if (bytes >= 1024 * MIB) return `${round(bytes / (1024 * MIB))} GiB`;
   return bytes >= MIB ? `${round(bytes / MIB)} MiB` : `${Math.ceil(bytes / 1024)} KiB`;
 }

@@ -27,7 +27,7 @@ import { approvalSection, manualSection, noticeSection } from '../update/update-
 import { conditionsOf } from '../update/upgrade-conditions.ts';
 import {
   argumentOf,
-  formatBytes,
+  formatBundleSize,
   formatDowntime,
   formatLevel,
   formatPlanDowntime,
@@ -284,7 +284,7 @@ function bundleSections(release: ReleaseRecord): ReportSection[] {
   const { bundle, state } = release;
   if (bundle === undefined) return [{ key: 'bundle', text: 'This release has no bundle.' }];
   const verification = state === 'verified' ? 'is verified' : 'is not verified';
-  const size = `${bundle.files} files, ${formatBytes(bundle.bytes)}`;
+  const size = `${bundle.files} files, ${formatBundleSize(bundle.bytes)}`;
   const confirmation = state === 'unverified' ? [confirmAction(release, bundle.sha256)] : [];
   return [
     {

@@ -21,7 +21,7 @@ import { laterMails, type VendorMails } from '../announcements/vendor-mails.ts';
 import type { UpdatePlan } from '../update/plan-format.ts';
 import { openItems, type UpdateProgress } from '../update/update-progress.ts';
 import { approvalSection, noticeSection } from '../update/update-report.ts';
-import { formatBytes, formatDowntime, formatPlanDowntime, nameOf } from './format-release.ts';
+import { formatBundleSize, formatDowntime, formatPlanDowntime, nameOf } from './format-release.ts';
 import { supersededBy } from './release-order.ts';
 import {
   type AnnouncementFacts,
@@ -175,7 +175,7 @@ function bundleSection(release: ReleaseRecord): ReportSection {
     items: labelledItems({
       'Announced checksums': sums.length > 1 ? sums.join(', ') : undefined,
       Folder: bundle && (bundle.path ?? 'Its files were not kept.'),
-      Size: bundle && `${formatCount(bundle.files, 'file')}, ${formatBytes(bundle.bytes)}`,
+      Size: bundle && `${formatCount(bundle.files, 'file')}, ${formatBundleSize(bundle.bytes)}`,
       'SHA-256': bundle?.sha256,
       'Signed by': bundle?.signedBy && plainName(bundle.signedBy),
       'Copied to': bundle?.delivered && `${bundle.delivered.host}:${bundle.delivered.path}`,

@@ -6,7 +6,7 @@ import type { Context, StepScope } from '../../../core/context.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
 import { lastWords } from '../../../core/hosts/host.ts';
 import { runRemotely } from '../../../core/steps/remote-command.ts';
-import { COMPONENTS, type InstalledComponent, partsOf } from '../backend-ai.ts';
+import { COMPONENTS, type InstalledComponent, listInstalledComponents } from '../backend-ai.ts';
 import { componentsAt } from '../replacements.ts';
 import type { BackendAiSettings } from '../upgrade-options.ts';
 
@@ -81,12 +81,12 @@ export function asManager(ctx: Ctx, program: string, args: readonly string[]): r
 
 /** The configured parts that this release has. */
 export function partsAt({ options }: Ctx, release: string): readonly InstalledComponent[] {
-  return partsOf(componentsAt(options.components, release), options.environment);
+  return listInstalledComponents(componentsAt(options.components, release), options.environment);
 }
 
 /** All configured parts, whichever release has them. */
 export function partsIn({ options }: Ctx): readonly InstalledComponent[] {
-  return partsOf(options.components, options.environment);
+  return listInstalledComponents(options.components, options.environment);
 }
 
 /** The manager from which the database is migrated. */

@@ -4,9 +4,9 @@ import { randomFrom } from '../../../common/random.ts';
 import type { DefragmentPolicy } from '../defragment-plan.ts';
 import { boundOf } from './bound.ts';
 import { CandidatePlan } from './candidate-plan.ts';
-import { drain, type Effort, EJECTIONS } from './drain.ts';
+import { type Effort, EJECTIONS, tryToEmpty } from './drain.ts';
 import { type FinalizeLimits, type FinalPlan, finalize } from './finalize.ts';
-import { emptyingCostOf, orderOf, type Weights, weightsOf } from './heuristic-weights.ts';
+import { emptyingCostOf, rankCandidates, type Weights, weightsOf } from './heuristic-weights.ts';
 import type { Model } from './model.ts';
 import { Placement } from './placement.ts';
 import { improveWithSolver } from './solver/improve-with-solver.ts';
@@ -48,7 +48,7 @@ function emptySome(
   { solve, enough }: CheapWinsTools & { readonly enough: readonly number[] },
 ): FinalPlan {
   const weights = weightsOf(model);
-  const order = orderOf(model, emptyingCostOf(model, weights), { capacity: 0, load: 0 });
+  const order = rankCandidates(model, emptyingCostOf(model, weights), { capacity: 0, load: 0 });
   let none: FinalPlan | undefined;
   for (const count of enough) {
     const draft = new CandidatePlan(model);
@@ -83,10 +83,10 @@ interface Way {
 }
 
 function emptyOne(draft: CandidatePlan, h: number, { limits: { maxMoves, makeWay }, weights }: Way): boolean {
-  if (makeWay === 0) return drain(draft, h, { weights, maxMoves });
+  if (makeWay === 0) return tryToEmpty(draft, h, { weights, maxMoves });
   const ejections = makeWay === undefined || makeWay === Infinity ? EJECTIONS : makeWay;
   // Seeded by hypervisor, so that earlier attempts do not influence the result.
-  return drain(draft, h, { weights, maxMoves, random: randomFrom(h), ejections });
+  return tryToEmpty(draft, h, { weights, maxMoves, random: randomFrom(h), ejections });
 }
 
 function solveSmall(
@@ -124,7 +124,7 @@ type ExchangeLimits = Effort & { readonly most: number };
 function fillEmpty(draft: CandidatePlan, limits: ExchangeLimits): void {
   const { model } = draft;
   const costs = emptyingCostOf(model, limits.weights);
-  const sources = Map.groupBy(orderOf(model, costs, { capacity: 0, load: 1 }), (h) => model.poolOf[h]);
+  const sources = Map.groupBy(rankCandidates(model, costs, { capacity: 0, load: 1 }), (h) => model.poolOf[h]);
   const targets = [...model.wasEmpty.keys()]
     .filter((h) => model.wasEmpty[h] === 1)
     .toSorted((a, b) => costs.capacity[b]! - costs.capacity[a]! || a - b);
@@ -146,7 +146,7 @@ function exchange(
   let failures = 0;
   for (const source of sources) {
     if (draft.emptied >= limits.most || failures === MAX_FAILURES) break;
-    if (placement.on(source).some((s) => placement.fits(s, target)) && !drain(draft, source, limits))
+    if (placement.on(source).some((s) => placement.fits(s, target)) && !tryToEmpty(draft, source, limits))
       failures++;
   }
   const gain = draft.emptied - emptied;

@@ -20,7 +20,7 @@ export interface Effort {
 }
 
 /** Returns false, and changes nothing, if the hypervisor cannot be emptied within the limits and at an acceptable cost. */
-export function drain(draft: CandidatePlan, hypervisor: number, effort: Effort): boolean {
+export function tryToEmpty(draft: CandidatePlan, hypervisor: number, effort: Effort): boolean {
   const { weights, maxMoves, random, ejections = EJECTIONS } = effort;
   const { model, placement } = draft;
   if (draft.moves + stillHome(draft, hypervisor) > maxMoves) return false;

@@ -1,6 +1,6 @@
 /** The ejection chains of a defragmentation: one smaller server makes way, and the candidates come in random order. */
 
-import { pick, type Random } from '../../../common/random.ts';
+import { pickIndex, type Random } from '../../../common/random.ts';
 import { type Arrangement, ejectFor, type Way } from '../../openstack/fleet/ejection-chain.ts';
 import type { CandidatePlan } from './candidate-plan.ts';
 import type { Weights } from './heuristic-weights.ts';
@@ -52,7 +52,7 @@ function* waysFor(
   const { kinds, kindOf, canMove } = model;
   const kind = kindOf[server]!;
   const reach = kinds.reach[kinds.reachOf[kind]!]!;
-  const from = pick(random, reach.length);
+  const from = pickIndex(random, reach.length);
   for (let i = 0; i < Math.min(reach.length, LOOKED_AT); i++) {
     const to = reach[(from + i) % reach.length]!;
     if (isClosed[to] === 1) continue;

@@ -3,7 +3,7 @@
 import { formatCount } from '../../../common/format.ts';
 import type { DefragmentPolicy } from '../defragment-plan.ts';
 import { CandidatePlan } from './candidate-plan.ts';
-import { drain } from './drain.ts';
+import { tryToEmpty } from './drain.ts';
 import type { Weights } from './heuristic-weights.ts';
 import { keepInUse, returnHome } from './improve.ts';
 import { type FeasibleSequence, makeFeasible } from './make-feasible.ts';
@@ -122,5 +122,5 @@ function hasRoom(
   };
   const fullest = members.toSorted((a, b) => load(b) - load(a) || a - b).slice(0, lost);
   for (const h of fullest) trial.close(h);
-  return fullest.every((h) => drain(trial, h, { weights, maxMoves: Infinity }));
+  return fullest.every((h) => tryToEmpty(trial, h, { weights, maxMoves: Infinity }));
 }

@@ -1,6 +1,6 @@
 /** Heuristic weights: the order in which hypervisors are emptied and servers are placed. */
 import type { Model } from './model.ts';
-import { type Scarcity, scarcityOf, sizeOf } from './room.ts';
+import { type Scarcity, scarcityOf, sizeOfKind } from './room.ts';
 
 /** Determines which targets are preferred and which kinds of servers are placed first. */
 export interface Weights {
@@ -15,7 +15,7 @@ export function weightsOf(model: Model, sharpness = 1): Weights {
   const size = new Float64Array(model.kinds.count).fill(-1);
   for (const [s, kind] of model.kindOf.entries())
     if (size[kind]! < 0)
-      size[kind] = sizeOf(model, kind, { ...scarcity, pool: model.poolOf[model.home[s]!]! });
+      size[kind] = sizeOfKind(model, kind, { ...scarcity, pool: model.poolOf[model.home[s]!]! });
   return { scarcity, size };
 }
 
@@ -56,7 +56,7 @@ function scale(figures: Float64Array, isCandidate: Uint8Array): void {
 }
 
 /** Candidates, the cheapest to empty first. `share`: weights of capacity and load; the number of servers has the rest. */
-export function orderOf(
+export function rankCandidates(
   model: Model,
   { servers, capacity, load }: EmptyingCost,
   share: { readonly capacity: number; readonly load: number },

@@ -3,9 +3,9 @@
  * worse.
  */
 
-import { pick, type Random } from '../../../common/random.ts';
+import { pickIndex, type Random } from '../../../common/random.ts';
 import type { CandidatePlan } from './candidate-plan.ts';
-import { drain } from './drain.ts';
+import { tryToEmpty } from './drain.ts';
 import { isInGroup } from './ejection-chain.ts';
 import type { Weights } from './heuristic-weights.ts';
 
@@ -43,24 +43,24 @@ export function changeOnce(
   const before = { emptied: draft.emptied, moves: draft.moves, cost: draft.cost };
   const emptied = order.filter((h) => placement.count[h] === 0);
   const used = order.filter((h) => placement.count[h]! > 0);
-  const reach = REACHES[pick(random, REACHES.length)]!;
+  const reach = REACHES[pickIndex(random, REACHES.length)]!;
   const near = (all: readonly number[]) => Math.floor(all.length * reach * random() ** 2 + random() * 4);
   draft.begin();
-  const back = emptied.length === 0 ? 0 : pick(random, GIVEN_BACK + 1);
+  const back = emptied.length === 0 ? 0 : pickIndex(random, GIVEN_BACK + 1);
   for (let i = 0; i < back; i++) {
     const h = emptied[emptied.length - 1 - Math.min(emptied.length - 1, near(emptied))]!;
     if (placement.count[h] === 0) keepInUse(draft, h);
   }
   for (let i = 0; i < back + TRIED && draft.emptied < most && used.length > 0; i++) {
     const h = used[Math.min(used.length - 1, near(used))]!;
-    if (placement.count[h]! > 0) drain(draft, h, { weights, maxMoves, random });
+    if (placement.count[h]! > 0) tryToEmpty(draft, h, { weights, maxMoves, random });
   }
   returnHome(draft);
-  if (compare(draft, before) < 0 && worth(draft) < floor) draft.undo(0);
+  if (compareWorth(draft, before) < 0 && worth(draft) < floor) draft.undo(0);
 }
 
 /** Positive if `one` is better: more hypervisors emptied, then fewer moves, then lower cost. */
-export function compare(one: Worth, other: Worth): number {
+export function compareWorth(one: Worth, other: Worth): number {
   return one.emptied - other.emptied || other.moves - one.moves || other.cost - one.cost;
 }
 

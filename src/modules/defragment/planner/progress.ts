@@ -44,7 +44,7 @@ export function hasRoomForAll(placement: Placement, legs: readonly UnitMove[]): 
 }
 
 /** Performs a leg that has room. Returns the hypervisors whose free capacity changed. */
-export function perform(
+export function performLeg(
   leg: UnitMove,
   { placement, coming, leaving, done }: SequenceProgress,
 ): readonly number[] {

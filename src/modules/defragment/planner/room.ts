@@ -28,7 +28,7 @@ export function scarcityOf(model: Model, sharpness: number): Scarcity {
 }
 
 /** Size of a server of the kind, in average hypervisors of the pool. */
-export function sizeOf(
+export function sizeOfKind(
   { resourceCount, kinds }: Model,
   kind: number,
   { weights, pool }: Scarcity & { readonly pool: number },

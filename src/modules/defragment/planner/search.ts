@@ -2,9 +2,9 @@
 
 import { type Random, randomFrom } from '../../../common/random.ts';
 import { CandidatePlan } from './candidate-plan.ts';
-import { drain } from './drain.ts';
-import { emptyingCostOf, orderOf, type Weights, weightsOf } from './heuristic-weights.ts';
-import { changeOnce, compare, returnHome, worth } from './improve.ts';
+import { tryToEmpty } from './drain.ts';
+import { emptyingCostOf, rankCandidates, type Weights, weightsOf } from './heuristic-weights.ts';
+import { changeOnce, compareWorth, returnHome, worth } from './improve.ts';
 import type { Model } from './model.ts';
 import { relaxedOrders } from './ordering/relaxed-order.ts';
 import { classOrder } from './solver/class-guide.ts';
@@ -63,7 +63,7 @@ export function search(model: Model, limits: SearchLimits): CandidatePlan {
   for (const start of startsFor(model, limits).take(count)) {
     if (limits.isOver() && finalists.length > 0) break;
     finalists.push({ ...start, draft: startFrom(model, start, limits) });
-    finalists.sort((a, b) => compare(b.draft, a.draft));
+    finalists.sort((a, b) => compareWorth(b.draft, a.draft));
     thin(finalists);
   }
   let done = 0;
@@ -77,7 +77,7 @@ export function search(model: Model, limits: SearchLimits): CandidatePlan {
     finalists.reduce((best, one) => (worth(one.draft) > worth(best.draft) ? one : best)),
     LIKELIEST,
   );
-  const best = () => finalists.reduce((best, one) => (compare(one.draft, best.draft) > 0 ? one : best));
+  const best = () => finalists.reduce((best, one) => (compareWorth(one.draft, best.draft) > 0 ? one : best));
   go(best(), 1);
   return best().draft;
 }
@@ -103,7 +103,7 @@ function* startsFor(model: Model, { maxMoves, solve, isOver }: SearchLimits): Ge
   }
   for (const weights of [...weightings, balancing(weightings[0]!)]) {
     const costs = emptyingCostOf(model, weights);
-    for (const share of SHARES) yield { weights, order: orderOf(model, costs, share) };
+    for (const share of SHARES) yield { weights, order: rankCandidates(model, costs, share) };
   }
 }
 
@@ -115,7 +115,7 @@ function startFrom(model: Model, { weights, order }: Start, { maxMoves, most }: 
   const draft = new CandidatePlan(model);
   for (const h of order) {
     if (draft.emptied >= most) break;
-    drain(draft, h, { weights, maxMoves });
+    tryToEmpty(draft, h, { weights, maxMoves });
     draft.begin();
   }
   returnHome(draft);
@@ -129,10 +129,10 @@ function refine(
 ): void {
   let best = draft.copy();
   for (let round = 0; round < limits.rounds && !limits.isOver(); round++) {
-    if (round % STRAY === 0 && compare(best, draft) > 0) draft.restore(best);
+    if (round % STRAY === 0 && compareWorth(best, draft) > 0) draft.restore(best);
     changeOnce(draft, { ...limits, weights, order, floor: worth(best) });
-    if (compare(draft, best) > 0) best = draft.copy();
+    if (compareWorth(draft, best) > 0) best = draft.copy();
     limits.progress?.(limits.done + round + 1);
   }
-  if (compare(best, draft) > 0) draft.restore(best);
+  if (compareWorth(best, draft) > 0) draft.restore(best);
 }

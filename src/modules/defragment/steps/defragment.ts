@@ -17,12 +17,17 @@ import {
 import { type Baseline, NOTHING_WRONG } from '../../hypervisors/health/health-check.ts';
 import { takeBaseline } from '../../hypervisors/health/steps/await-health.ts';
 import { announceMoves } from '../../hypervisors/reboot/steps/notify-of-plan.ts';
-import { describeEmptied, describeRefusal, type EmptiedNight, emptiedMail } from '../defragment-report.ts';
+import {
+  describeEmptied,
+  describeRefusedPlan,
+  type EmptiedNight,
+  emptiedMail,
+} from '../defragment-report.ts';
 import type { DefragmentContext } from './defragment-options.ts';
 import { executeAndReplan, type StopReason } from './execute-and-replan.ts';
 
 import { NightResult } from './night-result.ts';
-import { type NightPlan, planDefragmentation } from './plan-defragmentation.ts';
+import { type NightPlan, planNight } from './plan-defragmentation.ts';
 import { recordDefragmentation } from './record-defragmentation.ts';
 import { reserveEmptied } from './reserve-emptied.ts';
 
@@ -32,10 +37,10 @@ const FLEET_LEASE = ['fleet', 'migrating servers to empty hypervisors'] as const
 export async function defragment(ctx: DefragmentContext): Promise<void> {
   await ctx.lease(...FLEET_LEASE);
   await reviewEarlierMoves(ctx);
-  const plan = await planDefragmentation(ctx);
+  const plan = await planNight(ctx);
   if (!ctx.acting || plan.stopped !== null || !changesAnything(plan)) return;
   const refusal = await askForApproval(ctx, plan);
-  if (refusal !== undefined) return ctx.report(describeRefusal(plan, refusal));
+  if (refusal !== undefined) return ctx.report(describeRefusedPlan(plan, refusal));
   const moving = new Set(plan.plan.waves.flat().map(({ server }) => server));
   if (moving.size > 0) await announceMoves(ctx, ({ id }) => moving.has(id));
   await executeNight(ctx, plan);

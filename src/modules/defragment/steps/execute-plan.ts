@@ -138,7 +138,7 @@ class PlanExecution {
     const isFleetCheckDue =
       wave > this.#lastFleetCheck.wave || Date.parse(at) - this.#lastFleetCheck.at > CHECK_VALID_MS;
     if (isFleetCheckDue) {
-      const { red: healthProblem } = await whyUnhealthy(ctx, moves[0]!.from, baseline, `gate before ${turn}`);
+      const { why: healthProblem } = await whyUnhealthy(ctx, moves[0]!.from, baseline, `gate before ${turn}`);
       if (healthProblem !== null) return { kind: 'stopped', why: healthProblem, isUnhealthy: true };
     }
     const { until } = plan;

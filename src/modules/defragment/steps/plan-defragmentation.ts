@@ -60,7 +60,7 @@ export interface ReplanInput {
 }
 
 /** Read-only. Throws a permanent error when the plan fails its check. */
-export async function planDefragmentation(ctx: DefragmentContext): Promise<NightPlan> {
+export async function planNight(ctx: DefragmentContext): Promise<NightPlan> {
   const campaignNeeds = ctx.options.wanted === 'campaign' ? await readRebootNeeds(ctx) : null;
   const nightPlan = await planStep(ctx, 'plan', async (scope) => {
     const snapshot = await readSnapshot(ctx, scope);

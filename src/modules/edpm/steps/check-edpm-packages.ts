@@ -6,7 +6,7 @@ import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { Context } from '../../../core/context.ts';
 import { selectNodeSets } from '../edpm.ts';
 import { excludedOn } from '../exclusions.ts';
-import { type NodePackages, packageProbe, parsePackageState } from '../packages.ts';
+import { type NodePackages, parsePackageState, pendingPackagesProbe } from '../packages.ts';
 import { readEdpmState } from './update-edpm.ts';
 
 type Ctx = Context<{
@@ -21,13 +21,13 @@ const NODE_MS = 5 * MINUTE_MS;
 const STEP_MS = 60 * NODE_MS;
 
 /** `since`: when the update began. */
-export function checkPackages(ctx: Ctx, since: Date): Promise<readonly NodePackages[]> {
+export function checkEdpmPackages(ctx: Ctx, since: Date): Promise<readonly NodePackages[]> {
   const { nodeSets, excludePackages } = ctx.options;
   const label = 'Check that the nodes have installed their updates';
   return ctx.step('check packages', { effect: 'read', timeoutMs: STEP_MS, label }, async (scope) => {
     const { signal, now } = scope;
     const nodes = selectNodeSets(await readEdpmState(ctx, scope), nodeSets).flatMap((set) =>
-      set.hosts.map((node) => ({ node, probe: packageProbe(excludedOn(set, excludePackages)) })),
+      set.hosts.map((node) => ({ node, probe: pendingPackagesProbe(excludedOn(set, excludePackages)) })),
     );
     const ask = async ({ node, probe }: (typeof nodes)[number]): Promise<NodePackages> => {
       try {

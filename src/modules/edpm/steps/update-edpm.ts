@@ -13,7 +13,7 @@ import { HOUR_MS } from '../../../common/time/duration.ts';
 import { whyNotNow } from '../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { waitForWindow } from '../../../core/steps/maintenance-window.ts';
-import { isOver, selectJobs } from '../deployments.ts';
+import { hasDeploymentEnded, selectJobs } from '../deployments.ts';
 import { type EdpmState, edpmStateOf, KINDS, oc } from '../edpm.ts';
 import { isForbidden, type Kubernetes } from '../kubernetes.ts';
 import {
@@ -323,7 +323,7 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ende
 
 /** Warns that the wait may be unnecessary if a deployment has failed and its Jobs cannot be listed. */
 function permissionWarnings({ activeNodeSets, deployments }: EdpmState): readonly string[] {
-  const mayStillRun = deployments.some((one) => one.state === 'failed' && !isOver(one));
+  const mayStillRun = deployments.some((one) => one.state === 'failed' && !hasDeploymentEnded(one));
   return activeNodeSets === undefined && mayStillRun ? [MISSING_PERMISSION] : [];
 }
 

@@ -18,7 +18,7 @@ import {
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
-import { CLAIMS, type Claim, ClaimSchema, idleClaims, isOver } from '../tables/claims.ts';
+import { CLAIMS, type Claim, ClaimSchema, hasClaimEnded, idleClaims } from '../tables/claims.ts';
 import nameEndangeredDeadline from './endangered.ts';
 
 export interface ClaimRequest {
@@ -87,7 +87,7 @@ export const LIST_CLAIMS = defineAction({
 
 /** Claims that are valid at `now`, in natural order of hypervisors. */
 export async function listClaims(control: RunControl, now: EpochMs): Promise<readonly ShownClaim[]> {
-  const rows = [...(await control.rows(CLAIMS))].filter(([, claim]) => !isOver(claim, now));
+  const rows = [...(await control.rows(CLAIMS))].filter(([, claim]) => !hasClaimEnded(claim, now));
   return rows
     .map(([hypervisor, claim]) => ({ hypervisor, ...claim }))
     .toSorted((a, b) => a.hypervisor.localeCompare(b.hypervisor, 'en', { numeric: true }));
@@ -100,7 +100,7 @@ export async function claim(
   now: Date,
 ): Promise<ShownClaim> {
   for (const [key, old] of await control.rows(CLAIMS)) {
-    if (isOver(old, now.getTime()))
+    if (hasClaimEnded(old, now.getTime()))
       await control.setRow({ table: CLAIMS, key }, { by: 'nightshift', why: 'the claim expired' });
   }
   const value: Claim = { by, reason, since: now.toISOString(), until: until.toISOString() };

@@ -2,7 +2,7 @@
 import type { DescribeEndangered, OperatorStop } from '../../../core/actions/endangered.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
-import { describeEndangered, groupByHoldUp } from '../state/describe-hold-ups.ts';
+import { describeEndangeredMachines, groupByHoldUp } from '../state/describe-hold-ups.ts';
 import { engineSource } from '../state/engine-source.ts';
 import { readFleetView } from '../state/fleet-view.ts';
 import type { HoldUp } from '../state/hold-up.ts';
@@ -17,7 +17,7 @@ export default async function nameEndangeredDeadline(
   const view = await readFleetView(engineSource(engine, now), parseSite(config, zone), now.getTime());
   const heldUp = groupByHoldUp(view.due).find(({ holdUp }) => isCausedBy(holdUp, stop));
   if (heldUp !== undefined) {
-    const risk = formatText(describeEndangered(heldUp, view.now), zone);
+    const risk = formatText(describeEndangeredMachines(heldUp, view.now), zone);
     return stop.kind === 'freeze' ? `${risk} End the freeze early enough.` : risk;
   }
   const skipsCampaigns = stop.kind === 'pause' && stop.job === CAMPAIGN_JOB;

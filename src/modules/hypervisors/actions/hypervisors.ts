@@ -15,7 +15,7 @@ import {
   HypervisorStatusSchema,
 } from '../state/hypervisor-status.ts';
 import { mergeAlike } from '../state/obstructed.ts';
-import { parseSite, readSite, type SiteSource } from '../state/site.ts';
+import { parseSite, readConfiguredSite, type SiteSource } from '../state/site.ts';
 
 const MAX_NAMED = 8;
 
@@ -98,5 +98,6 @@ export async function listHypervisors(
   now: Date,
   source: SiteSource = {},
 ): Promise<readonly HypervisorStatus[]> {
-  return (await readFleetView(engineSource(engine, now), readSite(source), now.getTime())).hypervisors;
+  return (await readFleetView(engineSource(engine, now), readConfiguredSite(source), now.getTime()))
+    .hypervisors;
 }

@@ -26,9 +26,9 @@ export interface CampaignStop {
   /** Why the remaining hypervisors were not started. */
   readonly stopped?: string;
   /** The breaker that tonight's failures have opened, and how to reset it. */
-  readonly broken?: string;
+  readonly openBreaker?: string;
   /** A health check kept failing. */
-  readonly red?: true;
+  readonly isUnhealthy?: true;
   readonly cancelled?: true;
 }
 

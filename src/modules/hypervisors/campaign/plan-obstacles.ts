@@ -34,7 +34,7 @@ export function obstaclesIn(
 }
 
 /** Splits the hypervisors that the plan leaves out into those that need a reboot and those that could not be checked. */
-export function partsOf({ held }: Pick<RebootPlan, 'held'>): {
+export function splitHeldHypervisors({ held }: Pick<RebootPlan, 'held'>): {
   readonly held: readonly HeldHypervisor[];
   readonly unchecked: readonly Unchecked[];
 } {

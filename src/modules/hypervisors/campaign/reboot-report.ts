@@ -101,7 +101,7 @@ function shortReason(need: RebootNeed | undefined): string | undefined {
 
 /** The result of the night. Every hypervisor of the plan is counted once. */
 export function describeNight(night: CampaignResult): StructuredReport {
-  const { plan, limit, stopped, broken, unstartedWaits = [], at } = night;
+  const { plan, limit, stopped, openBreaker: broken, unstartedWaits = [], at } = night;
   const tally = tallyNight(night);
   const { unreached, byOthers } = tally;
   const isUnderWay = stopped === undefined && unreached.length > 0;
@@ -160,7 +160,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
  * is no change.
  */
 export function hasNews(night: CampaignResult): boolean {
-  const { outcomes, plan, red: isUnhealthy } = night;
+  const { outcomes, plan, isUnhealthy } = night;
   if (night.servers?.lost.length || night.servers?.crashes?.length || night.announcedServers?.length)
     return true;
   const isChanged = outcomes.some(
@@ -183,7 +183,7 @@ export function nightSubject(night: CampaignResult, date: string): string {
   const lost = night.servers?.lost.length ?? 0;
   const parts: string[] = [];
   if (night.cancelled) parts.push('Campaign cancelled');
-  if (night.red) parts.push('Campaign stopped by a health check');
+  if (night.isUnhealthy) parts.push('Campaign stopped by a health check');
   const crashed = new Set(night.servers?.crashes?.map(({ name }) => name));
   if (crashed.size > 0) parts.push(`${formatCount(crashed.size, 'machine')} crashed`);
   if (lost > 0) parts.push(`${formatCount(lost, 'server')} lost`);

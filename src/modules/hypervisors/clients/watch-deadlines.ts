@@ -8,7 +8,7 @@ import { isCheckDue } from '../history/check-is-due.ts';
 import { CAMPAIGN_JOB, WATCH_JOB } from '../names/jobs.ts';
 import { engineSource } from '../state/engine-source.ts';
 import { readFleetView } from '../state/fleet-view.ts';
-import { readSite } from '../state/site.ts';
+import { readConfiguredSite } from '../state/site.ts';
 import { DEADLINE_REPORTS } from '../tables/deadlines.ts';
 
 const EVERY_MS = 15 * MINUTE_MS;
@@ -27,7 +27,7 @@ export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext):
     const id = `${WATCH_JOB}~${localDay(now.getTime(), config.timezone).replaceAll('-', '')}`;
     if ((await engine().runs.state(id)) !== undefined) return;
 
-    const site = readSite(clientsOf(WATCH_JOB));
+    const site = readConfiguredSite(clientsOf(WATCH_JOB));
     const view = await readFleetView(engineSource(engine(), now), site, now.getTime());
     if (!isCheckDue(view, await engine().control.rows(DEADLINE_REPORTS))) return;
     await engine().create({ id, job: WATCH_JOB, options: {}, acting: true, trigger: { kind: 'cron' } });

@@ -4,7 +4,7 @@ import { findJob } from '../../../core/actions/find-job.ts';
 import { type RawOptions, valuesOf } from '../../../core/actions/job-options.ts';
 import { startRun } from '../../../core/actions/start-run.ts';
 import { type CommandContext, currentUser, withInstallation } from '../../../core/cli/command-context.ts';
-import { parseOptions } from '../../../core/cli/option-flag.ts';
+import { parseOptionFlag } from '../../../core/cli/option-flag.ts';
 import { runInForeground } from '../../../core/cli/run-in-foreground.ts';
 
 export function defineAudit(command: Command): void {
@@ -28,7 +28,7 @@ function defineReport(command: Command, job: string, description: string): Comma
     .description(
       `${description} Runs the read-only job ${job} and prints its report. To list the options of the job: nightshift jobs ${job}`,
     )
-    .option('-o, --option <name=value>', 'set an option of the job; can be repeated', parseOptions)
+    .option('-o, --option <name=value>', 'set an option of the job; can be repeated', parseOptionFlag)
     .action(withInstallation((context: CommandContext, flags: ReportFlags) => report(context, job, flags)));
 }
 

@@ -6,7 +6,7 @@ import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import type { ColdTargets } from '../../openstack/fleet/free-devices.ts';
 import { findGroupTies, type GroupTies } from '../../openstack/fleet/group-ties.ts';
 import type { MigrationRules } from '../../openstack/fleet/migration-compatibility.ts';
-import { listObstacles, VTPM } from '../../openstack/fleet/pinned.ts';
+import { listMigrationObstacles, VTPM } from '../../openstack/fleet/pinned.ts';
 import { type InProject, isInProject } from '../../openstack/fleet/projects.ts';
 import { type Blocking, KEEPS_FAILING, type ServerCause, VTPM_SECRET } from '../names/server-cause.ts';
 import type { ClusterRule, DrainPreference } from '../options/drain-options.ts';
@@ -133,7 +133,9 @@ export function whyMightStayOff(
 ): 'runs-nightshift' | 'needs-secret' | undefined {
   if (listOwnServers(policy).includes(server.id ?? '')) return 'runs-nightshift';
   const needsSecret =
-    listObstacles(server).includes(VTPM) && appliesAtSite(VTPM, policy) && appliesAtSite(VTPM_SECRET, policy);
+    listMigrationObstacles(server).includes(VTPM) &&
+    appliesAtSite(VTPM, policy) &&
+    appliesAtSite(VTPM_SECRET, policy);
   return needsSecret ? 'needs-secret' : undefined;
 }
 
@@ -255,7 +257,7 @@ function whyNotCold(
 export function findTie(server: Drained, policy: DrainPolicy): ServerCause | undefined {
   const { stubborn = [], tied = {} } = policy;
   const { id = '' } = server;
-  const devices = listObstacles(server).filter((obstacle) => appliesAtSite(obstacle, policy));
+  const devices = listMigrationObstacles(server).filter((obstacle) => appliesAtSite(obstacle, policy));
   if (devices.length > 0) return { code: 'device', devices };
   const tie = tied[id];
   if (tie !== undefined) return { code: 'group', ...tie };
@@ -281,7 +283,7 @@ export function needsDeviceElsewhere(server: Drained, policy: DrainPolicy): bool
 function hasAgreed(server: Drained, policy: DrainPolicy): boolean {
   const agreement = policy.agreed?.[server.id ?? ''];
   if (agreement === undefined) return false;
-  if (agreement.by === 'notice') return !isProtected(server, policy);
+  if (agreement.by === 'notice') return !isExemptFromLastResort(server, policy);
   if (!isCovered(server, agreement.askedIn)) return false;
   const own = ownPreferenceOf(server);
   const wasGivenByPreference = agreement.by === 'owner';
@@ -294,7 +296,7 @@ export function byNotice(servers: readonly Pick<Server, 'id'>[]): Agreements {
 }
 
 /** Whether a notice alone can never allow a restart of the server. */
-export function isProtected(server: Drained, policy: DrainPolicy): boolean {
+export function isExemptFromLastResort(server: Drained, policy: DrainPolicy): boolean {
   return server.status !== 'ACTIVE' || server.locked || hasVeto(preferenceOf(server, policy));
 }
 

@@ -46,7 +46,7 @@ const NEUTRON_DOWN =
 const NEUTRON_DOWN_IN_API = /<class '(keystoneauth1\.exceptions\.connection|neutronclient)\./;
 
 /** Finds the service that was down in Nova's message about a migration, which may be just the name of an exception. */
-export function findOutage(message = ''): FailedDeparture['outage'] {
+export function findServiceOutage(message = ''): FailedDeparture['outage'] {
   if (CINDER_DOWN.test(message)) return 'Cinder';
   return NEUTRON_DOWN.test(message) || NEUTRON_DOWN_IN_API.test(message) ? 'Neutron' : undefined;
 }

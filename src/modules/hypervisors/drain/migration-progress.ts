@@ -54,7 +54,7 @@ const RECENT_REPORTS = 6;
 export const NO_REPORTS: ProgressHistory = { rewrites: 0 };
 
 /** Adds a report. A total of zero means that the hypervisor has nothing to report yet. */
-export function withReport(
+export function withProgressReport(
   history: ProgressHistory,
   report: MigrationProgress | undefined,
   atMs: number,

@@ -64,7 +64,7 @@ export function describeLateMail(email: string, until: string): Omit<Note, 'subj
 export interface TooEarly {
   readonly reason: Extract<Reason, { code: 'notice-period' }>;
   /** Ids of the servers whose owners still have to be notified. */
-  readonly tell: readonly string[];
+  readonly unnotified: readonly string[];
 }
 
 /**
@@ -87,8 +87,8 @@ export function whyTooEarly(
     (names) => `it is too early to shut down or cold-migrate ${names}`,
     early.map(({ server, why }) => ({ name: server.name, why })),
   );
-  const tell = early.filter(({ from }) => !Number.isFinite(from)).map(({ server }) => server.id);
-  const until = tell.length === 0 ? toIso(Math.max(...early.map(({ from = 0 }) => from))) : undefined;
+  const unnotified = early.filter(({ from }) => !Number.isFinite(from)).map(({ server }) => server.id);
+  const until = unnotified.length === 0 ? toIso(Math.max(...early.map(({ from = 0 }) => from))) : undefined;
   const isUndelivered = early.some(({ from }) => from === Infinity) || undefined;
-  return { reason: { code: 'notice-period', facts: { finding, until, isUndelivered } }, tell };
+  return { reason: { code: 'notice-period', facts: { finding, until, isUndelivered } }, unnotified };
 }

@@ -7,7 +7,7 @@ import type { RestartBar } from '../names/restart-bar.ts';
 import { type DeliveryFacts, endOfNotice, judgeDelivery } from '../state/notice-delivery.ts';
 import type { MaintenanceNotice, OwnerRefusal } from '../tables/owner-notices.ts';
 import { clusterOf, membersToWaitFor } from './cluster-members.ts';
-import { type DrainPolicy, isProtected, whyMightStayOff } from './drain-policy.ts';
+import { type DrainPolicy, isExemptFromLastResort, whyMightStayOff } from './drain-policy.ts';
 import { askedAgainAt } from './owner-notices.ts';
 
 /** `from` includes the notice period and the owner's choice. */
@@ -98,7 +98,7 @@ export function whyUnsafeToRestart(
   stoppedTogether: readonly Server[],
   { fleet, policy }: Surroundings,
 ): RestartBar | undefined {
-  if (isProtected(server, policy))
+  if (isExemptFromLastResort(server, policy))
     return { code: 'protected', isLocked: server.locked, status: server.status };
   const mightStayOff = whyMightStayOff(server, policy);
   if (mightStayOff !== undefined) return { code: mightStayOff };

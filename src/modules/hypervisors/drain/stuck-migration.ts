@@ -49,7 +49,7 @@ function deservesMoreTime({ phase, progress, nowMs }: MigrationState, limits: St
  * Next action for a stuck migration. Another target is tried once, because the first may be at fault. Forcing pauses
  * the guest, so it comes last and only if the site allows it.
  */
-export function nextAction(situation: {
+export function nextActionForStuckMigration(situation: {
   readonly phase: MigrationState['phase'];
   /** Another target is available, and none has been tried before. */
   readonly elsewhere: boolean;

@@ -14,7 +14,7 @@ export interface TargetPreferences {
   /** Hypervisors that are still to be drained. Servers that are sent there move twice. */
   readonly pending: ReadonlySet<string>;
   /** Hypervisors that get servers only if no other has room. */
-  readonly lastResorts?: readonly string[] | undefined;
+  readonly lastChoices?: readonly string[] | undefined;
 }
 
 /** The drawbacks of a target, which add up to its rank. Each one outweighs all smaller ones together. */
@@ -22,7 +22,7 @@ const NEWER_CPU = 1;
 const PENDING = 2;
 const NEEDED_BY_NEWER = 4;
 const OTHER_ZONE = 8;
-const LAST_RESORT = 16;
+const LAST_CHOICE = 16;
 
 /**
  * Returns a function that ranks targets. The lower the rank, the better the target.
@@ -33,7 +33,7 @@ const LAST_RESORT = 16;
 export function rankTargets(
   { hypervisors }: Pick<Fleet, 'hypervisors'>,
   from: Hypervisor,
-  { pending, lastResorts = [], ...rules }: TargetPreferences & MigrationRules,
+  { pending, lastChoices = [], ...rules }: TargetPreferences & MigrationRules,
 ): (target: string) => number {
   const newer = hypervisors.filter((to) => hasNewerCpu(to, from, rules) && canMigrateTo(from, to, rules));
   const pendingNewer = newer.filter(({ name }) => pending.has(name));
@@ -51,7 +51,7 @@ export function rankTargets(
     (inOtherZone.has(name) ? OTHER_ZONE : 0) +
     (cpuDrawbacks.get(name) ?? 0) +
     (pending.has(name) ? PENDING : 0) +
-    (lastResorts.includes(name) ? LAST_RESORT : 0);
+    (lastChoices.includes(name) ? LAST_CHOICE : 0);
 }
 
 /** A target for each guest, by server id; undefined unless all of them fit. */

@@ -170,9 +170,10 @@ export function listRestarts(
   { fleet, policy }: RebootPlanInput,
   { queue }: Backlog,
 ): Record<string, string[]> {
-  const lastResorts = new Set(queue.flatMap(({ restarts = [] }) => restarts.map(({ id }) => id)));
+  const restartedByNotice = new Set(queue.flatMap(({ restarts = [] }) => restarts.map(({ id }) => id)));
   const interrupted = fleet.servers.filter(
-    (server) => lastResorts.has(server.id) || ['stop', 'cold'].includes(decideDrain(server, policy).does),
+    (server) =>
+      restartedByNotice.has(server.id) || ['stop', 'cold'].includes(decideDrain(server, policy).does),
   );
   const byHypervisor = Map.groupBy(interrupted, ({ hypervisor }) => hypervisor);
   return Object.fromEntries(

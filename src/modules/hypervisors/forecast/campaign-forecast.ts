@@ -2,7 +2,7 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
-import { kindOf } from '../campaign/parallel/parallel-assignment.ts';
+import { hypervisorKindOf } from '../campaign/parallel/parallel-assignment.ts';
 import { comingNights } from '../drain/restart-nights.ts';
 import { Verdict } from '../names/verdict.ts';
 import { type AveragePace, averagePace } from '../reboot/plan/prediction.ts';
@@ -121,7 +121,7 @@ function createProjector(input: ForecastInput): Projector {
   };
   const fast = { ...usual, drainFactor: usual.drainFactor / FAST_NETWORK_FACTOR };
   const paces = { usual, fast, slow, 'second-notice': slow };
-  const kinds = new Map(question.fleet.hypervisors.map((host) => [host.name, kindOf(host, rules)]));
+  const kinds = new Map(question.fleet.hypervisors.map((host) => [host.name, hypervisorKindOf(host, rules)]));
   const cachedBacklog = createCache<Backlog>();
   const cachedDrains = createCache<PossibleDrains>();
   const cachedProjection = createCache<Projection>();

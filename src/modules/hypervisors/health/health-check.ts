@@ -88,10 +88,10 @@ export function evaluateGate(
 
 /** All red signals with their explanations; undefined when all are green. */
 export function formatFailedSignal(signals: readonly Signal[]): string | undefined {
-  const red = signals
+  const failures = signals
     .filter(({ green }) => !green)
     .map(({ name, says }) => joinClauses(`the health check "${name}" failed`, says));
-  return red.length === 0 ? undefined : joinClauses(...red);
+  return failures.length === 0 ? undefined : joinClauses(...failures);
 }
 
 /** The faults that a wait has to watch. */
@@ -110,15 +110,15 @@ function evaluateCloud(
   if ('trouble' in cloud) return [{ name: 'OpenStack', green: false, says: cloud.trouble }];
   const { health, tookMs } = cloud;
   const known = new Set(baseline.errorServers);
-  const broken = health.errors.filter(({ id }) => !known.has(id));
+  const newErrors = health.errors.filter(({ id }) => !known.has(id));
   const { downServices, damage = [], excusedHosts = [] } = baseline;
   const isExcused = (service: string) =>
     excusedHosts.some((name) => mayBeSameHost(name, parseService(service).host));
   const down = health.down.filter((service) => !downServices.includes(service) && !isExcused(service));
   const signals: Signal[] = [];
   if (errorServers !== false) {
-    const signal = evaluateNewFaults('ERROR servers', broken.map(formatError), errorServers);
-    signals.push(withFaults(signal, { errors: broken.slice(0, errorServers + MAX_SHOWN) }));
+    const signal = evaluateNewFaults('ERROR servers', newErrors.map(formatError), errorServers);
+    signals.push(withFaults(signal, { errors: newErrors.slice(0, errorServers + MAX_SHOWN) }));
   }
   if (services !== false) {
     const signal = evaluateNewFaults('down services and agents', down, services);

@@ -2,7 +2,7 @@
 import { mayBeSameHost } from '../../../common/names.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { isProven, isWatched } from '../state/crashes.ts';
-import { type Claims, currentClaim, isOver } from '../tables/claims.ts';
+import { type Claims, currentClaim, hasClaimEnded } from '../tables/claims.ts';
 import type { WatchedMachines } from '../tables/watched-machines.ts';
 import { type Baseline, parseService } from './health-check.ts';
 
@@ -36,7 +36,7 @@ export function withoutDamage(baseline: Baseline, { machines, claims, now }: Mac
 
 /** The hosts whose failure stops nothing: those that are claimed, or are down after a crash that the kernel has survived. */
 export function listExcusedHosts({ machines, claims, now }: Machines): string[] {
-  const claimed = Object.entries(claims).filter(([, claim]) => !isOver(claim, now));
+  const claimed = Object.entries(claims).filter(([, claim]) => !hasClaimEnded(claim, now));
   const crashed = Object.entries(machines).filter(
     ([, { boot }]) => boot?.bootId === undefined && boot?.crashes.at(-1)?.isBlamed === false,
   );

@@ -7,7 +7,11 @@ export interface MaintenanceEvent {
 }
 
 /** The events of a maintenance whose end was set at `now`. The reminder of a short one comes half-way. */
-export function eventsOf(until: string | null, now: EpochMs, remindMinutes: number): MaintenanceEvent[] {
+export function listMaintenanceEvents(
+  until: string | null,
+  now: EpochMs,
+  remindMinutes: number,
+): MaintenanceEvent[] {
   if (until === null) return [];
   const endMs = Date.parse(until);
   const leadMs = Math.min(remindMinutes * 60_000, (endMs - now) / 2);

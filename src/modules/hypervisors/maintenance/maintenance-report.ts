@@ -48,7 +48,7 @@ export function describePreview(
   };
 }
 
-export function describeRefusal(
+export function describeRefusedDrain(
   name: string,
   why: string,
   effects: readonly DrainEffect[],

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { namesAddress, namesHypervisor } from '../names/placeholders.ts';
 import { SilenceMatchers, Template, uniqueNames } from './option-schemas.ts';
-import { commandLine } from './site-command.ts';
+import { siteCommandSchema } from './site-command.ts';
 
 const SilenceSchema = z.strictObject({
   matchers: SilenceMatchers.refine(
@@ -20,11 +20,13 @@ const SilenceSchema = z.strictObject({
 const HoldOffCommandSchema = z.strictObject({
   name: z.string().min(1).describe('A unique name for the command, shown in reports'),
   on: Template.describe('The host on which to run the commands that pause and resume the other system'),
-  before: commandLine().describe(
+  before: siteCommandSchema().describe(
     'Command to run before the reboot. It must be safe to run twice, and must change nothing if it fails',
   ),
-  after: commandLine().describe('Command that undoes the `before` command. It must be safe to run twice'),
-  unless: commandLine()
+  after: siteCommandSchema().describe(
+    'Command that undoes the `before` command. It must be safe to run twice',
+  ),
+  unless: siteCommandSchema()
     .optional()
     .describe(
       'Command that exits with 0 if somebody else has already paused the system. In that case, Nightshift runs neither the `before` command nor the `after` command',

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { fillPlaceholders } from '../../../common/text/placeholders.ts';
-import { commandLine } from './site-command.ts';
+import { siteCommandSchema } from './site-command.ts';
 
 const Word = z.string().refine((word) => !fillPlaceholders(word, { address: '', id: '' }).includes('{{'), {
   error: 'has an unknown placeholder; use {{ address }} or {{ id }}',
@@ -16,7 +16,7 @@ export const Monitor = z
       .describe(
         'The host from which Nightshift checks that servers respond during their migration. It must be able to reach the servers',
       ),
-    run: commandLine(Word)
+    run: siteCommandSchema(Word)
       .refine((words) => words.some((word) => word.includes('{{')), {
         error: 'must name the server with {{ address }} or {{ id }}',
       })

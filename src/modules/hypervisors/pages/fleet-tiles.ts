@@ -3,7 +3,7 @@ import { byName, shortName } from '../../../common/names.ts';
 import type { Overview } from '../../../core/console/overview.ts';
 import type { Badge } from '../../../core/console/parts/blocks.ts';
 import { type Html, html } from '../../../core/console/parts/html.ts';
-import { byUrgency, icon, type Tone } from '../../../core/console/parts/icons.ts';
+import { byTone, icon, type Tone } from '../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { runBadge, runLine } from '../../../core/console/parts/run-labels.ts';
 import { type HypervisorStatus, stateName } from '../state/hypervisor-status.ts';
@@ -37,7 +37,7 @@ export function fleetTiles({ hypervisors, open }: Overview): FleetTile[] {
     const { tone, word } = runBadge(run).tone === 'needs' ? runBadge(run) : tile;
     return { ...tile, tone, word, why: runLine(run) };
   });
-  return tiles.toSorted(byUrgency);
+  return tiles.toSorted(byTone);
 }
 
 export function tileGrid(tiles: readonly FleetTile[]): Html {

@@ -20,21 +20,21 @@ import { hypervisorPage } from './hypervisor.ts';
 import { hypervisorsPage } from './hypervisors.ts';
 import { nightLink } from './links.ts';
 import { MOVES_VIEW, movesCsv } from './moves-card.ts';
-import { readNeeds } from './needs.ts';
+import { readHypervisorNeeds } from './needs.ts';
 import { latestNightCard, nightPage, nightsPage } from './night.ts';
 import { rebootSections } from './reboot-run.ts';
 import { ruleDownload, rulePage, ruleSection } from './rule.ts';
 import { searchServers, serverPage } from './server.ts';
-import { statusSections } from './status.ts';
+import { fleetStatusSections } from './status.ts';
 import { tonightCard } from './tonight.ts';
-import { describeWork } from './work-in-progress.ts';
+import { describeWorkOnHypervisors } from './work-in-progress.ts';
 
 declare module '../../../core/console/overview.ts' {
   interface ModuleOverview extends FleetView {}
 }
 
 export default {
-  describeWork,
+  describeWork: describeWorkOnHypervisors,
   pages: {
     '/hypervisors': hypervisorsPage,
     '/hypervisors/:name': hypervisorPage,
@@ -58,8 +58,8 @@ export default {
   ],
   subtitle: (config) => mainCloud(config)?.cloud,
   overview: (engine, config) => readView(engine, { config, now: engine.clock.now() }),
-  needs: readNeeds,
-  status: statusSections,
+  needs: readHypervisorNeeds,
+  status: fleetStatusSections,
   mainJob: CAMPAIGN_JOB,
   startCard: async (visit) => [tonightCard(visit), await latestNightCard(visit)],
   startPage: (visit) => [

@@ -13,8 +13,13 @@ import { listClaims } from '../actions/claims.ts';
 import { listMaintenances } from '../actions/maintenance.ts';
 import { DRAIN_JOB, RETURN_JOB, ROLL_JOB } from '../names/jobs.ts';
 import { failedChecks } from '../reboot/reboot-story.ts';
-import { describeEndangered, describeHoldUp, groupByHoldUp, holdUpItem } from '../state/describe-hold-ups.ts';
-import { needsAttention } from '../state/fleet-outlook.ts';
+import {
+  describeEndangeredMachines,
+  describeHoldUp,
+  groupByHoldUp,
+  holdUpItem,
+} from '../state/describe-hold-ups.ts';
+import { mustOperatorsAct } from '../state/fleet-outlook.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import type { HoldUp } from '../state/hold-up.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
@@ -32,7 +37,7 @@ import { deadlineNeeds } from './deadline-needs.ts';
 import { fixNeeds } from './fix.ts';
 import { oldContentNeeds } from './rule.ts';
 
-export async function readNeeds(engine: Engine, view: FleetView): Promise<OperatorNeed[]> {
+export async function readHypervisorNeeds(engine: Engine, view: FleetView): Promise<OperatorNeed[]> {
   const { hypervisors, fixes } = view;
   const maintenances = await maintenanceNeeds(engine);
   const failed = hypervisors.filter(
@@ -66,7 +71,7 @@ function holdUpNeeds({ due, now }: FleetView): OperatorNeed[] {
       tone: 'needs',
       headline: group.due < now ? 'A deadline has passed' : 'A deadline is at risk',
       cause: JSON.stringify(holdUp),
-      lines: [describeHoldUp(holdUp), describeEndangered(group, now)],
+      lines: [describeHoldUp(holdUp), describeEndangeredMachines(group, now)],
       otherwise: `${formatList(group.names, 3)} will ${group.due < now ? 'stay unpatched' : 'not be patched in time'}.`,
       since: 'since' in holdUp ? holdUp.since : undefined,
       command: item.actions?.[0]?.command,
@@ -88,7 +93,7 @@ function listForms(holdUp: HoldUp): OperatorNeed['forms'] {
 }
 
 function unpatchedNeeds(hypervisors: readonly HypervisorStatus[], now: Date): OperatorNeed[] {
-  const urgent = groupObstructed(hypervisors).filter((group) => needsAttention(group, now.getTime()));
+  const urgent = groupObstructed(hypervisors).filter((group) => mustOperatorsAct(group, now.getTime()));
   return urgent.map((group) => {
     const { names, obstacles, unpatchedSince } = group;
     const [name = ''] = names;
@@ -109,7 +114,7 @@ function unpatchedNeeds(hypervisors: readonly HypervisorStatus[], now: Date): Op
 function controllerNeeds({ controllers, due, now }: FleetView): OperatorNeed[] {
   const hasDeadline = (name: string): boolean => due.some((machine) => machine.name === name);
   const urgent = groupObstructed(controllers).filter(
-    (group) => needsAttention(group, now) || group.names.some(hasDeadline),
+    (group) => mustOperatorsAct(group, now) || group.names.some(hasDeadline),
   );
   return urgent.map((group) => {
     const { names, label, obstacles } = group;

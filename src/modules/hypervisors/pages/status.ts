@@ -17,7 +17,7 @@ import { describeTonight } from '../state/tonight.ts';
 import { nightOf, nightTable } from '../tables/nights.ts';
 import { isDryRunSchedule } from './tonight.ts';
 
-export async function statusSections(context: ActionContext, view: FleetView): Promise<ReportSection[]> {
+export async function fleetStatusSections(context: ActionContext, view: FleetView): Promise<ReportSection[]> {
   const { hypervisors, fixes, rule, forecast, tonight, now } = view;
   const seenAt = hypervisors[0]?.seenAt;
   const lines: (readonly [subject: string, text: ReportText | undefined])[] = [

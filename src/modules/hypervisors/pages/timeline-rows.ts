@@ -3,7 +3,7 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Badge } from '../../../core/console/parts/blocks.ts';
-import { byUrgency } from '../../../core/console/parts/icons.ts';
+import { byTone } from '../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { hasMoved } from '../drain/story-moves.ts';
 import { Verdict } from '../names/verdict.ts';
@@ -110,7 +110,7 @@ export function foldRows(
       ],
     }),
   );
-  return [...others.toSorted(byUrgency), ...folded];
+  return [...others.toSorted(byTone), ...folded];
 }
 
 function mergeBars(moves: readonly Bar[]): Bar[] {

@@ -4,7 +4,7 @@ import { formatList } from '../../../common/format.ts';
 import { isInTree } from '../../../common/run-names.ts';
 import type { ModuleOverview } from '../../../core/console/overview.ts';
 
-export function describeWork({ hypervisors }: ModuleOverview, runId?: string): string[] {
+export function describeWorkOnHypervisors({ hypervisors }: ModuleOverview, runId?: string): string[] {
   const affected = hypervisors.filter(({ run, state }) =>
     runId === undefined ? state === 'in-progress' : state !== 'up-to-date' && isInTree(run, runId),
   );

@@ -51,7 +51,7 @@ function parseMenu(config: readonly string[]): { menu: Entry; selections: string
   const selections: string[] = [];
   const open = [menu];
   for (const line of config) {
-    const [command = '', first = '', ...rest] = splitWords(line);
+    const [command = '', first = '', ...rest] = splitGrubWords(line);
     const current = open.at(-1) ?? menu;
     if (command === 'menuentry' || command === 'submenu') {
       const entry = { names: [first, ...findIds(rest)], entries: [] };
@@ -74,7 +74,7 @@ function findIds(options: readonly string[]): string[] {
 }
 
 /** The words of a line in the syntax of GRUB or of a shell, without their quotes and without a comment. */
-export function splitWords(line: string): string[] {
+export function splitGrubWords(line: string): string[] {
   const words: readonly string[] = line.match(/(?:'[^']*'|"[^"]*"|\\.|[^\s'"\\])+/g) ?? [];
   const comment = words.findIndex((word) => word.startsWith('#'));
   return (comment === -1 ? words : words.slice(0, comment)).map((word) =>

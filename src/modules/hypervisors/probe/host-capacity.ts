@@ -68,32 +68,39 @@ export function compareCapacity(before: HostCapacity, after: HostCapacity): Comp
   return [...compareCpus(before, after), ...compareMemory(before, after), ...compareHugePages(before, after)];
 }
 
-function compareCpus({ cpus: had }: HostCapacity, { cpus: has }: HostCapacity): Comparison[] {
-  if (had === 0) return [];
-  const text = `the host has ${formatCount(has, 'CPU')} online instead of ${had}`;
-  return [{ name: 'CPUs', unchanged: `${has} online`, differences: has < had ? [{ id: 'cpus', text }] : [] }];
+function compareCpus({ cpus: before }: HostCapacity, { cpus: after }: HostCapacity): Comparison[] {
+  if (before === 0) return [];
+  const text = `the host has ${formatCount(after, 'CPU')} online instead of ${before}`;
+  return [
+    { name: 'CPUs', unchanged: `${after} online`, differences: after < before ? [{ id: 'cpus', text }] : [] },
+  ];
 }
 
-function compareMemory({ memoryKib: had }: HostCapacity, { memoryKib: has }: HostCapacity): Comparison[] {
-  if (had === 0) return [];
-  const isLost = had - has > Math.max(had * TOLERATED_LOSS.share, TOLERATED_LOSS.atLeastKib);
-  const text = `the host has ${formatGib(has)} of memory instead of ${formatGib(had)}`;
-  return [{ name: 'memory', unchanged: formatGib(has), differences: isLost ? [{ id: 'memory', text }] : [] }];
+function compareMemory(
+  { memoryKib: before }: HostCapacity,
+  { memoryKib: after }: HostCapacity,
+): Comparison[] {
+  if (before === 0) return [];
+  const isLost = before - after > Math.max(before * TOLERATED_LOSS.share, TOLERATED_LOSS.atLeastKib);
+  const text = `the host has ${formatGib(after)} of memory instead of ${formatGib(before)}`;
+  return [
+    { name: 'memory', unchanged: formatGib(after), differences: isLost ? [{ id: 'memory', text }] : [] },
+  ];
 }
 
 function compareHugePages(before: HostCapacity, after: HostCapacity): Comparison[] {
-  const pools = Object.entries(before.hugePages).map(([size, had]) => ({
+  const pools = Object.entries(before.hugePages).map(([size, pagesBefore]) => ({
     size,
-    had,
-    has: after.hugePages[size] ?? 0,
+    pagesBefore,
+    pagesAfter: after.hugePages[size] ?? 0,
   }));
   if (pools.length === 0) return [];
-  const unchanged = pools.map(({ size, has }) => `${has} of ${size}`).join(', ');
+  const unchanged = pools.map(({ size, pagesAfter }) => `${pagesAfter} of ${size}`).join(', ');
   const differences = pools
-    .filter(({ had, has }) => has < had)
-    .map(({ size, had, has }) => ({
+    .filter(({ pagesBefore, pagesAfter }) => pagesAfter < pagesBefore)
+    .map(({ size, pagesBefore, pagesAfter }) => ({
       id: `hugepages:${size}`,
-      text: `the host has ${formatCount(has, 'huge page')} of ${size} instead of ${had}`,
+      text: `the host has ${formatCount(pagesAfter, 'huge page')} of ${size} instead of ${pagesBefore}`,
     }));
   return [{ name: 'huge pages', unchanged, differences }];
 }

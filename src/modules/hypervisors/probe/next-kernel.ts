@@ -2,7 +2,13 @@
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
 import { ASK_BOOT_LOADER } from '../options/need-options.ts';
-import { defaultImage, type GrubEnvironment, MENU_LINES, splitSelection, splitWords } from './grub-menu.ts';
+import {
+  defaultImage,
+  type GrubEnvironment,
+  MENU_LINES,
+  splitGrubWords,
+  splitSelection,
+} from './grub-menu.ts';
 import { linesAfter, parseLines } from './host-boot.ts';
 import type { SudoCommand } from './sudo-rules.ts';
 
@@ -101,7 +107,7 @@ function fromGrub(stdout: string): NextKernel | undefined {
   const menu = linesAfter('grub_menu:', stdout);
   const environment = parseLines(linesAfter('grub_env:', stdout).join('\n'));
   // With blscfg, the entries are in files of their own, which only grubby reads for us.
-  if (menu.length === 0 || menu.some((line) => splitWords(line)[0] === 'blscfg'))
+  if (menu.length === 0 || menu.some((line) => splitGrubWords(line)[0] === 'blscfg'))
     return fromGrubSettings(stdout, environment);
   const image = defaultImage(menu, environment);
   if (image !== undefined && /\/vmlinu[xz]-./.test(image)) return { kernel: parseRelease(image) };
@@ -116,7 +122,7 @@ function fromGrub(stdout: string): NextKernel | undefined {
  */
 function fromGrubSettings(stdout: string, environment: GrubEnvironment): NextKernel | undefined {
   const installed = linesAfter('installed:', stdout).map(parseRelease);
-  const words = linesAfter('grub_setting:', stdout).flatMap(splitWords);
+  const words = linesAfter('grub_setting:', stdout).flatMap(splitGrubWords);
   const setting = (name: string) =>
     words.findLast((word) => word.startsWith(`${name}=`))?.slice(name.length + 1);
   const configured = setting('GRUB_DEFAULT');

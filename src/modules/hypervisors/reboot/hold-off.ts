@@ -35,13 +35,17 @@ export function silenceLines(hypervisor: string, until: Date, commands: readonly
 }
 
 /** The command that failed with the last line of its output; undefined when it succeeded. */
-export function whyFailed(on: string, argv: readonly string[], result: CommandResult): string | undefined {
+export function whySiteCommandFailed(
+  on: string,
+  argv: readonly string[],
+  result: CommandResult,
+): string | undefined {
   if (result.exit === 0) return undefined;
-  return `${formatCommand(on, argv)} failed with exit code ${result.exit}: ${lastWords(result) ?? 'no output'}`;
+  return `${formatSiteCommand(on, argv)} failed with exit code ${result.exit}: ${lastWords(result) ?? 'no output'}`;
 }
 
 /** `ceph osd set noout` on ceph1. */
-export function formatCommand(on: string, argv: readonly string[]): string {
+export function formatSiteCommand(on: string, argv: readonly string[]): string {
   return `\`${asTyped(argv)}\` on ${on}`;
 }
 

@@ -122,7 +122,7 @@ function countMonitors({ nodes }: CephLayout, { monmap }: z.output<typeof CephSt
 }
 
 /** Why the daemons that ran before are not all back; undefined if they are. */
-export function whyNotBack(
+export function whyDaemonsAreNotBack(
   { tree }: CephLayout,
   { quorum_names: quorum }: z.output<typeof CephStatus>,
   { osds, monitors }: Pick<CephDaemons, 'osds' | 'monitors'>,

@@ -14,7 +14,7 @@ import { generateKeyPair } from '../../../core/hosts/ssh/ssh-keygen.ts';
 import { SettingFaults } from '../../openstack/api/faults.ts';
 import { cloudChoiceOf } from '../../openstack/api/settings/cloud-choice.ts';
 import { readClouds } from '../../openstack/api/settings/clouds-yaml.ts';
-import { formatStarter, type Starter } from './starter.ts';
+import { formatStarterConfig, type Starter } from './starter.ts';
 
 export interface InitOptions {
   /** Default: /etc/nightshift for root, ~/.config/nightshift for others. */
@@ -59,7 +59,7 @@ export function initialize(options: InitOptions, tokenHash: string): Initialized
   const knownHosts = needsOwnKnownHosts ? join(dirname(file), 'known_hosts') : undefined;
   const user = options.sshUser || (serviceAccount ? 'nightshift' : userInfo().username);
   const ssh = { user, ...(login ?? { key: `file:${newKey}` }), knownHosts };
-  const text = formatStarter({
+  const text = formatStarterConfig({
     reference: REFERENCE,
     timezone: localZone(),
     stateDir,

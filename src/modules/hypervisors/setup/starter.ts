@@ -15,7 +15,14 @@ export interface Starter {
   readonly tokenHash: string;
 }
 
-export function formatStarter({ reference, timezone, stateDir, cloud, ssh, tokenHash }: Starter): string {
+export function formatStarterConfig({
+  reference,
+  timezone,
+  stateDir,
+  cloud,
+  ssh,
+  tokenHash,
+}: Starter): string {
   const clouds =
     cloud === undefined
       ? '#clouds: { main: { cloud: prod } }   # an entry of clouds.yaml; default: the OS_* variables'

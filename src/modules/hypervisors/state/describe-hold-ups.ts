@@ -37,12 +37,12 @@ export function holdUpItem(group: HeldUpMachines, now: EpochMs): ReportItem {
   return {
     code: holdUp.kind,
     facts: { machines: names },
-    text: joinSentences([describeHoldUp(holdUp), describeEndangered(group, now)]),
+    text: joinSentences([describeHoldUp(holdUp), describeEndangeredMachines(group, now)]),
     actions: listCures(holdUp),
   };
 }
 
-export function describeEndangered({ names, due }: HeldUpMachines, now: EpochMs): ReportText {
+export function describeEndangeredMachines({ names, due }: HeldUpMachines, now: EpochMs): ReportText {
   const [list, day] = [formatList(names, 3), { day: toIso(due) }];
   if (due < now) return reportText`This keeps ${list} unpatched, and the deadline of ${day} has passed.`;
   return reportText`This keeps ${list} from being patched in time. The first deadline is ${day}.`;

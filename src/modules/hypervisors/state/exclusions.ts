@@ -1,7 +1,7 @@
 /** Exclusions from rebooting: claims by people, open breakers and reboots known to be futile. */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { type Breakers, whyBroken } from '../../../core/breakers/breakers.ts';
+import { type Breakers, whyOpen } from '../../../core/breakers/breakers.ts';
 import type { Reason } from '../names/reason.ts';
 import { type Claims, currentClaim } from '../tables/claims.ts';
 import type { FutileReboot } from '../tables/futile-reboots.ts';
@@ -30,10 +30,13 @@ export function whyExcluded(
   const claim = currentClaim(exclusions.claims, name, exclusions.now);
   if (claim !== undefined)
     return { code: 'claimed', facts: { by: claim.by, until: claim.until, reason: claim.reason } };
-  return kernel === undefined ? undefined : openBreaker(exclusions, kernelBreaker(kernel));
+  return kernel === undefined ? undefined : whyBreakerIsOpen(exclusions, kernelBreaker(kernel));
 }
 
-export function openBreaker({ breakers }: Pick<Exclusions, 'breakers'>, name: string): Reason | undefined {
+export function whyBreakerIsOpen(
+  { breakers }: Pick<Exclusions, 'breakers'>,
+  name: string,
+): Reason | undefined {
   const breaker = breakers[name];
   if (breaker?.state !== 'open') return undefined;
   return { code: 'breaker-open', facts: { name, since: breaker.since, why: breaker.why } };
@@ -41,5 +44,5 @@ export function openBreaker({ breakers }: Pick<Exclusions, 'breakers'>, name: st
 
 /** Why no hypervisor may be rebooted at all; undefined when reboots are allowed. */
 export function whyAllStopped({ breakers, zone }: Exclusions): string | undefined {
-  return whyBroken(breakers, ALL_REBOOTS, zone);
+  return whyOpen(breakers, ALL_REBOOTS, zone);
 }

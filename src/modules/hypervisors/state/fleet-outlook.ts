@@ -33,7 +33,7 @@ const PREDICATES: Partial<Record<HypervisorStatus['label'], readonly [one: strin
 type FinishDate = Pick<ForecastRecord, 'finishAt' | 'undated'>;
 
 /** Whether operators should act now. Otherwise the hypervisors are waiting for others, or for a later night. */
-export function needsAttention(group: Obstructed, now: EpochMs): boolean {
+export function mustOperatorsAct(group: Obstructed, now: EpochMs): boolean {
   const isUpToOperators = ({ who, code }: HypervisorObstacle) =>
     who === 'operator' && !KNOWN_TO_OPERATORS.has(code);
   return (
@@ -47,7 +47,7 @@ export function isWaitingForOthers(group: Obstructed, now: EpochMs): boolean {
   const obstacles = group.obstacles.filter(({ code }) => code !== 'breaker-open');
   const isWaiting =
     group.label === 'blocked' || group.label === 'in-maintenance' || needsSomebody({ obstacles });
-  return isWaiting && !needsAttention(group, now);
+  return isWaiting && !mustOperatorsAct(group, now);
 }
 
 /** The day by which the campaign should have rebooted the hypervisor, or undefined if it has no date. */

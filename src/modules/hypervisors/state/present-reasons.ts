@@ -9,7 +9,7 @@ import { Verdict } from '../names/verdict.ts';
 import { kernelToBoot } from '../tables/reboot-need.ts';
 import { findAbandonedReboot, hasFailedOnSeveralNights } from '../tables/reboots.ts';
 import type { PlannedRestarts } from './describe-restarts.ts';
-import { openBreaker } from './exclusions.ts';
+import { whyBreakerIsOpen } from './exclusions.ts';
 import { whenNotified } from './notice-records.ts';
 import { findHostReasons } from './obstacle-kinds/host-obstacles.ts';
 import { ALL_REBOOTS, kernelBreaker } from './reboot-breakers.ts';
@@ -147,7 +147,8 @@ function applyNewReplies(reason: Reason, { plan, repliedAt }: StoredFacts): Reas
 function findOpenBreaker({ seen: { answer }, breakers = {} }: StoredFacts): Reason | undefined {
   if (answer?.need !== 'yes') return undefined;
   return (
-    openBreaker({ breakers }, kernelBreaker(kernelToBoot(answer))) ?? openBreaker({ breakers }, ALL_REBOOTS)
+    whyBreakerIsOpen({ breakers }, kernelBreaker(kernelToBoot(answer))) ??
+    whyBreakerIsOpen({ breakers }, ALL_REBOOTS)
   );
 }
 

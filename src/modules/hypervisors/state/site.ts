@@ -64,7 +64,7 @@ const RELEVANT_OPTIONS: Readonly<Record<Judgement, readonly string[]>> = {
 };
 
 /** `source` is usually the `ctx` of a run. */
-export function readSite(source: SiteSource): Site {
+export function readConfiguredSite(source: SiteSource): Site {
   const { zone = 'UTC', fixes = {}, patchWithin, optionsOf, scheduleOf } = source;
   return {
     zone,
@@ -158,10 +158,10 @@ const OptionsSchema = z.object(campaignSettings);
 export function parseSite(config: unknown, zone: string): Site {
   const { data } = ConfigSchema.safeParse(config);
   if (data === undefined || !OptionsSchema.safeParse(data.jobs[CAMPAIGN_JOB].options).success)
-    return readSite({ zone });
+    return readConfiguredSite({ zone });
   const { jobs, windows, ...requirements } = data;
   const settings: Parameters<typeof jobSchedule>[0] = { jobs, windows, timezone: zone };
-  return readSite({
+  return readConfiguredSite({
     ...requirements,
     zone,
     optionsOf: (job) => settings.jobs[job]?.options ?? {},

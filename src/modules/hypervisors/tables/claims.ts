@@ -21,7 +21,7 @@ export type Claim = RecordOf<typeof ClaimSchema>;
 
 export type Claims = Readonly<Record<string, Claim>>;
 
-export function isOver({ until }: Claim, now: EpochMs): boolean {
+export function hasClaimEnded({ until }: Claim, now: EpochMs): boolean {
   return Date.parse(until) <= now;
 }
 
@@ -33,7 +33,7 @@ export function claimOn(claims: Claims, hypervisor: string): Claim | undefined {
 /** Returns the claim on a hypervisor, unless it has ended. */
 export function currentClaim(claims: Claims, hypervisor: string, now: EpochMs): Claim | undefined {
   const claim = claimOn(claims, hypervisor);
-  return claim === undefined || isOver(claim, now) ? undefined : claim;
+  return claim === undefined || hasClaimEnded(claim, now) ? undefined : claim;
 }
 
 export function describeClaim({ by, until, reason }: Pick<Claim, 'by' | 'until' | 'reason'>): ReportText {
@@ -56,6 +56,6 @@ export interface When {
 export function idleClaims(claims: Claims, hypervisors: readonly string[], now: EpochMs): string[] {
   const known = new Set([...hypervisors, ...hypervisors.map(shortName)]);
   return Object.entries(claims).flatMap(([name, claim]) =>
-    known.has(name) || isOver(claim, now) ? [] : [name],
+    known.has(name) || hasClaimEnded(claim, now) ? [] : [name],
   );
 }

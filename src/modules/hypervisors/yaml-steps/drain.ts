@@ -42,7 +42,7 @@ const Step = z.strictObject({
   ...FallibleStepKeys,
 });
 
-export const drain = stepType({
+export const drainStep = stepType({
   schema: Step,
   whyNotInCleanup: 'draining a hypervisor is disruptive',
   read: ({ drain: { whileEmpty, ...options } }) => ({

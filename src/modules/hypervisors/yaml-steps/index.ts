@@ -1,5 +1,5 @@
 /** The step types of YAML jobs that act on a hypervisor. */
-import { drain } from './drain.ts';
-import { reboot } from './reboot.ts';
+import { drainStep } from './drain.ts';
+import { rebootStep } from './reboot.ts';
 
-export default { reboot, drain };
+export default { reboot: rebootStep, drain: drainStep };

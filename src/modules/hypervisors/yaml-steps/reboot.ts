@@ -22,7 +22,7 @@ const Step = z.strictObject({
   ...FallibleStepKeys,
 });
 
-export const reboot = stepType({
+export const rebootStep = stepType({
   schema: Step,
   whyNotInCleanup: 'rebooting a hypervisor is disruptive',
   alone: true,

@@ -12,7 +12,7 @@ import { mayHaveEncryptedVolume } from './encrypted-volumes.ts';
 import { OpenStackError } from './error.ts';
 import { openFleetReader } from './fleet.ts';
 import { listServerGroups } from './groups.ts';
-import { readHealth, readRemainingFaults } from './health.ts';
+import { readCloudHealth, readRemainingFaults } from './health.ts';
 import {
   listAllNodes,
   needNode,
@@ -45,9 +45,9 @@ import {
 import {
   confirmResize,
   requestColdMigration,
-  startServer,
-  stopServer,
-  unpauseServer,
+  requestServerStart,
+  requestServerStop,
+  requestServerUnpause,
   unrescueServer,
 } from './server-actions.ts';
 import {
@@ -143,9 +143,9 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
 
     confirmResize: (serverId) => confirmResize(session, serverId),
     unrescue: (serverId) => unrescueServer(session, serverId),
-    unpause: (serverId) => unpauseServer(session, serverId),
-    stop: (serverId) => stopServer(session, serverId),
-    start: (serverId) => startServer(session, serverId),
+    unpause: (serverId) => requestServerUnpause(session, serverId),
+    stop: (serverId) => requestServerStop(session, serverId),
+    start: (serverId) => requestServerStart(session, serverId),
     actions: (serverId) => listActions(session, serverId),
     forceComplete: (serverId, migrationId) => forceComplete(session, serverId, migrationId),
 
@@ -165,7 +165,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     devices: () => listDevices(session),
     disableReasons: () => readDisableReasons(session),
     occupancy: (hypervisor) => readOccupancy(session, hypervisor),
-    health: () => readHealth(session),
+    health: () => readCloudHealth(session),
     remainingFaults: (faults) => readRemainingFaults(session, faults),
 
     routingAgents: (host) =>

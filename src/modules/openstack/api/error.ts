@@ -40,7 +40,7 @@ export class OpenStackError extends Error {
 }
 
 /** Error for a response with an error status. `call` names the request: `GET /servers to Nova`. */
-export function statusError(call: string, answer: HttpResponse): OpenStackError {
+export function openStackStatusError(call: string, answer: HttpResponse): OpenStackError {
   const { status } = answer;
   const requestId = header(answer, 'x-openstack-request-id') ?? header(answer, 'x-compute-request-id');
   const said = ownMessage(answer.text);

@@ -28,7 +28,11 @@ export const ImageProperties = z.object({
 export type ImageProperties = z.infer<typeof ImageProperties>;
 
 /** Resources that Placement allocates. A server that boots from a volume has no root disk on its hypervisor. */
-export function sizeOf(flavor: Flavor, bootsFromVolume: boolean, image: ImageProperties = {}): Resources {
+export function sizeOfFlavor(
+  flavor: Flavor,
+  bootsFromVolume: boolean,
+  image: ImageProperties = {},
+): Resources {
   const rootGb = bootsFromVolume ? 0 : flavor.disk;
   const requested = requestedBy(flavor);
   const pcpus = requested.get(PCPU);

@@ -20,7 +20,7 @@ const Service = z.discriminatedUnion('status', [
 const ServiceList = z.object({ services: z.array(Service) });
 
 /** Throws a retryable OpenStackError while a cell is silent. */
-export async function readHealth(session: Session): Promise<CloudHealth> {
+export async function readCloudHealth(session: Session): Promise<CloudHealth> {
   // Before the list of servers, which hangs in 2026.1 while a cell is silent.
   const services = await readServices(session);
   const [errors, agents] = await Promise.all([listErrorServers(session), listAgents(session)]);

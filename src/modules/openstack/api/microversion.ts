@@ -53,7 +53,7 @@ export function offerOf(document: z.infer<typeof VersionDocument>): OfferedVersi
     min: min_version,
     max: max_version ?? version ?? '',
   }));
-  return offers.reduce((newest, offer) => (compareVersions(offer.max, newest.max) > 0 ? offer : newest));
+  return offers.reduce((newest, offer) => (compareMicroversions(offer.max, newest.max) > 0 ? offer : newest));
 }
 
 /** The highest microversion that both sides support. Throws an OpenStackError if there is none. */
@@ -62,21 +62,21 @@ export function chooseMicroversion(
   wanted: SupportedVersions,
   offer: OfferedVersion,
 ): string {
-  if (compareVersions(offer.max, wanted.atLeast) < 0)
+  if (compareMicroversions(offer.max, wanted.atLeast) < 0)
     throw new OpenStackError(
       `${service} supports microversions up to ${offer.max || 'none'}, but Nightshift needs ${wanted.atLeast} or newer`,
       { retryable: false },
     );
-  if (compareVersions(offer.min, wanted.atMost) > 0)
+  if (compareMicroversions(offer.min, wanted.atMost) > 0)
     throw new OpenStackError(
       `${service} requires microversion ${offer.min} or newer, but Nightshift supports microversions only up to ${wanted.atMost}`,
       { retryable: false },
     );
-  return compareVersions(offer.max, wanted.atMost) < 0 ? offer.max : wanted.atMost;
+  return compareMicroversions(offer.max, wanted.atMost) < 0 ? offer.max : wanted.atMost;
 }
 
 /** Negative if `a` is older than `b`. 2.9 is older than 2.10, and an empty version is the oldest. */
-export function compareVersions(a: string, b: string): number {
+export function compareMicroversions(a: string, b: string): number {
   const [majorA = 0, minorA = 0] = a.split('.').map(Number);
   const [majorB = 0, minorB = 0] = b.split('.').map(Number);
   return majorA - majorB || minorA - minorB;

@@ -1,7 +1,7 @@
 /** Reads all pages of a list from Nova or Neutron. */
 import { z } from 'zod';
 import { OpenStackError } from './error.ts';
-import { nameOf, type ServiceCall, type Session } from './session.ts';
+import { formatCall, type ServiceCall, type Session } from './session.ts';
 
 export interface List<T> {
   /** Key of the list in the response. The link to the next page is under this key plus `_links`. */
@@ -48,7 +48,7 @@ export async function* eachPage<T>(
     // Use only the marker: the link's host may not be reachable from here.
     const marker = URL.parse(next.href, 'http://service')?.searchParams.get('marker');
     if (!marker || seen.has(marker))
-      throw new OpenStackError(`${nameOf(call)} returned an invalid link to the next page`, {
+      throw new OpenStackError(`${formatCall(call)} returned an invalid link to the next page`, {
         retryable: false,
       });
     seen.add(marker);

@@ -44,7 +44,7 @@ export async function readResources(session: Session, provider: string): Promise
     get('traits', Traits),
   ]);
   return {
-    capacity: capacityOf(stock?.inventories ?? {}),
+    capacity: capacityOfInventories(stock?.inventories ?? {}),
     used: toResources((name) => used?.usages[name]),
     traits: known?.traits ?? [],
   };
@@ -80,7 +80,7 @@ export async function listAllocatedCpus(session: Session, provider: string): Pro
 type Stocks = z.infer<typeof Inventories>['inventories'];
 
 /** Allocatable capacity: (total - reserved) × allocation ratio, rounded down. */
-export function capacityOf(inventories: Stocks): Resources {
+export function capacityOfInventories(inventories: Stocks): Resources {
   return toResources((name) => capacityOfClass(inventories, name));
 }
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { z } from 'zod';
 import type { HttpRequest, HttpResponse, SendHttpRequest } from '../../../core/http-client/client.ts';
-import { connectionError, OpenStackError, statusError } from './error.ts';
+import { connectionError, OpenStackError, openStackStatusError } from './error.ts';
 import { pauseBeforeRetry, type Timing } from './retry.ts';
 
 interface RetriedRequest {
@@ -70,7 +70,7 @@ export function openRequester(timing: Timing, exchange: SendHttpRequest): Send {
     } catch (error) {
       throw connectionError(`${name} at ${target.host}`, error);
     }
-    if (answer.status < 200 || answer.status > 299) throw statusError(name, answer);
+    if (answer.status < 200 || answer.status > 299) throw openStackStatusError(name, answer);
     return answer;
   }
 }

@@ -29,17 +29,17 @@ export async function unrescueServer(session: Session, id: string): Promise<void
 }
 
 /** Does nothing if the server is not paused. */
-export async function unpauseServer(session: Session, id: string): Promise<void> {
+export async function requestServerUnpause(session: Session, id: string): Promise<void> {
   await actUnless(session, { id, body: { unpause: null } }, (status) => status !== 'PAUSED');
 }
 
 /** Does nothing if the server is stopped or no longer exists. */
-export async function stopServer(session: Session, id: string): Promise<void> {
+export async function requestServerStop(session: Session, id: string): Promise<void> {
   await actUnless(session, { id, body: { 'os-stop': null } }, (status) => status === 'SHUTOFF');
 }
 
 /** Does nothing if the server is running or no longer exists. */
-export async function startServer(session: Session, id: string): Promise<void> {
+export async function requestServerStart(session: Session, id: string): Promise<void> {
   await actUnless(session, { id, body: { 'os-start': null } }, (status) => status === 'ACTIVE');
 }
 

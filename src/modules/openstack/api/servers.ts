@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { NewServer, Server } from '../fleet/cloud.ts';
 import { unlessGone } from './error.ts';
-import { extraRequestOf, Flavor, ImageProperties, sizeOf, traitsRequiredBy } from './flavor.ts';
+import { extraRequestOf, Flavor, ImageProperties, sizeOfFlavor, traitsRequiredBy } from './flavor.ts';
 import { type Attachments, obstaclesOf } from './migration-obstacles.ts';
 import { eachPage } from './pages.ts';
 import type { ServiceCall, Session } from './session.ts';
@@ -67,7 +67,7 @@ export function toServer(row: ServerRow, attachments?: Attachments): Server {
     ...(task && { task }),
     ...(row.status === 'ERROR' && POWERED_OFF.has(row['OS-EXT-STS:power_state']) && { poweredOff: true }),
     ...(row.status === 'ACTIVE' && row['OS-EXT-STS:power_state'] === PAUSED && { isGuestPaused: true }),
-    size: row.flavor ? sizeOf(row.flavor, row.image === '', image) : { vcpus: 0, ramMb: 0, diskGb: 0 },
+    size: row.flavor ? sizeOfFlavor(row.flavor, row.image === '', image) : { vcpus: 0, ramMb: 0, diskGb: 0 },
     ...(row.flavor && obstaclesOf(row.flavor, image, attachments)),
     ...(requiredTraits.length > 0 && { requiredTraits }),
     ...(extraRequest && { extraRequest }),

@@ -13,7 +13,7 @@ import {
 import { OpenStackError } from './error.ts';
 import {
   chooseMicroversion,
-  compareVersions,
+  compareMicroversions,
   offerOf,
   type SupportedVersions,
   VersionDocument,
@@ -116,7 +116,7 @@ export function openSession(
   });
 
   async function session<T>(call: ServiceCall, schema: z.ZodType<T>): Promise<T> {
-    const name = nameOf(call);
+    const name = formatCall(call);
     const held = await currentLogin();
     const login =
       call.startsMigration && Date.now() >= held.renewForMigrationsAt ? await currentLogin(held) : held;
@@ -130,12 +130,12 @@ export function openSession(
 
   async function speaks(service: ServiceType, wanted: string): Promise<boolean> {
     const { microversion = '' } = await endpointOf(await currentLogin(), service);
-    return compareVersions(microversion, wanted) >= 0;
+    return compareMicroversions(microversion, wanted) >= 0;
   }
 
   async function novaOffers(wanted: string): Promise<boolean> {
     const { newestOffered = '' } = await endpointOf(await currentLogin(), 'compute');
-    return compareVersions(newestOffered, wanted) >= 0;
+    return compareMicroversions(newestOffered, wanted) >= 0;
   }
 
   async function hasNetwork(): Promise<boolean> {
@@ -235,7 +235,7 @@ export function openSession(
 }
 
 /** Name for errors: `Nova: GET /servers/detail`. */
-export function nameOf({ service, method, path }: ServiceCall): string {
+export function formatCall({ service, method, path }: ServiceCall): string {
   return `${method} ${path} to ${NAMES[service]}`;
 }
 

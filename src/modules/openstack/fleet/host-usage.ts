@@ -27,7 +27,7 @@ export function usageByHost(fleet: FleetFile): Map<string, HostUsage> {
       hypervisor.name,
       {
         hypervisor,
-        capacity: capacityOf(hypervisor),
+        capacity: allocatableCapacity(hypervisor),
         taken: [0, 0, 0, ...fleet.extraResources.map(() => 0)],
         cells: (hypervisor.numa ?? []).map(({ vcpus, ramMb }) => ({ vcpus, ramMb })),
         servers: new Map(),
@@ -39,7 +39,7 @@ export function usageByHost(fleet: FleetFile): Map<string, HostUsage> {
 }
 
 /** Placement's formula. Extra resources have no ratio. */
-export function capacityOf(one: FleetHypervisor): number[] {
+export function allocatableCapacity(one: FleetHypervisor): number[] {
   return [
     Math.floor((one.vcpus - one.reservedVcpus) * one.cpuRatio),
     Math.floor((one.ramMb - one.reservedRamMb) * one.ramRatio),

@@ -4,7 +4,10 @@ import type { Server } from './cloud.ts';
 /** A vTPM whose secret belongs to the server's owner. */
 export const VTPM = 'vTPM';
 
-export function listObstacles({ pinned, pinnedBy }: Pick<Server, 'pinned' | 'pinnedBy'>): readonly string[] {
+export function listMigrationObstacles({
+  pinned,
+  pinnedBy,
+}: Pick<Server, 'pinned' | 'pinnedBy'>): readonly string[] {
   return pinnedBy ?? (pinned === undefined ? [] : [pinned]);
 }
 

@@ -38,7 +38,7 @@ export interface ExpectedEnd {
 /** Minimum number of ended servers for an estimate. */
 const FEWEST_ENDINGS = 5;
 
-export function kindOf({ projectId, pinned = '' }: Server): string {
+export function serverKindOf({ projectId, pinned = '' }: Server): string {
   return `${projectId} ${pinned}`;
 }
 
@@ -48,7 +48,7 @@ export function noteLives(before: Lives, pinned: readonly Server[], now: Date): 
   const seen = Object.fromEntries(
     pinned.map((server): [string, Life] => [
       server.id,
-      { kind: kindOf(server), createdAt: server.createdAt, seenAt, ended: false },
+      { kind: serverKindOf(server), createdAt: server.createdAt, seenAt, ended: false },
     ]),
   );
   const gone = Object.entries(before).flatMap(([id, life]) =>
@@ -59,12 +59,12 @@ export function noteLives(before: Lives, pinned: readonly Server[], now: Date): 
 
 /** Expected remaining time of a server. */
 export function expectedEndOf(lives: Lives, server: Server, now: EpochMs): ExpectedEnd {
-  return estimate(lives, kindOf(server), daysBetween(server.createdAt, toIso(now)));
+  return estimate(lives, serverKindOf(server), daysBetween(server.createdAt, toIso(now)));
 }
 
 /** Expected total lifetime of servers of its kind. */
-export function lifetimesOf(lives: Lives, server: Server): ExpectedEnd {
-  return estimate(lives, kindOf(server), 0);
+export function expectedLifetimeOf(lives: Lives, server: Server): ExpectedEnd {
+  return estimate(lives, serverKindOf(server), 0);
 }
 
 /**
@@ -75,7 +75,7 @@ export function daysUntilAllEnd(lives: Lives, servers: readonly Server[], now: E
   const all = Object.values(lives);
   const days = servers.map((server) => {
     const age = daysBetween(server.createdAt, toIso(now));
-    const ofProject = all.filter(({ kind }) => kind === kindOf(server));
+    const ofProject = all.filter(({ kind }) => kind === serverKindOf(server));
     const ofCloud = all.filter(({ kind }) => kind.slice(kind.indexOf(' ') + 1) === server.pinned);
     const alike = [ofProject, ofCloud]
       .map((some) => olderThan(some, age))

@@ -59,14 +59,14 @@ export function groupReplies<Reply extends OwnerReply>(replies: Iterable<Reply>)
     JSON.stringify([from, askedAt, at, answer, time, comment, decision, isDispute]),
   );
   return [...groups.values()].map((group) => {
-    const sorted = group.toSorted((a, b) => byName(a.server, b.server));
+    const sorted = group.toSorted((a, b) => byServerName(a.server, b.server));
     const first = sorted[0]!;
     return { id: sorted.length === 1 ? first.id : `${first.id}-all`, first, replies: sorted };
   });
 }
 
 /** `web-2` comes before `web-10`. */
-export function byName(a: AskedServer, b: AskedServer): number {
+export function byServerName(a: AskedServer, b: AskedServer): number {
   return a.name.localeCompare(b.name, 'en', { numeric: true }) || compareText(a.id, b.id);
 }
 

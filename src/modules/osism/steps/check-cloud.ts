@@ -43,13 +43,13 @@ export async function withHealthCheck<T>(ctx: Context<unknown>, update: () => Pr
 async function assertHealthy(ctx: Context<GateSettings>, baseline: Baseline): Promise<void> {
   const first = await whyUnhealthy(ctx, 'the cloud', baseline, 'health after the update');
   // `red` is the reason why the health check failed, or null if it passed.
-  if (first.red === null) return;
+  if (first.why === null) return;
   await ctx.step('verdict on the health after the update', { effect: 'read' }, async ({ resumed }) => {
     if (!resumed)
-      throw new PermanentError(joinClauses(UNHEALTHY, first.red!, 'Repair it, and then resume the run'));
+      throw new PermanentError(joinClauses(UNHEALTHY, first.why!, 'Repair it, and then resume the run'));
   });
 
   const second = await whyUnhealthy(ctx, 'the cloud', baseline, 'health after the repair');
-  if (second.red !== null)
-    throw new PermanentError(joinClauses(UNHEALTHY, second.red, 'Repair it, and then tell your customers'));
+  if (second.why !== null)
+    throw new PermanentError(joinClauses(UNHEALTHY, second.why, 'Repair it, and then tell your customers'));
 }

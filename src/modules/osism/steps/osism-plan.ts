@@ -8,7 +8,7 @@ import { formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { withFailureHeadline } from '../../../core/steps/failure-headline.ts';
-import { type Comparison, compare, prepare } from '../checks.ts';
+import { type Comparison, compareWithSurvey, prepare } from '../checks.ts';
 import type { OsismCommand, OsismPlan } from '../osism.ts';
 import type { Survey } from '../survey.ts';
 import { awaitTurn, type OsismSettings, runOsismCommand } from './run-osism-command.ts';
@@ -17,8 +17,12 @@ import { ManagerQuery } from './survey-osism.ts';
 const WARNING = 'Warning: the run will stop unless one of its earlier commands fixes the following problem';
 
 /** Throws a permanent error if a command cannot work. `notes` are added to what the comparison has found. */
-export function checkPlan({ manager, commands, notes }: OsismPlan, survey: Survey): OsismPlan {
-  const { warnings, unchecked, skipped: skipReasons } = assertNoProblems(manager, compare(commands, survey));
+export function checkOsismPlan({ manager, commands, notes }: OsismPlan, survey: Survey): OsismPlan {
+  const {
+    warnings,
+    unchecked,
+    skipped: skipReasons,
+  } = assertNoProblems(manager, compareWithSurvey(commands, survey));
   const commandsBySkipReason = Map.groupBy(commands, (_, index) => skipReasons[index]);
   const skipNotes = [...commandsBySkipReason].flatMap(([why, group]) => {
     const names = formatList(group.map(({ name }) => name));
@@ -66,7 +70,7 @@ export async function runPlan(
       const options = { effect: 'read', label: 'Check the remaining commands against the manager' } as const;
       const reasons = await ctx.step(`survey before ${key}`, options, async ({ signal }) => {
         const survey = await new ManagerQuery(ctx, manager, signal).survey(remainingCommands);
-        return assertNoProblems(manager, compare(remainingCommands, survey)).skipped;
+        return assertNoProblems(manager, compareWithSurvey(remainingCommands, survey)).skipped;
       });
       skipReasonByCommand = new Map(
         remainingCommands.map((remaining, position) => [remaining, reasons[position]]),

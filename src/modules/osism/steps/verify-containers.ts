@@ -9,7 +9,7 @@ import { tryStep } from '../../../core/steps/try-step.ts';
 import { findEffect, type ServiceEffect, whyNotInstalled } from '../images.ts';
 import { IMAGE_PROBE, type NodeAnswers } from '../node-probes.ts';
 import type { OsismCommand, OsismPlan } from '../osism.ts';
-import { findRelease } from '../survey.ts';
+import { findOpenStackRelease } from '../survey.ts';
 import { ManagerQuery } from './survey-osism.ts';
 
 type Ctx = Context<{ readonly limit?: string; readonly from?: string }>;
@@ -60,7 +60,11 @@ export async function verifyContainers(
   const { limit, from } = ctx.options;
   async function compareImages({ signal }: StepScope): Promise<readonly ServiceEffect[]> {
     const after = await readImages(new ManagerQuery(ctx, manager, signal), limit);
-    const comparison = { before: before?.answers ?? {}, after: after.answers, release: findRelease(after) };
+    const comparison = {
+      before: before?.answers ?? {},
+      after: after.answers,
+      release: findOpenStackRelease(after),
+    };
     const services = done.flatMap(({ role, replacesContainers }) => (replacesContainers && role ? role : []));
     const effects = [...new Set(services)].map((service) => findEffect(service, comparison));
     // Unchanged images are no failure if the earlier ones are unknown, if the run began in the middle of the
@@ -96,7 +100,7 @@ export function assertNoHostIsLeft(
     const { answers } = running;
     const outdated = effects
       .map(({ service }) =>
-        findEffect(service, { before: answers, after: answers, release: findRelease(running) }),
+        findEffect(service, { before: answers, after: answers, release: findOpenStackRelease(running) }),
       )
       .flatMap(({ kind, hosts }) => (kind === 'outdated' ? hosts : []));
     const hostsBehind = Object.keys(answers).filter(

@@ -1,6 +1,6 @@
 /** Reads the stored data about owners and their findings, for `why` and for mail previews. */
 
-import { BREAKERS, whyBroken } from '../../../core/breakers/breakers.ts';
+import { BREAKERS, whyOpen } from '../../../core/breakers/breakers.ts';
 import type { JobConfig } from '../../../core/config/schemas/jobs.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
@@ -62,7 +62,7 @@ export async function readOwnerRecords(
     notices: notices.get(mailKey(email)),
     mark: marks.get(addressKey(email)),
   });
-  const broken = whyBroken(Object.fromEntries(breakers), PATCH_NOTICES_BREAKER, about.zone);
+  const broken = whyOpen(Object.fromEntries(breakers), PATCH_NOTICES_BREAKER, about.zone);
   const nextTo: OwnerRecords['nextTo'] = (standing) => {
     const { notices: sent, mark } = findMailRecords(standing);
     const owner = {

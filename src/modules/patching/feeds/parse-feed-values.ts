@@ -33,7 +33,7 @@ export function unescapeHtml(text: string): string {
 }
 
 /** Comparator for tags by this order. Tags that are not in it come last, by name. */
-export function worstFirst(order: readonly string[]): (a: string, b: string) => number {
+export function worstTagFirst(order: readonly string[]): (a: string, b: string) => number {
   const ranks = new Map(order.map((tag, rank) => [tag, rank]));
   const rankOf = (tag: string) => ranks.get(tag) ?? order.length;
   return (a, b) => rankOf(a) - rankOf(b) || compareText(a, b);

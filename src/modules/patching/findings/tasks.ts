@@ -87,14 +87,14 @@ function describeVulnerabilities({ findings, details }: Task): string {
       : `${named} covers ${all}.`;
   }
   if (details.package === undefined) return `Installed software has ${all}.`;
-  const name = [nameOrQuote(details.package), versionOf(installed)].join(' ').trim();
-  const version = noFix ? '' : versionOf(fixed);
+  const name = [nameOrQuote(details.package), displayVersion(installed)].join(' ').trim();
+  const version = noFix ? '' : displayVersion(fixed);
   const fix = version && ` Version ${version} fixes ${findings.length === 1 ? 'it' : 'them'}.`;
   return `${name} has ${all}.${fix}`;
 }
 
 /** Empty if it is no version. Without the epoch 0, which package managers do not show either. */
-export function versionOf(version = ''): string {
+export function displayVersion(version = ''): string {
   return VERSION.test(version) ? version.replace(/^0:/, '') : '';
 }
 

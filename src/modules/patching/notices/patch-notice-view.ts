@@ -14,12 +14,12 @@ import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import { remediesFor } from '../findings/remedy.ts';
 import {
   describeTask,
+  displayVersion,
   groupIntoTasks,
   nameOrQuote,
   quote,
   type Task,
   taskName,
-  versionOf,
 } from '../findings/tasks.ts';
 import { formatExposure } from '../policy/exposure.ts';
 import type { EscalationStep, FindingKind } from '../policy/policy.ts';
@@ -283,8 +283,8 @@ function findingFacts(listed: NoticeFinding): ServerFacts['findings'][number] {
     kind,
     package: nameOrQuote(shown?.package ?? ''),
     title: plainName(shown?.title ?? '').replaceAll('"', "'"),
-    installed: versionOf(shown?.installed),
-    fixed: shown?.noFix ? '' : versionOf(shown?.fixed),
+    installed: displayVersion(shown?.installed),
+    fixed: shown?.noFix ? '' : displayVersion(shown?.fixed),
     severity: severityIn(finding),
     url: safeLinkOrEmpty(shown?.url),
     since,

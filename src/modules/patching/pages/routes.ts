@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { App, ServerContext } from '../../../core/http/context.ts';
-import { PAGE_RESPONSES, rendered, sendPage } from '../../../core/http/preview-route.ts';
-import { pageOf, renderPreview } from '../../../core/mail/mail-preview.ts';
+import { PAGE_RESPONSES, rendered, sendPreview } from '../../../core/http/preview-route.ts';
+import { previewPageOf, renderPreview } from '../../../core/mail/mail-preview.ts';
 import { previewNotice } from '../actions/preview-notice.ts';
 import { addPatchReportCsvRoute } from './patch-report-csv.ts';
 
@@ -23,9 +23,9 @@ function addNextNoticeRoute(app: App, { config, engine, ask }: ServerContext): v
     },
     handler: async ({ params: { address } }, reply) => {
       const next = await ask(() => previewNotice(engine, address, { config, now: new Date() }));
-      return sendPage(
+      return sendPreview(
         reply,
-        pageOf(await rendered(renderPreview('patch-notice', next.facts, config)), next.about),
+        previewPageOf(await rendered(renderPreview('patch-notice', next.facts, config)), next.about),
       );
     },
   });

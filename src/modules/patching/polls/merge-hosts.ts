@@ -8,7 +8,7 @@ import type { Finding, ReportedHost } from './patch-feed.ts';
 const RANKS: readonly Severity[] = ['critical', 'high', 'unknown', 'medium', 'low'];
 
 /** Where no value is worse than another, the first counts. `bySeverity` sorts tags. */
-export function mergeHosts(
+export function mergeFeedHosts(
   hosts: readonly ReportedHost[],
   bySeverity: (a: string, b: string) => number = () => 0,
 ): ReportedHost {

@@ -4,7 +4,7 @@ import type { ServerHistory } from '../findings/finding-history.ts';
 import { NOT_REPORTING, PENDING_UPDATES, REBOOT_REQUIRED } from '../policy/policy.ts';
 import type { RuleSubject } from '../policy/policy-rules.ts';
 import { isEarlierReport, latestTime } from '../reports/report-times.ts';
-import { mergeHosts } from './merge-hosts.ts';
+import { mergeFeedHosts } from './merge-hosts.ts';
 import type { Finding, Poll, ReportedHost } from './patch-feed.ts';
 
 /** What the feed reports in general, which decides what a missing value means. */
@@ -147,7 +147,7 @@ function kindOf({ id, needsReboot }: Finding): Exclude<RuleSubject['kind'], 'sil
 function newestOf(hosts: readonly ReportedHost[], { allCurrent }: Poll): ReportedHost | undefined {
   if (hosts.length < 2) return hosts[0];
   const newest = latestTime(hosts.map(({ lastReport }) => lastReport));
-  return mergeHosts(hosts.filter(({ lastReport }) => allCurrent || !isEarlierReport(lastReport, newest)));
+  return mergeFeedHosts(hosts.filter(({ lastReport }) => allCurrent || !isEarlierReport(lastReport, newest)));
 }
 
 /** The entry has nothing but a name. */

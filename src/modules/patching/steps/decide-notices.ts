@@ -1,6 +1,6 @@
 /** Decides which notices are sent, from the evaluation and the log of notices. Decides once per process. */
 
-import { BREAKERS, whyBroken } from '../../../core/breakers/breakers.ts';
+import { BREAKERS, whyOpen } from '../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { REFUSALS } from '../../../core/mail/refusals.ts';
 import { ADDRESSES } from '../../openstack/owners/delivery-problems.ts';
@@ -113,7 +113,7 @@ export async function whyNoMails(ctx: Ctx, { table, now }: StepScope): Promise<s
   );
   if (open === undefined) return undefined;
   if (open !== known) table(BREAKERS).set(PATCH_NOTICES_BREAKER, open);
-  return whyBroken({ [PATCH_NOTICES_BREAKER]: open }, PATCH_NOTICES_BREAKER, ctx.zone ?? 'UTC');
+  return whyOpen({ [PATCH_NOTICES_BREAKER]: open }, PATCH_NOTICES_BREAKER, ctx.zone ?? 'UTC');
 }
 
 async function readUnreachable({ table }: StepScope): Promise<ReadonlyMap<string, string>> {

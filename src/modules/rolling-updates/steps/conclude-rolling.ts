@@ -11,7 +11,7 @@ import { whyMailIsDue } from '../../hypervisors/history/reminders.ts';
 import { selectedSnapshot, whyNotOn } from '../../hypervisors/probe/package-snapshot.ts';
 import { nightOf } from '../../hypervisors/tables/nights.ts';
 import type { RollSettings } from '../roll-options.ts';
-import { listMachines } from '../rolling.ts';
+import { listClusterMembers } from '../rolling.ts';
 import type { HeldMachine } from '../rolling-order.ts';
 import { describeRolled } from '../rolling-report.ts';
 import { inspectSnapshots } from './inspect-packages.ts';
@@ -49,7 +49,7 @@ async function remindOperators(
   if (ctx.operators.length === 0) return;
   await ctx.step('check for a reminder', { effect: 'read' }, async (scope) => {
     const whyClaimed = await readClaims(ctx, scope);
-    const machines = listMachines(ctx.options.clusters);
+    const machines = listClusterMembers(ctx.options.clusters);
     const stuck = machines.filter(
       (name) => skipped.some((machine) => machine.name === name) && !whyClaimed(name),
     );

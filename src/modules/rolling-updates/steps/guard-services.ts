@@ -12,7 +12,7 @@ import { whyOf } from '../../hypervisors/probe/steps/ask-host.ts';
 import { LATE_MACHINES } from '../offers.ts';
 import { END_GUARD_COMMAND, endGuardRequest, guardRequest } from '../restart-guard.ts';
 import type { RollSettings } from '../roll-options.ts';
-import { listMachines } from '../rolling.ts';
+import { listClusterMembers } from '../rolling.ts';
 import type { HeldMachine } from '../rolling-order.ts';
 
 type Ctx = Context<RollSettings>;
@@ -33,7 +33,7 @@ export function knowsWhenInstalled({ update, updateProbe }: RollSettings): boole
  * not be run.
  */
 export async function guardAllMachines(ctx: Ctx, scope: StepScope): Promise<string | undefined> {
-  const machines = listMachines(ctx.options.clusters);
+  const machines = listClusterMembers(ctx.options.clusters);
   const until = new Date(scope.now().getTime() + guardMinutes(ctx.options) * 60_000);
   await ctx.handback.write(SUBJECT, [
     `# Until ${formatInstant(until, ctx.zone ?? 'UTC')}, clustered services cannot be stopped or restarted, because all machines are getting`,
@@ -93,7 +93,7 @@ export async function allowRestarts(ctx: Ctx): Promise<void> {
  */
 export async function endGuards(ctx: Ctx, scope: StepScope): Promise<string> {
   const late = await scope.table(LATE_MACHINES).all();
-  const machines = listMachines(ctx.options.clusters).filter((name) => !late.has(name));
+  const machines = listClusterMembers(ctx.options.clusters).filter((name) => !late.has(name));
   const stillGuarded = await collectFailures(machines, (name) => endGuard(ctx, name, scope));
   if (stillGuarded.length === 0) await ctx.handback.clear(SUBJECT, { writtenBy: 'any run' });
   else
@@ -142,7 +142,7 @@ function guard(ctx: Ctx, name: string, scope: StepScope, isLate = false): Promis
 function guardMinutes({ before, clusters, updateProbe, updateWithinMinutes }: RollSettings): number {
   const commandsForAll = before.filter((offer) => !isForOneMachine(offer));
   // With a probe, the run waits for each machine in turn, and removes the guards itself as soon as all are done.
-  const waitCount = updateProbe === undefined ? 1 : listMachines(clusters).length;
+  const waitCount = updateProbe === undefined ? 1 : listClusterMembers(clusters).length;
   return commandsForAll.reduce(
     (sum, { withinMinutes }) => sum + withinMinutes,
     waitCount * updateWithinMinutes,

@@ -6,7 +6,7 @@ import { askBoot } from '../../hypervisors/probe/steps/ask-host.ts';
 import { unknownMember } from '../../hypervisors/roles/clusters/cluster-member-probe.ts';
 import { askMember } from '../../hypervisors/roles/clusters/steps/ask-member.ts';
 import type { RollSettings } from '../roll-options.ts';
-import { type ClusterState, listMachines, type MachineNeed } from '../rolling.ts';
+import { type ClusterState, listClusterMembers, type MachineNeed } from '../rolling.ts';
 
 type Ctx = Context<RollSettings>;
 
@@ -21,7 +21,7 @@ export async function inspectClusters(
   { signal }: Pick<StepScope, 'signal'>,
 ): Promise<ClusterState> {
   const { clusters } = ctx.options;
-  const needs = await mapByName(listMachines(clusters), (name) => askMachine(ctx, name, signal));
+  const needs = await mapByName(listClusterMembers(clusters), (name) => askMachine(ctx, name, signal));
   const members = await mapByName(Object.keys(clusters), (cluster) => {
     const service = clusters[cluster]!;
     return mapByName(service.members, async (name) => {

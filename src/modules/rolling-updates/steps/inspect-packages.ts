@@ -5,10 +5,10 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { type LockedSnapshot, parseSnapshot, whyNotOn } from '../../hypervisors/probe/package-snapshot.ts';
 import { whyOf } from '../../hypervisors/probe/steps/ask-host.ts';
-import { lockProbe } from '../package-lock.ts';
+import { packageLockCommand } from '../package-lock.ts';
 import type { LockedSnapshots } from '../package-snapshots.ts';
 import type { RollSettings } from '../roll-options.ts';
-import { listMachines } from '../rolling.ts';
+import { listClusterMembers } from '../rolling.ts';
 import { isUpdated, mapByName } from './inspect-clusters.ts';
 
 type Ctx = Context<RollSettings>;
@@ -18,7 +18,7 @@ const PROBE_MS = 60_000;
 /** Empty without `snapshotProbe`. */
 export function inspectSnapshots(ctx: Ctx, scope: StepScope): Promise<LockedSnapshots> {
   const { clusters, snapshotProbe } = ctx.options;
-  return mapByName(snapshotProbe === undefined ? [] : listMachines(clusters), (name) =>
+  return mapByName(snapshotProbe === undefined ? [] : listClusterMembers(clusters), (name) =>
     askSnapshot(ctx, name, scope),
   );
 }
@@ -50,7 +50,7 @@ export async function whyNoPackages(
 }
 
 export async function isInstalling(ctx: Ctx, name: string, { signal }: StepScope): Promise<boolean> {
-  const { stdout } = await ctx.host(name).run(lockProbe(), { timeoutMs: PROBE_MS, signal });
+  const { stdout } = await ctx.host(name).run(packageLockCommand(), { timeoutMs: PROBE_MS, signal });
   return stdout !== '';
 }
 

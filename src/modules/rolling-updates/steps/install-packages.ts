@@ -9,7 +9,7 @@ import { refreshFailed } from '../../hypervisors/state/fixes/missing-fix.ts';
 import { questionAbout, selectUpdates } from '../../hypervisors/state/fixes/plan-updates.ts';
 import { describeShortfall, findShortfall } from '../../hypervisors/state/next-boot.ts';
 import { type Installation, installCommand } from '../../hypervisors/update/steps/install-updates.ts';
-import { type ClusteredServices, listMachines } from '../rolling.ts';
+import { type ClusteredServices, listClusterMembers } from '../rolling.ts';
 
 type Ctx = Context<NeedSettings & { readonly clusters: ClusteredServices }>;
 
@@ -43,7 +43,7 @@ export async function refreshPackageLists(ctx: Ctx): Promise<void> {
     { effect: 'idempotent', timeoutMs: 2 * PACKAGE_PROBE_MS },
     async ({ signal }) => {
       await Promise.all(
-        listMachines(ctx.options.clusters).map(async (name) =>
+        listClusterMembers(ctx.options.clusters).map(async (name) =>
           requireKnown(name, await askUpdates(ctx, name, signal, true)),
         ),
       );

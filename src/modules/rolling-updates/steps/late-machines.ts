@@ -11,7 +11,7 @@ import type { Context, StepScope } from '../../../core/context.ts';
 import { LATE_MACHINES, type LateMachine } from '../offers.ts';
 import { END_GUARD_COMMAND } from '../restart-guard.ts';
 import type { RollSettings } from '../roll-options.ts';
-import { listMachines } from '../rolling.ts';
+import { listClusterMembers } from '../rolling.ts';
 import { endGuard, guardLateMachine, LATE_GUARD_DAYS, lateHandback } from './guard-services.ts';
 import { whyNoPackages } from './inspect-packages.ts';
 import { waitForPackages } from './offer-packages.ts';
@@ -28,7 +28,7 @@ export async function inspectLateMachines(ctx: Ctx, scope: StepScope): Promise<L
   const rows = await scope.table(LATE_MACHINES).all();
   const late: LateMachine[] = [];
   const caughtUp: string[] = [];
-  for (const name of listMachines(ctx.options.clusters)) {
+  for (const name of listClusterMembers(ctx.options.clusters)) {
     const row = rows.get(name);
     if (row === undefined) continue;
     const why = await whyNoPackages(ctx, { name, snapshot: row.snapshot }, scope);

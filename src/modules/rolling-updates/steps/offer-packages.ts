@@ -15,7 +15,7 @@ import { isForOneMachine } from '../../hypervisors/options/snapshot-options.ts';
 import { offersFor, selectedSnapshot } from '../../hypervisors/probe/package-snapshot.ts';
 import { LATE_MACHINES, type UnitInvocations } from '../offers.ts';
 import type { RollSettings } from '../roll-options.ts';
-import { describeUnhealthy, findUnhealthy, listMachines, whyNotNow } from '../rolling.ts';
+import { describeUnhealthy, findUnhealthy, listClusterMembers, whyMustStayUp } from '../rolling.ts';
 import { awaitHealthyClusters, whyUnexpectedRestarts } from './await-clusters.ts';
 import {
   allowRestarts,
@@ -58,7 +58,7 @@ export async function offerTo(
   const { clusters, pollSeconds } = ctx.options;
   // After the first command, the machine may already be restarting its services.
   const whyNotContinue = async (scope: StepScope) =>
-    whyNotNow(clusters, await inspectClusters(ctx, scope), { name, begun: true });
+    whyMustStayUp(clusters, await inspectClusters(ctx, scope), { name, begun: true });
   for (const [n, { on, run, withinMinutes }] of offersFor(ctx.options, name).entries()) {
     const command = { host: on, argv: run, withinMinutes, pollMs: pollSeconds * 1000 };
     const first = n === 0;
@@ -148,7 +148,7 @@ export async function offerToAll(ctx: Ctx): Promise<UnitInvocations | undefined>
   const offeredAt = ctx.now();
   const installsByItself = update === undefined;
   if (installsByItself && updateProbe !== undefined)
-    for (const name of listMachines(clusters))
+    for (const name of listClusterMembers(clusters))
       await awaitPackages(ctx, `packages of ${name}`, { name, offeredAt, starts });
   if (knowsWhenInstalled(ctx.options)) await allowRestarts(ctx);
   return awaitHealthyClusters(ctx, 'clusters with their packages', starts);
@@ -168,7 +168,7 @@ async function finishUnguardedOffer(ctx: Ctx): Promise<undefined> {
     });
   if (update !== undefined || updateProbe === undefined) return;
   const offeredAt = ctx.now();
-  for (const name of listMachines(clusters))
+  for (const name of listClusterMembers(clusters))
     await awaitPackages(ctx, `packages of ${name}`, { name, offeredAt });
 }
 

@@ -11,7 +11,7 @@ import type { RollSettings } from '../roll-options.ts';
 import {
   type ClusterState,
   hasFingerprint,
-  listMachines,
+  listClusterMembers,
   type MachineAction,
   planRolling,
   type RollingPlan,
@@ -38,7 +38,7 @@ export async function planServices(
   const { clusters, snapshot } = ctx.options;
   // Inspect late machines before the clusters, so that the plan includes any restarts that their new packages require.
   const { late, caughtUp } = await inspectLateMachines(ctx, scope);
-  const machines = listMachines(clusters);
+  const machines = listClusterMembers(clusters);
   const notOffered = machines.filter((name) => !offered.includes(name));
   const toOffer = await lackingSnapshot(ctx, scope, notOffered);
   const [health, locked] = await Promise.all([inspectClusters(ctx, scope), inspectSnapshots(ctx, scope)]);

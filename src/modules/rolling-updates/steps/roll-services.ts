@@ -20,9 +20,9 @@ import {
   type MachineAction,
   planNextAction,
   planRestart,
-  whyNotBack,
+  whyMemberIsNotBack,
+  whyMustStayUp,
   whyNotDone,
-  whyNotNow,
 } from '../rolling.ts';
 import { awaitHealthyClusters, pollClusters, whyUnexpectedRestarts } from './await-clusters.ts';
 import { guardAgain, knowsWhenInstalled } from './guard-services.ts';
@@ -206,7 +206,7 @@ async function whyNoLongerAllowed(
   const begun = scope.attempt > 1 && !scope.resumed;
   const whyLate = scope.resumed ? undefined : whyTooLate(ctx, scope.now(), estimateTurnMs(ctx, action));
   const whyClaimed = await readClaims(ctx, scope);
-  return whyLate ?? whyClaimed(name) ?? whyNotNow(ctx.options.clusters, observed, { name, begun });
+  return whyLate ?? whyClaimed(name) ?? whyMustStayUp(ctx.options.clusters, observed, { name, begun });
 }
 
 /** Returns an error if the action had no effect. */
@@ -218,7 +218,7 @@ async function awaitBack(ctx: Ctx, action: MachineAction, turnNumber: number): P
   };
   const hadNoEffect = await pollClusters(ctx, wait, async (scope) => {
     const observed = await inspectClusters(ctx, scope);
-    const fault = whyNotBack(ctx.options.clusters, observed, action);
+    const fault = whyMemberIsNotBack(ctx.options.clusters, observed, action);
     if (fault !== undefined)
       return {
         fault: joinClauses(`${name} has not recovered from its ${actionName(act)}`, fault),

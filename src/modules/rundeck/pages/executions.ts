@@ -31,7 +31,7 @@ export function runIdOf(job: string, execution: number): string {
 }
 
 /** A run that was held back has not done what its caller waits for. */
-export function statusOf({
+export function rundeckStatusOf({
   state,
   outcome,
   waiting,
@@ -51,7 +51,7 @@ export function executionOf(
     id,
     href: `${publicUrl}/api/${API_VERSION}/execution/${id}`,
     permalink: `${publicUrl}/runs/${encodeURIComponent(run.id)}`,
-    status: statusOf(run),
+    status: rundeckStatusOf(run),
     project,
     executionType: 'user',
     user: run.trigger.by,
@@ -65,7 +65,7 @@ export function executionOf(
 }
 
 /** The output of commands, and warnings. Rundeck logs nothing else about its steps. */
-export function entriesOf(log: readonly string[]): object[] {
+export function toRundeckLogEntries(log: readonly string[]): object[] {
   return log.flatMap((json) => {
     const line = parseLine(json);
     if (line === undefined || (line.stream === undefined && line.level === 'info')) return [];

@@ -7,10 +7,17 @@ import { isOver } from '../../../core/engine/runs/runs.ts';
 import { assertMayOperate } from '../../../core/http/auth.ts';
 import { type App, type ServerContext, userOf } from '../../../core/http/context.ts';
 import { withoutQuery } from '../../../core/http/error-handler.ts';
-import { findRun } from '../../../core/http/find-run.ts';
+import { requireRun } from '../../../core/http/find-run.ts';
 import { Problem } from '../../../core/http/problem.ts';
 import { version } from '../../../core/installation/version.ts';
-import { API_VERSION, entriesOf, executionIdOf, executionOf, runIdOf, statusOf } from './executions.ts';
+import {
+  API_VERSION,
+  executionIdOf,
+  executionOf,
+  rundeckStatusOf,
+  runIdOf,
+  toRundeckLogEntries,
+} from './executions.ts';
 import { JobQuery, matchesQuery, type OfferedJob, offeredJobs } from './job-list.ts';
 import { acceptRundeckBodies, readParameters } from './parameters.ts';
 import { startExecution } from './start-execution.ts';
@@ -113,7 +120,7 @@ function addJobRoutes(app: App, context: ServerContext): void {
   for (const last of ['run', 'executions'])
     app.post(`${API}/job/:uuid/${last}`, { config, schema }, async (request) => {
       const job = findOfferedJob(jobs, request.params.uuid);
-      const run = await findRun(context, await startExecution(context, request, job));
+      const run = await requireRun(context, await startExecution(context, request, job));
       return executionOf(run, job, context.config.http.publicUrl);
     });
 }
@@ -139,9 +146,9 @@ function addExecutionRoutes(app: App, context: ServerContext): void {
       offset: String(page.reduce((end) => text.indexOf('\n', end) + 1, 0) + offset),
       completed: isOver(run.state) && next >= size && page.length === lines.length,
       execCompleted: isOver(run.state),
-      execState: statusOf(run),
+      execState: rundeckStatusOf(run),
       totalSize: size,
-      entries: entriesOf(page).slice(-lastlines),
+      entries: toRundeckLogEntries(page).slice(-lastlines),
     };
   });
 
@@ -155,7 +162,7 @@ function addExecutionRoutes(app: App, context: ServerContext): void {
       readParameters(request, AbortParameters);
       const { run } = await findExecution(context, request.params.execution);
       assertMayOperate(request, run.job);
-      const execution = { id: String(executionIdOf(run.id)), status: statusOf(run) };
+      const execution = { id: String(executionIdOf(run.id)), status: rundeckStatusOf(run) };
       if (isOver(run.state)) return { abort: { status: 'failed', reason: 'Job is not running' }, execution };
       await ask(() =>
         engine.control

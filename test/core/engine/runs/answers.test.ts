@@ -5,7 +5,7 @@ import type { Scalar, ValueSpec } from '../../../../src/common/value-spec.ts';
 import { pendingActions } from '../../../../src/core/actions/pending-actions.ts';
 import type { Engine } from '../../../../src/core/engine/engine.ts';
 import type { Job, Question } from '../../../../src/core/engine/job.ts';
-import { parseValue } from '../../../../src/core/engine/runs/answers.ts';
+import { parseAnswerValue } from '../../../../src/core/engine/runs/answers.ts';
 import { questionMail } from '../../../../src/core/mail/decision-mail.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';
 
@@ -108,5 +108,5 @@ it.each<[ValueSpec, Scalar, Scalar | undefined]>([
   [{ type: 'string', pattern: 'a|b' }, 'ab', undefined],
   [{ type: 'string' }, 'two\nlines', undefined],
 ])('when a question expects %j, the answer %j is parsed as %j', (spec, given, value) => {
-  expect(parseValue(spec, given)).toBe(value);
+  expect(parseAnswerValue(spec, given)).toBe(value);
 });

@@ -8,9 +8,9 @@ import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import {
   explainRefusal,
-  fingerprint,
   hashedName,
   hostKeyAlgorithms,
+  keyFingerprint,
   lookupNames,
   parseKnownHosts,
   verifyHostKey,
@@ -195,7 +195,7 @@ describe('explainRefusal', () => {
       lines: [],
       says: [
         'hv01 is unknown',
-        fingerprint(ours),
+        keyFingerprint(ours),
         `echo '[hv01]:2222 ${text(ours)}' >> '/etc/nightshift/known_hosts'`,
       ],
     },
@@ -205,11 +205,16 @@ describe('explainRefusal', () => {
     },
     {
       lines: ['# nothing', `[hv01]:2222 ${text(other)}`],
-      says: ['has changed', '/etc/nightshift/known_hosts line 2', fingerprint(other), fingerprint(ours)],
+      says: [
+        'has changed',
+        '/etc/nightshift/known_hosts line 2',
+        keyFingerprint(other),
+        keyFingerprint(ours),
+      ],
     },
     {
       lines: [`@revoked [hv01]:2222 ${text(ours)}`],
-      says: ['is revoked by /etc/nightshift/known_hosts line 1', fingerprint(ours)],
+      says: ['is revoked by /etc/nightshift/known_hosts line 1', keyFingerprint(ours)],
     },
   ])('explains why a host key was rejected and what to do: $says.0', ({ lines, says }) => {
     const known = parseKnownHosts(lines.join('\n'), host.file);

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import type { DrainPolicy } from '../../../../src/modules/hypervisors/drain/drain-policy.ts';
 import {
   type FailedDeparture,
-  findOutage,
+  findServiceOutage,
   stubbornAmong,
   whyStubborn,
   withFailedDeparture,
@@ -58,7 +58,7 @@ it.each([
   ],
   ['Binding failed for port 3f2a, please check neutron logs for more information.', undefined],
 ])('finds the outage, if any, in the message "%s"', (message, service) => {
-  expect(findOutage(message)).toBe(service);
+  expect(findServiceOutage(message)).toBe(service);
 });
 
 const COLD = { allow: { cold: true, stop: false }, owners: { ask: false } };

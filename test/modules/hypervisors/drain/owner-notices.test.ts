@@ -38,7 +38,7 @@ it('does not act on a server before the notice period has passed', () => {
 });
 
 it('lists servers whose owners were not notified, unless no notice is required', () => {
-  expect(early('2026-11-26T23:00:00Z', {})?.tell).toEqual(['db']);
+  expect(early('2026-11-26T23:00:00Z', {})?.unnotified).toEqual(['db']);
   expect(early('2026-11-26T23:00:00Z', {}, 0)).toBeUndefined();
 });
 

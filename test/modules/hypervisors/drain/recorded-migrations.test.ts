@@ -6,7 +6,7 @@ import {
   amountSent,
   NO_REPORTS,
   whyNotConverging,
-  withReport,
+  withProgressReport,
 } from '../../../../src/modules/hypervisors/drain/migration-progress.ts';
 import { readProgress } from '../../../../src/modules/openstack/api/migrations.ts';
 import type { Session } from '../../../../src/modules/openstack/api/session.ts';
@@ -20,7 +20,7 @@ async function follow(name: string, slowdown = 1) {
     const migration = JSON.parse(line) as { seconds: number };
     const session = (async (_: unknown, schema: z.ZodType) => schema.parse({ migration })) as Session;
     const atMs = migration.seconds * 1000 * slowdown;
-    history = withReport(history, await readProgress(session, 'server', '1'), atMs);
+    history = withProgressReport(history, await readProgress(session, 'server', '1'), atMs);
     const trouble = whyNotConverging(history, atMs, { ...PATIENCE, waived: { stall: true, rewrites: true } });
     if (trouble !== undefined) return { history, trouble };
   }

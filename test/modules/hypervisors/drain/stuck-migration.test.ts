@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import {
   type MigrationState,
-  nextAction,
+  nextActionForStuckMigration,
   whyStuck,
 } from '../../../../src/modules/hypervisors/drain/stuck-migration.ts';
 import { historyOf, PATIENCE } from '../../../support/migration-reports.ts';
@@ -48,6 +48,6 @@ it.each([
 ] as const)(
   'chooses what to do about a stuck migration (phase: %s, another target exists: %s, forcing is allowed: %s, expected: %s)',
   (phase, elsewhere, mayForce, action) => {
-    expect(nextAction({ phase, elsewhere, mayForce })).toBe(action);
+    expect(nextActionForStuckMigration({ phase, elsewhere, mayForce })).toBe(action);
   },
 );

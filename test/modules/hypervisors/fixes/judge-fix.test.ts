@@ -22,7 +22,7 @@ import {
 import { planUpdates } from '../../../../src/modules/hypervisors/state/fixes/plan-updates.ts';
 import type { FleetView } from '../../../../src/modules/hypervisors/state/fleet-view.ts';
 import { listMachines } from '../../../../src/modules/hypervisors/state/machines.ts';
-import { readSite } from '../../../../src/modules/hypervisors/state/site.ts';
+import { readConfiguredSite } from '../../../../src/modules/hypervisors/state/site.ts';
 import type { HostEvidence } from '../../../../src/modules/hypervisors/tables/fix-evidence.ts';
 import type { SeenHypervisor } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { reservedReason } from '../../../../src/modules/hypervisors/tables/reservations.ts';
@@ -154,7 +154,7 @@ describe('the evidence', () => {
     });
   const statusWith = (evidence: HostEvidence, change: Partial<SeenHypervisor> = {}, required = fix) => {
     const facts = { seen: { at: '', up: true, aggregates: [], servers: 1, ...change } };
-    const site = readSite({ fixes: { fix: required } });
+    const site = readConfiguredSite({ fixes: { fix: required } });
     const machines = listMachines([statusFromRows('=hv1', facts)], {
       controllers: [],
       observed: new Map([['=hv1', facts]]),
@@ -209,7 +209,7 @@ describe('the evidence', () => {
     } as const;
     const machine = { ...hosts[0]!, isController: kind === 'controller', obstacles: [obstacle] };
 
-    expect(fixStatuses([machine], readSite({ fixes: { fix } }), now)).toMatchObject([
+    expect(fixStatuses([machine], readConfiguredSite({ fixes: { fix } }), now)).toMatchObject([
       { open: { length: 1 }, due: { length: due } },
     ]);
   });

@@ -14,7 +14,7 @@ import { withoutSettledRebuilds } from '../../../../src/modules/hypervisors/stat
 import { summarizeRule } from '../../../../src/modules/hypervisors/state/rule/rule-report.ts';
 import { type RuleState, ruleStatus } from '../../../../src/modules/hypervisors/state/rule/rule-status.ts';
 import { advanceClocks } from '../../../../src/modules/hypervisors/state/rule/update-clocks.ts';
-import { readSite } from '../../../../src/modules/hypervisors/state/site.ts';
+import { readConfiguredSite } from '../../../../src/modules/hypervisors/state/site.ts';
 import type { HostEvidence } from '../../../../src/modules/hypervisors/tables/fix-evidence.ts';
 import type { OpenUpdate } from '../../../../src/modules/hypervisors/tables/security-updates.ts';
 import { hostRunning } from '../support/stored-facts.ts';
@@ -369,7 +369,7 @@ it.each<[string, Partial<JudgedHost>, object, boolean]>([
     obstacles: [],
     prospect: undefined,
   };
-  const site = readSite({ patchWithin: '14d', optionsOf: () => ({ ...options }) });
+  const site = readConfiguredSite({ patchWithin: '14d', optionsOf: () => ({ ...options }) });
 
   const { due } = ruleStatus([{ ...machine, evidence }], site, day(20).getTime())!;
 
@@ -384,5 +384,5 @@ function judgeController(evidence: HostEvidence, patchWithin = '14d') {
     obstacles: [],
     prospect: undefined,
   };
-  return ruleStatus([{ ...machine, evidence }], readSite({ patchWithin }), day(20).getTime())!;
+  return ruleStatus([{ ...machine, evidence }], readConfiguredSite({ patchWithin }), day(20).getTime())!;
 }

@@ -8,7 +8,7 @@ import {
 } from '../../../../src/modules/hypervisors/names/placeholders.ts';
 import {
   commandFor,
-  formatCommand,
+  formatSiteCommand,
   silenceLines,
   undoLines,
 } from '../../../../src/modules/hypervisors/reboot/hold-off.ts';
@@ -79,5 +79,7 @@ describe('the contents of the recovery file', () => {
 });
 
 it('formats a command so that it can be pasted into a shell', () => {
-  expect(formatCommand('ceph1', ['ceph', 'osd', 'set', 'no out'])).toBe("`ceph osd set 'no out'` on ceph1");
+  expect(formatSiteCommand('ceph1', ['ceph', 'osd', 'set', 'no out'])).toBe(
+    "`ceph osd set 'no out'` on ceph1",
+  );
 });

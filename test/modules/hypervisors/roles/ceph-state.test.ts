@@ -3,8 +3,8 @@ import {
   findDaemons,
   NodeList,
   OsdTree,
+  whyDaemonsAreNotBack,
   whyMonitorsMustStay,
-  whyNotBack,
   whyNotRedundant,
   whyOsdsMustStay,
   whyQuorumAtRisk,
@@ -114,7 +114,10 @@ it.each([
   'decides whether a Ceph host has recovered when the OSDs %j are down and the quorum is %j',
   (down, quorum, why) => {
     expect(
-      whyNotBack(layout(...down), status('active+clean', { quorum }), { osds: [0], monitors: ['a'] }),
+      whyDaemonsAreNotBack(layout(...down), status('active+clean', { quorum }), {
+        osds: [0],
+        monitors: ['a'],
+      }),
     ).toBe(why);
   },
 );

@@ -12,7 +12,7 @@ import {
   describeFleet,
   expectedBy,
   isWaitingForOthers,
-  needsAttention,
+  mustOperatorsAct,
 } from '../../../../src/modules/hypervisors/state/fleet-outlook.ts';
 import { judgeDelivery } from '../../../../src/modules/hypervisors/state/notice-delivery.ts';
 import { groupObstructed, obstructedItem } from '../../../../src/modules/hypervisors/state/obstructed.ts';
@@ -227,7 +227,7 @@ describe('the overview', () => {
   ])('decides when a hypervisor that %s needs attention', (_, facts, atOnce, afterAWeek) => {
     const [group] = groupObstructed([statusOf(facts)]);
 
-    expect([0, 4].map((n) => needsAttention(group!, new Date(day(n)).getTime()))).toEqual([
+    expect([0, 4].map((n) => mustOperatorsAct(group!, new Date(day(n)).getTime()))).toEqual([
       atOnce,
       afterAWeek,
     ]);

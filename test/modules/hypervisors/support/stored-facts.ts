@@ -3,7 +3,7 @@
 import type { Armed } from '../../../../src/common/dry-run.ts';
 import type { JudgedHost } from '../../../../src/modules/hypervisors/probe/packages/host-packages.ts';
 import { hypervisorStatus } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
-import { readSite } from '../../../../src/modules/hypervisors/state/site.ts';
+import { readConfiguredSite } from '../../../../src/modules/hypervisors/state/site.ts';
 import { judgePlan, type StoredFacts } from '../../../../src/modules/hypervisors/state/stored-facts.ts';
 import type { PlanVerdict } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
 
@@ -45,6 +45,6 @@ export interface Rows extends Omit<StoredFacts, 'site' | 'plan'> {
 
 /** The status of a hypervisor with these rows, at a site with the default settings. */
 export function statusFromRows(name: string, { obstacle, armed = true, ...rows }: Rows) {
-  const facts = { ...rows, site: { ...readSite({}), armed } };
+  const facts = { ...rows, site: { ...readConfiguredSite({}), armed } };
   return hypervisorStatus(name, { ...facts, plan: judgePlan(obstacle, facts) });
 }

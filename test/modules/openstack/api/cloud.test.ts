@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openStackCloud } from '../../../../src/modules/openstack/api/cloud.ts';
 import { OpenStackError } from '../../../../src/modules/openstack/api/error.ts';
-import { capacityOf } from '../../../../src/modules/openstack/api/placement.ts';
+import { capacityOfInventories } from '../../../../src/modules/openstack/api/placement.ts';
 import type { Cloud } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { type FakeOpenStack, startFakeOpenStack } from './fake-openstack.ts';
 import { type SampleMigration, type SampleServer, sample } from './samples.ts';
@@ -234,7 +234,7 @@ describe('capacity', () => {
     });
     fc.assert(
       fc.property(inventory, (stock) => {
-        const { vcpus, ramMb, diskGb } = capacityOf({ VCPU: stock });
+        const { vcpus, ramMb, diskGb } = capacityOfInventories({ VCPU: stock });
         const exact = (stock.total - stock.reserved) * stock.allocation_ratio;
 
         expect(Number.isInteger(vcpus)).toBe(true);

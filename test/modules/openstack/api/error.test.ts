@@ -4,7 +4,7 @@ import {
   connectionError,
   isTemporaryStatus,
   OpenStackError,
-  statusError,
+  openStackStatusError,
   unlessGone,
 } from '../../../../src/modules/openstack/api/error.ts';
 import { sample } from './samples.ts';
@@ -43,7 +43,7 @@ describe('error responses', () => {
   const call = 'GET /servers/detail to Nova';
   function messageFor(status: number, body: object | string, headers = {}): string {
     const text = typeof body === 'string' ? body : JSON.stringify(body);
-    return statusError(call, { status, headers, text }).message;
+    return openStackStatusError(call, { status, headers, text }).message;
   }
 
   it.each([

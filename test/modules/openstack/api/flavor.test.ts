@@ -1,7 +1,7 @@
 /** Flavors: the size of a server on its hypervisor, and whether it can be migrated. */
 
 import { describe, expect, it } from 'vitest';
-import { extraRequestOf, Flavor, sizeOf } from '../../../../src/modules/openstack/api/flavor.ts';
+import { extraRequestOf, Flavor, sizeOfFlavor } from '../../../../src/modules/openstack/api/flavor.ts';
 import { obstaclesOf } from '../../../../src/modules/openstack/api/migration-obstacles.ts';
 
 const small = { vcpus: 1, ram: 2048, disk: 10, ephemeral: 0, swap: 0 };
@@ -15,7 +15,7 @@ describe('the size of a server', () => {
     ['no swap if Nova returns an empty value', { ...small, swap: '' }, false, 10],
     ['resource overrides in its flavor', { ...small, extra_specs: { 'resources:DISK_GB': '0' } }, false, 0],
   ])('calculates the disk size of a server with %s', (_, flavor, bootsFromVolume, diskGb) => {
-    expect(sizeOf(Flavor.parse(flavor), bootsFromVolume)).toEqual({ vcpus: 1, ramMb: 2048, diskGb });
+    expect(sizeOfFlavor(Flavor.parse(flavor), bootsFromVolume)).toEqual({ vcpus: 1, ramMb: 2048, diskGb });
   });
 });
 
@@ -77,7 +77,7 @@ describe('a server with eight CPUs', () => {
   ])(
     'counts a server with the extra specs %j and the image properties %j as %s VCPU and %s PCPU',
     (extra_specs, image, vcpus, pcpus) => {
-      const size = sizeOf(Flavor.parse({ ...small, vcpus: 8, extra_specs }), false, image);
+      const size = sizeOfFlavor(Flavor.parse({ ...small, vcpus: 8, extra_specs }), false, image);
 
       expect(size).toEqual({ vcpus, pcpus, ramMb: 2048, diskGb: 10 });
     },

@@ -3,11 +3,11 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   expectedEndOf,
+  expectedLifetimeOf,
   idleDays,
-  kindOf,
   type Lives,
-  lifetimesOf,
   noteLives,
+  serverKindOf,
 } from '../../../../src/modules/openstack/fleet/server-lifetimes.ts';
 import { server } from '../../../support/builders.ts';
 
@@ -16,7 +16,7 @@ const DAY_MS = 86_400_000;
 const ago = (days: number): string => new Date(NOW.getTime() - days * DAY_MS).toISOString();
 const gpu = (name: string, ageDays = 0) =>
   server(name, 'hv19', { pinned: 'PCI device of class gpu', createdAt: ago(ageDays) });
-const kind = kindOf(gpu('any'));
+const kind = serverKindOf(gpu('any'));
 
 /** Lifetimes in days. Negative ones are of servers that are still running. */
 function lives(...days: number[]): Lives {
@@ -58,9 +58,9 @@ describe('lifetimesOf', () => {
   it('estimates the total lifetime of a server from similar servers, regardless of its age', () => {
     const of = lives(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
 
-    expect(lifetimesOf(of, gpu('old', 6))).toEqual({ medianDays: 5, ninetyDays: 9, endings: 10 });
+    expect(expectedLifetimeOf(of, gpu('old', 6))).toEqual({ medianDays: 5, ninetyDays: 9, endings: 10 });
     expect(expectedEndOf(of, gpu('old', 6), NOW.getTime()).medianDays).toBe(2);
-    expect(lifetimesOf(of, server('other', 'hv19')).endings).toBe(0);
+    expect(expectedLifetimeOf(of, server('other', 'hv19')).endings).toBe(0);
   });
 });
 

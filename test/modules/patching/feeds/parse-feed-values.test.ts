@@ -7,7 +7,7 @@ import {
   timeReader,
   unescapeHtml,
   webLink,
-  worstFirst,
+  worstTagFirst,
 } from '../../../../src/modules/patching/feeds/parse-feed-values.ts';
 
 describe('a time in a feed', () => {
@@ -104,5 +104,5 @@ describe('a text in a feed', () => {
 it('sorts unknown tags after known tags, in alphabetical order', () => {
   const tags = ['b', 'High', 'a', 'EGI-Critical'];
 
-  expect(tags.toSorted(worstFirst(['EGI-Critical', 'High']))).toEqual(['EGI-Critical', 'High', 'a', 'b']);
+  expect(tags.toSorted(worstTagFirst(['EGI-Critical', 'High']))).toEqual(['EGI-Critical', 'High', 'a', 'b']);
 });

@@ -5,7 +5,7 @@
 import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { pick, randomFrom } from '../../../../src/common/random.ts';
+import { pickIndex, randomFrom } from '../../../../src/common/random.ts';
 import { readPatchReport } from '../../../../src/modules/patching/actions/read-patch-report.ts';
 import { openFileFeed } from '../../../../src/modules/patching/feeds/files/feed.ts';
 import { openTestBed } from '../../../support/engine.ts';
@@ -22,7 +22,7 @@ const OPTIONS = { policy: { timezone: 'UTC', waitForAutoUpdates: '3d' } };
 async function playMonth(seed: number, scanDays: readonly number[]) {
   const random = randomFrom(seed);
   // The scans are on a day from Monday to Friday, so that the last one is followed by a digest.
-  const start = dayAfter(3 + pick(random, 5)).getTime();
+  const start = dayAfter(3 + pickIndex(random, 5)).getTime();
   const machines = createMachines(random, start - DAY_MS);
   const checker = new NoticeChecker(machines);
   const testBed = await openTestBed();

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { openTemplates, readTemplates } from '../../../../src/core/mail/mail-templates.ts';
 import { PatchNoticeSchema } from '../../../../src/modules/patching/notices/patch-notice-data.ts';
 import { noticeData } from '../../../../src/modules/patching/notices/patch-notice-view.ts';
-import { mergeHosts } from '../../../../src/modules/patching/polls/merge-hosts.ts';
+import { mergeFeedHosts } from '../../../../src/modules/patching/polls/merge-hosts.ts';
 import type { Finding } from '../../../../src/modules/patching/polls/patch-feed.ts';
 import { factsAt, roundOf, siteOf } from '../support/notice-facts.ts';
 import { ALICE, CONTACT } from '../support/notices.ts';
@@ -140,7 +140,7 @@ describe('the text of a patch notice', () => {
   });
 
   const textAbout = (...findings: Finding[]) => {
-    const one = poll(FIRST_POLL, [mergeHosts([host('web', findings, reported)])]);
+    const one = poll(FIRST_POLL, [mergeFeedHosts([host('web', findings, reported)])]);
     return templates.write('patch-notice', factsAt({ site: siteOf(), one })[0]!).text;
   };
   const NOTEBOOK = finding('nessus-9', {

@@ -1,5 +1,5 @@
 /** Random networks as Neutron lists them, with the site's settings. */
-import { pick, randomFrom } from '../../../../src/common/random.ts';
+import { pickIndex, randomFrom } from '../../../../src/common/random.ts';
 
 export type GeneratedNetwork = ReturnType<typeof generateNetwork>;
 export type GeneratedPort = ReturnType<typeof portOn>;
@@ -77,8 +77,8 @@ function diceFrom(seed: number) {
   const random = randomFrom(seed);
   return {
     chance: (odds: number) => random() < odds,
-    between: (least: number, most: number) => least + pick(random, most - least + 1),
-    oneOf: <T>(all: readonly T[]) => all[pick(random, all.length)] as T,
+    between: (least: number, most: number) => least + pickIndex(random, most - least + 1),
+    oneOf: <T>(all: readonly T[]) => all[pickIndex(random, all.length)] as T,
     someOf: <T>(all: readonly T[], odds: number) => all.filter(() => random() < odds),
   };
 }

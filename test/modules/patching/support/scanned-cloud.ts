@@ -1,5 +1,5 @@
 /** A cloud whose servers get problems, are scanned by Nessus, and are patched or not. It uses no code of the job. */
-import { pick, type Random } from '../../../../src/common/random.ts';
+import { pickIndex, type Random } from '../../../../src/common/random.ts';
 
 export const DAY_MS = 86_400_000;
 
@@ -41,12 +41,12 @@ export function createMachines(random: Random, start: number): Machine[] {
       return { title, plugin, cves, isPackage: cves > 0, from, fixedAt };
     };
     const updates = Array.from({ length: isAutomatic ? 15 : 2 }, (_, i) => {
-      const day = isAutomatic ? 2 * i + 1 : 1 + pick(random, 28);
+      const day = isAutomatic ? 2 * i + 1 : 1 + pickIndex(random, 28);
       return problem(`Library update USN-${200 + i}`, 200 + i, 1, start + day * DAY_MS);
     });
     const notebook = isAutomatic || n >= 12 ? [] : [problem('Notebook without a password', 300, 0, start)];
     const hides = behaviour === 'drops out of the scan' || behaviour === 'locks the scanner out';
-    const hiddenFrom = hides ? start + (2 + pick(random, 14)) * DAY_MS : Infinity;
+    const hiddenFrom = hides ? start + (2 + pickIndex(random, 14)) * DAY_MS : Infinity;
     return {
       name: `vm${n}`,
       address: `10.0.0.${n + 1}`,

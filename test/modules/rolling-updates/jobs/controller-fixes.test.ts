@@ -8,7 +8,7 @@ import { scheduledStarts } from '../../../../src/core/installation/scheduled-sta
 import { whyController } from '../../../../src/modules/hypervisors/actions/explain-controller.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
 import type { RequiredFix } from '../../../../src/modules/hypervisors/options/required-fixes.ts';
-import { readNeeds } from '../../../../src/modules/hypervisors/pages/needs.ts';
+import { readHypervisorNeeds } from '../../../../src/modules/hypervisors/pages/needs.ts';
 import { isMet } from '../../../../src/modules/hypervisors/state/fixes/fix-evidence.ts';
 import { CONTROLLERS } from '../../../../src/modules/hypervisors/tables/controllers.ts';
 import { hypervisor } from '../../../support/builders.ts';
@@ -160,8 +160,8 @@ it('expects the controller to be patched by the next scheduled run, and asks for
   const manual = await readView(site.engine, contextWith({}));
 
   expect(scheduled.due).toMatchObject([{ name: 'hv02', prospect: Date.UTC(2026, 10, 27, 21, 30) }]);
-  expect(await readNeeds(site.engine, scheduled)).toEqual([]);
-  expect(await readNeeds(site.engine, manual)).toMatchObject([
+  expect(await readHypervisorNeeds(site.engine, scheduled)).toEqual([]);
+  expect(await readHypervisorNeeds(site.engine, manual)).toMatchObject([
     { item: { subject: 'hv02', code: 'not-scheduled' } },
   ]);
   expect((await whyController(site.engine, 'hv02', manual))?.report?.sections?.[0]?.items).toMatchObject([

@@ -266,7 +266,7 @@ export const DRAINS = [
     ],
     [
       ['consent stops the server of Nightshift', 'mightStayOff === undefined && hasAgreed', 'hasAgreed'],
-      ['a server with a vTPM is interrupted', 'listObstacles(server).includes(VTPM)', 'false'],
+      ['a server with a vTPM is interrupted', 'listMigrationObstacles(server).includes(VTPM)', 'false'],
     ],
   ),
   ...mutantsOf(
@@ -347,7 +347,7 @@ export const DRAINS = [
     'src/modules/hypervisors/drain/restart-notices.ts',
     ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
     [
-      ['a protected server is chosen for a restart', 'if (isProtected(server, policy))', 'if (false)'],
+      ['a protected server is chosen for a restart', 'if (isExemptFromLastResort(server, policy))', 'if (false)'],
       ['a restart is announced that the drain would refuse', 'if (mightStayOff !== undefined)', 'if (false)'],
       ['members of a cluster are restarted together', '...stoppedTogether,', ''],
     ],

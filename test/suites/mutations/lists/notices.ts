@@ -46,7 +46,7 @@ export const NOTICES = [
   ...mutantsOf(
     'src/modules/osism/steps/check-cloud.ts',
     ['test/modules/osism/jobs/upgrade-osism.test.ts'],
-    [['customers are told that a broken cloud is ready', 'if (first.red === null)', 'if (true)']],
+    [['customers are told that a broken cloud is ready', 'if (first.why === null)', 'if (true)']],
   ),
   ...mutantsOf(
     'src/modules/osism/steps/verify-containers.ts',

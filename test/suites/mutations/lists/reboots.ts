@@ -108,7 +108,7 @@ export const REBOOTS = [
     [
       ['a host is reset that somebody has forced down', 'if (forcedDown)', 'if (false)'],
       ['a host is reset although Nova lists a server on it', 'occupied.length > 0 ?', 'false ?'],
-      ['a host that answers is reset', 'if (await answers(ctx, name, scope))', 'if (false)'],
+      ['a host that answers is reset', 'if (await isAnswering(ctx, name, scope))', 'if (false)'],
     ],
   ),
   ...mutantsOf(

@@ -1,7 +1,7 @@
 /** The configuration of a site: what `init` writes, after the steps of the tutorial, with the site's own choices. */
 import { createHash } from 'node:crypto';
 import { parse } from 'yaml';
-import { formatStarter } from '../../../../src/modules/hypervisors/setup/starter.ts';
+import { formatStarterConfig } from '../../../../src/modules/hypervisors/setup/starter.ts';
 import { type Choices, CONTROLLERS, type Layout } from './layout.ts';
 
 export const OPERATORS = 'operators@site.example';
@@ -44,7 +44,7 @@ interface Place {
 
 export function settingsOf({ choices }: Layout, place: Place): Settings {
   const { stateDir, relayPort } = place;
-  const starter = formatStarter({
+  const starter = formatStarterConfig({
     reference: 'nightshift.example.yaml',
     timezone: 'UTC',
     stateDir,

@@ -20,7 +20,7 @@ export async function decodeHead({ fields }: MimePart): Promise<MailHead> {
 }
 
 /** The text of a text part. `asSigned` keeps the lines as they were sent, where flowed text would be joined. */
-export async function decodeText(part: MimePart, { asSigned = false } = {}): Promise<string> {
+export async function decodeTextPart(part: MimePart, { asSigned = false } = {}): Promise<string> {
   const lines = ENCODING_HEADERS.flatMap((name) =>
     (part.fields.get(name) ?? []).slice(0, 1).map((value) => `${name}: ${value}`),
   );

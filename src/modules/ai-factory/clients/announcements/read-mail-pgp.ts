@@ -4,7 +4,7 @@ import { isSystemError } from '../../../../common/errors.ts';
 import { allParts, type MimePart, mimeTree } from '../../../../core/mail/mime.ts';
 import type { PgpProof } from '../../announcements/announcement-mail.ts';
 import type { Channel } from '../../announcements/channel.ts';
-import { decodeText } from './decode-part.ts';
+import { decodeTextPart } from './decode-part.ts';
 import { fingerprintOf, publicKeysIn } from './pgp-keys.ts';
 
 const BEGIN = '-----BEGIN PGP SIGNED MESSAGE-----';
@@ -42,7 +42,7 @@ async function verifyParts({ parts: [covered, signature] }: MimePart, keys: Keys
   const bytes = covered!.raw.replaceAll(/\r?\n/g, '\r\n');
   try {
     const message = await createMessage({ binary: Buffer.from(bytes, 'latin1') });
-    const armored = await decodeText(
+    const armored = await decodeTextPart(
       { ...signature!, type: 'text/plain', fields: asText(signature!) },
       { asSigned: true },
     );
@@ -65,7 +65,7 @@ async function verifyParts({ parts: [covered, signature] }: MimePart, keys: Keys
 /** RFC 9580, 7: the cleartext signature framework. */
 async function verifyInline(part: MimePart, keys: Keys): Promise<PgpProof> {
   const { readCleartextMessage, verify } = await import('openpgp');
-  const text = await decodeText(part, { asSigned: true });
+  const text = await decodeTextPart(part, { asSigned: true });
   const start = text.indexOf(BEGIN);
   const end = text.indexOf(END, start);
   if (start === -1) return NONE;
@@ -120,7 +120,7 @@ async function readKeys({ keys, fingerprints }: Channel['pgp']): Promise<Keys> {
 
 async function textOf(part: MimePart, type: string): Promise<string> {
   const texts = allParts(mimeTree(part.raw)).filter((each) => each.type === type && each.parts.length === 0);
-  return (await Promise.all(texts.map((each) => decodeText(each)))).join('\n');
+  return (await Promise.all(texts.map((each) => decodeTextPart(each)))).join('\n');
 }
 
 function asText({ fields }: MimePart): MimePart['fields'] {

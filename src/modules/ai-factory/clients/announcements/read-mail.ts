@@ -10,7 +10,7 @@ import {
 } from '../../../../core/mail/mime.ts';
 import type { AnnouncementMail } from '../../announcements/announcement-mail.ts';
 import type { Channel } from '../../announcements/channel.ts';
-import { decodeHead, decodeText, fileName } from './decode-part.ts';
+import { decodeHead, decodeTextPart, fileName } from './decode-part.ts';
 import { authenticateMail, type DnsAnswers } from './mail-authentication.ts';
 import { mailsOfDigest } from './read-mail-digest.ts';
 
@@ -96,7 +96,7 @@ async function shownOf(tree: MimePart): Promise<Pick<AnnouncementMail, 'text' | 
     !/^attachment\b/i.test(fields.get('content-disposition')?.[0] ?? '');
   const texts = leaves.filter((leaf) => isShown(leaf));
   const textOf = async (type: string) =>
-    (await Promise.all(texts.filter((leaf) => leaf.type === type).map((leaf) => decodeText(leaf)))).join(
+    (await Promise.all(texts.filter((leaf) => leaf.type === type).map((leaf) => decodeTextPart(leaf)))).join(
       '\n',
     );
   const files = leaves.filter((leaf) => !isShown(leaf) && leaf.type !== 'application/pgp-signature');

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { BundleRequest, ObtainedBundle } from '../../bundles/bundle.ts';
 import { compareVersions, formatVersion, parseVersion } from '../../releases/version.ts';
-import { readJson, sizeOf, syncFolder } from './partial-download.ts';
+import { readJson, sizeOfFile, syncFolder } from './partial-download.ts';
 
 const RECORD = 'bundle.json';
 const LATEST = 'latest';
@@ -69,13 +69,13 @@ export class BundleStore {
     if (!read.success || read.data.version !== version) return undefined;
     const { file, bytes } = read.data;
     if (file === undefined) return read.data;
-    const isWhole = (await sizeOf(join(this.folder(version), file))) === bytes;
-    return isWhole && (await sizeOf(this.contents(version))) !== undefined ? read.data : undefined;
+    const isWhole = (await sizeOfFile(join(this.folder(version), file))) === bytes;
+    return isWhole && (await sizeOfFile(this.contents(version))) !== undefined ? read.data : undefined;
   }
 
   /** Whether a record exists, valid or not. */
   async isEvaluated(version: string): Promise<boolean> {
-    return (await sizeOf(join(this.folder(version), RECORD))) !== undefined;
+    return (await sizeOfFile(join(this.folder(version), RECORD))) !== undefined;
   }
 
   /** Atomic, even if the power fails. */

@@ -18,7 +18,7 @@ import { type FetchedFile, fetchFile } from './fetch-file.ts';
 import { gatherEvidence } from './gather-evidence.ts';
 import { sha256OfFile } from './hash-file.ts';
 import { formatUrl, type Mirror, type MirrorSettings, openMirror } from './mirror.ts';
-import { sizeOf, syncFolder } from './partial-download.ts';
+import { sizeOfFile, syncFolder } from './partial-download.ts';
 import { LinkRefused } from './refused.ts';
 import { unpackBundle } from './unpack.ts';
 import { type ArchiveEvidence, verifyArchive } from './verify-archive.ts';
@@ -169,7 +169,7 @@ async function tryOnce(download: FetchRequest): Promise<ObtainedBundle | AbsentB
   const path = join(await store.prepare(request.version), name);
   mirror.assertAllowed(new URL(request.url));
   const unchecked = `${path}.unchecked`;
-  if ((await sizeOf(unchecked)) !== undefined) await rename(unchecked, path);
+  if ((await sizeOfFile(unchecked)) !== undefined) await rename(unchecked, path);
   const archive = (await kept(download, path)) ?? (await fetched(download, path));
   if (archive === undefined) return absent(request);
   const { gather = gatherEvidence } = settings;
@@ -200,7 +200,7 @@ async function kept(
 ): Promise<FetchedFile | undefined> {
   const { version } = request;
   const record = await store.read(version);
-  const bytes = await sizeOf(path);
+  const bytes = await sizeOfFile(path);
   const needsVerification = record?.state === 'unverified' || !(await store.isEvaluated(version));
   if (needsVerification && bytes !== undefined) {
     const sha256 = await sha256OfFile(path, { signal });

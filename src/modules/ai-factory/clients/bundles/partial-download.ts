@@ -152,7 +152,7 @@ export async function readJson(path: string): Promise<unknown> {
 }
 
 /** Size of a file in bytes; undefined if it does not exist. */
-export async function sizeOf(path: string): Promise<number | undefined> {
+export async function sizeOfFile(path: string): Promise<number | undefined> {
   return stat(path).then(
     ({ size }) => size,
     () => undefined,

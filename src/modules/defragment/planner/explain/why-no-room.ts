@@ -4,7 +4,7 @@
  */
 import { formatCount, formatList } from '../../../../common/format.ts';
 import type { CandidatePlan } from '../candidate-plan.ts';
-import { drain } from '../drain.ts';
+import { tryToEmpty } from '../drain.ts';
 import type { Weights } from '../heuristic-weights.ts';
 import type { Model } from '../model.ts';
 
@@ -46,7 +46,7 @@ export function noRoomExplainer(draft: CandidatePlan, weights: Weights): (h: num
         servers: [],
       };
     const mark = draft.mark();
-    const fits = drain(draft, h, { weights, maxMoves: Infinity });
+    const fits = tryToEmpty(draft, h, { weights, maxMoves: Infinity });
     draft.undo(mark);
     const why = fits
       ? `there is room for ${its}, but no plan within the limits was found`

@@ -2,7 +2,7 @@
 import { formatList } from '../../../../common/format.ts';
 import type { Dropped, UnitMove } from '../moves.ts';
 import type { Placement } from '../placement.ts';
-import { begin, hasRoomForAll, perform, type SequenceProgress } from '../progress.ts';
+import { begin, hasRoomForAll, performLeg, type SequenceProgress } from '../progress.ts';
 import { findTemporaryHost, type TemporaryMove } from './temporary-move.ts';
 
 export interface Order {
@@ -38,7 +38,7 @@ function goThrough(progress: SequenceProgress, prefer: Preference): SequenceProg
     if (waiting.length === 0) return progress;
     const leg = nextOf(waiting, progress, prefer);
     const detour = leg === undefined ? findTemporaryHost(waiting, progress) : undefined;
-    if (leg !== undefined) settle(progress, perform(leg, progress));
+    if (leg !== undefined) settle(progress, performLeg(leg, progress));
     else if (detour !== undefined) settle(progress, goAround(detour, progress));
     else settle(progress, drop(waiting, progress));
   }
@@ -50,7 +50,7 @@ function settle(progress: SequenceProgress, hypervisors: readonly number[]): voi
   for (let h = look.pop(); h !== undefined; h = look.pop()) {
     const coming = progress.coming[h]!;
     if (coming.size === 0 || !hasRoomForAll(progress.placement, [...coming])) continue;
-    for (const leg of coming) look.push(...perform(leg, progress));
+    for (const leg of coming) look.push(...performLeg(leg, progress));
   }
 }
 
@@ -73,7 +73,7 @@ function nextOf(
 function goAround({ leg, by, cells }: TemporaryMove, progress: SequenceProgress): number[] {
   const { coming, leaving, barred } = progress;
   coming[leg.to]!.delete(leg);
-  perform({ servers: leg.servers, from: leg.from, to: by, cells, isDetour: true }, progress);
+  performLeg({ servers: leg.servers, from: leg.from, to: by, cells, isDetour: true }, progress);
   for (const server of leg.servers) barred.add(server);
   coming[leg.to]!.add({ ...leg, from: by });
   leaving[by]!++;

@@ -1,5 +1,5 @@
 /** Shortens the waves of a timetable by repeatedly refilling some of them. */
-import { pick, type Random } from '../../../../common/random.ts';
+import { pickIndex, type Random } from '../../../../common/random.ts';
 import type { ScheduledMove, Timetable } from './timetable.ts';
 
 /** Maximum number of rounds, and of positions tried, so that long plans take no longer than short ones. */
@@ -15,7 +15,7 @@ const PASSED_OVER = 0.05;
  * Removes the moves of some waves and reinserts them, the longest first, where they add the least time. Keeps the result
  * if it is no worse. Changes only the given moves, which must have no dependencies in either direction.
  */
-export function shorten(
+export function shortenOrder(
   table: Timetable,
   moves: readonly ScheduledMove[],
   { bound, random }: { readonly bound: number; readonly random: Random },
@@ -38,8 +38,8 @@ export function shorten(
 /** Picks four to nine waves. */
 function someWaves(count: number, random: Random): number[] {
   const some = new Set<number>();
-  const wanted = Math.min(count, 4 + pick(random, 6));
-  while (some.size < wanted) some.add(pick(random, count));
+  const wanted = Math.min(count, 4 + pickIndex(random, 6));
+  while (some.size < wanted) some.add(pickIndex(random, count));
   return [...some];
 }
 

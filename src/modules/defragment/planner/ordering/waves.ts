@@ -4,7 +4,7 @@ import type { Random } from '../../../../common/random.ts';
 import type { ConcurrencyLimits } from '../../move-order.ts';
 import type { UnitMove } from '../moves.ts';
 import { wavesBound } from './makespan.ts';
-import { shorten } from './shorten.ts';
+import { shortenOrder } from './shorten.ts';
 import { type ScheduledMove, Timetable } from './timetable.ts';
 
 export interface WavesInput {
@@ -41,7 +41,7 @@ export function wavesOf({
   const free = movesOf.flatMap((moves, i) =>
     moves.length === 1 && waits[i]!.length === 0 && !isAwaited.has(i) ? moves : [],
   );
-  shorten(table, free, { bound: wavesBound(movesOf.flat(), limits), random });
+  shortenOrder(table, free, { bound: wavesBound(movesOf.flat(), limits), random });
   return table.waves();
 }
 

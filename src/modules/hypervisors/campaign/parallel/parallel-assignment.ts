@@ -199,8 +199,8 @@ function spareBetween(
 
 /** Ranks the targets whose network links can carry another migration. A lower rank is better. */
 function rankTargets(from: Hypervisor, targets: readonly Hypervisor[], planning: Planning) {
-  const { pending, lastResorts = [], reach, limits } = planning;
-  const kind = kindOf(from, planning);
+  const { pending, lastChoices = [], reach, limits } = planning;
+  const kind = hypervisorKindOf(from, planning);
   // A migration that needs more links than one within the same rack crosses an uplink.
   const localLinks = linksBetween(from, from, limits).size;
   return targets.flatMap((to) => {
@@ -208,10 +208,10 @@ function rankTargets(from: Hypervisor, targets: readonly Hypervisor[], planning:
     if (spare.some((count) => count <= 0)) return [];
     // The drawbacks are the binary digits of the rank, so each outweighs all that follow it.
     const drawbacks = {
-      isLastResort: lastResorts.includes(to.name),
+      isLastChoice: lastChoices.includes(to.name),
       breaksMoveOnce: limits.moveOnce === true && pending.has(to.name),
       isInOtherZone: to.zone !== from.zone,
-      mayBeRefusedByNova: kindOf(to, planning) !== kind,
+      mayBeRefusedByNova: hypervisorKindOf(to, planning) !== kind,
       needsReboot: pending.has(to.name),
       hasNewerCpu: hasNewerCpu(to, from, reach),
       lacksBandwidth: spare.some((count) => count < limits.servers),
@@ -260,7 +260,7 @@ function chooseTargets(
 }
 
 /** Returns a key made of the hypervisor's aggregates and custom traits, except those that only describe its location. */
-export function kindOf(
+export function hypervisorKindOf(
   { aggregates, traits }: Hypervisor,
   { rackPrefixes, limits }: Pick<ParallelRules, 'rackPrefixes' | 'limits'>,
 ): string {

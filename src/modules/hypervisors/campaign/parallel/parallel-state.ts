@@ -27,5 +27,5 @@ export interface ParallelState {
   /** Hypervisors that still need a reboot. Servers sent there would move twice. */
   readonly pending: ReadonlySet<string>;
   /** Hypervisors that get servers only if no other has room. Default: none. */
-  readonly lastResorts?: readonly string[];
+  readonly lastChoices?: readonly string[];
 }

@@ -45,7 +45,7 @@ export async function readStopRequest({ runId }: Campaign, { table }: StepScope)
  * Records an outcome. A second try replaces the outcome of the first, unless it was not started. Returns why the campaign
  * must stop, if a breaker has opened or a server was lost, and otherwise null.
  */
-export async function recordOutcome(
+export async function addOutcomeToNight(
   ctx: Campaign,
   { outcomes }: CampaignNight,
   outcome: RebootOutcome,
@@ -76,7 +76,7 @@ export async function recordSkipped(
   name: string,
   why: string,
 ): Promise<void> {
-  await recordOutcome(ctx, night, { name, verdict: Verdict.notStarted, why, run: ctx.runId });
+  await addOutcomeToNight(ctx, night, { name, verdict: Verdict.notStarted, why, run: ctx.runId });
 }
 
 /** Turns the end of a hypervisor's run into its outcome. */

@@ -6,7 +6,7 @@ import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { rebootRunOf, runOf } from '../../compute-service/disable-reason.ts';
 import { byNotice } from '../../drain/drain-policy.ts';
-import { readLastResorts } from '../../drain/steps/record-arrivals.ts';
+import { readLastChoiceTargets } from '../../drain/steps/record-arrivals.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { findOwnHypervisors } from '../../options/own-servers.ts';
@@ -112,7 +112,7 @@ export async function chooseNext(
       Date.parse(at) >= budgetsSince ? [name] : [],
     ),
     pending: new Set(pending),
-    lastResorts: await readLastResorts(scope, pending),
+    lastChoices: await readLastChoiceTargets(scope, pending),
   };
   return chooseWithCandidates(ctx, fleet, (refinedFleet) =>
     nextDrain([head, ...rest], { ...state, fleet: refinedFleet }, rules),

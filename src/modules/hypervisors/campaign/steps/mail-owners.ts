@@ -3,7 +3,7 @@ import type { StepScope } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { mailAcceptedExceptions } from '../../../openstack/owners/steps/mail-replies.ts';
 import { findOutcomes } from '../../drain/owners/steps/find-outcomes.ts';
-import { forgetOldNews, tellOwners } from '../../drain/owners/steps/tell-outcomes.ts';
+import { forgetOldNews, sendOwnerNews } from '../../drain/owners/steps/send-outcomes.ts';
 import { type News, type Written, writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { noteNotices, notifyOfPlan } from '../../reboot/steps/notify-of-plan.ts';
@@ -68,7 +68,7 @@ export async function mailFurtherRestarts(ctx: Campaign, night: CampaignNight): 
 }
 
 export function mailOutcomes(ctx: Campaign, plan: CampaignPlan): Promise<void> {
-  return tellOwners(ctx, 'tell owners the outcome of the night', (scope) =>
+  return sendOwnerNews(ctx, 'tell owners the outcome of the night', (scope) =>
     findNightOutcomes(ctx, scope, plan),
   );
 }

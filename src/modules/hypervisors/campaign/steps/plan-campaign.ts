@@ -17,7 +17,7 @@ import { notesOnUnchecked } from '../../state/unchecked.ts';
 import { idleClaims } from '../../tables/claims.ts';
 import type { ReportedPlan } from '../night-tally.ts';
 import { batchesOf } from '../parallel/parallel-batches.ts';
-import { partsOf } from '../plan-obstacles.ts';
+import { splitHeldHypervisors } from '../plan-obstacles.ts';
 import { describePlan } from '../reboot-report.ts';
 import { settingsHints } from '../settings-hints.ts';
 import { awaitImminentRestarts } from './announce-restarts.ts';
@@ -88,7 +88,7 @@ function noteDecisions(ctx: Campaign, plan: CampaignPlan): void {
     });
   const { stopped } = plan;
   if (stopped !== null) ctx.note({ subject: `breaker ${ALL_REBOOTS}`, verdict: 'open', why: stopped });
-  const { held, unchecked } = partsOf(plan);
+  const { held, unchecked } = splitHeldHypervisors(plan);
   const blocked = new Set(
     plan.obstructed?.filter(({ label }) => label === 'blocked').flatMap(({ names }) => names),
   );

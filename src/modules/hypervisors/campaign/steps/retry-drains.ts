@@ -8,7 +8,12 @@ import { failedOnce, nextRunKey } from '../campaign-progress.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { CampaignStop } from '../night-tally.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
-import { type CampaignNight, continueUnlessCancelled, readOutcome, recordOutcome } from './campaign-night.ts';
+import {
+  addOutcomeToNight,
+  type CampaignNight,
+  continueUnlessCancelled,
+  readOutcome,
+} from './campaign-night.ts';
 import { describeChildRun } from './child-run.ts';
 
 /**
@@ -50,14 +55,15 @@ export async function retryDrains(
     if (refusal?.is === 'stopped') return toCampaignStop(refusal);
     if (admitted.length === 0) continue;
     const outcome = await readOutcome(ctx, name, await ctx.call(...describeChildRun(ctx, night, name)));
-    const whyMustStop = await recordOutcome(ctx, night, outcome);
+    const whyMustStop = await addOutcomeToNight(ctx, night, outcome);
     night.report();
     const wasNotStarted = outcome.verdict === Verdict.notStarted;
     if (wasNotStarted) continue;
     // A child run that ended early does not tell whether the whole campaign was cancelled, so ask the engine.
     const hasEndedEarly = outcome.cancelled || outcome.verdict === Verdict.returnedToService;
     if (hasEndedEarly) await continueUnlessCancelled(ctx, key);
-    if (whyMustStop !== null) return { stopped: `the campaign stopped after ${name}`, broken: whyMustStop };
+    if (whyMustStop !== null)
+      return { stopped: `the campaign stopped after ${name}`, openBreaker: whyMustStop };
   }
   return undefined;
 }

@@ -55,8 +55,8 @@ export async function retryStubborn(ctx: Campaign, night: CampaignNight): Promis
 
   for (const { guest, from, onlyThere } of found.value) {
     const key = `migrate ${guest.id} off ${from}`;
-    const { red: healthProblem } = await whyUnhealthy(ctx, from, baseline.value, `gate before ${guest.id}`);
-    if (healthProblem !== null) return { freed, stop: { stopped: healthProblem, red: true } };
+    const { why: healthProblem } = await whyUnhealthy(ctx, from, baseline.value, `gate before ${guest.id}`);
+    if (healthProblem !== null) return { freed, stop: { stopped: healthProblem, isUnhealthy: true } };
     const label = `Check that ${guest.name} may be migrated`;
     const options = { effect: 'read', disruptive: true, label } as const;
     // The step is disruptive, so that a freeze holds the run before this check and not after it.

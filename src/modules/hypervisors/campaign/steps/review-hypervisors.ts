@@ -14,7 +14,7 @@ import type { RebootPlan, RebootPlanInput } from '../../reboot/plan/reboot-plan.
 import { type HypervisorStatus, hypervisorStatus } from '../../state/hypervisor-status.ts';
 import { obstacleKey } from '../../state/obstacles.ts';
 import { groupObstructed, namesIn, type Obstructed } from '../../state/obstructed.ts';
-import { isTrial, readSite } from '../../state/site.ts';
+import { isTrial, readConfiguredSite } from '../../state/site.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
 import { stepSource } from '../../state/steps/read-view.ts';
 import { readStoredFacts, type StoredFacts } from '../../state/stored-facts.ts';
@@ -58,7 +58,7 @@ async function readTakenByOthers(
   night: CampaignResult,
   obstructed: readonly Obstructed[],
 ): Promise<TakenByOthers> {
-  const stored = await readStoredFacts(stepSource(scope), readSite(ctx), scope.now().getTime());
+  const stored = await readStoredFacts(stepSource(scope), readConfiguredSite(ctx), scope.now().getTime());
   const [runStartedAt = ''] = scope.journal().map(({ startedAt }) => startedAt);
   const failed = night.outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.failed ? [name] : []));
   const explained = new Set([...failed, ...namesIn(obstructed)]);
@@ -104,7 +104,7 @@ export async function recordObstacles(
     await reviewHypervisors(ctx, scope, { site: readCampaignSite(ctx), needs, waitRuns });
   }
   const at = scope.now().toISOString();
-  const siteOfRun = { ...readSite(ctx), rules: site.options, armed: plannerInput.armed };
+  const siteOfRun = { ...readConfiguredSite(ctx), rules: site.options, armed: plannerInput.armed };
   const stored = await readStoredFacts(stepSource(scope), siteOfRun, scope.now().getTime());
   const earlierRows = await scope.table(PLAN_OBSTACLES).all();
   const statuses: HypervisorStatus[] = [];

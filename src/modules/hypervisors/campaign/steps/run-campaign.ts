@@ -18,10 +18,10 @@ import { batchesOf } from '../parallel/parallel-batches.ts';
 import { describeNight } from '../reboot-report.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
 import {
+  addOutcomeToNight,
   type CampaignNight,
   continueUnlessCancelled,
   readOutcome,
-  recordOutcome,
   recordSkipped,
 } from './campaign-night.ts';
 import { describeChildRun } from './child-run.ts';
@@ -116,7 +116,7 @@ async function runNight(
     if (!baseline.ok)
       return {
         stopped: joinClauses('the health of the cloud could not be read', baseline.error.message),
-        red: true,
+        isUnhealthy: true,
       };
     night.baseline = baseline.value;
     const retried = await retryStubborn(ctx, night);
@@ -166,7 +166,7 @@ async function prepareRestarts(
   night: CampaignNight,
   stop: CampaignStop | undefined,
 ): Promise<void> {
-  if (stillPending(night).length === 0 || stop?.red || stop?.broken) return;
+  if (stillPending(night).length === 0 || stop?.isUnhealthy || stop?.openBreaker) return;
   if (night.outcomes.length > 0) await mailFurtherRestarts(ctx, night);
   await closeUntilRestart(ctx, night);
 }
@@ -250,9 +250,12 @@ async function runBatch(
   const finished = ended.filter((run) => run.status === 'fulfilled').map(({ value }) => value);
   let stop: CampaignStop | undefined;
   for (const outcome of finished) {
-    const whyMustStop = await recordOutcome(ctx, night, outcome);
+    const whyMustStop = await addOutcomeToNight(ctx, night, outcome);
     if (whyMustStop !== null)
-      stop = { stopped: stop?.stopped ?? `the campaign stopped after ${outcome.name}`, broken: whyMustStop };
+      stop = {
+        stopped: stop?.stopped ?? `the campaign stopped after ${outcome.name}`,
+        openBreaker: whyMustStop,
+      };
   }
   night.report();
   const crashed = ended.find((run) => run.status === 'rejected');

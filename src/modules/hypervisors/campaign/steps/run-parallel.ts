@@ -18,10 +18,10 @@ import type { CampaignStop } from '../night-tally.ts';
 import type { NextDrain } from '../parallel/parallel-scheduler.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
 import {
+  addOutcomeToNight,
   type CampaignNight,
   continueUnlessCancelled,
   readOutcome,
-  recordOutcome,
   recordSkipped,
 } from './campaign-night.ts';
 import { describeChildRun } from './child-run.ts';
@@ -80,7 +80,7 @@ export class ParallelCampaign {
     );
     const lastLabel =
       this.#queueNumber === 1 ? 'the last hypervisor' : `the last hypervisor of queue ${this.#queueNumber}`;
-    if (this.#stop?.red || mayBeCancelled) await continueUnlessCancelled(this.#ctx, lastLabel);
+    if (this.#stop?.isUnhealthy || mayBeCancelled) await continueUnlessCancelled(this.#ctx, lastLabel);
     return this.#stop;
   }
 
@@ -91,7 +91,7 @@ export class ParallelCampaign {
       if (!round.ok)
         this.#stop = {
           stopped: joinClauses('the next hypervisor could not be chosen', round.error.message),
-          red: true,
+          isUnhealthy: true,
         };
     }
   }
@@ -202,14 +202,14 @@ export class ParallelCampaign {
     const night = this.#night;
     const run = this.#running.find((entry) => entry.name === name)!;
     this.#running = this.#running.filter((entry) => entry !== run);
-    const whyMustStop = await recordOutcome(ctx, night, await readOutcome(ctx, name, await run.end()));
+    const whyMustStop = await addOutcomeToNight(ctx, night, await readOutcome(ctx, name, await run.end()));
     night.report();
     // An earlier reason for stopping is kept, and the open breaker is added to it.
     if (whyMustStop !== null)
       this.#stop = {
         stopped: `the campaign stopped after ${name} failed`,
         ...this.#stop,
-        broken: whyMustStop,
+        openBreaker: whyMustStop,
       };
     const stopped = whyNoMoreDrains({ ...night, order: night.plan.order }, ctx.options.maxGivenBack);
     if (stopped !== null && this.#queue.length > 0) this.#stop ??= { stopped };

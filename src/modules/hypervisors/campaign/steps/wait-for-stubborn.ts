@@ -25,7 +25,7 @@ export async function waitForStubborn(
   const freeWaitSlots = ctx.options.maxWaiting - plan.waits.length;
   if (blockedTonight.size === 0 || freeWaitSlots <= 0) return;
   // After a failed health check, an open breaker or many failed drains, the cloud is a likelier cause than the servers.
-  if (stop?.red || stop?.broken) return;
+  if (stop?.isUnhealthy || stop?.openBreaker) return;
   if (whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack) !== null) return;
 
   const pendingWithoutWait = new Set(stillPending(night)).difference(

@@ -116,7 +116,7 @@ export async function uncordonAs(
       switchedAt: scope.now().toISOString(),
       drainedSince: true,
     });
-    await ctx.handback.clear(subjectOf(name));
+    await ctx.handback.clear(handBackSubject(name));
     if (disabled === undefined || disabled === reason) return { to: ReleasedTo.service };
     const why = describeCordon(disabled);
     scope.skipped(why);
@@ -176,7 +176,7 @@ export async function assertWhole(
       const loss = await table(LOST_SERVERS).get(id);
       const isLostOnTarget = loss?.work === 'moved' && loss.hypervisor === server?.hypervisor;
       const hasOtherCause = wasInError || isLostOnTarget;
-      if (server !== undefined && isBroken(server, by) && !hasOtherCause)
+      if (server !== undefined && isHarmed(server, by) && !hasOtherCause)
         return [{ text: `${name} is in ${server.status}`, isCertain: server.status !== 'UNKNOWN' }];
       // An operator who resumes the run has dealt with the lost server.
       return lost === undefined || resumed ? [] : [{ text: `${name} was lost`, isCertain: true }];
@@ -198,12 +198,12 @@ async function isMoving(cloud: Cloud, id: string): Promise<boolean> {
   return (await cloud.server(id))?.task === 'migrating';
 }
 
-function isBroken({ status }: Server, by: Moved['by']): boolean {
+function isHarmed({ status }: Server, by: Moved['by']): boolean {
   if (by === 'cold' && (status === 'RESIZE' || status === 'VERIFY_RESIZE')) return true;
   return status === 'ERROR' || status === 'UNKNOWN';
 }
 
 /** The name under which the instructions for enabling the hypervisor by hand are filed. */
-export function subjectOf(name: string): string {
+export function handBackSubject(name: string): string {
   return `hypervisor ${name}`;
 }

@@ -14,7 +14,7 @@ import {
 } from '../../tables/reservations.ts';
 import { recordChange } from '../../tables/steps/record-seen.ts';
 import { describeCordon, handBackDisabled } from '../disable-reason.ts';
-import { assertWhole, type Cordon, type Moved, subjectOf } from './cordon.ts';
+import { assertWhole, type Cordon, handBackSubject, type Moved } from './cordon.ts';
 
 /** Runs that are still reserving hypervisors: run → true. */
 const EMPTYING = defineTable<true>('emptying');
@@ -103,14 +103,14 @@ export async function endReservation(
     const rows = scope.table(RESERVED);
     const row = await rows.get(name);
     if (row === undefined || row.run !== run) return { to: ReleasedTo.campaign };
-    const broken = await whyBroken(ctx, moved, scope);
-    if (broken !== undefined) {
+    const whyHarmed = await whyServersAreHarmed(ctx, moved, scope);
+    if (whyHarmed !== undefined) {
       rows.delete(name);
-      return { to: ReleasedTo.operator, why: broken };
+      return { to: ReleasedTo.operator, why: whyHarmed };
     }
     const { disabled } = await ctx.cloud.service(name);
     if (isReasonOf(row, disabled)) await ctx.cloud.uncordon(name);
-    await ctx.handback.clear(subjectOf(name));
+    await ctx.handback.clear(handBackSubject(name));
     rows.delete(name);
     const otherReason = isReasonOf(row, disabled) ? undefined : disabled;
     await recordChange(scope, name, { disabled: otherReason, switchedAt: scope.now().toISOString() });
@@ -120,7 +120,7 @@ export async function endReservation(
   });
 }
 
-async function whyBroken(
+async function whyServersAreHarmed(
   ctx: Context<{ readonly pollMs: number }>,
   moved: readonly Moved[],
   scope: StepScope,

@@ -22,7 +22,7 @@ import type { MigrateSettings } from '../migrate-settings.ts';
 import { readColdTargets } from './cold-places.ts';
 import type { Guest } from './guest.ts';
 import { type AssignedSettings, whyUnassigned, withTargets } from './migration-target.ts';
-import { readLastResorts } from './record-arrivals.ts';
+import { readLastChoiceTargets } from './record-arrivals.ts';
 import { withFailedTargets } from './record-departures.ts';
 
 export type DrainStepSettings = MigrateSettings & AssignedSettings & { readonly listDomains: string };
@@ -125,7 +125,9 @@ async function chooseNextGuests(
   { name, settings, lastTried, mayStop, wasEmpty }: GuestCheck & { readonly name: string },
   remaining: readonly Guest[],
 ): Promise<GuestsFound> {
-  const lastResorts = (await readLastResorts(scope, settings.avoid)).filter((target) => target !== name);
+  const lastChoices = (await readLastChoiceTargets(scope, settings.avoid)).filter(
+    (target) => target !== name,
+  );
   const withLastTries = await Promise.all(
     remaining.map(async (guest) => (lastTried.has(guest.id) ? guest : withLastTry(ctx, guest, settings))),
   );
@@ -135,7 +137,7 @@ async function chooseNextGuests(
 
   // A server with a device has only one place to go, so the others leave that room to it.
   const coldTargets = remaining.flatMap(({ by, target }) => (by === 'cold' ? (target ?? []) : []));
-  const failing = [...lastResorts, ...coldTargets];
+  const failing = [...lastChoices, ...coldTargets];
   const running = await withTargets(ctx, next, { from: name, settings, failing });
   if (running.length > 0) scope.log.info(formatWork(running));
 

@@ -15,11 +15,11 @@ import type { Migration } from '../../../openstack/fleet/cloud.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { USUAL_PATIENCE } from '../../options/drain-options.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
-import { findOutage } from '../failed-departures.ts';
+import { findServiceOutage } from '../failed-departures.ts';
 import { claimTarget, renewClaim } from '../harm/steps/first-guest.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
-import { amountSent, NO_REPORTS, withReport } from '../migration-progress.ts';
-import { type MigrationState, nextAction, whyStuck } from '../stuck-migration.ts';
+import { amountSent, NO_REPORTS, withProgressReport } from '../migration-progress.ts';
+import { type MigrationState, nextActionForStuckMigration, whyStuck } from '../stuck-migration.ts';
 import {
   type Guest,
   type GuestMove,
@@ -58,7 +58,7 @@ export async function liveMigrate(ctx: Context<unknown>, move: GuestMove): Promi
   await tryStep(() =>
     ctx.step(`record targets after ${move.key}`, { effect: 'read', label }, async (scope) => {
       const migrations = await migrationsSince(ctx, move.guest);
-      const outage = findOutage(await ctx.cloud.whyMigrationFailed(move.guest.id));
+      const outage = findServiceOutage(await ctx.cloud.whyMigrationFailed(move.guest.id));
       if (outage === undefined)
         await recordFailedArrivals(ctx, { guest: move.guest, migrations, hasLeft: false }, scope);
       if (migrations.length > 0) await recordMove(ctx, scope, move, { how: 'failed' });
@@ -326,13 +326,17 @@ class LiveMigration {
       return;
     }
     if (!hasRun) this.#enterPhase('runs');
-    this.#progress = withReport(this.#progress, await this.#ctx.cloud.progress(guest.id, id), this.#nowMs);
+    this.#progress = withProgressReport(
+      this.#progress,
+      await this.#ctx.cloud.progress(guest.id, id),
+      this.#nowMs,
+    );
   }
 
   async #escalate(trouble: string, migration: Migration | undefined): Promise<Migrated | undefined> {
     const { guest } = this.#move;
     if (migration === undefined || tooLate(this.#move, this.#scope)) return this.#giveUp(trouble);
-    const action = nextAction({
+    const action = nextActionForStuckMigration({
       phase: this.#phase,
       elsewhere: await this.#attempts.hasAnotherTarget(migration),
       mayForce: await this.#mayForce(),

@@ -6,7 +6,7 @@ import { failedOnTheWay } from '../failing-targets.ts';
 import { type Guest, type GuestMove, type MoveScope } from './guest.ts';
 import { avoidStoppedKernels, chooseAnother, fallbackTarget } from './migration-target.ts';
 import { migrationsSince } from './move-status.ts';
-import { readLastResorts } from './record-arrivals.ts';
+import { readLastChoiceTargets } from './record-arrivals.ts';
 
 /**
  * A guest gets one more attempt, to another target. If Nova refuses a target that was named, its scheduler chooses
@@ -105,8 +105,8 @@ export class MigrationAttempts {
 
   async #readAvoidedTargets(): Promise<string[]> {
     const { guest, from } = this.#move;
-    const lastResorts = await readLastResorts(this.#scope, this.#move.settings.avoid);
-    return [...lastResorts, ...(guest.failedTo ?? [])].filter((name) => name !== from);
+    const lastChoices = await readLastChoiceTargets(this.#scope, this.#move.settings.avoid);
+    return [...lastChoices, ...(guest.failedTo ?? [])].filter((name) => name !== from);
   }
 
   get #triedTargets(): string[] {

@@ -134,7 +134,7 @@ async function chooseTargets(
   const fleet = await withCandidates(cloud, await cloud.trackedFleet(), ({ id }) => ids.includes(id));
   const source = fleet.hypervisors.find(({ name }) => name === from);
   const guests = fleet.servers.filter(({ id }) => ids.includes(id));
-  const preferences = { ...settings, pending: new Set(settings.avoid), lastResorts: failing };
+  const preferences = { ...settings, pending: new Set(settings.avoid), lastChoices: failing };
   const places = source && placeGuests(fleet, source, guests, preferences);
   if (source === undefined || places === undefined) return new Map();
   // With several migrations at once, only named targets keep a rebooted hypervisor to one first guest.
@@ -154,6 +154,6 @@ export async function chooseAnother(
   const barred = new Set([...tried, ...outOfReach(fleet, from, settings)]);
   const hypervisors = fleet.hypervisors.filter(({ name }) => !barred.has(name));
   const guests = fleet.servers.filter((server) => server.id === id);
-  const preferences = { ...settings, pending: new Set(settings.avoid), lastResorts: failing };
+  const preferences = { ...settings, pending: new Set(settings.avoid), lastChoices: failing };
   return placeGuests({ ...fleet, hypervisors }, source, guests, preferences)?.get(id);
 }

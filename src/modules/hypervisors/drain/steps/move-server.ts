@@ -6,13 +6,13 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { pollUntil } from '../../../../core/steps/pause.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { type Symptom, WATCHED_SERVERS, type WatchedServer } from '../../tables/watched-servers.ts';
-import { findOutage } from '../failed-departures.ts';
+import { findServiceOutage } from '../failed-departures.ts';
 import { describeLosses, describeSymptom } from '../harm/describe-harm.ts';
 import { findSymptom, type WatchSettings, watchMs } from '../harm/judge-servers.ts';
 import { containHarm } from '../harm/steps/contain-harm.ts';
 import { recordLoss } from '../harm/steps/find-harm.ts';
 import { endTrial, isUntried } from '../harm/steps/first-guest.ts';
-import { judgeHistory, readHistory } from '../harm/steps/inspect-servers.ts';
+import { judgeHistory, readServerHistory } from '../harm/steps/inspect-servers.ts';
 import { migrateCold } from './cold-migrate.ts';
 import type { GuestMove, Migrated } from './guest.ts';
 import { liveMigrate } from './live-migrate.ts';
@@ -100,7 +100,7 @@ async function checkAfterFailure(
 
   const why = probe ? `${error.message}; it ${finding.symptom}` : error.message;
   // Nova's conductor puts a server into ERROR if it cannot reach Neutron.
-  const outage = findOutage(error.message);
+  const outage = findServiceOutage(error.message);
   return { how: 'lost', why: outage === undefined ? why : joinClauses(why, `${outage} seems to be down`) };
 }
 
@@ -128,7 +128,7 @@ function checkServer(ctx: Ctx, move: GuestMove, probe: Probe | undefined): Promi
     const health = await observe(ctx, scope, { settings: move.settings, watched, probe });
     // A guest may have died and been repaired or deleted between two sightings.
     const present = health.kind === 'harmed' ? health.symptom : undefined;
-    const symptom = judgeHistory(watched, present, await readHistory(ctx.cloud, watched));
+    const symptom = judgeHistory(watched, present, await readServerHistory(ctx.cloud, watched));
     if (symptom === undefined && health.kind === 'well' && hasLeft) {
       await endTrial(scope, hypervisor);
       scope

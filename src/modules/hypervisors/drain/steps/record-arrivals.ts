@@ -35,7 +35,7 @@ export async function readFailingTargets({
  * lost a server, and those of `pending` that a server has failed to leave. Those are nearly empty, so Nova's scheduler
  * would fill them again.
  */
-export async function readLastResorts(
+export async function readLastChoiceTargets(
   scope: Pick<StepScope, 'table' | 'now'>,
   pending: readonly string[],
 ): Promise<string[]> {

@@ -10,7 +10,7 @@ import { asReason, type Reason } from '../../names/reason.ts';
 import {
   type FailedDeparture,
   type FailedDepartures,
-  findOutage,
+  findServiceOutage,
   isRecent,
   outageObstacle,
   whyStubborn,
@@ -47,7 +47,7 @@ export async function recordFailedDeparture(
   { why, code }: { readonly why: string; readonly code: string | undefined },
 ): Promise<Reason<ObstacleCode>> {
   if (!isMigrationFailure(code)) {
-    const outage = findOutage(why);
+    const outage = findServiceOutage(why);
     return outage === undefined ? asReason('drain-stopped', why) : outageObstacle(why, outage);
   }
   const label = `Record why ${guest.name} could not be migrated`;
@@ -59,7 +59,7 @@ export async function recordFailedDeparture(
         at: scope.now().toISOString(),
         message,
         isSourceAtFault: isSourceClaimRefused(message) || undefined,
-        outage: findOutage(message),
+        outage: findServiceOutage(message),
         targets: (await migrationsSince(ctx, guest)).flatMap(({ to }) => to ?? []),
       });
       scope.table(FAILED_DEPARTURES).set(guest.id, failed);

@@ -4,7 +4,7 @@ import { messageOf } from '../../../../common/errors.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
-import { lifetimesOf } from '../../../openstack/fleet/server-lifetimes.ts';
+import { expectedLifetimeOf } from '../../../openstack/fleet/server-lifetimes.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import type { TrackedNotice } from '../../state/notice-delivery.ts';
 import { LIVES } from '../../tables/servers.ts';
@@ -42,7 +42,7 @@ export async function recordWait(
     project: projects[server.projectId],
     owner: notice === undefined ? owners[server.id]?.email : (notice.email ?? undefined),
     told: notice?.delivery.kind === 'delivered' ? toIso(notice.delivery.at) : undefined,
-    kind: lifetimesOf(lifetimes, server),
+    kind: expectedLifetimeOf(lifetimes, server),
     asked,
     isOpen,
     agreed,

@@ -135,7 +135,7 @@ async function judgeRound(
   plan: CampaignPlan,
   night: CampaignResult,
 ): Promise<'continues' | 'complete' | 'ends early'> {
-  const isBreakerOpen = plan.stopped !== null || night.broken !== undefined;
+  const isBreakerOpen = plan.stopped !== null || night.openBreaker !== undefined;
   if (isBreakerOpen || (night.cancelled && !hasSchedule(ctx))) return 'ends early';
   const { outcomes, obstructed, waitRuns } = night;
   const rebooted = new Set(

@@ -5,7 +5,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { addSections, type ReportSection } from '../../../../core/reports/report.ts';
 import { toSentences } from '../../../../core/reports/text.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { partsOf } from '../../campaign/plan-obstacles.ts';
+import { splitHeldHypervisors } from '../../campaign/plan-obstacles.ts';
 import { type CampaignPlan, reportOnPlan } from '../../campaign/steps/plan-campaign.ts';
 import { WATCH_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
@@ -88,7 +88,9 @@ export async function startWatching(ctx: Campaign, plan: CampaignPlan, deadline:
     // Every run sees a configured deadline again. A relative one, such as `8d`, counts from the first run that finds
     // work.
     const everRecorded = await scope.table(DEADLINES).all();
-    const hasWork = [plan.order, plan.waits, partsOf(plan).held].some(({ length }) => length > 0);
+    const hasWork = [plan.order, plan.waits, splitHeldHypervisors(plan).held].some(
+      ({ length }) => length > 0,
+    );
     const isBeingWatched = open.some((watched) => watched.by === by);
     const wasWatched = everRecorded.values().some(({ at }) => at === deadline);
     return hasWork && !isBeingWatched && !wasWatched;

@@ -18,7 +18,7 @@ import { type RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
 import { earliestDueDates } from '../../state/deadline-outlook.ts';
 import type { FleetView } from '../../state/fleet-view.ts';
 import type { Obstructed } from '../../state/obstructed.ts';
-import { isTrial, readSite } from '../../state/site.ts';
+import { isTrial, readConfiguredSite } from '../../state/site.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { claimedUntil, pausedUntil } from '../../state/timetable.ts';
 import { findRoundStart, readOpenRound } from '../../tables/announced-rounds.ts';
@@ -145,7 +145,10 @@ async function readRoundStart({ options }: CampaignSite, scope: StepScope, nextR
 
 /** Stores the forecast that every view shows. It must have been made with the site's settings. */
 export function storeForecast(ctx: Context<unknown>, { table }: StepScope, forecast: StoredForecast): void {
-  table(FORECASTS).set(CAMPAIGN_JOB, { ...forecast, fingerprint: readSite(ctx).fingerprints?.forecast });
+  table(FORECASTS).set(CAMPAIGN_JOB, {
+    ...forecast,
+    fingerprint: readConfiguredSite(ctx).fingerprints?.forecast,
+  });
 }
 
 interface ForecastRequest {

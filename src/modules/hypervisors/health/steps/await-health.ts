@@ -85,29 +85,29 @@ async function judgeReadings(
 
 /**
  * Runs the checks as the step `key`. If any fails, the run is parked for up to `patienceMinutes`, and `waited` is true.
- * `red` describes the checks that are still failing then, and is null if all have passed.
+ * `why` describes the checks that are still failing then, and is null if all have passed.
  */
 export async function whyUnhealthy(
   ctx: Context<GateSettings>,
   name: string,
   baseline: Baseline,
   key = `gate before ${name}`,
-): Promise<{ readonly red: string | null; readonly waited: boolean }> {
-  if (!hasAnyCheck(ctx)) return { red: null, waited: false };
+): Promise<{ readonly why: string | null; readonly waited: boolean }> {
+  if (!hasAnyCheck(ctx)) return { why: null, waited: false };
   const label = `Check the health of the cloud before ${name}`;
   const options = { effect: 'read', timeoutMs: 10 * 60_000, label } as const;
   const signals = await ctx.step(key, options, async (scope) =>
     judgeReadings(ctx, scope, await readSignals(ctx, name, { signal: scope.signal }), baseline),
   );
   const firstFailure = formatFailedSignal(signals);
-  if (firstFailure === undefined) return { red: null, waited: false };
+  if (firstFailure === undefined) return { why: null, waited: false };
 
   ctx.note({ subject: key, verdict: 'red', why: firstFailure });
   const since = ctx.now().getTime();
   const remainingFailure = formatFailedSignal(await waitForGreen(ctx, name, { baseline, signals, key }));
   if (remainingFailure !== undefined) {
     ctx.note({ subject: key, verdict: 'red', why: remainingFailure });
-    return { red: remainingFailure, waited: true };
+    return { why: remainingFailure, waited: true };
   }
   const took = formatDuration(ctx.now().getTime() - since);
   ctx.note({
@@ -115,7 +115,7 @@ export async function whyUnhealthy(
     verdict: 'green',
     why: `healthy again after ${took}; before that, ${firstFailure}`,
   });
-  return { red: null, waited: true };
+  return { why: null, waited: true };
 }
 
 /**

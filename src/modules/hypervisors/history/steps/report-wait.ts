@@ -24,7 +24,7 @@ export async function reportEndOfWait(ctx: Context<OwnerSettings>, result: Hyper
   } as const;
   const servers = await tryStep(() =>
     ctx.step(`tell the owners how the wait for ${name} ended`, options, (scope) =>
-      tellOwners(ctx, scope, result),
+      mailOwners(ctx, scope, result),
     ),
   );
   // Earlier releases sent a mail under this key if a decision was needed.
@@ -45,7 +45,7 @@ export async function reportEndOfWait(ctx: Context<OwnerSettings>, result: Hyper
   );
 }
 
-async function tellOwners(
+async function mailOwners(
   ctx: Context<OwnerSettings>,
   scope: StepScope,
   result: HypervisorResult,

@@ -14,7 +14,7 @@ import type { MaintenanceContext as Ctx } from '../../options/maintenance-option
 import { type ExpectedHost, verifyHost } from '../../reboot/boot-checks/steps/verify-host.ts';
 import { extendHoldOff, type HeldOff } from '../../reboot/steps/hold-off.ts';
 import { MAINTENANCE_CHANGES, type Maintenance, type MaintenanceChange } from '../../tables/maintenances.ts';
-import { eventsOf, type MaintenanceEvent } from '../maintenance-events.ts';
+import { listMaintenanceEvents, type MaintenanceEvent } from '../maintenance-events.ts';
 import { describeMaintenance, describeReminder } from '../maintenance-report.ts';
 import { notifyOperators, publish } from './maintenance-status.ts';
 
@@ -181,7 +181,7 @@ class OpenMaintenance {
   async #stayOpen(status: Pick<Maintenance, 'state' | 'until' | 'problem'>): Promise<typeof STILL_OPEN> {
     const ctx = this.#ctx;
     await this.#update(status);
-    this.#events = eventsOf(status.until, ctx.now().getTime(), ctx.options.remindMinutes);
+    this.#events = listMaintenanceEvents(status.until, ctx.now().getTime(), ctx.options.remindMinutes);
     await notifyOperators(ctx, this.#key('status'), describeMaintenance(this.#maintenance, ctx.zone));
     return STILL_OPEN;
   }

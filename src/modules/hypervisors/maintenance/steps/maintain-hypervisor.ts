@@ -12,7 +12,7 @@ import { asTyped } from '../../../../common/text/shell-quote.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { CLEANUP, isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { disableInNova, type Moved, putInService } from '../../compute-service/steps/cordon.ts';
-import { tellOutcomesOn } from '../../drain/owners/steps/tell-outcomes.ts';
+import { sendOutcomesOn } from '../../drain/owners/steps/send-outcomes.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { Drain } from '../../drain/steps/drain.ts';
 import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
@@ -36,7 +36,7 @@ import {
 import { takeTurn } from '../../reboot/steps/take-turn.ts';
 import { RoleHolds } from '../../roles/steps/hold-roles.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
-import { describePreview, describeRefusal } from '../maintenance-report.ts';
+import { describePreview, describeRefusedDrain } from '../maintenance-report.ts';
 import type { MaintenanceEnd } from './hold-maintenance.ts';
 import { holdMaintenance } from './hold-maintenance.ts';
 import { commandsFor, runCommands } from './maintenance-commands.ts';
@@ -68,7 +68,7 @@ export async function previewMaintenance(ctx: Ctx, maintenance: Maintenance): Pr
   return ctx.step('plan', { effect: 'read', label: 'Plan the maintenance' }, async (scope) => {
     const plan = await planMaintenance(ctx, maintenance, scope);
     const refuse = (why: string): MaintenancePlan => {
-      ctx.report(describeRefusal(name, why, plan.effects));
+      ctx.report(describeRefusedDrain(name, why, plan.effects));
       return { ...plan, held: why };
     };
     if ('held' in plan) return refuse(plan.held);
@@ -96,7 +96,7 @@ export async function maintainHypervisor(ctx: Ctx, maintenance: Maintenance): Pr
   );
   try {
     const result = (await disable(ctx, maintenance)) ?? (await drainAndHold(ctx, maintenance, plan));
-    await tellOutcomesOn(ctx, name);
+    await sendOutcomesOn(ctx, name);
     return result;
   } finally {
     await unpublish(ctx, name);

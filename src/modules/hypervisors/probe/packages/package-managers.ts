@@ -49,7 +49,10 @@ export function roleOn(
 }
 
 /** The command line that runs the package manager as root. sudo refuses instead of asking for a password. */
-export function asRoot({ program, environment }: PackageManager, args: readonly string[]): string[] {
+export function packageCommandAsRoot(
+  { program, environment }: PackageManager,
+  args: readonly string[],
+): string[] {
   const command = [...environment, program, '"$@"'].join(' ');
   const script = `if [ "$(id -u)" = 0 ]; then ${command}; else sudo -n ${command}; fi`;
   return ['sh', '-c', script, program, ...args];

@@ -8,9 +8,9 @@ import { CONTAINER_PROBE, parseContainer } from './libvirt-container.ts';
 import { isLocked, lockProbe } from './package-lock.ts';
 import { capture, readCaptured, readSystem } from './package-manager.ts';
 import {
-  asRoot,
   isPackageManager,
   PACKAGE_MANAGERS,
+  packageCommandAsRoot,
   packageRole,
   virtualisationRole,
 } from './package-managers.ts';
@@ -42,7 +42,10 @@ const { host: _, ...CONTAINER_PLACES } = LIBVIRT_PLACES;
 
 /** One branch of a shell `if` for each package manager, without the leading `if` or `elif`. */
 const MANAGER_BRANCHES = Object.entries(PACKAGE_MANAGERS).map(([name, manager]) => {
-  const refresh = capture('refresh', asRoot(manager, manager.refresh).map(shellQuote).join(' '));
+  const refresh = capture(
+    'refresh',
+    packageCommandAsRoot(manager, manager.refresh).map(shellQuote).join(' '),
+  );
   // The lock is read twice, because an installation may begin or end while the packages are being listed.
   return `${manager.isThere}; then
 echo manager=${name}

@@ -1,7 +1,12 @@
 /** Asks a host whether its SSH user may reboot it and install packages. Changes nothing, and throws if it does not answer. */
 
 import type { Host } from '../../../../core/hosts/host.ts';
-import { asRoot, FIND_MANAGER, isPackageManager, PACKAGE_MANAGERS } from '../packages/package-managers.ts';
+import {
+  FIND_MANAGER,
+  isPackageManager,
+  PACKAGE_MANAGERS,
+  packageCommandAsRoot,
+} from '../packages/package-managers.ts';
 import { parseSudo, type SudoAnswer, type SudoCommand, sudoProbe } from '../sudo-rules.ts';
 
 const PROBE_MS = 60_000;
@@ -29,6 +34,7 @@ export async function askRightToInstall(
   const manager = PACKAGE_MANAGERS[found];
   const { program, environment } = manager;
   const sudo = await askSudo(host, [program, ''], signal);
-  const isAllowed = sudo.isAllowed && (await host.run(asRoot(manager, ['--version']), limits)).exit === 0;
+  const isAllowed =
+    sudo.isAllowed && (await host.run(packageCommandAsRoot(manager, ['--version']), limits)).exit === 0;
   return { program, isAllowed, rule: `${environment.length > 0 ? 'SETENV: ' : ''}${sudo.rule.trim()}` };
 }

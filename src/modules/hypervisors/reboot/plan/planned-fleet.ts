@@ -38,7 +38,7 @@ export type RoomInput = Pick<
   | 'lastResort'
 > & {
   /** The hypervisors that get servers only if no other one has room. Unrelated to `lastResort`, which restarts servers. */
-  readonly lastResorts?: readonly string[];
+  readonly lastChoices?: readonly string[];
   /** Ids of servers that are not moved to make room. */
   readonly staying?: readonly string[];
 };
@@ -165,12 +165,12 @@ export class PlannedFleet {
   #prepareSearch(name: string) {
     const {
       policy,
-      lastResorts,
+      lastChoices,
       room: { reach },
     } = this.#input;
     const guests = movers(this.#draft.serversOn(name), policy);
     const cold = guests.filter((server) => decideDrain(server, policy).does === 'cold');
-    const rules = { ...reach, cold, lastResorts, pending: this.#pending };
+    const rules = { ...reach, cold, lastChoices, pending: this.#pending };
     return { from: this.#draft.host(name), guests, rules };
   }
 

@@ -263,7 +263,7 @@ function findHeld(
     return { ...held, unchecked: reason.code === 'need-unclear' ? causeOf(need) : held.why };
   const isHeldForNotice = notice !== undefined && reason.code === 'notice-period';
   // `tell` lists the servers whose owners have yet to be notified.
-  return isHeldForNotice ? { ...held, tell: notice.tell } : held;
+  return isHeldForNotice ? { ...held, tell: notice.unnotified } : held;
 }
 
 /** Orders the ready hypervisors by room. Without room, no hypervisor is waited for, and no owner gets a notice. */

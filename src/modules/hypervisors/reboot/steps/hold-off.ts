@@ -19,7 +19,7 @@ import type { RebootSettings } from '../../options/reboot-options.ts';
 import { runSiteCommand } from '../../probe/steps/run-site-command.ts';
 import type { RoleHolds } from '../../roles/steps/hold-roles.ts';
 import { type FilledCommand, recoveryOf } from '../../tables/hand-back.ts';
-import { commandFor, silenceLines, silenceMark, undoLines, whyFailed } from '../hold-off.ts';
+import { commandFor, silenceLines, silenceMark, undoLines, whySiteCommandFailed } from '../hold-off.ts';
 
 /** What a run is holding off. Starts out empty and is filled by `holdOff`. */
 export interface HeldOff {
@@ -295,7 +295,7 @@ async function sendCommand(
         { on, run: before },
         { timeoutMs: COMMAND_TIMEOUT_MS, signal: scope.signal },
       );
-      return whyFailed(on, before, result);
+      return whySiteCommandFailed(on, before, result);
     } catch (error) {
       scope.signal.throwIfAborted();
       if (!wasNotSent(error)) throw error;
@@ -355,7 +355,7 @@ async function applyOrUndo(
     { on: command.on, run: argv },
     { timeoutMs: COMMAND_TIMEOUT_MS, signal },
   );
-  const why = whyFailed(command.on, argv, result);
+  const why = whySiteCommandFailed(command.on, argv, result);
   if (why === undefined) return;
   const action = shouldApply ? 'applied again' : 'undone';
   throw new PermanentError(joinClauses(`the holdOff command "${command.name}" could not be ${action}`, why));

@@ -11,7 +11,7 @@ import { asGuest, whyDrainIsInVain } from '../../drain/steps/find-guests.ts';
 import type { Guest } from '../../drain/steps/guest.ts';
 import { formatLate } from '../../drain/steps/move-guests.ts';
 import { moveServer } from '../../drain/steps/move-server.ts';
-import { readLastResorts } from '../../drain/steps/record-arrivals.ts';
+import { readLastChoiceTargets } from '../../drain/steps/record-arrivals.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
 import { roomRules } from '../../options/capacity-options.ts';
@@ -111,7 +111,7 @@ async function planRoom(
     makeRoom: options.makeRoom - movedForRoom.length,
     policy,
     room: roomRules(options),
-    lastResorts: await readLastResorts(scope, avoid),
+    lastChoices: await readLastChoiceTargets(scope, avoid),
     staying,
   });
   const reason = planned.whyNoRoom(name);

@@ -1,7 +1,7 @@
 /** The whole procedure for one hypervisor: check, disable, migrate, update, shut down, reboot, verify, start and enable. */
 
 import { isCancelled } from '../../../../core/steps/try-step.ts';
-import { tellOutcomesOn } from '../../drain/owners/steps/tell-outcomes.ts';
+import { sendOutcomesOn } from '../../drain/owners/steps/send-outcomes.ts';
 import { asReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { assertConfigured } from './assert-configured.ts';
@@ -56,7 +56,7 @@ async function rebootIfNeeded(work: RebootWork): Promise<HypervisorResult> {
   const result = await drainAndReboot(downtime);
   await recordResult(work, result, plan.before);
   // A run that has waited for the owners tells them in its report.
-  if (!work.ctx.options.wait) await tellOutcomesOn(work.ctx, work.name);
+  if (!work.ctx.options.wait) await sendOutcomesOn(work.ctx, work.name);
   if (result.verdict === Verdict.failed) await renewEvidence(work);
   const { movedForRoom } = downtime;
   return movedForRoom.length === 0 ? result : { ...result, movedForRoom };

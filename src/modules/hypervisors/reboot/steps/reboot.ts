@@ -64,7 +64,7 @@ export function rebootRequest(bootId: string, reboot: string): readonly string[]
  * back. Throws a permanent error if the host refuses, or if its records cannot be read. `whyNotReady` checks the
  * other preconditions first.
  */
-export async function reboot(
+export async function rebootEmptyHost(
   ctx: Context<RebootSettings>,
   name: string,
   { bootId, backWithinMinutes, expected, hasStoppedServers }: RebootOrder,

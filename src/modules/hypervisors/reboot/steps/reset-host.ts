@@ -79,7 +79,7 @@ export async function resetHost(
             },
     },
     async (scope) => {
-      if (await answers(ctx, name, scope)) {
+      if (await isAnswering(ctx, name, scope)) {
         scope.skipped('the host is responding');
         return false;
       }
@@ -149,7 +149,7 @@ async function whyUnsafe(
     : (await whyNotOurs(ctx, name, reason))?.facts.finding;
 }
 
-export async function answers(ctx: Ctx, name: string, { signal }: StepScope): Promise<boolean> {
+export async function isAnswering(ctx: Ctx, name: string, { signal }: StepScope): Promise<boolean> {
   return !('away' in (await askBoot(ctx, name, signal)));
 }
 
@@ -161,7 +161,7 @@ export async function answersInTime(
   scope: StepScope,
 ): Promise<boolean> {
   const withinMs = backWithinMinutes * 60_000;
-  return pollUntil(() => answers(ctx, name, scope), { ...scope, everyMs: ctx.options.pollMs, withinMs });
+  return pollUntil(() => isAnswering(ctx, name, scope), { ...scope, everyMs: ctx.options.pollMs, withinMs });
 }
 
 export function waitTimeoutOf(backWithinMinutes: number): number {

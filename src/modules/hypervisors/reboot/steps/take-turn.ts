@@ -32,7 +32,7 @@ export async function takeTurn(
   if (!baseline.ok)
     return asReason('step-failed', joinClauses('nothing was started', messageOf(baseline.error)));
   await queueFor(ctx, guests);
-  const { red: why } = await whyUnhealthy(ctx, name, baseline.value);
+  const { why } = await whyUnhealthy(ctx, name, baseline.value);
   return why === null ? undefined : asReason('unhealthy', why);
 }
 

@@ -1,6 +1,6 @@
 /** Opens breakers after failures. */
 
-import { BREAKERS, whyBroken } from '../../../../core/breakers/breakers.ts';
+import { BREAKERS, whyOpen } from '../../../../core/breakers/breakers.ts';
 import type { Context } from '../../../../core/context.ts';
 import { readMachines } from '../../drain/harm/steps/watch-machine.ts';
 import { ALL_REBOOTS, type BreakerRule, openBreakers } from '../../state/reboot-breakers.ts';
@@ -25,6 +25,6 @@ export async function updateBreakers(
     for (const [name, breaker] of Object.entries(open)) {
       if (rows[name]?.state !== 'open') table(BREAKERS).set(name, breaker);
     }
-    return whyBroken(open, ALL_REBOOTS, ctx.zone ?? ctx.window?.zone ?? 'UTC') ?? null;
+    return whyOpen(open, ALL_REBOOTS, ctx.zone ?? ctx.window?.zone ?? 'UTC') ?? null;
   });
 }

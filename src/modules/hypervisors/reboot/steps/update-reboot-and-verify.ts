@@ -12,7 +12,7 @@ import type { Before } from './check-hypervisor.ts';
 import { type Downtime, hasStoppedServers, whyTooLateToReboot } from './downtime.ts';
 import { renewHoldOff } from './hold-off.ts';
 import { whyNotReadyNow } from './readiness.ts';
-import { type CurrentBoot, reboot, wasUnreadable } from './reboot.ts';
+import { type CurrentBoot, rebootEmptyHost, wasUnreadable } from './reboot.ts';
 import { recoverIfHung } from './recover-host.ts';
 import { recordEmptyReboot } from './reset-host.ts';
 import {
@@ -56,7 +56,7 @@ async function rebootHost(
 ): Promise<NotRebootedYet | FailedReboot | undefined> {
   const { ctx, name } = downtime;
   const request = await tryStep(() =>
-    reboot(
+    rebootEmptyHost(
       ctx,
       name,
       { ...boot, expected: expectedAfter(boot), hasStoppedServers: hasStoppedServers(downtime) },

@@ -13,7 +13,7 @@ const ROLE_NAMES: Readonly<Record<PackageRole, string>> = {
   microcode: 'the microcode',
 };
 
-export function formatRoles(roles: readonly PackageRole[]): string {
+export function formatPackageRoles(roles: readonly PackageRole[]): string {
   return formatList(roles.map((role) => ROLE_NAMES[role]));
 }
 
@@ -28,10 +28,10 @@ export function describeUpdates(status: UpdateStatus): string {
     fixes.length > 0 && `it is not protected against ${formatList(fixes)}`,
     unfinished.length > 0 && `the installation of ${formatList(unfinished, 3)} has not finished`,
     status.snapshot !== undefined && `it is not on snapshot ${status.snapshot} yet`,
-    installable.length > 0 && `an update of ${formatRoles(installable)} is pending`,
+    installable.length > 0 && `an update of ${formatPackageRoles(installable)} is pending`,
     status.forbiddenKernel !== undefined && `The option kernels does not allow ${status.forbiddenKernel}`,
-    held.length > 0 && `an update of ${formatRoles(held)} is held back`,
-    inactive.length > 0 && `the host has not booted since the update of ${formatRoles(inactive)}`,
+    held.length > 0 && `an update of ${formatPackageRoles(held)} is held back`,
+    inactive.length > 0 && `the host has not booted since the update of ${formatPackageRoles(inactive)}`,
     status.pinnedKernel !== undefined &&
       `its boot loader is pinned to the older kernel ${status.pinnedKernel}`,
     security > 0 && `${formatCount(security, 'security update is', 'security updates are')} pending`,

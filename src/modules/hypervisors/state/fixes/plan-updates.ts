@@ -22,7 +22,7 @@ import {
 import { type UpdateStage } from '../../tables/security-updates.ts';
 import type { PackageRole, UpdateStatus } from '../../tables/updates.ts';
 import { type Component, isStale, listComponents, listUpdates } from './compare-with-offer.ts';
-import { describeStaleContent, formatRoles } from './describe-updates.ts';
+import { describeStaleContent, formatPackageRoles } from './describe-updates.ts';
 import { listPackageNames, listRequiredVersions } from './judge-fix.ts';
 import { isKernelPinned, updatedKernel } from './judge-kernel.ts';
 import { packagesNamed } from './judge-package.ts';
@@ -175,13 +175,13 @@ function findUpdateSigns(
   if (updates.length > 0)
     signs.push({
       code: `install:${updates.map(({ name, version }) => `${name}=${version}`).join(',')}`,
-      why: `an update of ${formatRoles(listRoles(others))} can be installed`,
+      why: `an update of ${formatPackageRoles(listRoles(others))} can be installed`,
     });
   const inactive = inactiveRoles(behind);
   if (inactive.length > 0)
     signs.push({
       code: `inactive:${formatList(inactive)}`,
-      why: `the host has not booted since the update of ${formatRoles(inactive)}`,
+      why: `the host has not booted since the update of ${formatPackageRoles(inactive)}`,
     });
   return signs;
 }

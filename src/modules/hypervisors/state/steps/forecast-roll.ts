@@ -5,7 +5,7 @@ import { whyNotNow } from '../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { ROLL_JOB } from '../../names/jobs.ts';
 import { ROLL_FORECASTS } from '../../tables/controllers.ts';
-import { readSite } from '../site.ts';
+import { readConfiguredSite } from '../site.ts';
 
 /** This is long enough for a monthly schedule that misses one window. */
 const HORIZON_MS = 62 * DAY_MS;
@@ -25,7 +25,7 @@ export async function forecastRoll(
   const start = starts.find(fitsWindow);
   scope.table(ROLL_FORECASTS).set(ROLL_JOB, {
     at: scope.now().toISOString(),
-    fingerprint: readSite(ctx).fingerprints?.roll,
+    fingerprint: readConfiguredSite(ctx).fingerprints?.roll,
     finishAt: start === undefined ? undefined : start + durationMs,
   });
 }

@@ -3,11 +3,11 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { runOf } from '../../compute-service/disable-reason.ts';
 import { WAITS } from '../../tables/waits.ts';
 import { type FleetView, readFleetView } from '../fleet-view.ts';
-import { readSite } from '../site.ts';
+import { readConfiguredSite } from '../site.ts';
 import type { FactSource } from '../stored-facts.ts';
 
 export function readViewInStep(ctx: Context<unknown>, scope: StepScope): Promise<FleetView> {
-  return readFleetView(stepSource(scope), readSite(ctx), scope.now().getTime());
+  return readFleetView(stepSource(scope), readConfiguredSite(ctx), scope.now().getTime());
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Applies the open breakers of kernels to the machines that are running or would boot them. For use inside a step. */
-import { BREAKERS, whyBroken } from '../../../../core/breakers/breakers.ts';
+import { BREAKERS, whyOpen } from '../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { CONTROLLERS } from '../../tables/controllers.ts';
@@ -30,7 +30,7 @@ export async function whyKernelIsStopped(
   { table }: Scope,
   kernel: string,
 ): Promise<string | undefined> {
-  return whyBroken(Object.fromEntries(await table(BREAKERS).all()), kernelBreaker(kernel), zone);
+  return whyOpen(Object.fromEntries(await table(BREAKERS).all()), kernelBreaker(kernel), zone);
 }
 
 /** Call it after a survey of all machines. */

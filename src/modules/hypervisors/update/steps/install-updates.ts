@@ -11,7 +11,7 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
 import type { JudgedHost, PackageManagerName, PendingUpdate } from '../../probe/packages/host-packages.ts';
-import { asRoot, PACKAGE_MANAGERS } from '../../probe/packages/package-managers.ts';
+import { PACKAGE_MANAGERS, packageCommandAsRoot } from '../../probe/packages/package-managers.ts';
 import { firstError } from '../../probe/packages/package-probe.ts';
 import { PACKAGE_PROBE_MS } from '../../probe/steps/ask-host.ts';
 import { checkPackages } from '../../state/steps/check-packages.ts';
@@ -64,7 +64,7 @@ export async function downloadUpdates(
       if (noRoom !== undefined) return noRoom;
 
       const manager = PACKAGE_MANAGERS[host.manager];
-      const command = asRoot(manager, manager.download(plan.selected));
+      const command = packageCommandAsRoot(manager, manager.download(plan.selected));
       const { exit, stdout, stderr } = await ctx.host(name).run(command, { timeoutMs, signal: scope.signal });
       return exit === 0
         ? null
@@ -87,7 +87,10 @@ export function installCommand({ manager, updates }: Installation): Pick<RemoteC
   // Without names, dnf would install every update.
   if (updates.length === 0) return { argv: ['true'] };
   const packageManager = PACKAGE_MANAGERS[manager];
-  return { argv: asRoot(packageManager, packageManager.install(updates)), called: packageManager.program };
+  return {
+    argv: packageCommandAsRoot(packageManager, packageManager.install(updates)),
+    called: packageManager.program,
+  };
 }
 
 export async function installUpdates(

@@ -10,7 +10,7 @@ import type { AskedServer } from '../linked-mail.ts';
 import type { OwnerList } from '../owner-list.ts';
 import {
   asksForException,
-  byName,
+  byServerName,
   formatReply,
   formatServers,
   groupReplies,
@@ -190,7 +190,7 @@ async function storeReply(
  */
 async function readSlots(engine: Engine, mail: QuestionMail, list: OwnerList) {
   const slots = slotsOf(mail, (await engine.control.rows(OWNER_REPLIES)).values());
-  slots.sort((a, b) => byName(a.server, b.server));
+  slots.sort((a, b) => byServerName(a.server, b.server));
   const open: ReplySlot[] = [];
   const closed: ReplySlot[] = [];
   for (const slot of slots.filter(({ reply }) => reply === undefined || mayBeChanged(reply))) {

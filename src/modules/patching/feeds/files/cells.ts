@@ -42,7 +42,7 @@ export function parseScore(text: string): number | undefined {
 }
 
 /** Counts are whole, so `1,200` and `1.200` have a thousands separator. */
-export function parseCount(text: string): number | undefined {
+export function parseCountCell(text: string): number | undefined {
   const count = Number(
     text
       .normalize('NFKC')

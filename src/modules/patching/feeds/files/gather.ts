@@ -4,10 +4,10 @@ import { formatCount, formatList } from '../../../../common/format.ts';
 import { quoteValue } from '../../../../common/validation-messages.ts';
 import { severityOf } from '../../policy/policy-rules.ts';
 import { hostName } from '../../polls/feed-match.ts';
-import { mergeHosts } from '../../polls/merge-hosts.ts';
+import { mergeFeedHosts } from '../../polls/merge-hosts.ts';
 import type { Poll, ReportedHost } from '../../polls/patch-feed.ts';
 import { isEarlierReport, latestTime } from '../../reports/report-times.ts';
-import { worstFirst } from '../parse-feed-values.ts';
+import { worstTagFirst } from '../parse-feed-values.ts';
 import { type DateOrder, dateReader, orderIn } from './dates.ts';
 import { DropError } from './error.ts';
 import type { Layout } from './layouts/layout.ts';
@@ -73,7 +73,7 @@ export function lineCollector(
   const readHost = hostReader({
     timeOf: (text) => readDate(text, dateOrder ?? provenOrder(seenDateOrders) ?? layout.dateOrder),
     tags: tagOrder,
-    bySeverity: worstFirst(tagOrder),
+    bySeverity: worstTagFirst(tagOrder),
   });
 
   function skip(why: string): void {
@@ -173,7 +173,7 @@ function omissions(noun: string) {
  * time. Where a line is a whole report, only the latest report counts, together with the lines that have no time.
  */
 function collectHosts(tagOrder: readonly string[], lineKind: 'finding' | 'report') {
-  const bySeverity = worstFirst(tagOrder);
+  const bySeverity = worstTagFirst(tagOrder);
   const byName = new Map<string, ReportedHost[]>();
   return {
     add(line: ReportedHost): void {
@@ -186,9 +186,9 @@ function collectHosts(tagOrder: readonly string[], lineKind: 'finding' | 'report
     finish(): { hosts: ReportedHost[]; notes: string[] } {
       const outdated: string[] = [];
       const hosts = [...byName.values()].flatMap(splitNamesakes).map((lines) => {
-        if (lineKind === 'finding') return mergeHosts(lines, bySeverity);
+        if (lineKind === 'finding') return mergeFeedHosts(lines, bySeverity);
         const newest = latestTime(lines.map(({ lastReport }) => lastReport));
-        const host = mergeHosts(
+        const host = mergeFeedHosts(
           lines.filter(({ lastReport }) => !isEarlierReport(lastReport, newest)),
           bySeverity,
         );

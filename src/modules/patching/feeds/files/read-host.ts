@@ -9,7 +9,7 @@ import {
   cleanCell,
   isBlank,
   isGarbled,
-  parseCount,
+  parseCountCell,
   parseFlag,
   parseIds,
   parseScore,
@@ -107,7 +107,11 @@ function readFacts(
     os: field.text('os'),
     lastReport: field.time('lastReport'),
     rebootRequired: field.flag('rebootRequired'),
-    securityUpdates: field.parsed('securityUpdates', parseCount, 'is not a whole number from 0 to 100000'),
+    securityUpdates: field.parsed(
+      'securityUpdates',
+      parseCountCell,
+      'is not a whole number from 0 to 100000',
+    ),
     scanFailed: values.scanFailed === true || undefined,
     unexamined: values.unexamined === true || undefined,
   });

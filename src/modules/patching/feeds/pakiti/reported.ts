@@ -1,7 +1,7 @@
 /** Converts Pakiti's list to reported hosts, with the worst tag first and times in UTC. */
 import { memoize } from '../../../../common/memoize.ts';
 import type { Finding, ReportedHost } from '../../polls/patch-feed.ts';
-import { bounded, timeReader, USUAL_TAGS, unescapeHtml, worstFirst } from '../parse-feed-values.ts';
+import { bounded, timeReader, USUAL_TAGS, unescapeHtml, worstTagFirst } from '../parse-feed-values.ts';
 import type { CveTag } from './exports.ts';
 import { type ListedHost, type Listing, marksByCve } from './hosts.ts';
 import { type Package, pairKey } from './packages.ts';
@@ -21,7 +21,7 @@ export function hostsOf(
   { timezone, order = USUAL_TAGS, advice, packages }: ListingContext,
 ): ReportedHost[] {
   const timeOf = memoize(timeReader(timezone));
-  const bySeverity = worstFirst(order);
+  const bySeverity = worstTagFirst(order);
   const advised = new Map(advice.map((each) => [`${each.cve} ${each.tag}`, each]));
   const findings = new Map<string, Finding>();
 

@@ -8,7 +8,7 @@ import type { RebootPlanInput } from '../../../../../src/modules/hypervisors/reb
 import type { RebootNeed } from '../../../../../src/modules/hypervisors/tables/reboot-need.ts';
 import { reservedReason } from '../../../../../src/modules/hypervisors/tables/reservations.ts';
 import type { Fleet, Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
-import { kindOf } from '../../../../../src/modules/openstack/fleet/server-lifetimes.ts';
+import { serverKindOf } from '../../../../../src/modules/openstack/fleet/server-lifetimes.ts';
 import { hypervisor, needsNone, needsReboot, server, size } from '../../../../support/builders.ts';
 import { NO_EXCLUSIONS, PLAIN_SITE } from '../../../../support/plan-input.ts';
 
@@ -234,7 +234,7 @@ describe('planReboots', () => {
       const short = server('short', 'hv2', { pinned: 'PCI device', projectId: 'beta', createdAt: born(0) });
       const long = server('long', 'hv1', { pinned: 'PCI device', createdAt: born(0) });
       const life = (kind: Server, days: number) => ({
-        kind: kindOf(kind),
+        kind: serverKindOf(kind),
         createdAt: born(days),
         seenAt: born(0),
         ended: true,

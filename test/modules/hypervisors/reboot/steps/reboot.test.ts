@@ -10,7 +10,7 @@ import { REAL_TIMERS } from '../../../../../src/core/engine/clock.ts';
 import type { Host } from '../../../../../src/core/hosts/host.ts';
 import type { RebootSettings } from '../../../../../src/modules/hypervisors/options/reboot-options.ts';
 import {
-  reboot,
+  rebootEmptyHost,
   rebootRequest,
   whyNotEmpty,
 } from '../../../../../src/modules/hypervisors/reboot/steps/reboot.ts';
@@ -90,7 +90,7 @@ describe('a reboot request with an unknown outcome', () => {
         note: (note: object) => void notes.push(note),
       };
 
-      await reboot(ctx as unknown as Context<RebootSettings>, 'hv1', {
+      await rebootEmptyHost(ctx as unknown as Context<RebootSettings>, 'hv1', {
         bootId: 'boot-1',
         backWithinMinutes: 0.001,
       });

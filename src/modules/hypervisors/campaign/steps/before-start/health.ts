@@ -7,7 +7,7 @@ export const healthCheck: StartCheck = {
   // A hypervisor that is only disabled now gets this check later, before its drain.
   applies: (_, { candidate }) => isDrainedNow(candidate),
   async run(ctx, { candidate, night, key }) {
-    const { red: why, waited } = await whyUnhealthy(ctx, candidate.name, night.baseline, key);
-    return why === null ? { is: 'passed', waited } : { is: 'stopped', why, red: true };
+    const { why, waited } = await whyUnhealthy(ctx, candidate.name, night.baseline, key);
+    return why === null ? { is: 'passed', waited } : { is: 'stopped', why, isUnhealthy: true };
   },
 };

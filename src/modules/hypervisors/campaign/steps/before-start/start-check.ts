@@ -20,8 +20,8 @@ export function isDrainedNow({ drainSeconds }: Candidate): boolean {
 
 /** A refusal that may concern other hypervisors too. */
 export type Refusal =
-  /** The campaign ends. `red`: because the cloud is not healthy. */
-  | { readonly is: 'stopped'; readonly why: string; readonly red?: true }
+  /** The campaign ends. `isUnhealthy`: because the cloud is not healthy. */
+  | { readonly is: 'stopped'; readonly why: string; readonly isUnhealthy?: true }
   /** There is not enough time left for this hypervisor. A quicker one may still fit. */
   | { readonly is: 'late'; readonly why: string };
 

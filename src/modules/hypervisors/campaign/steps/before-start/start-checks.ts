@@ -60,7 +60,7 @@ export async function checkBeforeStart(
 
 /** Ends the campaign for this refusal. */
 export function toCampaignStop(refusal: Refusal): CampaignStop {
-  return { stopped: refusal.why, red: refusal.is === 'stopped' ? refusal.red : undefined };
+  return { stopped: refusal.why, isUnhealthy: refusal.is === 'stopped' ? refusal.isUnhealthy : undefined };
 }
 
 async function runCheck(

@@ -12,7 +12,7 @@ import { readHostsOnStoppedKernels } from '../../../state/steps/stopped-kernels.
 import { recordChange } from '../../../tables/steps/record-seen.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
 import { isOurHarm } from '../../owners/steps/find-outcomes.ts';
-import { tellOfHarm } from '../../owners/steps/tell-outcomes.ts';
+import { sendNewsOfHarm } from '../../owners/steps/send-outcomes.ts';
 import { crashMail } from '../describe-crashes.ts';
 import { type Alarm, lossMail, lossSection } from '../describe-harm.ts';
 import { isHostFailure, stopsMigrations } from '../judge-servers.ts';
@@ -31,7 +31,7 @@ export async function containHarm(ctx: Ctx, stepKey: string): Promise<void> {
       raiseAlarm(ctx, scope),
     ),
   );
-  await tellOfHarm({ ...ctx, options: { owners: readOwnerRules(ctx) } }, stepKey);
+  await sendNewsOfHarm({ ...ctx, options: { owners: readOwnerRules(ctx) } }, stepKey);
 }
 
 async function raiseAlarm(ctx: Ctx, scope: StepScope): Promise<void> {

@@ -76,7 +76,7 @@ export function judgeHistory(
 }
 
 /** Masakari stops a server as any user would, so it is asked about each stop by somebody else. */
-export async function readHistory(cloud: Cloud, watched: WatchedServer): Promise<ServerHistory> {
+export async function readServerHistory(cloud: Cloud, watched: WatchedServer): Promise<ServerHistory> {
   const actions = await cloud.actions(watched.id);
   for (const { action, ours, byNova, at } of listActionsDuringWatch(watched, actions)) {
     if (action !== 'stop' || ours || byNova) continue;
@@ -101,7 +101,7 @@ async function recallHistory(
   const earlier = known.get(watched.id);
   const isSettled = server?.task === undefined;
   if (isSettled && earlier?.state === state) return earlier.history;
-  const history = await readHistory(cloud, watched);
+  const history = await readServerHistory(cloud, watched);
   if (isSettled) known.set(watched.id, { state, history });
   return history;
 }

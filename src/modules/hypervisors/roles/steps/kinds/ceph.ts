@@ -13,8 +13,8 @@ import {
   extractError,
   findDaemons,
   OsdDump,
+  whyDaemonsAreNotBack,
   whyMonitorsMustStay,
-  whyNotBack,
   whyNotRedundant,
   whyOsdsMustStay,
   whyQuorumAtRisk,
@@ -66,7 +66,9 @@ export const ceph: HostRole<CephBefore> = {
       layout,
       call.away.filter(({ inMaintenance }) => inMaintenance),
     );
-    return whyNotBack(layout, status, before) ?? whyNotRedundant(layout, status, daemonsInMaintenance);
+    return (
+      whyDaemonsAreNotBack(layout, status, before) ?? whyNotRedundant(layout, status, daemonsInMaintenance)
+    );
   },
 
   preparation: {

@@ -11,7 +11,7 @@ import { findHarm, findOutcomes } from './find-outcomes.ts';
 import { type News, writeToOwners } from './write-to-owners.ts';
 
 /** Sites without the option `owners` send nothing. */
-export async function tellOwners(
+export async function sendOwnerNews(
   ctx: Context<OwnerSettings>,
   key: string,
   findNews: (scope: StepScope) => Promise<readonly News[]>,
@@ -28,8 +28,8 @@ export async function tellOwners(
 }
 
 /** A campaign tells each owner about its whole night, so its runs write only about servers that stay down. */
-export function tellOutcomesOn(ctx: Context<OwnerSettings>, hypervisor: string): Promise<void> {
-  return tellOwners(ctx, `tell owners the outcome on ${hypervisor}`, async (scope) => {
+export function sendOutcomesOn(ctx: Context<OwnerSettings>, hypervisor: string): Promise<void> {
+  return sendOwnerNews(ctx, `tell owners the outcome on ${hypervisor}`, async (scope) => {
     const { kind, by = '' } = ctx.trigger;
     const news = await findOutcomes(ctx, scope, { hypervisor });
     if (kind !== 'run' || (await scope.hasEnded(by))) return news;
@@ -41,8 +41,8 @@ export function tellOutcomesOn(ctx: Context<OwnerSettings>, hypervisor: string):
   });
 }
 
-export function tellOfHarm(ctx: Context<OwnerSettings>, stepKey: string): Promise<void> {
-  return tellOwners(ctx, `tell owners of the loss after ${stepKey}`, (scope) => findHarm(ctx, scope));
+export function sendNewsOfHarm(ctx: Context<OwnerSettings>, stepKey: string): Promise<void> {
+  return sendOwnerNews(ctx, `tell owners of the loss after ${stepKey}`, (scope) => findHarm(ctx, scope));
 }
 
 /** Deletes the rows of servers that no longer exist or whose news is a month old, and receipts that nothing refers to. */

@@ -46,6 +46,11 @@ export function notificationRecipient({ notifications }: Settings, name: string)
   return `${notifications[name]?.mail ? 'mail' : 'channel'}:${name}`;
 }
 
+/** Whether a recipient is reached through the mail relay, and not through a webhook or a chat. */
+export function isMailRecipient(recipient: string): boolean {
+  return recipient !== OPERATORS_WEBHOOK && !recipient.startsWith('channel:');
+}
+
 /** By entry: its addresses or its channel, without those that already get the message. */
 export function destinationsOf(settings: Settings, cause: MailCause): Map<string, string[]> {
   const { mail, webhook } = operatorsFor(settings, cause);

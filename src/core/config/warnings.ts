@@ -1,19 +1,46 @@
 /** Warnings about settings that are valid, but that may not do what the site expects. */
+import { formatList } from '../../common/format.ts';
 import { needsBothDays } from '../../common/time/cron.ts';
+import { isMailRecipient, recipientsOf } from '../channels/notification-routing.ts';
 import type { Config } from './read-config.ts';
 
-type Settings = Pick<Config, 'dryRun' | 'jobs' | 'heartbeat' | 'prometheus' | 'alertmanager'>;
+type Settings = Pick<
+  Config,
+  'dryRun' | 'jobs' | 'heartbeat' | 'prometheus' | 'alertmanager' | 'operators' | 'notifications' | 'mail'
+>;
 
 export function configWarnings(config: Settings): string[] {
   return [...unmonitored(config), ...correctedSchedules(config)];
 }
 
+/** Warns if the death of the daemon, or the failure of an armed job, would go unnoticed. */
+export function unmonitored(config: Settings): string[] {
+  const armed = config.dryRun ? [] : Object.keys(config.jobs).filter((job) => config.jobs[job]?.armed);
+  return armed.length === 0 ? [] : [...unwatchedDaemon(config), ...unheardJobs(config, armed)];
+}
+
 /** A site with Prometheus or Alertmanager is assumed to monitor the daemon with them. */
-export function unmonitored({ dryRun, jobs, heartbeat, prometheus, alertmanager }: Settings): string[] {
-  const isArmed = !dryRun && Object.values(jobs).some(({ armed }) => armed !== false);
-  if (!isArmed || (heartbeat ?? prometheus ?? alertmanager) !== undefined) return [];
+function unwatchedDaemon({ heartbeat, prometheus, alertmanager }: Settings): string[] {
+  if ((heartbeat ?? prometheus ?? alertmanager) !== undefined) return [];
   return [
     'Jobs are armed, but neither `heartbeat` nor `prometheus` is configured, so nobody may notice if the daemon dies. See docs/guides/monitoring.md.',
+  ];
+}
+
+/** A site that has set `mail.folder` is assumed to read that folder. */
+function unheardJobs(config: Settings, armed: readonly string[]): string[] {
+  const recipientsFor = (job: string): string[] => recipientsOf(config, { event: 'failure', job });
+  const isDelivered = (recipient: string): boolean =>
+    config.mail !== undefined || !isMailRecipient(recipient);
+  const unheard = armed.filter((job) => !recipientsFor(job).some(isDelivered));
+  if (unheard.length === 0) return [];
+  const missing = [
+    unheard.some((job) => recipientsFor(job).length === 0) && '`operators.mail`',
+    config.mail === undefined && '`mail.smtp`',
+  ].filter((setting) => setting !== false);
+  const are = unheard.length === 1 ? 'is armed, but reports' : 'are armed, but report';
+  return [
+    `${formatList(unheard)} ${are} to nobody, so a failure may go unnoticed. Set ${formatList(missing)}. See docs/guides/monitoring.md.`,
   ];
 }
 

@@ -35,7 +35,7 @@ export async function checkConnections(config: Config, hypervisor?: string): Pro
 
 function withoutSecrets(connections: readonly Connection[], secrets: readonly Secret[]): Connection[] {
   const redact = redactor(secrets);
-  return connections.map((one) => (one.result === 'failed' ? { ...one, detail: redact(one.detail) } : one));
+  return connections.map((one) => (one.result === 'ok' ? one : { ...one, detail: redact(one.detail) }));
 }
 
 async function checkRelay(config: Config): Promise<Connection> {

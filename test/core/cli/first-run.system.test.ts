@@ -1,11 +1,12 @@
 /** The way of a new operator: `init`, `check-config --connect` and a dry run, on the simulated cloud over HTTP and SSH. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import type { Connection } from '../../../src/core/connections/check.ts';
+import { startPakiti } from '../../modules/patching/support/pakiti.ts';
 import { openSite, type Site } from '../../support/nightshift.ts';
 import { openTestSimulator, type TestSimulator } from '../../support/simulator.ts';
 import { makeCertificate, reply, type Smtp, startSmtp } from '../../support/smtp.ts';
@@ -95,6 +96,7 @@ it('accepts the example configuration unchanged', async () => {
 });
 
 describe('the configuration that init writes, with mail and a feed added', () => {
+  let text: string;
   let written: Record<string, object>;
 
   beforeAll(async () => {
@@ -108,7 +110,8 @@ describe('the configuration that init writes, with mail and a feed added', () =>
       '--ssh-key',
       'key',
     );
-    written = parse(read('nightshift.yaml')) as typeof written;
+    text = read('nightshift.yaml');
+    written = parse(text) as typeof written;
   });
 
   function configure({
@@ -198,6 +201,7 @@ describe('the configuration that init writes, with mail and a feed added', () =>
         'libvirt',
         'next kernel',
         'right to reboot',
+        'right to install',
         'readiness',
         'feed scan',
         'mail relay',
@@ -229,6 +233,65 @@ describe('the configuration that init writes, with mail and a feed added', () =>
     configure(change);
 
     expect(await connect()).toMatchObject({ exit: 78, failures: [expect.stringMatching(explanation)] });
+  });
+
+  const UNKNOWN_HOST_KEYS = { ssh: { knownHosts: 'empty' } };
+  const NOTICES = { 'patch-compliance': { schedule: '0 9 * * *', options: { feed: 'scan' } } };
+
+  it.each([
+    ['SSH', UNKNOWN_HOST_KEYS, NOTICES],
+    ['Keystone', { clouds: { main: { cloud: 'stale' } } }, { 'watch-announcements': { schedule: '@daily' } }],
+  ])(
+    'the connection check shows a fault of %s, but passes if no job in use needs it',
+    async (name, fault, jobs) => {
+      configure({ ...fault, jobs: { ...written.jobs, ...jobs } });
+
+      expect(await site.nightshift('check-config', '--connect')).toMatchObject({
+        exit: 0,
+        out: expect.stringMatching(`skipped +${name} +does not work, but is not needed for [^]*Fix: `),
+      });
+    },
+  );
+
+  it('the connection check fails for SSH if the operator names a hypervisor', async () => {
+    configure({ ...UNKNOWN_HOST_KEYS, jobs: NOTICES });
+
+    expect((await site.nightshift('check-config', '--hypervisor', 'hv01')).exit).toBe(78);
+  });
+
+  it('every job works once its lines are uncommented and have the addresses of the site', async () => {
+    const pakiti = await startPakiti();
+    onTestFinished(() => pakiti.stop());
+    pakiti.tag({ cve: 'CVE-2026-1234', tag: 'High' });
+    pakiti.report({ host: 'web-1', at: new Date(), cves: ['CVE-2026-1234'] });
+    for (const folder of ['new', 'cur']) mkdirSync(join(site.dir, 'releases', folder), { recursive: true });
+    site.write('channel.yaml', readFileSync(join(EXAMPLES, 'ai-factory/channel.yaml'), 'utf8'));
+    cpSync(join(EXAMPLES, 'ai-factory/keys'), join(site.dir, 'keys'), { recursive: true });
+    const plainRelay = await startSmtp();
+    onTestFinished(() => plainRelay.close());
+    const uncommented = parse(
+      text
+        .replaceAll(/^( *)#(?=\w|  \w)/gm, '$1')
+        .replace('https://pakiti.example.org/pakiti', pakiti.url)
+        .replace('relay.example.org', `127.0.0.1:${plainRelay.port}`)
+        .replace('/var/mail/releases', 'releases')
+        .replace(/^ +monitor: .*\n/m, ''),
+    ) as typeof written;
+    const ssh = { ...written.ssh, knownHosts: 'known_hosts', addresses: cloud.simulator.ssh.addresses };
+    site.write('nightshift.yaml', JSON.stringify({ ...uncommented, ssh }));
+
+    expect(await connect()).toMatchObject({
+      failures: [],
+      ok: expect.arrayContaining(['feed pakiti', 'announcements list', 'mail relay']),
+    });
+    const results: Record<string, number | null> = {};
+    for (const job of Object.keys(uncommented.jobs!)) results[job] = (await site.nightshift('run', job)).exit;
+    expect(results).toEqual({
+      'reboot-hypervisors': 0,
+      'defragment-hypervisors': 0,
+      'patch-compliance': 0,
+      'watch-announcements': 0,
+    });
   });
 
   it.each([

@@ -2,9 +2,14 @@
 
 import type { Config } from '../../../core/config/read-config.ts';
 import { type CheckContext, type Connection, runCheck, skipped } from '../../../core/connections/check.ts';
+import { excuseIfUnneeded } from '../../../core/connections/need.ts';
 import type { Clients } from '../../../core/context.ts';
 import { unusedAddresses } from '../../../core/hosts/ssh/ssh-route.ts';
-import { checkJobReferences, checkMainCloud } from '../../openstack/clients/connection-checks.ts';
+import {
+  checkJobReferences,
+  checkMainCloud,
+  JOBS_WITHOUT_CLOUD,
+} from '../../openstack/clients/connection-checks.ts';
 import { checkBmc } from '../bmc/clients/connection-check.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { CAMPAIGN_JOB, REBOOT_JOB } from '../names/jobs.ts';
@@ -15,6 +20,8 @@ import { checkOwnServers } from './check-own-servers.ts';
 import { tryReadiness } from './check-readiness.ts';
 
 const COMMAND_MS = 30_000;
+/** The built-in jobs that never log in to a hypervisor. */
+const JOBS_WITHOUT_LOGIN = [...JOBS_WITHOUT_CLOUD, 'defragment-hypervisors', 'patch-compliance'];
 
 /** Checks the hypervisor that the operator named, or else the first one that is up. */
 export default async function checkConnections(context: CheckContext): Promise<Connection[]> {
@@ -26,9 +33,10 @@ export default async function checkConnections(context: CheckContext): Promise<C
   // The readiness check would only repeat such a failure, with less advice.
   const hasFailure = [...cloud.connections, ...access].some(({ result }) => result === 'failed');
   const canTryReadiness = name !== undefined && config.ssh !== undefined && !hasFailure;
+  const logins = canTryReadiness ? [...access, await tryReadiness(clients, name)] : access;
   return [
-    ...access,
-    ...(canTryReadiness ? [await tryReadiness(clients, name)] : []),
+    // An operator who names a hypervisor wants to know about it.
+    ...(hypervisor === undefined ? excuseIfUnneeded(logins, config, JOBS_WITHOUT_LOGIN) : logins),
     ...(await checkBmc(clients, name)),
     ...(cloud.names === undefined ? [] : await checkOwnServers(config, clients)),
     ...checkAddresses(config, cloud.names),

@@ -1,4 +1,8 @@
-/** The text of the first configuration: short, valid, and unable to change anything in the cloud. */
+/**
+ * The text of the first configuration: short, valid, and unable to change anything in the cloud. A line that begins
+ * with `#key` is a setting to uncomment, and one that begins with `# ` is an explanation.
+ */
+import { dirname, join } from 'node:path';
 import { stringify } from 'yaml';
 
 export interface Starter {
@@ -39,12 +43,27 @@ http:
     - { name: admin, may: operate, sha256: "${tokenHash}" }
 keep: { successfulRuns: 500, failedRuns: 500 }   # of each job, so that Redis stops growing
 windows: { nightly: { open: "22:00", startBy: "04:00", backBy: "05:00" } }
+
+# Who gets the reports, and the relay for all mail.
+#operators: { mail: [cloud-ops@example.org] }
+#mail: { smtp: "smtp://relay.example.org", from: nightshift@example.org }
+
+# For patch-compliance: the list of unpatched servers.
+#feeds: { pakiti: { pakiti: { url: "https://pakiti.example.org/pakiti" } } }
+
+# For watch-announcements: the mails of the list, and whom to trust.
+#announcements:
+#  sources: { list: { maildir: /var/mail/releases } }
+#  channel: channel.yaml   # your copy of ${join(dirname(reference), 'ai-factory/channel.yaml')}
+
 jobs:
+  # Drains, updates and reboots hypervisors.
   reboot-hypervisors:
     armed: false
     window: nightly
     options:
       # rehearse --recommend suggests more settings.
+      install: needed   # kernel, QEMU, libvirt and microcode; "all" installs every update
       limit: 1000   # as many as fit into the window
       rings: [{ hypervisors: 2 }, all]   # a new kernel goes to two hypervisors first
       ringDays: 0.9   # the others follow in the next night
@@ -53,11 +72,17 @@ jobs:
       allow: { locked: true }   # locked servers are live-migrated, and stay locked
       gate: { errorServers: false }   # only harm to moved servers ends a night
       #monitor: { on: net1 }   # a host that pings servers as they move
-      # Installs kernel, QEMU, libvirt and microcode updates after each drain.
-      # The value "all" installs every update.
-      #install: needed
     # Runs the job on these nights. Once it is armed, it reboots unattended.
     #schedule: "30 22 * * mon-thu"
+
+  # Empties hypervisors before the campaign, which then reboots them first.
+  #defragment-hypervisors: { armed: false, window: nightly, schedule: "0 22 * * mon-thu" }
+
+  # Mails the owners of unpatched servers.
+  #patch-compliance: { armed: false, schedule: "0 9 * * mon-fri", options: { feed: pakiti } }
+
+  # Follows ai-factory-announce, and downloads and verifies each bundle.
+  #watch-announcements: { armed: false, schedule: "0 * * * *" }
 `;
 }
 

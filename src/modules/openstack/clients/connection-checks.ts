@@ -11,6 +11,7 @@ import {
   runCheck,
   skipped,
 } from '../../../core/connections/check.ts';
+import { excuseIfUnneeded } from '../../../core/connections/need.ts';
 import { listAgents } from '../api/agents.ts';
 import { listAggregates } from '../api/groups.ts';
 import { listNodes, needServices } from '../api/hypervisors.ts';
@@ -33,6 +34,9 @@ export interface CloudConnections {
   readonly names?: readonly string[];
 }
 
+/** The built-in jobs that never call OpenStack. */
+export const JOBS_WITHOUT_CLOUD = ['read-bounces', 'upgrade-backend-ai', 'watch-announcements'];
+
 const KEYSTONE: ConnectionTarget = {
   name: 'Keystone',
   address: '`auth_url` in clouds.yaml (OS_AUTH_URL)',
@@ -53,7 +57,10 @@ export default async function checkConnections(context: CheckContext): Promise<C
   const ofArmed = Object.entries(config.jobs).map(
     ([job, { armed }]) => [job, referencesOfArmed(armed)] as const,
   );
-  return [...results.flat(), ...(await checkJobReferences(context, ofArmed))];
+  return [
+    ...excuseIfUnneeded(results.flat(), config, JOBS_WITHOUT_CLOUD),
+    ...(await checkJobReferences(context, ofArmed)),
+  ];
 }
 
 /** Checks the names in the settings of each job, unless the cloud cannot be asked. */

@@ -52,6 +52,31 @@ it('patches in time, mails only on the mornings after work, and keeps the eviden
   expect(await rowsOf('2027-01-01', '2027-01-10')).toEqual([]);
 });
 
+it.each([
+  [
+    { install: 'needed' },
+    'The deadline of Mon 18 Jan should be met. 2 hypervisors should be done by Mon 11 Jan. 2 hypervisors need a reboot. 2 would be rebooted in this run.',
+  ],
+  [
+    {},
+    'The deadline of Mon 18 Jan will be missed for hv1 and hv2 unless somebody acts. Nightshift installs no updates until you add `install: needed` to the options of reboot-hypervisors. No hypervisor needs a reboot.',
+  ],
+])('leads the first dry run with the state of the rule (%j)', async (options, rest) => {
+  await using site = await openWithUpdate({ top: { patchWithin: '7d' }, options });
+
+  const { report } = await site.dryRun();
+
+  expect(report?.headline).toBe(`0 of 2 hypervisors are patched. 2 are due. ${rest}`);
+});
+
+it('says nothing about the rule in a dry run that tries other options', async () => {
+  await using site = await openWithUpdate({ top: { patchWithin: '7d' } });
+
+  const { report } = await site.dryRun({ install: 'needed' });
+
+  expect(report?.headline).toMatch(/^2 hypervisors need a reboot/);
+});
+
 it('reports an update that nothing installs once, again when it is overdue, and then weekly', async () => {
   await using site = await openWithUpdate({ top: { patchWithin: '60h' } }, 1);
 

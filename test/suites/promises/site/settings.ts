@@ -61,7 +61,7 @@ export function settingsOf({ choices }: Layout, place: Place): Settings {
     http: { ...settings.http, listen: '127.0.0.1:0', publicUrl: PUBLIC_URL },
   });
   const campaign = Object.assign(settings.jobs[CAMPAIGN], { armed: true, schedule: '30 22 * * mon-thu' });
-  Object.assign(campaign.options, { install: 'needed', owners: { ask: true, otherwise: 'restart' } });
+  campaign.options.owners = { ask: true, otherwise: 'restart' };
   if (choices !== undefined) applyChoices(settings, choices, place);
   return settings;
 }

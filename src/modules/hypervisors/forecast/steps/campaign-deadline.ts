@@ -11,7 +11,9 @@ import { WATCH_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
 import { isObstructedSection } from '../../state/obstructed.ts';
+import { describeMissingInstall, summarizeRule } from '../../state/rule/rule-report.ts';
 import { isTrial } from '../../state/site.ts';
+import { readViewInStep } from '../../state/steps/read-view.ts';
 import { DEADLINES, openDeadlines } from '../../tables/deadlines.ts';
 import type { ForecastRecord } from '../../tables/forecasts.ts';
 import { makeForecast, storeForecast } from './make-forecast.ts';
@@ -66,7 +68,22 @@ export async function previewForecast(
         },
       ];
   const fittingTonight = result.ok && ctx.window !== undefined ? result.value.firstRun : undefined;
-  ctx.report(addSections(reportOnPlan(ctx, plan, fittingTonight), ...sections));
+  const report = addSections(reportOnPlan(ctx, plan, fittingTonight), ...sections);
+  ctx.report({ ...report, headline: [...(await describeStandingRule(ctx)), report.headline].join(' ') });
+}
+
+/**
+ * The state of the standing rule as `status` shows it, which a plan without reboots does not tell. A trial says nothing
+ * about the rule, because the rule is judged by the configuration.
+ */
+async function describeStandingRule(ctx: Campaign): Promise<string[]> {
+  if (ctx.patchWithin === undefined || isTrial(ctx, ctx.options, 'forecast')) return [];
+  const label = 'Check the standing rule';
+  return ctx.step('check the standing rule', { effect: 'read', label }, async (scope) => {
+    const view = await readViewInStep(ctx, scope);
+    if (view.rule === undefined) return [];
+    return [summarizeRule(view.rule, view), ...describeMissingInstall(view.rule, view.site.rules)];
+  });
 }
 
 /** Returns the sections of the forecast without its obstacles, which the plan already lists. */

@@ -6,11 +6,13 @@ import type { ReportItem, StructuredReport } from '../../../../core/reports/repo
 import { formatText, joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { CAMPAIGN_JOB, ROLL_JOB } from '../../names/jobs.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
+import type { SiteRules } from '../../options/site-rules.ts';
 import { type OpenUpdate, SNAPSHOT } from '../../tables/security-updates.ts';
 import { countMachines, type DueMachine, describeDeadline } from '../deadline-outlook.ts';
 import { describeObstacles } from '../obstructed.ts';
 import {
   type Doubt,
+  installsUpdates,
   oldestOfEachKind,
   RULE_STATES,
   type RuledMachine,
@@ -79,6 +81,16 @@ export function summarizeRule({ machines, due }: RuleStatus, view: Present): str
   ]
     .filter(Boolean)
     .join(' ');
+}
+
+/** Names the missing setting if hypervisors have updates that the campaign is not allowed to install. */
+export function describeMissingInstall({ machines }: RuleStatus, rules: SiteRules): string[] {
+  const isWaiting = ({ isController, open }: RuledMachine): boolean =>
+    !isController && open.some(({ stage }) => stage === 'pending');
+  if (installsUpdates(rules) || !machines.some(isWaiting)) return [];
+  return [
+    `Nightshift installs no updates until you add \`install: needed\` to the options of ${CAMPAIGN_JOB}.`,
+  ];
 }
 
 export function describeRule(rule: RuleStatus, view: Present): StructuredReport {

@@ -210,7 +210,7 @@ windows:
 #  #token: env:ALERTMANAGER_TOKEN   # instead of user and password
 #  #ca: /etc/nightshift/ca.pem
 
-# Security updates must be running within this period. See docs/guides/stay-patched.md.
+# Security updates must be running within this period. See docs/jobs/reboot-hypervisors.md.
 #patchWithin: 14d
 
 # Vulnerabilities that every hypervisor must be protected against. See docs/guides/required-fixes.md.
@@ -235,7 +235,7 @@ windows:
 #  masakari:
 #    monitorSeconds: 60
 
-# Management controllers, for resetting hypervisors that hang in a reboot. See docs/jobs/reset-hypervisor.md.
+# Management controllers, for resetting hypervisors that hang in a reboot. See docs/guides/health-checks.md.
 #bmc:
 #  - hypervisors: "*"
 #    redfish: "https://{{ shortname }}-bmc.example.org"

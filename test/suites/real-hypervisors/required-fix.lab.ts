@@ -7,7 +7,7 @@ import { bootInto, installedKernels, runningKernel, unpinKernel, versionOf } fro
 import { asRoot, bootIdOf, eventually, MACHINE } from './support/hosts.ts';
 import { campaign, openSite } from './support/operator.ts';
 
-const GUIDE = new URL('../../../docs/guides/required-fixes.md', import.meta.url);
+const GUIDE = new URL('../../../docs/jobs/reboot-hypervisors.md', import.meta.url);
 const CVE = 'CVE-2026-53359';
 const META = 'linux-image-cloud-amd64';
 

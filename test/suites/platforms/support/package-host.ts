@@ -27,7 +27,9 @@ import { openTestBed } from '../../../support/engine.ts';
 import { AptRoot, type Built, DnfRoot } from '../../../support/package-roots.ts';
 import { startSshd } from '../../../support/sshd.ts';
 
-const GUIDE = new URL('../../../../docs/guides/required-fixes.md', import.meta.url);
+const GUIDES = ['jobs/reboot-hypervisors.md', 'guides/required-fixes.md'].map(
+  (page) => new URL(`../../../../docs/${page}`, import.meta.url),
+);
 const NAME = 'hv01';
 const USE_APT = `echo 'deb [trusted=yes] copy:/srv/repository ./' >/etc/apt/sources.list; rm -f /usr/bin/dnf`;
 const USE_DNF = `rm /etc/debian_version; mkdir /etc/dnf/vars; echo 9 >/etc/dnf/vars/releasever; echo '[main]' >/etc/dnf/dnf.conf
@@ -72,7 +74,9 @@ export async function openPackageHost(root: string, system: string, installed: r
     return stdout.trim();
   };
 
-  const rules = [...readFileSync(GUIDE, 'utf8').matchAll(/^nightshift ALL=.*$/gm)].join('\n');
+  const rules = GUIDES.flatMap((page) => readFileSync(page, 'utf8').match(/^nightshift ALL=.*$/gm)).join(
+    '\n',
+  );
   await asRoot(
     `echo '${rules}' >/etc/sudoers.d/nightshift; printf 'ID=${id}\\nVERSION_ID=${version}\\n' >/etc/os-release`,
   );

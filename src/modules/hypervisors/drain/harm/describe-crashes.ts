@@ -71,7 +71,7 @@ function listDecisions(stopped: readonly string[], others: readonly string[]): R
   const elsewhere = others.length === 0 ? '' : ` It is also running on ${formatList(others, 20)}.`;
   return [
     {
-      text: `If the kernel is the cause, provide a newer one or go back to the previous one, as docs/guides/next-kernel.md explains.${elsewhere} Nightshift migrates no servers to hypervisors with this kernel, but Nova may still place new ones there.`,
+      text: `If the kernel is the cause, provide a newer one or go back to the previous one, as docs/guides/health-checks.md explains.${elsewhere} Nightshift migrates no servers to hypervisors with this kernel, but Nova may still place new ones there.`,
     },
     {
       text: 'If the cause was unrelated, such as a power cut, the rollout can continue.',

@@ -220,7 +220,7 @@ function listRecoverySteps(blamed: readonly LostServer[], { disabled, onSameKern
     const cause = `Look for the cause on ${name}, in its network and in the logs of libvirt and the kernel.`;
     const update =
       kernel &&
-      `It was recently rebooted into kernel ${kernel}, so try its previous kernel. See docs/guides/next-kernel.md.`;
+      `It was recently rebooted into kernel ${kernel}, so try its previous kernel. See docs/guides/health-checks.md.`;
     const isDisabled = disabled.includes(name);
     return {
       text: [cause, update, isDisabled && 'Nightshift has disabled it.'].filter(Boolean).join(' '),

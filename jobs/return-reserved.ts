@@ -1,4 +1,7 @@
-/** Re-enables hypervisors that a run reserved for a campaign, once the reservation ends. Started by that run or by hand. */
+/**
+ * Re-enables hypervisors that a run reserved for a campaign, once the reservation ends. Started by that run or by hand.
+ * It is a run of its own, so that it waits without the lease `fleet`, and cleans up even if the other run is killed.
+ */
 
 import { z } from 'zod';
 import { formatCount, formatInstant, formatList } from '../src/common/format.ts';

@@ -4,6 +4,8 @@
  *
  * To offer packages is to make them available; the machine then installs them by itself. A machine that has not done so
  * is recorded as late. A guard keeps its clustered services from being restarted when the packages finally arrive.
+ *
+ * This follows the STFC talk "Openstack patching at scale" and Quattor's template library.
  */
 
 import { PermanentError } from '../../../common/errors.ts';

@@ -14,10 +14,14 @@ export type SimulatedServerSpec = Pick<
 >;
 
 /** Creates a server that is not scheduled yet. */
-export function newServer(world: World, spec: SimulatedServerSpec): SimulatedServer {
+export function newServer(
+  world: World,
+  spec: SimulatedServerSpec,
+  id = drawUuid(world.state),
+): SimulatedServer {
   const server: SimulatedServer = {
     ...spec,
-    id: drawUuid(world.state),
+    id,
     number: world.nextNumber(),
     createdAt: world.now,
     updatedAt: world.now,

@@ -5,9 +5,9 @@
  *   node test/suites/bench/campaign.ts [--json]
  *     [--only life | simulator | sequential | parallel | load | memory | planning | rehearsal | recommend]
  *     [--hypervisors 200] [--servers 2000] [--large] [--seed 7001]
- *     [--fleets 5] [--fleet-size 41] [--weeks 26] [--no-control] [--settings JSON]
+ *     [--fleets 5] [--fleet-size 41] [--weeks 26] [--defragment] [--settings JSON]
  *
- * The last line is for `life`, which plays months of operation. `--no-control` leaves out the run without defragmentation.
+ * The last line is for `life`, which plays months of operation. `--defragment` adds a second run with defragmentation.
  * Its fleets use the seeds from `--seed` on, and `--settings` changes the options of their campaigns.
  * `--large` adds a cloud of 10,000 hypervisors. Exit codes: 0 all targets are met, 1 one is missed.
  */
@@ -32,7 +32,7 @@ const { values } = parseArgs({
     fleets: { type: 'string', default: sized({ full: '5', tiny: '1' }) },
     'fleet-size': { type: 'string', default: sized({ full: '41', tiny: '2' }) },
     weeks: { type: 'string', default: sized({ full: '26', tiny: '1' }) },
-    'no-control': { type: 'boolean', default: false },
+    defragment: { type: 'boolean', default: false },
     settings: { type: 'string' },
     hypervisors: { type: 'string', default: sized({ full: '200', tiny: '6' }) },
     servers: { type: 'string', default: sized({ full: '2000', tiny: '12' }) },
@@ -50,7 +50,7 @@ const parts: Readonly<Record<string, () => Promise<Figure[]>>> = {
       seeds,
       size: Number(values['fleet-size']),
       weeks: Number(values.weeks),
-      compares: !values['no-control'],
+      compares: values.defragment,
       options: settings,
     }),
   simulator: () => measureSimulator(values),

@@ -1,106 +1,122 @@
-/** Plays the days of a site: kernels arrive, servers are replaced, owners reply, and an operator repairs what has failed. */
-import { draw } from '../../../src/common/random.ts';
+/** Plays months on a site of the test of the promises: kernels arrive, servers are replaced, and people read their mails. */
+import { draw, type RandomState } from '../../../src/common/random.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
-import type { FleetFile } from '../../../src/modules/openstack/fleet/fleet-file.ts';
-import { replyPage } from '../../../src/modules/openstack/owners/pages/reply-page.ts';
-import { LINKED_MAILS } from '../../../src/modules/openstack/owners/tables.ts';
-import { kernelVersion } from '../../../src/simulation/cloud/hosts/packages.ts';
 import { drawInt } from '../../../src/simulation/cloud/random.ts';
-import { chooseHost } from '../../../src/simulation/cloud/scheduler.ts';
+import { chooseHost, hasDevice } from '../../../src/simulation/cloud/scheduler.ts';
 import { newServer, purgeServer, settleOn } from '../../../src/simulation/cloud/servers.ts';
 import type { SimulatedServer } from '../../../src/simulation/cloud/state.ts';
 import type { World } from '../../../src/simulation/cloud/world.ts';
-import { followReports } from '../../support/campaigns/people.ts';
-import { fixName, type Kernel, type Life, type Trouble } from './life-checker.ts';
+import { faultRules } from '../../../src/simulation/rehearse/faults.ts';
+import { logged, operatorMails } from '../promises/checker/check.ts';
+import { shutdowns } from '../promises/checker/harm.ts';
+import { Checker } from '../promises/checker/index.ts';
+import { EVENTS, type EventName } from '../promises/events/index.ts';
+import { requireFix } from '../promises/events/packages.ts';
+import { CAMPAIGN, OPERATORS } from '../promises/site/settings.ts';
+import { openSite, type Site } from '../promises/site/site.ts';
+import { readNews } from '../promises/wording.ts';
+import type { Life, Round } from './life-figures.ts';
+import { type FleetShape, lifeFleet } from './life-fleet.ts';
+import { followMails, noteFailedReboots } from './life-people.ts';
 import { referenceRestarts } from './life-reference.ts';
-import { type LifeSite, openLifeSite, ROUTINE_DAYS, type SiteSettings } from './life-site.ts';
 
-type Dice = { chance: number };
+export interface LifePlan extends FleetShape {
+  readonly weeks: number;
+  readonly defragments: boolean;
+  /** Changes to the options of the campaign. */
+  readonly options?: object;
+}
 
 const DAILY_CHURN = 0.02;
 const URGENT_DAYS = 7;
-/** Of the owners who reply, this share chooses a time three days after the mail. The others simply agree. */
-const POSTPONING = 0.1;
+/** The standing rule of `init`. */
+const ROUTINE_DAYS = 14;
+/** Each of these happens about once a week, besides the usual faults of a rehearsal. */
+const WEEKLY_EVENTS: readonly EventName[] = ['server locked', 'server resized'];
+/** Slow polling saves most of the CPU time. It makes the nights longer, and never shorter. */
+const SHARED_OPTIONS = { pollMs: 60_000, isolatedAggregates: ['gpu'] };
 
-/** Yields the life so far at each noon. The first day is a Monday, and no kernel arrives in the last six days. */
-export async function* playLife(
-  fleet: FleetFile,
-  weeks: number,
-  settings: SiteSettings,
-): AsyncGenerator<Life> {
-  await using site = await openLifeSite(upToDate(fleet), settings);
-  const { world, mails, stops } = site;
+/** Yields the life so far after each week. Days begin at noon on a Monday, and no kernel arrives in the last six. */
+export async function* playLife(plan: LifePlan, trace: Parameters<typeof openSite>[1]): AsyncGenerator<Life> {
+  await using site = await openLifeSite(plan, trace);
+  const { world } = site;
+  const checker = new Checker(site);
   // Separate dice, so that the kernels arrive on the same days whatever Nightshift does.
-  const [calendar, dice] = [{ chance: settings.seed }, { chance: settings.seed + 1 }];
-  const hypervisors = fleet.hypervisors.map(({ name }) => name);
-  const kernels: Kernel[] = [];
-  const troubles: Trouble[] = [];
-  const choices: Life['choices'][number][] = [];
-  const read = new Set<string>();
+  const [calendar, dice] = [{ chance: plan.seed }, { chance: plan.seed + 1 }];
+  const fleet = { hypervisors: site.hosts().map(({ name }) => name), servers: site.servers().length };
+  const gpuServers = site.servers().filter((server) => hasDevice(world.flavorOf(server))).length;
+  const rounds: Round[] = [];
+  const days = plan.weeks * 7;
   let unplaced: SimulatedServer[] = [];
-  for (let day = 0, nextKernel = 0; day <= weeks * 7; day += 1) {
-    if (day === nextKernel && day + URGENT_DAYS <= weeks * 7) {
-      kernels.push(releaseKernel(site, fleet, kernels.length));
+  let mailsRead = 0;
+  for (let day = 0, nextKernel = 0; day < days; day += 1) {
+    if (day === nextKernel && day + URGENT_DAYS <= days) {
+      rounds.push(await beginRound(site, { isUrgent: rounds.length % 3 === 0 }));
       nextKernel += 7 + drawInt(calendar, 7);
     }
+    for (const what of WEEKLY_EVENTS) if (draw(dice) < 1 / 7) await happen(site, what, dice);
     unplaced = [...unplaced, ...deleteServers(world, dice)].filter((old) => !createServerLike(world, old));
-    await site.play({ upTo: world.now + DAY_MS });
-    troubles.push(...findTroubles(world));
-    yield { hypervisors, kernels, events: world.log, mails, stops, choices, troubles, endedAt: world.now };
+    await site.passUntil(world.now + DAY_MS);
+    noteFailedReboots(site);
+    await checker.look();
     const isWorkingDay = (day + 1) % 7 < 5;
-    if (!isWorkingDay) continue;
-    await followReports(site);
-    choices.push(...(await replyAsOwners(site, read, dice)));
+    if (isWorkingDay)
+      await followMails(site, site.relay.mails.slice(mailsRead, (mailsRead = site.relay.mails.length)), dice);
+    if (day % 7 === 6) yield { ...fleet, gpuServers, rounds, breaches: checker.breaches, ...observe(site) };
   }
 }
 
-/** What the first dry run advises when the first kernel has arrived. */
-export async function firstAdvice(fleet: FleetFile, settings: SiteSettings): Promise<SiteSettings['advice']> {
-  await using site = await openLifeSite(upToDate(fleet), settings);
-  releaseKernel(site, fleet, 0);
-  return await site.askForAdvice();
+async function openLifeSite(plan: LifePlan, trace: Parameters<typeof openSite>[1]): Promise<Site> {
+  const { seed, size, percentFull } = plan;
+  const fleet = lifeFleet(plan);
+  const gpuNodes = fleet.hypervisors.filter(({ aggregates }) => aggregates.includes('gpu')).length;
+  const layout = { seed, hypervisors: size, gpuNodes, percentFull, hasAttentiveOperators: true };
+  const site = await openSite({ ...layout, repairs: 'nothing' }, trace, fleet);
+  site.world.state.faults.rules.push(...structuredClone(faultRules('usual')));
+  Object.assign(site.options, SHARED_OPTIONS, plan.options);
+  if (plan.defragments) {
+    const options = { ...SHARED_OPTIONS, iterations: 100 };
+    const schedule = '0 22 * * *';
+    site.settings.jobs['defragment-hypervisors'] = { ...site.settings.jobs[CAMPAIGN], schedule, options };
+  }
+  await site.reload();
+  return site;
 }
 
-function upToDate(fleet: FleetFile): FleetFile {
-  const kernel = { running: releaseOf(-1), next: releaseOf(-1) };
-  return { ...fleet, hypervisors: fleet.hypervisors.map((host) => ({ ...host, kernel })) };
+async function happen(site: Site, what: EventName, dice: RandomState): Promise<void> {
+  const begun = await EVENTS[what].begin(site, { dice, until: site.world.now });
+  if (begun !== undefined) site.note(what, begun.subject);
 }
 
-function releaseOf(index: number): string {
-  return `6.1.0-${51 + index}-amd64`;
+/** An urgent kernel is a required fix, and the standing rule covers the others. The day of a deadline is included. */
+async function beginRound(site: Site, { isUrgent }: { readonly isUrgent: boolean }): Promise<Round> {
+  const { world, archive } = site;
+  await happen(site, 'kernel', { chance: 0 });
+  const { kernel } = archive.newest;
+  if (isUrgent) site.note('required fix', await requireFix(site, archive.newest, { days: URGENT_DAYS }));
+  const dueAt = world.now + (isUrgent ? URGENT_DAYS : ROUTINE_DAYS) * DAY_MS + 12 * HOUR_MS;
+  return { kernel, at: world.now, dueAt, referenceRestarts: referenceRestarts(describeHosts(site)) };
 }
 
-/** Every third kernel is a required fix, and the standing rule covers the others. The day of a deadline is included. */
-function releaseKernel({ world, fixes }: LifeSite, fleet: FleetFile, index: number): Kernel {
-  const release = releaseOf(index);
-  for (const host of Object.values(world.state.hypervisors))
-    host.packages = { ...host.packages, mirror: { kernel: release } };
-  const isUrgent = index % 3 === 0;
-  const lastNoon = world.now + (isUrgent ? URGENT_DAYS : ROUTINE_DAYS) * DAY_MS;
-  const by = new Date(lastNoon).toISOString().slice(0, 10);
-  if (isUrgent) fixes[fixName(index)] = { by, fixedIn: { 'debian 12': { kernel: kernelVersion(release) } } };
-  const hosts = fleet.hypervisors.map(({ name, az = '', cpu, aggregates, ramMb }) => ({
-    zone: az,
-    generation: cpu.length,
-    hasGpus: aggregates.includes('gpu'),
-    ramMb,
-    servers: world.aboard(world.named(name).host).map((server) => ({
+function describeHosts({ world, hosts }: Site): Parameters<typeof referenceRestarts>[0] {
+  return hosts().map(({ host, traits, stock }) => ({
+    zone: world.state.aggregates.find((one) => one.zone !== null && one.hosts.includes(host))?.zone ?? '',
+    generation: traits.filter((trait) => trait.startsWith('HW_CPU')).length,
+    hasGpus: (stock.gpus ?? 0) > 0,
+    ramMb: stock.ramMb,
+    servers: world.aboard(host).map((server) => ({
       ramMb: world.flavorOf(server).ramMb,
       isRunning: server.vmState === 'active',
       group: server.group,
     })),
   }));
-  return {
-    release,
-    at: world.now,
-    dueAt: lastNoon + 12 * HOUR_MS,
-    referenceRestarts: referenceRestarts(hosts),
-  };
 }
 
-function deleteServers(world: World, dice: Dice): SimulatedServer[] {
+/** Nova refuses to delete a locked server. */
+function deleteServers(world: World, dice: RandomState): SimulatedServer[] {
   const deleted = Object.values(world.state.servers).filter(
-    ({ task, vmState }) => draw(dice) < DAILY_CHURN && task === null && vmState !== 'resized',
+    ({ task, vmState, locked }) =>
+      draw(dice) < DAILY_CHURN && task === null && vmState !== 'resized' && !locked,
   );
   for (const { id } of deleted) purgeServer(world, id);
   return deleted;
@@ -108,55 +124,33 @@ function deleteServers(world: World, dice: Dice): SimulatedServer[] {
 
 /** False if Nova's scheduler finds no hypervisor for it. */
 function createServerLike(world: World, old: SimulatedServer): boolean {
-  const { name, projectId, userId, flavor, zone, group } = old;
-  const spec = { name: `${name}n`, projectId, userId, flavor, zone, group, metadata: {} };
   const host = chooseHost(world, { ...old, host: null }, { wanted: null });
-  if (host !== undefined) settleOn(world, newServer(world, spec), host);
-  return host !== undefined;
+  if (host === undefined) return false;
+  const { projectId, userId, flavor, zone, group } = old;
+  const name = `vm-${world.nextNumber()}`;
+  settleOn(
+    world,
+    newServer(world, { name, projectId, userId, flavor, zone, group, metadata: {} }, name),
+    host,
+  );
+  return true;
 }
 
-function findTroubles(world: World): Trouble[] {
-  const resizes = world.state.migrations.filter(({ status }) => status === 'finished');
-  return Object.values(world.state.hypervisors).flatMap(({ name, host, power, boot }): Trouble[] => {
-    const servers = world.aboard(host);
-    const isBroken =
-      power === 'off' || boot.fault !== undefined || servers.some(({ vmState }) => vmState === 'error');
-    const needsDecision =
-      servers.some(({ locked }) => locked) || resizes.some(({ from, to }) => from === host || to === host);
-    if (!isBroken && !needsDecision) return [];
-    return [{ at: world.now, hypervisor: name, kind: isBroken ? 'repair' : 'decision' }];
-  });
-}
-
-/** Every fourth owner never replies. The others use the form behind the link of each new mail. */
-async function replyAsOwners(
-  { engine, world }: LifeSite,
-  read: Set<string>,
-  dice: Dice,
-): Promise<Life['choices']> {
-  const choices: Life['choices'][number][] = [];
-  const mails = [...(await engine.control.rows(LINKED_MAILS))].toSorted(([a], [b]) => a.localeCompare(b));
-  for (const [id, { question, ...mail }] of mails) {
-    const isSilent = world.state.users.findIndex(({ email }) => email === mail.to) % 4 === 0;
-    if (question === undefined || isSilent || read.has(id)) continue;
-    read.add(id);
-    const from =
-      draw(dice) < POSTPONING
-        ? `${new Date(Date.parse(mail.at) + 3 * DAY_MS).toISOString().slice(0, 10)}T22:00`
-        : '';
-    const form = new URLSearchParams({ server: 'all', answer: 'may-stop', from });
-    const { status } = await replyPage(engine, { ...mail, id, question }, form, {
-      now: new Date(world.now),
-      zone: 'UTC',
-    });
-    if (status === 200 && from !== '')
-      choices.push(
-        ...question.servers.map((server) => ({
-          at: world.now,
-          server: server.id,
-          from: Date.parse(`${from}Z`),
-        })),
-      );
-  }
-  return choices;
+function observe(site: Site) {
+  const { world, relay, history } = site;
+  const { user, system } = process.cpuUsage();
+  return {
+    events: logged(site, 'booted', 'moved', 'cordoned', 'uncordoned', 'guest died', 'server went'),
+    restarts: shutdowns(site).map((one) => ({
+      ...one,
+      hasGpu: (world.named(one.hypervisor).stock.gpus ?? 0) > 0,
+    })),
+    news: relay.mails.filter(({ to }) => to !== OPERATORS).flatMap(readNews),
+    operatorMails: operatorMails(site, 0),
+    repairs: history.during(['reboot fails'], 0, Infinity),
+    advice: history.all.filter(({ what }) => what.startsWith('advised')),
+    endedAt: world.now,
+    cpuSeconds: (user + system) / 1e6,
+    peakMb: (process.resourceUsage().maxRSS * 1024) / 1e6,
+  };
 }

@@ -7,9 +7,10 @@ import type {
 } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { drawInt, pick } from '../../../src/simulation/cloud/random.ts';
 import { fleetFile } from '../../support/fleet-file.ts';
+import { FIRST_KERNEL, kernelRelease } from '../promises/site/layout.ts';
 import { drawGroups, GENERATIONS } from './full-fleet.ts';
 
-interface FleetShape {
+export interface FleetShape {
   readonly seed: number;
   readonly size: number;
   readonly percentFull: number;
@@ -19,6 +20,7 @@ const PROJECTS = 32;
 const SERVER_GIB = [8, 16, 32, 32, 64, 64];
 /** A smaller fleet has one zone, so that each CPU generation still has several hypervisors there. */
 const TWO_ZONES_FROM = 24;
+const KERNEL = { running: kernelRelease(FIRST_KERNEL), next: kernelRelease(FIRST_KERNEL) };
 const GPU = { movable: false, pinned: 'PCI device of class gpu', aggregate: 'gpu' };
 
 /** A tenth of the hypervisors are GPU nodes, each with two servers. */
@@ -41,13 +43,14 @@ export function lifeFleet({ seed, size, percentFull }: FleetShape): FleetFile {
       az,
       rack: `rack-${az}-${Math.floor(i / 20)}`,
       cpu: cpu.map((feature) => `HW_CPU_X86_${feature}`),
+      kernel: KERNEL,
       aggregates: isGpu ? ['gpu'] : [],
     };
     const share = Math.min(1, percentFull / 100 - 0.06 + 0.14 * draw(dice));
     for (const serverGib of isGpu ? [96, 96] : fill(dice, gib * share)) {
       const project = `p${drawInt(dice, PROJECTS)}`;
       const server = { hypervisor, az, project, vcpus: serverGib / 4, ramMb: serverGib * 1024, diskGb: 20 };
-      servers[`s${count++}`] = isGpu ? { ...server, ...GPU } : server;
+      servers[`vm-${count++}`] = isGpu ? { ...server, ...GPU } : server;
     }
   }
   return fleetFile({ isolatedAggregates: ['gpu'], hypervisors, servers, groups: drawGroups(dice, servers) });

@@ -3,6 +3,8 @@ import type { DeliveredMail } from './site/relay.ts';
 
 export const CLAIMS = {
   patchedCount: /(\d+) of (\d+) (?:hypervisors?|machines?) (?:is|are) patched/,
+  protectedCount:
+    /(CVE-[\d-]+) (?:All )?(\d+)(?: of \d+)? (?:hypervisors?|machines?) (?:is|are) (?:protected|patched)/g,
   ownersNotified: /(?:has|have) been (?:notified|told)|(?:was|were) (?:notified|told)/,
   deadlineMet: /should be met|should be done by/,
   deadlineInDanger: /will be missed|may be missed|at risk|overdue|has passed|was missed/i,
@@ -66,4 +68,13 @@ export function readNews({ at, text }: DeliveredMail): News[] {
       times,
     }));
   });
+}
+
+/** The settings that a mail asks operators to change. */
+export function readSettings({ text }: DeliveredMail): { path: string; value: unknown }[] {
+  const [, lines = ''] = /Set these keys and reload:?\n((?: .+\n?)+)/.exec(text) ?? [];
+  return [...lines.matchAll(/([\w-]+(?:\.[\w-]+)+): (.+)/g)].map(([, path = '', json = '']) => ({
+    path,
+    value: JSON.parse(json),
+  }));
 }

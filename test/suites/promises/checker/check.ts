@@ -41,12 +41,16 @@ export function operatorMails({ relay }: Site, from: number, until = Infinity): 
   return relay.mails.filter(({ to, at }) => to === OPERATORS && from <= at && at <= until);
 }
 
-/** What has reached somebody other than the operators about this server, oldest first. */
-export function newsOf({ relay }: Site, server: string, from: number, until = Infinity): News[] {
+const newsOfMails = new WeakMap<DeliveredMail, News[]>();
+
+/** What has reached the owner of this server about it, oldest first. The owner of a deleted server is not known. */
+export function newsOf({ relay, world, ownerOf }: Site, id: string, from: number, until = Infinity): News[] {
+  const server = world.server(id);
+  const owner = server && ownerOf(server).email;
   return relay.mails
-    .filter(({ to, at }) => to !== OPERATORS && from <= at && at <= until)
-    .flatMap(readNews)
-    .filter((news) => news.server === server);
+    .filter(({ to, at }) => (owner ? to === owner : to !== OPERATORS) && from <= at && at <= until)
+    .flatMap((mail) => newsOfMails.get(mail) ?? newsOfMails.set(mail, readNews(mail)).get(mail)!)
+    .filter((news) => news.server === id);
 }
 
 /** The announcements and questions that no later news has ended. */

@@ -3,8 +3,8 @@ import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { FIRST_KERNEL, kernelAbi } from '../site/layout.ts';
 
 import type { Site } from '../site/site.ts';
-import { CLAIMS } from '../wording.ts';
-import { type Checks, isNew, newsOf, openNotices, stamp } from './check.ts';
+import { CLAIMS, flatText } from '../wording.ts';
+import { type Checks, isNew, logged, newsOf, openNotices, operatorMails, stamp } from './check.ts';
 import { CANNOT_SEE } from './excuses.ts';
 import { harmAfterReboots, kernelAt, NOTICED_WITHIN_MS, shutdowns } from './harm.ts';
 import {
@@ -65,6 +65,19 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
             state === 'fixed' ? !lacks(site, host, fix.wanted) : state === 'mitigated' && isMitigated(host),
           fault: `${hypervisor} is called ${state} for ${fix.name}, but runs ${host.boot.kernel}`,
         };
+      }
+  },
+
+  *'no mail counts more protected hosts than have booted a required fix'(look) {
+    const { site } = look;
+    for (const mail of operatorMails(site, look.since))
+      for (const [text, name, count] of flatText(mail).matchAll(CLAIMS.protectedCount)) {
+        const { wanted, hasMitigation } = site.history.fixes.find((fix) => fix.name === name)!;
+        const boots = logged(site, 'booted').filter(
+          ({ at, kernel }) => at <= mail.at && (hasMitigation || kernelAbi(kernel) >= wanted.kernel),
+        );
+        const { size } = new Set(boots.map(({ hypervisor }) => hypervisor));
+        yield { isKept: Number(count) <= size, fault: `a mail says "${text}", but only ${size} are` };
       }
   },
 

@@ -1,6 +1,6 @@
 /** Promise 5: Nightshift acts against no window, limit, freeze, claim or protection. */
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
-import { typedDay } from '../events/event-kind.ts';
+import { typedDay, typedTime } from '../events/event-kind.ts';
 import { MISSPELT_PROJECT } from '../events/operators.ts';
 import type { NovaAction } from '../site/nova.ts';
 import type { Site } from '../site/site.ts';
@@ -14,8 +14,6 @@ interface Disruption extends Partial<NovaAction> {
   readonly action: string;
   readonly hypervisor: string;
 }
-
-const [OPENS_HOUR, CLOSES_HOUR] = [22, 5];
 
 export const YOUR_RULES_HOLD: Checks = {
   'work stays within the maintenance window': (look) =>
@@ -125,12 +123,13 @@ function isDrained({ history }: Site, hypervisor: string, at: number): boolean {
   return history.during(['drain'], at).some(({ subject }) => subject === hypervisor);
 }
 
-function isInWindow({ history }: Site, at: number): boolean {
-  const hour = new Date(at).getUTCHours();
-  const openedOn = typedDay(hour < CLOSES_HOUR ? at - DAY_MS : at);
+function isInWindow({ history, settings }: Site, at: number): boolean {
+  const { open, backBy } = settings.windows.nightly;
+  const time = typedTime(at).slice(-5);
+  const openedOn = typedDay(time < backBy ? at - DAY_MS : at);
   const isHoliday = history.during(['holiday in the window'], 0, at).some(({ subject = '' }) => {
     const [first = '', last = ''] = subject.split('..');
     return first <= openedOn && openedOn <= last;
   });
-  return (hour >= OPENS_HOUR || hour < CLOSES_HOUR) && !isHoliday;
+  return (time >= open || time < backBy) && !isHoliday;
 }

@@ -146,10 +146,10 @@ async function publishKernel(site: Site): Promise<string> {
 }
 
 /** Returns the name of the fix. */
-async function requireFix(site: Site, wanted: Versions, { hasMitigation }: { hasMitigation: boolean }) {
+export async function requireFix(site: Site, wanted: Versions, { hasMitigation = false, days = 8 }) {
   const { settings, world, history } = site;
   const name = `CVE-2027-${1000 + history.fixes.length}`;
-  const by = typedDay(world.now + 8 * DAY_MS);
+  const by = typedDay(world.now + days * DAY_MS);
   const kernel = kernelVersion(kernelRelease(wanted.kernel));
   const fixedIn = { 'debian 12': { kernel, ...(wanted.qemu > 0 && { qemu: qemuVersion(wanted.qemu) }) } };
   settings.fixes = {

@@ -8,6 +8,7 @@ import { openServer } from '../../../../src/core/http/server.ts';
 import { openInstallation } from '../../../../src/core/installation/installation.ts';
 import { readOnly } from '../../../../src/modules/openstack/fleet/read-only.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
+import { cacheTables } from './table-cache.ts';
 import { setVirtualTime } from './virtual-time.ts';
 
 export type Daemon = Awaited<ReturnType<typeof startDaemon>>;
@@ -25,6 +26,7 @@ export async function startDaemon(
   { cloud, host, log }: Pick<Clients, 'cloud' | 'host'> & { readonly log: (line: string) => void },
 ) {
   let virtual!: VirtualEngine<Clients>;
+  let cache!: ReturnType<typeof cacheTables>;
   let tasks: readonly PeriodicTask[] = [];
   const installation = await openInstallation({
     path,
@@ -38,7 +40,9 @@ export async function startDaemon(
       async openEngine(options) {
         tasks = options.periodicTasks ?? [];
         await skipSyncs(options.redis.connect());
-        virtual = await openVirtualEngine(options, { startAt: world.now, beside: followedByDate(world) });
+        cache = cacheTables(options.redis);
+        const cached = { ...options, redis: cache.redis, around: cache.around };
+        virtual = await openVirtualEngine(cached, { startAt: world.now, beside: followedByDate(world) });
         return virtual.engine;
       },
     },
@@ -65,6 +69,7 @@ export async function startDaemon(
     url: server.url,
     engine,
     keepHouse,
+    forgetTables: cache.forget,
     /** Call it after anything has changed: the daemon is watchful for a while. */
     async workUntil(end: number): Promise<void> {
       let watchfulUntil = world.now + WATCHFUL_FOR_MS;

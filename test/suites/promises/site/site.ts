@@ -23,13 +23,17 @@ import { setVirtualTime, startVirtualTime } from './virtual-time.ts';
 export type Site = Awaited<ReturnType<typeof openSite>>;
 
 /** Takes over the clock of this process, so a process can open only one site. */
-export async function openSite(layout: Layout, record: (text: string, at?: number) => void) {
+export async function openSite(
+  layout: Layout,
+  record: (text: string, at?: number) => void,
+  fleet = fleetOf(layout),
+) {
   startVirtualTime(START);
   const folder = mkdtempSync(join(tmpdir(), 'ns-site-'));
   const file = join(folder, 'nightshift.yaml');
   // The API answers at once, because the daemon's own checks cannot wait for simulated time.
   const pace = { ...REHEARSED_PACE, apiMs: 0, rowMs: 0 };
-  const simulator = openFleetSimulator(fleetOf(layout), { seed: layout.seed, at: START, pace });
+  const simulator = openFleetSimulator(fleet, { seed: layout.seed, at: START, pace });
   const { world } = simulator;
   // GPU servers end only when their owners delete them, like all others.
   world.state.events.length = 0;
@@ -147,6 +151,7 @@ export async function openSite(layout: Layout, record: (text: string, at?: numbe
     },
     async type(words: readonly string[]): Promise<boolean> {
       const { hasSucceeded, output } = await typeCommand(file, words);
+      daemon?.forgetTables();
       trace(`$ nightshift ${words.join(' ')}\n${output.trimEnd()}`);
       return hasSucceeded;
     },

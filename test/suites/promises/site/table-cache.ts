@@ -1,16 +1,17 @@
 /**
  * Saves most round trips to Redis in a long simulation, by remembering each table until a script may have changed it.
- * This is correct only because one engine has that Redis to itself, and writes to it only through scripts.
+ * The daemon writes only through scripts. Call `forget` after anything else has written to its Redis.
  */
-import type { RedisAccess } from '../../../src/core/engine/redis/redis.ts';
-import type { CallScript, ScriptName } from '../../../src/core/engine/redis/scripts.ts';
-import type { TableWrite } from '../../../src/core/engine/tables.ts';
+import type { RedisAccess } from '../../../../src/core/engine/redis/redis.ts';
+import type { CallScript, ScriptName } from '../../../../src/core/engine/redis/scripts.ts';
+import type { TableWrite } from '../../../../src/core/engine/tables.ts';
 
 /** These scripts change no tables except those in their argument `writes`. */
-const STEP_SCRIPTS: readonly ScriptName[] = ['begin-step', 'finish-step', 'update-run-status'];
+const PLAIN_SCRIPTS: readonly ScriptName[] = ['begin-step', 'finish-step', 'update-run-status', 'take-mail'];
 
-export function cacheTables(access: RedisAccess, prefix: string) {
-  const start = `${prefix}:table:`;
+const START = '{nightshift}:table:';
+
+export function cacheTables(access: RedisAccess) {
   const tables = new Map<string, Promise<Record<string, string>>>();
 
   function connect() {
@@ -21,15 +22,15 @@ export function cacheTables(access: RedisAccess, prefix: string) {
       return tables.get(key)!;
     };
     return Object.assign(redis, {
-      hgetall: (key: string) => (key.startsWith(start) ? readTable(key) : hgetall(key)),
+      hgetall: (key: string) => (key.startsWith(START) ? readTable(key) : hgetall(key)),
       hget: async (key: string, row: string) =>
-        key.startsWith(start) ? ((await readTable(key))[row] ?? null) : hget(key, row),
+        key.startsWith(START) ? ((await readTable(key))[row] ?? null) : hget(key, row),
     });
   }
 
   function forgetChanges(script: ScriptName, { writes = [] }: { writes?: TableWrite[] }): void {
-    if (!STEP_SCRIPTS.includes(script)) tables.clear();
-    for (const { table } of writes) tables.delete(start + table);
+    if (!PLAIN_SCRIPTS.includes(script)) tables.clear();
+    for (const { table } of writes) tables.delete(START + table);
   }
 
   function around(call: CallScript): CallScript {
@@ -39,5 +40,5 @@ export function cacheTables(access: RedisAccess, prefix: string) {
     };
   }
 
-  return { redis: { ...access, connect }, around };
+  return { redis: { ...access, connect }, around, forget: () => tables.clear() };
 }

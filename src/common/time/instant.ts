@@ -10,24 +10,52 @@ export interface Present {
 }
 
 /** The form of an instant in rows, journals and JSON. */
-export function toIso(instant: EpochMs): string {
-  return new Date(instant).toISOString();
+export function toIso(instant: EpochMs): string;
+export function toIso(instant: EpochMs | undefined): string | undefined;
+export function toIso(instant: EpochMs | undefined): string | undefined {
+  return instant === undefined ? undefined : new Date(instant).toISOString();
 }
 
-/** A row whose fields `Key` have been parsed. A field that is optional or null in the row stays so. */
-export type WithInstants<Row, Key extends keyof Row> = {
-  readonly [Field in keyof Row]: Field extends Key ? EpochMs | Exclude<Row[Field], string> : Row[Field];
-};
+/** Marks the fields of a value that are instants, as in `{ at: true, crashes: { at: true } }`. A list counts as its items. */
+export type Instants<Value> = Value extends string | number
+  ? true
+  : Value extends readonly (infer Item)[]
+    ? Instants<Item>
+    : Value extends object
+      ? { readonly [Field in keyof Value]?: Instants<Value[Field]> }
+      : never;
 
-/** Parses the ISO strings in the given fields. Call it where the row is read, so that no rule has to. */
-export function withInstants<Row extends { readonly [Field in Key]?: string | null }, Key extends keyof Row>(
-  row: Row,
-  ...keys: readonly Key[]
-): WithInstants<Row, Key> {
-  const parsed: Record<PropertyKey, unknown> = { ...row };
-  for (const key of keys) {
-    const text = row[key];
-    if (typeof text === 'string') parsed[key] = Date.parse(text);
-  }
-  return parsed as WithInstants<Row, Key>;
+/** `Value`, with `To` instead of `From` in the marked fields. */
+type Converted<Value, Marks, From, To> = Marks extends true
+  ? Value extends From
+    ? To
+    : Value
+  : Value extends readonly (infer Item)[]
+    ? readonly Converted<Item, Marks, From, To>[]
+    : {
+        readonly [Field in keyof Value]: Field extends keyof Marks
+          ? Converted<Value[Field], Marks[Field], From, To>
+          : Value[Field];
+      };
+
+/** Parses the ISO strings in the marked fields. Call it where a value is read, so that no rule has to. */
+export function parseInstants<Value, const Marks extends object | true>(value: Value, marks: Marks) {
+  const parse = (field: unknown) => (typeof field === 'string' ? Date.parse(field) : field);
+  return convertMarked(value, marks, parse) as Converted<Value, Marks, string, EpochMs>;
+}
+
+/** Undoes `parseInstants`, for a value that goes into a row, a journal or JSON. */
+export function formatInstants<Value, const Marks extends object | true>(value: Value, marks: Marks) {
+  const format = (field: unknown) => (typeof field === 'number' ? toIso(field) : field);
+  return convertMarked(value, marks, format) as Converted<Value, Marks, EpochMs, string>;
+}
+
+function convertMarked(value: unknown, marks: object | true, convert: (field: unknown) => unknown): unknown {
+  if (marks === true) return convert(value);
+  if (Array.isArray(value)) return value.map((item) => convertMarked(item, marks, convert));
+  if (typeof value !== 'object' || value === null) return value;
+  const converted: Record<string, unknown> = { ...value };
+  for (const [field, inner] of Object.entries(marks) as [string, object | true][])
+    if (field in converted) converted[field] = convertMarked(converted[field], inner, convert);
+  return converted;
 }

@@ -8,6 +8,7 @@
 
 import type { z } from 'zod';
 import type { Layout } from '../../common/settings-layout.ts';
+import type { EpochMs } from '../../common/time/instant.ts';
 import type { ValueSpec } from '../../common/value-spec.ts';
 import type { Report, ReportItem } from '../reports/report.ts';
 import type { Timers } from './clock.ts';
@@ -15,7 +16,7 @@ import type { JournalEntry, StepDisplay } from './execution/journal.ts';
 import type { Compute } from './execution/worker-thread.ts';
 import type { JobActivity } from './job-activity.ts';
 import type { Answered, Effect, Json, LastOutput, Note, RunningCommand, Trigger } from './runs/records.ts';
-import type { PlainTableName, TableName } from './table-name.ts';
+import type { DeclaredTable, PlainTableName, TableName } from './table-name.ts';
 
 export type { Report } from '../reports/report.ts';
 export type { Sheet } from '../reports/sheet.ts';
@@ -142,14 +143,14 @@ export interface TypedTable<Row extends Json> {
   all<Kept extends Json>(keep: (row: Row) => Kept): Promise<ReadonlyMap<string, Kept>>;
   all(): Promise<ReadonlyMap<string, Row>>;
   set(key: string, row: Row): void;
-  /** For an observation. It is dropped if the stored row has a later `at` (ISO 8601 in UTC) when the step ends. */
-  setUnlessOlder(key: string, row: Row & { readonly at: string }): void;
+  /** For an observation. It is dropped if the stored row has a later `at` when the step ends. */
+  setUnlessOlder(key: string, row: Row & { readonly at: string | EpochMs }): void;
   delete(key: string): void;
 }
 
 /** Opens a table that was declared with `defineTable`, or any table by its plain name. */
 export interface OpenTable {
-  <Row extends Json>(name: TableName<Row>): TypedTable<Row>;
+  <Row extends Json>(table: DeclaredTable<Row>): TypedTable<Row>;
   (name: PlainTableName): Table;
 }
 

@@ -1,4 +1,6 @@
 /** Declares a table together with the type of its rows, so that the compiler checks every read and write. */
+
+import { formatInstants, type Instants, parseInstants } from '../../common/time/instant.ts';
 import type { Json } from './runs/records.ts';
 
 declare const ROW: unique symbol;
@@ -9,7 +11,45 @@ export type TableName<Row extends Json> = string & { readonly [ROW]: (row: Row) 
 /** The name of a table that was not declared, as in a site's own jobs. Its rows may be any JSON. */
 export type PlainTableName = string & { readonly [ROW]?: never };
 
+/** A table whose rows are stored in another form than its readers and writers see. */
+export interface ConvertedTable<Row extends Json> {
+  readonly name: string;
+  readonly fromStored: (stored: Json) => Row;
+  readonly toStored: (row: Row) => Json;
+}
+
+export type DeclaredTable<Row extends Json> = TableName<Row> | ConvertedTable<Row>;
+
 /** The name is stored in Redis, so it must never change. */
 export function defineTable<Row extends Json>(name: string): TableName<Row> {
   return name as TableName<Row>;
+}
+
+interface Conversion<Row, EarlierRow, Marks> {
+  /** The fields that are stored as ISO strings. Readers and writers see them as `EpochMs`. */
+  readonly instants?: Marks;
+  /** Gives a row of any release today's shape, so that no reader has to ask which release wrote it. */
+  readonly upgrade?: (row: Row | EarlierRow) => Row;
+}
+
+/** Like `defineTable`, for rows that are converted whenever they are read or written. */
+export function defineConvertedTable<Row extends Json, EarlierRow = Row>(
+  name: string,
+  conversion: Conversion<Row, EarlierRow, Instants<Row>>,
+): ConvertedTable<Row>;
+export function defineConvertedTable(
+  name: string,
+  { instants = {}, upgrade = (row) => row }: Conversion<Json, Json, object | true>,
+): ConvertedTable<Json> {
+  return {
+    name,
+    fromStored: (stored) => upgrade(parseInstants<unknown, typeof instants>(stored, instants) as Json),
+    toStored: (row) => formatInstants<unknown, typeof instants>(row, instants) as Json,
+  };
+}
+
+/** The rows of a table that is known only by its name are stored as they are. */
+export function asConverted<Row extends Json>(table: string | ConvertedTable<Row>): ConvertedTable<Row> {
+  if (typeof table !== 'string') return table;
+  return { name: table, fromStored: (stored) => stored as Row, toStored: (row) => row };
 }

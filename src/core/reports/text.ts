@@ -5,6 +5,7 @@ import { formatDay, formatInstant } from '../../common/format.ts';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 import { withoutNoReason } from '../../common/text/no-reason.ts';
 import { beginSentence, endSentence } from '../../common/text/sentence.ts';
+import { type EpochMs, toIso } from '../../common/time/instant.ts';
 
 const PartSchema = z.union([
   z.string(),
@@ -22,17 +23,23 @@ export type ReportText = RecordOf<typeof ReportTextSchema>;
 /** A template tag for sentences with times or links: reportText`It has been waiting since ${{ at: since }}.` */
 export function reportText(
   literals: TemplateStringsArray,
-  ...values: readonly (TextPart | ReportText | number)[]
+  ...values: readonly (TextPart | ReportText | number | { readonly at: EpochMs | string })[]
 ): ReportText {
   const parts: TextPart[] = [];
   for (const value of literals.flatMap((literal, i) => [literal, values[i] ?? ''].flat())) {
-    const part = typeof value === 'number' ? String(value) : value;
+    const part = toPart(value);
     const last = parts.at(-1);
     if (typeof part === 'string' && typeof last === 'string') parts[parts.length - 1] = last + part;
     else parts.push(part);
   }
   const [first = ''] = parts;
   return parts.length === 1 && typeof first === 'string' ? first : parts;
+}
+
+function toPart(value: TextPart | number | { readonly at: EpochMs | string }): TextPart {
+  if (typeof value !== 'object') return String(value);
+  if (!('at' in value)) return value;
+  return { at: typeof value.at === 'number' ? toIso(value.at) : value.at };
 }
 
 /** Joins clauses, as reasons are worded, into one sentence each. */

@@ -43,7 +43,7 @@ export default async function readMetrics(
   gauge(
     'fix_deadline_timestamp_seconds',
     'The deadline of each required fix',
-    fixes.map(({ id, deadline }) => [{ fix: id }, Date.parse(deadline) / 1000]),
+    fixes.map(({ id, deadline }) => [{ fix: id }, deadline / 1000]),
   );
   gauge(
     'campaign_days_left',

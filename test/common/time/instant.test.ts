@@ -1,20 +1,19 @@
-import { describe, expect, it } from 'vitest';
-import { toIso, withInstants } from '../../../src/common/time/instant.ts';
+import { expect, it } from 'vitest';
+import { formatInstants, parseInstants } from '../../../src/common/time/instant.ts';
 
-describe('withInstants', () => {
-  it('parses only the named fields, and leaves absent and null ones as they are', () => {
-    const row: { at: string; seenAt: string; until?: string; endedAt: string | null } = {
-      at: '1970-01-01T00:00:01.000Z',
-      seenAt: '1970-01-01T00:00:02.000Z',
-      endedAt: null,
-    };
+const [FIRST, SECOND] = ['1970-01-01T00:00:01.000Z', '1970-01-01T00:00:02.000Z'];
+const ROW = { at: FIRST, seenAt: FIRST, endedAt: null, boot: { at: FIRST, crashes: [{ at: SECOND }] } };
+const MARKS = { at: true, until: true, endedAt: true, boot: { crashes: { at: true } } } as const;
 
-    expect(withInstants(row, 'at', 'until', 'endedAt')).toStrictEqual({ ...row, at: 1000 });
+it('parses only the marked fields, and leaves absent and null ones as they are', () => {
+  expect(parseInstants(ROW, MARKS)).toStrictEqual({
+    at: 1000,
+    seenAt: FIRST,
+    endedAt: null,
+    boot: { at: FIRST, crashes: [{ at: 2000 }] },
   });
+});
 
-  it('is undone by toIso', () => {
-    const at = '2026-11-24T22:30:00.000Z';
-
-    expect(toIso(withInstants({ at }, 'at').at)).toBe(at);
-  });
+it('formats a parsed value as it was', () => {
+  expect(JSON.stringify(formatInstants(parseInstants(ROW, MARKS), MARKS))).toBe(JSON.stringify(ROW));
 });

@@ -8,7 +8,15 @@ const NOW = Date.parse('2026-11-24T22:41:00Z');
 const RULE = { failures: 3, days: 7, perKernel: false };
 
 function failed(at: string, kernel = '6.1.0-28'): RebootRecord {
-  return { at, verdict: 'failed', why: 'it does not come back', kernel, run: 'r', errors: 0, took: [] };
+  return {
+    at: Date.parse(at),
+    verdict: 'failed',
+    why: 'it does not come back',
+    kernel,
+    run: 'r',
+    errors: 0,
+    took: [],
+  };
 }
 
 function closed(since: string): Breaker {
@@ -28,7 +36,7 @@ describe('the circuit breaker for all reboots', () => {
     expect(open).toEqual({
       'reboot-hypervisors': {
         state: 'open',
-        since: '2026-11-23T23:00:00Z',
+        since: '2026-11-23T23:00:00.000Z',
         why: '3 hypervisors left disabled within 7 days: hv1, hv2 and hv10',
       },
     });

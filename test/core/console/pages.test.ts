@@ -101,7 +101,7 @@ beforeAll(async () => {
   for (const [table, rows] of Object.entries({ ...ALICES_ROWS, ...(await releaseRows()) }))
     for (const [key, value] of Object.entries(rows)) await put(table, key, value as Json);
   for (const name of ['hv07', HOSTILE])
-    await put(LAST_SEEN, name, { at: AT, up: true, aggregates: [], servers: 3 });
+    await put(LAST_SEEN.name, name, { at: AT, up: true, aggregates: [], servers: 3 });
   campaign = await run('campaign', 'succeeded');
   await Promise.all([reaches(`${campaign}~hv07`, 'waiting'), reaches(`${campaign}~hv08`, 'failed')]);
   kim = await ConsoleClient.signedIn(server.url, OPERATE);
@@ -365,8 +365,8 @@ describe('the forms', () => {
   });
 
   it('the card of a failed hypervisor shows which operator has claimed it', async () => {
-    await put(LAST_SEEN, 'hv09', { at: AT, up: true, aggregates: [], servers: 0 });
-    await put(REBOOTS, 'hv09', { at: AT, verdict: 'failed', why: 'it did not come back', run: 'old~1' });
+    await put(LAST_SEEN.name, 'hv09', { at: AT, up: true, aggregates: [], servers: 0 });
+    await put(REBOOTS.name, 'hv09', { at: AT, verdict: 'failed', why: 'it did not come back', run: 'old~1' });
     const { text } = await confirm('/hypervisors/hv09', 'Claim…', 'Claim hv09', { reason: 'on my way' });
     expect(text).toMatch(/It did not come back\.\s*Claimed by kim: "on my way"/);
   });

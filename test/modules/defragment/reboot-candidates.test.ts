@@ -40,7 +40,14 @@ it.each<{ what: string; hypervisors?: Hypervisor[]; more?: Partial<RebootCandida
       more: {
         exclusions: {
           ...NO_EXCLUSIONS,
-          claims: { hv1: { by: 'kim', reason: 'disk swap', since: '1970-01-01', until: '2099-01-01' } },
+          claims: {
+            hv1: {
+              by: 'kim',
+              reason: 'disk swap',
+              since: Date.parse('1970-01-01'),
+              until: Date.parse('2099-01-01'),
+            },
+          },
         },
       },
       names: ['hv2'],

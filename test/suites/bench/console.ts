@@ -13,7 +13,7 @@ import { PAGES } from '../../../src/core/console/routes.ts';
 import type { Job, Json } from '../../../src/core/engine/job.ts';
 import { ownJobs } from '../../../src/core/installation/jobs.ts';
 import { LAST_SEEN } from '../../../src/modules/hypervisors/tables/last-seen.ts';
-import { REBOOTS, type RebootRecord } from '../../../src/modules/hypervisors/tables/reboots.ts';
+import { REBOOTS } from '../../../src/modules/hypervisors/tables/reboots.ts';
 import { ConsoleClient } from '../../core/console/support/client.ts';
 import { CLI, KIM } from '../../core/engine/support/jobs.ts';
 import { OPERATE, openTestServer } from '../../core/http/support/server.ts';
@@ -82,7 +82,7 @@ async function fill(): Promise<Record<string, string>> {
   const at = new Date().toISOString();
   for (const [i, name] of NAMES.entries()) {
     const answer = { need: 'yes', why: WHY, running: '6.1.0-18-amd64', at };
-    await put(LAST_SEEN, name, {
+    await put(LAST_SEEN.name, name, {
       at,
       up: true,
       zone: i < 400 ? 'a' : 'b',
@@ -90,7 +90,7 @@ async function fill(): Promise<Record<string, string>> {
       servers: 20,
       answer,
     });
-    await put(REBOOTS, name, {
+    await put(REBOOTS.name, name, {
       at: '2020-01-01T00:00:00.000Z',
       verdict: 'done',
       why: 'rebooted in 2 min',
@@ -134,7 +134,10 @@ async function advance(): Promise<void> {
   const [holder = ''] = await engine.runs.holders([`hypervisor ${name}`]);
   await engine.control.wake(holder);
   if ((await engine.work(holder)) !== 'waiting') throw new Error(`${holder} does not wait again`);
-  await put(REBOOTS, name, { ...(await engine.control.row<RebootRecord>(REBOOTS, name)), errors: 1 });
+  await put(REBOOTS.name, name, {
+    ...(await engine.control.row<{ errors: number }>(REBOOTS.name, name)),
+    errors: 1,
+  });
 }
 
 async function processorMs(): Promise<number> {

@@ -85,7 +85,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     promise: 4,
     allows: 'a kernel that crashes its hosts is rolled out further',
     file: `${HYPERVISORS}/state/crashes.ts`,
-    from: 'if (!isProven(crash.kernel, machines, crashedAt)) return true;',
+    from: 'if (!isProven(crash.kernel, machines, crash.at)) return true;',
     to: 'return false;',
     seed: 57046,
   },

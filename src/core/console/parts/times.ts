@@ -2,24 +2,25 @@
 
 import { formatDuration } from '../../../common/format.ts';
 import { DAY_MS, MINUTE_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { wallClockAt } from '../../../common/time/local-time.ts';
 import type { LocalNow } from '../../../common/time/parse-deadline.ts';
 
 const NEAR_DAYS: Readonly<Record<number, string>> = { [-1]: 'yesterday', 0: 'today', 1: 'tomorrow' };
 
 /** `02:14:07`. */
-export function clockTime(at: string | Date, zone: string): string {
+export function clockTime(at: string | Date | EpochMs, zone: string): string {
   return localDate(at, zone).toISOString().slice(11, 19);
 }
 
 /** `02:14`. */
-export function hourAndMinute(at: string | Date, zone: string): string {
+export function hourAndMinute(at: string | Date | EpochMs, zone: string): string {
   return clockTime(at, zone).slice(0, 5);
 }
 
 /** `today 02:14`, `Tue 24 Nov 23:00`; with the year if it is not the current one. */
-export function when(at: string | Date, { now, zone }: LocalNow): string {
-  const [then, today] = [localDate(at, zone), localDate(now, zone)];
+export function when(at: string | Date | EpochMs, { now, zone }: LocalNow): string {
+  const [then, today] = [localDate(new Date(at), zone), localDate(now, zone)];
   const days = Math.floor(then.getTime() / DAY_MS) - Math.floor(today.getTime() / DAY_MS);
   const [weekday, day, month, year, time = ''] = then.toUTCString().split(/,? /);
   const date = `${weekday} ${Number(day)} ${month}${Number(year) === today.getUTCFullYear() ? '' : ` ${year}`}`;
@@ -27,7 +28,7 @@ export function when(at: string | Date, { now, zone }: LocalNow): string {
 }
 
 /** `today 01:52, 22 min ago`. The distance is added from a minute up to a day. */
-export function whenWithDistance(at: string | Date, here: LocalNow): string {
+export function whenWithDistance(at: string | Date | EpochMs, here: LocalNow): string {
   const ahead = new Date(at).getTime() - here.now.getTime();
   if (Math.abs(ahead) < MINUTE_MS || Math.abs(ahead) > DAY_MS) return when(at, here);
   return `${when(at, here)}, ${ahead > 0 ? `in ${formatDuration(ahead)}` : `${formatDuration(-ahead)} ago`}`;
@@ -47,6 +48,6 @@ export function timeBetween(
     : formatDuration(seconds * 1000);
 }
 
-function localDate(at: string | Date, zone: string): Date {
+function localDate(at: string | Date | EpochMs, zone: string): Date {
   return new Date(wallClockAt(new Date(at).getTime(), zone));
 }

@@ -1,7 +1,7 @@
 /** The scope passed to one attempt of a step. Its table writes and mails are buffered until the step has ended. */
 import type { Redis } from 'ioredis';
 import type { Clock } from '../clock.ts';
-import type { Answered, ChildEnd, Json, Mail, StepDisplay, StepScope } from '../job.ts';
+import type { Answered, ChildEnd, Json, Mail, OpenTable, StepDisplay, StepScope } from '../job.ts';
 import { messageIdOf, type OutboxItem, toOutboxItems } from '../outbox.ts';
 import type { ScriptName, ScriptResult } from '../redis/scripts.ts';
 import type { RunLog } from '../runs/run-log.ts';
@@ -90,7 +90,7 @@ export function scopeOf(
     now: () => clock.now(),
     log: runLog.forStep(key, tries, attempt.options),
     compute: openComputeThread(given.signal, clock),
-    table: (name: string) => tableIn(redis, prefix, name, writes),
+    table: ((table: string) => tableIn(redis, prefix, table, writes)) as OpenTable,
     answer: (question, run) => deps.answerTo(question, run),
     signalParent: async () => void (await deps.call('signal-parent', {})),
     activityOf: deps.activityOf,

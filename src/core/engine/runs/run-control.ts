@@ -17,7 +17,7 @@ import { type OutboxItem, toOutboxItems } from '../outbox.ts';
 import type { ManualChange, ManualChanges } from '../redis/manual-changes.ts';
 import type { RedisTrust } from '../redis/redis-trust.ts';
 import type { CallScript } from '../redis/scripts.ts';
-import type { PlainTableName, TableName } from '../table-name.ts';
+import { asConverted, type DeclaredTable, type PlainTableName } from '../table-name.ts';
 import { tableIn } from '../tables.ts';
 import { checkAnswer } from './answers.ts';
 import { newRunId } from './create-run.ts';
@@ -57,7 +57,7 @@ export interface Decision extends Actor {
 
 /** One row of a table; without a value it is deleted. */
 export interface TableRow<Row extends Json = Json> {
-  readonly table: TableName<Row> | PlainTableName;
+  readonly table: DeclaredTable<Row> | PlainTableName;
   readonly key: string;
   readonly value?: NoInfer<Row>;
 }
@@ -354,10 +354,12 @@ export class RunControl {
     { ifAbsent, mails }: { readonly ifAbsent: boolean; readonly mails?: readonly OutboxItem[] },
   ): Promise<boolean> {
     const { call, via, trust, manualChanges } = this.#options;
-    const row = { table, row: key, value: JSON.stringify(value), ifAbsent };
+    const { name, toStored } = asConverted<Row>(table);
+    const text = value === undefined ? undefined : JSON.stringify(toStored(value));
+    const row = { table: name, row: key, value: text, ifAbsent };
     if ((await call('set-row', { ...row, by, why, mails })).verdict !== 'OK') return false;
     if (via !== undefined) {
-      const act = `${value === undefined ? 'delete' : 'set'} ${table} ${key}`;
+      const act = `${value === undefined ? 'delete' : 'set'} ${name} ${key}`;
       await manualChanges.record(trust, {
         at: new Date().toISOString(),
         run: '',
@@ -371,9 +373,12 @@ export class RunControl {
     return true;
   }
 
-  async row<Row extends Json>(table: TableName<Row> | PlainTableName, key: string): Promise<Row | undefined> {
+  async row<Row extends Json>(
+    table: DeclaredTable<Row> | PlainTableName,
+    key: string,
+  ): Promise<Row | undefined> {
     const { redis, prefix } = this.#options;
-    return tableIn(redis, prefix, table, []).get<Row>(key);
+    return tableIn<Row>(redis, prefix, table, []).get(key);
   }
 
   /** The tables that have rows. Scans all keys of Redis, so it suits only rare requests. */
@@ -385,9 +390,11 @@ export class RunControl {
   }
 
   /** The current rows of a table, by key. */
-  async rows<Row extends Json>(table: TableName<Row> | PlainTableName): Promise<ReadonlyMap<string, Row>> {
+  async rows<Row extends Json>(
+    table: DeclaredTable<Row> | PlainTableName,
+  ): Promise<ReadonlyMap<string, Row>> {
     const { redis, prefix } = this.#options;
-    return tableIn(redis, prefix, table, []).all<Row>();
+    return tableIn<Row>(redis, prefix, table, []).all();
   }
 
   /** Makes a waiting run check again now; does nothing to other runs. */

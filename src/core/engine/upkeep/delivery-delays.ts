@@ -1,6 +1,6 @@
 /** Reads what `settle-mail` has recorded about mails that could not be delivered yet. */
 import type { Redis } from 'ioredis';
-import { type EpochMs, withInstants } from '../../../common/time/instant.ts';
+import { type EpochMs, parseInstants } from '../../../common/time/instant.ts';
 import type { OutgoingMail } from '../outbox.ts';
 
 /** A failure since the relay last accepted a mail. */
@@ -72,7 +72,7 @@ function sinceIn(json: string): EpochMs {
 
 function parseFailure(json: string): RelayFailure {
   const { state, ...row } = JSON.parse(json) as { since: string; at: string; state: string; to?: string[] };
-  return { ...withInstants(row, 'since', 'at'), why: reasonIn(state) };
+  return { ...parseInstants(row, { since: true, at: true }), why: reasonIn(state) };
 }
 
 /** The stored state of a mail is a code and its reason, as in `waiting: …`. */

@@ -8,8 +8,8 @@ import { REBOOT_REQUESTS } from '../tables/reboot-requests.ts';
 import { STOP_REQUESTS } from '../tables/stop-requests.ts';
 
 const phrases: AuditPhrases = {
-  [`set ${CLAIMS}`]: 'claimed',
-  [`delete ${CLAIMS}`]: 'removed the claim on',
+  [`set ${CLAIMS.name}`]: 'claimed',
+  [`delete ${CLAIMS.name}`]: 'removed the claim on',
   [`set ${MAINTENANCE_CHANGES}`]: 'changed the end time of the maintenance of',
   [`set ${REBOOT_REQUESTS}`]: 'requested a reboot of',
   [`delete ${REBOOT_REQUESTS}`]: 'withdrew the request to reboot',

@@ -6,7 +6,7 @@ import { shortName } from '../../../common/names.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
+import { type EpochMs, formatInstants, parseInstants } from '../../../common/time/instant.ts';
 import {
   type ActionContext,
   defineAction,
@@ -18,7 +18,14 @@ import {
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
-import { CLAIMS, type Claim, ClaimSchema, hasClaimEnded, idleClaims } from '../tables/claims.ts';
+import {
+  CLAIM_INSTANTS,
+  CLAIMS,
+  type Claim,
+  ClaimSchema,
+  hasClaimEnded,
+  idleClaims,
+} from '../tables/claims.ts';
 import nameEndangeredDeadline from './endangered.ts';
 
 export interface ClaimRequest {
@@ -31,7 +38,7 @@ export interface ClaimRequest {
 const NamedClaim = z
   .object({ hypervisor: z.string(), ...ClaimSchema.shape })
   .meta({ id: 'Claim', description: 'A reservation that makes jobs skip a hypervisor until a given time' });
-type ShownClaim = RecordOf<typeof NamedClaim>;
+export type ShownClaim = RecordOf<typeof NamedClaim>;
 
 const params = z.object({ hypervisor: z.string().min(1) });
 
@@ -89,7 +96,7 @@ export const LIST_CLAIMS = defineAction({
 export async function listClaims(control: RunControl, now: EpochMs): Promise<readonly ShownClaim[]> {
   const rows = [...(await control.rows(CLAIMS))].filter(([, claim]) => !hasClaimEnded(claim, now));
   return rows
-    .map(([hypervisor, claim]) => ({ hypervisor, ...claim }))
+    .map(([hypervisor, claim]) => ({ hypervisor, ...formatInstants(claim, CLAIM_INSTANTS) }))
     .toSorted((a, b) => a.hypervisor.localeCompare(b.hypervisor, 'en', { numeric: true }));
 }
 
@@ -103,9 +110,12 @@ export async function claim(
     if (hasClaimEnded(old, now.getTime()))
       await control.setRow({ table: CLAIMS, key }, { by: 'nightshift', why: 'the claim expired' });
   }
-  const value: Claim = { by, reason, since: now.toISOString(), until: until.toISOString() };
-  await control.setRow({ table: CLAIMS, key: hypervisor, value }, { by, why: reason, until: value.until });
-  return { hypervisor, ...value };
+  const value: Claim = { by, reason, since: now.getTime(), until: until.getTime() };
+  await control.setRow(
+    { table: CLAIMS, key: hypervisor, value },
+    { by, why: reason, until: until.toISOString() },
+  );
+  return { hypervisor, ...formatInstants(value, CLAIM_INSTANTS) };
 }
 
 /**
@@ -113,13 +123,14 @@ export async function claim(
  * cannot be reached, so that claiming never fails because of this check.
  */
 async function whyUnmatched(
-  { hypervisor, ...claim }: ShownClaim,
+  { hypervisor, ...shown }: ShownClaim,
   { config }: ActionContext,
 ): Promise<string | undefined> {
+  const claim = parseInstants(shown, CLAIM_INSTANTS);
   try {
     const hypervisors = await (await openReadOnlyCloud(config, undefined)).hypervisors();
     const names = hypervisors.map(({ name }) => name);
-    if (idleClaims({ [hypervisor]: claim }, names, Date.parse(claim.since)).length === 0) return undefined;
+    if (idleClaims({ [hypervisor]: claim }, names, claim.since).length === 0) return undefined;
     const suggestion = didYouMean(hypervisor, [...names, ...names.map(shortName)]);
     return `This claim has no effect, because there is no hypervisor named ${hypervisor}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`;
   } catch {

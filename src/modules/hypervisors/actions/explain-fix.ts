@@ -18,11 +18,8 @@ export function whyFix(words: string, view: FleetView, consoleUrl = ''): Subject
   const fix = view.fixes.find(({ id }) => id.toLowerCase() === typed);
   if (fix === undefined) return undefined;
   const { headline, sections } = describeFix(fix, { now, zone });
-  const at =
-    fix.hosts
-      .flatMap(({ checkedAt }) => checkedAt ?? [])
-      .toSorted()
-      .at(-1) ?? toIso(now);
+  const checkTimes = fix.hosts.flatMap(({ checkedAt }) => checkedAt ?? []);
+  const at = toIso(checkTimes.length === 0 ? now : Math.max(...checkTimes));
   const note = { subject: `vulnerability ${fix.id}`, verdict: isMet(fix) ? 'done' : 'open', why: headline };
   const open = new Set(fix.open.map(({ name }) => name));
   const obstructed = groupObstructed(view.hypervisors.filter(({ name }) => open.has(name)));

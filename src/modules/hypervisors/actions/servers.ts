@@ -3,6 +3,7 @@
 import { byName, plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import { type ExplainEngine, noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
@@ -50,7 +51,7 @@ export async function findServers(
     .toSorted(({ server: a }, { server: b }) => a.name.length - b.name.length || byName(a.name, b.name));
   const servers = found.slice(0, limit).map(async ({ server, hypervisor }) => {
     const load = await control.row(LOADS, hypervisor);
-    return withMoves(control, server, { hypervisor, at: load?.at ?? '' });
+    return withMoves(control, server, { hypervisor, at: toIso(load?.at) ?? '' });
   });
   return { servers: await Promise.all(servers), total: found.length };
 }
@@ -62,7 +63,7 @@ export async function serversListedOn(
   { at }: HypervisorLoad,
 ): Promise<KnownServer[]> {
   const list = (await control.row(SERVER_LISTS, hypervisor)) ?? [];
-  return Promise.all(list.map((server) => withMoves(control, server, { hypervisor, at })));
+  return Promise.all(list.map((server) => withMoves(control, server, { hypervisor, at: toIso(at) })));
 }
 
 async function withMoves(

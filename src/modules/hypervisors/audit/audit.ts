@@ -4,6 +4,7 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { byName, serverName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import { findExcess, formatExcess, formatHowToRaise } from '../../openstack/fleet/above-capacity.ts';
 import type { Fleet, Hypervisor, Server } from '../../openstack/fleet/cloud.ts';
 import { findRoom } from '../../openstack/fleet/find-room.ts';
@@ -218,7 +219,9 @@ function findFailedDrains({ fleet, needs, reboots }: AuditInput): AuditFinding[]
     const lastReboot = reboots[name];
     if (lastReboot?.verdict !== Verdict.returnedToService || needs[name]?.need === 'no') return [];
     const { why, at, run } = lastReboot;
-    return [{ kind: 'undrained', id: name, subject: name, why, since: at, look: `nightshift show ${run}` }];
+    return [
+      { kind: 'undrained', id: name, subject: name, why, since: toIso(at), look: `nightshift show ${run}` },
+    ];
   });
 }
 

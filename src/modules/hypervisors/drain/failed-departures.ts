@@ -14,9 +14,9 @@ import { asReason, type Reason } from '../names/reason.ts';
 export type FailedDeparture = {
   readonly from: string;
   /** The time of the latest failure. */
-  readonly at: string;
+  readonly at: EpochMs;
   /** The time of the first failure that the server itself may have caused. */
-  readonly firstAt?: string;
+  readonly firstAt?: EpochMs;
   /** Nova's explanation of the latest failure. It gives none when libvirt fails. */
   readonly message?: string;
   /** The hypervisors that it did not reach. */
@@ -36,7 +36,7 @@ const BETWEEN_NIGHTS_MS = 12 * HOUR_MS;
 const KEPT_MS = 30 * DAY_MS;
 
 export function isRecent({ at }: FailedDeparture, now: EpochMs): boolean {
-  return now - Date.parse(at) < KEPT_MS;
+  return now - at < KEPT_MS;
 }
 
 const CINDER_DOWN = /Connection to cinder host failed|^ClientException$/;
@@ -73,7 +73,8 @@ export function withFailedDeparture(
   );
   const hasNovaFoundNoTarget = targets.length === 0;
   const relatedFailures = hasNovaFoundNoTarget ? refusalsOnHost : [earlier];
-  const [firstAt = latest.at] = relatedFailures.flatMap((failed) => failed?.firstAt ?? []).toSorted();
+  const firstFailures = relatedFailures.flatMap((failed) => failed?.firstAt ?? []);
+  const firstAt = firstFailures.length === 0 ? latest.at : Math.min(...firstFailures);
   return { ...latest, firstAt, targets };
 }
 
@@ -85,7 +86,7 @@ function isExcused({ isSourceAtFault, outage }: FailedDeparture): boolean {
 /** Why campaigns do not count on a live migration of the server; undefined while they do. */
 export function whyStubborn(failed: FailedDeparture): StubbornCode | undefined {
   const { at, firstAt = at, targets } = failed;
-  const hasFailedOnTwoNights = Date.parse(at) - Date.parse(firstAt) >= BETWEEN_NIGHTS_MS;
+  const hasFailedOnTwoNights = at - firstAt >= BETWEEN_NIGHTS_MS;
   if (isExcused(failed) || !hasFailedOnTwoNights) return undefined;
   // Only failures to several targets show that the server itself is the cause.
   return targets.length > 1 ? 'server-keeps-failing' : 'drain-keeps-failing';

@@ -13,7 +13,7 @@ type FailedArrival = {
   readonly migration: string;
   readonly server: { readonly id: string; readonly name: string };
   readonly from: string;
-  readonly at: string;
+  readonly at: EpochMs;
   /** The server did not reach another target either. */
   readonly hasStayed?: true;
 };
@@ -42,7 +42,7 @@ export function keepsFailing(failures: FailedArrivals, now: EpochMs): boolean {
   if (latest === undefined || failures.length < FAILURES_IN_A_ROW) return false;
   // If all of the servers are stuck on the same source, that source may be at fault instead of the target.
   if (failures.every(({ from, hasStayed }) => hasStayed && from === latest.from)) return false;
-  return now - Date.parse(latest.at) < AVOIDED_HOURS * HOUR_MS;
+  return now - latest.at < AVOIDED_HOURS * HOUR_MS;
 }
 
 /** Tells operators that `target` is avoided from now on. */

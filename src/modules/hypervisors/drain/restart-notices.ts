@@ -1,5 +1,5 @@
 /** The safeguards of the last resort: whether a server may be restarted without its owner's consent, and from when. */
-import { type EpochMs, toIso, withInstants } from '../../../common/time/instant.ts';
+import { type EpochMs, parseInstants, toIso } from '../../../common/time/instant.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { asksForException, type OwnerReply } from '../../openstack/owners/replies.ts';
@@ -80,7 +80,7 @@ function whyNotAnnounceable(
  */
 function validNotice({ notice, owner = '', reply, deliveryProblem }: RestartFacts, now: EpochMs) {
   if (notice?.restart === undefined || mailKey(notice.email ?? '') !== mailKey(owner)) return undefined;
-  const restart = withInstants(notice.restart, 'from', 'until');
+  const restart = parseInstants(notice.restart, { from: true, until: true });
   const hasLapsed = restart.until <= now;
   const isDeclinedSince = reply?.decision?.verdict === 'declined' && reply.decision.at > notice.at;
   const isClearedSince = deliveryProblem?.state === 'clear' && deliveryProblem.since > notice.at;

@@ -2,7 +2,7 @@
 
 import { byName } from '../../../common/names.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import { rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
 import { decideDrain } from '../drain/drain-policy.ts';
@@ -66,11 +66,12 @@ export function withMaintenancesAsClaims<Question extends RebootPlanInput>(
     const { disabled = '', ...enabled } = host;
     const maintenance = maintenances.get(host.name);
     if (!maintenance?.until) return host;
-    const { by, reason, until, run } = maintenance;
+    const { by, reason, run } = maintenance;
+    const until = Date.parse(maintenance.until);
     const isUnderWay = runOf(disabled) === run && !ended.includes(run);
     if (!isUnderWay) return host;
-    const outlastsClaim = (claimOn(claims, host.name)?.until ?? '') < until;
-    if (outlastsClaim) claims[host.name] = { by, reason, since: toIso(exclusions.now), until };
+    const outlastsClaim = (claimOn(claims, host.name)?.until ?? 0) < until;
+    if (outlastsClaim) claims[host.name] = { by, reason, since: exclusions.now, until };
     return enabled;
   });
   return { ...input, fleet: { ...fleet, hypervisors }, exclusions: { ...exclusions, claims } };
@@ -147,8 +148,7 @@ export function planBacklog(input: RebootPlanInput, nextRun: number): Backlog {
 function findWhenFree(input: RebootPlanInput, name: string): number {
   const claim = claimOn(input.exclusions.claims, name);
   const chosenTimes = Object.values(input.waiting[name]?.agreed ?? {}).map(({ from }) => from);
-  const times = [claim?.until, ...chosenTimes].map((time) => (time ? Date.parse(time) : 0));
-  return Math.max(...times);
+  return Math.max(claim?.until ?? 0, ...chosenTimes.map((time) => (time ? Date.parse(time) : 0)));
 }
 
 /** Returns 0 if the drain need not wait for a notice to the owner of this server. */

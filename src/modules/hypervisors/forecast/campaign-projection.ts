@@ -1,6 +1,6 @@
 /** Simulates the coming runs of a campaign, with its own admission rules and average durations, and without failures. */
 
-import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
 import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import { SAME_RUN_MS } from '../drain/restart-nights.ts';
@@ -184,7 +184,7 @@ class ProjectedCampaign {
   #recordReboot({ planned: { name }, took, end }: Outage): void {
     const need = this.#needs[name];
     this.#records[name] = recordOf(this.#records[name], {
-      at: toIso(end),
+      at: end,
       verdict: Verdict.rebooted,
       why: 'projected',
       run: '',

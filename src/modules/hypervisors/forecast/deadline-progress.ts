@@ -42,7 +42,7 @@ export function advanceProgress(
 
 /** The most exact time comes first. A reboot by somebody else counts from the host's boot time, or else from now. */
 function listRebootTimes(record: RebootRecord | undefined, need: RebootNeed, now: EpochMs): EpochMs[] {
-  const times = record?.verdict === Verdict.rebooted ? [Date.parse(record.at)] : [];
+  const times = record?.verdict === Verdict.rebooted ? [record.at] : [];
   if (need.need !== 'no') return times;
   if (need.bootedAt !== undefined) times.push(Date.parse(need.bootedAt));
   return [...times, now];

@@ -133,7 +133,7 @@ function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | 
 }
 
 function describeLateHosts({ hosts, deadline }: FixStatus): string {
-  const late = hosts.filter(({ since = '' }) => since > deadline).map(({ name }) => name);
+  const late = hosts.filter(({ since = '' }) => since > toIso(deadline)).map(({ name }) => name);
   return late.length === 0 ? '' : ` On ${formatList(late, 10)}, the fix was first seen after that deadline.`;
 }
 

@@ -171,8 +171,8 @@ function listHistory({
     (note) => !(reboot && onlyRestates(reboot, note)) && note.verdict !== 'not checked',
   );
   const events = [
-    answer && { at: answer.at, text: `${checked} ${asSentence(answer.why)}` },
-    reboot && { at: reboot.at, text: describeReboot(reboot, status), run: reboot.run },
+    answer && { at: toIso(answer.at), text: `${checked} ${asSentence(answer.why)}` },
+    reboot && { at: toIso(reboot.at), text: describeReboot(reboot, status), run: reboot.run },
     ...notes.map((note) => ({ at: note.at, text: describeVerdict(note), run: note.run })),
   ];
   return events.filter((event) => event !== undefined).toSorted((a, b) => compareText(b.at, a.at));
@@ -189,6 +189,6 @@ function onlyRestates(reboot: RebootRecord, { run, at, verdict }: EarlierNote): 
   const expectedVerdict = reboot.verdict === Verdict.failed ? 'needs you' : reboot.verdict;
   if (verdict !== expectedVerdict) return false;
   const isFromSameRun = isInTree(reboot.run, run);
-  const isFromLaterCampaign = rootJobOf(run) === CAMPAIGN_JOB && at >= reboot.at;
+  const isFromLaterCampaign = rootJobOf(run) === CAMPAIGN_JOB && Date.parse(at) >= reboot.at;
   return isFromSameRun || isFromLaterCampaign;
 }

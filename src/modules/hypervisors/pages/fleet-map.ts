@@ -24,7 +24,7 @@ export async function withLoads(
   const loads = await control.rows(LOADS);
   return tiles.map((tile) => {
     const load = loads.get(tile.name);
-    const rebootedAt = overview.observed.get(tile.name)?.reboot?.at ?? '';
+    const rebootedAt = overview.observed.get(tile.name)?.reboot?.at ?? 0;
     if (load === undefined || rebootedAt > load.at) return tile;
     const isDraining = tile.label === 'in-progress' || tile.label === 'in-maintenance';
     return isDraining && load.servers > 0 ? tile : { ...tile, load, servers: load.servers };

@@ -1,9 +1,10 @@
 /** The page of one hypervisor: its state with the reason, its servers, the owners it waits for, and what has happened to it. */
 
-import { byName } from '../../../common/names.ts';
+import { byName, shortName } from '../../../common/names.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import { LIST_ACTIVITY } from '../../../core/actions/activity.ts';
 import { confirmButton, jobButton, whoMay } from '../../../core/console/parts/actions.ts';
 import {
@@ -34,14 +35,14 @@ import type { Note } from '../../../core/engine/job.ts';
 import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
 import { Problem } from '../../../core/http/problem.ts';
 import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
-import { listClaims } from '../actions/claims.ts';
+import { listClaims, type ShownClaim } from '../actions/claims.ts';
 import { whyHypervisor } from '../actions/explain-hypervisor.ts';
 import { type KnownServer, serversListedOn } from '../actions/servers.ts';
 import { obstacleSections } from '../history/hypervisor-story.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../names/jobs.ts';
 import type { DetectedRole, RoleName } from '../names/roles.ts';
 import { Verdict } from '../names/verdict.ts';
-import { type Claim, claimOn } from '../tables/claims.ts';
+import type { Claim } from '../tables/claims.ts';
 import { LOADS } from '../tables/servers.ts';
 import { feedFindingsCard, hypervisorFixesCard } from './fix.ts';
 import { type FleetTile, fleetTiles } from './fleet-tiles.ts';
@@ -64,7 +65,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const load = await control.row(LOADS, name);
   const servers = load === undefined ? [] : await serversListedOn(control, name, load);
   const claims = await listClaims(control, now.getTime());
-  const claim = claims.find((candidate) => claimOn({ [candidate.hypervisor]: candidate }, name));
+  const claim = claims.find(({ hypervisor }) => hypervisor === name || hypervisor === shortName(name));
   const run = overview.open.get(tile.run ?? '');
   const needs = overview.needs.filter((need) => need.run !== undefined && need.run === tile.run);
   const owners = run && (await ownersCard(visit, run.id, { servers, story }));
@@ -137,7 +138,7 @@ function actionButtons(
   );
 }
 
-function aboutCard(visit: Visit, tile: FleetTile, claim: Claim | undefined): Html {
+function aboutCard(visit: Visit, tile: FleetTile, claim: ShownClaim | undefined): Html {
   const seen = visit.overview.observed.get(tile.name)?.seen;
   const facts = definitions('pairs', {
     Claimed: claim && quoteReason(`by ${claim.by} until ${when(claim.until, visit)}`, claim.reason),
@@ -220,7 +221,7 @@ async function historyCard(visit: Visit, name: string, story: SubjectNote | unde
   const byRuns = (story?.history ?? []).map(
     ({ at, text, run }): DatedEvent => ({
       at,
-      tone: at === reboot?.at ? REBOOT_TONES[reboot.verdict] : 'fine',
+      tone: reboot !== undefined && at === toIso(reboot.at) ? REBOOT_TONES[reboot.verdict] : 'fine',
       text: html`${richText(shortened(text, 400))} ${run && link(pathTo('runs', run), 'View run')}`,
     }),
   );

@@ -9,7 +9,6 @@ import type { Engine } from '../../../core/engine/engine.ts';
 import { whatIsHeld } from '../../../core/orphans/describe-orphans.ts';
 import { recordedOrphans } from '../../../core/orphans/find-orphans.ts';
 import { joinSentences } from '../../../core/reports/text.ts';
-import { listClaims } from '../actions/claims.ts';
 import { listMaintenances } from '../actions/maintenance.ts';
 import { DRAIN_JOB, RETURN_JOB, ROLL_JOB } from '../names/jobs.ts';
 import { failedChecks } from '../reboot/reboot-story.ts';
@@ -31,7 +30,7 @@ import {
   nameWithState,
   obstructedItem,
 } from '../state/obstructed.ts';
-import { claimOn } from '../tables/claims.ts';
+import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { holdsAmong } from '../tables/hand-back.ts';
 import { deadlineNeeds } from './deadline-needs.ts';
 import { fixNeeds } from './fix.ts';
@@ -160,13 +159,11 @@ async function failedRebootNeeds(
   const briefs = new Map(
     (await runs.briefs(failed.flatMap(({ run }) => run ?? []))).map((run) => [run.id, run]),
   );
-  const claims = Object.fromEntries(
-    (await listClaims(control, clock.now().getTime())).map((claim) => [claim.hypervisor, claim]),
-  );
+  const claims = Object.fromEntries(await control.rows(CLAIMS));
   const needs = failed.map(async (status): Promise<OperatorNeed> => {
     const { name, why, run = '' } = status;
     const checks = briefs.has(run) ? failedChecks(await runs.journal(run)) : [];
-    const claim = claimOn(claims, name);
+    const claim = currentClaim(claims, name, clock.now().getTime());
     const item = obstructedItem({ ...status, names: [name] }, clock.now().getTime());
     const claimSentence = claim ? `${quoteReason(`${claim.by} has claimed it`, claim.reason)}.` : '';
     const claimForm = { form: 'claim', label: 'Claim', subject: { hypervisor: name } };

@@ -1,6 +1,6 @@
 /** Derives the state, the obstacles and the expected date of each controller, by the rules for hypervisors. */
 
-import type { EpochMs } from '../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { ROLL_JOB } from '../names/jobs.ts';
 import type { Reason } from '../names/reason.ts';
 import {
@@ -64,9 +64,9 @@ function judgeController(name: string, facts: ControllerFacts): ControllerStatus
   const { label, why } = describeNeed(seen.answer);
   const failure = failures.get(name);
   const reasons = failure === undefined ? listControllerReasons(seen.answer, site) : [failure];
-  const unpatchedSince = seen.unpatched?.since;
-  const obstacles = listObstacles(name, reasons, { seen }, unpatchedSince ?? seen.at);
-  const status = { name, label, why, obstacles, unpatchedSince, seenAt: seen.at };
+  const obstacles = listObstacles(name, reasons, { seen }, seen.unpatched?.since ?? seen.at);
+  const unpatchedSince = toIso(seen.unpatched?.since);
+  const status = { name, label, why, obstacles, unpatchedSince, seenAt: toIso(seen.at) };
 
   if (failure !== undefined) return { ...status, label: 'failed', prospect: 'stuck' };
   if (label === 'up-to-date') return status;

@@ -14,12 +14,12 @@ export type MachineCrash = Crash & {
   readonly name: string;
   readonly kernel: string;
   /** When the machine was rebooted, and by which run. */
-  readonly rebootedAt: string;
+  readonly rebootedAt: EpochMs;
   readonly run: string;
 };
 
 export function isWatched(boot: WatchedBoot | undefined, now: EpochMs): boot is WatchedBoot {
-  return boot !== undefined && boot.endedAt === undefined && now - Date.parse(boot.since) < RECENT_REBOOT_MS;
+  return boot !== undefined && boot.endedAt === undefined && now - boot.since < RECENT_REBOOT_MS;
 }
 
 export function listCrashes(machines: WatchedMachines): MachineCrash[] {
@@ -37,8 +37,8 @@ export function listCrashes(machines: WatchedMachines): MachineCrash[] {
 
 export function isProven(kernel: string, machines: WatchedMachines, at: EpochMs): boolean {
   const hasRunForADay = ({ guestsSince, crashes, endedAt }: WatchedBoot): boolean => {
-    const interruptions = [crashes[0]?.at, endedAt].flatMap((time) => (time ? [Date.parse(time)] : []));
-    return guestsSince !== undefined && Math.min(at, ...interruptions) - Date.parse(guestsSince) >= DAY_MS;
+    const interruptions = [crashes[0]?.at, endedAt].flatMap((time) => time ?? []);
+    return guestsSince !== undefined && Math.min(at, ...interruptions) - guestsSince >= DAY_MS;
   };
   const witnesses = Object.values(machines).filter(
     ({ boot }) => boot?.kernel === kernel && hasRunForADay(boot),
@@ -56,15 +56,11 @@ export function stopsRollout(
   breaker: Breaker | undefined,
 ): boolean {
   if (breaker?.state === 'open') return true;
-  const isSinceReset = ({ at }: Pick<Crash, 'at'>) => breaker === undefined || at > breaker.since;
+  const isSinceReset = ({ at }: Pick<Crash, 'at'>) => breaker === undefined || at > Date.parse(breaker.since);
   if (!isSinceReset(crash)) return false;
-  const crashedAt = Date.parse(crash.at);
-  if (!isProven(crash.kernel, machines, crashedAt)) return true;
+  if (!isProven(crash.kernel, machines, crash.at)) return true;
   const thatDay = listCrashes(machines).filter(
-    (other) =>
-      other.kernel === crash.kernel &&
-      isSinceReset(other) &&
-      Math.abs(Date.parse(other.at) - crashedAt) < DAY_MS,
+    (other) => other.kernel === crash.kernel && isSinceReset(other) && Math.abs(other.at - crash.at) < DAY_MS,
   );
   return thatDay.length >= 2;
 }

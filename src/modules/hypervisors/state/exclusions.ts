@@ -1,6 +1,6 @@
 /** Exclusions from rebooting: claims by people, open breakers and reboots known to be futile. */
 
-import type { EpochMs } from '../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { type Breakers, whyOpen } from '../../../core/breakers/breakers.ts';
 import type { Reason } from '../names/reason.ts';
 import { type Claims, currentClaim } from '../tables/claims.ts';
@@ -29,7 +29,7 @@ export function whyExcluded(
 ): Reason | undefined {
   const claim = currentClaim(exclusions.claims, name, exclusions.now);
   if (claim !== undefined)
-    return { code: 'claimed', facts: { by: claim.by, until: claim.until, reason: claim.reason } };
+    return { code: 'claimed', facts: { by: claim.by, until: toIso(claim.until), reason: claim.reason } };
   return kernel === undefined ? undefined : whyBreakerIsOpen(exclusions, kernelBreaker(kernel));
 }
 

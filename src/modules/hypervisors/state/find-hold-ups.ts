@@ -1,7 +1,7 @@
 /** Finds the deadlines that a freeze, a pause, a claim, repeated failures or the calendar rule out. It needs no forecast. */
 
 import { memoize } from '../../../common/memoize.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { DueMachine } from './deadline-outlook.ts';
 import type { HoldUp } from './hold-up.ts';
 import type { StoredFacts } from './stored-facts.ts';
@@ -42,8 +42,8 @@ function holdUpFinder(timetable: Timetable, { now, observed }: HoldUpFacts) {
 
     if (pause !== undefined && !isRunning && endangers(pausedUntil(timetable))) return { job, ...pause };
     const { claim, maintenance } = observed.get(name) ?? {};
-    if (claim !== undefined && endangers(Date.parse(claim.until)))
-      return { job, kind: 'claim', key: claim.key ?? name, by: claim.by, until: claim.until };
+    if (claim !== undefined && endangers(claim.until))
+      return { job, kind: 'claim', key: claim.key ?? name, by: claim.by, until: toIso(claim.until) };
     if (maintenance?.until && endangers(Date.parse(maintenance.until)))
       return { job, kind: 'maintenance', hypervisor: name, until: maintenance.until };
 

@@ -114,7 +114,9 @@ export async function readFleetView(source: FactSource, site: Site, now: EpochMs
 /** A campaign also fails if one of its hypervisors does. That is no standstill as long as it reboots others. */
 function campaignTimetable(activity: JobActivity, site: Site, observed: FleetView['observed']): Timetable {
   const hasRebootedSince = (since: string): boolean =>
-    observed.values().some(({ reboot }) => reboot?.verdict === Verdict.rebooted && reboot.at > since);
+    observed
+      .values()
+      .some(({ reboot }) => reboot?.verdict === Verdict.rebooted && reboot.at > Date.parse(since));
   const standstills = activity.standstills.filter(
     ({ kind, since }) => kind !== 'failures' || !hasRebootedSince(since),
   );

@@ -5,6 +5,7 @@ import { type RecordOf, Strings, Timestamp } from '../../../common/record-type.t
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import { describeCordon, rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
 import type { Reason } from '../names/reason.ts';
 import { formatRoles } from '../names/roles.ts';
@@ -119,14 +120,14 @@ export function hypervisorStatus(
     why,
     run: state.run,
     obstacles: listObstacles(name, reasons, facts, firstSeen),
-    unpatchedSince: findOpenNeed(facts) && seen.unpatched?.since,
+    unpatchedSince: findOpenNeed(facts) && toIso(seen.unpatched?.since),
     zone: seen.zone,
     aggregates: seen.aggregates,
     roles: seen.roles && formatRoles(seen.roles),
     servers: countServers(facts),
     kernel,
     bootedAt,
-    seenAt: seen.at,
+    seenAt: toIso(seen.at),
   };
 }
 
@@ -167,7 +168,7 @@ function judgeMaintenance({ by, reason, problem, run }: Maintenance): State {
 function findReasons({ state, why }: State, facts: StoredFacts): Reason[] {
   const { seen, reboot, holder, maintenance, site } = facts;
   if (state === 'failed' && maintenance === undefined && reboot !== undefined)
-    return [{ code: 'reboot-failed', facts: { at: reboot.at, why, run: reboot.run } }];
+    return [{ code: 'reboot-failed', facts: { at: toIso(reboot.at), why, run: reboot.run } }];
   if (state === 'up-to-date') {
     const updates = findLatestUpdates(facts);
     const reason = updates && whyNoUpdates(updates, site.rules);
@@ -205,8 +206,7 @@ function labelState(
   const updates = findLatestUpdates(facts);
   if (updates?.kind === 'pending') return { label: 'needs-update', why: describeUpdates(updates) };
   if (updates?.kind === 'unknown') return { label: 'unknown', why: describeUpdates(updates) };
-  const isJustRebooted =
-    reboot?.verdict === Verdict.rebooted && Date.parse(seen.at) - Date.parse(reboot.at) < REBOOTED_MS;
+  const isJustRebooted = reboot?.verdict === Verdict.rebooted && seen.at - reboot.at < REBOOTED_MS;
   return { label: isJustRebooted ? 'rebooted' : 'up-to-date', why };
 }
 
@@ -234,11 +234,11 @@ function findLatestBoot(facts: StoredFacts): { kernel?: string; bootedAt?: strin
   const { answer } = facts.seen;
   const reboot = findRebootSinceAnswer(facts);
   if (reboot === undefined) return { kernel: answer?.running, bootedAt: answer?.bootedAt };
-  return reboot.verdict === Verdict.rebooted ? { kernel: reboot.kernel, bootedAt: reboot.at } : {};
+  return reboot.verdict === Verdict.rebooted ? { kernel: reboot.kernel, bootedAt: toIso(reboot.at) } : {};
 }
 
 /** Returns the newest count, or undefined if servers may have been moved since. */
-function countServers({ seen, load, lastMove = '', reboot, maintenance }: StoredFacts): number | undefined {
+function countServers({ seen, load, lastMove = 0, reboot, maintenance }: StoredFacts): number | undefined {
   if (maintenance !== undefined) return undefined;
   if (load !== undefined && load.at > seen.at) return lastMove > load.at ? undefined : load.servers;
   const wasDrained = seen.drainedSince || (reboot !== undefined && reboot.at >= seen.at);

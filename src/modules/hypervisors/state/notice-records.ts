@@ -1,7 +1,7 @@
 /** What owners have been told, as views and pages read it. */
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
-import type { TableName } from '../../../core/engine/table-name.ts';
+import type { DeclaredTable } from '../../../core/engine/table-name.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { ADDRESSES } from '../../openstack/owners/delivery-problems.ts';
 import {
@@ -42,7 +42,7 @@ export function whenNotified(notice: TrackedNotice | undefined, at: EpochMs): st
 }
 
 export async function readNoticeRecords(
-  rows: <Row extends Json>(table: TableName<Row>) => Promise<ReadonlyMap<string, Row>>,
+  rows: <Row extends Json>(table: DeclaredTable<Row>) => Promise<ReadonlyMap<string, Row>>,
 ): Promise<NoticeRecords> {
   const [notices, news] = await Promise.all([rows(OWNER_NOTICES), rows(OWNER_NEWS)]);
   if (notices.size + news.size === 0) return { notices: new Map(), requests: new Map() };

@@ -2,6 +2,7 @@
 
 import { asSentence } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { toSentences } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import type { Reason } from '../names/reason.ts';
@@ -28,14 +29,14 @@ export function listObstacles(
   name: string,
   reasons: readonly Reason[],
   facts: ObstacleFacts,
-  firstSeen: string,
+  firstSeen: EpochMs,
 ): HypervisorObstacle[] {
   return reasons.flatMap((reason) => {
     const plan = needsPlan(reason) ? facts.plan : undefined;
     return expandReason(name, reason, facts).map((undated) => {
-      const since = undated.since ?? findRecordedStart(undated, facts) ?? firstSeen;
+      const since = undated.since ?? findRecordedStart(undated, facts) ?? toIso(firstSeen);
       const obstacle = escalateIfStuck(
-        { ...undated, since, checkedAt: plan?.at ?? facts.seen.at },
+        { ...undated, since, checkedAt: plan?.at ?? toIso(facts.seen.at) },
         facts.seen.at,
       );
       return plan?.isOutdated ? { ...obstacle, ...OUTDATED } : obstacle;
@@ -68,13 +69,15 @@ function countRestarts({ from, servers, lacksRoom = false, isAboveCapacity }: Pl
 /** A time from before the present need belongs to an earlier round of patching, and does not count. */
 function findRecordedStart(obstacle: UndatedObstacle, { ages, seen }: ObstacleFacts): string | undefined {
   const recorded = ages?.since[obstacleKey(obstacle)];
-  return recorded !== undefined && recorded >= (seen.unpatched?.since ?? '') ? recorded : undefined;
+  return recorded !== undefined && Date.parse(recorded) >= (seen.unpatched?.since ?? 0)
+    ? recorded
+    : undefined;
 }
 
 /** An operation on a server that was still in progress half a day later will not end by itself. */
-function escalateIfStuck(obstacle: HypervisorObstacle, seenAt: string): HypervisorObstacle {
+function escalateIfStuck(obstacle: HypervisorObstacle, seenAt: EpochMs): HypervisorObstacle {
   const { code, server, since } = obstacle;
-  if (code !== 'busy' || Date.parse(seenAt) - Date.parse(since) < STUCK_MS) return obstacle;
+  if (code !== 'busy' || seenAt - Date.parse(since) < STUCK_MS) return obstacle;
   const listEvents = { label: 'See its operations', command: `openstack server event list ${server?.id}` };
   return { ...obstacle, ...byOperator('The operation seems to be stuck, so repair the server.', listEvents) };
 }

@@ -1,7 +1,7 @@
 /** Applies the stored forecast to the hypervisors as they are now. */
 
 import { formatList } from '../../../common/format.ts';
-import type { EpochMs, Present } from '../../../common/time/instant.ts';
+import { type EpochMs, type Present, parseInstants } from '../../../common/time/instant.ts';
 import { renderSections } from '../../../core/reports/render-text.ts';
 import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
 import { CAMPAIGN_JOB, ROLL_JOB } from '../names/jobs.ts';
@@ -49,7 +49,8 @@ export function findProspects(
   forecast: StoredForecast | undefined,
   { campaign, observed, now }: ProspectFacts,
 ): Map<string, Prospect> {
-  const findProspect = ({ name, unpatchedSince, obstacles }: HypervisorStatus): Prospect => {
+  const findProspect = (status: HypervisorStatus): Prospect => {
+    const { name, unpatchedSince, obstacles } = parseInstants(status, { unpatchedSince: true });
     if (forecast === undefined || obstacles.some(({ code }) => code === 'new-reply')) return 'undated';
     if (judgeValidity(forecast, { fingerprint: undefined, unpatchedSince }) !== 'valid') return 'undated';
     const assumedClaim = forecast.claimedUntil?.[name] ?? 0;

@@ -3,7 +3,7 @@
  * own state, and planned reasons were stored by the latest plan of a campaign.
  */
 
-import type { EpochMs } from '../../../common/time/instant.ts';
+import { type EpochMs, formatInstants, toIso } from '../../../common/time/instant.ts';
 import type { Reason } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
 import { kernelToBoot } from '../tables/reboot-need.ts';
@@ -105,7 +105,7 @@ export function findComingRestarts(
   const planned = reasons.find((reason) => reason.code === 'restart-planned');
   if (planned !== undefined || !reasons.every(isLaterTurn)) return planned?.facts;
 
-  const rebootedAt = reboot?.verdict === Verdict.rebooted ? reboot.at : '';
+  const rebootedAt = reboot?.verdict === Verdict.rebooted ? toIso(reboot.at) : '';
   const servers = [...notices.values()].flatMap((notice) => {
     const { entry, restart, at } = notice;
     const isComing = restart?.hypervisor === name && at > rebootedAt && now < Date.parse(restart.until);
@@ -155,6 +155,6 @@ function findOpenBreaker({ seen: { answer }, breakers = {} }: StoredFacts): Reas
 function findFailedDrain({ seen, reboot }: StoredFacts): Reason[] {
   const failure = findAbandonedReboot(reboot, seen.answer);
   if (failure === undefined) return [];
-  const { at, why, firstAt: since = at } = failure;
+  const { at, why, firstAt: since = at } = formatInstants(failure, { at: true, firstAt: true });
   return [{ code: 'drain-failed', facts: { at, why, since, isRepeated: hasFailedOnSeveralNights(failure) } }];
 }

@@ -4,7 +4,7 @@ import { formatCount, formatDuration, formatList } from '../../../common/format.
 import { byName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Breaker, Breakers } from '../../../core/breakers/breakers.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { SiteRules } from '../options/site-rules.ts';
@@ -63,25 +63,26 @@ export function openBreakers(
   }: { readonly rule: BreakerRule; readonly machines: WatchedMachines; readonly now: EpochMs },
 ): Breakers {
   const failed = Object.entries(records).filter(([, { verdict }]) => verdict === Verdict.failed);
-  const isSinceLastReset = (name: string, at: string): boolean => {
+  const isSinceLastReset = (name: string, at: EpochMs): boolean => {
     const row = stored[name];
-    return row?.state !== 'closed' || Date.parse(at) > Date.parse(row.since);
+    return row?.state !== 'closed' || at > Date.parse(row.since);
   };
   const open = new Map(Object.entries(stored).filter(([, { state }]) => state === 'open'));
 
   const periodStart = now - rule.days * DAY_MS;
-  const recent = failed.filter(
-    ([, { at }]) => Date.parse(at) > periodStart && isSinceLastReset(ALL_REBOOTS, at),
-  );
+  const recent = failed.filter(([, { at }]) => at > periodStart && isSinceLastReset(ALL_REBOOTS, at));
   if (recent.length >= rule.failures && !open.has(ALL_REBOOTS))
     open.set(ALL_REBOOTS, openForFailures(recent, rule));
   if (!rule.perKernel) return Object.fromEntries(open);
 
   for (const [name, { kernel, why, at }] of failed) {
     const breaker = kernelBreaker(kernel);
-    if (open.has(breaker) || !isSinceLastReset(breaker, at) || isProven(kernel, machines, Date.parse(at)))
-      continue;
-    open.set(breaker, { state: 'open', since: at, why: joinClauses(`${name} failed with this kernel`, why) });
+    if (open.has(breaker) || !isSinceLastReset(breaker, at) || isProven(kernel, machines, at)) continue;
+    open.set(breaker, {
+      state: 'open',
+      since: toIso(at),
+      why: joinClauses(`${name} failed with this kernel`, why),
+    });
   }
   return Object.fromEntries(open);
 }
@@ -91,10 +92,7 @@ function openForFailures(
   { days }: BreakerRule,
 ): Breaker {
   const names = failed.map(([name]) => name).toSorted(byName);
-  const since = failed
-    .map(([, { at }]) => at)
-    .toSorted()
-    .at(-1)!;
+  const since = toIso(Math.max(...failed.map(([, { at }]) => at)));
   const summary = `${formatCount(names.length, 'hypervisor')} left disabled within ${formatDuration(days * DAY_MS)}`;
   return { state: 'open', since, why: `${summary}: ${formatList(names, NAMES_SHOWN)}` };
 }

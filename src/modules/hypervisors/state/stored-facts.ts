@@ -5,7 +5,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import { BREAKERS, type Breakers } from '../../../core/breakers/breakers.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import type { JobActivity } from '../../../core/engine/job-activity.ts';
-import type { TableName } from '../../../core/engine/table-name.ts';
+import type { DeclaredTable } from '../../../core/engine/table-name.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { CLAIMS, type Claim, currentClaim } from '../tables/claims.ts';
@@ -45,9 +45,9 @@ export interface StoredFacts extends ObstacleFacts {
   readonly seen: SeenHypervisor;
   readonly reboot?: RebootRecord;
   /** The servers are counted again at the end of a night, so this can be newer than `seen`. */
-  readonly load?: { readonly at: string; readonly servers: number };
+  readonly load?: { readonly at: EpochMs; readonly servers: number };
   /** When a server was last moved from or to the hypervisor. */
-  readonly lastMove?: string;
+  readonly lastMove?: EpochMs;
   /** `key` is its key in the table, which may be the short name of the hypervisor. */
   readonly claim?: Claim & { readonly key?: string };
   readonly maintenance?: Maintenance;
@@ -65,7 +65,7 @@ export interface StoredFacts extends ObstacleFacts {
 
 /** Steps and operators have different ways to find out which runs are still open. */
 export interface FactSource {
-  rows<Row extends Json>(table: TableName<Row>): Promise<ReadonlyMap<string, Row>>;
+  rows<Row extends Json>(table: DeclaredTable<Row>): Promise<ReadonlyMap<string, Row>>;
   isOpen(run: string): Promise<boolean>;
   activityOf(job: string): Promise<JobActivity>;
   /** Returns the run that is working on each of these hypervisors, in their order. */

@@ -53,8 +53,5 @@ export function findFullStop({ standstills }: JobActivity): Standstill | undefin
 
 /** When the claim and the maintenance of a hypervisor end by themselves, or 0 if it has neither. */
 export function claimedUntil({ claim, maintenance }: Pick<StoredFacts, 'claim' | 'maintenance'>): EpochMs {
-  return Math.max(
-    claim ? Date.parse(claim.until) : 0,
-    maintenance?.until ? Date.parse(maintenance.until) : 0,
-  );
+  return Math.max(claim?.until ?? 0, maintenance?.until ? Date.parse(maintenance.until) : 0);
 }

@@ -2,27 +2,36 @@
 
 import { z } from 'zod';
 import { shortName } from '../../../common/names.ts';
-import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
+import { Timestamp } from '../../../common/record-type.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { defineTable } from '../../../core/engine/table-name.ts';
+import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import { formatText, type ReportText, reportText } from '../../../core/reports/text.ts';
 
-/** Claims, by hypervisor. */
-export const CLAIMS = defineTable<Claim>('claims');
+export const CLAIM_INSTANTS = { since: true, until: true } as const;
 
+/** Claims, by hypervisor. */
+export const CLAIMS = defineConvertedTable<Claim>('claims', { instants: CLAIM_INSTANTS });
+
+export type Claim = {
+  readonly by: string;
+  readonly reason: string;
+  readonly since: EpochMs;
+  readonly until: EpochMs;
+};
+
+/** A claim as the API shows it. */
 export const ClaimSchema = z.object({
   by: z.string(),
   reason: z.string(),
   since: Timestamp,
   until: Timestamp,
 });
-export type Claim = RecordOf<typeof ClaimSchema>;
 
 export type Claims = Readonly<Record<string, Claim>>;
 
 export function hasClaimEnded({ until }: Claim, now: EpochMs): boolean {
-  return Date.parse(until) <= now;
+  return until <= now;
 }
 
 /** A claim may name the hypervisor in full or up to the first dot. */
@@ -36,7 +45,11 @@ export function currentClaim(claims: Claims, hypervisor: string, now: EpochMs): 
   return claim === undefined || hasClaimEnded(claim, now) ? undefined : claim;
 }
 
-export function describeClaim({ by, until, reason }: Pick<Claim, 'by' | 'until' | 'reason'>): ReportText {
+export function describeClaim({
+  by,
+  until,
+  reason,
+}: Pick<Claim, 'by' | 'reason'> & { readonly until: EpochMs | string }): ReportText {
   return reportText`claimed by ${by} until ${{ at: until }}${quoteReason('', reason)}`;
 }
 

@@ -4,11 +4,11 @@ import { z } from 'zod';
 import { mayBeSameHost } from '../../../common/names.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
-import { defineTable } from '../../../core/engine/table-name.ts';
-import type { SeenMachine } from './last-seen.ts';
+import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
+import { SEEN_INSTANTS, type SeenMachine } from './last-seen.ts';
 
 /** What the latest survey saw of each controller, by its name in `members`. */
-export const CONTROLLERS = defineTable<SeenMachine>('controllers');
+export const CONTROLLERS = defineConvertedTable<SeenMachine>('controllers', { instants: SEEN_INSTANTS });
 
 /** The controllers that have been rebooted and have not passed their checks yet, by name. */
 export const UNVERIFIED = defineTable<UnverifiedReboot>('unverified-controllers');

@@ -1,14 +1,21 @@
 /** The evidence about each machine for the required fixes. */
-import { defineTable } from '../../../core/engine/table-name.ts';
+
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { FixFinding, FixVerdict } from './fix-verdict.ts';
 import type { UpdateClocks } from './security-updates.ts';
 
 /** The evidence by hypervisor or controller. The table is empty unless the site has required fixes or `patchWithin`. */
-export const FIX_EVIDENCE = defineTable<HostEvidence>('fix-evidence');
+export const FIX_EVIDENCE = defineConvertedTable<HostEvidence>('fix-evidence', {
+  instants: {
+    at: true,
+    answer: { at: true, updates: { listsAt: true, contentAt: true, open: { firstSeen: true } } },
+  },
+});
 
 export type HostEvidence = {
   /** When the latest check began. Absent in rows of earlier releases. */
-  readonly at?: string;
+  readonly at?: EpochMs;
   /** The latest check that the host has answered. */
   readonly answer?: CheckedHost;
   /** Set if a later check has failed. */
@@ -16,7 +23,7 @@ export type HostEvidence = {
 };
 
 export type CheckedHost = {
-  readonly at: string;
+  readonly at: EpochMs;
   readonly system: string;
   readonly bootId: string;
   /** The verdict for each required fix, by its name. */

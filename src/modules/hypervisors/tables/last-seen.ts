@@ -1,25 +1,30 @@
 /** What the latest survey saw of each hypervisor, so that lists and metrics need neither the cloud nor SSH. */
 
-import { defineTable } from '../../../core/engine/table-name.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
 import type { DetectedRole } from '../names/roles.ts';
 import type { RebootNeed } from './reboot-need.ts';
 import type { UpdateStatus } from './updates.ts';
 
-/** The rows are keyed by the name of the hypervisor. */
-export const LAST_SEEN = defineTable<SeenHypervisor>('hypervisors');
+export const SEEN_INSTANTS = { at: true, answer: { at: true }, unpatched: { since: true } } as const;
 
-export type HostAnswer = RebootNeed & { readonly at: string };
+/** The rows are keyed by the name of the hypervisor. */
+export const LAST_SEEN = defineConvertedTable<SeenHypervisor>('hypervisors', {
+  instants: { ...SEEN_INSTANTS, switchedAt: true },
+});
+
+export type HostAnswer = RebootNeed & { readonly at: EpochMs };
 
 /** What a survey stores for hypervisors and controllers alike. */
 export type SeenMachine = {
-  readonly at: string;
+  readonly at: EpochMs;
   /** The latest answer of the host itself, which may be older than `at`. It is absent if the host was never asked. */
   readonly answer?: HostAnswer;
   /** The roles that the host had when it last answered. */
   readonly roles?: readonly DetectedRole[];
   /** When a survey first found that the host needs a reboot in this boot. It stays while the host does not answer. */
-  readonly unpatched?: { readonly since: string; readonly bootId?: string };
+  readonly unpatched?: { readonly since: EpochMs; readonly bootId?: string };
 };
 
 export type SeenHypervisor = SeenMachine & {
@@ -27,7 +32,7 @@ export type SeenHypervisor = SeenMachine & {
   /** The reason in Nova, if the hypervisor is disabled. */
   readonly disabled?: string;
   /** When a run last disabled or enabled the hypervisor. */
-  readonly switchedAt?: string;
+  readonly switchedAt?: EpochMs;
   readonly zone?: string;
   readonly aggregates: readonly string[];
   readonly servers: number;
@@ -42,7 +47,7 @@ export interface Survey {
   /** The answers of those hosts that the survey has asked. */
   readonly needs: Readonly<Record<string, RebootNeed>>;
   /** When the survey began. */
-  readonly at: string;
+  readonly at: EpochMs;
 }
 
 /** The rows after a survey. Asking the hosts takes a while, and what others have observed in the meantime is kept. */
@@ -53,7 +58,7 @@ export function seenHypervisors(
 ): Map<string, SeenHypervisor> {
   const serversOn = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
   // A time after the end comes from a wrong clock, and must not keep its row from being updated.
-  const isDuringSurvey = (time = ''): boolean => at < time && time <= endedAt;
+  const isDuringSurvey = (time: EpochMs = 0): boolean => at < time && time <= endedAt;
   const after = new Map<string, SeenHypervisor>();
   for (const { name, up, disabled, zone, aggregates } of fleet.hypervisors) {
     const stored = before.get(name);
@@ -67,9 +72,9 @@ export function seenHypervisors(
   return after;
 }
 
-export function withAnswer(seen: SeenHypervisor, need: RebootNeed, at: string): SeenHypervisor {
+export function withAnswer(seen: SeenHypervisor, need: RebootNeed, at: EpochMs): SeenHypervisor {
   // The host may have been rebooted after it gave this answer.
-  const wasSwitchedSince = (seen.switchedAt ?? '') > at;
+  const wasSwitchedSince = (seen.switchedAt ?? 0) > at;
   return {
     ...seen,
     answer: { ...need, at },
@@ -92,7 +97,7 @@ function mergeWithStored(inNova: SeenHypervisor, stored: SeenHypervisor | undefi
 export function unpatchedAfter(
   before: SeenMachine | undefined,
   need: RebootNeed,
-  at: string,
+  at: EpochMs,
 ): SeenMachine['unpatched'] {
   const stored = before?.unpatched;
   if (need.need === 'unclear') return stored ?? (need.unfit ? { since: at } : undefined);

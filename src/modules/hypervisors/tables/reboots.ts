@@ -1,17 +1,20 @@
 /** Record of the latest reboot of each hypervisor, read by later campaigns. */
 
 import { HOUR_MS } from '../../../common/time/duration.ts';
-import { defineTable } from '../../../core/engine/table-name.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import type { OutcomeCode, Reason } from '../names/reason.ts';
 import { type StartedVerdict, Verdict } from '../names/verdict.ts';
 import type { RebootNeed } from './reboot-need.ts';
 
 /** Records, by hypervisor. */
-export const REBOOTS = defineTable<RebootRecord>('reboots');
+export const REBOOTS = defineConvertedTable<RebootRecord>('reboots', {
+  instants: { at: true, givenBack: { at: true, firstAt: true } },
+});
 
 export type RebootRecord = {
-  /** When the reboot ended, ISO 8601 in UTC. */
-  readonly at: string;
+  /** When the reboot ended. */
+  readonly at: EpochMs;
   readonly verdict: StartedVerdict;
   readonly why: string;
   /** The facts behind `why`. Absent if it was given back, and in records of earlier releases. */
@@ -29,11 +32,10 @@ export type RebootRecord = {
 
 /** A return to service without a reboot. */
 export type GivenBack = {
-  /** ISO 8601 in UTC. */
-  readonly at: string;
+  readonly at: EpochMs;
   readonly why: string;
   /** When it was first given back since it booted. Absent in records of earlier releases. */
-  readonly firstAt?: string;
+  readonly firstAt?: EpochMs;
   /** Boot id of the host at that time. */
   readonly bootId: string;
 };
@@ -93,5 +95,5 @@ export function findAbandonedReboot(
 const SAME_NIGHT_MS = 12 * HOUR_MS;
 
 export function hasFailedOnSeveralNights({ at, firstAt = at }: GivenBack): boolean {
-  return Date.parse(at) - Date.parse(firstAt) > SAME_NIGHT_MS;
+  return at - firstAt > SAME_NIGHT_MS;
 }

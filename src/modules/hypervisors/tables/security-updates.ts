@@ -2,7 +2,9 @@
  * The standing rule (`patchWithin`) says how soon every security update must be running. These records follow each
  * update on each machine, from when it is first seen until it runs.
  */
-import { defineTable, type TableName } from '../../../core/engine/table-name.ts';
+
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import { type ConvertedTable, defineConvertedTable } from '../../../core/engine/table-name.ts';
 
 /** missing: the repositories no longer offer it, or could not be read. */
 export type UpdateStage = 'installed' | 'pending' | 'held' | 'missing';
@@ -17,7 +19,7 @@ export type OpenUpdate = {
   readonly version?: string;
   /** The version that was running when it was first seen, if that is known. */
   readonly replaces?: string;
-  readonly firstSeen: string;
+  readonly firstSeen: EpochMs;
   /** As of the latest check. */
   readonly stage: UpdateStage;
   /** The boot loader is pinned to an older kernel than this one. */
@@ -29,9 +31,9 @@ export type UpdateClocks = {
   /** The oldest first. */
   readonly open: readonly OpenUpdate[];
   /** When the package lists were refreshed. Absent if the pending updates are not completely known. */
-  readonly listsAt?: string;
+  readonly listsAt?: EpochMs;
   /** When the newest of the repositories was published. Absent if none has a date. */
-  readonly contentAt?: string;
+  readonly contentAt?: EpochMs;
   /** What an upgrade would bring, which the site's rules may forbid: a kernel, and a later minor release. */
   readonly pendingKernel?: string;
   readonly newRelease?: string;
@@ -42,18 +44,30 @@ export type UpdateClocks = {
 export type AppliedUpdate = Omit<OpenUpdate, 'stage' | 'replaces' | 'isPassedOver'> & {
   readonly machine: string;
   /** By the rule as it was then, so that a later change of the period does not rewrite the record. */
-  readonly due: string;
+  readonly due: EpochMs;
   /** When it, or a later version, was first seen running. */
-  readonly runningSince: string;
+  readonly runningSince: EpochMs;
   readonly running: string;
-  readonly listsAt?: string;
-  readonly contentAt?: string;
+  readonly listsAt?: EpochMs;
+  readonly contentAt?: EpochMs;
 };
 
+export const APPLIED_INSTANTS = {
+  firstSeen: true,
+  due: true,
+  runningSince: true,
+  listsAt: true,
+  contentAt: true,
+} as const;
+
 /** The updates that were first seen running in the month of this time, in UTC. Only a rollback deletes one. */
-export function appliedUpdatesTable(at: Date): TableName<AppliedUpdate> {
-  return defineTable(`applied-updates-${at.toISOString().slice(0, 7)}`);
+export function appliedUpdatesTable(at: EpochMs): ConvertedTable<AppliedUpdate> {
+  return defineConvertedTable<AppliedUpdate>(`applied-updates-${toIso(at).slice(0, 7)}`, {
+    instants: APPLIED_INSTANTS,
+  });
 }
 
 /** The latest applied updates of each machine, with the oldest first. A rollback opens them again. */
-export const RECENT_UPDATES = defineTable<readonly AppliedUpdate[]>('recent-updates');
+export const RECENT_UPDATES = defineConvertedTable<readonly AppliedUpdate[]>('recent-updates', {
+  instants: APPLIED_INSTANTS,
+});

@@ -1,23 +1,24 @@
 /** What is stored about servers, so that people can find them without asking the cloud. */
 
-import { defineTable } from '../../../core/engine/table-name.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { Resources } from '../../openstack/fleet/cloud.ts';
 import type { Life } from '../../openstack/fleet/server-lifetimes.ts';
 
 /** The load of each hypervisor. The table is small enough to be read as a whole for every page. */
-export const LOADS = defineTable<HypervisorLoad>('hypervisor-loads');
+export const LOADS = defineConvertedTable<HypervisorLoad>('hypervisor-loads', { instants: { at: true } });
 /** The servers on each hypervisor, at the time of its load. */
 export const SERVER_LISTS = defineTable<readonly StoredServer[]>('hypervisor-servers');
 /** The latest moves of each server by its id, with the oldest first. The row is deleted with the server. */
 export const SERVER_MOVES = defineTable<readonly ServerMove[]>('server-moves');
 
 /** When Nightshift last moved a server from or to each hypervisor. Older counts are out of date. */
-export const LAST_MOVES = defineTable<string>('hypervisor-last-moves');
+export const LAST_MOVES = defineConvertedTable<EpochMs>('hypervisor-last-moves', { instants: true });
 
 const KEPT_MOVES = 10;
 
 export type HypervisorLoad = {
-  readonly at: string;
+  readonly at: EpochMs;
   readonly servers: number;
   readonly capacity: { readonly [Kind in keyof Resources]: Resources[Kind] };
   readonly used: HypervisorLoad['capacity'];

@@ -1,13 +1,21 @@
-/** What is stored to notice that a machine has crashed after Nightshift rebooted it. Times are ISO 8601 in UTC. */
-import { defineTable } from '../../../core/engine/table-name.ts';
+/** What is stored to notice that a machine has crashed after Nightshift rebooted it. */
+
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 
 /** The hypervisors and controllers that have passed their checks after a reboot or a maintenance, by name. */
-export const WATCHED_MACHINES = defineTable<WatchedMachine>('untried-hosts');
+export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-hosts', {
+  instants: {
+    at: true,
+    firstGuestAt: true,
+    boot: { since: true, guestsSince: true, endedAt: true, crashes: { at: true, noticedAt: true } },
+  },
+});
 
 export type WatchedMachine = {
   /** When the row was written. Absent in rows of earlier releases. */
-  readonly at?: string;
-  readonly firstGuestAt?: string;
+  readonly at?: EpochMs;
+  readonly firstGuestAt?: EpochMs;
   /** Its first guest has stayed well, so that others may follow. */
   readonly isTried?: true;
   /** Absent unless Nightshift has rebooted it. */
@@ -20,24 +28,24 @@ export type WatchedBoot = {
   readonly kind: 'hypervisor' | 'controller';
   readonly kernel: string;
   /** When it passed its checks. */
-  readonly since: string;
+  readonly since: EpochMs;
   readonly run: string;
   /** The boot id that it should have. Absent while it is down after a crash. */
   readonly bootId?: string;
   /** The binaries of the compute service and the network agents that came back after the reboot. */
   readonly services: readonly string[];
-  readonly guestsSince?: string;
+  readonly guestsSince?: EpochMs;
   /** Oldest first. */
   readonly crashes: readonly Crash[];
   /** When the watch ended early, because Nightshift or an operator took the machine down or changed its kernel. */
-  readonly endedAt?: string;
+  readonly endedAt?: EpochMs;
 };
 
 /** `down`: it does not answer. `rebooted`: it answers with another boot id. */
-export type Outage = { readonly kind: 'down' | 'rebooted'; readonly at: string };
+export type Outage = { readonly kind: 'down' | 'rebooted'; readonly at: EpochMs };
 
 export type Crash = Outage & {
-  readonly noticedAt: string;
+  readonly noticedAt: EpochMs;
   /** Whether the crash is put down to the kernel, and has stopped its rollout. */
   readonly isBlamed: boolean;
   readonly isReported?: true;

@@ -1,10 +1,16 @@
-/** What is stored to notice that Nightshift's work has harmed a server. Times are ISO 8601 in UTC. */
-import { defineTable } from '../../../core/engine/table-name.ts';
+/** What is stored to notice that Nightshift's work has harmed a server. */
+
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { defineConvertedTable } from '../../../core/engine/table-name.ts';
+
+export const LOSS_INSTANTS = { since: true, noticedAt: true, symptom: { at: true } } as const;
 
 /** The servers that were recently moved or restarted, by id. */
-export const WATCHED_SERVERS = defineTable<WatchedServer>('watched-servers');
+export const WATCHED_SERVERS = defineConvertedTable<WatchedServer>('watched-servers', {
+  instants: { since: true },
+});
 /** The servers that were recently lost, by id. */
-export const LOST_SERVERS = defineTable<LostServer>('lost-servers');
+export const LOST_SERVERS = defineConvertedTable<LostServer>('lost-servers', { instants: LOSS_INSTANTS });
 
 export type WatchedServer = {
   readonly id: string;
@@ -13,7 +19,7 @@ export type WatchedServer = {
   readonly work: 'moved' | 'restarted' | 'stayed';
   /** Where that work has left it. */
   readonly hypervisor: string;
-  readonly since: string;
+  readonly since: EpochMs;
   readonly run: string;
   /** Its guest was already paused before the work. */
   readonly wasPaused?: true;
@@ -28,16 +34,16 @@ export type WatchedServer = {
 export type Symptom =
   | { readonly kind: 'error' | 'paused' }
   /** `afterwards`: what its owner or Masakari had done about it when the loss was noticed. */
-  | { readonly kind: 'stopped'; readonly at?: string; readonly afterwards?: 'started' | 'deleted' }
+  | { readonly kind: 'stopped'; readonly at?: EpochMs; readonly afterwards?: 'started' | 'deleted' }
   /** Its hypervisor went down or booted. Nova may have resumed the server since, or have rebuilt it elsewhere. */
-  | { readonly kind: 'host-crashed' | 'evacuated'; readonly at: string }
+  | { readonly kind: 'host-crashed' | 'evacuated'; readonly at: EpochMs }
   | { readonly kind: 'silent'; readonly address: string };
 
 export type LostServer = Omit<WatchedServer, 'work'> & {
   /** `hosted`: Nightshift has not touched the server, but has rebooted its hypervisor. */
   readonly work: WatchedServer['work'] | 'hosted';
   readonly symptom: Symptom;
-  readonly noticedAt: string;
+  readonly noticedAt: EpochMs;
   /** Whether the loss is put down to Nightshift's work. Otherwise it may be a coincidence. */
   readonly isBlamed: boolean;
   /** The kernel of its hypervisor, if Nightshift has recently rebooted that. */

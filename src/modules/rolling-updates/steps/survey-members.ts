@@ -30,7 +30,7 @@ export async function surveyMembers(
   machines: readonly string[],
 ): Promise<ClusterState> {
   const { clusters, restartsOnly } = ctx.options;
-  const at = scope.now().toISOString();
+  const at = scope.now().getTime();
   const names = machines.filter((name) => observed.needs[name]?.bootId !== undefined);
   const settings = {
     ...controllerSettings(ctx.options),

@@ -34,7 +34,15 @@ function question({ fleet, ...more }: Asked = {}): AuditInput {
 }
 
 function record(verdict: RebootRecord['verdict']): RebootRecord {
-  return { at: ago(DAY_MS), verdict, why: 'web-1 is stuck', kernel: '', run: 'r~hv1', errors: 0, took: [] };
+  return {
+    at: Date.parse(ago(DAY_MS)),
+    verdict,
+    why: 'web-1 is stuck',
+    kernel: '',
+    run: 'r~hv1',
+    errors: 0,
+    took: [],
+  };
 }
 
 function servers(...some: Server[]): Asked {

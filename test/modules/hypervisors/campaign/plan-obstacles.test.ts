@@ -1,6 +1,7 @@
 /** The obstacles that are shown for the hypervisors that a plan leaves out. */
 
 import { expect, it } from 'vitest';
+import { toIso } from '../../../../src/common/time/instant.ts';
 import { obstaclesIn } from '../../../../src/modules/hypervisors/campaign/plan-obstacles.ts';
 import type { BlockingServer, Reason } from '../../../../src/modules/hypervisors/names/reason.ts';
 import type { RebootPlan } from '../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
@@ -12,7 +13,7 @@ function obstaclesAfter(plan: Pick<RebootPlan, 'waits' | 'held'>, state: 'open' 
     obstaclesIn(plan, { needs: { hv1: NEEDS_REBOOT } }, { days: 14, asksOwners: true }),
   ).get('hv1');
   const seen = { at: SEEN_AT, up: true, aggregates: [], servers: 1, answer: NEEDS_REBOOT };
-  const breakers = { [ALL_REBOOTS]: { state, since: SEEN_AT, why: 'hv2 failed' } };
+  const breakers = { [ALL_REBOOTS]: { state, since: toIso(SEEN_AT), why: 'hv2 failed' } };
   return statusFromRows('hv1', { seen, obstacle, breakers }).obstacles.map(({ code }) => code);
 }
 

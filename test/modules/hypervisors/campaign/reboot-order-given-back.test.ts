@@ -43,7 +43,7 @@ function historyOf(ends: readonly End[], days = 0): RebootRecord | undefined {
 
 function ended(end: End, at: number, bootId = 'boot-1') {
   return {
-    at: new Date(at).toISOString(),
+    at,
     verdict: end === 'done' || end === 'failed' ? end : ('given back' as const),
     why: end === 'back' ? STUCK : `it was ${end}`,
     kernel: '6.1.0-28',

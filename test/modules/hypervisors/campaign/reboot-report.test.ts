@@ -91,8 +91,15 @@ it('does not speak of the longest drain if only one hypervisor was rebooted', ()
 
 describe('describePlan', () => {
   it('counts a hypervisor that failed with its new kernel, although it needs no reboot', () => {
-    const record = { at: '2026-11-23T23:00:00Z', why: '', kernel: 'new', run: 'r', errors: 0, took: [] };
-    const seen = { at: '2026-11-23T22:00:00Z', up: true, aggregates: [], servers: 0 };
+    const record = {
+      at: Date.parse('2026-11-23T23:00:00Z'),
+      why: '',
+      kernel: 'new',
+      run: 'r',
+      errors: 0,
+      took: [],
+    };
+    const seen = { at: Date.parse('2026-11-23T22:00:00Z'), up: true, aggregates: [], servers: 0 };
     const obstructed = groupObstructed([
       statusFromRows('hv09', { seen, reboot: { ...record, verdict: 'failed' } }),
     ]);
@@ -150,7 +157,7 @@ describe('hypervisors that could not be checked', () => {
     why: `${name} cannot be reached`,
     unchecked: 'the host cannot be reached',
   }));
-  const silent = { at: '2026-11-24T22:00:00Z', up: true, aggregates: [], servers: 0 };
+  const silent = { at: Date.parse('2026-11-24T22:00:00Z'), up: true, aggregates: [], servers: 0 };
   const obstructed = groupObstructed([
     statusFromRows('hv11', { seen: { ...silent, answer: NEEDS_REBOOT }, claim: CLAIM }),
     ...away.map(({ name, why, unchecked: cause }) =>

@@ -39,7 +39,7 @@ it.each<[Record<number, string>, string | undefined]>([
 ])('decides whether a server is stubborn after these failures, by hour: %j', (failures, code) => {
   let web: FailedDeparture | undefined;
   for (const [hour, how] of Object.entries(failures)) {
-    const at = new Date(Number(hour) * 3_600_000).toISOString();
+    const at = Number(hour) * 3_600_000;
     web = withFailedDeparture(web ? { web } : {}, 'web', { from: 'hv1', at, targets: [], ...FAILURES[how] });
   }
 

@@ -65,7 +65,7 @@ it.each<[string, [migration: string, hour: number][], number, boolean]>([
           migration,
           server: { id: migration.slice(0, 1), name: 'web' },
           from: 'hv1',
-          at: atHour(at).toISOString(),
+          at: atHour(at).getTime(),
         }),
       [],
     );
@@ -83,7 +83,7 @@ it.each([
       migration: id,
       server: { id, name: id },
       from: source,
-      at: atHour(0).toISOString(),
+      at: atHour(0).getTime(),
       hasStayed: true,
     }) as const;
 

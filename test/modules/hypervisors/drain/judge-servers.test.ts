@@ -5,12 +5,13 @@ import {
   isBlamedOnWork,
   isWithinWatch,
   type NoticedLoss,
+  type PastAction,
   stopsMigrations,
   unlessCausedByUser,
   watchMs,
 } from '../../../../src/modules/hypervisors/drain/harm/judge-servers.ts';
 import type { Symptom, WatchedServer } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
-import type { Server, ServerAction } from '../../../../src/modules/openstack/fleet/cloud.ts';
+import type { Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 
 const after = (minutes: number) => new Date(Date.UTC(2026, 10, 24, 22, minutes));
 const WATCHED: WatchedServer = {
@@ -18,13 +19,13 @@ const WATCHED: WatchedServer = {
   name: 'web',
   work: 'moved',
   hypervisor: 'hv2',
-  since: after(0).toISOString(),
+  since: after(0).getTime(),
   run: 'r',
 };
 
 function stopped(minutes: number, noticedMinutes = minutes): NoticedLoss {
-  const symptom = { kind: 'stopped', at: after(minutes).toISOString() } as const;
-  return { ...WATCHED, symptom, noticedAt: after(noticedMinutes).toISOString() };
+  const symptom = { kind: 'stopped', at: after(minutes).getTime() } as const;
+  return { ...WATCHED, symptom, noticedAt: after(noticedMinutes).getTime() };
 }
 
 it.for<[string, Partial<Server> & { minutes?: number; wasPaused?: true }, Symptom['kind']?]>([
@@ -56,7 +57,7 @@ it.for<['error' | 'stopped', string[], boolean]>([
   ['error', ['owner rebuild'], false],
   ['error', ['owner start'], false],
 ])('decides whether the symptom "%s" is harm after the actions %j', ([kind, since, isHarm]) => {
-  const actions = [...since, 'we live-migration'].map((id): ServerAction => {
+  const actions = [...since, 'we live-migration'].map((id): PastAction => {
     const [by, action = ''] = id.split(' ');
     return { id, action, ours: by === 'we', byNova: by === 'nova' || undefined };
   });

@@ -153,7 +153,7 @@ describe('the evidence', () => {
       now: at,
     });
   const statusWith = (evidence: HostEvidence, change: Partial<SeenHypervisor> = {}, required = fix) => {
-    const facts = { seen: { at: '', up: true, aggregates: [], servers: 1, ...change } };
+    const facts = { seen: { at: 0, up: true, aggregates: [], servers: 1, ...change } };
     const site = readConfiguredSite({ fixes: { fix: required } });
     const machines = listMachines([statusFromRows('=hv1', facts)], {
       controllers: [],

@@ -183,7 +183,7 @@ it.each<[string, HostPackages[], string[]]>([
 
 describe('a source with two packages', () => {
   const [U17, U18] = ['1:7.2-7+deb12u17', '1:7.2-7+deb12u18'];
-  const firstSeen = day(1).toISOString();
+  const firstSeen = day(1).getTime();
   const stored = (more: Partial<OpenUpdate>): OpenUpdate => ({
     package: 'qemu',
     firstSeen,
@@ -255,7 +255,7 @@ describe('a source with two packages', () => {
   });
 
   it('does not record as late a rebuild that 0.5.0 has left open', () => {
-    const applied = { ...stored({ version: U18 }), machine: 'hv1', due: '', runningSince: '', running: U18 };
+    const applied = { ...stored({ version: U18 }), machine: 'hv1', due: 0, runningSince: 0, running: U18 };
     const open = [stored({ version: `${U18}+b3` })];
 
     expect([withoutSettledRebuilds(open, [applied]), withoutSettledRebuilds(open, [])]).toEqual([[], open]);
@@ -277,7 +277,7 @@ it('always counts from the first day on which the oldest update that is not runn
       );
 
       const first = history.findIndex((one) => one.newest > running);
-      expect(oldest?.firstSeen).toBe(first === -1 ? undefined : day(first + 1).toISOString());
+      expect(oldest?.firstSeen).toBe(first === -1 ? undefined : day(first + 1).getTime());
     }),
   );
 });

@@ -150,7 +150,7 @@ describe('the forecast on a full cloud', () => {
   });
 
   it('lets them wait for the hypervisor that makes room', () => {
-    const claims = { hv0: { by: 'kim', reason: '', since: '', until: iso('28T12:00') } };
+    const claims = { hv0: { by: 'kim', reason: '', since: 0, until: Date.parse(iso('28T12:00')) } };
 
     expect(forecast({ ...full, exclusions: { claims } }).finishAt).toMatch(/^2026-11-28T22:4/);
   });
@@ -167,7 +167,11 @@ describe('the forecast', () => {
     ['batches of empty hypervisors', { options: { parallelEmpty: { atOnce: 4, perZone: 2 } } }, '24T22:20'],
     [
       'a claim',
-      { exclusions: { claims: { hv0: { by: 'kim', reason: '', since: '', until: iso('28T12:00') } } } },
+      {
+        exclusions: {
+          claims: { hv0: { by: 'kim', reason: '', since: 0, until: Date.parse(iso('28T12:00')) } },
+        },
+      },
       '28T22:10',
     ],
     [
@@ -301,7 +305,7 @@ describe('the forecast', () => {
     (verdict, latest, headline) => {
       const took = [{ drainSeconds: 0, plannedSeconds: 0, bootSeconds: 600 }];
       const record = {
-        at: iso('20T23:00'),
+        at: Date.parse(iso('20T23:00')),
         verdict: 'done',
         why: '',
         kernel: '',
@@ -374,7 +378,7 @@ describe('the forecast', () => {
 
 describe('the advice', () => {
   const TWO_AT_ONCE = { hypervisors: 2, perZone: 1, moveOnce: true, concurrency: 3 };
-  const claims = { hv0: { by: 'kim', reason: '', since: '', until: iso('28T12:00') } };
+  const claims = { hv0: { by: 'kim', reason: '', since: 0, until: Date.parse(iso('28T12:00')) } };
   const weekly = { cron: '0 22 * * tue', starts: [at('24T22:00')] };
 
   it.each<[string, Given, object]>([

@@ -16,9 +16,9 @@ const answer = {
   bootId: 'a',
   running: '1',
   next: '2',
-  at: at('22:00'),
+  at: Date.parse(at('22:00')),
 } as const;
-const seen = { at: at('22:00'), up: true, aggregates: [], servers: 4, answer };
+const seen = { at: Date.parse(at('22:00')), up: true, aggregates: [], servers: 4, answer };
 const noteBy = (run: string, time: string, note: Omit<Note, 'subject'>) => ({
   run,
   at: at(time),
@@ -40,7 +40,7 @@ function why(facts: Rows, noted?: ReturnType<typeof noteBy>) {
 it('starts the explanation of a hypervisor with its current state, and dates any note from an unrelated job', () => {
   const reboot = {
     verdict: 'done',
-    at: at('22:30'),
+    at: Date.parse(at('22:30')),
     why: '12 of 12 checks',
     kernel: '2',
     run: 'r1',
@@ -72,7 +72,10 @@ it('removes a connection error from the text and JSON output once the host has r
 });
 
 it('keeps the details of a connection error while the host is not responding', () => {
-  const silent = { ...seen, answer: { need: 'unclear', why: 'no key. Add it', at: at('21:00') } } as const;
+  const silent = {
+    ...seen,
+    answer: { need: 'unclear', why: 'no key. Add it', at: Date.parse(at('21:00')) },
+  } as const;
 
   expect(why({ seen: silent }, unchecked).lines.slice(0, 2)).toEqual([
     'hv02 is in an unknown state.',
@@ -133,7 +136,7 @@ it('lists the additional roles of a rebooted hypervisor only once', () => {
   const result = withRoles({ why: '12 of 12 checks', roles });
   const reboot = {
     verdict: 'done',
-    at: at('22:30'),
+    at: Date.parse(at('22:30')),
     why: result,
     reason: {
       code: 'rebooted',
@@ -159,7 +162,7 @@ it.each([
 ])('lists a reboot once in the history, next to a note of %s', (_, run, verdict, count) => {
   const reboot = {
     verdict: 'done',
-    at: at('22:30'),
+    at: Date.parse(at('22:30')),
     why: 'the record',
     kernel: '2',
     run: 'reboot-hypervisors~1~hv02',

@@ -48,7 +48,7 @@ async function openSite(
       return sections.map(({ heading }) => heading);
     },
     claim(name: string, until: string) {
-      const value = { by: 'kim', reason: 'disk swap', since: new Date(site.world.now).toISOString(), until };
+      const value = { by: 'kim', reason: 'disk swap', since: site.world.now, until: Date.parse(until) };
       return site.engine.control.setRow({ table: CLAIMS, key: name, value }, KIM);
     },
     async nextSteps(): Promise<string> {

@@ -1,6 +1,8 @@
 /** Controllers have obstacles and dates as hypervisors do. */
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { toIso } from '../../../../src/common/time/instant.ts';
+import { asConverted } from '../../../../src/core/engine/table-name.ts';
 import { readFleetView } from '../../../../src/modules/hypervisors/state/fleet-view.ts';
 import { parseSite } from '../../../../src/modules/hypervisors/state/site.ts';
 import type { FactSource } from '../../../../src/modules/hypervisors/state/stored-facts.ts';
@@ -11,7 +13,7 @@ import {
 } from '../../../../src/modules/hypervisors/tables/controllers.ts';
 import { NEEDS_REBOOT, SEEN_AT } from '../support/stored-facts.ts';
 
-const TOMORROW = Date.parse(SEEN_AT) + DAY_MS;
+const TOMORROW = SEEN_AT + DAY_MS;
 
 interface Changes {
   readonly answer?: object;
@@ -34,9 +36,9 @@ function configure({ job, options }: Changes) {
 }
 
 async function readController(changes: Changes) {
-  const forecast = { at: SEEN_AT, finishAt: TOMORROW, fingerprint: configure({}).fingerprints?.roll };
+  const forecast = { at: toIso(SEEN_AT), finishAt: TOMORROW, fingerprint: configure({}).fingerprints?.roll };
   const tables: Record<string, object | undefined> = {
-    [CONTROLLERS]: {
+    [CONTROLLERS.name]: {
       ctl1: { at: SEEN_AT, unpatched: { since: SEEN_AT }, answer: { ...NEEDS_REBOOT, ...changes.answer } },
     },
     [UNVERIFIED]: changes.unverified,
@@ -44,11 +46,11 @@ async function readController(changes: Changes) {
   };
   const source: FactSource = {
     activityOf: async () => ({ isRunning: false, standstills: [] }),
-    rows: async (table) => new Map(Object.entries(tables[table] ?? {})),
+    rows: async (table) => new Map(Object.entries(tables[asConverted(table).name] ?? {})),
     isOpen: async (run) => run === 'open',
     holders: async () => [],
   };
-  return (await readFleetView(source, configure(changes), new Date(SEEN_AT).getTime())).controllers[0]!;
+  return (await readFleetView(source, configure(changes), SEEN_AT)).controllers[0]!;
 }
 
 const pending = (updates = {}) => ({
@@ -74,7 +76,7 @@ it.each<[string, Changes, string, string]>([
   expect(await readController(changes)).toMatchObject({
     label,
     prospect: 'stuck',
-    obstacles: [{ code, who: 'operator', since: SEEN_AT }],
+    obstacles: [{ code, who: 'operator', since: toIso(SEEN_AT) }],
   });
 });
 

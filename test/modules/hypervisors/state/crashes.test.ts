@@ -1,5 +1,6 @@
 /** When a kernel is proven, which crash stops it, and what its machines mean for the health check. */
 import { expect, it } from 'vitest';
+import { toIso } from '../../../../src/common/time/instant.ts';
 import type { Breaker } from '../../../../src/core/breakers/breakers.ts';
 import { NOTHING_WRONG } from '../../../../src/modules/hypervisors/health/health-check.ts';
 import {
@@ -34,7 +35,11 @@ it.for<[string, Partial<WatchedBoot>, boolean]>([
   expect(isProven(KERNEL, machines, NOW)).toBe(expected);
 });
 
-const resetAt = (hours: number): Breaker => ({ state: 'closed', since: hoursAgo(hours), why: 'power cut' });
+const resetAt = (hours: number): Breaker => ({
+  state: 'closed',
+  since: toIso(hoursAgo(hours)),
+  why: 'power cut',
+});
 
 it.for<[string, { proven?: false; other?: Partial<WatchedBoot>; breaker?: Breaker }, boolean]>([
   ['of an unproven kernel', { proven: false }, true],

@@ -1,12 +1,17 @@
 /** A hypervisor's displayed status, derived from its last survey and its last reboot. */
 import { expect, it } from 'vitest';
+import { type EpochMs, toIso } from '../../../../src/common/time/instant.ts';
 import { rebootReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
 import { CLAIM, statusFromRows } from '../support/stored-facts.ts';
 
-const [BEFORE, SEEN, AFTER] = ['2026-11-23T22:00:00Z', '2026-11-24T22:00:00Z', '2026-11-24T23:00:00Z'];
+const [BEFORE, SEEN, AFTER] = [
+  Date.parse('2026-11-23T22:00:00Z'),
+  Date.parse('2026-11-24T22:00:00Z'),
+  Date.parse('2026-11-24T23:00:00Z'),
+];
 const answer = { need: 'yes', why: '', bootId: 'a', running: 'old', next: 'new', at: SEEN } as const;
 const seen = { at: SEEN, up: true, aggregates: [], servers: 4, answer };
-const reboot = (verdict: 'done' | 'failed' | 'given back', at: string) => ({
+const reboot = (verdict: 'done' | 'failed' | 'given back', at: EpochMs) => ({
   verdict,
   at,
   why: '',
@@ -43,7 +48,7 @@ it.each([
   ['has received a server since', { seen, lastMove: AFTER }, ['needs-reboot', 'old', undefined]],
   [
     'was counted again after it had received servers',
-    { seen, lastMove: AFTER, load: { at: '2026-11-24T23:30:00Z', servers: 9 } },
+    { seen, lastMove: AFTER, load: { at: Date.parse('2026-11-24T23:30:00Z'), servers: 9 } },
     ['needs-reboot', 'old', 9],
   ],
   ['was never checked', { seen: { ...seen, answer: undefined } }, ['unknown', undefined, 4]],
@@ -67,7 +72,7 @@ const maintenance = {
 
 it.each([
   ['was rebooted', { seen, reboot: reboot('done', AFTER) }, 'rebooted'],
-  ['waits for its servers', { seen, holder: 'r', wait: { run: 'r', since: SEEN } }, 'blocked'],
+  ['waits for its servers', { seen, holder: 'r', wait: { run: 'r', since: toIso(SEEN) } }, 'blocked'],
   [
     'is closed until its servers are restarted',
     {
@@ -75,7 +80,9 @@ it.each([
       isReserved: true,
       obstacle: {
         ...blocked,
-        reasons: [{ code: 'restart-planned', facts: { from: AFTER, servers: [{ id: 'a', name: 'gpu-a' }] } }],
+        reasons: [
+          { code: 'restart-planned', facts: { from: toIso(AFTER), servers: [{ id: 'a', name: 'gpu-a' }] } },
+        ],
       },
     },
     'skipped',

@@ -3,6 +3,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { toIso } from '../../../../src/common/time/instant.ts';
 import { formatText } from '../../../../src/core/reports/text.ts';
 import { lossReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
 import { whyReportIsDue } from '../../../../src/modules/hypervisors/history/reminders.ts';
@@ -21,7 +22,8 @@ import { recordOf } from '../../../../src/modules/hypervisors/tables/reboots.ts'
 import { hypervisor } from '../../../support/builders.ts';
 import { CLAIM, NEEDS_REBOOT, type Rows, SEEN_AT, statusFromRows } from '../support/stored-facts.ts';
 
-const day = (n: number) => new Date(Date.parse(SEEN_AT) + n * DAY_MS).toISOString();
+const day = (n: number) => SEEN_AT + n * DAY_MS;
+const isoDay = (n: number) => toIso(day(n));
 const seen = {
   at: day(0),
   up: true,
@@ -39,8 +41,11 @@ const blockedBy = (cause: ServerCause): Reason => {
 const LOCKED = blockedBy({ code: 'locked' });
 const BUSY = blockedBy({ code: 'busy', status: 'MIGRATING' });
 const RING: Reason = { code: 'ring', facts: { finding: 'its ring is not due' } };
-const BREAKER: Reason = { code: 'breaker-open', facts: { name: 'all', since: day(-2), why: 'hv1 failed' } };
-const breakers = { 'reboot-hypervisors': { state: 'open', since: day(-2), why: 'hv1 failed' } } as const;
+const BREAKER: Reason = {
+  code: 'breaker-open',
+  facts: { name: 'all', since: isoDay(-2), why: 'hv1 failed' },
+};
+const breakers = { 'reboot-hypervisors': { state: 'open', since: isoDay(-2), why: 'hv1 failed' } } as const;
 
 function givenBackOn(...days: number[]) {
   const ended = {
@@ -59,9 +64,9 @@ function givenBackOn(...days: number[]) {
 }
 
 function waitingFor(email: string | null): Partial<Rows> {
-  const notice = { email, by: null, at: day(-1), run: 'w' };
+  const notice = { email, by: null, at: isoDay(-1), run: 'w' };
   const notices = new Map([['s1', { ...notice, delivery: judgeDelivery(notice, {}) }]]);
-  return { obstacle: planned(LOCKED), holder: 'w', wait: { run: 'w', since: day(-1) }, notices };
+  return { obstacle: planned(LOCKED), holder: 'w', wait: { run: 'w', since: isoDay(-1) }, notices };
 }
 
 const statusOf = (facts: Partial<Rows>, name = 'hv1') => statusFromRows(name, { seen, ...facts });
@@ -71,14 +76,14 @@ it.each<[string, Partial<Rows>, string, string[]]>([
   ['has a locked server', { obstacle: planned(LOCKED) }, 'blocked', ['locked owner']],
   [
     'had a locked server during an earlier need',
-    { obstacle: { ...planned(LOCKED), at: day(-4) } },
+    { obstacle: { ...planned(LOCKED), at: isoDay(-4) } },
     'needs-reboot',
     [],
   ],
   ['waits for an owner', waitingFor('ann@example.org'), 'blocked', ['locked owner']],
   [
     'has the consent of the owner',
-    { ...waitingFor('ann@example.org'), wait: { run: 'w', since: day(-1), agreed: { s1: {} } } },
+    { ...waitingFor('ann@example.org'), wait: { run: 'w', since: isoDay(-1), agreed: { s1: {} } } },
     'blocked',
     ['locked nobody'],
   ],
@@ -86,7 +91,7 @@ it.each<[string, Partial<Rows>, string, string[]]>([
   ['has a server that is busy now', { obstacle: planned(BUSY) }, 'blocked', ['busy nobody']],
   [
     'has a server that was busy yesterday too',
-    { obstacle: planned(BUSY), ages: { since: { 'busy s1': day(-1) } } },
+    { obstacle: planned(BUSY), ages: { since: { 'busy s1': isoDay(-1) } } },
     'blocked',
     ['busy operator'],
   ],
@@ -98,7 +103,7 @@ it.each<[string, Partial<Rows>, string, string[]]>([
   ],
   [
     'was claimed when the plan was made',
-    { obstacle: planned({ code: 'claimed', facts: CLAIM }) },
+    { obstacle: planned({ code: 'claimed', facts: { ...CLAIM, until: toIso(CLAIM.until) } }) },
     'needs-reboot',
     [],
   ],
@@ -154,8 +159,8 @@ it.each<[string, Partial<Rows>, string, string[]]>([
 });
 
 it.each([
-  ['from when it was first seen', day(-2), day(-2)],
-  ['anew if it was last seen before the present need', day(-30), day(0)],
+  ['from when it was first seen', isoDay(-2), isoDay(-2)],
+  ['anew if it was last seen before the present need', isoDay(-30), isoDay(0)],
 ])('counts the age of an obstacle %s', (_, recorded, since) => {
   const { obstacles } = statusOf({ obstacle: planned(LOCKED), ages: { since: { 'locked s1': recorded } } });
 
@@ -163,13 +168,13 @@ it.each([
 });
 
 it.each([
-  ['keeps counting while the need persists', [NEEDS_REBOOT, NEEDS_REBOOT], day(0)],
+  ['keeps counting while the need persists', [NEEDS_REBOOT, NEEDS_REBOOT], isoDay(0)],
   [
     'keeps counting while the host does not answer',
     [NEEDS_REBOOT, { need: 'unclear', why: '' }, NEEDS_REBOOT],
-    day(0),
+    isoDay(0),
   ],
-  ['starts again after a boot', [NEEDS_REBOOT, { ...NEEDS_REBOOT, bootId: 'b' }], day(1)],
+  ['starts again after a boot', [NEEDS_REBOOT, { ...NEEDS_REBOOT, bootId: 'b' }], isoDay(1)],
   ['ends with the need', [NEEDS_REBOOT, { ...NEEDS_REBOOT, need: 'no' }], undefined],
 ] as const)('the time for which a hypervisor is unpatched %s', (_, answers, since) => {
   const fleet = { hypervisors: [hypervisor('hv1')], servers: [] };
@@ -209,13 +214,11 @@ it.each([
 
 describe('the overview', () => {
   it('promises no date for a hypervisor that the forecast had left out, even once its obstacle is gone', () => {
-    const forecast = { finishAt: day(1), undated: ['hv1'] };
+    const forecast = { finishAt: isoDay(1), undated: ['hv1'] };
 
-    const dates = ['hv1', 'hv2'].map((name) =>
-      expectedBy(statusOf({}, name), forecast, new Date(day(0)).getTime()),
-    );
+    const dates = ['hv1', 'hv2'].map((name) => expectedBy(statusOf({}, name), forecast, day(0)));
 
-    expect(dates).toEqual([undefined, day(1)]);
+    expect(dates).toEqual([undefined, isoDay(1)]);
   });
 
   it.each<[string, Partial<Rows>, boolean, boolean]>([
@@ -227,10 +230,7 @@ describe('the overview', () => {
   ])('decides when a hypervisor that %s needs attention', (_, facts, atOnce, afterAWeek) => {
     const [group] = groupObstructed([statusOf(facts)]);
 
-    expect([0, 4].map((n) => mustOperatorsAct(group!, new Date(day(n)).getTime()))).toEqual([
-      atOnce,
-      afterAWeek,
-    ]);
+    expect([0, 4].map((n) => mustOperatorsAct(group!, day(n)))).toEqual([atOnce, afterAWeek]);
   });
 
   it.each<[string, Partial<Rows>, boolean]>([
@@ -240,12 +240,15 @@ describe('the overview', () => {
   ])('decides whether a hypervisor that %s is waiting for others', (_, facts, isWaiting) => {
     const [group] = groupObstructed([statusOf(facts)]);
 
-    expect(isWaitingForOthers(group!, new Date(day(0)).getTime())).toBe(isWaiting);
+    expect(isWaitingForOthers(group!, day(0))).toBe(isWaiting);
   });
 
   it.each([
-    [day(2), '1 of 3 is up to date. 1 should be done by Thu 26 Nov 2026. 1 needs somebody to act.'],
-    [day(-1), '1 of 3 is up to date. 1 still needs a reboot, and has no date yet. 1 needs somebody to act.'],
+    [isoDay(2), '1 of 3 is up to date. 1 should be done by Thu 26 Nov 2026. 1 needs somebody to act.'],
+    [
+      isoDay(-1),
+      '1 of 3 is up to date. 1 still needs a reboot, and has no date yet. 1 needs somebody to act.',
+    ],
   ])(
     'promises a date only for hypervisors without an obstacle, and only if it is still ahead (%s)',
     (finishAt, text) => {
@@ -258,7 +261,7 @@ describe('the overview', () => {
       const said = describeFleet(
         fleet.map((facts) => statusOf(facts)),
         { finishAt },
-        new Date(day(0)).getTime(),
+        day(0),
       );
 
       expect(formatText(said, 'UTC')).toBe(text);
@@ -271,12 +274,12 @@ describe('the overview', () => {
       run: 'r',
       by: 'kim',
       reason: 'fan',
-      until: day(3),
+      until: isoDay(3),
       problem: null,
     };
     const fleet = [statusOf({ maintenance: { ...maintenance, state: 'empty' } }, 'hv1')];
 
-    expect(formatText(describeFleet(fleet, undefined, new Date(day(0)).getTime()), 'UTC')).toBe(
+    expect(formatText(describeFleet(fleet, undefined, day(0)), 'UTC')).toBe(
       '0 of 1 are up to date. hv1 is in maintenance.',
     );
   });
@@ -290,7 +293,7 @@ describe('the overview', () => {
       statusOf({ seen: { ...patched, up: false } }, 'hv4'),
     ];
 
-    expect(formatText(describeFleet(fleet, undefined, new Date(day(0)).getTime()), 'UTC')).toBe(
+    expect(formatText(describeFleet(fleet, undefined, day(0)), 'UTC')).toBe(
       '1 of 4 is up to date. hv2 and hv3 are disabled. hv4 is down.',
     );
   });
@@ -303,7 +306,7 @@ it('reminds operators of a stuck hypervisor within a week, and never sooner than
       const ages = new Map<string, { since: Record<string, string>; reportedOn: string }>();
       let lastMail = Number.NEGATIVE_INFINITY;
       for (let n = 0; n < 40; n += 1) {
-        const night = day(n).slice(0, 10);
+        const night = isoDay(n).slice(0, 10);
         const stuck = firstNights.flatMap((first, i) => (first <= n ? [`hv${i}`] : []));
         const groups = groupObstructed(stuck.map((name) => statusOf({ obstacle: planned(LOCKED) }, name)));
 
@@ -331,7 +334,7 @@ it('names the servers that have the same device in one sentence, and says what e
   const obstacle = planned({ code: 'servers-block', facts: { servers } });
   const status = statusOf({ ...waitingFor('ann@example.org'), obstacle });
 
-  const { text, actions } = obstructedItem({ ...status, names: ['hv1'] }, new Date(day(-3)).getTime());
+  const { text, actions } = obstructedItem({ ...status, names: ['hv1'] }, day(-3));
 
   expect(formatText(text, 'UTC')).toMatch(
     /^The servers gpu-a and gpu-b each have a PCI device, so they cannot be live-migrated\. The owner of gpu-a was asked [^.]+\. The owner of gpu-b has agreed to a restart\.$/,
@@ -354,7 +357,7 @@ it('says only once that the owners of servers with the same device have all agre
   const obstacle = planned({ code: 'servers-block', facts: { servers } });
   const status = statusOf({ ...waitingFor('ann@example.org'), obstacle });
 
-  const { text } = obstructedItem({ ...status, names: ['hv1'] }, new Date(day(-3)).getTime());
+  const { text } = obstructedItem({ ...status, names: ['hv1'] }, day(-3));
 
   expect(formatText(text, 'UTC')).toMatch(
     /cannot be live-migrated\. Their owners have agreed to a restart\.$/,

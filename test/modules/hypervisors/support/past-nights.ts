@@ -4,7 +4,7 @@ import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { CAMPAIGN_JOB } from '../../../../src/modules/hypervisors/names/jobs.ts';
 import { FORECASTS, type ForecastRecord } from '../../../../src/modules/hypervisors/tables/forecasts.ts';
-import { LAST_SEEN, type SeenHypervisor } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
+import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import {
   type MoveSpan,
   NIGHTS,
@@ -12,9 +12,8 @@ import {
   nightTable,
   type RebootEntry,
 } from '../../../../src/modules/hypervisors/tables/nights.ts';
-import { REBOOTS, type RebootRecord } from '../../../../src/modules/hypervisors/tables/reboots.ts';
+import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import {
-  type HypervisorLoad,
   LOADS,
   SERVER_LISTS,
   type StoredServer,
@@ -122,7 +121,7 @@ export function pastNights(size: number, date: string): Record<string, Record<st
   };
   const offsets = Array.from({ length: 60 }, (_, i) => -i).filter((offset) => offset !== -20);
   return {
-    [LAST_SEEN]: rowsOf(names, (_, i): SeenHypervisor => {
+    [LAST_SEEN.name]: rowsOf(names, (_, i) => {
       const kernels = { running: i % 3 === 0 ? '6.1.0-28' : '6.1.0-27', next: '6.1.0-28', bootId: 'b' };
       return {
         at: at(0),
@@ -135,12 +134,12 @@ export function pastNights(size: number, date: string): Record<string, Record<st
       };
     }),
     [SERVER_LISTS]: servers,
-    [LOADS]: rowsOf(names, (name): HypervisorLoad => {
+    [LOADS.name]: rowsOf(names, (name) => {
       const { length } = servers[name]!;
       const used = { ramMb: length * 16 * 1024, vcpus: 4 * length, diskGb: 80 * length };
       return { at: at(401), servers: length, capacity: CAPACITY, used };
     }),
-    [REBOOTS]: rowsOf(tonight!, (_, i): RebootRecord => {
+    [REBOOTS.name]: rowsOf(tonight!, (_, i) => {
       const { verdict, why, run } = reboots[i]!;
       return {
         at: at(400),

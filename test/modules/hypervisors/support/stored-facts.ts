@@ -7,7 +7,7 @@ import { readConfiguredSite } from '../../../../src/modules/hypervisors/state/si
 import { judgePlan, type StoredFacts } from '../../../../src/modules/hypervisors/state/stored-facts.ts';
 import type { PlanVerdict } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
 
-export const SEEN_AT = '2026-11-24T22:00:00Z';
+export const SEEN_AT = Date.parse('2026-11-24T22:00:00Z');
 
 export const NEEDS_REBOOT = {
   need: 'yes',
@@ -18,7 +18,7 @@ export const NEEDS_REBOOT = {
   at: SEEN_AT,
 } as const;
 
-export const CLAIM = { by: 'kim', reason: 'disk', since: SEEN_AT, until: '2026-11-27T17:00:00Z' };
+export const CLAIM = { by: 'kim', reason: 'disk', since: SEEN_AT, until: Date.parse('2026-11-27T17:00:00Z') };
 
 /** A Debian host with this version of the kernel, and without updates. */
 export function hostRunning(version: string): JudgedHost {

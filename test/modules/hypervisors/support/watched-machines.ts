@@ -1,6 +1,6 @@
 /** Rows of the watch of rebooted machines, with times in hours before `NOW`. */
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
-import { toIso } from '../../../../src/common/time/instant.ts';
+import type { EpochMs } from '../../../../src/common/time/instant.ts';
 import type { Claim } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import type {
   Crash,
@@ -12,8 +12,8 @@ import type {
 export const NOW = Date.parse('2026-11-24T22:41:00Z');
 export const KERNEL = '6.1.0-28';
 
-export function hoursAgo(hours: number): string {
-  return toIso(NOW - hours * HOUR_MS);
+export function hoursAgo(hours: number): EpochMs {
+  return NOW - hours * HOUR_MS;
 }
 
 /** An empty hypervisor that was rebooted three days ago. */

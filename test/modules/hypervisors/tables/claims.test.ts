@@ -5,7 +5,12 @@ import { type Claim, idleClaims, whyClaimed } from '../../../../src/modules/hype
 const WHEN = { now: Date.parse('2026-11-24T22:41:00Z'), zone: 'Europe/London' };
 
 function claim(until: string): Claim {
-  return { by: 'kim', reason: 'disk swap', since: '2026-11-20T09:00:00Z', until };
+  return {
+    by: 'kim',
+    reason: 'disk swap',
+    since: Date.parse('2026-11-20T09:00:00Z'),
+    until: Date.parse(until),
+  };
 }
 
 describe('whyClaimed', () => {

@@ -53,7 +53,11 @@ export const HARM_GUARDS = [
         "latest?.byNova && latest.action === 'stop'",
         "latest?.action === 'stop'",
       ],
-      ['an old reset of the breaker covers a new loss', ' && breaker.since >= loss.noticedAt', ''],
+      [
+        'an old reset of the breaker covers a new loss',
+        ' && Date.parse(breaker.since) >= loss.noticedAt',
+        '',
+      ],
     ],
   ),
   ...mutantsOf(

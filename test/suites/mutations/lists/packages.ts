@@ -24,11 +24,7 @@ export const PACKAGES = [
     [CLOCKS],
     [
       ['an older mirror ends a deadline', ' && contentAt > firstSeen', ''],
-      [
-        'a switch of the snapshot restarts the clock',
-        'snapshots.map(({ firstSeen }) => firstSeen).toSorted()',
-        '[]',
-      ],
+      ['a switch of the snapshot restarts the clock', 'snapshots.map(({ firstSeen }) => firstSeen)', '[]'],
     ],
   ),
   ...mutantsOf(

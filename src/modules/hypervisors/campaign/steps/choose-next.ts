@@ -109,7 +109,7 @@ export async function chooseNext(
     underWay: running.flatMap(({ drain }) => drain ?? []),
     failed: night.outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.failed ? [name] : [])),
     attempted: Object.entries(exclusions.records).flatMap(([name, { at }]) =>
-      Date.parse(at) >= budgetsSince ? [name] : [],
+      at >= budgetsSince ? [name] : [],
     ),
     pending: new Set(pending),
     lastChoices: await readLastChoiceTargets(scope, pending),

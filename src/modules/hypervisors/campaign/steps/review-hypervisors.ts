@@ -3,6 +3,7 @@
  * whose options differ from the site's rules. Its findings appear only in its own report, and are never stored.
  */
 
+import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { waitTermsOf } from '../../drain/wait-report.ts';
@@ -17,6 +18,7 @@ import { groupObstructed, namesIn, type Obstructed } from '../../state/obstructe
 import { isTrial, readConfiguredSite } from '../../state/site.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
 import { stepSource } from '../../state/steps/read-view.ts';
+import { readRunStart } from '../../state/steps/run-start.ts';
 import { readStoredFacts, type StoredFacts } from '../../state/stored-facts.ts';
 import { withAnswer } from '../../tables/last-seen.ts';
 import { OBSTACLE_AGES, type ObstacleAges, PLAN_OBSTACLES } from '../../tables/plan-obstacles.ts';
@@ -59,7 +61,7 @@ async function readTakenByOthers(
   obstructed: readonly Obstructed[],
 ): Promise<TakenByOthers> {
   const stored = await readStoredFacts(stepSource(scope), readConfiguredSite(ctx), scope.now().getTime());
-  const [runStartedAt = ''] = scope.journal().map(({ startedAt }) => startedAt);
+  const runStartedAt = readRunStart(scope);
   const failed = night.outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.failed ? [name] : []));
   const explained = new Set([...failed, ...namesIn(obstructed)]);
   const rebooted: string[] = [];
@@ -103,17 +105,21 @@ export async function recordObstacles(
     const needs = await readOpenNeeds(scope, Object.keys(plannerInput.needs));
     await reviewHypervisors(ctx, scope, { site: readCampaignSite(ctx), needs, waitRuns });
   }
-  const at = scope.now().toISOString();
+  const now = scope.now().getTime();
   const siteOfRun = { ...readConfiguredSite(ctx), rules: site.options, armed: plannerInput.armed };
-  const stored = await readStoredFacts(stepSource(scope), siteOfRun, scope.now().getTime());
+  const stored = await readStoredFacts(stepSource(scope), siteOfRun, now);
   const earlierRows = await scope.table(PLAN_OBSTACLES).all();
   const statuses: HypervisorStatus[] = [];
   for (const [name, planVerdict] of obstaclesIn(plan, plannerInput, waitTermsOf(site.options))) {
     const facts = stored.get(name);
     if (facts === undefined) continue;
-    const obstacle = planVerdict && { ...planVerdict, at, fingerprint: siteOfRun.fingerprints?.plan };
+    const obstacle = planVerdict && {
+      ...planVerdict,
+      at: toIso(now),
+      fingerprint: siteOfRun.fingerprints?.plan,
+    };
     const factsOfRun = usesSiteRules ? facts : withTrialAnswer(facts, plannerInput.needs[name]!);
-    const status = hypervisorStatus(name, { ...factsOfRun, plan: obstacle }, at);
+    const status = hypervisorStatus(name, { ...factsOfRun, plan: obstacle }, now);
     statuses.push(status);
     if (!usesSiteRules) continue;
     if (obstacle !== undefined) scope.table(PLAN_OBSTACLES).set(name, obstacle);

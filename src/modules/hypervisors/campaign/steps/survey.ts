@@ -42,7 +42,7 @@ export async function survey(
 ): Promise<Readonly<Record<string, RebootNeed>>> {
   const label = 'Ask each hypervisor whether it needs a reboot';
   return ctx.step(key, { effect: 'read', timeoutMs: 30 * 60_000, label }, async (scope) => {
-    const at = scope.now().toISOString();
+    const at = scope.now().getTime();
     const fleet = await ctx.cloud.fleet();
     const allNames = fleet.hypervisors.map(({ name }) => name);
     const needs = await askHypervisors(ctx, scope, fleet, settings);

@@ -81,7 +81,7 @@ export async function disableInNova(
         }
       }
       if (reservation !== undefined) scope.table(RESERVED).delete(name);
-      await recordChange(scope, name, { disabled: reason, switchedAt: scope.now().toISOString() });
+      await recordChange(scope, name, { disabled: reason, switchedAt: scope.now().getTime() });
       record?.(scope);
       if (isOurs) return { ours: true };
       await handBackDisabled(ctx.handback, name, reason, { takenOver: ctx.takenOver });
@@ -113,7 +113,7 @@ export async function uncordonAs(
     }
     await recordChange(scope, name, {
       disabled: disabled === reason ? undefined : disabled,
-      switchedAt: scope.now().toISOString(),
+      switchedAt: scope.now().getTime(),
       drainedSince: true,
     });
     await ctx.handback.clear(handBackSubject(name));

@@ -113,7 +113,7 @@ export async function endReservation(
     await ctx.handback.clear(handBackSubject(name));
     rows.delete(name);
     const otherReason = isReasonOf(row, disabled) ? undefined : disabled;
-    await recordChange(scope, name, { disabled: otherReason, switchedAt: scope.now().toISOString() });
+    await recordChange(scope, name, { disabled: otherReason, switchedAt: scope.now().getTime() });
     return otherReason === undefined
       ? { to: ReleasedTo.service }
       : { to: ReleasedTo.whoeverDisabledIt, why: describeCordon(otherReason) };

@@ -1,6 +1,7 @@
 /** Puts crashed machines into words: for a breaker, the report of a run, and the mail that goes out at once. */
 import { formatCount, formatDuration, formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
@@ -13,7 +14,7 @@ const MAX_NAMED = 3;
 const HAPPENED = { down: 'went down', rebooted: 'booted by itself' } as const;
 
 function describeDelay({ at, rebootedAt, kernel }: MachineCrash): string {
-  return `${formatDuration(Date.parse(at) - Date.parse(rebootedAt))} after its reboot into kernel ${kernel}`;
+  return `${formatDuration(at - rebootedAt)} after its reboot into kernel ${kernel}`;
 }
 
 export function describeCrashes(crashes: readonly MachineCrash[]): string {
@@ -28,7 +29,7 @@ export function crashSection(crashes: readonly MachineCrash[]): ReportSection {
     (crash): ReportItem => ({
       code: 'machine-crashed',
       subject: crash.name,
-      facts: { machine: crash.name, kernel: crash.kernel, at: crash.at },
+      facts: { machine: crash.name, kernel: crash.kernel, at: toIso(crash.at) },
       text: reportText`It ${HAPPENED[crash.kind]} on ${{ at: crash.at }}, ${describeDelay(crash)}.`,
     }),
   );

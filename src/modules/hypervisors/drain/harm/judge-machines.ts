@@ -1,6 +1,6 @@
 /** Decides whether a machine has crashed, and which servers that has cost. */
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { AT_REST, type ListedServer, type ServiceState } from '../../../openstack/fleet/cloud.ts';
 import type { HostBoot } from '../../probe/host-boot.ts';
 import type { Claim } from '../../tables/claims.ts';
@@ -25,13 +25,11 @@ const CLOCK_SKEW_MS = MINUTE_MS;
 export function findOutage({ answer, service }: MachineSighting, now: EpochMs): Outage | undefined {
   if (typeof answer === 'object') {
     const bootedAt = Date.parse(answer.bootedAt ?? '');
-    return bootedAt <= now + CLOCK_SKEW_MS
-      ? { kind: 'rebooted', at: toIso(Math.min(bootedAt, now)) }
-      : undefined;
+    return bootedAt <= now + CLOCK_SKEW_MS ? { kind: 'rebooted', at: Math.min(bootedAt, now) } : undefined;
   }
   const isDown = service === undefined ? answer === 'silent' : !service.up;
   return isDown
-    ? { kind: 'down', at: toIso(Math.min(now, service ? Date.parse(service.heardAt) : now)) }
+    ? { kind: 'down', at: Math.min(now, service ? Date.parse(service.heardAt) : now) }
     : undefined;
 }
 
@@ -46,7 +44,7 @@ export function findChange(
   if (typeof answer === 'object' && answer.bootId === bootId) return undefined;
   const outage = findOutage(sighting, now);
   // A host whose clock is wrong has booted all the same.
-  const at = outage !== undefined && outage.at > since ? outage.at : toIso(now);
+  const at = outage !== undefined && outage.at > since ? outage.at : now;
   return typeof answer === 'object' ? { kind: 'rebooted', at } : outage && { ...outage, at };
 }
 
@@ -78,6 +76,6 @@ export function isEndedBy(
   { kind, at }: Outage,
   { since, until }: { readonly since: EpochMs; readonly until: EpochMs },
 ): boolean {
-  const wasThere = kind === 'down' || since < Date.parse(at);
-  return wasThere && until >= Date.parse(at) - CLOCK_SKEW_MS;
+  const wasThere = kind === 'down' || since < at;
+  return wasThere && until >= at - CLOCK_SKEW_MS;
 }

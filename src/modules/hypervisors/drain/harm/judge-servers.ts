@@ -40,9 +40,11 @@ export function findSymptom(
   if (status === 'ERROR') return { kind: 'error' };
   if (status === 'SHUTOFF' || task === 'powering-off') return { kind: 'stopped' };
   // Every guest is paused at the end of its migration, and during some snapshots.
-  const hasSettled = task === undefined && now - Date.parse(watched.since) >= watchMs(settings);
+  const hasSettled = task === undefined && now - watched.since >= watchMs(settings);
   return isGuestPaused && hasSettled && !watched.wasPaused ? { kind: 'paused' } : undefined;
 }
+
+export type PastAction = Omit<ServerAction, 'at'> & { readonly at?: EpochMs | undefined };
 
 /** Nova's names for the actions with which a watch begins, and for those that cannot affect a guest. */
 const WATCHED_ACTIONS = new Set(['live-migration', 'migrate', 'confirmResize', 'start']);
@@ -54,7 +56,7 @@ const HARMLESS_ACTIONS = new Set([
 ]);
 
 /** The symptom, unless a user's action explains it. `actions` are newest first. */
-export function unlessCausedByUser(symptom: Symptom, actions: readonly ServerAction[]): Symptom | undefined {
+export function unlessCausedByUser(symptom: Symptom, actions: readonly PastAction[]): Symptom | undefined {
   const latest = actions.find(({ action }) => !HARMLESS_ACTIONS.has(action));
   // When Nova finds that a guest no longer runs, it records a stop without a user.
   if (latest?.byNova && latest.action === 'stop') return { kind: 'stopped', at: latest.at };
@@ -69,14 +71,14 @@ export function unlessCausedByUser(symptom: Symptom, actions: readonly ServerAct
 const RELOCATIONS = new Set(['live-migration', 'migrate', 'resize', 'shelve', 'shelveOffload']);
 const STARTS = new Set(['start', 'reboot', 'rebuild']);
 
-type DatedAction = ServerAction & { readonly at: string };
+type DatedAction = PastAction & { readonly at: EpochMs };
 
 /** What was done to the server where the work has left it, oldest first. `actions` are newest first. */
 export function listActionsDuringWatch(
   { since }: WatchedServer,
-  actions: readonly ServerAction[],
+  actions: readonly PastAction[],
 ): DatedAction[] {
-  const later = actions.filter((action): action is DatedAction => (action.at ?? '') > since).toReversed();
+  const later = actions.filter((action): action is DatedAction => (action.at ?? 0) > since).toReversed();
   const left = later.findIndex(({ action }) => RELOCATIONS.has(action));
   return left === -1 ? later : later.slice(0, left);
 }
@@ -84,8 +86,8 @@ export function listActionsDuringWatch(
 /** Harm that the server no longer shows, because it was repaired or deleted. `failedAt` comes from Masakari. */
 export function findPastHarm(
   watched: WatchedServer,
-  actions: readonly ServerAction[],
-  failedAt: string | undefined,
+  actions: readonly PastAction[],
+  failedAt: EpochMs | undefined,
 ): Symptom | undefined {
   const during = listActionsDuringWatch(watched, actions);
   const at = during.find(({ action, byNova }) => byNova && action === 'stop')?.at ?? failedAt;
@@ -93,12 +95,12 @@ export function findPastHarm(
     const evacuation = during.find(({ action }) => action === 'evacuate');
     return evacuation && { kind: 'evacuated', at: evacuation.at };
   }
-  const since = during.filter((action) => action.at >= at).map(({ action }) => action);
-  if (since.includes('delete')) return { kind: 'stopped', at, afterwards: 'deleted' };
+  const laterActions = during.filter((action) => action.at >= at).map(({ action }) => action);
+  if (laterActions.includes('delete')) return { kind: 'stopped', at, afterwards: 'deleted' };
   return {
     kind: 'stopped',
     at,
-    afterwards: since.some((action) => STARTS.has(action)) ? 'started' : undefined,
+    afterwards: laterActions.some((action) => STARTS.has(action)) ? 'started' : undefined,
   };
 }
 
@@ -111,12 +113,12 @@ export function isHostFailure({ symptom }: NoticedLoss): boolean {
 
 /** The time of a stop or a crash is recorded. For other symptoms, the time of the check has to do. */
 export function lostAtMs({ symptom, noticedAt }: NoticedLoss): EpochMs {
-  return Date.parse(('at' in symptom ? symptom.at : undefined) ?? noticedAt);
+  return ('at' in symptom ? symptom.at : undefined) ?? noticedAt;
 }
 
 /** Whether the server was lost before its watch expired. Expired rows stay in the table until a run deletes them. */
 export function isWithinWatch(loss: NoticedLoss): boolean {
-  return lostAtMs(loss) - Date.parse(loss.since) < WATCHED_FOR_MS;
+  return lostAtMs(loss) - loss.since < WATCHED_FOR_MS;
 }
 
 /** Decides for each loss whether Nightshift's work is blamed. `earlier` are the losses that are already recorded. */
@@ -142,7 +144,7 @@ export function isBlamedOnWork(
     watchedCount,
   }: { readonly knownLosses: readonly NoticedLoss[]; readonly watchedCount: number },
 ): boolean {
-  if (lostAtMs(loss) - Date.parse(loss.since) < SOON_MS) return true;
+  if (lostAtMs(loss) - loss.since < SOON_MS) return true;
   const lossesThatDay = knownLosses.filter((other) => Math.abs(lostAtMs(other) - lostAtMs(loss)) < DAY_MS);
   return lossesThatDay.length > Math.max(1, NORMAL_SHUTDOWN_SHARE * watchedCount);
 }
@@ -153,6 +155,6 @@ export function isBlamedOnWork(
  */
 export function stopsMigrations(loss: LostServer, breaker: Breaker | undefined, now: EpochMs): boolean {
   if (isHostFailure(loss)) return false;
-  const isAcknowledged = breaker?.state === 'closed' && breaker.since >= loss.noticedAt;
+  const isAcknowledged = breaker?.state === 'closed' && Date.parse(breaker.since) >= loss.noticedAt;
   return !isAcknowledged && (loss.isBlamed || now - lostAtMs(loss) < SOON_MS);
 }

@@ -34,7 +34,7 @@ export function lastInterruption(moves: readonly ServerMove[] = []): ServerMove 
 }
 
 export function isRebootedSince({ reboot }: Pick<WorkFacts, 'reboot'>, at: string): boolean {
-  return reboot?.verdict === Verdict.rebooted && reboot.at > at;
+  return reboot?.verdict === Verdict.rebooted && reboot.at > Date.parse(at);
 }
 
 /** Returns undefined while the notice stands. */
@@ -46,11 +46,11 @@ export function judgeUnusedNotice(
 ): Extract<Outcome['kind'], 'postponed' | 'called-off'> | undefined {
   if (kind === 'wait' && !facts.isRunOver) return undefined;
   const answer = facts.seen?.answer;
-  const isUpToDate = kind !== 'maintenance' && answer?.need === 'no' && answer.at > notice.at;
+  const isUpToDate = kind !== 'maintenance' && answer?.need === 'no' && answer.at > Date.parse(notice.at);
   if (facts.isUnneeded || isUpToDate || isRebootedSince(facts, notice.at)) return 'called-off';
   if (kind === 'wait' || hasExpired(notice, now)) return 'postponed';
 
-  const claimedUntil = kind === 'reboot' && facts.claim !== undefined ? Date.parse(facts.claim.until) : 0;
+  const claimedUntil = kind === 'reboot' && facts.claim !== undefined ? facts.claim.until : 0;
   if (notice.restart !== undefined)
     return Date.parse(notice.restart.until) <= Math.max(now, claimedUntil) ? 'postponed' : undefined;
   const hasDateCome =

@@ -122,7 +122,7 @@ function checkServer(ctx: Ctx, move: GuestMove, probe: Probe | undefined): Promi
     const work = hasLeft ? 'moved' : 'stayed';
     const storedWatch = await scope.table(WATCHED_SERVERS).get(id);
     const isArrivalRecorded = hasLeft && storedWatch?.hypervisor === hypervisor;
-    const since = isArrivalRecorded ? storedWatch.since : scope.since.toISOString();
+    const since = isArrivalRecorded ? storedWatch.since : scope.since.getTime();
     const watched: WatchedServer = { id, name, work, hypervisor, since, run: ctx.runId, wasPaused };
 
     const health = await observe(ctx, scope, { settings: move.settings, watched, probe });
@@ -138,7 +138,7 @@ function checkServer(ctx: Ctx, move: GuestMove, probe: Probe | undefined): Promi
     if (symptom === undefined) return null;
     // A server that is being deleted stops responding.
     if (symptom === present && (await ctx.cloud.server(id)) === undefined) return null;
-    const noticedAt = scope.now().toISOString();
+    const noticedAt = scope.now().getTime();
     const lost = await recordLoss(ctx, scope, move.settings, { ...watched, symptom, noticedAt });
     return hasLeft ? { halted: describeLosses(lost) } : describeSymptom(symptom);
   });

@@ -1,7 +1,7 @@
 /** Remembers between runs which targets live migrations have failed to reach. */
 
 import type { StepScope } from '../../../../core/context.ts';
-import { defineTable } from '../../../../core/engine/table-name.ts';
+import { defineConvertedTable } from '../../../../core/engine/table-name.ts';
 import type { MailSite } from '../../../../core/reports/operator-mail.ts';
 import type { Migration } from '../../../openstack/fleet/cloud.ts';
 import { readHostsOnStoppedKernels } from '../../state/steps/stopped-kernels.ts';
@@ -17,7 +17,7 @@ import type { Guest } from './guest.ts';
 import { readFailedDepartures } from './record-departures.ts';
 
 /** By target hypervisor. */
-const FAILED_ARRIVALS = defineTable<FailedArrivals>('failed-arrivals');
+const FAILED_ARRIVALS = defineConvertedTable<FailedArrivals>('failed-arrivals', { instants: { at: true } });
 
 /** The hypervisors that are currently avoided as targets. */
 export async function readFailingTargets({
@@ -69,18 +69,18 @@ export async function recordFailedArrivals(
   // If the server has failed to reach several targets, the cause is more likely the server or its source.
   if (new Set([...failedTo, ...failures.map(({ to }) => to)]).size > 1) return;
   const table = scope.table(FAILED_ARRIVALS);
-  const now = scope.now();
+  const now = scope.now().getTime();
   for (const { uuid, from, to } of failures) {
     const before = (await table.get(to)) ?? [];
     const after = withFailure(before, {
       migration: uuid,
       server: { id, name },
       from,
-      at: now.toISOString(),
+      at: now,
       hasStayed: hasLeft ? undefined : true,
     });
     table.set(to, after);
-    if (keepsFailing(before, now.getTime()) || !keepsFailing(after, now.getTime())) continue;
+    if (keepsFailing(before, now) || !keepsFailing(after, now)) continue;
     scope.log.warn(`live migrations to ${to} keep failing, so other targets are preferred from now on`);
     if (site.operators.length > 0) scope.mail(`failing ${to}`, failingTargetMail(site, to, after));
   }

@@ -2,7 +2,7 @@
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { defineTable } from '../../../../core/engine/table-name.ts';
+import { defineConvertedTable } from '../../../../core/engine/table-name.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { isSourceClaimRefused } from '../../../openstack/fleet/above-capacity.ts';
 import { isMigrationFailure, type ObstacleCode, type StubbornCode } from '../../names/obstacle.ts';
@@ -20,7 +20,9 @@ import type { Guest, GuestMove } from './guest.ts';
 import { migrationsSince } from './move-status.ts';
 
 /** By server id. */
-export const FAILED_DEPARTURES = defineTable<FailedDeparture>('failed-departures');
+export const FAILED_DEPARTURES = defineConvertedTable<FailedDeparture>('failed-departures', {
+  instants: { at: true, firstAt: true },
+});
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
 
@@ -56,7 +58,7 @@ export async function recordFailedDeparture(
       const message = await ctx.cloud.whyMigrationFailed(guest.id);
       const failed = withFailedDeparture(await readFailedDepartures(scope), guest.id, {
         from,
-        at: scope.now().toISOString(),
+        at: scope.now().getTime(),
         message,
         isSourceAtFault: isSourceClaimRefused(message) || undefined,
         outage: findServiceOutage(message),

@@ -56,7 +56,7 @@ export async function recordMove(
 ): Promise<void> {
   const times = { startedAt: since.toISOString(), endedAt: now().toISOString() };
   if (result.to !== undefined)
-    for (const host of [from, result.to]) table(LAST_MOVES).set(host, times.endedAt);
+    for (const host of [from, result.to]) table(LAST_MOVES).set(host, Date.parse(times.endedAt));
   const earlier = (await table(SERVER_MOVES).get(id)) ?? [];
   table(SERVER_MOVES).set(id, withMove(earlier, { name, from, run, isStopped, ...result, ...times }));
 }

@@ -65,7 +65,7 @@ export function admissionRules(
   const since = budgetStart(admission.window, now);
   const spent = fleet.hypervisors.flatMap((hypervisor) => {
     const record = records[hypervisor.name];
-    const wasAttemptedInPeriod = record !== undefined && Date.parse(record.at) >= since;
+    const wasAttemptedInPeriod = record !== undefined && record.at >= since;
     return wasAttemptedInPeriod ? [{ domains: domainsOf(hypervisor, admission.rackPrefixes) }] : [];
   });
   const budget = budgetGate(admission.budgets, spent);

@@ -74,7 +74,7 @@ export interface AveragePace {
 /** The mean of the most recent reboots, so that it follows changes of the settings. */
 export function averagePace(records: RebootRecords, settleSeconds: number): AveragePace {
   const recent = Object.values(records)
-    .toSorted((a, b) => b.at.localeCompare(a.at))
+    .toSorted((a, b) => b.at - a.at)
     .flatMap((record) => measurements(record).slice(-1))
     .slice(0, RECENT_REBOOTS);
   const sum = (field: keyof Took): number =>

@@ -10,6 +10,7 @@
 import { formatCount, formatDay } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
 import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import { usualSpeed } from '../../../openstack/fleet/bandwidth.ts';
 import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf } from '../../../openstack/fleet/failure-domains.ts';
@@ -415,7 +416,7 @@ function estimateReboot(
     restarts: restarts.length > 0 ? restarts : undefined,
     isAnnounced: restarts.length > 0 ? isAnnounced : undefined,
     cpuFeatures: cpuFeatures > 0 ? cpuFeatures : undefined,
-    givenBackAt: failedDrain?.at,
+    givenBackAt: toIso(failedDrain?.at),
     keepsFailing: failedDrain && hasFailedOnSeveralNights(failedDrain),
   };
 }

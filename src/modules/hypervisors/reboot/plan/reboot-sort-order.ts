@@ -1,7 +1,7 @@
 /** Sort order of the hypervisors that are ready to be rebooted. */
 
 import { byName } from '../../../../common/names.ts';
-import type { EpochMs } from '../../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Reason } from '../../names/reason.ts';
 import { byDueDate, byUrgency, type Urgency } from '../../state/urgency.ts';
 import type { GivenBack } from '../../tables/reboots.ts';
@@ -61,5 +61,5 @@ export function lastFailureMs({ givenBackAt }: Pick<Ready, 'givenBackAt'>): Epoc
 
 /** Why a hypervisor goes last. */
 export function drainFailed({ at, why }: GivenBack): Reason {
-  return { code: 'drain-failed', facts: { at, why } };
+  return { code: 'drain-failed', facts: { at: toIso(at), why } };
 }

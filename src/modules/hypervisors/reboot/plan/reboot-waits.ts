@@ -4,6 +4,7 @@
  */
 
 import { byName } from '../../../../common/names.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { expectedEndOf, idleDays } from '../../../openstack/fleet/server-lifetimes.ts';
 import { rebootReason } from '../../compute-service/disable-reason.ts';
@@ -61,7 +62,7 @@ export function plannedWait(
     name,
     ...withWhy(reasons, exclusions.zone),
     idleDays: estimateIdleDays(input, servers),
-    givenBackAt: failedDrain?.at,
+    givenBackAt: toIso(failedDrain?.at),
   };
 }
 

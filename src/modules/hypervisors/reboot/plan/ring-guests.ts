@@ -40,7 +40,7 @@ export class KernelGuests {
       .filter(({ name, up }) => up && occupied.has(name))
       .map(({ name }) => {
         const { crashes = [], guestsSince = records[name]!.at } = machines[name]?.boot ?? {};
-        return Math.max(Date.parse(guestsSince), ...crashes.map(({ noticedAt }) => Date.parse(noticedAt)));
+        return Math.max(guestsSince, ...crashes.map(({ noticedAt }) => noticedAt));
       });
     this.since = times.length === 0 ? undefined : Math.min(...times);
     this.#world = world;

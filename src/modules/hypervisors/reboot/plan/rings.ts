@@ -130,7 +130,7 @@ function verifiedWith(kernel: string, { fleet, records, needs }: RingWorld): Ver
       if (need?.need === 'yes' && need.kernelAfterUpdate !== undefined) return [];
       return record?.kernel === kernel && record.verdict === Verdict.rebooted ? [{ hypervisor, record }] : [];
     })
-    .toSorted((a, b) => Date.parse(a.record.at) - Date.parse(b.record.at));
+    .toSorted((a, b) => a.record.at - b.record.at);
 }
 
 function listMembers(ring: Ring, verified: readonly Verified[]): readonly Verified[] {
@@ -181,7 +181,7 @@ function whyHeldByRing(
       return `ring ${ringNumber} of kernel ${kernel} is paused, because ${fault} (ring ${index + 1})`;
   }
   const expectsGuests = completed.flat().length >= LEAST_FOR_GUESTS;
-  const rebootTimes = completed.flat().map(({ record }) => Date.parse(record.at));
+  const rebootTimes = completed.flat().map(({ record }) => record.at);
   const startsAtMs = Math.max(expectsGuests ? (guests.since ?? 0) : 0, ...rebootTimes) + ringDays * DAY_MS;
   if (completed.length > 0 && world.now < startsAtMs) {
     const days = formatDuration(ringDays * DAY_MS);

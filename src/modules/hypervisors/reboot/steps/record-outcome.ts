@@ -62,7 +62,7 @@ export async function recordOutcome(
       // The times of a resumed run include the wait for the operator.
       took: scope.resumed ? undefined : measure(ended, start),
       givenBackIn: hasFailedDrain ? start.bootId : undefined,
-      at: now().toISOString(),
+      at: now().getTime(),
       run: ctx.runId,
     } as const;
     records.set(name, recordOf(before, latest));

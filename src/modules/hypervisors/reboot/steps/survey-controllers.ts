@@ -1,6 +1,7 @@
 /** Surveys controllers as hypervisors are surveyed, but with the options of `roll-services`. For use inside a step. */
 
 import { z } from 'zod';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { ROLL_JOB } from '../../names/jobs.ts';
 import { needSettings } from '../../options/need-options.ts';
@@ -38,7 +39,7 @@ export async function surveyControllers(
 ): Promise<void> {
   const options = ctx.optionsOf?.(ROLL_JOB);
   if (!ControllerOptions.safeParse(options).success) return;
-  const at = scope.now().toISOString();
+  const at = scope.now().getTime();
   const needs = await examineMachines(ctx, scope, { names, settings: controllerSettings(options) });
   for (const [name, need] of Object.entries(needs)) await recordController(scope, { name, need, at });
   await forecastRoll(ctx, scope, names.length);
@@ -53,7 +54,7 @@ export function hasConfiguredOptions(ctx: Context<unknown>): boolean {
 /** `at` is when the examination began. */
 export async function recordController(
   { table }: StepScope,
-  { name, need, at }: { readonly name: string; readonly need: RebootNeed; readonly at: string },
+  { name, need, at }: { readonly name: string; readonly need: RebootNeed; readonly at: EpochMs },
 ): Promise<void> {
   const before = await table(CONTROLLERS).get(name);
   table(CONTROLLERS).setUnlessOlder(name, {

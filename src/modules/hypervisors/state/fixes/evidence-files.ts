@@ -2,6 +2,7 @@
 import { stringify } from 'csv-stringify/sync';
 import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../../../common/record-type.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import { FIX_STATES, isProtected } from '../../tables/fix-verdict.ts';
 import { type FixStatus, type HostFix, isMet } from './fix-evidence.ts';
 import { describeEvidence } from './fix-report.ts';
@@ -37,7 +38,7 @@ export function fixEvidence(fix: FixStatus): RecordOf<typeof FixEvidenceSchema> 
   const rows = fix.hosts.map(evidenceRow);
   return {
     id: fix.id,
-    deadline: fix.deadline,
+    deadline: toIso(fix.deadline),
     met: isMet(fix),
     hypervisors: rows.filter((row) => !row.controller),
     controllers: rows.filter((row) => row.controller),
@@ -62,7 +63,7 @@ function evidenceRow(host: HostFix): RecordOf<typeof RowSchema> {
     required: listVersions(host, 'required'),
     bootId: host.bootId ?? null,
     protectedSince: host.since ?? null,
-    checkedAt: host.checkedAt ?? null,
+    checkedAt: toIso(host.checkedAt) ?? null,
     evidence: describeEvidence(host),
     controller: host.isController,
   };

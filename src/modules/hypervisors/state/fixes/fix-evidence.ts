@@ -1,8 +1,7 @@
 /** Judges the whole fleet against each required fix, from the stored evidence and the present configuration. */
 
-import { compareText } from '../../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { fixDeadline, type RequiredFix } from '../../options/required-fixes.ts';
 import type { StoredVerdict } from '../../tables/fix-evidence.ts';
 import { type FixFinding, isProtected, type Remedy } from '../../tables/fix-verdict.ts';
@@ -19,7 +18,7 @@ export const MAX_EVIDENCE_AGE_MS = 8 * DAY_MS;
 interface PresentVerdict extends Omit<StoredVerdict, 'key'> {
   readonly system?: string;
   readonly bootId?: string;
-  readonly checkedAt?: string;
+  readonly checkedAt?: EpochMs;
   /** The last check has failed, but a recent one found the machine protected. It counts as unknown, but not as late. */
   readonly wasProtected?: boolean;
 }
@@ -33,7 +32,7 @@ export interface FixStatus {
   readonly id: string;
   /** The key changes with the versions or the check, so that older evidence no longer counts. */
   readonly key: string;
-  readonly deadline: string;
+  readonly deadline: EpochMs;
   readonly fixedIn: RequiredFix['fixedIn'];
   readonly check: string | undefined;
   /** Every hypervisor and controller. */
@@ -61,7 +60,7 @@ export function fixStatuses(
     return {
       id,
       key,
-      deadline: toIso(deadline),
+      deadline,
       fixedIn: fix.fixedIn,
       check: fix.mitigation?.check,
       hosts,
@@ -69,7 +68,7 @@ export function fixStatuses(
       due: open.filter((host) => !host.wasProtected).map((host) => toDueMachine(host, deadline)),
     };
   });
-  return statuses.toSorted((a, b) => compareText(a.deadline, b.deadline));
+  return statuses.toSorted((a, b) => a.deadline - b.deadline);
 }
 
 function toDueMachine(host: HostFix, due: EpochMs): DueMachine {
@@ -108,7 +107,7 @@ function presentVerdict(
     state: 'unknown',
     findings: [finding],
   });
-  const isTooOld = answer !== undefined && now - Date.parse(answer.at) > MAX_EVIDENCE_AGE_MS;
+  const isTooOld = answer !== undefined && now - answer.at > MAX_EVIDENCE_AGE_MS;
   if (failure !== undefined) {
     // After a failed reboot, the host may be running any kernel. That exposes nobody until it returns to service.
     const isLeftDisabled = !isController && obstacles.some(({ code }) => code === 'reboot-failed');

@@ -43,7 +43,7 @@ export function describeFixDeadline(fix: FixStatus, { now, zone }: Present): str
   const isOnlyInDoubt = fix.open.length > 0 && fix.open.every((host) => host.wasProtected);
   if (isOnlyInDoubt)
     return `${formatCount(fix.open.length, 'other was', 'others were')} protected at the last successful check.`;
-  const deadline = Date.parse(fix.deadline);
+  const { deadline } = fix;
   return `The deadline ${deadline >= now ? 'is' : 'was'} ${formatDay(deadline, zone, now)}.`;
 }
 

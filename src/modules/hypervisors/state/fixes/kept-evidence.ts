@@ -40,7 +40,8 @@ export function judgeWithEvidence(
   earlierCheck: CheckedHost | undefined,
 ): FixVerdict {
   const verdict = judgeFix(fix, host);
-  const earlierVerdict = earlierCheck?.verdicts[id];
+  if (earlierCheck === undefined) return verdict;
+  const earlierVerdict = earlierCheck.verdicts[id];
   const wasProven = earlierVerdict?.state === 'fixed' && earlierVerdict.key === requirementKey(fix);
   if (!wasProven || isProtected(verdict.state)) return verdict;
 
@@ -51,7 +52,7 @@ export function judgeWithEvidence(
   };
   const unproven = verdict.findings.filter((finding) => !isProtected(stateOfFinding(finding)));
   return unproven.every(isNewerSeries)
-    ? { ...earlierVerdict, provenAt: earlierVerdict.provenAt ?? earlierCheck?.at }
+    ? { ...earlierVerdict, provenAt: earlierVerdict.provenAt ?? toIso(earlierCheck.at) }
     : verdict;
 }
 
@@ -67,19 +68,18 @@ export function checkedHost(
   host: HostPackages,
   { fixes, verdicts, earlier: earlierCheck, now }: FinishedCheck,
 ): CheckedHost {
-  const at = toIso(now);
   const dated: Record<string, StoredVerdict> = {};
   for (const [id, fix] of Object.entries(fixes)) {
     const verdict = verdicts[id];
     if (verdict !== undefined)
-      dated[id] = addDates({ ...verdict, key: requirementKey(fix) }, earlierCheck?.verdicts[id], at);
+      dated[id] = addDates({ ...verdict, key: requirementKey(fix) }, earlierCheck?.verdicts[id], toIso(now));
   }
   const packages = Object.values(fixes)
     .flatMap(listPackageNames)
     .flatMap((name) => packagesNamed(name, host));
   const atBoot = packages.flatMap((pkg) => (pkg.atBoot ? [[pkg.name, pkg.atBoot] as const] : []));
   return {
-    at,
+    at: now,
     system: host.system,
     bootId: host.bootId,
     verdicts: dated,

@@ -3,6 +3,7 @@
  * file keeps campaigns off a hypervisor, and appears in every view.
  */
 import { type Armed, whyNotArmed } from '../../../../common/dry-run.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import {
   describeCordon,
   enableCommand,
@@ -75,7 +76,7 @@ export const HOST_OBSTACLES: { readonly [Code in keyof HostFacts]: HostObstacle<
   },
   claimed: {
     label: 'skipped',
-    find: ({ claim }) => claim && { by: claim.by, until: claim.until, reason: claim.reason },
+    find: ({ claim }) => claim && { by: claim.by, until: toIso(claim.until), reason: claim.reason },
     describe: describeClaim,
     advise: () => byItself('Campaigns skip it until the claim ends.'),
   },

@@ -2,11 +2,10 @@
 import { z } from 'zod';
 import { byName } from '../../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../../common/record-type.ts';
-import { compareText } from '../../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs, type Present, toIso } from '../../../../common/time/instant.ts';
+import { type EpochMs, formatInstants, type Present, toIso } from '../../../../common/time/instant.ts';
 import { endOfDay, instantOf, localDay } from '../../../../common/time/local-time.ts';
-import { type AppliedUpdate, appliedUpdatesTable } from '../../tables/security-updates.ts';
+import { APPLIED_INSTANTS, type AppliedUpdate, appliedUpdatesTable } from '../../tables/security-updates.ts';
 import { toFiles } from '../fixes/evidence-files.ts';
 import type { FactSource } from '../stored-facts.ts';
 import { describeScope } from './rule-report.ts';
@@ -46,7 +45,12 @@ const RowSchema = z.object({
     "When the newest of the machine's repositories had been published",
   ),
 });
-type EvidenceRow = RecordOf<typeof RowSchema>;
+
+type UpdateRow = Pick<
+  AppliedUpdate,
+  'machine' | 'package' | 'version' | 'firstSeen' | 'due' | 'listsAt' | 'contentAt'
+> &
+  Pick<RecordOf<typeof RowSchema>, 'state'>;
 
 export const RuleEvidenceSchema = z
   .object({
@@ -72,8 +76,8 @@ export async function readRuleEvidence(
   const end = endOfDay(to, zone);
   const applied = await readApplied(source, start, now);
   const updates = [...rule.machines.flatMap((machine) => openRows(machine, view)), ...applied.map(appliedRow)]
-    .filter(({ firstSeen = '' }) => Date.parse(firstSeen) < end)
-    .toSorted((a, b) => compareText(b.firstSeen ?? '', a.firstSeen ?? '') || byName(a.machine, b.machine));
+    .filter(({ firstSeen }) => firstSeen < end)
+    .toSorted((a, b) => b.firstSeen - a.firstSeen || byName(a.machine, b.machine));
 
   // The present state of a machine says nothing about a period that has ended.
   const present = start <= now && now < end ? rule.machines : [];
@@ -86,7 +90,8 @@ export async function readRuleEvidence(
       listsAt: evidence.answer?.updates?.listsAt,
       contentAt: evidence.answer?.updates?.contentAt,
     }));
-  return { from, to, scope: describeScope(rule, view), updates: [...updates, ...rowsWithoutUpdate] };
+  const rows = formatInstants([...updates, ...rowsWithoutUpdate], APPLIED_INSTANTS);
+  return { from, to, scope: describeScope(rule, view), updates: rows };
 }
 
 /** Reads the updates that were first seen running from `start` on. There is one table for each month. */
@@ -95,26 +100,24 @@ async function readApplied(
   start: EpochMs,
   now: EpochMs,
 ): Promise<AppliedUpdate[]> {
-  const months: Date[] = [];
+  const months: EpochMs[] = [];
   const month = new Date(toIso(start).slice(0, 7));
   while (month.getTime() <= now) {
-    months.push(new Date(month));
+    months.push(month.getTime());
     month.setUTCMonth(month.getUTCMonth() + 1);
   }
   const tables = await Promise.all(months.map((monthStart) => source.rows(appliedUpdatesTable(monthStart))));
-  return tables
-    .flatMap((rows) => [...rows.values()])
-    .filter(({ runningSince }) => Date.parse(runningSince) >= start);
+  return tables.flatMap((rows) => [...rows.values()]).filter(({ runningSince }) => runningSince >= start);
 }
 
-function appliedRow(update: AppliedUpdate): EvidenceRow {
+function appliedRow(update: AppliedUpdate): UpdateRow {
   return { ...update, state: update.runningSince <= update.due ? 'on-time' : 'late' };
 }
 
 function openRows(
   { name, open, isOutOfService, evidence }: RuledMachine,
   { rule, now }: { rule: RuleStatus; now: EpochMs },
-): EvidenceRow[] {
+): UpdateRow[] {
   return open.map((update) => {
     const due = dueDate(update, rule.periodMs);
     const state = due < now ? 'overdue' : 'due';
@@ -124,7 +127,7 @@ function openRows(
       package: update.package,
       version: update.version,
       firstSeen: update.firstSeen,
-      due: toIso(due),
+      due,
       listsAt: evidence.answer?.updates?.listsAt,
       contentAt: evidence.answer?.updates?.contentAt,
     };

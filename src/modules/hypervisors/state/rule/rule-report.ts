@@ -171,19 +171,21 @@ export function describeOldContent({ machines }: RuleStatus, { zone }: Present):
 /** The oldest comes first. */
 function listContentDates(machines: readonly RuledMachine[]): EpochMs[] {
   const dates = machines.flatMap(({ evidence }) => evidence.answer?.updates?.contentAt ?? []);
-  return dates.toSorted().map(Date.parse);
+  return dates.toSorted((a, b) => a - b);
 }
 
 /** What the rule covers, and what it cannot prove. */
 export function describeScope({ periodMs, machines }: RuleStatus, { zone }: Present): string {
-  const [listsAt] = machines.flatMap(({ evidence }) => evidence.answer?.updates?.listsAt ?? []).toSorted();
+  const [listsAt] = machines
+    .flatMap(({ evidence }) => evidence.answer?.updates?.listsAt ?? [])
+    .toSorted((a, b) => a - b);
   const [contentAt] = listContentDates(machines);
   return [
     `Every update of the kernel, its drivers, QEMU, libvirt and the microcode must be running within ${formatDuration(periodMs)}.`,
     'Nightshift compares each machine with its own repositories, so this proves nothing about a container image.',
     contentAt !== undefined &&
       `The oldest mirror or snapshot has content from ${formatDay(contentAt, zone)}.`,
-    listsAt && `The oldest package lists were refreshed on ${formatDay(Date.parse(listsAt), zone)}.`,
+    listsAt !== undefined && `The oldest package lists were refreshed on ${formatDay(listsAt, zone)}.`,
   ]
     .filter(Boolean)
     .join(' ');

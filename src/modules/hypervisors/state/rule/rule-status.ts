@@ -40,7 +40,7 @@ export interface RuleStatus {
 }
 
 export function dueDate({ firstSeen }: Pick<OpenUpdate, 'firstSeen'>, periodMs: number): EpochMs {
-  return Date.parse(firstSeen) + periodMs;
+  return firstSeen + periodMs;
 }
 
 /** Returns undefined if the site has no standing rule. */
@@ -91,9 +91,9 @@ function findDoubt({ answer, failure }: HostEvidence, periodMs: number, now: Epo
   if (failure !== undefined) return 'no-answer';
   if (answer?.updates === undefined) return 'not-checked';
   const { listsAt, contentAt = answer.at } = answer.updates;
-  if (now - Date.parse(answer.at) > MAX_EVIDENCE_AGE_MS) return 'too-old';
+  if (now - answer.at > MAX_EVIDENCE_AGE_MS) return 'too-old';
   if (listsAt === undefined) return 'incomplete';
-  const ageOf = (at: string): number => Date.parse(answer.at) - Date.parse(at);
+  const ageOf = (at: EpochMs): number => answer.at - at;
   if (ageOf(listsAt) > periodMs) return 'old-lists';
   return isStale(ageOf(contentAt), periodMs) ? 'old-content' : undefined;
 }

@@ -3,8 +3,7 @@
  * update is first on offer to a host, and stops when that version or a later one is running.
  */
 
-import { compareText } from '../../../../common/text/compare-text.ts';
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import { whyDowngrade } from '../../probe/package-snapshot.ts';
 import type { HostPackages, JudgedHost } from '../../probe/packages/host-packages.ts';
@@ -44,9 +43,8 @@ export function advanceClocks(
   const lists = describeLists(host, now);
   const snapshots = before.filter((update) => update.package === SNAPSHOT);
   // What a snapshot brings has been on offer since its selection, although the host sees it only after the switch.
-  const [offeredSince = toIso(now)] = host.snapshot
-    ? snapshots.map(({ firstSeen }) => firstSeen).toSorted()
-    : [];
+  const selectedAt = host.snapshot ? snapshots.map(({ firstSeen }) => firstSeen) : [];
+  const offeredSince = selectedAt.length === 0 ? now : Math.min(...selectedAt);
   const progress = [
     advanceSnapshots(snapshots, host, now),
     ...listComponents(host).map((component) => advanceComponent(before, component, { lists, offeredSince })),
@@ -54,7 +52,7 @@ export function advanceClocks(
   const open = progress
     .flatMap((part) => part.open)
     .map((update) => markIfPassedOver(update, host))
-    .toSorted((a, b) => compareText(a.firstSeen, b.firstSeen));
+    .toSorted((a, b) => a.firstSeen - b.firstSeen);
   return { clocks: { open, ...lists }, stopped: progress.flatMap(({ stopped }) => stopped) };
 }
 
@@ -70,8 +68,8 @@ function describeLists(
   const isComplete =
     refreshFailure === undefined && runningKernel !== undefined && snapshot?.kind !== 'unknown';
   return {
-    listsAt: isComplete ? toIso(now - listsAge * 1000) : undefined,
-    contentAt: contentAt === undefined ? undefined : toIso(contentAt),
+    listsAt: isComplete ? now - listsAge * 1000 : undefined,
+    contentAt,
     pendingKernel: pending.find(({ kernel, isHeld }) => kernel !== undefined && !isHeld)?.kernel,
     newRelease,
     hasLibvirtContainer,
@@ -81,7 +79,7 @@ function describeLists(
 function advanceComponent(
   before: readonly OpenUpdate[],
   component: Component,
-  { lists, offeredSince }: { readonly lists: Lists; readonly offeredSince: string },
+  { lists, offeredSince }: { readonly lists: Lists; readonly offeredSince: EpochMs },
 ): Progress {
   const { name, running, compare } = component;
   const own = before.filter((update) => update.package === name);
@@ -124,7 +122,7 @@ function advanceSnapshots(before: readonly OpenUpdate[], { snapshot }: ClockedHo
   }
   if (kind === 'unknown' || known.some(({ version }) => version === selected))
     return { open: known, stopped: [] };
-  const started = { package: SNAPSHOT, version: selected, firstSeen: toIso(now), stage: 'pending' } as const;
+  const started = { package: SNAPSHOT, version: selected, firstSeen: now, stage: 'pending' } as const;
   return { open: [...known, started], stopped: [] };
 }
 

@@ -81,7 +81,7 @@ export async function findNeedAgain(
   name: string,
   scope: CheckScope,
 ): Promise<RebootNeed> {
-  const at = scope.now().toISOString();
+  const at = scope.now().getTime();
   const need = await findNeed(ctx, name, scope, { settings: ctx.options });
   if (need.need !== 'no') return need;
   const seen = await scope.table(LAST_SEEN).get(name);

@@ -1,4 +1,6 @@
 /** Reads the needs of the hypervisors inside a step. It applies the rule of the view, but reads only two tables. */
+
+import { formatInstants } from '../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { findHypervisor } from '../../names/find-hypervisor.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
@@ -20,7 +22,7 @@ export async function readOpenNeeds(
   for (const [name, seen] of hypervisors) {
     const isWanted = hosts.length === 0 || wanted.has(name);
     const need = findOpenNeed({ seen, reboot: reboots.get(name) });
-    if (isWanted && need !== undefined) needs[name] = need;
+    if (isWanted && need !== undefined) needs[name] = formatInstants(need, { at: true });
   }
   return needs;
 }

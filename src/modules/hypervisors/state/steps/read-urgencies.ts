@@ -24,7 +24,7 @@ export async function readUrgencies(
     urgencies[name] = {
       dueAt: Number.isFinite(dueAt) ? dueAt : undefined,
       mayWait: (Number.isFinite(dueAt) && ownDeadline === Infinity && !pressingNames.has(name)) || undefined,
-      pendingSince: unpatched && Date.parse(unpatched.since),
+      pendingSince: unpatched?.since,
     };
   }
   return urgencies;

@@ -7,6 +7,7 @@
  */
 
 import { DAY_MS, durationMs } from '../../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Clients } from '../../../../core/context.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
 import type { JudgedHost } from '../../probe/packages/host-packages.ts';
@@ -37,11 +38,11 @@ interface EvidenceRecorder {
 export async function beginCheck(ctx: Clients, scope: CheckScope, name: string): Promise<EvidenceRecorder> {
   const { fixes = {} } = ctx;
   const rows = needsEvidence(ctx) ? scope.table(FIX_EVIDENCE) : undefined;
-  const { answer: earlier, at: earlierAt = '', failure: earlierFailure } = (await rows?.get(name)) ?? {};
+  const { answer: earlier, at: earlierAt = 0, failure: earlierFailure } = (await rows?.get(name)) ?? {};
   const recent = ctx.patchWithin === undefined ? undefined : await scope.table(RECENT_UPDATES).get(name);
-  const now = scope.now();
+  const now = scope.now().getTime();
   // If the system time has been set back, this check takes the stored time. Otherwise it would be dropped as older.
-  const at = earlierAt > now.toISOString() ? earlierAt : now.toISOString();
+  const at = Math.max(earlierAt, now);
   return {
     earlier,
     recordAnswer(host, verdicts, isNextKernelCurrent = false) {
@@ -54,7 +55,7 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
       });
       rows?.setUnlessOlder(name, {
         at,
-        answer: { ...checkedHost(host, { fixes, verdicts, earlier, now: now.getTime() }), updates },
+        answer: { ...checkedHost(host, { fixes, verdicts, earlier, now }), updates },
       });
     },
     recordFailure(failure) {
@@ -92,16 +93,16 @@ function recordUpdates(
   const applied = nowInEffect.map((update) => ({
     ...update,
     machine: name,
-    due: new Date(dueDate(update, durationMs(patchWithin))).toISOString(),
-    runningSince: now().toISOString(),
+    due: dueDate(update, durationMs(patchWithin)),
+    runningSince: now().getTime(),
     listsAt: clocks.listsAt,
     contentAt: clocks.contentAt,
   }));
   if (rolledBack.length === 0 && applied.length === 0) return clocks;
 
   const toKey = (update: AppliedUpdate): string =>
-    `${name} ${update.package} ${update.version} ${update.firstSeen}`;
-  const monthlyTable = (update: AppliedUpdate) => table(appliedUpdatesTable(new Date(update.runningSince)));
+    `${name} ${update.package} ${update.version} ${toIso(update.firstSeen)}`;
+  const monthlyTable = (update: AppliedUpdate) => table(appliedUpdatesTable(update.runningSince));
   for (const update of rolledBack) monthlyTable(update).delete(toKey(update));
   for (const update of applied) monthlyTable(update).set(toKey(update), update);
   const kept = recent.filter((update) => !rolledBack.includes(update));
@@ -127,7 +128,7 @@ export async function pruneEvidence(
     if (!Object.hasOwn(fixes, id)) table(FIX_WATCHES).delete(id);
   const listed = new Set(machines);
   // Only the time of each row is kept, to save memory. A row without one counts as very old.
-  const toCheckTime = ({ at = '' }: { readonly at?: string }): number => Date.parse(at) || 0;
+  const toCheckTime = ({ at = 0 }: { readonly at?: EpochMs }) => at;
   for (const [name, checkedAt] of await table(FIX_EVIDENCE).all(toCheckTime)) {
     const isGone = !listed.has(name) && now().getTime() - checkedAt > KEEP_UNLISTED_MS;
     if (!isGone && needsEvidence(ctx)) continue;

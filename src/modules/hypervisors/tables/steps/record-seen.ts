@@ -6,7 +6,7 @@ import { LAST_SEEN, type SeenHypervisor, type Survey, seenHypervisors } from '..
 export async function recordSurvey({ table, now }: StepScope, survey: Survey): Promise<void> {
   const rows = table(LAST_SEEN);
   const before = await rows.all();
-  const after = seenHypervisors(before, survey, now().toISOString());
+  const after = seenHypervisors(before, survey, now().getTime());
   for (const name of before.keys()) if (!after.has(name)) rows.delete(name);
   for (const [name, seen] of after) rows.set(name, seen);
 }

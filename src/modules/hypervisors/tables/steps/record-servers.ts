@@ -1,4 +1,6 @@
 /** Stores which servers are where, and each move of a server. */
+
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud, Fleet, Server } from '../../../openstack/fleet/cloud.ts';
 import {
@@ -16,7 +18,7 @@ const MAX_NEW_PROJECTS = 500;
 export async function recordServers(
   { cloud }: Context<unknown>,
   { table }: Pick<StepScope, 'table'>,
-  { fleet: { hypervisors, servers }, at }: { readonly fleet: Fleet; readonly at: string },
+  { fleet: { hypervisors, servers }, at }: { readonly fleet: Fleet; readonly at: EpochMs },
 ): Promise<void> {
   const [loads, lists] = [table(LOADS), table(SERVER_LISTS)];
   const before = new Map(await lists.all());
@@ -60,7 +62,7 @@ function toStored(
 
 /** Returns undefined if the cloud cannot be read. The stored lists then keep their earlier date. */
 export async function refreshServers(ctx: Context<unknown>, scope: StepScope): Promise<Fleet | undefined> {
-  const at = scope.now().toISOString();
+  const at = scope.now().getTime();
   const fleet = await ctx.cloud.trackedFleet().catch(() => undefined);
   if (fleet !== undefined) await recordServers(ctx, scope, { fleet, at });
   return fleet;

@@ -2,8 +2,11 @@
 import { describe, expect, it } from 'vitest';
 import { CallError } from '../../../../../src/common/errors.ts';
 import { MINUTE_MS } from '../../../../../src/common/time/duration.ts';
+import { toIso } from '../../../../../src/common/time/instant.ts';
 import { BREAKERS } from '../../../../../src/core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../src/core/context.ts';
+import type { Json } from '../../../../../src/core/engine/job.ts';
+import { asConverted, type DeclaredTable } from '../../../../../src/core/engine/table-name.ts';
 import {
   updateLosses,
   whyHarmStopsRun,
@@ -38,6 +41,8 @@ import {
   watched,
   witnesses,
 } from '../../support/watched-machines.ts';
+
+const isoHoursAgo = (hours: number) => toIso(hoursAgo(hours));
 
 const SETTINGS = { pollMs: 2000 };
 const STOPPED = [`kernel ${KERNEL}`];
@@ -80,11 +85,12 @@ function openSite(given: Case) {
   };
   const initial: NonNullable<Case['rows']> = {
     ...rows,
-    [WATCHED_MACHINES]: { ...(boot && { hv1: watched(boot) }), ...rows?.[WATCHED_MACHINES] },
-    [WATCHED_SERVERS]: moved === undefined ? {} : { web: watch },
+    [WATCHED_MACHINES.name]: { ...(boot && { hv1: watched(boot) }), ...rows?.[WATCHED_MACHINES.name] },
+    [WATCHED_SERVERS.name]: moved === undefined ? {} : { web: watch },
   };
   const tables = new Map(Object.entries(initial).map(([name, all]) => [name, new Map(Object.entries(all))]));
-  const table = (name: string) => {
+  const table = (declared: DeclaredTable<Json>) => {
+    const { name } = asConverted(declared);
     const stored = tables.get(name) ?? tables.set(name, new Map()).get(name)!;
     const set = (key: string, row: object) => void stored.set(key, row);
     const [get, all] = [async (key: string) => stored.get(key), async () => new Map(stored)];
@@ -95,21 +101,27 @@ function openSite(given: Case) {
     table,
     now: () => new Date(clock.now),
     log: { warn: () => {} },
-    journal: () => [{ startedAt: hoursAgo(1) }],
+    journal: () => [{ startedAt: isoHoursAgo(1) }],
     signal: new AbortController().signal,
     timers: { pause: async () => {} },
   } as unknown as StepScope;
 
   const calls: string[] = [];
-  const servers = web === null ? [] : [{ ...server('web', 'hv1'), createdAt: hoursAgo(500), ...web }];
+  const servers = web === null ? [] : [{ ...server('web', 'hv1'), createdAt: isoHoursAgo(500), ...web }];
   const history = actions.map(([by, action, hours]): ServerAction => {
-    return { id: action, action, ours: by === 'we', byNova: by === 'nova' || undefined, at: hoursAgo(hours) };
+    return {
+      id: action,
+      action,
+      ours: by === 'we',
+      byNova: by === 'nova' || undefined,
+      at: isoHoursAgo(hours),
+    };
   });
-  const stateOf = (name: string) => ({ up: true, heardAt: hoursAgo(1), ...(name === 'hv1' && service) });
+  const stateOf = (name: string) => ({ up: true, heardAt: isoHoursAgo(1), ...(name === 'hv1' && service) });
   const cloud = {
     trackedServers: async () => (calls.push('servers'), servers),
     actions: async () => (calls.push('actions'), history.toReversed()),
-    failedGuests: async () => (failed ? [{ serverId: failed, at: hoursAgo(1) }] : []),
+    failedGuests: async () => (failed ? [{ serverId: failed, at: isoHoursAgo(1) }] : []),
     serviceStates: async (names: string[]) => {
       calls.push('services');
       return new Map(
@@ -126,7 +138,7 @@ function openSite(given: Case) {
       };
       if (typeof answer === 'string')
         throw new CallError(answer, { retryable: answer === 'silent', sent: false });
-      const booted = Date.parse(hoursAgo(answer.hoursAgo)) / 1000;
+      const booted = hoursAgo(answer.hoursAgo) / 1000;
       return {
         exit: 0,
         stderr: '',
@@ -189,17 +201,20 @@ describe('the look at a hypervisor', () => {
     ['crashes while it is empty', { ...DOWN, web: null }, crashed('down')],
     [
       'crashes on a proven kernel',
-      { ...DOWN, rows: { [WATCHED_MACHINES]: witnesses(20) } },
+      { ...DOWN, rows: { [WATCHED_MACHINES.name]: witnesses(20) } },
       { crashes: ['down'], open: [], lost: 'host-crashed' },
     ],
     [
       'crashed before the reset of its own kernel',
-      { ...DOWN, rows: { [BREAKERS]: { [STOPPED[0]!]: { state: 'closed', since: hoursAgo(0.5) } } } },
+      { ...DOWN, rows: { [BREAKERS]: { [STOPPED[0]!]: { state: 'closed', since: isoHoursAgo(0.5) } } } },
       { crashes: ['down'], open: [] },
     ],
     [
       'crashed before the reset of another breaker',
-      { ...DOWN, rows: { [BREAKERS]: { 'reboot-hypervisors': { state: 'closed', since: hoursAgo(0.5) } } } },
+      {
+        ...DOWN,
+        rows: { [BREAKERS]: { 'reboot-hypervisors': { state: 'closed', since: isoHoursAgo(0.5) } } },
+      },
       crashed('down'),
     ],
     [
@@ -215,20 +230,20 @@ describe('the look at a hypervisor', () => {
     ['was rebooted eight days ago', { ...DOWN, boot: { since: hoursAgo(8 * 24) } }, NOTHING],
     ['is being rebooted by Nightshift', { ...DOWN, boot: { endedAt: hoursAgo(1) } }, ENDED],
     ['was removed from Nova', { service: null }, ENDED],
-    ['is claimed', { ...DOWN, rows: { [CLAIMS]: { hv1: claimUntil(-1) } } }, ENDED],
+    ['is claimed', { ...DOWN, rows: { [CLAIMS.name]: { hv1: claimUntil(-1) } } }, ENDED],
     [
       'booted during a claim that has ended',
-      { ...BOOTED, rows: { [CLAIMS]: { hv1: claimUntil(0.5) } } },
+      { ...BOOTED, rows: { [CLAIMS.name]: { hv1: claimUntil(0.5) } } },
       ENDED,
     ],
     [
       'booted after its claim',
-      { ...BOOTED, rows: { [CLAIMS]: { hv1: claimUntil(2) } } },
+      { ...BOOTED, rows: { [CLAIMS.name]: { hv1: claimUntil(2) } } },
       crashed('rebooted'),
     ],
     [
       'crashes while another is claimed',
-      { ...DOWN, rows: { [CLAIMS]: { hv2: claimUntil(-1) } } },
+      { ...DOWN, rows: { [CLAIMS.name]: { hv2: claimUntil(-1) } } },
       crashed('down'),
     ],
     ['is in maintenance', { ...DOWN, rows: { [MAINTENANCES]: { hv1: {} } } }, ENDED],
@@ -281,7 +296,7 @@ describe('the look at a hypervisor', () => {
       'stopped',
     ],
     ['its owner has stopped', { web: { status: 'SHUTOFF' }, actions: [['owner', 'stop', 0.9]] }, undefined],
-    ['was created after the boot', { web: { createdAt: hoursAgo(0.5) } }, undefined],
+    ['was created after the boot', { web: { createdAt: isoHoursAgo(0.5) } }, undefined],
     ['was moved there after the boot', { moved: 0.5 }, undefined],
     ['is on another hypervisor', { web: { hypervisor: 'hv2' } }, undefined],
   ])('after a crash, judges a server that %s', async ([, given, lost]) => {
@@ -306,7 +321,7 @@ describe('the look at a hypervisor', () => {
 
   it.for<[string, Case, number | undefined]>([
     ['was moved there', { moved: 30 }, 30],
-    ['was created there', { web: { createdAt: hoursAgo(40) } }, 40],
+    ['was created there', { web: { createdAt: isoHoursAgo(40) } }, 40],
     ['has come by other means', {}, 0],
     ['is stopped', { web: { status: 'SHUTOFF' } }, undefined],
     ['is not its first', { moved: 30, boot: { guestsSince: hoursAgo(50) } }, 50],
@@ -322,7 +337,7 @@ it.for<[string, Case, object]>([
   ['is silent like every other machine', { answer: 'silent', othersAnswer: 'silent' }, NOTHING],
   ['refuses the login', { answer: 'refuses' }, NOTHING],
   ['has a new boot id', BOOTED, crashed('rebooted')],
-  ['is claimed', { ...BOOTED, rows: { [CLAIMS]: { hv1: claimUntil(-1) } } }, ENDED],
+  ['is claimed', { ...BOOTED, rows: { [CLAIMS.name]: { hv1: claimUntil(-1) } } }, ENDED],
 ])('judges a controller that %s, without asking Nova', async ([, given, expected]) => {
   const site = openSite({ ...given, boot: { kind: 'controller' } });
 
@@ -411,7 +426,7 @@ it.for<[string, Case, object]>([
     { ...NOTHING, watch: undefined },
   ],
 ])('judges a moved server that %s', async ([, given, expected]) => {
-  const web = given.web === null ? null : { updatedAt: hoursAgo(0.9), ...given.web };
+  const web = given.web === null ? null : { updatedAt: isoHoursAgo(0.9), ...given.web };
 
   expect(await openSite({ ...given, web, moved: 1.2 }).look('servers')).toMatchObject(expected);
 });
@@ -420,7 +435,7 @@ it.for([
   ['has not changed since its move', 2, []],
   ['has changed once', 1, ['actions']],
 ] as const)('reads the actions of a server that %s at most once', async ([, hours, expected]) => {
-  const site = openSite({ moved: 1.5, web: { updatedAt: hoursAgo(hours) } });
+  const site = openSite({ moved: 1.5, web: { updatedAt: isoHoursAgo(hours) } });
 
   for (const _ of [1, 2]) await site.look('servers');
 
@@ -428,7 +443,7 @@ it.for([
 });
 
 it('asks as many machines before a reboot in a large cloud as in a small one, and others each time', async () => {
-  const site = openSite({ boot: null, rows: { [WATCHED_MACHINES]: witnesses(200) } });
+  const site = openSite({ boot: null, rows: { [WATCHED_MACHINES.name]: witnesses(200) } });
 
   for (const _ of [1, 2]) {
     await site.look('quick');
@@ -443,7 +458,7 @@ it.for<[string, Case, boolean]>([
   ['it has just found', DOWN, true],
   [
     'the kernel survives',
-    { ...DOWN, rows: { [WATCHED_MACHINES]: witnesses(20), [BREAKERS]: { other: { state: 'open' } } } },
+    { ...DOWN, rows: { [WATCHED_MACHINES.name]: witnesses(20), [BREAKERS]: { other: { state: 'open' } } } },
     false,
   ],
   [

@@ -21,7 +21,15 @@ const times = {
 const window: SiteWindow = { name: 'nightly', times, zone: 'UTC' };
 
 function tried(at: string): RebootRecord {
-  return { at, verdict: 'failed', why: '', kernel: '6.1.0-28', run: 'r', errors: 0, took: [] };
+  return {
+    at: Date.parse(at),
+    verdict: 'failed',
+    why: '',
+    kernel: '6.1.0-28',
+    run: 'r',
+    errors: 0,
+    took: [],
+  };
 }
 
 /** Which of hv1 (takes an hour) and hv2 (five hours) may go at `now`, and why not. */

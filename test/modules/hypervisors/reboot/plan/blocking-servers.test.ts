@@ -41,7 +41,7 @@ it.for<[string, Record<string, ReturnType<typeof member>>, string?]>([
 
 it("keeps Nova's message about a migration that keeps failing", () => {
   const message = 'Binding failed for port 3f2a.';
-  const failures = { a: { from: 'hv1', at: '2026-11-24T22:00:00Z', targets: [], message } };
+  const failures = { a: { from: 'hv1', at: Date.parse('2026-11-24T22:00:00Z'), targets: [], message } };
 
   const { waits } = planReboots(question(LOAD, { policy: { ...POLICY, stubborn: ['a'], failures } }));
 

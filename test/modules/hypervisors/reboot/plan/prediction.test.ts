@@ -4,7 +4,7 @@ import { predictSeconds } from '../../../../../src/modules/hypervisors/reboot/pl
 import { recordOf, type Took } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 
 const ENDED = {
-  at: '2026-11-24T23:00:00Z',
+  at: Date.parse('2026-11-24T23:00:00Z'),
   verdict: 'done',
   why: 'rebooted',
   kernel: '6.1.0-28',

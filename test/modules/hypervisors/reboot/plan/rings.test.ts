@@ -32,7 +32,7 @@ interface Case {
 }
 
 function record(daysAgo: number, more: Partial<RebootRecord> = {}): RebootRecord {
-  const at = new Date(NOW - daysAgo * DAY_MS).toISOString();
+  const at = NOW - daysAgo * DAY_MS;
   return { at, verdict: 'done', why: 'rebooted', kernel: K, run: 'r', errors: 0, took: [], ...more };
 }
 

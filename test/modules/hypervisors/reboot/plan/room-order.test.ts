@@ -11,7 +11,7 @@ import { group, needsReboot, size } from '../../../../support/builders.ts';
 import { NO_EXCLUSIONS } from '../../../../support/plan-input.ts';
 import { NEW, OLD, POLICY, question, type Site } from '../../support/plan-question.ts';
 
-const CLAIM = { by: 'ali', reason: 'disks', since: '1970-01-01T00:00:00Z', until: '2030-01-01T00:00:00Z' };
+const CLAIM = { by: 'ali', reason: 'disks', since: 0, until: Date.parse('2030-01-01T00:00:00Z') };
 
 function reasonsIn(asked: RebootPlanInput) {
   return Object.fromEntries(planReboots(asked).held.map(({ name, reasons }) => [name, reasons?.[0]]));

@@ -64,8 +64,8 @@ export async function play(
     const value = {
       by: 'kim',
       reason: 'disk swap',
-      since: '2026-01-01T00:00:00Z',
-      until: '2100-01-01T00:00:00Z',
+      since: Date.parse('2026-01-01T00:00:00Z'),
+      until: Date.parse('2100-01-01T00:00:00Z'),
     };
     await first.engine.control.setRow({ table: CLAIMS, key: claimed, value }, KIM);
   }

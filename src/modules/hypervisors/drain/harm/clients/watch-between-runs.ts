@@ -89,9 +89,7 @@ export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTas
     if (await report(unreported, now)) return;
     const isAnythingWatched =
       Object.values(machines).some(({ boot }) => isWatched(boot, now)) ||
-      (await control.rows(WATCHED_SERVERS))
-        .values()
-        .some(({ since }) => now - Date.parse(since) < WATCHED_FOR_MS);
+      (await control.rows(WATCHED_SERVERS)).values().some(({ since }) => now - since < WATCHED_FOR_MS);
     if (!isAnythingWatched || (await report(await findNews(now, 'controllers'), now))) return;
     await report(await findNews(now, 'routine'), now);
   }

@@ -53,7 +53,7 @@ async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const lostServers = lossSection(lost, await readOwners(ctx, scope, lost));
   const mail = crashMail(ctx, { crashes, lostServers, onSameKernel: await readHostsOnStoppedKernels(scope) });
   // Runs that notice the same crashes at the same moment send one mail.
-  const [firstKey] = crashes.map(({ name, at }) => `${name}.${Date.parse(at)}`).toSorted();
+  const [firstKey] = crashes.map(({ name, at }) => `${name}.${at}`).toSorted();
   scope.mail('crash', { ...mail, id: `crash.${firstKey}.${crashes.length}` });
   return true;
 }
@@ -71,7 +71,7 @@ async function reportLosses(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const onSameKernel = await readHostsOnStoppedKernels(scope);
   const mail = lossMail(ctx, { lost, owners, disabled, onSameKernel });
   // Drains that notice the same losses at the same moment send one mail.
-  const [firstLossKey] = lost.map(({ id, since }) => `${id}.${Date.parse(since)}`).toSorted();
+  const [firstLossKey] = lost.map(({ id, since }) => `${id}.${since}`).toSorted();
   scope.mail('loss', { ...mail, id: `loss.${firstLossKey}.${lost.length}` });
   return true;
 }
@@ -102,7 +102,7 @@ async function disable({ cloud, handback, runId }: Ctx, scope: StepScope, name: 
     await cloud.cordon(name, reason);
     scope.log.info(`Disabled ${name} in Nova.`);
   }
-  await recordChange(scope, name, { disabled: reason, switchedAt: scope.now().toISOString() });
+  await recordChange(scope, name, { disabled: reason, switchedAt: scope.now().getTime() });
   return true;
 }
 

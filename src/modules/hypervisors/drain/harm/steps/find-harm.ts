@@ -4,12 +4,15 @@
  * rebooted it. If a loss or a crash is blamed on Nightshift's work, circuit breakers open. All of this is for use inside
  * a step.
  */
+
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { listCrashes, type MachineCrash, RECENT_REBOOT_MS } from '../../../state/crashes.ts';
 import { ALL_REBOOTS, kernelBreaker } from '../../../state/reboot-breakers.ts';
+import { readRunStart } from '../../../state/steps/run-start.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import {
   LOST_SERVERS,
@@ -51,7 +54,7 @@ export function watchServer(
   { table, now }: Pick<Scope, 'table' | 'now'>,
   server: Omit<WatchedServer, 'since' | 'run'>,
 ): void {
-  table(WATCHED_SERVERS).set(server.id, { ...server, since: now().toISOString(), run });
+  table(WATCHED_SERVERS).set(server.id, { ...server, since: now().getTime(), run });
 }
 
 /**
@@ -90,9 +93,9 @@ export async function readCrashesOfRun(scope: Scope): Promise<MachineCrash[]> {
   return sinceStartOfRun(scope, listCrashes(await readMachines(scope)));
 }
 
-function sinceStartOfRun<Harm extends { readonly noticedAt: string }>(scope: Scope, all: Harm[]): Harm[] {
+function sinceStartOfRun<Harm extends { readonly noticedAt: EpochMs }>(scope: Scope, all: Harm[]): Harm[] {
   if (all.length === 0) return [];
-  const runStartedAt = scope.journal()[0]?.startedAt ?? '';
+  const runStartedAt = readRunStart(scope);
   return all.filter(({ noticedAt }) => noticedAt >= runStartedAt);
 }
 
@@ -186,5 +189,5 @@ async function readNewKernel(
   const reboot = await table(REBOOTS).get(hypervisor);
   const isLostInFailedMigration = work === 'stayed';
   if (isLostInFailedMigration || reboot?.verdict !== Verdict.rebooted) return undefined;
-  return now().getTime() - Date.parse(reboot.at) < RECENT_REBOOT_MS ? reboot.kernel : undefined;
+  return now().getTime() - reboot.at < RECENT_REBOOT_MS ? reboot.kernel : undefined;
 }

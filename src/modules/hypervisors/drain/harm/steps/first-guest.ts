@@ -2,6 +2,8 @@
  * A rebooted hypervisor is untried until one server, its first guest, has stayed well on it. No other server may be
  * migrated there during that trial. All of this is for use inside a step.
  */
+
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Cloud, Migration } from '../../../../openstack/fleet/cloud.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
@@ -18,7 +20,7 @@ interface Arrival {
   readonly settings: WatchSettings;
 }
 
-type TargetClaim = { readonly target: string; readonly atMs: number };
+type TargetClaim = { readonly target: string; readonly at: EpochMs };
 
 /**
  * The first guests that are on their way, by server id. A step's writes to a table are visible only once it has ended,
@@ -40,15 +42,15 @@ export async function claimTarget(
   const machines = await scope.table(WATCHED_MACHINES).all();
   const untried = new Map(machines.entries().filter(([, { isTried }]) => !isTried));
   const claims = getClaims(cloud);
-  const nowMs = scope.now().getTime();
-  const isCurrent = (atMs: number) => Math.abs(nowMs - atMs) < longestTrialMs(settings);
+  const now = scope.now().getTime();
+  const isCurrent = (at: EpochMs) => Math.abs(now - at) < longestTrialMs(settings);
   // The server must not wait for its own earlier claim.
   claims.delete(id);
-  for (const [server, { atMs }] of claims) if (!isCurrent(atMs)) claims.delete(server);
+  for (const [server, { at }] of claims) if (!isCurrent(at)) claims.delete(server);
 
   const hasFirstGuest = (name: string) => {
     const arrivedAt = untried.get(name)?.firstGuestAt;
-    const isWatched = arrivedAt !== undefined && isCurrent(Date.parse(arrivedAt));
+    const isWatched = arrivedAt !== undefined && isCurrent(arrivedAt);
     return isWatched || claims.values().some((claim) => claim.target === name);
   };
   const possibleTargets = untried.keys().filter((name) => target === undefined || name === target);
@@ -57,7 +59,7 @@ export async function claimTarget(
   const isFirstGuest = target !== undefined && untried.has(target);
   if (!isFirstGuest) return undefined;
 
-  claims.set(id, { target, atMs: nowMs });
+  claims.set(id, { target, at: now });
   // Only Nova knows the migrations that other daemons have started.
   const { migrations } = await cloud.occupancy(target);
   const incoming = migrations.find(
@@ -65,7 +67,7 @@ export async function claimTarget(
   );
   if (incoming === undefined) return undefined;
   claims.delete(id);
-  claims.set(incoming.serverId, { target, atMs: nowMs });
+  claims.set(incoming.serverId, { target, at: now });
   return describeWait(target);
 }
 
@@ -76,7 +78,7 @@ export async function renewClaim(
   { serverId, to }: Migration,
 ): Promise<void> {
   if (to !== undefined && (await isUntried({ table }, to)))
-    getClaims(cloud).set(serverId, { target: to, atMs: now().getTime() });
+    getClaims(cloud).set(serverId, { target: to, at: now().getTime() });
 }
 
 function getClaims(cloud: Cloud): Map<string, TargetClaim> {
@@ -92,7 +94,7 @@ function describeWait(hypervisor: string): string {
 /** Records an arrival. Returns whether the hypervisor is untried, so that the server must be watched before others follow. */
 export async function recordFirstGuest(scope: Scope, hypervisor: string): Promise<boolean> {
   if (!(await isUntried(scope, hypervisor))) return false;
-  await changeMachine(scope, hypervisor, { firstGuestAt: scope.now().toISOString() });
+  await changeMachine(scope, hypervisor, { firstGuestAt: scope.now().getTime() });
   return true;
 }
 

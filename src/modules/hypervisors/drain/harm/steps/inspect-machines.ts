@@ -2,8 +2,7 @@
  * Finds the watched machines that have crashed, and the servers that have died with any hypervisor. It changes nothing.
  * It takes one list of the compute services, and asks a limited number of machines for their boot id.
  */
-import { compareText } from '../../../../../common/text/compare-text.ts';
-import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { ListedServer } from '../../../../openstack/fleet/cloud.ts';
 import { ROLL_JOB } from '../../../names/jobs.ts';
@@ -116,10 +115,10 @@ export async function inspectHypervisors(
 /** Those that were asked longest ago go first, and among them those that have had guests longest. */
 function chooseSample(kind: WatchedBoot['kind'], { boots, sample, now }: Surroundings): string[] {
   const lastAsked = (name: string) => sample.askedAt.get(name) ?? 0;
-  const guestsSince = (name: string) => boots.get(name)?.guestsSince ?? toIso(now);
+  const guestsSince = (name: string) => boots.get(name)?.guestsSince ?? now;
   return [...boots.keys()]
     .filter((name) => boots.get(name)?.kind === kind && Math.abs(now - lastAsked(name)) >= sample.afterMs)
-    .toSorted((a, b) => lastAsked(a) - lastAsked(b) || compareText(guestsSince(a), guestsSince(b)))
+    .toSorted((a, b) => lastAsked(a) - lastAsked(b) || guestsSince(a) - guestsSince(b))
     .slice(0, sample.atMost);
 }
 
@@ -168,9 +167,7 @@ async function listVictims(
     .filter((loss) => loss.hypervisor === name)
     .flatMap((loss): NoticedLoss[] => {
       if (loss.symptom.kind === 'evacuated') return [loss];
-      return isEndedBy(outage, { since: Date.parse(loss.since), until: lostAtMs(loss) })
-        ? [{ ...loss, symptom }]
-        : [];
+      return isEndedBy(outage, { since: loss.since, until: lostAtMs(loss) }) ? [{ ...loss, symptom }] : [];
     });
   for (const server of servers) {
     if (server.hypervisor !== name || losses.some(({ id }) => id === server.id)) continue;
@@ -193,10 +190,10 @@ async function listVictims(
       server.status === 'SHUTOFF' && outage.kind === 'rebooted' ? await cloud.actions(server.id) : [];
     const stoppedAt = latest?.byNova && latest.at !== undefined ? Date.parse(latest.at) : 0;
     const life = {
-      since: Date.parse(watched?.since ?? server.createdAt),
+      since: watched?.since ?? Date.parse(server.createdAt),
       until: isRunning(server) ? now : stoppedAt,
     };
-    if (isEndedBy(outage, life)) victims.push({ ...subject, symptom, noticedAt: toIso(now) });
+    if (isEndedBy(outage, life)) victims.push({ ...subject, symptom, noticedAt: now });
   }
   return victims;
 }

@@ -2,8 +2,8 @@
 
 import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
-import type { Cloud, ServerAction, TrackedServer } from '../../../../openstack/fleet/cloud.ts';
+import { type EpochMs, parseInstants, toIso } from '../../../../../common/time/instant.ts';
+import type { Cloud, TrackedServer } from '../../../../openstack/fleet/cloud.ts';
 import type { Symptom, WatchedServer } from '../../../tables/watched-servers.ts';
 import {
   findPastHarm,
@@ -11,15 +11,16 @@ import {
   isWithinWatch,
   listActionsDuringWatch,
   type NoticedLoss,
+  type PastAction,
   unlessCausedByUser,
   type WatchSettings,
 } from '../judge-servers.ts';
 
 export interface ServerHistory {
   /** Newest first. */
-  readonly actions: readonly ServerAction[];
+  readonly actions: readonly PastAction[];
   /** When Masakari was told that the guest had failed. */
-  readonly failedAt?: string | undefined;
+  readonly failedAt?: EpochMs | undefined;
 }
 
 /** The histories by server id, so that a server costs one request for each of its changes. */
@@ -58,7 +59,7 @@ export async function inspectServers(
     const present = server && findSymptom(watched, server, { now, settings });
     if (server !== undefined && present === undefined && !hasChanged(watched, server)) return;
     const symptom = judgeHistory(watched, present, await recallHistory(cloud, known, watched, server));
-    if (symptom !== undefined) losses.push({ ...watched, symptom, noticedAt: toIso(now) });
+    if (symptom !== undefined) losses.push({ ...watched, symptom, noticedAt: now });
     else if (server === undefined) deleted.push(watched.id);
     // Nova sets the task before it records the action, so a server with a task is looked at again.
     else if (present !== undefined && server.task === undefined) explained.push(watched.id);
@@ -77,18 +78,19 @@ export function judgeHistory(
 
 /** Masakari stops a server as any user would, so it is asked about each stop by somebody else. */
 export async function readServerHistory(cloud: Cloud, watched: WatchedServer): Promise<ServerHistory> {
-  const actions = await cloud.actions(watched.id);
+  const actions = parseInstants(await cloud.actions(watched.id), { at: true });
   for (const { action, ours, byNova, at } of listActionsDuringWatch(watched, actions)) {
     if (action !== 'stop' || ours || byNova) continue;
-    const from = Math.max(Date.parse(at) - RECOVERY_MS, Date.parse(watched.since) - MINUTE_MS);
+    const from = Math.max(at - RECOVERY_MS, watched.since - MINUTE_MS);
     const failure = (await cloud.failedGuests(toIso(from))).find(({ serverId }) => serverId === watched.id);
-    if (failure !== undefined) return { actions, failedAt: failure.at };
+    if (failure !== undefined) return { actions, failedAt: Date.parse(failure.at) };
   }
   return { actions };
 }
 
 function hasChanged({ since, hypervisor }: WatchedServer, server: TrackedServer): boolean {
-  return server.hypervisor !== hypervisor || Date.parse(server.updatedAt ?? since) > Date.parse(since);
+  const isUpdated = server.updatedAt !== undefined && Date.parse(server.updatedAt) > since;
+  return server.hypervisor !== hypervisor || isUpdated;
 }
 
 async function recallHistory(

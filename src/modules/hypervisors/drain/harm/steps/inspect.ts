@@ -1,9 +1,9 @@
 /** One look at the watched servers and machines. Runs and the daemon's watch between runs both use it. It changes nothing. */
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
-import type { TableName } from '../../../../../core/engine/table-name.ts';
+import type { DeclaredTable } from '../../../../../core/engine/table-name.ts';
 import { isWatched } from '../../../state/crashes.ts';
 import { CLAIMS } from '../../../tables/claims.ts';
 import { MAINTENANCES } from '../../../tables/maintenances.ts';
@@ -42,7 +42,7 @@ export class WatchMemory {
 }
 
 export interface Look extends Asking {
-  readonly rows: <Row extends Json>(table: TableName<Row>) => Promise<ReadonlyMap<string, Row>>;
+  readonly rows: <Row extends Json>(table: DeclaredTable<Row>) => Promise<ReadonlyMap<string, Row>>;
   readonly memory: WatchMemory;
   readonly now: EpochMs;
   readonly settings: WatchSettings;
@@ -53,7 +53,7 @@ export interface Findings extends ServerFindings, MachineFindings {
   /** The number of servers that were checked. The more there were, the more losses can be a coincidence. */
   readonly watchedCount: number;
   /** The watched hypervisors that are seen with guests for the first time, and since when they have had them. */
-  readonly firstGuests: ReadonlyMap<string, string>;
+  readonly firstGuests: ReadonlyMap<string, EpochMs>;
 }
 
 export const NO_FINDINGS: Findings = {
@@ -117,15 +117,15 @@ async function readSurroundings({ rows, memory, now, depth, signal, pause }: Loo
 }
 
 /** A guest that Nightshift has not brought has come at its creation, or else at some time until now. */
-function findFirstGuests({ boots, now }: Surroundings, { servers, watchList }: Guests): Map<string, string> {
-  const firstGuests = new Map<string, string>();
+function findFirstGuests({ boots, now }: Surroundings, { servers, watchList }: Guests): Map<string, EpochMs> {
+  const firstGuests = new Map<string, EpochMs>();
   for (const server of servers) {
     const { id, hypervisor, createdAt } = server;
     const boot = boots.get(hypervisor);
     if (boot === undefined || boot.guestsSince !== undefined || !isRunning(server)) continue;
     const watched = watchList.get(id);
-    const cameAt = Date.parse(watched?.hypervisor === hypervisor ? watched.since : createdAt);
-    const since = toIso(cameAt >= Date.parse(boot.since) ? Math.min(cameAt, now) : now);
+    const cameAt = watched?.hypervisor === hypervisor ? watched.since : Date.parse(createdAt);
+    const since = cameAt >= boot.since ? Math.min(cameAt, now) : now;
     if (since <= (firstGuests.get(hypervisor) ?? since)) firstGuests.set(hypervisor, since);
   }
   return firstGuests;

@@ -2,10 +2,16 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import { isInTree } from '../../../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
+import { formatInstants, type Instants, parseInstants } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { listCrashes } from '../../../state/crashes.ts';
-import { LOST_SERVERS, WATCHED_SERVERS, type WatchedServer } from '../../../tables/watched-servers.ts';
+import {
+  LOSS_INSTANTS,
+  LOST_SERVERS,
+  WATCHED_SERVERS,
+  type WatchedServer,
+} from '../../../tables/watched-servers.ts';
 import { describeStoppingHarm, type ServerReview } from '../describe-harm.ts';
 import { WATCHED_FOR_MS, type WatchSettings, watchMs } from '../judge-servers.ts';
 import { containHarm } from './contain-harm.ts';
@@ -16,6 +22,12 @@ import { readMachines } from './watch-machine.ts';
 type Ctx = Context<WatchSettings>;
 
 export const REVIEW_BEFORE_PLAN = 'check the servers of earlier runs';
+
+const REVIEW_INSTANTS = {
+  lost: LOSS_INSTANTS,
+  crashes: { at: true, noticedAt: true, rebootedAt: true },
+  stillAttached: { since: true },
+} as const satisfies Instants<ServerReview>;
 
 /** Call it before the step `plan`, which obeys the breakers that a loss opens. */
 export async function reviewEarlierMoves(ctx: Ctx): Promise<void> {
@@ -32,31 +44,35 @@ export async function reviewServers(
 ): Promise<ServerReview> {
   const label = 'Check the servers that were moved';
   const options = { effect: 'read', timeoutMs: watchMs(ctx.options) + 30 * MINUTE_MS, label } as const;
-  const review = await tryStep(() =>
-    ctx.step<ServerReview>(key, options, async (scope) => {
-      await watchToEnd(ctx, scope, ctx.options, depth);
-      const watched = await readWatchedByRun(ctx, scope);
-      const unharmed = watched.filter(({ isDeleted }) => !isDeleted);
-      // Whoever resumes a run has dealt with the harm that was reported.
-      const isNews = ({ isReported }: { readonly isReported?: true }) => !(isReported && scope.resumed);
-      const lost = (await readLossesOfRun(scope)).filter(isNews);
-      const crashes = (await readCrashesOfRun(scope)).filter(isNews);
-      await deleteOldRows(scope);
-      const responded = unharmed.filter(({ hasResponded }) => hasResponded).length;
-      return {
-        lost,
-        crashes,
-        well: unharmed.length,
-        deleted: watched.length - unharmed.length,
-        responded,
-        stillAttached: unharmed.filter(({ staleVolumes }) => staleVolumes?.length),
-      };
-    }),
+  const step = await tryStep(() =>
+    ctx.step(key, options, async (scope) =>
+      formatInstants(await makeReview(ctx, scope, depth), REVIEW_INSTANTS),
+    ),
   );
-  if (!review.ok) return { lost: [], well: 0, responded: 0, whyUnknown: review.error.message };
-  const { lost, crashes = [] } = review.value;
+  if (!step.ok) return { lost: [], well: 0, responded: 0, whyUnknown: step.error.message };
+  const review = parseInstants(step.value, REVIEW_INSTANTS);
+  const { lost, crashes = [] } = review;
   if ([...lost, ...crashes].some(({ isReported }) => !isReported)) await containHarm(ctx, key);
-  return review.value;
+  return review;
+}
+
+async function makeReview(ctx: Ctx, scope: StepScope, depth: Depth): Promise<ServerReview> {
+  await watchToEnd(ctx, scope, ctx.options, depth);
+  const watched = await readWatchedByRun(ctx, scope);
+  const unharmed = watched.filter(({ isDeleted }) => !isDeleted);
+  // Whoever resumes a run has dealt with the harm that was reported.
+  const isNews = ({ isReported }: { readonly isReported?: true }) => !(isReported && scope.resumed);
+  const lost = (await readLossesOfRun(scope)).filter(isNews);
+  const crashes = (await readCrashesOfRun(scope)).filter(isNews);
+  await deleteOldRows(scope);
+  return {
+    lost,
+    crashes,
+    well: unharmed.length,
+    deleted: watched.length - unharmed.length,
+    responded: unharmed.filter(({ hasResponded }) => hasResponded).length,
+    stillAttached: unharmed.filter(({ staleVolumes }) => staleVolumes?.length),
+  };
 }
 
 /**
@@ -94,7 +110,7 @@ export async function watchToEnd(
   depth: Depth = 'servers',
 ): Promise<void> {
   const watched = await readWatchedByRun(ctx, scope);
-  const latestMs = watched.reduce((latest, { since }) => Math.max(latest, Date.parse(since)), 0);
+  const latestMs = watched.reduce((latest, { since }) => Math.max(latest, since), 0);
   const leftMs = watchMs(settings) - Math.max(0, scope.now().getTime() - latestMs);
   if (leftMs > 0 && scope.cancelled === undefined) await scope.timers.pause(leftMs, scope.signal);
   await updateLosses(ctx, scope, settings, depth);
@@ -105,7 +121,7 @@ async function readWatchedByRun({ runId }: Context<unknown>, { table }: StepScop
 }
 
 async function deleteOldRows({ table, now }: StepScope): Promise<void> {
-  const oldest = new Date(now().getTime() - WATCHED_FOR_MS).toISOString();
+  const oldest = now().getTime() - WATCHED_FOR_MS;
   for (const [id, { since }] of await table(WATCHED_SERVERS).all())
     if (since < oldest) table(WATCHED_SERVERS).delete(id);
   for (const [id, { noticedAt }] of await table(LOST_SERVERS).all())

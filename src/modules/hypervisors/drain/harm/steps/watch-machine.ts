@@ -22,7 +22,7 @@ export async function readMachines({ table }: Pick<Scope, 'table'>): Promise<Wat
 
 /** A step writes when it ends, which may be after a long migration. Its write must then not undo a later one. */
 function write({ table, now }: Scope, name: string, row: WatchedMachine): void {
-  table(WATCHED_MACHINES).setUnlessOlder(name, { ...row, at: now().toISOString() });
+  table(WATCHED_MACHINES).setUnlessOlder(name, { ...row, at: now().getTime() });
 }
 
 /** Changes nothing if the machine has no row. */
@@ -43,13 +43,13 @@ export function beginWatch(
   boot: Pick<WatchedBoot, 'kind' | 'kernel' | 'bootId' | 'services' | 'run'>,
 ): void {
   const isTried = boot.kind === 'controller' || undefined;
-  write(scope, name, { isTried, boot: { ...boot, since: scope.now().toISOString(), crashes: [] } });
+  write(scope, name, { isTried, boot: { ...boot, since: scope.now().getTime(), crashes: [] } });
 }
 
 /** After a maintenance, the hypervisor needs a first guest again. Its watch ends if the operator has rebooted it. */
 export async function resumeWatch(scope: Scope, name: string, bootId: string): Promise<void> {
   const { boot } = (await scope.table(WATCHED_MACHINES).get(name)) ?? {};
-  const endedAt = boot?.endedAt ?? (boot?.bootId === bootId ? undefined : scope.now().toISOString());
+  const endedAt = boot?.endedAt ?? (boot?.bootId === bootId ? undefined : scope.now().getTime());
   write(scope, name, { boot: boot && { ...boot, endedAt } });
 }
 
@@ -57,7 +57,7 @@ export async function resumeWatch(scope: Scope, name: string, bootId: string): P
 export async function endWatch(scope: Scope, machine: string): Promise<void> {
   for (const [name, { boot }] of await scope.table(WATCHED_MACHINES).all())
     if (mayBeSameHost(name, machine) && isWatched(boot, scope.now().getTime()))
-      await changeBoot(scope, name, { endedAt: scope.now().toISOString() });
+      await changeBoot(scope, name, { endedAt: scope.now().getTime() });
 }
 
 /** Returns the crashes among the changes, with their verdicts. */
@@ -65,7 +65,7 @@ export async function recordChanges(
   scope: Scope & Pick<StepScope, 'log'>,
   changes: readonly MachineChange[],
 ): Promise<MachineCrash[]> {
-  const noticedAt = scope.now().toISOString();
+  const noticedAt = scope.now().getTime();
   const crashed: string[] = [];
   for (const change of changes) {
     const { name, answer } = change;

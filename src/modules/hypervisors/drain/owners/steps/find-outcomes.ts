@@ -94,7 +94,7 @@ export async function findHarm(ctx: Ctx, scope: StepScope): Promise<News[]> {
   const untold: { loss: LostServer; server: Server }[] = [];
   for (const loss of (await scope.table(LOST_SERVERS).all()).values()) {
     const told = await scope.table(OWNER_NEWS).get(newsKey('harm', loss.id));
-    const isNew = isOurHarm(loss) && (told?.at ?? '') < loss.noticedAt;
+    const isNew = isOurHarm(loss) && (told?.at ?? '') < toIso(loss.noticedAt);
     const server = isNew ? await ctx.cloud.server(loss.id) : undefined;
     if (server !== undefined) untold.push({ loss, server });
   }
@@ -104,7 +104,7 @@ export async function findHarm(ctx: Ctx, scope: StepScope): Promise<News[]> {
     untold.map(({ server }) => server),
   );
   return untold.map(({ loss: { noticedAt, hypervisor }, server }) => ({
-    entry: { kind: 'harmed', server: listServer(server), noticedAt },
+    entry: { kind: 'harmed', server: listServer(server), noticedAt: toIso(noticedAt) },
     owner: owners[server.id],
     work: { kind: 'reboot', hypervisor },
   }));
@@ -214,7 +214,7 @@ async function judgeInterruption(
   if (thisMove && thisMove.run !== runId && isExpected && !(await hasEnded(thisMove.run))) return undefined;
   // Nova may show a lost server as running.
   const loss = await table(LOST_SERVERS).get(id);
-  if (loss !== undefined && isOurHarm(loss) && loss.noticedAt >= downFrom) return undefined;
+  if (loss !== undefined && isOurHarm(loss) && loss.noticedAt >= Date.parse(downFrom)) return undefined;
 
   const [lastAction] = status === 'ACTIVE' ? [] : await cloud.actions(id);
   const fate = judgeServer(

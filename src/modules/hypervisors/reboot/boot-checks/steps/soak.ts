@@ -4,6 +4,7 @@ import { PermanentError } from '../../../../../common/errors.ts';
 import { formatCount, formatDuration, formatList } from '../../../../../common/format.ts';
 import { serverName } from '../../../../../common/names.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
+import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Context } from '../../../../../core/context.ts';
 import { describeCordon, ownReason } from '../../../compute-service/disable-reason.ts';
 import { unlessCausedByUser } from '../../../drain/harm/judge-servers.ts';
@@ -83,8 +84,8 @@ async function checkHealth(
   const harmed: string[] = [];
   for (const server of await listServersInError(ctx, name)) {
     if (knownErrors.includes(server.id)) continue;
-    if (unlessCausedByUser({ kind: 'error' }, await ctx.cloud.actions(server.id)))
-      harmed.push(serverName(server));
+    const actions = parseInstants(await ctx.cloud.actions(server.id), { at: true });
+    if (unlessCausedByUser({ kind: 'error' }, actions)) harmed.push(serverName(server));
   }
   if (harmed.length === 0) return { is: 'well' };
   const servers = formatCount(harmed.length, 'server');

@@ -1,0 +1,35 @@
+/** Rules see the times of a row as numbers, but Redis must keep the text that every release has stored. */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import type { Json } from '../../src/core/engine/job.ts';
+import type { ConvertedTable } from '../../src/core/engine/table-name.ts';
+import { CLAIMS } from '../../src/modules/hypervisors/tables/claims.ts';
+import { FIX_EVIDENCE } from '../../src/modules/hypervisors/tables/fix-evidence.ts';
+import { LAST_SEEN } from '../../src/modules/hypervisors/tables/last-seen.ts';
+import { REBOOTS } from '../../src/modules/hypervisors/tables/reboots.ts';
+import { RECENT_UPDATES } from '../../src/modules/hypervisors/tables/security-updates.ts';
+import { LAST_MOVES, LOADS } from '../../src/modules/hypervisors/tables/servers.ts';
+import { WATCHED_SERVERS } from '../../src/modules/hypervisors/tables/watched-servers.ts';
+import { readLines } from './sample.ts';
+
+const KEYS = globSync(join(import.meta.dirname, '*/*/redis.jsonl')).flatMap((file) =>
+  readLines<{ key: string; value: Record<string, string> }>(readFileSync(file, 'utf8')),
+);
+
+const TABLES = [CLAIMS, FIX_EVIDENCE, LAST_MOVES, LAST_SEEN, LOADS, REBOOTS, RECENT_UPDATES, WATCHED_SERVERS];
+
+it.for(TABLES as unknown as ConvertedTable<Json>[])(
+  'parses the times in the recorded rows of $name, and stores them as they were',
+  ({ name, fromStored, toStored }) => {
+    const stored = KEYS.filter(({ key }) => key.endsWith(`:table:${name}`)).flatMap(({ value }) =>
+      Object.values(value),
+    );
+
+    const rows = stored.map((text) => fromStored(JSON.parse(text) as Json));
+
+    expect(stored).not.toEqual([]);
+    expect(rows.filter((row, i) => JSON.stringify(row) === stored[i])).toEqual([]);
+    expect(rows.map((row) => JSON.stringify(toStored(row)))).toEqual(stored);
+  },
+);

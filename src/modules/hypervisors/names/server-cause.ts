@@ -17,6 +17,8 @@ export type ServerCause =
   | { readonly code: 'device'; readonly devices: readonly string[]; readonly noColdMigration?: string }
   /** Its server group allows no other hypervisor, however much room there is. */
   | { readonly code: 'group'; readonly group: string; readonly policy: 'affinity' | 'anti-affinity' }
+  /** It could be migrated, but fits nowhere else, even if all other servers of its hypervisor are restarted in place. */
+  | { readonly code: 'no-room' }
   /** `message` is Nova's explanation of the latest failure. */
   | { readonly code: 'keeps-failing'; readonly message?: string }
   /** The server would be interrupted while another `member` of its cluster is not running. */

@@ -91,6 +91,13 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
         nextStep: 'Shut the server down until the hypervisor has been rebooted.',
         ...SHUT_DOWN,
       };
+    case 'no-room':
+      return {
+        problem: 'fits on no other hypervisor',
+        label: 'no room elsewhere',
+        nextStep: 'Shut the server down until the hypervisor has been rebooted.',
+        ...SHUT_DOWN,
+      };
     case 'keeps-failing':
       return {
         problem: joinClauses(

@@ -31,7 +31,7 @@ const ALLOW_MOVE: Request = {
 const REQUESTS: Partial<Record<ServerCause['code'], Request>> = {
   locked: {
     action: 'unlock',
-    text: 'We neither move nor restart a locked server. Unlocking does not interrupt it.',
+    text: 'A lock holds up our maintenance. Unlocking a server does not interrupt it.',
     verbs: ['unlock'],
     setting: 'With the option allow.locked, Nightshift live-migrates locked servers and keeps their locks.',
   },
@@ -58,6 +58,7 @@ const REQUESTS: Partial<Record<ServerCause['code'], Request>> = {
   'policy-invalid': ALLOW_MOVE,
   device: SHUTDOWN,
   group: SHUTDOWN,
+  'no-room': SHUTDOWN,
   'keeps-failing': SHUTDOWN,
   'needs-secret': SHUTDOWN,
   'policy-never': SHUTDOWN,

@@ -6,6 +6,7 @@ import { joinSentences, type ReportText, reportText, toSentences } from '../../.
 import { replyActions } from '../../openstack/owners/reply-mails.ts';
 import { consentCommand } from '../names/consent-command.ts';
 import type { BlockingServer, Reason, ResizedServer } from '../names/reason.ts';
+import type { ServerCause } from '../names/server-cause.ts';
 import { describeRestartBar } from './describe-restarts.ts';
 import { describeServerCause } from './describe-server-cause.ts';
 import { describeDelivery, type TrackedNotice } from './notice-delivery.ts';
@@ -37,20 +38,25 @@ export function resizeObstacle(server: ResizedServer, { requests }: ObstacleFact
     code: 'resized-away',
     server: { id, name },
     cause: `The server ${name} was moved to ${to} by a resize that nobody has confirmed, so it may still return.`,
-    ...((request && adviseOnRequest(request)) ?? adviseOnResize(isOwnerAsked)),
+    ...((request && adviseOnRequest(request, 'unconfirmed-resize')) ?? adviseOnResize(isOwnerAsked)),
     actions: [{ label: 'To confirm it, which cannot be undone', command: confirmResizeCommand(id) }],
   };
 }
 
 /** Says who can remove the cause, whether they have been asked, and which setting would make that unnecessary. */
-function adviseOnRequest(request: TrackedRequest): Omit<Advice, 'actions'> | undefined {
+function adviseOnRequest(
+  request: TrackedRequest,
+  cause: ServerCause['code'],
+): Omit<Advice, 'actions'> | undefined {
   const { entry, email, delivery, isUnsent } = request;
   const words = entry.kind === 'request' ? describeRequest(entry.cause, entry.server.id) : undefined;
   if (words === undefined) return undefined;
   const task = `${words.action}${words.ofServer ? ' of' : ''} ${entry.server.name}`;
+  // A locked server that cannot leave anyway is not helped by a setting that lets it move.
+  const setting = entry.kind === 'request' && entry.cause === cause ? words.setting : undefined;
   const advise = (who: Advice['who'], step: ReportText) => ({
     who,
-    nextStep: joinSentences([step, words.setting ?? '']),
+    nextStep: joinSentences([step, setting ?? '']),
   });
   if (email === null) return advise('operator', `No owner is known, so find somebody who can ${task}.`);
   if (isUnsent) return advise('operator', `Ask the owner, ${email}, to ${task}.`);
@@ -84,7 +90,9 @@ function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
   const request = facts.requests?.get(server.id);
   const cause = wait === undefined ? findRemovableCause(server) : undefined;
   const asked =
-    request?.entry.kind === 'request' && request.entry.cause === cause && adviseOnRequest(request);
+    request?.entry.kind === 'request' &&
+    request.entry.cause === cause &&
+    adviseOnRequest(request, server.cause.code);
   if (cause !== undefined && asked) {
     const [ownerCommand = ''] = describeRequest(cause, server.id)?.commands ?? [];
     return { ...asked, actions: [{ label: `The owner of ${server.name} can run`, command: ownerCommand }] };

@@ -8,6 +8,7 @@ import { formatText } from '../../../../src/core/reports/text.ts';
 import { lossReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
 import { whyReportIsDue } from '../../../../src/modules/hypervisors/history/reminders.ts';
 import type { Reason } from '../../../../src/modules/hypervisors/names/reason.ts';
+import type { RestartBar } from '../../../../src/modules/hypervisors/names/restart-bar.ts';
 import type { ServerCause } from '../../../../src/modules/hypervisors/names/server-cause.ts';
 import {
   describeFleet,
@@ -33,9 +34,18 @@ const seen = {
   unpatched: { since: day(-3) },
 };
 const planned = (...reasons: Reason[]) => ({ label: 'blocked', why: '', bootId: 'a', reasons }) as const;
-const blockedBy = (cause: ServerCause): Reason => {
+const blockedBy = (cause: ServerCause, bar?: RestartBar): Reason => {
   const outlook = { endings: 0, medianDays: undefined, ninetyDays: undefined };
-  const server = { id: 's1', name: 'db', projectId: 'p', cause, canAsk: true, isAwaited: true, ...outlook };
+  const server = {
+    id: 's1',
+    name: 'db',
+    projectId: 'p',
+    cause,
+    bar,
+    canAsk: true,
+    isAwaited: true,
+    ...outlook,
+  };
   return { code: 'servers-block', facts: { servers: [server] } };
 };
 const LOCKED = blockedBy({ code: 'locked' });
@@ -362,4 +372,20 @@ it('says only once that the owners of servers with the same device have all agre
   expect(formatText(text, 'UTC')).toMatch(
     /cannot be live-migrated\. Their owners have agreed to a restart\.$/,
   );
+});
+
+it.each<[ServerCause, boolean]>([
+  [{ code: 'locked' }, true],
+  [{ code: 'no-room' }, false],
+  [{ code: 'device', devices: ['PCI device of class gpu'] }, false],
+])('asks to unlock a server with the cause %j, and suggests allow.locked: %s', (cause, isSuggested) => {
+  const bar = { code: 'protected', isLocked: true, status: 'ACTIVE' } as const;
+  const entry = { kind: 'request', cause: 'locked', server: { id: 's1', name: 'db' } } as const;
+  const request = { entry, hypervisor: 'hv1', email: 'kim@example.org', at: day(0), isUnsent: true } as const;
+  const requests = new Map([['s1', { ...request, delivery: judgeDelivery(request, {}) }]]);
+
+  const { obstacles } = statusFromRows('hv1', { seen, obstacle: planned(blockedBy(cause, bar)), requests });
+
+  expect(obstacles).toMatchObject([{ actions: [{ command: 'openstack server unlock s1' }] }]);
+  expect(JSON.stringify(obstacles).includes('allow.locked')).toBe(isSuggested);
 });

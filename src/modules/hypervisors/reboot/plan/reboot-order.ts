@@ -54,7 +54,14 @@ import {
 } from './reboot-waits.ts';
 import { type Postponement, postponeForRestarts } from './restart-dates.ts';
 import { ROOM_LATER, RoomOrder } from './room-order.ts';
-import { movers, whyHeld, whyNoticeIsPending, whyRefused, whyServersBlock } from './why-held.ts';
+import {
+  movers,
+  whyHeld,
+  whyNoRestartForRoom,
+  whyNoticeIsPending,
+  whyRefused,
+  whyServersBlock,
+} from './why-held.ts';
 
 /** Overhead of each migration, in addition to copying. */
 const OVERHEAD_SECONDS = 5;
@@ -278,10 +285,11 @@ export function applyRoom(
     reason && { name, ...withWhy([reason], zone) };
   const readyByName = new Map(ready.map((reboot) => [reboot.name, reboot]));
   const namesWithoutRoom = new Set(readyByName.keys()).difference(new Set(roomOrder.names));
-  const readyWithoutRoom = [...namesWithoutRoom].map((name) => ({
-    ...heldFor(name, roomOrder.whyNever(name) ?? ROOM_LATER)!,
-    lacksRoom: true as const,
-  }));
+  const readyWithoutRoom = [...namesWithoutRoom].map((name) => {
+    const bars = whyNoRestartForRoom(input, roomOrder.barredWithoutRoom(name));
+    const reasons = bars.length > 0 ? bars : [roomOrder.whyNever(name) ?? ROOM_LATER];
+    return { name, ...withWhy(reasons, zone), lacksRoom: true as const };
+  });
   const newWaits = waits.filter((wait) => !isUnderWay(wait));
   const waitsWithoutRoom = newWaits.flatMap(({ name, reasons = [] }) => {
     const lacking = heldFor(name, roomOrder.whyNotNow(name));

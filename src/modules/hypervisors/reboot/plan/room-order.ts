@@ -7,6 +7,7 @@ import { sum } from '../../../../common/totals.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import type { DraftMove } from '../../../openstack/fleet/fleet-draft.ts';
 import { canMigrateTo } from '../../../openstack/fleet/migration-compatibility.ts';
+import { decideDrain } from '../../drain/drain-policy.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
 import type { Gate } from './admission.ts';
@@ -94,6 +95,24 @@ export class RoomOrder {
     if (afterwards === undefined) return undefined;
     // The reason from the present fleet is preferred, because it does not count room that later drains would use up.
     return this.#present.whyNoRoom(name) ?? afterwards;
+  }
+
+  /** For a hypervisor that never has room: the servers that would have to be restarted in place, but must not be. */
+  barredWithoutRoom(name: string): Server[] {
+    if (!hasLastResort(this.#input, name)) return [];
+    const { fleet, policy } = this.#input;
+    const candidates = candidatesForRoom(this.#input, name);
+    const barred = fleet.servers.filter(
+      (server) =>
+        server.hypervisor === name &&
+        decideDrain(server, policy).does === 'live' &&
+        !candidates.includes(server),
+    );
+    const drain =
+      barred.length === 0
+        ? undefined
+        : this.#afterwards.findDrainWithRestarts(name, [...candidates, ...barred]);
+    return barred.filter((server) => drain?.restarts?.includes(server));
   }
 
   /** Why the hypervisor has no room as the fleet is; undefined if it has. */

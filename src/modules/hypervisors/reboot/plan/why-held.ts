@@ -91,6 +91,27 @@ export function whyServersBlock(
   return blocking.length === 0 ? undefined : { code: 'servers-block', facts: { servers: blocking } };
 }
 
+/** Names the servers that fit nowhere else and must not be restarted, because lifting that bar is easier than adding room. */
+export function whyNoRestartForRoom(input: RebootPlanInput, barred: readonly Server[]): Reason[] {
+  const servers = barred.map((server): BlockingServer => {
+    const { id, name, projectId, hypervisor } = server;
+    const neighbours = input.fleet.servers.filter((other) => other.hypervisor === hypervisor);
+    const bar = whyBarred(input, server, neighbours);
+    const expectedEnd = expectedEndOf(input.lives, server, input.exclusions.now);
+    return {
+      id,
+      name,
+      projectId,
+      cause: { code: 'no-room' },
+      canAsk: false,
+      isAwaited: false,
+      bar,
+      ...expectedEnd,
+    };
+  });
+  return servers.length === 0 ? [] : [{ code: 'servers-block', facts: { servers } }];
+}
+
 function isAskedToStop(server: Server, policy: DrainPolicy): boolean {
   return policy.owners?.ask === true && isAwaited(server, policy);
 }

@@ -11,6 +11,7 @@ import { checkTurn } from '../../../../../src/modules/hypervisors/reboot/plan/ch
 import { chooseClosures } from '../../../../../src/modules/hypervisors/reboot/plan/closures.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type { RebootPlan } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
+import { listBlockers } from '../../../../../src/modules/hypervisors/reboot/steps/find-requests.ts';
 import { size } from '../../../../support/builders.ts';
 import { NEW, OLD, POLICY, question, type Site } from '../../support/plan-question.ts';
 import { NEEDS_REBOOT, SEEN_AT, statusFromRows } from '../../support/stored-facts.ts';
@@ -18,6 +19,7 @@ import { NEEDS_REBOOT, SEEN_AT, statusFromRows } from '../../support/stored-fact
 type Load = Parameters<typeof question>[0];
 
 const GPU = { pinned: 'PCI device of class gpu' };
+const MOVES_LOCKED = { ...POLICY, allow: { ...POLICY.allow, locked: true } };
 const TONIGHT: RestartStatus = {
   kind: 'announced',
   from: 0,
@@ -217,6 +219,25 @@ describe('a lack of room', () => {
   it('restarts nothing if room has appeared since the notice', () => {
     const planned = plan({ ...load, hv3: {} }, {}, allAnnounced(plan(load)));
     expect([planned.order.length, restartsTonight(planned)]).toEqual([3, []]);
+  });
+
+  it.each<[string, Site, Record<string, RestartStatus>, string]>([
+    [
+      'a lock',
+      { servers: { a: { locked: true }, d: { locked: true } }, policy: MOVES_LOCKED },
+      {},
+      'protected',
+    ],
+    ['an unknown owner', {}, { a: { kind: 'barred', bar: { code: 'no-owner' } } }, 'no-owner'],
+  ])('names the server that fits nowhere if %s bars its restart', (_, site, statuses, code) => {
+    const held = plan(load, site, statuses).held.find(({ name }) => name === 'hv1');
+    const servers = [{ id: 'a', cause: { code: 'no-room' }, bar: { code } }];
+    expect(held?.reasons).toMatchObject([{ code: 'servers-block', facts: { servers } }]);
+  });
+
+  it('asks the owner to unlock a server that fits nowhere', () => {
+    const planned = plan(load, { servers: { a: { locked: true } }, policy: MOVES_LOCKED });
+    expect(listBlockers(planned)).toEqual([{ id: 'a', hypervisor: 'hv1', cause: 'locked' }]);
   });
 
   it('chooses another server than one that is barred', () => {

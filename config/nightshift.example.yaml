@@ -29,7 +29,7 @@ windows:
 #  #webhookSecret: env:WEBHOOK_SECRET
 #  #webhookCa: /etc/nightshift/ca.pem
 
-# Further destinations for notifications. See docs/guides/notifications.md.
+# Further destinations for notifications. See docs/guides/monitoring.md.
 #notifications:
 #  security:
 #    mail: [security@example.org]
@@ -125,7 +125,7 @@ windows:
 #localCommands:
 #  jobs: [apply-baseline]
 
-# Webhooks with which other programs start jobs. See docs/guides/start-jobs.md.
+# Webhooks with which other programs start jobs. See docs/guides/monitoring.md.
 #webhooks:
 #  certificate-expires:
 #    job: renew-certificates
@@ -264,7 +264,7 @@ windows:
 #  manager: manager.example.org
 #  #sequence: /etc/nightshift/osism.yaml
 
-# Sources of data about CVEs, for deadlines that depend on risk. See docs/guides/patch-deadlines.md.
+# Sources of data about CVEs, for deadlines that depend on risk. See docs/guides/patch-feeds.md.
 #vulnerabilities:
 #  kev: https://www.cisa.gov/sites/default/files/feeds/known_exploited_vulnerabilities.json
 #  epss: https://epss.empiricalsecurity.com/epss_scores-current.csv.gz

@@ -12,6 +12,6 @@ export class DropError extends Error {
 
 /** A layout is never guessed, because a wrong guess would call vulnerable servers compliant. */
 export function unknownLayout(what: string): DropError {
-  const advice = 'Describe the file with `layout` in the feed settings. See docs/guides/scanner-exports.md';
+  const advice = 'Describe the file with `layout` in the feed settings. See docs/guides/patch-feeds.md';
   return new DropError(`${what}. ${advice}`, { retryable: false });
 }

@@ -82,7 +82,7 @@ const MAX_TRIES = 100;
 const MAX_UNKNOWN = 2;
 /** Gives a connection problem between mail and reply time to pass. */
 const UNKNOWN_PAUSE_MS = 10 * 60_000;
-/** A server that is down is tried again soon, but one that rejects our login is not tried too often. */
+/** A server that is down is tried again soon, but not so often that rejected logins lock the account. */
 export const OUTAGE_PAUSES = { firstMs: 15_000, maxMs: 15 * 60_000 };
 
 /** A header line may have 998 characters, but folded lines are easier to read. */

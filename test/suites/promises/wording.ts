@@ -20,6 +20,7 @@ export const ADVICE = {
   decide: /decide whether "(.+?)" took effect/,
   dismiss: /dismiss it in the web console/,
   installDriver: /lacks drivers .* Install them/,
+  unreachable: /cannot be reached/,
   rebootByHand: /Reboot this hypervisor by hand/,
   finishInstallation: /dpkg --configure|initramfs|installation/,
   enableHost: /Enable it in Nova/,

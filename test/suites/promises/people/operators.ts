@@ -22,6 +22,7 @@ const REPAIRS: readonly [RegExp, (site: Site, host: SimulatedHypervisor) => void
   [ADVICE.liftHold, (_, host) => Object.assign(host.packages ?? {}, { held: [], pinned: [] })],
   [ADVICE.finishInstallation, finishInstallation],
   [ADVICE.installDriver, ({ world }, { kernels }) => delete world.state.faults.kernels?.[kernels.at(-1)!]],
+  [ADVICE.unreachable, repairAtConsole],
   [ADVICE.enableHost, enableHost],
   [ADVICE.rebootByHand, rebootByHand],
 ];
@@ -105,6 +106,16 @@ function rebootByHand({ world, archive, note }: Site, host: SimulatedHypervisor)
   cutPower(world, host);
   powerOn(world, host);
   note('advised reboot by hand', host.name);
+}
+
+/** The console shows a host that has booted by itself into a kernel without its network driver. */
+function repairAtConsole({ world, note }: Site, host: SimulatedHypervisor): void {
+  const { kernels = {} } = world.state.faults;
+  const kernel = host.kernels.at(-1)!;
+  if (host.power !== 'off' || kernels[kernel]?.what !== 'lacks driver') return;
+  delete kernels[kernel];
+  powerOn(world, host);
+  note('advised repair', host.name);
 }
 
 function finishInstallation(_: Site, host: SimulatedHypervisor): void {

@@ -23,6 +23,8 @@ export interface PlayOptions {
   readonly untilBroken?: number;
   /** Ends the story on the first morning after that time. */
   readonly untilTime?: number;
+  /** Closes the site on the next morning, and rejects. */
+  readonly signal?: AbortSignal;
 }
 
 interface Step {
@@ -39,7 +41,7 @@ const QUIET_DAYS = 2;
 
 export async function play(
   { layout, events }: Story,
-  { trace, untilBroken, untilTime = Infinity }: PlayOptions,
+  { trace, untilBroken, untilTime = Infinity, signal }: PlayOptions,
 ): Promise<Outcome> {
   await using site = await openSite(layout, trace);
   const checker = new Checker(site);
@@ -63,6 +65,7 @@ export async function play(
       await checker.look();
     }
     await site.passUntil(morning);
+    signal?.throwIfAborted();
     const views = await checker.look();
     if (views === undefined) continue;
     const isOver = morning > lastFault;

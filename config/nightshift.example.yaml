@@ -110,7 +110,7 @@ windows:
 #  addresses:
 #    hv01.example.org: 192.0.2.11
 
-# Hosts other than hypervisors on which your own jobs run. See docs/reference/targets.md.
+# Hosts other than hypervisors on which your own jobs run. See docs/reference/steps.md#inventories.
 #inventories:
 #  site: { file: /etc/nightshift/hosts.yaml }
 #  #lab: { ansible: /etc/ansible/hosts }

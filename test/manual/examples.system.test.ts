@@ -76,7 +76,7 @@ describe('the YAML examples in the manual', () => {
 });
 
 test('the example of a fleet file is valid, and its page names every field that has a default', () => {
-  const page = readFileSync(join(ROOT, 'docs/reference/fleet-file.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/reference/steps.md'), 'utf8');
   const fleet = parseFleet(/```json\n(.*?)```/s.exec(page)![1]!, 'the example');
   const fields = [fleet, ...fleet.hypervisors, ...fleet.servers].flatMap((part) => Object.keys(part));
   expect(fields.filter((field) => !page.includes(`\`${field}\``) && !page.includes(`"${field}"`))).toEqual(

@@ -42,7 +42,7 @@ function resolves(target: string): boolean {
 }
 
 describe('the manual', () => {
-  const pages = ['README.md', 'test/README.md', ...filesIn('docs', '.github').filter(isPage)];
+  const pages = ['README.md', ...filesIn('docs', '.github', 'src', 'test').filter(isPage)];
 
   test('finds no link in the manual to a file or heading that does not exist', () => {
     const broken = pages.flatMap((page) =>
@@ -73,7 +73,8 @@ describe('the manual', () => {
     expect(named.filter(({ target }) => !resolves(target))).toEqual([]);
   });
 
-  test('finds no Markdown pages outside docs/, except for the map of the tests', () => {
-    expect(filesIn('src', 'jobs', 'config', 'test').filter(isPage)).toEqual(['test/README.md']);
+  test('finds no Markdown pages outside docs/, except for READMEs beside code and tests', () => {
+    const outside = filesIn('src', 'jobs', 'config', 'test').filter(isPage);
+    expect(outside.filter((page) => !/^(src|test)\/(.+\/)?README\.md$/.test(page))).toEqual([]);
   });
 });

@@ -54,17 +54,13 @@ function entrySchema(site: ResolveContext, jobs: readonly string[]) {
     headers: z
       .record(z.string().regex(/^[\w-]+$/), secret(site))
       .optional()
-      .describe(
-        'Additional HTTP headers for the webhook requests. Each value is a secret reference (env:, file: or cmd:)',
-      ),
+      .describe('Additional HTTP headers for the webhook. Each value is a secret reference'),
     secret: secret(site)
       .optional()
       .describe(
         'A secret for signing the body of the webhook requests. The HMAC-SHA256 signature is sent in the header X-Nightshift-Signature',
       ),
-    ca: file(site)
-      .optional()
-      .describe('A PEM file with CA certificates to trust when sending notifications to this destination'),
+    ca: file(site).optional().describe('A PEM file with CA certificates to trust for this destination'),
   });
   return keys.superRefine((entry, ctx) => {
     exactlyOne<string>(entry, ['mail', ...Object.keys(CHANNEL_TYPES)], ctx);

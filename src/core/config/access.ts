@@ -58,7 +58,7 @@ export function oidcSchema(site: ResolveContext, jobs: readonly string[]) {
     clientId: Word.describe('The client ID under which Nightshift is registered with the identity provider'),
     clientSecret: secret(site)
       .optional()
-      .describe('The OpenID Connect client secret, as a secret reference. Leave it out for a public client'),
+      .describe('The client secret, as a secret reference. Leave it out for a public client'),
     ca: file(site).optional().describe('A PEM file with CA certificates to trust for the identity provider'),
     label: Word.default('single sign-on').describe(
       'The name of the identity provider on the sign-in button, after "Sign in with"',
@@ -66,14 +66,10 @@ export function oidcSchema(site: ResolveContext, jobs: readonly string[]) {
     scopes: z
       .array(Word)
       .default(['profile', 'email'])
-      .describe(
-        'The OpenID Connect scopes to request in addition to `openid`. Some identity providers also need `groups`',
-      ),
-    nameClaim: Word.default('preferred_username').describe(
-      'The OpenID Connect claim that contains the user name',
-    ),
+      .describe('The scopes to request in addition to `openid`. Some identity providers also need `groups`'),
+    nameClaim: Word.default('preferred_username').describe('The claim that contains the user name'),
     groupsClaim: Word.default('groups').describe(
-      'The OpenID Connect claim that contains the groups of the user. It can be a path, such as realm_access.roles',
+      'The claim that contains the groups of the user. It can be a path, such as realm_access.roles',
     ),
     sessionHours: Positive.max(30 * 24)
       .default(12)

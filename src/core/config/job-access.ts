@@ -40,13 +40,11 @@ export function jobAccessKeys(site: ResolveContext & { readonly jobs: object }) 
     inventories: z
       .record(z.string(), inventory)
       .default({})
-      .describe('Lists of hosts on which your own jobs can run, under names of your choice'),
+      .describe('Lists of hosts on which your own jobs can run'),
     secrets: z
       .record(z.string(), secret)
       .default({})
-      .describe(
-        'Secrets for your own jobs, under names of your choice. A job uses one as {{ secrets.NAME }}',
-      ),
+      .describe('Secrets for your own jobs. A job uses one as {{ secrets.NAME }}'),
     localCommands: z
       .strictObject({
         jobs: jobs

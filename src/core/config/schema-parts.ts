@@ -64,13 +64,13 @@ export function webUrl(site: ResolveContext) {
 /** Credentials for an API. */
 export function signInKeys(site: ResolveContext) {
   return {
-    token: secret(site).optional().describe('A bearer token, as a secret reference (env:, file: or cmd:)'),
+    token: secret(site).optional().describe('A bearer token, as a secret reference'),
     user: Word.optional().describe(
       'The user name for HTTP Basic authentication, as an alternative to a bearer token',
     ),
     password: secret(site)
       .optional()
-      .describe('The password for HTTP Basic authentication, as a secret reference (env:, file: or cmd:)'),
+      .describe('The password for HTTP Basic authentication, as a secret reference'),
     ca: path(site).optional().describe('A PEM file with CA certificates to trust for this server'),
   };
 }

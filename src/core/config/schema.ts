@@ -97,16 +97,14 @@ function coreSchema(site: SchemaContext) {
     windows: z
       .record(z.string(), WindowSchema)
       .default({})
-      .describe(
-        'Maintenance windows, under names of your choice. A job selects one with its `window` setting',
-      ),
+      .describe('Maintenance windows. A job selects one with its `window` setting'),
     operators: operatorsSchema(site)
       .prefault({})
       .describe('Where to send reports, alerts and requests for a decision'),
     notifications: notificationsSchema(site, Object.keys(site.jobs))
       .default({})
       .describe(
-        `Additional destinations for notifications, under names of your choice. Each needs exactly one of ${formatList(
+        `Additional destinations for notifications. Each needs exactly one of ${formatList(
           ['mail', ...Object.keys(CHANNEL_TYPES)].map((type) => `\`${type}\``),
           Infinity,
         )}`,
@@ -114,13 +112,13 @@ function coreSchema(site: SchemaContext) {
     heartbeat: heartbeatSchema(site)
       .optional()
       .describe(
-        'A heartbeat that is sent to your monitoring system at regular intervals while the daemon is healthy. Set up an alert for missing heartbeats',
+        'A regular signal to your monitoring while the daemon is healthy. Set up an alert for missing heartbeats',
       ),
     redis: redisSchema(site).prefault({}).describe('The Redis server in which runs are stored'),
     stateDir: Word.transform((given) => site.stateDir ?? resolve(site.cwd, given))
       .prefault(STATE_DIR)
       .describe(
-        'The directory in which Nightshift keeps its state: the data of its private Redis server, the logs of runs, and instructions for undoing changes by hand',
+        'The directory for the private Redis, the logs of runs, and instructions for undoing changes by hand',
       ),
     jobsDir: path(site)
       .optional()
@@ -143,9 +141,7 @@ function coreSchema(site: SchemaContext) {
       ),
     mailboxes: mailboxesSchema(site)
       .default({})
-      .describe(
-        'IMAP mailboxes that jobs read, under names of your choice. Nightshift changes nothing in them',
-      ),
+      .describe('IMAP mailboxes that jobs read. Nightshift changes nothing in them'),
     prometheus: monitoringSchema(site)
       .optional()
       .describe('Your Prometheus server, for jobs that run queries against it'),
@@ -160,7 +156,7 @@ function coreSchema(site: SchemaContext) {
     webhooks: webhooksSchema(site)
       .default({})
       .describe(
-        'URLs at which other programs can start a job, under names of your choice. Callers send POST /api/v1/webhooks/NAME with an API token or the secret of the webhook',
+        'URLs at which other programs can start a job. Callers send POST /api/v1/webhooks/NAME with an API token or the secret of the webhook',
       ),
     keep: KeepSchema.prefault({}).describe('How long runs, logs and mails are kept'),
     engine: EngineSchema.prefault({}).describe(

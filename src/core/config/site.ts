@@ -14,9 +14,7 @@ export const SiteSchema = z.strictObject({
   ),
   url: text(form.webFault)
     .optional()
-    .describe(
-      'The URL of a page on your website that explains the mails that server owners receive from Nightshift',
-    ),
+    .describe('The URL of a page on your website that explains these mails to owners'),
 });
 
 interface SenderSettings {

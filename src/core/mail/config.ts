@@ -24,7 +24,7 @@ export function mailSchema(site: ResolveContext) {
       .describe('Log in with OAuth 2.0 instead of a password, as Microsoft 365 and Gmail require'),
     ca: path(site).optional().describe('A PEM file with CA certificates to trust for the mail relay'),
     maxPerMinute: Positive.optional().describe(
-      'The maximum number of mails per minute, for all daemons together. By default, there is no limit',
+      'The maximum number of mails per minute, for all daemons together',
     ),
     connections: z
       .int()
@@ -131,9 +131,7 @@ function oauth2Schema(site: ResolveContext) {
   return z
     .strictObject({
       tokenUrl: text(form.webFault).describe("The URL of the mail provider's OAuth 2.0 token endpoint"),
-      clientId: Word.describe(
-        'The OAuth 2.0 client ID of the application that you registered with the mail provider',
-      ),
+      clientId: Word.describe('The client ID of your application at the mail provider'),
       clientSecret: secret(site).optional().describe('The OAuth 2.0 client secret, as a secret reference'),
       refreshToken: secret(site)
         .optional()

@@ -4,7 +4,7 @@ import type { Layout } from '../../common/settings-layout.ts';
 
 /**
  * The kinds of contributions, such as `config`, `actions` and `pages`. The part of the core that uses a kind adds it to
- * this interface, so that the parts do not depend on each other. docs/development/extending.md lists them all.
+ * this interface, so that the parts do not depend on each other. src/modules/README.md says how to add one.
  */
 // oxlint-disable-next-line typescript/no-empty-object-type
 export interface Contributions {}

@@ -26,7 +26,7 @@ export function webhooksSchema(site: ResolveContext & { readonly jobs: object })
       secret: secret(site)
         .optional()
         .describe(
-          'A secret with which GitHub or GitLab can call this webhook instead of an API token, as a secret reference (env:, file: or cmd:)',
+          'A secret with which GitHub or GitLab can call this webhook instead of an API token, as a secret reference',
         ),
       go: z
         .boolean()

@@ -98,22 +98,18 @@ export const BackendAiOptions = z.strictObject({
     .nonnegative()
     .max(1200)
     .default(120)
-    .describe(
-      'How many seconds a Backend.AI component may take to pass its health check, counted from the end of the initial wait (`settleSeconds`)',
-    ),
+    .describe('How many seconds a component may take to pass its health check after `settleSeconds`'),
   settleSeconds: z
     .number()
     .nonnegative()
     .default(20)
-    .describe(
-      'How many seconds to wait after starting the Backend.AI components before checking their health',
-    ),
+    .describe('How many seconds to wait between starting the components and checking them'),
   pollSeconds: z
     .number()
     .positive()
     .default(5)
     .describe('How often to check the progress of commands and health checks, in seconds'),
-  outsideWindow: z.boolean().default(false).describe('Upgrade even if the maintenance window is closed'),
+  outsideWindow: z.boolean().default(false).describe('Make changes even if the maintenance window is closed'),
 });
 
 export type BackendAiSettings = RecordOf<typeof BackendAiOptions>;

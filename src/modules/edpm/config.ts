@@ -23,7 +23,7 @@ function kubernetesSchema(site: SchemaContext) {
   return z
     .strictObject({
       url: url.describe('The URL of the Kubernetes API server, such as https://api.cluster.example.org:6443'),
-      token: token.describe('The token of a service account, as a secret reference (env:, file: or cmd:)'),
+      token: token.describe('The token of a service account, as a secret reference'),
       ca,
       namespace: Word.default('openstack').describe('The namespace of the OpenStack control plane'),
     })

@@ -10,7 +10,7 @@ export default function configKeys(site: SchemaContext) {
     clouds: cloudsSchema(site)
       .default({})
       .describe(
-        'OpenStack clouds, under names of your choice. If you list several, Nightshift manages the one named `main`. The default is the cloud from the OS_* variables or clouds.yaml',
+        'OpenStack clouds. If you list several, Nightshift manages the one named `main`. The default is the cloud from the OS_* variables or clouds.yaml',
       ),
   };
 }

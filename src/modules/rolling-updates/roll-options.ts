@@ -32,7 +32,7 @@ export const RollOptions = z
       ),
     ...snapshotSettings,
     install: needSettings.install.describe(
-      'Install updates with apt or dnf. all installs every pending update, and needed only those of the kernel, its drivers, QEMU, libvirt and the microcode',
+      'Install updates with apt or dnf. `all` installs every pending update, and `needed` only those of the kernel, its drivers, QEMU, libvirt and the microcode',
     ),
     update: NonEmpty.optional().describe(
       'Shell command that installs the package updates on a machine. Omit it if your machines install updates automatically',

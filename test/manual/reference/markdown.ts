@@ -1,6 +1,6 @@
 /** The pieces of Markdown that the generated reference pages share. */
 
-/** Makes `text` safe for a table cell or a paragraph, and leaves code spans as they are. */
+/** Makes `text` safe for a line of Markdown, and leaves code spans as they are. */
 export function inline(text: string): string {
   return text
     .replace(/\s*\n\s*/g, ' ')
@@ -18,11 +18,7 @@ export function code(text: string): string {
   return `\`${text}\``;
 }
 
-/** Leaves out empty columns. Returns nothing if there are no rows. */
-export function table(headings: readonly string[], rows: readonly (readonly string[])[]): string[] {
-  if (rows.length === 0) return [];
-  const columns = [...headings.keys()].filter((column) => rows.some((row) => row[column]));
-  const line = (cells: readonly string[]): string =>
-    `| ${columns.map((column) => inline(cells[column] ?? '').replaceAll('|', '\\|')).join(' | ')} |`;
-  return [[line(headings), `|${'---|'.repeat(columns.length)}`, ...rows.map(line)].join('\n')];
+/** A list with one line for each name. */
+export function definitions(entries: readonly (readonly [name: string, text: string])[]): string {
+  return entries.map(([name, text]) => `- ${name}: ${inline(sentence(text))}`).join('\n');
 }

@@ -5,8 +5,9 @@ import { arrange, type Layout, topLevelName } from '../../../src/common/settings
 import { configLayout, configSchema } from '../../../src/core/config/schema.ts';
 import { ownJobs } from '../../../src/core/installation/jobs.ts';
 import { CAMPAIGN_JOB } from '../../../src/modules/hypervisors/names/jobs.ts';
+import { type KnownKeys, keyList } from './key-list.ts';
 import { code, inline, sentence } from './markdown.ts';
-import { descriptionOf, type Key, type KnownKeys, keysOf, keyTable, toJsonSchema } from './schema-keys.ts';
+import { descriptionOf, type Key, keysOf, toJsonSchema } from './schema-keys.ts';
 
 /** The context is the same on every machine, because some defaults depend on it. */
 export async function configurationKeys(): Promise<Key[]> {
@@ -22,48 +23,41 @@ interface Setting {
   readonly keys: readonly Key[];
 }
 
-/** The reference has a row for each part of a setting. A common part is listed apart from the rest of its setting. */
+/** The reference has a line for each part of a setting. A common part is listed apart from the rest of its setting. */
 function arrangeKeys(keys: readonly Key[], layout: Layout | undefined) {
   const settings = [...Map.groupBy(keys, ({ path }) => topLevelName(path))].map(
     ([name, all]): Setting => ({ name, required: all[0]!.isRequired, keys: all }),
   );
   const whole = layout && { ...layout, common: layout.common.filter((path) => path === topLevelName(path)) };
   const { common, subjects } = arrange(settings, whole);
-  const rowsOf = (path: string) =>
+  const keysAt = (path: string) =>
     common.find(({ name }) => name === path)?.keys ?? keys.filter((key) => key.path === path);
   const required = common.filter((one) => one.required).map(({ name }) => name);
   const paths = new Set([...required, ...(layout?.common ?? common.map(({ name }) => name))]);
-  return { common: [...paths].flatMap(rowsOf), subjects };
+  return { common: [...paths].flatMap(keysAt), subjects };
 }
 
-/** The table of some settings, and a sentence that names those of their keys that were listed first. */
-function restTable(
-  heading: string,
-  keys: readonly Key[],
-  common: readonly Key[],
-  known?: KnownKeys,
-): string[] {
+/** The list of some settings, which ends with the names of those that were described first. */
+function restList(keys: readonly Key[], common: readonly Key[], known: KnownKeys): string {
   const listed = keys.filter((key) => common.includes(key)).map(({ path }) => code(path));
   const rest = keys.filter((key) => !common.includes(key));
-  return [
-    ...keyTable(heading, rest, known),
-    listed.length === 0 ? '' : `The first table describes ${new Intl.ListFormat('en-GB').format(listed)}.`,
-  ];
+  return [keyList(rest, known), listed.length > 0 && `- ${listed.join(', ')}: See above.`]
+    .filter(Boolean)
+    .join('\n');
 }
 
 export async function configurationReference(): Promise<string[]> {
   const { common, subjects } = arrangeKeys(await configurationKeys(), configLayout());
   const known: KnownKeys = new Map();
   const describe = ({ name, keys: [section, ...keys] }: Setting) => [
-    `#### ${name}`,
-    ...(keys.length === 0
-      ? keyTable('Key', [section!])
-      : [inline(sentence(descriptionOf(section!.schema))), ...restTable('Key', keys, common, known)]),
+    `### ${name}`,
+    inline(sentence(descriptionOf(section!.schema))),
+    restList(keys, common, known),
   ];
   return [
-    '### Common settings',
-    ...keyTable('Key', common),
-    ...subjects.flatMap(([title, settings]) => [`### ${title}`, ...settings.flatMap(describe)]),
+    '## Common settings',
+    keyList(common),
+    ...subjects.flatMap(([title, settings]) => [`## ${title}`, ...settings.flatMap(describe)]),
   ].map((block) => block.replaceAll('/~/', '~/'));
 }
 
@@ -77,42 +71,49 @@ export async function jobOptions() {
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/**
- * An option that several jobs have is described once: with the reboot campaign, or else with the first job that has it.
- * Required options are always described, and so are common options that the campaign does not have.
- */
+type JobOptions = Awaited<ReturnType<typeof jobOptions>>[number];
+
+/** The jobs that most sites use, in the order of the page. The others follow by name. */
+const FIRST_JOBS = [CAMPAIGN_JOB, 'defragment-hypervisors', 'patch-compliance', 'watch-announcements'];
+/** Fewer options than this are not divided by subject. */
+const MANY_OPTIONS = 20;
+
+/** An option that several jobs have is described with the first of them. Required options are always described. */
 export async function jobOptionsReference(): Promise<string[]> {
-  const jobs = await jobOptions();
-  const campaign = jobs.find(({ name }) => name === CAMPAIGN_JOB)!;
-  const partsOf = (keys: readonly Key[], name: string) =>
-    keys.filter(({ path }) => topLevelName(path) === name);
-  return jobs.flatMap((job, index) => {
-    const { name, keys, layout } = job;
-    const findOwner = (option: string) => {
-      const parts = partsOf(keys, option);
-      if (job === campaign || parts[0]!.isRequired) return undefined;
-      const isCommon = layout?.common.includes(option) ?? true;
-      const candidates = isCommon ? [campaign] : [campaign, ...jobs.slice(0, index)];
-      return candidates.find((other) => isDeepStrictEqual(parts, partsOf(other.keys, option)))?.name;
-    };
-    const shared = [...new Set(keys.map(({ path }) => topLevelName(path)))].filter(findOwner);
-    const own = keys.filter(({ path }) => !shared.includes(topLevelName(path)));
-    const { common, subjects } = arrangeKeys(own, layout);
+  const rank = ({ name }: JobOptions) => (FIRST_JOBS.includes(name) ? FIRST_JOBS.indexOf(name) : Infinity);
+  const jobs = (await jobOptions()).toSorted((a, b) => rank(a) - rank(b) || 0);
+  const known: KnownKeys = new Map();
+  return jobs.flatMap((job, index) => [`## ${job.name}`, ...describeJob(job, jobs.slice(0, index), known)]);
+}
+
+function describeJob(
+  { keys, layout }: JobOptions,
+  earlier: readonly JobOptions[],
+  known: KnownKeys,
+): string[] {
+  if (keys.length === 0) return ['This job has no options.'];
+  const partsOf = (all: readonly Key[], option: string) =>
+    all.filter(({ path }) => topLevelName(path) === option);
+  const findOwner = (option: string) => {
+    const parts = partsOf(keys, option);
+    if (parts[0]!.isRequired) return undefined;
+    return earlier.find((other) => isDeepStrictEqual(parts, partsOf(other.keys, option)))?.name;
+  };
+  const shared = [...new Set(keys.map(({ path }) => topLevelName(path)))].filter(findOwner);
+  const references = [...Map.groupBy(shared, (option) => findOwner(option)!)].map(
+    ([owner, options]) => `- ${options.map(code).join(', ')}: As in [${code(owner)}](#${owner}).`,
+  );
+  const own = keys.filter(({ path }) => !shared.includes(topLevelName(path)));
+  const { common, subjects } = arrangeKeys(own, layout);
+  const keysIn = (settings: readonly Setting[]) => settings.flatMap((setting) => setting.keys);
+  const listWithReferences = (listed: readonly Key[]) =>
+    [keyList(listed, known), ...references].join('\n').trim();
+  if (own.length < MANY_OPTIONS)
     return [
-      `## ${name}`,
-      ...(keys.length === 0 ? [`${code(name)} has no options.`] : keyTable('Option', common)),
-      ...[...Map.groupBy(shared, (option) => findOwner(option)!)].map(
-        ([owner, options]) =>
-          `The job also takes these options of [${code(owner)}](#${owner}): ${options.map(code).join(', ')}.`,
-      ),
-      ...subjects.flatMap(([title, settings]) => [
-        `### ${title}`,
-        ...restTable(
-          'Option',
-          settings.flatMap((one) => one.keys),
-          common,
-        ),
-      ]),
+      listWithReferences([...new Set([...common, ...subjects.flatMap(([, settings]) => keysIn(settings))])]),
     ];
-  });
+  return [
+    listWithReferences(common),
+    ...subjects.flatMap(([title, settings]) => [`### ${title}`, restList(keysIn(settings), common, known)]),
+  ];
 }

@@ -20,9 +20,7 @@ export default defineChannelType({
         room: Room.describe(
           'The ID of a Matrix room that the sending account has joined, in quotes, such as "!abc:example.org"',
         ),
-        token: secret(site).describe(
-          'The access token of the Matrix account that sends the notifications, as a secret reference',
-        ),
+        token: secret(site).describe('The access token of the sending account, as a secret reference'),
       })
       .describe('The Matrix room to which notifications are sent'),
   destination: ({ room }) => room,

@@ -12,7 +12,7 @@ export function httpSchema(site: SchemaContext) {
   const jobs = Object.keys(site.jobs);
   const keys = z.strictObject({
     listen: Listen.describe(
-      'The address and port on which the HTTP API and the web console listen. Any address other than loopback requires `tls` or `insecure`',
+      'The address and port to listen on. Any address other than loopback requires `tls` or `insecure`',
     ),
     /** Never ends with a slash. */
     publicUrl: text(form.publicUrlFault)

@@ -78,7 +78,7 @@ export function jobSchema(options: z.ZodType, windows?: readonly string[]) {
         ),
       timezone: text(form.zoneFault)
         .optional()
-        .describe('The time zone of the schedules of this job. By default, the top-level `timezone` is used'),
+        .describe('The time zone of the schedules of this job, instead of the top-level `timezone`'),
       overlap: z
         .enum(['skip', 'queue'])
         .default('skip')

@@ -11,7 +11,7 @@ export function operatorsSchema(site: SchemaContext) {
     webhook: webUrl(site)
       .optional()
       .describe(
-        'A URL to which each message for the operators is also posted as JSON. If the URL contains a token, give it as a secret reference (env:, file: or cmd:)',
+        'A URL to which each message for the operators is also posted as JSON. If the URL contains a token, give it as a secret reference',
       ),
     webhookSecret: secret(site)
       .optional()

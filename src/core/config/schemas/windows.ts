@@ -9,24 +9,20 @@ const TimeOfDay = text(form.timeFault);
 
 export const WindowSchema = z
   .strictObject({
-    open: TimeOfDay.describe('The time of day at which the maintenance window opens, such as "22:00"'),
-    startBy: TimeOfDay.describe('The time of day after which no new work starts in the maintenance window'),
-    backBy: TimeOfDay.describe(
-      'The time of day by which everything that was taken down in the maintenance window must be back in service',
-    ),
+    open: TimeOfDay.describe('The time of day at which the window opens, such as "22:00"'),
+    startBy: TimeOfDay.describe('The time of day after which no new work starts'),
+    backBy: TimeOfDay.describe('The time of day by which everything must be back in service'),
     days: z
       .array(z.enum(WEEKDAYS))
       .min(1)
       .default([...WEEKDAYS])
       .describe(
-        'The weekdays on which the maintenance window opens. A window that opens on Thursday night also covers early Friday morning',
+        'The weekdays on which the window opens. A window that opens on Thursday night also covers early Friday morning',
       ),
     except: z
       .array(text(form.daysFault).transform(form.parseDays))
       .default([])
-      .describe(
-        'Dates on which the maintenance window does not open, such as 2027-04-02 or 2026-12-24..2027-01-02',
-      ),
+      .describe('Dates on which the window does not open, such as 2027-04-02 or 2026-12-24..2027-01-02'),
   })
   .superRefine((window, ctx) => {
     const message = windowFault(window);

@@ -41,7 +41,7 @@ export function announcementsSchema(site: AnnouncementSite) {
       .record(z.string().regex(NAME), sourceSchema(site))
       .default({})
       .describe(
-        'Where to read announcements, under names of your choice. Each source has exactly one of the keys mailbox, maildir, mbox, folder, archive and feed',
+        'Where to read announcements. Each source has exactly one of the keys mailbox, maildir, mbox, folder, archive and feed',
       ),
     bundles: z
       .strictObject({
@@ -54,16 +54,14 @@ export function announcementsSchema(site: AnnouncementSite) {
         maxGiB: z.number().positive().default(50).describe('The maximum size of one release bundle, in GiB'),
         deliver: z
           .strictObject({
-            host: Word.describe(
-              'The bastion host to which verified release bundles are copied, as [user@]host[:port]',
-            ),
+            host: Word.describe('The bastion host that receives the bundles, as [user@]host[:port]'),
             dir: text(remoteFolderFault).describe(
-              'Absolute path of the folder on the bastion host to which release bundles are copied. It is created if it does not exist',
+              'Absolute path of the folder on that host, which is created if necessary',
             ),
           })
           .optional()
           .describe(
-            'Where to copy verified release bundles over SFTP, if the job watch-announcements may make changes. By default, bundles are not copied',
+            'Where to copy verified release bundles over SFTP, if the job watch-announcements may make changes',
           ),
       })
       .prefault({})
@@ -112,16 +110,10 @@ function sourceSchema(site: AnnouncementSite) {
       : didYouMeanMessage('mailbox', name, mailboxes);
   return z
     .strictObject({
-      mailbox: text(mailboxFault)
-        .optional()
-        .describe(
-          'The name of the IMAP mailbox that receives release announcements, as configured under `mailboxes`',
-        ),
-      maildir: path(site).optional().describe('Path of a Maildir folder that contains release announcements'),
-      mbox: path(site).optional().describe('Path of an mbox file that contains release announcements'),
-      folder: path(site)
-        .optional()
-        .describe('Path of a folder that contains release announcements as .eml files'),
+      mailbox: text(mailboxFault).optional().describe('The name of an IMAP mailbox under `mailboxes`'),
+      maildir: path(site).optional().describe('Path of a Maildir folder'),
+      mbox: path(site).optional().describe('Path of an mbox file'),
+      folder: path(site).optional().describe('Path of a folder with .eml files'),
       archive: webUrl(site)
         .optional()
         .describe(

@@ -51,19 +51,19 @@ export const UpdateOptions = z.strictObject({
     .number()
     .positive()
     .default(15)
-    .describe('How many minutes an AI Factory component may take to pass its checks after it is updated'),
+    .describe('How many minutes a component may take to pass its checks after it is updated'),
   pollSeconds: z
     .number()
     .positive()
     .default(15)
-    .describe('How often to check the progress of the update commands on the bastion host, in seconds'),
+    .describe('How often to check the commands on the bastion, in seconds'),
   again: z
     .boolean()
     .default(false)
     .describe(
       'Repeat the whole update, including components that are already updated and notices that were already sent. Use this after restoring a backup, for example',
     ),
-  outsideWindow: z.boolean().default(false).describe('Update even if the maintenance window is closed'),
+  outsideWindow: z.boolean().default(false).describe('Make changes even if the maintenance window is closed'),
 });
 
 export type UpdateSettings = RecordOf<typeof UpdateOptions>;

@@ -61,9 +61,7 @@ export const defragmentSettings = {
     .number()
     .positive()
     .optional()
-    .describe(
-      'Maximum amount of memory, in GiB, to migrate for each additional empty hypervisor. By default, there is no limit',
-    ),
+    .describe('Maximum amount of memory, in GiB, to migrate for each additional empty hypervisor'),
   makeWay: z
     .int()
     .nonnegative()
@@ -76,7 +74,7 @@ export const defragmentSettings = {
     .positive()
     .default(60)
     .describe(
-      'How many seconds the planner may search for a defragmentation plan. Ordering the migrations and checking the plan take additional time',
+      'How many seconds the planner may search. Ordering the migrations and checking the plan take additional time',
     ),
   seed: z
     .int()
@@ -87,7 +85,7 @@ export const defragmentSettings = {
     .int()
     .positive()
     .default(1000)
-    .describe('Maximum number of rounds in which the planner tries to improve the defragmentation plan'),
+    .describe('Maximum number of rounds in which the planner improves its plan'),
   isolatedAggregates,
   approval: z
     .strictObject({
@@ -100,7 +98,7 @@ export const defragmentSettings = {
         ),
     })
     .optional()
-    .describe('Ask operators for approval before moving any server. By default, no approval is needed'),
+    .describe('Ask operators for approval before moving any server'),
   reserveHours: z
     .number()
     .positive()
@@ -115,12 +113,12 @@ export const defragmentSettings = {
   cellPrefixes,
   crossAzAttach,
   rackPrefixes,
-  outsideWindow: z.boolean().default(false).describe('Run even if the maintenance window is closed'),
+  outsideWindow: z.boolean().default(false).describe('Make changes even if the maintenance window is closed'),
   pollMs: z
     .int()
     .positive()
     .default(2000)
-    .describe('How many milliseconds to wait between checks of running migrations'),
+    .describe('How often to check on operations that are in progress, in milliseconds'),
 };
 
 export type DefragmentOptions = z.output<z.ZodObject<typeof defragmentSettings>>;

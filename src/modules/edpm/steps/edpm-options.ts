@@ -67,7 +67,10 @@ export const EdpmOptions = z
       .positive()
       .default(30)
       .describe('How many seconds to wait between checks of the Kubernetes cluster'),
-    outsideWindow: z.boolean().default(false).describe('Run even if the maintenance window is closed'),
+    outsideWindow: z
+      .boolean()
+      .default(false)
+      .describe('Make changes even if the maintenance window is closed'),
   })
   .refine(({ phase, nodeSets }) => phase !== 'services' || nodeSets.length === 0, {
     path: ['nodeSets'],

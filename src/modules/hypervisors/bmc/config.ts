@@ -31,7 +31,7 @@ export function bmcSchema(site: ResolveContext) {
     .superRefine((settings, ctx) => exactlyOne(settings, ['cloud', 'url'], ctx));
   const entry = z.strictObject({
     hypervisors: Word.default('*').describe(
-      'Full or short hostname of the hypervisors that these BMC settings apply to. Use * as a wildcard',
+      'Full or short hostname of the hypervisors that this entry applies to. Use * as a wildcard',
     ),
     redfish: template(webFault)
       .optional()
@@ -48,9 +48,7 @@ export function bmcSchema(site: ResolveContext) {
     password: secret(site).optional().describe('Password for the BMC or the standalone Ironic'),
     ca: file(site)
       .optional()
-      .describe(
-        'A file with additional CA certificates for verifying the TLS certificate of the BMC or of Ironic',
-      ),
+      .describe('A file with additional CA certificates to trust for the BMC or Ironic'),
     fingerprints: z
       .array(Fingerprint)
       .min(1)

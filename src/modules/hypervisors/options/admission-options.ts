@@ -3,20 +3,10 @@ import { z } from 'zod';
 
 const Ring = z.union([
   z.strictObject({
-    hypervisors: z
-      .int()
-      .positive()
-      .describe(
-        'The number of hypervisors in this rollout ring, which is one stage in the rollout of a new kernel',
-      ),
+    hypervisors: z.int().positive().describe('The number of hypervisors in this ring'),
   }),
   z.strictObject({
-    aggregate: z
-      .string()
-      .min(1)
-      .describe(
-        'The aggregate whose hypervisors form this rollout ring, which is one stage in the rollout of a new kernel',
-      ),
+    aggregate: z.string().min(1).describe('The aggregate whose hypervisors form this ring'),
   }),
   z.literal('all'),
 ]);
@@ -24,13 +14,8 @@ const Ring = z.union([
 const Budget = z.strictObject({
   per: z
     .enum(['window', 'zone', 'aggregate', 'rack'])
-    .describe(
-      'Whether the limit on reboots applies to the whole maintenance window, or separately to each zone, aggregate or rack',
-    ),
-  atMost: z
-    .int()
-    .nonnegative()
-    .describe('The maximum number of hypervisors that may be rebooted under this reboot budget'),
+    .describe('Whether the budget is for the whole `window`, or for each `zone`, `aggregate` or `rack`'),
+  atMost: z.int().nonnegative().describe('The maximum number of reboots'),
 });
 
 export const admissionSettings = {

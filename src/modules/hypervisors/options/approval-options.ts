@@ -12,5 +12,5 @@ export const approvalSettings = {
     .number()
     .positive()
     .default(60)
-    .describe('How many minutes to wait for an operator to approve a reboot before the campaign stops'),
+    .describe('How many minutes to wait for an approval before the campaign stops'),
 };

@@ -12,9 +12,7 @@ import { rebootSettings } from './reboot-options.ts';
 
 export const campaignSettings = {
   limit: z.int().positive().default(5).describe('The maximum number of hypervisors to reboot in one run'),
-  hosts: TextList.default([]).describe(
-    'Limit the reboot campaign to the hypervisors with these hostnames. By default, all hypervisors are considered',
-  ),
+  hosts: TextList.default([]).describe('Limit the campaign to the hypervisors with these hostnames'),
   by: DeadlineOption.optional(),
   maxFailed: z
     .int()
@@ -49,14 +47,8 @@ export const campaignSettings = {
         .int()
         .positive()
         .default(3)
-        .describe(
-          'How many hypervisors must fail and stay disabled for the circuit breaker to open and stop all reboot campaigns',
-        ),
-      days: z
-        .number()
-        .positive()
-        .default(7)
-        .describe('The number of days over which the circuit breaker counts failed hypervisors'),
+        .describe('How many hypervisors must fail and stay disabled for the breaker to open'),
+      days: z.number().positive().default(7).describe('Over how many days failures are counted'),
     })
     .prefault({})
     .describe(

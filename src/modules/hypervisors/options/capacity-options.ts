@@ -10,7 +10,9 @@ export const roomSettings = {
         .int()
         .nonnegative()
         .default(0)
-        .describe('How many hypervisor failures the cloud must still have spare capacity for during a drain'),
+        .describe(
+          'Drain only if all servers would still fit after this many of the largest remaining hypervisors had failed',
+        ),
       pools: z
         .array(z.string().min(1))
         .default([])
@@ -19,9 +21,7 @@ export const roomSettings = {
         ),
     })
     .prefault({})
-    .describe(
-      'The spare capacity to keep during a drain. A hypervisor is drained only if all servers would still fit after the given number of the largest remaining hypervisors had failed',
-    ),
+    .describe('The spare capacity to keep during a drain'),
   cpuDirection: z
     .boolean()
     .default(true)

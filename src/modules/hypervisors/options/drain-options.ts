@@ -39,31 +39,21 @@ const ServerClassSchema = z.strictObject({
     .string()
     .optional()
     .describe(
-      'A pattern that the name of a server must match for this rule to apply. * matches any text, and ? matches one character',
+      'A pattern that the name of the server must match. * matches any text, and ? matches one character',
     ),
   metadata: z
     .record(z.string(), z.string())
     .optional()
-    .describe(
-      'The metadata keys that a server must have for this rule to apply, each with a pattern for its value',
-    ),
-  project: z
-    .string()
-    .optional()
-    .describe('The name or ID of the project that a server must belong to for this rule to apply'),
-  tag: z
-    .string()
-    .optional()
-    .describe("A pattern that one of a server's tags must match for this rule to apply"),
+    .describe('The metadata keys that the server must have, each with a pattern for its value'),
+  project: z.string().optional().describe('The name or ID of the project that the server must belong to'),
+  tag: z.string().optional().describe("A pattern that one of a server's tags must match"),
   oneAtATime: z
     .union([z.literal(true), z.string().min(1)])
     .optional()
     .describe(
       'Groups the matching servers of each project into clusters, whose members are migrated one at a time. Use true for a single cluster per project, a metadata key to group them by the value of that key, or "*" to group them by the start of their name. For example, with the name pattern `*-db-*`, shop-db-1 and shop-db-2 form one cluster',
     ),
-  drain: Preference.optional().describe(
-    'The drain policy for servers that match this rule, which says how they are handled when their hypervisor is drained',
-  ),
+  drain: Preference.optional().describe('The drain policy of the matching servers'),
 });
 
 /** The default limits for aborting a migration. Unlike other values, they spare a migration that Nova will finish itself. */

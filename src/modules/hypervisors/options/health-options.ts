@@ -14,16 +14,10 @@ const Query = z
   .strictObject({
     name: Text.describe('The name of the health check, as shown in reports'),
     query: Text.describe(
-      'A Prometheus instant query to use as a health check. It must return at least one series, and every value must be within the limits set by `above` and `below`',
+      'An instant query. It must return at least one series, and every value must be within the limits',
     ),
-    below: z
-      .number()
-      .optional()
-      .describe('The health check passes if the result of the Prometheus query is below this number'),
-    above: z
-      .number()
-      .optional()
-      .describe('The health check passes if the result of the Prometheus query is above this number'),
+    below: z.number().optional().describe('The result must be below this number'),
+    above: z.number().optional().describe('The result must be above this number'),
   })
   .refine(({ below, above }) => below !== undefined || above !== undefined, {
     error: 'needs `below` or `above`',
@@ -41,24 +35,22 @@ const Command = siteCommand().extend({
 export const gateSettings = z
   .strictObject({
     errorServers: Count.default(0).describe(
-      'How many more servers may be in the ERROR state than at the start of the run. Set this to false to turn the check off',
+      'How many more servers may be in the ERROR state than at the start of the run. `false` turns the check off',
     ),
     services: Count.default(0).describe(
-      'How many more Nova services and Neutron agents may be down than at the start of the run. Set this to false to turn the check off',
+      'How many more Nova services and Neutron agents may be down than at the start of the run. `false` turns the check off',
     ),
     apiSeconds: z
       .union([z.number().positive(), z.literal(false)], { error: 'must be a number of seconds, or false' })
       .default(10)
       .describe(
-        'How quickly the Nova and Neutron APIs must respond, in seconds. Set this to false to turn the check off',
+        'How quickly the Nova and Neutron APIs must respond, in seconds. `false` turns the check off',
       ),
     prometheus: z
       .array(Query)
       .superRefine(uniqueNames)
       .default([])
-      .describe(
-        'Prometheus queries to use as health checks. Their results must be within the limits that you set',
-      ),
+      .describe('Prometheus queries to use as health checks'),
     commands: z
       .array(Command)
       .superRefine(uniqueNames)
@@ -68,7 +60,7 @@ export const gateSettings = z
       ),
     alerts: z
       .strictObject({
-        matchers: Matchers.describe('The label names and values that select the alerts in Alertmanager'),
+        matchers: Matchers.describe('The label names and values that select the alerts'),
       })
       .optional()
       .describe('The health check fails while an alert with these labels is firing in Alertmanager'),
@@ -76,9 +68,7 @@ export const gateSettings = z
       .number()
       .nonnegative()
       .default(10)
-      .describe(
-        'How many minutes to wait for a failing health check to recover before the reboot campaign stops',
-      ),
+      .describe('How many minutes a check may keep failing before the campaign stops'),
   })
   .prefault({})
   .describe(

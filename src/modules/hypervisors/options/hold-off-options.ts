@@ -19,7 +19,7 @@ const SilenceSchema = z.strictObject({
 
 const HoldOffCommandSchema = z.strictObject({
   name: z.string().min(1).describe('A unique name for the command, shown in reports'),
-  on: Template.describe('The host on which to run the commands that pause and resume the other system'),
+  on: Template.describe('The host on which the commands run'),
   before: siteCommandSchema().describe(
     'Command to run before the reboot. It must be safe to run twice, and must change nothing if it fails',
   ),
@@ -29,7 +29,7 @@ const HoldOffCommandSchema = z.strictObject({
   unless: siteCommandSchema()
     .optional()
     .describe(
-      'Command that exits with 0 if somebody else has already paused the system. In that case, Nightshift runs neither the `before` command nor the `after` command',
+      'Command that exits with 0 if somebody else has already paused the system. Neither `before` nor `after` runs then',
     ),
   undo: Template.optional().describe(
     'Instructions for undoing the `before` command by hand. The default is an ssh command that runs the `after` command',

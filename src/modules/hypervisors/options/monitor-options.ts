@@ -10,18 +10,13 @@ const Word = z.string().refine((word) => !fillPlaceholders(word, { address: '', 
 
 export const Monitor = z
   .strictObject({
-    on: z
-      .string()
-      .min(1)
-      .describe(
-        'The host from which Nightshift checks that servers respond during their migration. It must be able to reach the servers',
-      ),
+    on: z.string().min(1).describe('The host that runs the checks. It must be able to reach the servers'),
     run: siteCommandSchema(Word)
       .refine((words) => words.some((word) => word.includes('{{')), {
         error: 'must name the server with {{ address }} or {{ id }}',
       })
       .default(['ping', '-c', '1', '-W', '1', '{{ address }}'])
-      .describe('A command that checks a migrating server and exits with 0 if the server responds'),
+      .describe('A command that exits with 0 if the server responds'),
     abortAfterSeconds: z
       .number()
       .positive()

@@ -14,15 +14,13 @@ export const ownerSettings = {
         .nonnegative()
         .default(48)
         .describe(
-          'How many hours Nightshift waits after notifying the owner of a server before it may shut down or cold-migrate that server',
+          'How many hours must pass between notifying an owner and shutting down or cold-migrating the server',
         ),
       deadlineDays: z
         .number()
         .positive()
         .default(14)
-        .describe(
-          'How many days to wait for server owners to agree to a restart. This limit is used instead of the option waitDays',
-        ),
+        .describe('How many days to wait for owners to agree to a restart, instead of waitDays'),
       otherwise: z
         .enum(['give-back', 'wait', 'restart'])
         .default('give-back')
@@ -34,7 +32,7 @@ export const ownerSettings = {
         .nonnegative()
         .optional()
         .describe(
-          'When to send one reminder to server owners who have not answered a restart request, in days before the deadline. The default is a third of deadlineDays, and 0 turns reminders off',
+          'How many days before the deadline owners who have not answered get one reminder. The default is a third of deadlineDays, and 0 turns reminders off',
         ),
       gatherMinutes: z
         .number()

@@ -8,14 +8,12 @@ export const ParallelSchema = z.strictObject({
     'How many hypervisors a campaign drains and reboots at the same time',
   ),
   perZone: Limit.default(1).describe(
-    'How many hypervisors in the same availability zone may be drained and rebooted at the same time',
+    'How many hypervisors of one availability zone may be in progress at once',
   ),
   perRack: Limit.default(1).describe(
-    'How many hypervisors in the same rack may be drained and rebooted at the same time. The option rackPrefixes defines the racks',
+    'How many hypervisors of one rack may be in progress at once. See rackPrefixes',
   ),
-  zones: Limit.optional().describe(
-    'In how many availability zones hypervisors may be drained and rebooted at the same time',
-  ),
+  zones: Limit.optional().describe('How many availability zones may have hypervisors in progress at once'),
   servers: Limit.default(1).describe(
     'How many servers are migrated off one hypervisor at the same time. Nova queues any migrations that exceed its max_concurrent_live_migrations setting',
   ),
@@ -33,12 +31,10 @@ export const ParallelSchema = z.strictObject({
         prefix: z
           .string()
           .min(1)
-          .describe('The name prefix of the aggregates or traits whose hypervisors share a network uplink'),
+          .describe('The hypervisors of each aggregate or trait with this name prefix share one uplink'),
         migrations: Limit.describe('How many migrations may use each network uplink at the same time'),
       }),
     )
     .default([])
-    .describe(
-      'Limits on simultaneous migrations over network uplinks. The hypervisors of each aggregate or trait with the given name prefix are treated as sharing one uplink',
-    ),
+    .describe('Limits on simultaneous migrations over network uplinks'),
 });

@@ -36,7 +36,7 @@ export const rebootSettings = {
     .nonnegative()
     .default(0)
     .describe(
-      'How many servers of other hypervisors may be live-migrated before a drain, if its own servers fit nowhere otherwise. By default, no other server is moved',
+      'How many servers of other hypervisors may be live-migrated before a drain, if its own servers fit nowhere otherwise',
     ),
   ...holdOffSettings,
   stopWithinSeconds: z
@@ -69,9 +69,7 @@ export const rebootSettings = {
     .number()
     .positive()
     .default(300)
-    .describe(
-      'How often to check whether servers that cannot be migrated have been deleted or stopped, in seconds',
-    ),
+    .describe('How often to check on the servers that a hypervisor is waiting for, in seconds'),
   outsideWindow: z.boolean().default(false).describe('Make changes even if the maintenance window is closed'),
   parallelEmpty: z
     .strictObject({
@@ -85,9 +83,7 @@ export const rebootSettings = {
         .int()
         .positive()
         .default(1)
-        .describe(
-          'Maximum number of empty hypervisors rebooted at once in one rack. The option rackPrefixes defines the racks',
-        ),
+        .describe('Maximum number of empty hypervisors rebooted at once in one rack'),
     })
     .prefault({})
     .describe(

@@ -29,26 +29,18 @@ export const verificationSettings = {
     ),
   canary: z
     .strictObject({
-      flavor: z
-        .string()
-        .min(1)
-        .describe('ID of the flavor for the test server that is started on a rebooted hypervisor'),
-      image: z
-        .string()
-        .min(1)
-        .describe('ID of the image for the test server that is started on a rebooted hypervisor'),
+      flavor: z.string().min(1).describe('ID of the flavor of the test server'),
+      image: z.string().min(1).describe('ID of the image of the test server'),
       network: z
         .string()
         .min(1)
         .optional()
-        .describe(
-          'ID of the network for the test server that is started on a rebooted hypervisor. By default, the server has no network',
-        ),
+        .describe('ID of the network of the test server. By default, it has none'),
       timeoutSeconds: z
         .number()
         .positive()
         .default(300)
-        .describe('How long the test server may take to start on a rebooted hypervisor, in seconds'),
+        .describe('How long the test server may take to start, in seconds'),
     })
     .optional()
     .describe(

@@ -12,14 +12,14 @@ export const RoleSettingsSchema = z.strictObject({
     .array(z.enum(ROLE_NAMES))
     .default([])
     .describe(
-      'Additional roles of hypervisors, such as Ceph storage, that Nightshift neither checks nor prepares for a reboot. List a role if it can safely go down or if your own commands handle it',
+      'Roles that Nightshift neither checks nor prepares for a reboot. List a role if it can safely go down or if your own commands handle it',
     ),
   recoverWithinMinutes: z
     .number()
     .positive()
     .default(60)
     .describe(
-      'How many minutes the additional roles of a hypervisor, such as Ceph storage, may take to recover after a reboot. If they take longer, the hypervisor stays disabled',
+      'How many minutes the roles may take to recover after a reboot. If they take longer, the hypervisor stays disabled',
     ),
   ceph: z
     .strictObject({
@@ -49,7 +49,7 @@ export const RoleSettingsSchema = z.strictObject({
         ),
     })
     .prefault({})
-    .describe('How to handle Neutron routers that run on a hypervisor that is about to be rebooted'),
+    .describe('How to handle Neutron routers on a hypervisor'),
   masakari: z
     .strictObject({
       monitorSeconds: z

@@ -7,21 +7,13 @@ import type { PlainMail } from './service-notice.ts';
 export const customerSettings = {
   customers: z
     .strictObject({
-      to: z
-        .array(z.email())
-        .default([])
-        .describe('Email addresses of the customers to notify about the maintenance, such as a mailing list'),
-      owners: z
-        .boolean()
-        .default(false)
-        .describe('Also notify the owner of every server in the cloud about the maintenance'),
+      to: z.array(z.email()).default([]).describe('The addresses to notify, such as a mailing list'),
+      owners: z.boolean().default(false).describe('Also notify the owner of every server in the cloud'),
       message: z
         .string()
         .min(1)
         .optional()
-        .describe(
-          'A closing paragraph for the mails that tell customers about the start and end of the work. For example, it can say whom to contact',
-        ),
+        .describe('A closing paragraph for these mails, such as whom to contact'),
     })
     .refine(({ to, owners }) => owners || to.length > 0, 'must have addresses in `to`, or `owners: true`')
     .optional()

@@ -13,13 +13,11 @@ export const ServicesSchema = z
     users: z
       .array(z.string().min(1))
       .default(['octavia', 'trove', 'magnum', 'heat', 'sahara', 'manila'])
-      .describe('Keystone user names of the OpenStack services that create servers on behalf of users'),
+      .describe('Keystone user names of these services'),
     projects: z
       .array(z.string().min(1))
       .default([...USUAL_SERVICE_PROJECTS])
-      .describe(
-        'Names or IDs of the projects that belong to OpenStack services that create servers on behalf of users',
-      ),
+      .describe('Names or IDs of the projects of these services'),
   })
   .prefault({})
   .describe(

@@ -32,7 +32,7 @@ export const osismSettings = {
     .positive()
     .default(30)
     .describe('How many seconds to wait between checks of the OSISM manager'),
-  outsideWindow: z.boolean().default(false).describe('Run even if the maintenance window is closed'),
+  outsideWindow: z.boolean().default(false).describe('Make changes even if the maintenance window is closed'),
 };
 export type OsismSettings = z.output<z.ZodObject<typeof osismSettings>>;
 

@@ -21,8 +21,6 @@ export function vulnerabilitiesSchema(site: ResolveContext) {
       .describe('URL or path of the root directory of CISA’s Vulnrichment repository'),
     ca: path(site)
       .optional()
-      .describe(
-        'Path of a PEM file with an additional certificate authority to trust when downloading vulnerability data',
-      ),
+      .describe('A PEM file with additional CA certificates to trust for these downloads'),
   });
 }

@@ -16,19 +16,8 @@ export const PATCH_NOTICES_BREAKER = 'patch-notices';
 const MESSAGE_ID_PREFIX = '<patch-compliance.';
 
 export const MailBreakerSchema = z.strictObject({
-  days: z
-    .int()
-    .min(1)
-    .max(90)
-    .default(14)
-    .describe('Number of days over which bounced mails and spam complaints are counted'),
-  mails: z
-    .int()
-    .min(1)
-    .default(20)
-    .describe(
-      'How many mails must have been sent during the counting period before the limits on bounces and spam complaints apply',
-    ),
+  days: z.int().min(1).max(90).default(14).describe('Over how many days bounces and complaints are counted'),
+  mails: z.int().min(1).default(20).describe('The limits apply only after this many mails in that period'),
   bouncedPercent: Percent.default(10).describe('Maximum percentage of mails that may bounce'),
   complainedPercent: Percent.default(2).describe('Maximum percentage of mails that may be reported as spam'),
 });

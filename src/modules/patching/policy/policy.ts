@@ -42,7 +42,7 @@ const EscalationSchema = z.strictObject({
   to: z
     .array(z.enum(['owner', 'projectContacts', 'operators']))
     .min(1)
-    .describe('Who is notified about an unpatched server at this escalation step'),
+    .describe('Who is notified at this step'),
   propose: z
     .array(z.enum(['lock', 'shelve', 'networkOff', 'reboot']))
     .min(1)
@@ -98,7 +98,7 @@ export const PolicySchema = z.strictObject({
     .default([])
     .describe('CVEs to treat as known to be exploited, in addition to the catalog in `vulnerabilities.kev`'),
   exposure: ExposureSchema.prefault({}).describe(
-    'Describes the network outside the cloud, so that Nightshift can determine which servers are reachable from the Internet',
+    'The network outside the cloud, which decides which servers are reachable from the Internet',
   ),
   minServerAge: Span.default('7d').describe(
     'The patch policy does not apply to servers that are younger than this, such as 12h or 7d',
@@ -114,24 +114,20 @@ export const PolicySchema = z.strictObject({
   digest: z
     .strictObject({
       at: TimeOfDay.default('09:00').describe(
-        'Earliest time of day at which server owners are sent their digest of patch findings (HH:MM). Schedule the job at or after this time',
+        'Earliest time of day for the digest (HH:MM). Schedule the job at or after this time',
       ),
-      days: Weekdays.default([...WORKWEEK]).describe(
-        'Days of the week on which server owners are sent their digest of patch findings',
-      ),
+      days: Weekdays.default([...WORKWEEK]).describe('Days of the week on which digests are sent'),
       criticalImmediately: z
         .boolean()
         .default(true)
-        .describe(
-          'Send patch notices for rules with `critical: true` in the next run, without waiting for the daily digest',
-        ),
+        .describe('Send notices for rules with `critical: true` without waiting for the digest'),
     })
     .prefault({})
     .describe('When owners receive their daily digest, a single notice about all of their servers'),
   quietHours: z
     .strictObject({
-      from: TimeOfDay.describe('Start of the quiet hours, during which no patch notices are sent (HH:MM)'),
-      to: TimeOfDay.describe('End of the quiet hours, during which no patch notices are sent (HH:MM)'),
+      from: TimeOfDay.describe('Start of the quiet hours (HH:MM)'),
+      to: TimeOfDay.describe('End of the quiet hours (HH:MM)'),
       exceptCritical: z
         .boolean()
         .default(false)

@@ -39,34 +39,26 @@ const MatchSchema = z.strictObject({
   kev: z
     .boolean()
     .optional()
-    .describe(
-      'Matches findings based on whether their CVE is known to be exploited, according to `vulnerabilities.kev` or `policy.kev`',
-    ),
+    .describe('Whether the CVE is known to be exploited, according to `vulnerabilities.kev` or `policy.kev`'),
   exposed: z
     .boolean()
     .optional()
-    .describe(
-      'Matches findings based on whether their server can be reached from the Internet. A server whose exposure is unknown counts as exposed',
-    ),
+    .describe('Whether the server can be reached from the Internet. An unknown exposure counts as exposed'),
   automatable: z
     .array(z.enum(['yes', 'no', 'unknown']))
     .min(1)
     .optional()
-    .describe(
-      'Matches findings based on whether attacks on the vulnerability can be automated, according to `vulnerabilities.assessments`',
-    ),
+    .describe('Whether attacks can be automated, according to `vulnerabilities.assessments`'),
   impact: z
     .array(z.enum(['total', 'partial', 'unknown']))
     .min(1)
     .optional()
-    .describe(
-      'Matches findings based on how much control an attacker gains, according to `vulnerabilities.assessments`',
-    ),
+    .describe('How much control an attacker gains, according to `vulnerabilities.assessments`'),
   package: NonEmptyTexts.optional().describe('Matches findings in one of these packages. `*` is a wildcard'),
   rebootRequired: z
     .boolean()
     .optional()
-    .describe('Matches findings based on whether the fix is already installed and only needs a reboot'),
+    .describe('Whether the fix is already installed and only needs a reboot'),
   pendingSecurity: z
     .literal(true)
     .optional()
@@ -87,9 +79,7 @@ export const RuleSchema = z.strictObject({
     .describe(
       "The name of the patch rule, as shown in lists and metrics. The default is a summary of the rule's conditions",
     ),
-  match: MatchSchema.describe(
-    'Conditions that a finding must meet for this patch rule to apply. All given conditions must be true',
-  ),
+  match: MatchSchema.describe('The conditions of the rule. A finding must meet all of them'),
   grace: form((text) => (graceHours(text) === undefined ? graceFault(text) : undefined)).describe(
     'Time that the owner has to fix the finding, such as 12h (hours), 7d (calendar days), 2w (weeks) or 5wd (working days)',
   ),

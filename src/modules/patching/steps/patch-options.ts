@@ -43,9 +43,7 @@ export const PatchOptions = z.strictObject({
         .int()
         .min(1)
         .default(10)
-        .describe(
-          'The limit on servers that disappear from the patch feed (`vanishedPercent`) applies only if the feed previously listed at least this many servers',
-        ),
+        .describe('`vanishedPercent` applies only if the feed previously listed at least this many servers'),
       vanishedPercent: Percent.default(50).describe(
         'Maximum percentage of servers that may disappear from the patch feed between two reads. Set it to 100 to trust the feed even if it is empty',
       ),

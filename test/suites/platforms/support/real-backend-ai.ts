@@ -1,6 +1,6 @@
 /**
  * A host with the real manager's command line, models and migrations from the folder `BACKEND_AI_PROGRAMS` (see
- * docs/development/testing.md), and the real pip, PostgreSQL, etcd and systemd. The servers are plain HTTP servers.
+ * test/suites/platforms/README.md), and the real pip, PostgreSQL, etcd and systemd. The servers are plain HTTP servers.
  *
  * Backend.AI contacts the cloud metadata address when it is imported, so the host has no network except loopback.
  */

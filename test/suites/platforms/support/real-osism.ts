@@ -1,6 +1,6 @@
 /**
  * A manager with the real `osism` command, Celery workers, scripts of the containers, run.sh and Ansible, from the folder
- * `OSISM_PROGRAMS` (see docs/development/testing.md). Its secrets are encrypted. Docker is a script that runs everything
+ * `OSISM_PROGRAMS` (see test/suites/platforms/README.md). Its secrets are encrypted. Docker is a script that runs everything
  * on the machine itself, which also stands for the nodes, and the playbooks only record that they have run.
  */
 import { once } from 'node:events';

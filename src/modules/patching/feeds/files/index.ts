@@ -79,7 +79,7 @@ function dropSchema(site: ResolveContext) {
           'How to read ambiguous dates such as 03/12/2026. Default: the order is detected from the other dates in the file',
         ),
       layout: LayoutSchema.optional().describe(
-        'Describes the columns or fields of a scanner export whose format Nightshift does not recognise',
+        'The columns or fields of an export whose format Nightshift does not recognise',
       ),
       scanLogsIn: z
         .boolean()
@@ -91,13 +91,13 @@ function dropSchema(site: ResolveContext) {
         .boolean()
         .default(true)
         .describe(
-          'Set to false if the scanner export lists only new findings. A finding is then never closed for being absent from the export',
+          'Set to false if the export lists only new findings. A finding is then never closed for being absent',
         ),
       listsClean: z
         .boolean()
         .optional()
         .describe(
-          'Set to true if the scanner export lists every server in the cloud, even without findings. A server that is missing from it then counts as not reporting. Set to false if it lists only servers with findings. Default: the export itself shows whether servers without findings are listed, and servers that it has never listed are only reported to operators',
+          'Whether the export lists every server in the cloud, even without findings. A server that is missing from it then counts as not reporting. Set to false if it lists only servers with findings. Default: the export itself shows whether servers without findings are listed, and servers that it has never listed are only reported to operators',
         ),
       staleAfter: Span.prefault('7d').describe(
         'Maximum age of the scanner export, such as 12h, 7d or 2w. If the export is older, the run fails',

@@ -31,14 +31,12 @@ function prometheusSchema(site: ResolveContext) {
         ),
       labels: z
         .strictObject({
-          serverId: Label.default('instance_id').describe('The Prometheus label that contains the server ID'),
-          host: Label.default('instance_name').describe('The Prometheus label that contains the server name'),
+          serverId: Label.default('instance_id').describe('The label with the server ID'),
+          host: Label.default('instance_name').describe('The label with the server name'),
           address: Label.default('instance').describe(
-            'The Prometheus label that contains the IP address of the server, with or without a port',
+            'The label with the IP address of the server, with or without a port',
           ),
-          projectId: Label.optional().describe(
-            'The Prometheus label that contains the project ID (not the project name)',
-          ),
+          projectId: Label.optional().describe('The label with the project ID (not the project name)'),
         })
         .prefault({})
         .describe('Names of the Prometheus labels that identify a server'),
@@ -47,15 +45,11 @@ function prometheusSchema(site: ResolveContext) {
           apt: z
             .array(Word)
             .default(['*-security*'])
-            .describe(
-              'Patterns for the `origin` label of the metric `apt_upgrades_pending`. Updates from a matching origin count as security updates',
-            ),
+            .describe('Patterns for the `origin` label of `apt_upgrades_pending`'),
           yum: z
             .array(Word)
             .default(['*'])
-            .describe(
-              'Patterns for the `origin` label of the metric `yum_upgrades_pending`. Updates from a matching origin count as security updates',
-            ),
+            .describe('Patterns for the `origin` label of `yum_upgrades_pending`'),
         })
         .prefault({})
         .describe('Package origins whose pending updates count as security updates. `*` is a wildcard'),

@@ -5,7 +5,7 @@ import type { Announcement } from '../reboot/plan/reboot-plan.ts';
 
 const MIB_PER_GIB = 1024;
 
-/** A rebooted hypervisor has room for the servers of the next one, so the largest shortage of a zone is enough. */
+/** A rebooted hypervisor has room for the servers of the next one, so room for the fullest one of a zone is enough. */
 export function missingRoomSection(announcements: readonly Announcement[]): ReportSection {
   const shortages = announcements.flatMap(({ missingRoom }) => missingRoom ?? []);
   const items = Array.from(

@@ -1,16 +1,13 @@
 /** Reminds operators once a week of pending security updates that no campaign is going to install. */
 import { formatCount } from '../../../../common/format.ts';
-import { defineTable } from '../../../../core/engine/table-name.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { CampaignResult } from '../../campaign/night-tally.ts';
 import { campaignSection, pendingUpdateItems } from '../../campaign/report-sections.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
+import { MAILED_REMINDERS } from '../../tables/mailed-reminders.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { isReminderDue } from '../reminders.ts';
-
-/** By job: the night in which such updates were first seen, or last mailed. */
-const UPDATE_REMINDERS = defineTable<string>('update-reminders');
 
 /** `isMailed`: the report of this night, which lists these updates too, has been sent. */
 export async function remindOfUpdates(
@@ -24,11 +21,11 @@ export async function remindOfUpdates(
     'check for pending security updates',
     { effect: 'read', added: true, label: 'Check for pending security updates' },
     async ({ table }) => {
-      const lastReminder = await table(UPDATE_REMINDERS).get(CAMPAIGN_JOB);
+      const lastReminder = await table(MAILED_REMINDERS).get(CAMPAIGN_JOB);
       const isWeekOver = isReminderDue(lastReminder ?? night, night);
       // A new week begins when the updates are first seen, and with every mail that lists them.
       if (lastReminder === undefined || isMailed || isWeekOver)
-        table(UPDATE_REMINDERS).set(CAMPAIGN_JOB, night);
+        table(MAILED_REMINDERS).set(CAMPAIGN_JOB, night);
       return isWeekOver && !isMailed;
     },
   );

@@ -5,6 +5,7 @@ import { publishResult } from '../../campaign/steps/run-campaign.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { Obstructed } from '../../state/obstructed.ts';
 import { recordDecisionRequest } from '../../tables/decision-requests.ts';
+import { MAILED_REMINDERS } from '../../tables/mailed-reminders.ts';
 import { nightOf } from '../../tables/nights.ts';
 import { OBSTACLE_AGES } from '../../tables/plan-obstacles.ts';
 import { nightMail } from '../night-mail.ts';
@@ -28,7 +29,7 @@ export async function reportNight(
   const stuck = listStuck(obstructed);
   const due = stuck.length === 0 ? undefined : await checkForReminder(ctx, obstructed, date);
   const deadlines = await readDeadlineNews(ctx, date);
-  const mail = nightMail(result, {
+  const mail = nightMail(await withoutRepeatedAdvice(ctx, result), {
     deadlines,
     date,
     moves: night?.moves,
@@ -43,6 +44,25 @@ export async function reportNight(
     await recordDeadlineNews(ctx, deadlines, { night: date, isMailed: mail !== undefined });
   if (mail !== undefined && stuck.length > 0) await recordReported(ctx, stuck, date);
   await remindOfUpdates(ctx, result, { night: date, isMailed: mail !== undefined });
+}
+
+/** The mail advises capacity for a zone once, and again only if its hypervisors have changed and are still too few. */
+async function withoutRepeatedAdvice(ctx: Campaign, result: CampaignResult): Promise<CampaignResult> {
+  const { announcements = [] } = result.plan;
+  const shortages = announcements.flatMap(({ missingRoom }) => missingRoom ?? []);
+  if (shortages.length === 0) return result;
+  const options = { effect: 'read', added: true, label: 'Check for new advice on capacity' } as const;
+  const newZones = await ctx.step('check for advice on capacity', options, async ({ table }) => {
+    const mailed = await table(MAILED_REMINDERS).all();
+    const unmailed = shortages.filter(
+      ({ zone = '', hypervisors }) => mailed.get(`room in ${zone}`) !== String(hypervisors),
+    );
+    for (const { zone = '', hypervisors } of unmailed)
+      table(MAILED_REMINDERS).set(`room in ${zone}`, String(hypervisors));
+    return [...new Set(unmailed.map(({ zone = '' }) => zone))];
+  });
+  const advised = announcements.filter(({ missingRoom }) => newZones.includes(missingRoom?.zone ?? ''));
+  return { ...result, plan: { ...result.plan, announcements: advised } };
 }
 
 async function checkForReminder(

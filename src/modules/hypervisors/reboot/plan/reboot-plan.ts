@@ -86,8 +86,8 @@ export type Announcement = {
   readonly lastChoice: EpochMs;
   /** The date was put off to serve several updates with one restart. */
   readonly isLate?: true;
-  /** For the cause `no-room`: the memory of all servers of the hypervisor that fit nowhere else in its zone. */
-  readonly missingRoom?: { readonly ramMb: number; readonly zone?: string };
+  /** For the cause `no-room`: the memory that its drain needs, and the number of hypervisors in its zone. */
+  readonly missingRoom?: { readonly ramMb: number; readonly zone?: string; readonly hypervisors: number };
 };
 
 export type RoomMove = {

@@ -4,7 +4,6 @@
  * notify.
  */
 
-import { HOUR_MS } from '../../../../common/time/duration.ts';
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import { sum } from '../../../../common/totals.ts';
 import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
@@ -20,6 +19,8 @@ import { averagePace } from './prediction.ts';
 import type { Announcement, LastResort, PlannedReboot, RebootPlanInput } from './reboot-plan.ts';
 import { RestartCalendar } from './restart-calendar.ts';
 import type { RoomOrder } from './room-order.ts';
+import { chooseSpares, countFurtherNotices } from './spare-servers.ts';
+import { movers } from './why-held.ts';
 
 type LastResortInput = RebootPlanInput & { readonly lastResort: LastResort };
 
@@ -30,9 +31,6 @@ export interface Postponement {
   readonly lacksRoom?: true;
   readonly announcements: readonly Announcement[];
 }
-
-/** Room shrinks and grows during the notice period, so a few more servers are announced than are needed today. */
-const SPARE_SERVERS = 2;
 
 /** Returns the hypervisors of `queue` that cannot go yet because of restarts, by name. */
 export function postponeForRestarts(
@@ -61,16 +59,19 @@ export function postponeForRestarts(
   // The assumed speed of migrations is far too low on most clouds, so drains count only once they have been measured.
   const drainFactor = pace.reboots === 0 ? 0 : pace.drainFactor;
 
-  for (const { name, drainSeconds } of queue) {
+  for (const [index, { name, drainSeconds }] of queue.entries()) {
     const forRoom = roomOrder.restartsFor(name);
     const servers = [...restartedBlockers(input, serversByHost.get(name) ?? []), ...forRoom];
     const roomConflict = keptRoom.findConflict(name, roomOrder);
     const mayRestartAll = servers.every(({ id }) => mayRestartNow(lastResort.statuses[id], now));
     if (roomConflict === undefined && mayRestartAll) continue;
 
-    // Nothing is put off that depends on room, or whose room others depend on, because room changes from day to day.
-    const mayBeLate =
-      forRoom.length === 0 && roomConflict === undefined && queue.every(({ after }) => after !== name);
+    // A hypervisor is put off only if that holds up no other.
+    const dependsOnRoom = roomConflict !== undefined || forRoom.length > 0;
+    const holdsUp = (other: PlannedReboot): boolean =>
+      other.after === name ||
+      (dependsOnRoom && keptRoom.competes(name, other.name, roomOrder.targetsOf(other.name)));
+    const mayBeLate = () => !queue.slice(index + 1).some(holdsUp);
     const onlyYieldsRoom = roomConflict !== undefined && servers.length === 0;
     const postponement = onlyYieldsRoom
       ? { until: roomConflict.until, reason: goesAfter(roomConflict.hypervisor), announcements: [] }
@@ -85,8 +86,9 @@ export function postponeForRestarts(
     postponed.set(name, postponement);
 
     // Later hypervisors of the queue must not take the room that this one counts on, nor the time of its restarts.
-    const dependsOnRoom = roomConflict !== undefined || forRoom.length > 0;
-    if (dependsOnRoom) keptRoom.keep(name, postponement.until);
+    // A late restart keeps no room, because the hypervisors of a newer kernel would have to wait for days.
+    const isLate = servers.some(({ id }) => isAnnouncedLate(lastResort, id));
+    if (dependsOnRoom && !isLate) keptRoom.keep(name, postponement.until);
     if (servers.length === 0) continue;
     // A hypervisor that lacks room is drained alone.
     const atOnce = forRoom.length > 0 ? 1 : (lastResort.atOnce ?? 1);
@@ -111,7 +113,7 @@ interface Restarts {
   /** Those of `servers` that could leave if there were room. */
   readonly forRoom: readonly Server[];
   readonly notBefore: EpochMs;
-  readonly mayBeLate: boolean;
+  readonly mayBeLate: () => boolean;
   readonly calendar: RestartCalendar;
 }
 
@@ -150,8 +152,8 @@ function findLateTime(
   earliest: EpochMs,
 ): EpochMs | undefined {
   const isAnnounced = servers.some(({ id }) => input.lastResort.statuses[id]?.kind === 'announced');
-  const latest = mayBeLate && !isAnnounced ? findLateNight(input, name, servers) : undefined;
-  return latest === undefined ? undefined : calendar.findLateTime(earliest, latest);
+  const latest = isAnnounced ? undefined : findLateNight(input, name, servers);
+  return latest !== undefined && mayBeLate() ? calendar.findLateTime(earliest, latest) : undefined;
 }
 
 /** A late notice covers every night up to the due date, because there is no time for another one. */
@@ -174,11 +176,12 @@ function listAnnouncements(
   const { lastResort, urgencies, policy } = input;
   const otherCandidates =
     forRoom.length === 0 ? [] : candidatesForRoom(input, name).filter((server) => !forRoom.includes(server));
-  const isUrgent = !hasTimeForMoreNotices(input, name, restartAt);
-  const spares = isUrgent ? otherCandidates : otherCandidates.slice(0, SPARE_SERVERS);
   const lacksNotice = (server: Server): boolean => notifiedAt(lastResort, server, restartAt) === undefined;
-  // Near a deadline, a server that has arrived since the first notices gets its own before it is needed.
-  const sendsNotices = isUrgent || servers.some(lacksNotice);
+  const furtherNotices = countFurtherNotices(lastResort, restartAt, urgencies[name]?.dueAt);
+  const hasFallenShort = forRoom.some(lacksNotice) && !forRoom.every(lacksNotice);
+  const spares = chooseSpares(otherCandidates, furtherNotices, hasFallenShort);
+  // Near a deadline, the spares are made up every night, before they are needed.
+  const sendsNotices = furtherNotices === 'none' || servers.some(lacksNotice);
   const toNotify = sendsNotices ? [...servers, ...spares].filter(lacksNotice) : [];
   const announcedPeriod = periodFrom(lastResort.nights, Math.max(restartAt, endOfNewNotice(lastResort)));
   const findCause = (server: Server): Announcement['cause'] => {
@@ -186,8 +189,7 @@ function listAnnouncements(
     if (spares.includes(server)) return 'spare';
     return findTie(server, policy)?.code ?? (isAboveCapacity(input, name) ? 'above-capacity' : 'policy');
   };
-  const { zone } = input.fleet.hypervisors.find((host) => host.name === name)!;
-  const missingRoom = { ramMb: sum(forRoom.map(({ size }) => size.ramMb)), zone };
+  const missingRoom = forRoom.length === 0 ? undefined : measureMissingRoom(input, name);
   return toNotify.map(
     (server): Announcement => ({
       id: server.id,
@@ -201,19 +203,18 @@ function listAnnouncements(
   );
 }
 
-/**
- * If the spare servers turn out to be too few, further notices cost another notice period. Unless the deadline allows
- * that twice, all servers of the hypervisor are announced at once. Only those that find no room are restarted.
- */
-function hasTimeForMoreNotices(
-  { lastResort, urgencies }: LastResortInput,
-  name: string,
-  restartAt: EpochMs,
-): boolean {
-  const { nights, noticeHours } = lastResort;
-  const afterNotice = (at: EpochMs): EpochMs => periodFrom(nights, at + noticeHours * HOUR_MS).from;
-  const afterTwoMoreNotices = afterNotice(afterNotice(restartAt));
-  return afterTwoMoreNotices < lastNightBefore(nights, urgencies[name]?.dueAt);
+/** Today's shortage would be too little tomorrow, so this is the room for all servers that have to leave the hypervisor. */
+function measureMissingRoom({ fleet, policy }: LastResortInput, name: string): Announcement['missingRoom'] {
+  const { zone } = fleet.hypervisors.find((host) => host.name === name)!;
+  const leaving = movers(
+    fleet.servers.filter(({ hypervisor }) => hypervisor === name),
+    policy,
+  );
+  return {
+    zone,
+    ramMb: sum(leaving.map(({ size }) => size.ramMb)),
+    hypervisors: fleet.hypervisors.filter((host) => host.zone === zone).length,
+  };
 }
 
 /** All servers of a hypervisor stop together. A notice that lapses before the last of them may stop has to be renewed. */
@@ -267,16 +268,18 @@ class KeptRoom {
     const targets = roomOrder.targetsOf(name);
     const { lastResort, urgencies } = this.#input;
     const lastNight = lastNightBefore(lastResort.nights, urgencies[name]?.dueAt);
-    const takesRoomOf = (postponed: string): boolean => {
-      const movesOntoIt = targets.includes(postponed);
-      if (movesOntoIt) return true;
-      const canUseFreedRoom = this.#canMigrate(postponed, name);
-      return !canUseFreedRoom && targets.some((target) => this.#canMigrate(postponed, target));
-    };
     return this.#kept
       .filter(({ until }) => until < lastNight)
-      .filter(({ hypervisor }) => takesRoomOf(hypervisor))
+      .filter(({ hypervisor }) => this.competes(hypervisor, name, targets))
       .toSorted((a, b) => b.until - a.until)[0];
+  }
+
+  /** Whether the drain of `name` to these targets would take room that the postponed hypervisor counts on. */
+  competes(postponed: string, name: string, targets: readonly string[]): boolean {
+    const movesOntoIt = targets.includes(postponed);
+    if (movesOntoIt) return true;
+    const canUseFreedRoom = this.#canMigrate(postponed, name);
+    return !canUseFreedRoom && targets.some((target) => this.#canMigrate(postponed, target));
   }
 
   #canMigrate(source: string, target: string): boolean {

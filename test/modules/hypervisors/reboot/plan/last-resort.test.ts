@@ -4,6 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../../../src/common/time/duration.ts';
 import { WEEKDAYS } from '../../../../../src/common/time/window.ts';
+import { missingRoomSection } from '../../../../../src/modules/hypervisors/campaign/missing-room.ts';
 import { comingNights } from '../../../../../src/modules/hypervisors/drain/restart-nights.ts';
 import type { RestartStatus } from '../../../../../src/modules/hypervisors/drain/restart-notices.ts';
 import { ADMIT_ALL } from '../../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
@@ -185,8 +186,9 @@ describe('a lack of room', () => {
   const load = { hv1: { a: 64, b: 16, c: 8, d: 8 }, hv2: { e: 64, f: 32 } };
 
   it.each([
-    [14, ['a', 'b', 'c', 'e', 'f']],
-    [7, ['a', 'b', 'c', 'd', 'e', 'f']],
+    [14, ['a', 'e']],
+    [7, ['a', 'b', 'c', 'e', 'f']],
+    [4, ['a', 'b', 'c', 'e', 'f']],
   ])(
     'with %i days left, announces %j but restarts only the largest server of each hypervisor',
     (days, ids) => {
@@ -199,16 +201,37 @@ describe('a lack of room', () => {
 
   it.each([
     [14, {}],
-    [4, { d: 2 }],
-  ])('with %i days left, gives a server that came after the first notices the dates %j', (days, dates) => {
+    [4, { c: 2 }],
+  ])('with %i days left, gives a spare that lacks a notice the dates %j', (days, dates) => {
     const due = { dueAt: days * DAY_MS };
     const tomorrow = { ...TONIGHT, from: DAY_MS };
-    const statuses = { a: tomorrow, b: tomorrow, c: tomorrow, e: tomorrow, f: tomorrow };
+    const statuses = { a: tomorrow, b: tomorrow, e: tomorrow, f: tomorrow };
 
     const planned = plan(load, { urgencies: { hv1: due, hv2: due } }, statuses);
 
     expect(announcedDays(planned)).toEqual(dates);
     expect(planned.held[0]).toHaveProperty('reasons.0.facts.from', new Date(DAY_MS).toISOString());
+  });
+
+  it.each([
+    [14, ['b', 'c', 'd']],
+    [4, ['b', 'c', 'd', 'g']],
+  ])('with %i days left, adds notices for %j once the first ones have proved too few', (days, ids) => {
+    const shrunk = { hv1: { a: 40, b: 40, c: 4, d: 4, g: 4 }, hv2: { e: 80 } };
+    const site = { urgencies: { hv1: { dueAt: days * DAY_MS } } };
+
+    expect(Object.keys(announcedDays(plan(shrunk, site, { a: TONIGHT }))).toSorted()).toEqual(ids);
+  });
+
+  it.each<[string, Load, Record<string, number>]>([
+    ['no other hypervisor needs its room', { hv1: { a: 64, b: 8 }, hv2: { e: 72 } }, { a: 10 }],
+    ['another hypervisor needs its room', { hv1: { a: 48, b: 32 }, hv2: { e: 48, f: 32 } }, { a: 2, e: 2 }],
+  ])('dates the restart of a recently restarted server if %s', (_, cloud, dates) => {
+    const due = { dueAt: 14 * DAY_MS, mayWait: true } as const;
+    const input = withDueDates(cloud, { urgencies: { hv1: due, hv2: due } });
+    const lastResort = { ...input.lastResort!, recentlyRestarted: ['a'] };
+
+    expect(announcedDays(planReboots({ ...input, lastResort }))).toMatchObject(dates);
   });
 
   it('announces the servers that are expected to move as spares', () => {
@@ -258,25 +281,39 @@ describe('a lack of room', () => {
     },
   );
 
-  it('reboots any cloud after one round of notices, and restarts no server without one', () => {
-    const host = fc.record({
-      isNew: fc.boolean(),
-      gibs: fc.array(fc.constantFrom(16, 24, 32), { minLength: 2, maxLength: 4 }),
-    });
+  const host = fc.record({
+    isNew: fc.boolean(),
+    gibs: fc.array(fc.constantFrom(16, 24, 32), { minLength: 2, maxLength: 4 }),
+  });
+  const fullClouds = fc.array(host, { minLength: 1, maxLength: 6 }).map((drawn) => ({
+    cloud: Object.fromEntries(
+      drawn.map(({ gibs }, h) => [`hv${h}`, Object.fromEntries(gibs.map((gib, s) => [`s${h}-${s}`, gib]))]),
+    ),
+    hosts: Object.fromEntries(drawn.map(({ isNew }, h) => [`hv${h}`, isNew ? NEW : OLD])),
+  }));
+
+  it('ends in any cloud once the advised hypervisor has been added', () => {
     fc.assert(
-      fc.property(fc.array(host, { minLength: 1, maxLength: 6 }), (drawn) => {
-        const cloud = Object.fromEntries(
-          drawn.map(({ gibs }, h) => [
-            `hv${h}`,
-            Object.fromEntries(gibs.map((gib, s) => [`s${h}-${s}`, gib])),
-          ]),
-        );
-        const hosts = Object.fromEntries(drawn.map(({ isNew }, h) => [`hv${h}`, isNew ? NEW : OLD]));
+      fc.property(fullClouds, ({ cloud, hosts }) => {
+        const advice = missingRoomSection(plan(cloud, { hosts }).announcements!).items?.[0]?.text;
+        fc.pre(typeof advice === 'string');
+        const gib = Number(/at least (\d+) GiB/.exec(advice)![1]);
+        const added = { ...NEW, capacity: { ...size(gib), diskGb: 1000 } };
+        const planned = plan({ ...cloud, added: {} }, { hosts: { ...hosts, added } });
+
+        expect([planned.announcements, planned.held]).toEqual([[], []]);
+      }),
+    );
+  });
+
+  it('reboots any cloud after one round of notices, and restarts no server without one', () => {
+    fc.assert(
+      fc.property(fullClouds, ({ cloud, hosts }) => {
         const first = plan(cloud, { hosts });
         const second = plan(cloud, { hosts }, allAnnounced(first));
 
         expect(restartsTonight(first)).toEqual([]);
-        expect(second.order).toHaveLength(drawn.length);
+        expect(second.order).toHaveLength(Object.keys(cloud).length);
         expect(restartsTonight(second).filter((id) => !(id in allAnnounced(first)))).toEqual([]);
       }),
     );

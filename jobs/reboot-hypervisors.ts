@@ -12,16 +12,17 @@
 
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
-import { mailPlan } from '../src/modules/hypervisors/campaign/steps/mail-owners.ts';
+import { mailOutcomes, mailPlan } from '../src/modules/hypervisors/campaign/steps/mail-owners.ts';
 import { planCampaign } from '../src/modules/hypervisors/campaign/steps/plan-campaign.ts';
 import { reviewNight } from '../src/modules/hypervisors/campaign/steps/review-hypervisors.ts';
 import { assertSucceeded, runCampaign } from '../src/modules/hypervisors/campaign/steps/run-campaign.ts';
 import { reviewEarlierMoves } from '../src/modules/hypervisors/drain/harm/steps/review-servers.ts';
 import { recordLifetimes } from '../src/modules/hypervisors/drain/steps/record-lifetimes.ts';
 import {
-  announceRound,
+  beginRound,
   closeRound,
   previewRound,
+  roundOpener,
 } from '../src/modules/hypervisors/forecast/steps/announce-round.ts';
 import {
   campaignDeadline,
@@ -60,18 +61,18 @@ export default defineJob({
     }
 
     if (deadline !== undefined) await startWatching(ctx, plan, deadline);
-    const mayBegin = await announceRound(ctx, plan);
-    const announced = await mailPlan(ctx, plan, mayBegin);
-    if (!mayBegin) {
+    const announced = await mailPlan(ctx, plan, roundOpener(ctx, plan));
+    if (!(await beginRound(ctx, plan))) {
       await forecastAfterRun(ctx);
       return reportDeadlinesOnly(ctx, {
         headline: "Nothing was rebooted, because the customers' notice period has not ended.",
       });
     }
     const campaign = await reviewNight(ctx, await runCampaign(ctx, plan, announced));
+    await closeRound(ctx, plan, campaign);
+    await mailOutcomes(ctx, plan);
     const forecast = await forecastAfterRun(ctx, campaign);
     await reportNight(ctx, campaign, forecast);
-    await closeRound(ctx, plan, campaign);
     assertSucceeded(campaign);
   },
 });

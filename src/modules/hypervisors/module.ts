@@ -19,6 +19,7 @@ export default defineModule({
   personalTables: () => import('./tables/owner-notices.ts'),
   mailTemplates: () => import('./drain/owners/mail-templates.ts'),
   ownerList: () => import('./clients/owner-list.ts'),
+  announcedRestarts: () => import('./drain/owners/steps/announced-restarts.ts'),
   yamlSteps: () => import('./yaml-steps/index.ts'),
   pages: () => import('./pages/index.ts'),
   routes: () => import('./pages/routes.ts'),

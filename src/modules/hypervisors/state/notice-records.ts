@@ -16,11 +16,12 @@ import { type Delivery, judgeDelivery, receiptKey, type TrackedNotice } from './
 
 export type TrackedRequest = OwnerNews & { readonly delivery: Delivery };
 
-/** By server id. */
 export interface NoticeRecords {
-  /** Without those that were called off. */
+  /** By server id, like the requests. Without those that were called off. */
   readonly notices: ReadonlyMap<string, TrackedNotice>;
   readonly requests: ReadonlyMap<string, TrackedRequest>;
+  /** The notices of the last resort, by hypervisor. */
+  readonly restartNotices: ReadonlyMap<string | undefined, readonly TrackedNotice[]>;
 }
 
 /** Returns the notice as far as it still counts. An owner who has read "postponed" or "called off" needs a new one. */
@@ -45,7 +46,8 @@ export async function readNoticeRecords(
   rows: <Row extends Json>(table: DeclaredTable<Row>) => Promise<ReadonlyMap<string, Row>>,
 ): Promise<NoticeRecords> {
   const [notices, news] = await Promise.all([rows(OWNER_NOTICES), rows(OWNER_NEWS)]);
-  if (notices.size + news.size === 0) return { notices: new Map(), requests: new Map() };
+  if (notices.size + news.size === 0)
+    return { notices: new Map(), requests: new Map(), restartNotices: new Map() };
   const [receipts, problems] = await Promise.all([rows(NOTICE_RECEIPTS), rows(ADDRESSES)]);
   const track = <Row extends MaintenanceNotice | OwnerNews>(row: Row) => ({
     ...row,
@@ -61,6 +63,10 @@ export async function readNoticeRecords(
   const requests = [...news.values()].filter(({ entry }) => entry.kind === 'request');
   return {
     notices: new Map(counting),
+    restartNotices: Map.groupBy(
+      counting.map(([, notice]) => notice),
+      ({ restart }) => restart?.hypervisor,
+    ),
     requests: new Map(requests.map((row) => [row.entry.server.id, track(row)])),
   };
 }

@@ -99,16 +99,16 @@ export function findComingRestarts(
   facts: StoredFacts,
   now: EpochMs,
 ): PlannedRestarts | undefined {
-  const { seen, reboot, notices = new Map<string, never>() } = facts;
+  const { seen, reboot, restartNotices } = facts;
   if (seen.answer?.need !== 'yes') return undefined;
   const reasons = listReasons(facts);
   const planned = reasons.find((reason) => reason.code === 'restart-planned');
   if (planned !== undefined || !reasons.every(isLaterTurn)) return planned?.facts;
 
   const rebootedAt = reboot?.verdict === Verdict.rebooted ? toIso(reboot.at) : '';
-  const servers = [...notices.values()].flatMap((notice) => {
+  const servers = (restartNotices?.get(name) ?? []).flatMap((notice) => {
     const { entry, restart, at } = notice;
-    const isComing = restart?.hypervisor === name && at > rebootedAt && now < Date.parse(restart.until);
+    const isComing = restart !== undefined && at > rebootedAt && now < Date.parse(restart.until);
     if (!isComing || entry?.kind !== 'restart' || entry.cause === 'spare') return [];
     return [
       {

@@ -97,7 +97,7 @@ export async function readStoredFacts(
   );
   const reservations = Object.fromEntries(await source.rows(RESERVED));
   const maintenances = await readOpenMaintenances(source);
-  const { notices, requests } = await readNoticeRecords((table) => source.rows(table));
+  const { notices, requests, restartNotices } = await readNoticeRecords((table) => source.rows(table));
   const repliedAt = plans.size === 0 ? undefined : await readReplyTimes(source);
   const storedBreakers = Object.fromEntries(await source.rows(BREAKERS));
   const breakers = openBreakers(storedBreakers, Object.fromEntries(reboots), {
@@ -128,6 +128,7 @@ export async function readStoredFacts(
       outOfReach: whyOutOfReach(name, forecasts.get(CAMPAIGN_JOB), { site, seen }),
       ages: ages.get(name),
       notices,
+      restartNotices,
       requests,
       repliedAt,
       breakers,

@@ -11,6 +11,9 @@ import { CAMPAIGN_JOB } from '../names/jobs.ts';
 /** The round that is in progress, by the name of the campaign's job. */
 export const ANNOUNCED_ROUNDS = defineTable<Round>('announced-rounds');
 
+/** The key of the latest round under a standing rule. Its addresses are the owners who know that rounds recur. */
+export const ROUTINE_READERS = 'standing rule';
+
 export type Round = {
   readonly from: EpochMs;
   readonly until: EpochMs;

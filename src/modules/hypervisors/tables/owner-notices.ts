@@ -78,6 +78,11 @@ export type OwnerRefusal = {
 };
 
 /** The last mail to an address, from any campaign. */
-export type LastMail = { readonly at: string; readonly run: string };
+export type LastMail = {
+  readonly at: string;
+  readonly run: string;
+  /** The mail announced restarts. Waiting runs leave a day after it, but the next night's plan need not. */
+  readonly delaysOnlyQuestions?: true;
+};
 
 export default [OWNER_NOTICES, OWNER_MAILS, OWNER_NEWS] satisfies PersonalTables;

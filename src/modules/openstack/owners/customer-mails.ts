@@ -8,7 +8,12 @@ export const customerSettings = {
   customers: z
     .strictObject({
       to: z.array(z.email()).default([]).describe('The addresses to notify, such as a mailing list'),
-      owners: z.boolean().default(false).describe('Also notify the owner of every server in the cloud'),
+      owners: z
+        .boolean()
+        .default(false)
+        .describe(
+          'Also notify the owner of every server in the cloud. Of the rounds for `patchWithin`, a campaign with the option `owners` tells each only once',
+        ),
       message: z
         .string()
         .min(1)

@@ -2,9 +2,10 @@
 import { z } from 'zod';
 import type { RecordOf } from '../../../common/record-type.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
+import type { StepScope } from '../../../core/context.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 
-export const ListSectionSchema = z.strictObject({
+const ListSectionSchema = z.strictObject({
   /** Such as `restart`, `request` or `running-again`. */
   kind: z.string(),
   heading: z.string(),
@@ -24,6 +25,25 @@ export const ListSectionSchema = z.strictObject({
 });
 export type ListSection = RecordOf<typeof ListSectionSchema>;
 
+/** Each paragraph is a list of lines. */
+const ParagraphsSchema = z.array(z.array(z.string()));
+
+/** The data of the template `server-list`. An announcement to all customers is a list without sections. */
+export const ListMailSchema = z.strictObject({
+  subject: z.string(),
+  paragraphs: ParagraphsSchema,
+  sections: z.array(ListSectionSchema),
+  /** What a restart means; empty if none is announced. */
+  effects: z.string(),
+  /** Introduces the reply link. */
+  withLink: z.string(),
+  /** Takes its place at a site without links; may be empty. */
+  withoutLink: z.strictObject({ text: z.string(), commands: z.array(z.string()) }),
+  /** The site's own last words. */
+  closing: ParagraphsSchema,
+});
+export type ListMailData = RecordOf<typeof ListMailSchema>;
+
 export interface OwnerList {
   readonly sections: readonly ListSection[];
   /** By server id: the announced time of each restart that its owner can still reply to. */
@@ -37,9 +57,17 @@ type ReadOwnerList = (
   present: { readonly now: EpochMs; readonly zone: string },
 ) => Promise<OwnerList>;
 
+/** A restart of a server that its owner has been told to expect. Without `until`, no last night was promised. */
+export interface AnnouncedRestart {
+  readonly from: EpochMs;
+  readonly until?: EpochMs;
+}
+
 declare module '../../../core/module-api/define-module.ts' {
   interface Contributions {
     /** The work of a module on the servers of one owner. */
     readonly ownerList: ReadOwnerList;
+    /** By server id, for other mails that must agree with the list. */
+    readonly announcedRestarts: (scope: StepScope) => Promise<ReadonlyMap<string, AnnouncedRestart>>;
   }
 }

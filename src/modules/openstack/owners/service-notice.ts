@@ -15,6 +15,10 @@ export const ServiceNoticeSchema = z.strictObject({
 export type ServiceNoticeData = z.output<typeof ServiceNoticeSchema>;
 
 export function serviceNoticeOf({ subject, text }: PlainMail): ServiceNoticeData {
+  return { subject, paragraphs: toParagraphs(text) };
+}
+
+export function toParagraphs(text: string): string[][] {
   const paragraphs = text.trim().split(/\n{2,}/);
-  return { subject, paragraphs: paragraphs.map((paragraph) => paragraph.split('\n')) };
+  return paragraphs.filter(Boolean).map((paragraph) => paragraph.split('\n'));
 }

@@ -4,6 +4,7 @@ import { formatCount } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
 import type { EvaluatedFinding, EvaluatedServer } from '../findings/finding-history.ts';
+import { comesInTime } from './announced-restart.ts';
 import type { NoticeClock } from './notice-clock.ts';
 import { observedAt } from './notice-evidence.ts';
 import {
@@ -94,7 +95,14 @@ function draftServer(owned: ServerWithOwner, row: NoticeRow, context: DraftConte
     const notified = findNoticeTimes(row, owned.server.id, finding.id);
     const observed = observedAt(finding, owned.evaluated, context.polledAtMs);
     const about = { policy, clock, observed, answeredUntil: answeredUntil(finding, owned) };
-    const trigger = triggerOf(finding, notified, about);
+    const due = triggerOf(finding, notified, about);
+    // Nobody is reminded of a reboot that we are going to do for her.
+    const isLeftToUs =
+      'news' in due &&
+      due.news === 'reminder' &&
+      finding.kind === 'reboot' &&
+      comesInTime(owned.restart, noticeFindingFor(finding, notified, clock).askedBy);
+    const trigger: NoticeTrigger = isLeftToUs ? { quiet: 'grace', nextAt: owned.restart?.until } : due;
     triggers.push(trigger);
     if ('quiet' in trigger) {
       // Such a finding is no reason for a mail, but a mail that is sent anyway lists it.

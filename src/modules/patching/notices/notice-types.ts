@@ -1,6 +1,7 @@
 /** Input and output types of the decisions about patch notices. */
 
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
+import type { AnnouncedRestart } from '../../openstack/owners/owner-list.ts';
 import type { Takeover } from '../../openstack/owners/recipient.ts';
 import type { OwnerReply } from '../../openstack/owners/replies.ts';
 import type { EvaluatedFinding, EvaluatedServer } from '../findings/finding-history.ts';
@@ -17,6 +18,8 @@ export interface ServerWithOwner {
   readonly takeover?: Takeover;
   /** What this owner has replied about it, newest first. */
   readonly replies?: readonly OwnerReply[];
+  /** Set if the cloud's own maintenance is going to restart it. */
+  readonly restart?: AnnouncedRestart;
 }
 
 /** Input of the decisions about notices. */

@@ -25,6 +25,7 @@ import { formatExposure } from '../policy/exposure.ts';
 import type { EscalationStep, FindingKind } from '../policy/policy.ts';
 import { severityOf } from '../policy/policy-rules.ts';
 import { SEVERITIES, type Severity } from '../policy/rule-schema.ts';
+import { withRestart } from './announced-restart.ts';
 import { groupByProblem, MAX_DESCRIBED, MAX_NAMED_SERVERS } from './group-servers.ts';
 import { noticeClock } from './notice-clock.ts';
 import { replyTo } from './notice-replies.ts';
@@ -137,6 +138,12 @@ export function noticeData(
     const furtherTasks = tasks.slice(MAX_FULL_TASKS);
     const sooner = new Set(open.filter(hasEarlierDeadline).map(({ finding }) => finding));
     const replies = ofOther ? [] : findings.map((finding) => replyTo(finding, listed));
+    const remedies = remediesFor(
+      findings.flatMap(({ kind, shown }) =>
+        [shown, ...(shown?.elsewhere ?? [])].map((one) => ({ ...one, kind })),
+      ),
+      { os: report?.os, reporter, scanFailed: report?.scanFailed },
+    );
     return {
       id: plainName(server.id),
       name: plainName(server.name),
@@ -159,12 +166,7 @@ export function noticeData(
       unnamedTasks: Math.max(0, furtherTasks.length - MAX_NAMED_TASKS),
       findings: open.toSorted(byDueThenWorst).slice(0, MAX_FULL_FINDINGS).map(factsOf),
       more: Math.max(0, open.length - MAX_FULL_FINDINGS),
-      remedies: remediesFor(
-        findings.flatMap(({ kind, shown }) =>
-          [shown, ...(shown?.elsewhere ?? [])].map((one) => ({ ...one, kind })),
-        ),
-        { os: report?.os, reporter, scanFailed: report?.scanFailed },
-      ),
+      remedies: withRestart(remedies, listed.restart, { askedBy: deadline, zone: clock.zone }),
       exposure: formatExposure(exposure) ?? '',
       hostname: plainName(report?.hostname ?? ''),
       silent: findings.some(({ kind }) => kind === 'silence'),

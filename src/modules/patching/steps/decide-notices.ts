@@ -3,6 +3,7 @@
 import { BREAKERS, whyOpen } from '../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { REFUSALS } from '../../../core/mail/refusals.ts';
+import { contributions } from '../../../core/module-api/contributions.ts';
 import { ADDRESSES } from '../../openstack/owners/delivery-problems.ts';
 import { readReplies } from '../../openstack/owners/steps/read-replies.ts';
 import { openMailBreaker, PATCH_NOTICES_BREAKER } from '../notices/mail-breaker.ts';
@@ -58,9 +59,11 @@ export function createDecisionCache(ctx: Ctx, polls: PollCache, pollSummary: Pol
 async function decide(ctx: Ctx, scope: StepScope, snapshot: PollSnapshot): Promise<DecidedNotices> {
   const { policy, maxOwnersPerDay } = ctx.options;
   const unreachable = await readUnreachable(scope);
+  const restarts = await Promise.all((await contributions('announcedRestarts')).map((read) => read(scope)));
   const recipients = await findRecipients(ctx, snapshot, {
     repliesOf: await readReplies(scope),
     unreachable,
+    restarts: new Map(restarts.flatMap((byServer) => [...byServer])),
   });
   const { owned, partial, contacts, pilot } = recipients;
   const broken = await whyNoMails(ctx, scope);

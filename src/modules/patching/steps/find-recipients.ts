@@ -4,6 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import type { Context } from '../../../core/context.ts';
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
+import type { AnnouncedRestart } from '../../openstack/owners/owner-list.ts';
 import { type RecipientData, recipientFor } from '../../openstack/owners/recipient.ts';
 import type { EvaluatedServer } from '../findings/finding-history.ts';
 import type { ServerWithOwner } from '../notices/notice-types.ts';
@@ -25,11 +26,16 @@ export interface Recipients {
   readonly pilot: ReadonlySet<string> | undefined;
 }
 
+interface StoredAboutOwners extends Required<Pick<RecipientData, 'repliesOf' | 'unreachable'>> {
+  /** By server id. */
+  readonly restarts: ReadonlyMap<string, AnnouncedRestart>;
+}
+
 /** Includes owners whose mail bounces, unless a project contact can take their place. */
 export async function findRecipients(
   ctx: Context<PatchSettings>,
   { evaluation, servers }: PollSnapshot,
-  { repliesOf, unreachable }: Required<Pick<RecipientData, 'repliesOf' | 'unreachable'>>,
+  { repliesOf, unreachable, restarts }: StoredAboutOwners,
 ): Promise<Recipients> {
   const { policy, project, only } = ctx.options;
   const found = [...evaluation.servers.values()].flatMap((evaluated): [Server, EvaluatedServer][] => {
@@ -53,7 +59,14 @@ export async function findRecipients(
       (only !== undefined && server.id !== only && mailKey(answer.owner.email) !== mailKey(only))
     )
       partial = true;
-    else owned.push({ server, evaluated, ...answer, replies: repliesOf(server.id, answer.owner) });
+    else
+      owned.push({
+        server,
+        evaluated,
+        ...answer,
+        replies: repliesOf(server.id, answer.owner),
+        restart: restarts.get(server.id),
+      });
   }
   const pilot = pilotOf(ctx, projectIds, isCalled);
   return { owned, partial, unowned, contacts, projects, pilot };

@@ -1,7 +1,7 @@
 /** What an owner reads in her mails and behind their links, when the work does not go as it was announced. */
 
 import { randomUUID } from 'node:crypto';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import { readConfig } from '../../../../src/core/config/read-config.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
@@ -50,6 +50,19 @@ async function openSite(
     claim(name: string, until: string) {
       const value = { by: 'kim', reason: 'disk swap', since: site.world.now, until: Date.parse(until) };
       return site.engine.control.setRow({ table: CLAIMS, key: name, value }, KIM);
+    },
+    pauseCampaign() {
+      const pause = { job: 'reboot-hypervisors', ...KIM, since: new Date(site.world.now).toISOString() };
+      return site.engine.control.setRow({ table: PAUSED_SCHEDULES, key: pause.job, value: pause }, KIM);
+    },
+    /** Lets the days pass with the daemon's watch. */
+    async watchFor(days: number): Promise<void> {
+      const daemon = { clientsOf: () => ({ optionsOf: () => options }), engine: () => site.engine };
+      const watch = ownerWatch(daemon as unknown as BackgroundContext);
+      for (let day = 0; day < days; day += 1) {
+        await watch.work();
+        await site.passDays(1);
+      }
     },
     async nextSteps(): Promise<string> {
       const hypervisors = await listHypervisors(site.engine, new Date(site.world.now));
@@ -179,12 +192,65 @@ it('names the owner of a locked server to the operators of a site that sends no 
   expect(await site.nextSteps()).toMatch(/Ask the owner, \S+@\S+, to unlock hv1-s1.*allow\.locked/);
 });
 
-it('tells operators with the notices how much capacity would end restarts for lack of room', async () => {
+it('tells operators once how much capacity would end restarts for lack of room', async () => {
   const site = await openSite(smallFleet({ hypervisors: 2, each: 5 }), LAST_RESORT);
-  await site.passDays(2);
+  await site.passDays(4);
+  for (const host of Object.values(site.world.state.hypervisors))
+    host.kernels = [...host.kernels, '6.1.0-41-amd64'];
+  site.world.changed();
+  await site.passDays(1);
 
-  const advice = (await site.mails()).filter(({ text }) => text.includes('To end such restarts'));
-  expect(advice).toMatchObject([{ to: [OPERATOR], text: expect.stringMatching(/at\s+least\s+\d+\s+GiB/) }]);
+  const reports = (await site.mails()).filter(({ subject }) => subject.includes('restart notices'));
+  expect(reports.map(({ text }) => /at\s+least\s+(\d+)\s+GiB/.exec(text)?.[1])).toEqual(['40', undefined]);
+});
+
+describe('an owner whose servers keep two hypervisors waiting', () => {
+  async function openWaits(fleet: typeof GPU_NODE, options: Record<string, Json>) {
+    const site = await openSite(fleet, { maxWaiting: 2, ...options });
+    for (const server of Object.values(site.world.state.servers))
+      server.metadata['nightshift:owner'] = 'ada@example.org';
+    return site;
+  }
+  const TWO_GPU_NODES = smallFleet({ hypervisors: 0, gpus: [1, 1] });
+
+  it('hears in one mail that both are postponed', async () => {
+    const site = await openWaits(TWO_GPU_NODES, { owners: { ask: true, deadlineDays: 2, reminderDays: 0 } });
+    await site.passDays(2);
+    await site.pauseCampaign();
+    await site.watchFor(2);
+
+    expect(await site.subjects()).toEqual([
+      expect.stringMatching(/^May we restart 2 of your servers/),
+      'The restart of 2 of your servers is postponed',
+    ]);
+  });
+
+  it('hears in one mail that both are running again', async () => {
+    const site = await openWaits(TWO_GPU_NODES, { owners: { ask: true } });
+    await site.passDays(1);
+    for (const server of Object.values(site.world.state.servers)) {
+      server.metadata['nightshift:drain'] = 'stop';
+      server.updatedAt = site.world.now;
+    }
+    await site.passDays(3);
+
+    expect((await site.subjects()).slice(1)).toEqual(['2 of your servers are running again']);
+  });
+
+  it("is asked in the mail about the next night's plan, if she has had one about tonight's", async () => {
+    const site = await openWaits(smallFleet({ hypervisors: 2, each: 1, gpus: [1, 1] }), {
+      owners: { ask: true },
+    });
+    Object.assign(site.world.server('hv1-s1')!, { locked: true });
+    await site.passDays(1);
+    expect(await site.subjects()).toEqual(['Your server hv1-s1 needs your attention']);
+
+    Object.assign(site.world.server('hv2-s1')!, { locked: true, updatedAt: site.world.now });
+    await site.passDays(1);
+    expect((await site.ownerMails()).slice(1)).toMatchObject([
+      { subject: expect.stringMatching(/^May we restart 2/), text: expect.stringContaining('unlock hv2-s1') },
+    ]);
+  });
 });
 
 it("uses a site's own template for a notice, and the site's contact for replies", async () => {
@@ -223,14 +289,8 @@ it('leaves nothing about an owner after her data was erased', async () => {
 it('tells the owner from the daemon that a restart is postponed while no campaign runs', async () => {
   const site = await openSite(GPU_NODE, LAST_RESORT);
   await site.passDays(1);
-  const pause = { job: 'reboot-hypervisors', ...KIM, since: new Date(site.world.now).toISOString() };
-  await site.engine.control.setRow({ table: PAUSED_SCHEDULES, key: pause.job, value: pause }, KIM);
-  const daemon = { clientsOf: () => ({ optionsOf: () => LAST_RESORT }), engine: () => site.engine };
-  const watch = ownerWatch(daemon as unknown as BackgroundContext);
-  for (let day = 0; day < 6; day += 1) {
-    await watch.work();
-    await site.passDays(1);
-  }
+  await site.pauseCampaign();
+  await site.watchFor(6);
 
   expect((await site.subjects()).slice(1)).toEqual(['The restart of your server gpu1-s1 is postponed']);
   expect(await site.engine.runs.list({ job: 'check-moved-servers' })).toHaveLength(1);

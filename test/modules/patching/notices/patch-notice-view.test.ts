@@ -67,6 +67,24 @@ describe('the text of a patch notice', () => {
     expect(text).not.toContain('apt');
   });
 
+  it.each([
+    ['before', 5, 'You can leave the reboot to us.', 0],
+    ['after', 9, 'but that may be too late for this deadline. Reboot the server:', 1],
+  ])('agrees with an announced restart whose nights end %s the deadline', (_, lastDay, words, reminders) => {
+    const site = siteOf({ rules: [{ match: {}, grace: '7d', remind: 'daily' }] });
+    site.restart = { from: dayAfter(4).getTime(), until: dayAfter(lastDay).getTime() };
+    const needsReboot = [host('web', [], { ...reported, rebootRequired: true })];
+
+    const { text } = templates.write(
+      'patch-notice',
+      factsAt({ site, one: poll(FIRST_POLL, needsReboot) })[0]!,
+    );
+
+    expect(text).toContain('We plan a restart for our own maintenance after Tue 24 Nov 2026');
+    expect(text).toContain(words);
+    expect(factsAt({ site, one: poll(dayAfter(3), needsReboot) })).toHaveLength(reminders);
+  });
+
   it('tells the owner when the server stopped reporting, and what to check', () => {
     const one = poll(FIRST_POLL, [host('web', [], { lastReport: '2026-11-01T06:00:00Z' })]);
     const { subject, text } = templates.write('patch-notice', factsAt({ site: siteOf(), one })[0]!);

@@ -9,6 +9,7 @@ import type {
   NoticeDecision,
   NoticeRound,
   PatchNotices,
+  ServerWithOwner,
 } from '../../../../src/modules/patching/notices/notice-types.ts';
 import { decideNotices } from '../../../../src/modules/patching/notices/notices.ts';
 import type { Poll } from '../../../../src/modules/patching/polls/patch-feed.ts';
@@ -23,6 +24,8 @@ export class NoticeSite {
   readonly site: Site;
   /** By server id; alice's where nobody is named. */
   readonly owners: Readonly<Record<string, Owner>>;
+  /** The announced restart of every server. */
+  restart: ServerWithOwner['restart'];
   log: ReadonlyMap<string, NoticeRow> = new Map();
   #judged: ReadonlyMap<string, EvaluatedServer> = new Map();
 
@@ -61,7 +64,9 @@ export class NoticeSite {
   ask(now: Date, { servers = this.site.servers, ...more }: Partial<NoticeRound & Site> = {}): PatchNotices {
     const owned = servers.flatMap((server: Server) => {
       const evaluated = this.#judged.get(server.id);
-      return evaluated ? [{ server, evaluated, owner: this.owners[server.id] ?? ALICE }] : [];
+      return evaluated
+        ? [{ server, evaluated, owner: this.owners[server.id] ?? ALICE, restart: this.restart }]
+        : [];
     });
     return decideNotices({
       owned,

@@ -9,7 +9,7 @@ export const NOTICES = [
       ['customers never hear that a campaign was killed', 'await prepareForAbruptEnd(ctx, customers);', ''],
       [
         'customers hear that a round has ended although it continues',
-        'withdrawClosingMail(scope, toNotice(round, customers));',
+        'withdrawClosingMail(scope, notice);',
         '',
       ],
     ],

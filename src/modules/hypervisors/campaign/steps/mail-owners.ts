@@ -1,20 +1,21 @@
 /** The two mails that a campaign sends to an owner: one about its plan, and one about the outcome of its night. */
 import type { StepScope } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
+import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { mailAcceptedExceptions } from '../../../openstack/owners/steps/mail-replies.ts';
 import { findOutcomes } from '../../drain/owners/steps/find-outcomes.ts';
 import { forgetOldNews, sendOwnerNews } from '../../drain/owners/steps/send-outcomes.ts';
 import { type News, type Written, writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
-import { noteNotices, notifyOfPlan } from '../../reboot/steps/notify-of-plan.ts';
+import { noteNotices, notifyOfPlan, type OpenRound } from '../../reboot/steps/notify-of-plan.ts';
 import { readComingNights } from '../../reboot/steps/read-last-resort.ts';
 import { pendingNeeds } from '../campaign-progress.ts';
 import { findRestarts } from './announce-restarts.ts';
 import type { CampaignNight } from './campaign-night.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
 
-/** Returns the names of the servers whose restarts it has announced. Without `mayBegin`, nothing moves tonight. */
-export async function mailPlan(ctx: Campaign, plan: CampaignPlan, mayBegin: boolean): Promise<string[]> {
+/** Returns the names of the servers whose restarts it has announced. */
+export async function mailPlan(ctx: Campaign, plan: CampaignPlan, openRound?: OpenRound): Promise<string[]> {
   const { owners } = ctx.options;
   const label = 'Confirm accepted exceptions';
   if (owners?.otherwise === 'restart')
@@ -35,9 +36,7 @@ export async function mailPlan(ctx: Campaign, plan: CampaignPlan, mayBegin: bool
     );
   };
   try {
-    return listAnnounced(
-      await notifyOfPlan(ctx, mayBegin ? plan : { ...plan, order: [] }, { work: 'reboot', more, hasDates }),
-    );
+    return listAnnounced(await notifyOfPlan(ctx, plan, { work: 'reboot', more, openRound, hasDates }));
   } catch (error) {
     // The campaign notices the cancellation again, and then writes its report.
     if (isCancelled(error)) return [];
@@ -59,7 +58,12 @@ export async function mailFurtherRestarts(ctx: Campaign, night: CampaignNight): 
         needs: pendingNeeds(night),
         deadline: night.plan.deadline,
       });
-      return writeToOwners(ctx, scope, withRestarts(outcomes, restarts));
+      // The other owners hear of their outcomes when the night is over.
+      const readers = new Set(restarts.map(({ owner }) => mailKey(owner?.email ?? '')));
+      const isReader = ({ owner }: News): boolean => readers.has(mailKey(owner?.email ?? ''));
+      const renewed = new Set(restarts.map(({ entry }) => entry.server.id));
+      const early = outcomes.filter((news) => isReader(news) || renewed.has(news.entry.server.id));
+      return writeToOwners(ctx, scope, withRestarts(early, restarts));
     }),
   );
   if (!written.ok) return ctx.note({ subject: 'owners', verdict: 'not told', why: written.error.message });
@@ -73,13 +77,16 @@ export function mailOutcomes(ctx: Campaign, plan: CampaignPlan): Promise<void> {
   );
 }
 
-async function findNightOutcomes(
+/** After the last night of a round, no restart can be promised for the next one. */
+export async function findNightOutcomes(
   ctx: Campaign,
   scope: StepScope,
   { needs = {} }: CampaignNight['plan'],
+  { isLastNight = false } = {},
 ): Promise<News[]> {
-  const { nights } = await readComingNights(ctx, scope);
-  const noticeHours = ctx.options.owners?.noticeHours ?? 0;
+  if (ctx.options.owners === undefined) return [];
+  const nights = isLastNight ? [] : (await readComingNights(ctx, scope)).nights;
+  const noticeHours = ctx.options.owners.noticeHours;
   return findOutcomes(ctx, scope, { campaign: { hypervisors: Object.keys(needs), nights, noticeHours } });
 }
 

@@ -27,7 +27,7 @@ import {
 import { describeChildRun } from './child-run.ts';
 import { closeUntilRestart } from './close-until-restart.ts';
 import { awaitEndOfNotice, endsOfNotices, lookForRoom } from './look-for-room.ts';
-import { mailFurtherRestarts, mailOutcomes } from './mail-owners.ts';
+import { mailFurtherRestarts } from './mail-owners.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
 import { retryDrains, retryRemaining } from './retry-drains.ts';
 import { retryStubborn } from './retry-stubborn.ts';
@@ -72,7 +72,6 @@ export async function runCampaign(
   const stop = await runNight(ctx, night, turns);
   const result = getResultSoFar();
   const servers = await reviewServers(ctx);
-  await mailOutcomes(ctx, plan);
   return {
     ...result,
     ...stop,

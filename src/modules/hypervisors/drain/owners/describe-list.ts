@@ -102,7 +102,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
           entry.instead && `You can also solve this yourself. ${entry.instead.text}`,
         ],
         commands: entry.instead && [entry.instead.command],
-        shared: `We will not stop anything before ${at(entry.from)}. Without your consent or a further notice, the maintenance has to wait. If you no longer need a server, you can shut it down or delete it instead of answering.`,
+        shared: `We will not stop any of these servers before ${at(entry.from)}. Without your consent or a further notice, the maintenance has to wait. If you no longer need a server, you can shut it down or delete it instead of answering.`,
       };
     case 'request': {
       const { action, text, commands } = describeRequest(entry.cause, entry.server.id)!;
@@ -121,25 +121,9 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
       };
     }
     case 'down':
-      return {
-        heading: 'Down for maintenance',
-        own: [`We shut it down on ${at(entry.downFrom)}.`],
-        shared: 'We will start each server as soon as its machine is back.',
-      };
     case 'still-down':
-      return {
-        heading: 'Still down',
-        own: [`We shut it down on ${at(entry.downFrom)}.`],
-        shared:
-          'We are sorry that the maintenance is taking longer than planned. We will write again when it is over. Please contact us if you need a server urgently.',
-      };
     case 'left-down':
-      return {
-        heading: 'Not running',
-        own: [`We shut it down on ${at(entry.downFrom)}.`],
-        shared:
-          'Somebody else has acted since then, so we will not start anything. Please do that yourself when you are ready.',
-      };
+      return { ...NOT_RUNNING[entry.kind], own: [`We shut it down on ${at(entry.downFrom)}.`] };
     case 'harmed':
       return {
         heading: 'Failed after our maintenance',
@@ -163,6 +147,23 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
       };
   }
 }
+
+const NOT_RUNNING = {
+  down: {
+    heading: 'Down for maintenance',
+    shared: 'We will start each server as soon as its machine is back.',
+  },
+  'still-down': {
+    heading: 'Still down',
+    shared:
+      'We are sorry that the maintenance is taking longer than planned. We will write again when it is over. Please contact us if you need a server urgently.',
+  },
+  'left-down': {
+    heading: 'Not running',
+    shared:
+      'Somebody else has acted since then, so we will not start anything. Please do that yourself when you are ready.',
+  },
+} satisfies Record<string, EntryInWords>;
 
 const WHY_RESTARTED: ReadonlyMap<string, string> = new Map([
   ['device', 'It has a GPU or a similar device.'],

@@ -1,40 +1,41 @@
 /** The data of the template `server-list`, with which every mail about an owner's list is written. */
-import { z } from 'zod';
-import type { RecordOf } from '../../../../common/record-type.ts';
-import { ListSectionSchema } from '../../../openstack/owners/owner-list.ts';
-import type { PlainMail } from '../../../openstack/owners/service-notice.ts';
+import type { ListMailData } from '../../../openstack/owners/owner-list.ts';
+import {
+  type PlainMail,
+  type ServiceNoticeData,
+  toParagraphs,
+} from '../../../openstack/owners/service-notice.ts';
 import { isPlan, type ListEntry } from '../../names/list-entry.ts';
 import { describeList, describeRestartEffects, describeSubject } from './describe-list.ts';
 
-export const ListMailSchema = z.strictObject({
-  subject: z.string(),
-  introduction: z.string(),
-  sections: z.array(ListSectionSchema),
-  /** What a restart means; empty if none is announced. */
-  effects: z.string(),
-  /** Introduces the reply link. */
-  withLink: z.string(),
-  /** Takes its place at a site without links; may be empty. */
-  withoutLink: z.strictObject({ text: z.string(), commands: z.array(z.string()) }),
-});
-export type ListMailData = RecordOf<typeof ListMailSchema>;
+/** What customers are told about a whole round of reboots. It is the first paragraph of a mail about a list. */
+export interface RoundNews extends PlainMail {
+  readonly addresses: readonly string[];
+  /** The site's last paragraph. */
+  readonly message?: string;
+}
 
-/** `entries` must not be empty. */
-export function toListMail(entries: readonly ListEntry[], zone: string): ListMailData {
+/** There must be an entry or a round. */
+export function toListMail(entries: readonly ListEntry[], zone: string, round?: RoundNews): ListMailData {
+  return {
+    subject: entries.length === 0 ? round!.subject : describeSubject(entries, zone),
+    paragraphs: toParagraphs(round?.text ?? introduce(entries)),
+    sections: describeList(entries, zone),
+    effects: describeRestartEffects(entries),
+    ...describeChoices(entries),
+    closing: toParagraphs(round?.message ?? ''),
+  };
+}
+
+function introduce(entries: readonly ListEntry[]): string {
   const isAboutFuture = entries.some(
     (entry) => isPlan(entry) || entry.kind === 'request' || entry.kind === 'live-move',
   );
   const yours =
     entries.length === 1 ? 'the machine that runs your server' : 'the machines that run your servers';
-  return {
-    subject: describeSubject(entries, zone),
-    introduction: isAboutFuture
-      ? `We have to do maintenance on ${yours}.`
-      : `We have news about our maintenance of ${yours}.`,
-    sections: describeList(entries, zone),
-    effects: describeRestartEffects(entries),
-    ...describeChoices(entries),
-  };
+  return isAboutFuture
+    ? `We have to do maintenance on ${yours}.`
+    : `We have news about our maintenance of ${yours}.`;
 }
 
 function describeChoices(entries: readonly ListEntry[]): Pick<ListMailData, 'withLink' | 'withoutLink'> {
@@ -61,13 +62,17 @@ function describeChoices(entries: readonly ListEntry[]): Pick<ListMailData, 'wit
 }
 
 /** For a site with its own template `service-notice`. */
-export function toPlainMail({ subject, introduction, sections, effects }: ListMailData): PlainMail {
-  const paragraphs = sections.flatMap(({ heading, servers, text }) => [
-    [
-      heading,
-      ...servers.flatMap((one) => [`${one.name} (${one.details}) ${one.text}`, ...one.commands]),
-    ].join('\n'),
-    text,
+export function toServiceNotice({
+  subject,
+  paragraphs,
+  sections,
+  effects,
+  closing,
+}: ListMailData): ServiceNoticeData {
+  const listed = sections.flatMap(({ heading, servers, text }) => [
+    [heading, ...servers.flatMap((one) => [`${one.name} (${one.details}) ${one.text}`, ...one.commands])],
+    ...toParagraphs(text),
   ]);
-  return { subject, text: [introduction, ...paragraphs, effects].filter(Boolean).join('\n\n') };
+  const all = [...paragraphs, ...listed, ...toParagraphs(effects), ...closing];
+  return { subject, paragraphs: all.map((lines) => [...lines]) };
 }

@@ -1,7 +1,8 @@
 /** The templates of mails about an owner's list, with examples. */
 import type { MailTemplates } from '../../../../core/mail/owner-mail.ts';
+import { ListMailSchema } from '../../../openstack/owners/owner-list.ts';
 import type { ListEntry } from '../../names/list-entry.ts';
-import { type ListMailData, ListMailSchema, toListMail } from './list-mail.ts';
+import { toListMail } from './list-mail.ts';
 import {
   fromMaintenanceData,
   fromRestartData,
@@ -13,7 +14,6 @@ import {
 
 declare module '../../../../core/mail/owner-mail.ts' {
   interface TemplateData {
-    readonly 'server-list': ListMailData;
     readonly 'reboot-consent': MaintenanceMailData;
     readonly 'reboot-notice': MaintenanceMailData;
     readonly 'restart-notice': RestartMailData;

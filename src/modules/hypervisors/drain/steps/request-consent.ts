@@ -2,7 +2,7 @@
 
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import type { Server } from '../../../openstack/fleet/cloud.ts';
+import type { Owner, Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { nameDevice } from '../../../openstack/fleet/pinned.ts';
 import { expectedEndOf, formatExpectedEnd } from '../../../openstack/fleet/server-lifetimes.ts';
@@ -16,7 +16,7 @@ import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { OWNER_MAILS, OWNER_NOTICES, OWNER_REFUSALS } from '../../tables/owner-notices.ts';
 import { LIVES } from '../../tables/servers.ts';
 import { type Digest, findDueMails, findEarliestStop, type OpenQuestion } from '../consent.ts';
-import { decideDrain, isAwaited } from '../drain-policy.ts';
+import { type DrainPolicy, decideDrain, isAwaited } from '../drain-policy.ts';
 import type { TargetSettings } from '../migrate-settings.ts';
 import { standingRefusal } from '../owner-notices.ts';
 import { listServer, type News, tryMailingOwners, writeToOwners } from '../owners/steps/write-to-owners.ts';
@@ -66,19 +66,11 @@ async function storeAndSendQuestions(
 ): Promise<RequestResult> {
   const storedQuestions = await scope.table(OWNER_QUESTIONS).all();
   const ownQuestions = await storeOwnQuestions(ctx, scope, { terms, storedQuestions });
-  const otherRunsQuestions = await readOtherQuestions(ctx, scope, storedQuestions);
-  const open = await readOpenQuestions(ctx, scope, [...ownQuestions, ...otherRunsQuestions]);
-  // Questions of other runs are sent along only if they go to an owner whom this run asks, too.
-  const isOwn = ({ question }: OpenQuestion) => question.run === ctx.runId;
-  const ownAddresses = new Set(
-    open.filter(isOwn).flatMap(({ owner }) => (owner ? [mailKey(owner.email)] : [])),
-  );
-  const hasSameOwner = ({ owner }: OpenQuestion) =>
-    owner !== undefined && ownAddresses.has(mailKey(owner.email));
-  const toSameOwners = open.filter((openQuestion) => isOwn(openQuestion) || hasSameOwner(openQuestion));
+  const own = await readOpenQuestions(ctx, scope, ownQuestions);
+  const others = await readOtherQuestions(ctx, scope, own);
 
   const at = scope.now().toISOString();
-  const { digests, unowned } = findDueMails(toSameOwners, await readMailHistory(terms.rules, scope));
+  const { digests, unowned } = findDueMails([...own, ...others], await readMailHistory(terms.rules, scope));
   await writeToOwners(
     ctx,
     scope,
@@ -88,6 +80,21 @@ async function storeAndSendQuestions(
     scope.table(OWNER_NOTICES).set(server.id, { email: null, by: null, at, run: question.run });
   const isAnyNew = ownQuestions.some(({ server }) => storedQuestions.get(server.id)?.run !== ctx.runId);
   return isAnyNew || digests.length + unowned.length > 0 ? 'asked' : 'nothing';
+}
+
+/** The questions and reminders of waiting runs that can go out with these news, instead of in a mail of their own. */
+export async function findDueQuestions(
+  ctx: Context<Omit<DrainPolicy, 'owners'>>,
+  scope: StepScope,
+  news: readonly News[],
+): Promise<News[]> {
+  const now = scope.now().getTime();
+  const open = await readOtherQuestions(
+    ctx,
+    scope,
+    news.filter(({ isUnsent }) => !isUnsent),
+  );
+  return findDueMails(open, { now, mails: {}, gatherMs: 0 }).digests.flatMap((digest) => toNews(digest, now));
 }
 
 /** Creates missing questions. Owners who have refused and not changed their mind since are not asked. */
@@ -163,14 +170,21 @@ function createQuestion(
   };
 }
 
-/** Open questions of other runs that are still relevant: the run still has the hypervisor, and the server is still on it. */
+/**
+ * The open questions of other runs to any of these readers. A question is still relevant if its run has the hypervisor,
+ * and the server is still on it.
+ */
 async function readOtherQuestions(
-  { cloud, options, runId }: Context<ConsentSettings>,
-  { table }: StepScope,
-  storedQuestions: ReadonlyMap<string, ConsentRequest>,
-): Promise<ServerQuestion[]> {
+  ctx: Context<Omit<DrainPolicy, 'owners'>>,
+  scope: StepScope,
+  readers: readonly { readonly owner: Owner | undefined }[],
+): Promise<OpenQuestion[]> {
+  const { cloud, options, runId } = ctx;
+  const { table } = scope;
+  const addresses = new Set(readers.flatMap(({ owner }) => (owner ? [mailKey(owner.email)] : [])));
+  if (addresses.size === 0) return [];
   const relevant: ServerQuestion[] = [];
-  for (const [id, question] of storedQuestions) {
+  for (const [id, question] of await table(OWNER_QUESTIONS).all()) {
     if (question.run === runId) continue;
     const { disabled } = await cloud.service(question.hypervisor);
     const isAbandoned = disabled !== rebootReason(question.run);
@@ -184,7 +198,8 @@ async function readOtherQuestions(
     const mayStillBeTied = does === 'live' && UNVERIFIABLE_CAUSES.has(question.cause);
     if (does === 'stop' || mayStillBeTied || isAwaited(server, options)) relevant.push({ server, question });
   }
-  return relevant;
+  const open = await readOpenQuestions(ctx, scope, relevant);
+  return open.filter(({ owner }) => owner !== undefined && addresses.has(mailKey(owner.email)));
 }
 
 /** Adds the current owner, notice and answer to each question. */

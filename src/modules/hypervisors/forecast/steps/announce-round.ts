@@ -1,6 +1,6 @@
 /**
- * A round is the series of nightly runs that reboots all hypervisors that need it. Customers get one mail before it and
- * one at its end. The announced round is stored, so that the runs in between send nothing.
+ * A round is the series of nightly runs that reboots all hypervisors that need it. Customers hear of it before it
+ * begins and at its end, in the first paragraph of that night's mail. It is stored, so that the runs in between say nothing.
  */
 
 import { formatDay, formatInstant } from '../../../../common/format.ts';
@@ -8,24 +8,32 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { isAddress } from '../../../openstack/fleet/owners.ts';
-import { type Customers, describeWindow, plainMail } from '../../../openstack/owners/customer-mails.ts';
+import {
+  type Customers,
+  closingMail,
+  describeWindow,
+  plainMail,
+} from '../../../openstack/owners/customer-mails.ts';
 import type { PlainMail } from '../../../openstack/owners/service-notice.ts';
 import {
   findCustomers,
   type Notice,
   promiseClosingMail,
-  sendAnnouncement,
-  sendClosingMail,
   withdrawClosingMail,
 } from '../../../openstack/owners/steps/notify-customers.ts';
 import type { CampaignResult } from '../../campaign/night-tally.ts';
+import { findNightOutcomes } from '../../campaign/steps/mail-owners.ts';
 import type { CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
+import type { RoundNews } from '../../drain/owners/list-mail.ts';
+import { writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
+import type { OpenRound } from '../../reboot/steps/notify-of-plan.ts';
 import {
   ANNOUNCED_ROUNDS,
   findRoundStart,
+  ROUTINE_READERS,
   type Round,
   readOpenRound,
 } from '../../tables/announced-rounds.ts';
@@ -39,37 +47,76 @@ export function previewRound(ctx: Campaign): void {
   ctx.note({ subject: 'customers', verdict: 'waits', why });
 }
 
-/** Returns whether this run may begin. A round that outlasts its dates is announced again, without another wait. */
-export async function announceRound(ctx: Campaign, plan: CampaignPlan): Promise<boolean> {
+/** Returns undefined if this run has nothing to announce. */
+export function roundOpener(ctx: Campaign, plan: CampaignPlan): OpenRound | undefined {
   const customers = chooseCustomers(ctx);
   const hasWork = plan.order.length + plan.waits.length > 0 && plan.stopped === null;
-  if (customers === undefined || !hasWork) return true;
+  return customers && hasWork ? (scope) => openRound(ctx, scope, plan, customers) : undefined;
+}
+
+/** A round that outlasts its dates is announced again, without another wait. */
+async function openRound(
+  ctx: Campaign,
+  scope: StepScope,
+  plan: CampaignPlan,
+  customers: Customers,
+): ReturnType<OpenRound> {
+  const now = scope.now().getTime();
+  const known = await readOpenRound(scope);
+  if (known !== undefined && now < known.until + DAY_MS) return { from: known.from, news: [] };
+  const from = findRoundStart(known, now, ctx.options.noticeHours);
+  const { needs, obstructed } = plan;
+  const forecast = await makeForecast(ctx, scope, { site: ctx, needs, obstructed, roundStart: from });
+  const finishAt = forecast.latestFinishAt ?? forecast.finishAt;
+  // A hypervisor that only waits for its owners affects nobody else.
+  if (finishAt === null && plan.order.length === 0) return { from: now, news: [] };
+
+  const isExtended = from === known?.from;
+  const { addresses: everybody } = await findCustomers(ctx, scope, customers);
+  const readers = isRoutine(ctx) ? customers.to : everybody;
+  const round: Round = {
+    from,
+    until: finishAt === null ? Math.max(now, from) : Date.parse(finishAt),
+    addresses: [...new Set([...readers, ...(known?.addresses.filter(isAddress) ?? [])])],
+    hosts: ctx.options.hosts,
+  };
+  const rounds = scope.table(ANNOUNCED_ROUNDS);
+  rounds.set(CAMPAIGN_JOB, round);
+  const announce = (addresses: readonly string[], lastSentence: string): RoundNews => ({
+    ...describeRound(ctx, round, { isExtended, lastSentence }),
+    addresses,
+    message: customers.message,
+  });
+  const news = [announce(round.addresses, 'We will write again when the work has ended.')];
+  if (!isRoutine(ctx)) return { from, news };
+
+  const informed = new Set((await rounds.get(ROUTINE_READERS))?.addresses);
+  const others = everybody.filter((address) => !round.addresses.includes(address));
+  rounds.set(ROUTINE_READERS, { ...round, addresses: others });
+  const newcomers = others.filter((address) => !informed.has(address));
+  return { from, news: [...news, announce(newcomers, ONLY_ONCE)] };
+}
+
+/**
+ * Under a standing rule, rounds never cease. Owners who get notices about their own servers then hear of rounds in
+ * general only once.
+ */
+function isRoutine({ patchWithin, options }: Campaign): boolean {
+  return patchWithin !== undefined && options.owners !== undefined && options.by === undefined;
+}
+
+const ONLY_ONCE =
+  'We do this regularly. From now on, we will write only when there is news about one of your servers.';
+
+/** Returns whether this run may begin. It announces the round if the mails about the plan have not done so. */
+export async function beginRound(ctx: Campaign, plan: CampaignPlan): Promise<boolean> {
+  const [customers, open] = [chooseCustomers(ctx), roundOpener(ctx, plan)];
+  if (customers === undefined || open === undefined) return true;
   const options = { ...MAIL_STEP, disruptive: true };
   const workStartsAt = await ctx.step('announce the round to customers', options, async (scope) => {
-    const now = scope.now().getTime();
-    const openRound = await readOpenRound(scope);
-    const isStillAnnounced = openRound !== undefined && now < openRound.until + DAY_MS;
-    if (isStillAnnounced) return openRound.from;
-    const roundStart = findRoundStart(openRound, now, ctx.options.noticeHours);
-    const forecast = await makeForecast(ctx, scope, {
-      site: ctx,
-      needs: plan.needs,
-      obstructed: plan.obstructed,
-      roundStart,
-    });
-    const finishAt = forecast.latestFinishAt ?? forecast.finishAt;
-    // A hypervisor that only waits for its owners affects nobody else.
-    if (finishAt === null && plan.order.length === 0) return now;
-    const round: Round = {
-      from: roundStart,
-      until: finishAt === null ? Math.max(now, roundStart) : Date.parse(finishAt),
-      addresses: (await findCustomers(ctx, scope, customers)).addresses,
-      hosts: ctx.options.hosts,
-    };
-    const isExtended = roundStart === openRound?.from;
-    await sendAnnouncement(ctx, scope, toNotice(round, customers), writeAnnouncement(ctx, round, isExtended));
-    scope.table(ANNOUNCED_ROUNDS).set(CAMPAIGN_JOB, round);
-    return round.from;
+    const { from, news } = await open(scope);
+    await writeToOwners(ctx, scope, [], news);
+    return from;
   });
   if (ctx.now().getTime() >= workStartsAt) {
     await prepareForAbruptEnd(ctx, customers);
@@ -95,7 +142,7 @@ function prepareForAbruptEnd(ctx: Campaign, customers: Customers): Promise<void>
   });
 }
 
-/** Sends the closing mail, or hands the round on to the next run. */
+/** Closes the round in the mails about the outcome of the night, or hands the round on to the next run. */
 export async function closeRound(ctx: Campaign, plan: CampaignPlan, night: CampaignResult): Promise<void> {
   const customers = chooseCustomers(ctx);
   if (customers === undefined) return;
@@ -103,14 +150,15 @@ export async function closeRound(ctx: Campaign, plan: CampaignPlan, night: Campa
     const round = await readOpenRound(scope);
     if (round === undefined || !coversRound(ctx, round)) return;
     const roundState = await judgeRound(ctx, scope, plan, night);
-    if (roundState === 'continues') {
-      withdrawClosingMail(scope, toNotice(round, customers));
-      scope.table(ANNOUNCED_ROUNDS).set(CAMPAIGN_JOB, { ...round, endsWithRun: undefined });
-    } else {
-      const mail = roundState === 'complete' ? 'complete' : ENDED_EARLY;
-      await sendClosingMail(ctx, scope, toNotice(round, customers), mail);
-      scope.table(ANNOUNCED_ROUNDS).delete(CAMPAIGN_JOB);
-    }
+    const notice = toNotice(round, customers);
+    withdrawClosingMail(scope, notice);
+    if (roundState === 'continues')
+      return scope.table(ANNOUNCED_ROUNDS).set(CAMPAIGN_JOB, { ...round, endsWithRun: undefined });
+    const start = formatInstant(round.from, ctx.zone ?? 'UTC');
+    const mail = roundState === 'complete' ? closingMail('complete', notice.name, start) : ENDED_EARLY;
+    const outcomes = await findNightOutcomes(ctx, scope, plan, { isLastNight: true });
+    await writeToOwners(ctx, scope, outcomes, [{ ...notice, ...mail }]);
+    scope.table(ANNOUNCED_ROUNDS).delete(CAMPAIGN_JOB);
   };
   // If this fails, the prepared mail is sent, or the next scheduled run tries again.
   await tryStep(() => ctx.step('tell customers if the round has ended', MAIL_STEP, closeOrHandOn));
@@ -166,10 +214,10 @@ function toNotice({ from, addresses }: Round, { message }: Customers): Notice {
   };
 }
 
-function writeAnnouncement(
+function describeRound(
   { zone = 'UTC', window, options }: Campaign,
   round: Round,
-  isExtended: boolean,
+  { isExtended, lastSentence }: { readonly isExtended: boolean; readonly lastSentence: string },
 ): PlainMail {
   const [firstDay, lastDay] = [round.from, round.until].map((at) => formatDay(new Date(at), zone));
   const subject = isExtended
@@ -178,6 +226,12 @@ function writeAnnouncement(
   return plainMail(subject, [
     `From ${firstDay}, we are restarting the hosts of our cloud to install updates. We expect to finish on ${lastDay}.`,
     window && !options.outsideWindow ? describeWindow(window) : undefined,
-    'Your servers may be live-migrated to other hosts first, which can slow them down and pause them for a few seconds. If we have to restart a server, its owner gets a separate notice. We will write again when the work has ended.',
+    [
+      'Most servers are live-migrated to other hosts first, which can slow them down and pause them for a few seconds.',
+      options.owners && 'If we have to restart a server, we tell its owner beforehand.',
+      lastSentence,
+    ]
+      .filter(Boolean)
+      .join(' '),
   ]);
 }

@@ -5,6 +5,7 @@ import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { judgeServer, listShutdowns } from '../../drain/owners/shutdowns.ts';
 import { findOutcomes } from '../../drain/owners/steps/find-outcomes.ts';
+import { gatherOutcomes } from '../../drain/owners/steps/gather-outcomes.ts';
 import { writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
@@ -52,7 +53,7 @@ async function mailOwners(
 ): Promise<ServerOutcome[]> {
   const occasion = { hypervisor: result.name, isUnneeded: result.verdict === Verdict.notNeeded };
   const news = ctx.options.owners === undefined ? [] : await findOutcomes(ctx, scope, occasion);
-  const written = await writeToOwners(ctx, scope, news);
+  const written = await writeToOwners(ctx, scope, await gatherOutcomes(ctx, scope, news));
   const servers = await observeServers(ctx, scope);
   return servers.map((server) => ({
     ...server,

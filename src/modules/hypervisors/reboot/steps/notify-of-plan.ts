@@ -1,7 +1,7 @@
 /** Tells each owner in one mail what a plan means for her servers, and what she has to do for it. */
 import { formatCount } from '../../../../common/format.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
-import { toIso } from '../../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
@@ -9,6 +9,7 @@ import { responsibleOwners } from '../../../openstack/owners/steps/responsible-o
 import { type DrainPolicy, decideDrain } from '../../drain/drain-policy.ts';
 import { describeLateMail, describeMail, standingNotice } from '../../drain/owner-notices.ts';
 import type { Work } from '../../drain/owners/judge-outcome.ts';
+import type { RoundNews } from '../../drain/owners/list-mail.ts';
 import {
   listServer,
   type News,
@@ -17,6 +18,7 @@ import {
   writeToOwners,
 } from '../../drain/owners/steps/write-to-owners.ts';
 import { readUnusedNotices } from '../../drain/steps/read-notices.ts';
+import { findDueQuestions } from '../../drain/steps/request-consent.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
 import type { RebootPlan } from '../plan/reboot-plan.ts';
 import { findRequests, forgetMetRequests, listBlockers } from './find-requests.ts';
@@ -31,10 +33,17 @@ export const SEPARATE_MAIL_STEPS = [
   'announce restarts',
 ];
 
+/** Opens a round of reboots, unless one is open. For use inside a step. */
+export type OpenRound = (
+  scope: StepScope,
+) => Promise<{ readonly from: EpochMs; readonly news: readonly RoundNews[] }>;
+
 interface PlanNews {
   readonly work: Work['kind'];
   /** Further entries for the same mails. */
   readonly more?: (scope: StepScope) => Promise<readonly News[]>;
+  /** Set if the site announces rounds to its customers. */
+  readonly openRound?: OpenRound;
   /** The mails name dates, so a frozen or cancelled run must not send them. */
   readonly hasDates?: boolean;
 }
@@ -43,7 +52,7 @@ interface PlanNews {
 export async function notifyOfPlan(
   ctx: Ctx,
   plan: RebootPlan,
-  { work, more, hasDates }: PlanNews,
+  { work, more, openRound, hasDates }: PlanNews,
 ): Promise<readonly Written[]> {
   const { owners } = ctx.options;
   if (owners === undefined && listBlockers(plan).length === 0) return [];
@@ -55,14 +64,18 @@ export async function notifyOfPlan(
     makingRoom.has(server.id) ||
     (drained.has(server.hypervisor) && decideDrain(server, policy).does === 'live');
   const announcesMoves = owners?.announceMoves === true && drained.size > 0;
-  const written = await notify(ctx, { disruptive: hasDates }, async (scope) => {
+  const written = await notify(ctx, { disruptive: hasDates || openRound !== undefined }, async (scope) => {
+    // The round comes first, because nothing is planned for a night before it begins.
+    const round = await openRound?.(scope);
+    const movesTonight = announcesMoves && (round?.from ?? 0) <= scope.now().getTime();
     await forgetMetRequests(scope, plan);
-    return [
+    const news = [
       ...((await more?.(scope)) ?? []),
       ...(await findInterruptions(ctx, scope, { ids: unnotified, policy, work })),
       ...(await findRequests(ctx, scope, plan)),
-      ...(announcesMoves ? await findMoves(ctx, scope, willMove) : []),
+      ...(movesTonight ? await findMoves(ctx, scope, willMove) : []),
     ];
+    return writeToOwners(ctx, scope, [...news, ...(await findDueQuestions(ctx, scope, news))], round?.news);
   });
   if (announcesMoves) noteMoves(ctx, written);
   return written;
@@ -71,21 +84,26 @@ export async function notifyOfPlan(
 /** Starts the notice period of the servers that a single reboot has to stop or migrate cold. */
 export async function notifyOfShutdowns(ctx: Ctx, ids: readonly string[]): Promise<void> {
   if (ctx.options.owners === undefined || ids.length === 0) return;
-  await notify(ctx, {}, (scope) =>
-    findInterruptions(ctx, scope, { ids, policy: ctx.options, work: 'reboot' }),
+  await notify(ctx, {}, async (scope) =>
+    writeToOwners(
+      ctx,
+      scope,
+      await findInterruptions(ctx, scope, { ids, policy: ctx.options, work: 'reboot' }),
+    ),
   );
 }
 
 /** Tells the contact of each project whose servers are live-migrated, if the site announces that. */
 export async function announceMoves(ctx: Ctx, willMove: (server: Server) => boolean): Promise<void> {
-  if (ctx.options.owners?.announceMoves)
-    noteMoves(ctx, await notify(ctx, {}, (scope) => findMoves(ctx, scope, willMove)));
+  if (!ctx.options.owners?.announceMoves) return;
+  const write = async (scope: StepScope) => writeToOwners(ctx, scope, await findMoves(ctx, scope, willMove));
+  noteMoves(ctx, await notify(ctx, {}, write));
 }
 
 async function notify(
   ctx: Ctx,
   { disruptive }: { readonly disruptive?: boolean },
-  findNews: (scope: StepScope) => Promise<readonly News[]>,
+  write: (scope: StepScope) => Promise<Written[]>,
 ): Promise<readonly Written[]> {
   if (!ctx.acting) return [];
   const options = {
@@ -94,11 +112,7 @@ async function notify(
     disruptive,
     label: 'Notify the owners of the servers',
   } as const;
-  const written = await tryMailingOwners(ctx, () =>
-    ctx.step('write to the owners', options, async (scope) =>
-      writeToOwners(ctx, scope, await findNews(scope)),
-    ),
-  );
+  const written = await tryMailingOwners(ctx, () => ctx.step('write to the owners', options, write));
   if (!written.ok) {
     ctx.note({ subject: 'owners', verdict: 'not told', why: written.error.message });
     return [];

@@ -14,6 +14,7 @@ import { readRestartFacts, readRestartNotice } from '../../drain/steps/read-rest
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
 import type { Urgencies } from '../../state/urgency.ts';
+import { readOpenRound } from '../../tables/announced-rounds.ts';
 import { OWNER_NOTICES } from '../../tables/owner-notices.ts';
 import { SERVER_MOVES } from '../../tables/servers.ts';
 import { isNoLongerSafe } from '../plan/late-restarts.ts';
@@ -90,5 +91,7 @@ export async function readComingNights(
   const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
   const starts = (await schedule?.startsWithin?.(NIGHTS_AHEAD * DAY_MS, scope)) ?? [];
   const nights = comingNights(starts, schedule?.window ?? ctx.window, scope.now().getTime());
-  return { starts, nights };
+  // No campaign begins before the date that customers were given.
+  const roundStart = (await readOpenRound(scope))?.from ?? 0;
+  return { starts, nights: nights.filter(({ start }) => start >= roundStart) };
 }

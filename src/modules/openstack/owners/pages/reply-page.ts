@@ -74,20 +74,26 @@ export async function replyPage(
     servers: formatList(group.servers),
     texts: group.texts.map((index) => texts[index]),
   }));
-  const hasAnnouncedRestart = mail.question.servers.some(({ restartAt }) => restartAt !== undefined);
   const data = {
     mail,
     sections: list.sections,
-    announced: hasAnnouncedRestart,
+    announced: open.every(({ server }) => isAnnounced(server)),
+    isChangeable: open.some(({ reply }) => reply !== undefined),
     problems,
     answered,
     open,
-    closed,
+    // The list says what has become of an announced restart.
+    closed: closed.filter(({ server }) => !isAnnounced(server)),
     maxComment: MAX_COMMENT_LENGTH,
     form: emptyForm,
     ...result,
   };
   return { status, template: 'reply', data };
+}
+
+/** Whether the restart goes ahead without an answer. */
+function isAnnounced({ restartAt }: AskedServer): boolean {
+  return restartAt !== undefined;
 }
 
 async function readList(engine: Engine, address: string, { now, zone }: LocalNow): Promise<OwnerList> {
@@ -106,7 +112,7 @@ async function submit(
   site: ReplySite,
 ): Promise<Submission> {
   const { open, slots } = await readSlots(engine, mail, list);
-  if (isAlreadySaved(form, { mail, slots }, site)) return { status: 200, saved: true };
+  if (isAlreadySaved(form, { mail, slots, open }, site)) return { status: 200, saved: true };
   if (open.length === 0)
     return { status: 409, fault: 'This link no longer accepts answers. Nothing was changed.' };
   const given = readReplyForm(form, { mail, open }, site);
@@ -114,8 +120,12 @@ async function submit(
   const earlier = [...(await engine.control.rows(OWNER_REPLIES)).values()];
   const replies = given.map((reply): OwnerReply => {
     const replaced = open.find(({ id }) => id === reply.id)?.reply;
-    if (replaced !== undefined) return { ...reply, id: nextReplyId(replaced.id), askedAt: replaced.askedAt };
-    return repeatsFixed(reply, earlier) ? { ...reply, isDispute: true } : reply;
+    // The replaced answer may belong to a later mail than this link.
+    const next = replaced
+      ? { ...reply, id: nextReplyId(replaced.id), askedAt: replaced.askedAt, server: replaced.server }
+      : reply;
+    const others = earlier.filter(({ id }) => id !== replaced?.id);
+    return repeatsFixed(next, others) ? { ...next, isDispute: true } : next;
   });
   const mailToOperators = writeExceptionRequest(replies, site);
   const stored = await Promise.all(
@@ -135,7 +145,7 @@ async function submit(
 /** A double click or a reload sends the same answer again. "All" then means the servers that it was saved for. */
 function isAlreadySaved(
   form: ReplyForm,
-  { mail, slots }: { readonly mail: QuestionMail; readonly slots: readonly ReplySlot[] },
+  { mail, slots, open }: { readonly mail: QuestionMail } & Record<'slots' | 'open', readonly ReplySlot[]>,
   local: LocalNow,
 ): boolean {
   const chosen = slots.filter(({ id }) => form.servers.includes('all') || form.servers.includes(id));
@@ -156,7 +166,7 @@ function isAlreadySaved(
   };
   if (chosen.some(({ reply }) => reply === undefined)) return false;
   return form.servers.includes('all')
-    ? chosen.some(hasSameReply)
+    ? chosen.some(hasSameReply) && open.every(hasSameReply)
     : chosen.length > 0 && chosen.every(hasSameReply);
 }
 
@@ -200,9 +210,13 @@ async function readSlots(engine: Engine, mail: QuestionMail, list: OwnerList) {
   return { replies: slots.flatMap(({ reply }) => reply ?? []), open, closed, slots };
 }
 
-/** The latest answer about a restart counts until the work begins. An operator's no is final. */
+/**
+ * The latest answer counts until somebody has acted on it. "Not my server" hands the server to another person at once.
+ * An owner who was granted an exception from a restart may still give it up.
+ */
 function mayBeChanged({ topic, answer, decision }: OwnerReply): boolean {
-  return topic === 'reboot' && answer !== 'not-mine' && decision?.verdict !== 'declined';
+  if (answer === 'not-mine') return false;
+  return decision === undefined || (topic === 'reboot' && decision.verdict === 'accepted');
 }
 
 /** A question about a reboot ends when its run stops waiting, or when an operator records the answer. */

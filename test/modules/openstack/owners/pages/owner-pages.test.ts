@@ -169,7 +169,7 @@ describe('links in mails to owners', () => {
     expect(new Set([...kept.values()].map(({ at }) => at))).toEqual(new Set([timeOn(30).toISOString()]));
   });
 
-  it('accepts one reply per server, even with concurrent requests, and invalidates older links', async () => {
+  it('keeps one reply per server, even with concurrent requests, and takes no other after "not my server"', async () => {
     Object.assign(cloud.servers.get('db')!, { userId: 'alice' });
     const older = linkTo(ALICE, await patchRunOn(0));
     const link = linkTo(ALICE, await patchRunOn(1));
@@ -180,11 +180,12 @@ describe('links in mails to owners', () => {
     );
 
     expect(new Set(results.map(({ status }) => status))).toEqual(new Set([200]));
+    expect((await replies()).map((one) => one.answer)).toEqual(['fixed']);
     expect(await submit(link, answer)).toMatchObject({ status: 200 });
     expect((await submit(link, answer)).text).toContain('your answer is saved');
     for (const used of [link, older])
       expect(await submit(used, { answer: 'more-time', until: dateOn(20) })).toMatchObject({ status: 409 });
-    expect((await replies()).map((one) => one.answer).toSorted()).toEqual(['fixed', 'not-mine']);
+    expect((await replies()).map((one) => one.answer).toSorted()).toEqual(['not-mine', 'not-mine']);
   });
 
   it('lists every problem on the reply page, including those that the mail only counts', async () => {
@@ -272,6 +273,51 @@ describe('the reply to a patch notice', () => {
     expect(textTo(ALICE, second)).toContain('that it was fixed, but we could not confirm');
     expect(textTo(BOB, second)).toBe('');
     expect(textTo(BOB, await patchRunOn(7.15))).toContain('could not confirm');
+  });
+
+  it('lets the latest answer count until an operator has decided', async () => {
+    const link = linkTo(ALICE, first);
+    expect((await submit(link, { answer: 'may-stop', from: '' })).text).toContain(
+      'You can change your answer',
+    );
+    day = 0.2;
+    await submit(link, { answer: 'more-time', until: dateOn(20) });
+    const given = await replies();
+
+    expect(given).toMatchObject([{ answer: 'more-time', needsDecision: true }]);
+    expect(textTo(OPS, await patchRunOn(1))).toContain(`nightshift reply accept ${given[0]!.id}`);
+    await api.post(`/api/v1/replies/${given[0]!.id}/decline`, { why: 'It is being exploited.' });
+    expect(await submit(link, { answer: 'fixed' })).toMatchObject({ status: 409 });
+  });
+
+  it('changes the answer for all servers, even if one of them has it already', async () => {
+    Object.assign(cloud.servers.get('db')!, { userId: 'alice' });
+    const link = linkTo(ALICE, await patchRunOn(1));
+    const [one = '', other = ''] = await serversOnPage(link);
+    await submit(link, { server: one, answer: 'fixed' });
+    await submit(link, { server: other, answer: 'more-time', until: dateOn(20) });
+    day = 1.1;
+    await submit(link, { answer: 'fixed' });
+
+    expect((await replies()).map(({ answer }) => answer)).toEqual(['fixed', 'fixed']);
+  });
+
+  it('mentions a restart that a campaign has announced, when it asks for a reboot', async () => {
+    Object.assign(cloud.servers.get('web')!, { metadata: { 'nightshift:drain': 'stop' } });
+    const options = { pollMs: 1, hosts: ['hv1'], allow: { stop: true }, owners: {} };
+    await work(
+      await api.engine.create({
+        job: 'reboot-hypervisors',
+        options,
+        trigger: { kind: 'cron' },
+        acting: true,
+      }),
+    );
+    feed = feed.map((reported) => ({ ...reported, rebootRequired: true }));
+    const mails = await patchRunOn(1);
+
+    expect(textTo(ALICE, mails)).toContain('We plan a restart for our own maintenance');
+    expect(textTo(BOB, mails)).toMatch(/^(?!.*We plan).*sudo reboot/s);
   });
 
   it('puts a second unconfirmed "fixed" to the operators instead of escalating it, and exempts what they accept', async () => {
@@ -417,7 +463,7 @@ describe('the reply to a request to stop a server', () => {
     const verification = (await open(linkTo(ALICE, first, 'verify'))).text;
     const page = (await open(linkTo(ALICE, first))).text;
 
-    expect(verification).toContain('We will not stop anything before');
+    expect(verification).toContain('We will not stop any of these servers before');
     expect(verification).not.toContain(linkTo(ALICE, first));
     expect([page.includes('<b>web</b>'), page.includes('<b>db</b>')]).toEqual([true, false]);
   });

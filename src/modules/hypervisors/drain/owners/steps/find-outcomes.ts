@@ -35,7 +35,7 @@ import { listServer, type News } from './write-to-owners.ts';
 type Ctx = Context<unknown>;
 
 export interface Occasion {
-  /** The run has finished its work on this hypervisor. Other hypervisors are left to their own runs. */
+  /** The run has finished its work on this hypervisor. Others are left to their own runs, except for ended waits of the same owners. */
   readonly hypervisor?: string;
   /** That hypervisor has turned out to need no reboot. */
   readonly isUnneeded?: boolean;
@@ -140,6 +140,7 @@ async function readOpenRecords({ runId }: Ctx, scope: StepScope, occasion: Occas
   const news = await scope.table(OWNER_NEWS).all();
   const shutdowns =
     occasion.hypervisor === undefined ? new Map<string, Shutdown>() : listShutdowns(scope.journal());
+  const readers = new Set([...notices.values()].flatMap(({ run, email }) => (run === runId ? [email] : [])));
   const stillDown = [...news.values()].flatMap(({ entry }) =>
     entry.kind === 'still-down' ? [entry.server.id] : [],
   );
@@ -162,7 +163,8 @@ async function readOpenRecords({ runId }: Ctx, scope: StepScope, occasion: Occas
       const isElsewhere =
         occasion.hypervisor !== undefined &&
         occasion.hypervisor !== work.hypervisor &&
-        shutdown === undefined;
+        shutdown === undefined &&
+        !(work.kind === 'wait' && readers.has(notice?.email ?? ''));
       return !isElsewhere && (isInterrupted(records) || isNoticeOpen(records)) ? [records] : [];
     });
   return (await Promise.all(all)).flat();
@@ -248,7 +250,8 @@ async function judgeNotice(
     seen: await table(LAST_SEEN).get(hypervisor),
     claim: currentClaim(Object.fromEntries(await table(CLAIMS).all()), hypervisor, now),
     isRunOver: notice.run === ctx.runId || (work.kind === 'wait' && (await scope.hasEnded(notice.run))),
-    isUnneeded: occasion.isUnneeded || server.hypervisor !== hypervisor,
+    isUnneeded:
+      (occasion.isUnneeded && occasion.hypervisor === hypervisor) || server.hypervisor !== hypervisor,
   };
   const kind = judgeUnusedNotice(notice, work, facts, now);
   if (kind !== undefined) return { kind, isOff: server.status === 'SHUTOFF' || undefined };

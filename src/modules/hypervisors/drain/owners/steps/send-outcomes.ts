@@ -8,6 +8,7 @@ import { receiptKey } from '../../../state/notice-delivery.ts';
 import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { hasExpired } from '../../owner-notices.ts';
 import { findHarm, findOutcomes } from './find-outcomes.ts';
+import { gatherOutcomes } from './gather-outcomes.ts';
 import { type News, writeToOwners } from './write-to-owners.ts';
 
 /** Sites without the option `owners` send nothing. */
@@ -20,7 +21,11 @@ export async function sendOwnerNews(
   const options = { effect: 'idempotent', added: true, label: 'Tell owners what has happened' } as const;
   const told = await tryStep(() =>
     ctx.step(key, options, async (scope) => {
-      const written = await writeToOwners(ctx, scope, await findNews(scope));
+      const written = await writeToOwners(
+        ctx,
+        scope,
+        await gatherOutcomes(ctx, scope, await findNews(scope)),
+      );
       if (written.length === 0) scope.skipped('there is nothing to tell');
     }),
   );

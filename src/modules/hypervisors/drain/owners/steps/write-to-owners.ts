@@ -8,7 +8,6 @@ import { type TriedStep, tryStep } from '../../../../../core/steps/try-step.ts';
 import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../../openstack/fleet/owners.ts';
 import type { AskedServer } from '../../../../openstack/owners/linked-mail.ts';
-import { serviceNoticeOf } from '../../../../openstack/owners/service-notice.ts';
 import { withLinks } from '../../../../openstack/owners/steps/owner-mail.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { isPlan, type ListEntry, type ListedServer } from '../../../names/list-entry.ts';
@@ -24,7 +23,7 @@ import {
 import { nextMailAt } from '../../owner-notices.ts';
 import { sortList } from '../describe-list.ts';
 import type { Work } from '../judge-outcome.ts';
-import { toListMail, toPlainMail } from '../list-mail.ts';
+import { type RoundNews, toListMail, toServiceNotice } from '../list-mail.ts';
 import {
   type ReleasedTemplate,
   releasedTemplateOf,
@@ -33,6 +32,7 @@ import {
 } from '../released-mails.ts';
 
 type Ctx = Context<unknown>;
+type Template = ReleasedTemplate | 'server-list';
 
 /** An entry for an owner's list. */
 export interface News {
@@ -91,35 +91,56 @@ export async function tryMailingOwners<Result>(
   }
 }
 
-/** For use inside a step. */
-export async function writeToOwners(ctx: Ctx, scope: StepScope, news: readonly News[]): Promise<Written[]> {
+/** For use inside a step. The readers of a round get their mail even if they have no other news. */
+export async function writeToOwners(
+  ctx: Ctx,
+  scope: StepScope,
+  news: readonly News[],
+  rounds: readonly RoundNews[] = [],
+): Promise<Written[]> {
   const written: Written[] = [];
+  const mails = new Map<string, OwnerMail>();
+  for (const round of rounds)
+    for (const to of round.addresses) mails.set(mailKey(to), { to, news: [], round });
   const byAddress = Map.groupBy(await withProjects(ctx, news), ({ owner, isUnsent }) =>
     owner && !isUnsent ? mailKey(owner.email) : '',
   );
   for (const [address, ofOwner] of byAddress) {
-    if (address === '') {
-      for (const one of ofOwner) await record(ctx, scope, one);
-      written.push(...ofOwner.map((one) => ({ ...toWritten(one), email: null })));
+    if (address !== '') {
+      mails.set(address, { ...mails.get(address), to: ofOwner[0]!.owner!.email, news: ofOwner });
       continue;
     }
-    const lastMails = scope.table(OWNER_MAILS);
-    const canWait = ofOwner.map(({ entry }) => CAN_WAIT.has(entry.kind));
-    const notBefore = canWait.includes(false)
-      ? undefined
-      : nextMailAt(await lastMails.get(address), scope.now().getTime());
-    if (notBefore !== undefined) {
-      written.push(...ofOwner.map((one) => ({ ...toWritten(one), notBefore: toIso(notBefore) })));
-      continue;
-    }
-    for (const [template, part] of await splitByTemplate(ctx, ofOwner)) {
-      const receipt = await send(ctx, scope, template, part);
-      for (const one of part) await record(ctx, scope, one, receipt);
-    }
-    if (canWait.includes(true)) lastMails.set(address, { at: scope.now().toISOString(), run: ctx.runId });
-    written.push(...ofOwner.map(toWritten));
+    for (const one of ofOwner) await record(ctx, scope, one);
+    written.push(...ofOwner.map((one) => ({ ...toWritten(one), email: null })));
   }
+  for (const mail of mails.values()) written.push(...(await writeToOwner(ctx, scope, mail)));
   return written;
+}
+
+/** All that one reader is to hear now. */
+interface OwnerMail {
+  readonly to: string;
+  readonly news: readonly News[];
+  readonly round?: RoundNews;
+}
+
+async function writeToOwner(ctx: Ctx, scope: StepScope, mail: OwnerMail): Promise<Written[]> {
+  const { to, news, round } = mail;
+  const lastMails = scope.table(OWNER_MAILS);
+  const canWait = news.map(({ entry }) => CAN_WAIT.has(entry.kind));
+  const last = round !== undefined || canWait.includes(false) ? undefined : await lastMails.get(mailKey(to));
+  const notBefore = last?.delaysOnlyQuestions ? undefined : nextMailAt(last, scope.now().getTime());
+  if (notBefore !== undefined) return news.map((one) => ({ ...toWritten(one), notBefore: toIso(notBefore) }));
+
+  for (const [template, part] of await splitByTemplate(ctx, mail)) {
+    const receipt = await send(ctx, scope, template, part);
+    for (const one of part.news) await record(ctx, scope, one, receipt);
+  }
+  const sent = { at: scope.now().toISOString(), run: ctx.runId };
+  if (canWait.includes(true)) lastMails.set(mailKey(to), sent);
+  else if (news.some(({ entry }) => isPlan(entry)))
+    lastMails.set(mailKey(to), { ...sent, delaysOnlyQuestions: true });
+  return news.map(toWritten);
 }
 
 function toWritten({ entry, owner }: News): Written {
@@ -150,46 +171,57 @@ async function withProjects({ cloud }: Ctx, news: readonly News[]): Promise<read
 }
 
 /** Each of the site's own templates can show only its kinds of entries, so it gets a mail of its own. */
-async function splitByTemplate({ hasOwnTemplate }: Ctx, news: readonly News[]) {
-  const own = new Set<ReleasedTemplate>();
-  for (const name of new Set(news.map(({ entry }) => releasedTemplateOf(entry))))
-    if (await hasOwnTemplate?.(name)) own.add(name);
-  return Map.groupBy(news, ({ entry }) => {
-    const name = releasedTemplateOf(entry);
-    return own.has(name) ? name : 'server-list';
-  });
+async function splitByTemplate(
+  { hasOwnTemplate }: Ctx,
+  { to, news, round }: OwnerMail,
+): Promise<Map<Template, OwnerMail>> {
+  const parts = new Map<Template, OwnerMail>();
+  const choose = async (name: ReleasedTemplate) => ((await hasOwnTemplate?.(name)) ? name : 'server-list');
+  if (round !== undefined) parts.set(await choose('service-notice'), { to, news: [], round });
+  for (const [name, alike] of Map.groupBy(news, ({ entry }) => releasedTemplateOf(entry))) {
+    const template = await choose(name);
+    const part = parts.get(template);
+    parts.set(template, { to, ...part, news: [...(part?.news ?? []), ...alike] });
+  }
+  return parts;
 }
 
 /** Returns the key of the receipt, if anything depends on the delivery of this mail. */
 async function send(
   ctx: Ctx,
   scope: StepScope,
-  template: ReleasedTemplate | 'server-list',
-  news: readonly News[],
+  template: Template,
+  { to, news, round }: OwnerMail,
 ): Promise<string | undefined> {
-  const owner = news[0]!.owner!;
   const entries = sortList(news.map(({ entry }) => entry));
   const render = (links: MailLinks) => {
     if (template === 'restart-notice') return ctx.letter(template, toRestartData(entries), links);
     if (template === 'reboot-notice' || template === 'reboot-consent')
-      return ctx.letter(template, toMaintenanceData(entries, owner), links);
-    const list = toListMail(entries, ctx.zone ?? 'UTC');
+      return ctx.letter(template, toMaintenanceData(entries, news[0]!.owner!), links);
+    const list = toListMail(entries, ctx.zone ?? 'UTC', round);
     if (template === 'server-list') return ctx.letter(template, list, links);
-    return ctx.letter(template, serviceNoticeOf(toPlainMail(list)), links);
+    return ctx.letter(template, toServiceNotice(list), links);
   };
   const servers = news.flatMap((one) => toAskedServer(ctx, one));
-  const question = { topic: 'reboot', servers, job: CAMPAIGN_JOB } as const;
-  const mail = { to: [owner.email], ...(await withLinks(ctx, scope, { to: owner.email, question }, render)) };
+  // A mail without servers may go to a mailing list, so it gets no link to anybody's list.
+  const question = news.length === 0 ? undefined : ({ topic: 'reboot', servers, job: CAMPAIGN_JOB } as const);
+  const mail = { to: [to], ...(await withLinks(ctx, scope, { to, question }, render)) };
+  if (news.length === 0) {
+    scope.mail(`round ${shortHash(mail.subject)} ${to}`, mail);
+    return undefined;
+  }
 
   const postedAt = scope.now().toISOString();
-  const key = `${postedAt} ${entries[0]!.server.id} ${shortHash(`${template} ${mailKey(owner.email)}`)}`;
+  const key = `${postedAt} ${entries[0]!.server.id} ${shortHash(`${template} ${mailKey(to)}`)}`;
   if (entries.some((entry) => isPlan(entry) || CAN_WAIT.has(entry.kind))) {
     scope.table(NOTICE_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt });
     scope.mail(`notice ${key}`, { ...mail, receipt: { table: NOTICE_RECEIPTS, key, postedAt } });
     return key;
   }
   // Runs that notice the same outcomes at the same moment send one mail.
-  const content = shortHash(JSON.stringify([entries, news.map(({ follows }) => follows?.at)]));
+  const content = shortHash(
+    JSON.stringify([entries, news.map(({ follows }) => follows?.at), round?.subject]),
+  );
   scope.mail(`outcome ${key}`, { ...mail, id: `outcome.${entries[0]!.server.id}.${content}` });
   return undefined;
 }

@@ -1,0 +1,26 @@
+/** The restarts that owners are expecting, for the mails of other modules. For use inside a step. */
+import type { StepScope } from '../../../../../core/context.ts';
+import type { AnnouncedRestart } from '../../../../openstack/owners/owner-list.ts';
+import { OWNER_NOTICES } from '../../../tables/owner-notices.ts';
+import { hasExpired } from '../../owner-notices.ts';
+import { readUnusedNotice, trackNotice } from '../../steps/read-notices.ts';
+
+/** Leaves out questions and restarts that are only possible, because owners must not count on them. */
+export default async function readAnnouncedRestarts(
+  scope: StepScope,
+): Promise<Map<string, AnnouncedRestart>> {
+  const now = scope.now().getTime();
+  const restarts = new Map<string, AnnouncedRestart>();
+  for (const [id, { entry }] of await scope.table(OWNER_NOTICES).all()) {
+    const isCertain =
+      entry?.kind === 'stop' ||
+      entry?.kind === 'cold-move' ||
+      (entry?.kind === 'restart' && entry.cause !== 'spare');
+    const notice = isCertain ? await readUnusedNotice(scope, id) : undefined;
+    if (!isCertain || notice === undefined || hasExpired(notice, now)) continue;
+    const until = notice.restart && Date.parse(notice.restart.until);
+    if ((until ?? Infinity) > now && (await trackNotice(scope, notice)).delivery.kind !== 'undelivered')
+      restarts.set(id, { from: Date.parse(entry.from), until });
+  }
+  return restarts;
+}

@@ -1,0 +1,49 @@
+/**
+ * Waits for the servers of one owner often end in the same night. Each leaves its outcome to the last of them, so that she
+ * gets one mail. If that one never ends, the daemon finds the outcomes untold. For use inside a step.
+ */
+import { HOUR_MS } from '../../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { readSiteRules } from '../../../options/site-rules.ts';
+import { type MaintenanceNotice, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
+import { type KnownWait, WAITS } from '../../../tables/waits.ts';
+import type { News } from './write-to-owners.ts';
+
+const SAME_NIGHT_MS = 6 * HOUR_MS;
+
+/** A run that is waiting for a server, or is rebooting its hypervisor, in which case it has no `wait`. */
+interface OtherWait {
+  readonly id: string;
+  readonly notice: MaintenanceNotice;
+  readonly wait?: KnownWait;
+}
+
+/** Returns the outcomes to tell now. */
+export async function gatherOutcomes(
+  ctx: Context<unknown>,
+  { table, now, hasEnded }: StepScope,
+  outcomes: readonly News[],
+): Promise<readonly News[]> {
+  const isWatchedByDaemon = readSiteRules(ctx).owners !== undefined;
+  if (!isWatchedByDaemon || !outcomes.some(({ work }) => work.kind === 'wait')) return outcomes;
+  const others: OtherWait[] = [];
+  for (const [id, notice] of await table(OWNER_NOTICES).all())
+    if (notice.work?.kind === 'wait' && notice.run !== ctx.runId && !(await hasEnded(notice.run)))
+      others.push({ id, notice, wait: await table(WAITS).get(notice.work.hypervisor) });
+
+  const canWait = (news: News): boolean => others.some((other) => joinsSoon(news, other, now().getTime()));
+  const byOwner = Map.groupBy(outcomes, ({ owner }) => owner?.email);
+  return [...byOwner.values()].filter((ofOwner) => !ofOwner.every(canWait)).flat();
+}
+
+/** Whether the other wait is about to have an outcome of the same kind for the same owner. */
+function joinsSoon({ entry, work, follows }: News, { id, notice, wait }: OtherWait, now: EpochMs): boolean {
+  if (work.kind !== 'wait' || follows?.email !== notice.email) return false;
+  const isNear = (time: string): boolean => Math.abs(Date.parse(time) - now) < SAME_NIGHT_MS;
+  if (entry.kind === 'postponed') return notice.entry?.kind === 'question' && isNear(notice.entry.deadline);
+  const agreedFrom = wait?.agreed?.[id]?.from;
+  const isNext =
+    wait === undefined || (agreedFrom !== undefined && Date.parse(agreedFrom) < now + SAME_NIGHT_MS);
+  return entry.kind === 'running-again' && isNear(entry.downFrom) && isNext;
+}

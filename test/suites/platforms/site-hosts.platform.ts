@@ -94,7 +94,7 @@ describe.skipIf(process.getuid?.() !== 0 || !DnfRoot.isInstalled).each([
       expect(await host.patch(fix, NEEDED)).toBe('rebooted');
       expect(await lookAt(host.user, fix)).toMatchObject({
         state: 'fixed',
-        packages: { repositories: { marksSecurity: true } },
+        status: { kind: 'none' },
       });
 
       await host.asRoot('echo 6.8.0-31-generic >/kernel/default');
@@ -157,8 +157,7 @@ describe.skipIf(process.getuid?.() !== 0 || !DnfRoot.isInstalled).each([
       expect(look).toMatchObject({
         finding: 'held-back',
         signs: [],
-        status: { security: 1 },
-        packages: { repositories: { marksSecurity: true } },
+        status: { security: 1, held: ['kernel'] },
       });
       expect(whyNoUpdates(look.status, NEEDED)?.code).toBe('kernel-held');
     });

@@ -1,6 +1,9 @@
 /** A simulated site whose jobs and views both follow one configuration file, which a test can edit. */
+
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import auditCloud from '../../../jobs/audit-cloud.ts';
+import checkMovedServers from '../../../jobs/check-moved-servers.ts';
 import returnReserved from '../../../jobs/return-reserved.ts';
 import watchDeadline from '../../../jobs/watch-deadline.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
@@ -27,7 +30,13 @@ export interface Edit {
   readonly options?: Settings;
 }
 
-const JOBS = { ...REBOOT_JOBS, 'watch-deadline': watchDeadline, 'return-reserved': returnReserved };
+const JOBS = {
+  ...REBOOT_JOBS,
+  'watch-deadline': watchDeadline,
+  'return-reserved': returnReserved,
+  'audit-cloud': auditCloud,
+  'check-moved-servers': checkMovedServers,
+};
 const EVENING_MS = 22.5 * HOUR_MS;
 
 export type ConfiguredSite = Awaited<ReturnType<typeof openConfiguredSite>>;

@@ -8,6 +8,7 @@ import { createSheet } from '../../../core/reports/sheet.ts';
 import { joinSentences, type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import { verdictName } from '../../../core/reports/verdicts.ts';
 import { countStates } from '../campaign/report-parts.ts';
+import { mismatchSection } from '../options/rule-references.ts';
 import { namesIn, type Obstructed, obstructedSections } from '../state/obstructed.ts';
 import { AUDIT_KINDS, type AuditFinding, type AuditKind, type UncheckedKinds } from './audit.ts';
 
@@ -33,6 +34,7 @@ export type Audit = {
   readonly unasked: UncheckedKinds;
   /** The hypervisors that stay unpatched until somebody acts. */
   readonly unpatched?: readonly Obstructed[];
+  readonly mismatches?: readonly string[];
 };
 
 /** A finding takes a few hundred bytes, and a run may return 64 KiB. */
@@ -97,6 +99,7 @@ export function describeAudit(audit: Audit, maxShown: number): StructuredReport 
     ...KINDS.map((kind) => describeKind(audit, kind, maxShown)),
     describeResolved(audit, maxShown),
     describeUnchecked(audit),
+    mismatchSection(audit.mismatches),
   ];
   return { headline: writeHeadline(audit), sheet: counts.length > 0 ? sheet : undefined, sections };
 }

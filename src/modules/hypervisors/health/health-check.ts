@@ -21,7 +21,7 @@ export type Baseline = {
   readonly errorServers: readonly string[];
   /** `nova-compute on cmp3`, `neutron-dhcp-agent on cmp3`. */
   readonly downServices: readonly string[];
-  /** The services that were down too, but have failed since Nightshift rebooted their host. They do fail it. */
+  /** The services that have failed since Nightshift rebooted their host. They fail it, whatever its limit. */
   readonly damage?: readonly string[];
   /** No service on these hosts fails it. */
   readonly excusedHosts?: readonly string[];
@@ -122,8 +122,10 @@ function evaluateCloud(
   }
   if (services !== false) {
     const signal = evaluateNewFaults('down services and agents', down, services);
-    const says = (!signal.green && describeDamage(down.filter((one) => damage.includes(one)))) || signal.says;
-    signals.push(withFaults({ ...signal, says }, { down: down.slice(0, services + MAX_SHOWN) }));
+    const harm = describeDamage(down.filter((one) => damage.includes(one)));
+    const judged = harm === undefined ? signal : { ...signal, green: false, says: harm };
+    const worstFirst = [...new Set([...down.filter((one) => damage.includes(one)), ...down])];
+    signals.push(withFaults(judged, { down: worstFirst.slice(0, services + MAX_SHOWN) }));
   }
   if (apiSeconds !== false) signals.push(evaluateLatency(tookMs, apiSeconds));
   return signals;

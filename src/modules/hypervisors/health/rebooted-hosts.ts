@@ -16,8 +16,8 @@ interface Machines {
  * A service that came back after a reboot into an unproven kernel, and has failed since, may be that kernel's damage. It
  * must fail the health check in every later night too. After a crash, the breaker of the kernel decides instead.
  */
-export function withoutDamage(baseline: Baseline, { machines, claims, now }: Machines): Baseline {
-  const isDamage = (service: string): boolean => {
+export function findDamage(down: readonly string[], { machines, claims, now }: Machines): string[] {
+  return down.filter((service) => {
     const { binary, host } = parseService(service);
     return Object.entries(machines).some(
       ([name, { boot }]) =>
@@ -28,8 +28,11 @@ export function withoutDamage(baseline: Baseline, { machines, claims, now }: Mac
         currentClaim(claims, name, now) === undefined &&
         !isProven(boot.kernel, machines, now),
     );
-  };
-  const damage = baseline.downServices.filter(isDamage);
+  });
+}
+
+export function withoutDamage(baseline: Baseline, machines: Machines): Baseline {
+  const damage = findDamage(baseline.downServices, machines);
   if (damage.length === 0) return baseline;
   return { ...baseline, downServices: baseline.downServices.filter((one) => !damage.includes(one)), damage };
 }

@@ -138,6 +138,8 @@ type OutcomeFacts = {
     readonly updated: readonly PackageChange[];
   };
   readonly [CHECKS_FAILED]: Failure;
+  /** OpenStack was down, so the failure says nothing about the host or its kernel. */
+  readonly 'cloud-unavailable': Failure;
   readonly 'step-failed': Failure;
 };
 export type OutcomeCode = keyof OutcomeFacts;

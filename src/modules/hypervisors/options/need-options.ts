@@ -94,6 +94,8 @@ export interface NeedSettings extends Partial<ProbeSettings> {
   readonly nextKernel: string;
   /** The host is asked every few seconds, so its initramfs is not unpacked. Not an option of jobs. */
   readonly isPolling?: boolean;
+  /** An update will replace the next kernel, so it is not judged by its version or its drivers. Not an option of jobs. */
+  readonly expectsNewKernel?: boolean;
   /** The command that will reboot the host. Absent if nothing is rebooted. */
   readonly reboot?: string;
 }

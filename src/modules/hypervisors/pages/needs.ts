@@ -32,6 +32,7 @@ import {
 } from '../state/obstructed.ts';
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { holdsAmong } from '../tables/hand-back.ts';
+import { crashNeeds } from './crash-needs.ts';
 import { deadlineNeeds } from './deadline-needs.ts';
 import { fixNeeds } from './fix.ts';
 import { oldContentNeeds } from './rule.ts';
@@ -45,12 +46,13 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
   const orphans = await orphanNeeds(engine);
   // A hypervisor gets only one card.
   const explained = new Set([
-    ...failed.map(({ name }) => name),
+    ...[...failed, ...view.crashes].map(({ name }) => name),
     ...[...maintenances, ...orphans].map(({ source }) => source?.[0]),
   ]);
   const others = hypervisors.filter(({ name }) => !explained.has(name));
   return [
     ...(await failedRebootNeeds(engine, failed)),
+    ...crashNeeds(view),
     ...maintenances,
     ...orphans,
     ...holdUpNeeds(view),

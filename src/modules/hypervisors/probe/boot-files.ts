@@ -86,7 +86,12 @@ export function bootFilesProbe(kernel: string, { unpack }: { readonly unpack: bo
  * What the kernel `next` lacks, according to the probe; undefined when nothing is missing. A host without any kernel
  * image boots from elsewhere (over the network, or as a container) and always passes.
  */
-export function whyUnbootable(stdout: string, next: string, freeMb: number): string | undefined {
+export function whyUnbootable(
+  stdout: string,
+  next: string,
+  freeMb: number,
+  { checksDrivers = true } = {},
+): string | undefined {
   const fields = parseLines(stdout);
   const images = fields.get('images');
   const unreadableDirectory = fields.get('hidden');
@@ -109,7 +114,7 @@ export function whyUnbootable(stdout: string, next: string, freeMb: number): str
   const mayBeRenamed =
     seriesOf(fields.get('running') ?? next) === seriesOf(next) ? [] : linesAfter('in_tree:', stdout);
   const drivers = linesAfter('driver:', stdout).filter((name) => !mayBeRenamed.includes(name));
-  if (drivers.length > 0)
+  if (checksDrivers && drivers.length > 0)
     return `the next kernel, ${next}, lacks drivers that the host is using: ${formatList(drivers, 5)}. Install them for that kernel, or unload them if they are not needed`;
   const damaged = fields.get('damaged');
   if (damaged !== undefined)

@@ -70,7 +70,8 @@ jobs:
       makeRoom: 10   # other servers that may move so that a drain has room
       maxWaiting: 4   # hypervisors that may wait for their servers at once
       allow: { locked: true }   # locked servers are live-migrated, and stay locked
-      gate: { errorServers: false }   # only harm to moved servers ends a night
+      # Harm to moved servers ends a night, but one unrelated dead host does not.
+      gate: { errorServers: false, services: 4 }
       #monitor: { on: net1 }   # a host that pings servers as they move
     # Runs the job on these nights. Once it is armed, it reboots unattended.
     #schedule: "30 22 * * mon-thu"

@@ -22,6 +22,10 @@ export function isWatched(boot: WatchedBoot | undefined, now: EpochMs): boot is 
   return boot !== undefined && boot.endedAt === undefined && now - boot.since < RECENT_REBOOT_MS;
 }
 
+export function isDownAfterCrash(boot: WatchedBoot | undefined, now: EpochMs): boolean {
+  return isWatched(boot, now) && boot.bootId === undefined;
+}
+
 export function listCrashes(machines: WatchedMachines): MachineCrash[] {
   return Object.entries(machines).flatMap(
     ([name, { boot }]) =>
@@ -33,6 +37,20 @@ export function listCrashes(machines: WatchedMachines): MachineCrash[] {
         run: boot.run,
       })) ?? [],
   );
+}
+
+/** The latest crash of a machine, while operators should look at it. */
+export type OpenCrash = MachineCrash & { readonly isDown: boolean };
+
+/** A crash stays open while the machine is down, and for the day in which a second crash would stop its kernel. */
+export function listOpenCrashes(machines: WatchedMachines, now: EpochMs): OpenCrash[] {
+  const latest = new Map(listCrashes(machines).map((crash) => [crash.name, crash]));
+  return [...latest.values()].flatMap((crash) => {
+    const isDown = isDownAfterCrash(machines[crash.name]?.boot, now);
+    // A crash that has stopped the kernel is settled by the reset of its breaker.
+    const isRecent = !crash.isBlamed && now - crash.at < DAY_MS;
+    return isDown || isRecent ? [{ ...crash, isDown }] : [];
+  });
 }
 
 export function isProven(kernel: string, machines: WatchedMachines, at: EpochMs): boolean {

@@ -3,7 +3,7 @@
 import { formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { formatObstacles, nameDevice } from '../../openstack/fleet/pinned.ts';
-import { KEEPS_FAILING, type ServerCause } from '../names/server-cause.ts';
+import { KEEPS_FAILING, type ServerCause, VTPM_SECRET } from '../names/server-cause.ts';
 
 interface CauseInWords {
   /** Continues the name of the server: "is locked". */
@@ -18,6 +18,8 @@ interface CauseInWords {
   readonly nextStep: string;
   /** The words that take that step, if the id of the server is appended. */
   readonly command?: string;
+  /** Tells operators of a setting that would remove the cause. */
+  readonly setting?: string;
 }
 
 const INTERRUPTED = { cold: 'migrated cold', stop: 'stopped' } as const;
@@ -138,6 +140,7 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
         sharedProblem: 'each have a vTPM, so Nightshift may be unable to start them again after a shutdown',
         label: 'vTPM',
         nextStep: 'Shut the server down until the hypervisor has been rebooted.',
+        setting: `If Nightshift's user may read such secrets, add "${VTPM_SECRET}" to the option movable instead.`,
         ...SHUT_DOWN,
       };
     case 'policy-ask':

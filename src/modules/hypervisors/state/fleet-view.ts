@@ -8,10 +8,13 @@ import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import type { JobActivity } from '../../../core/engine/job-activity.ts';
 import { CAMPAIGN_JOB, ROLL_JOB } from '../names/jobs.ts';
 import { Verdict } from '../names/verdict.ts';
+import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { DEADLINES, type WatchedDeadline } from '../tables/deadlines.ts';
 import { FIX_EVIDENCE } from '../tables/fix-evidence.ts';
 import { FORECASTS, type ForecastRecord } from '../tables/forecasts.ts';
+import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
 import { type ControllerStatus, readControllers } from './controller-status.ts';
+import { listOpenCrashes, type OpenCrash } from './crashes.ts';
 import type { DueMachine, Prospect } from './deadline-outlook.ts';
 import type { PlannedRestarts } from './describe-restarts.ts';
 import { createHoldUpFinder } from './find-hold-ups.ts';
@@ -44,6 +47,8 @@ export interface FleetView extends Present {
   readonly due: readonly DueMachine[];
   /** The servers that the last resort will restart, for each hypervisor that has any. */
   readonly restarts: readonly (PlannedRestarts & { readonly hypervisor: string })[];
+  /** The machines that have crashed after their reboot, unless an operator has claimed or drained them. */
+  readonly crashes: readonly OpenCrash[];
   readonly forecast: ForecastRecord | undefined;
   readonly campaign: Timetable;
   readonly tonight: TonightsPlan;
@@ -102,6 +107,7 @@ export async function readFleetView(source: FactSource, site: Site, now: EpochMs
     watched,
     due,
     restarts,
+    crashes: await readOpenCrashes(source, observed, now),
     campaign,
     tonight: planTonight({ campaign, prospects, forecast: storedForecast, now }),
   };
@@ -109,6 +115,20 @@ export async function readFleetView(source: FactSource, site: Site, now: EpochMs
     ...view,
     forecast: storedForecast && presentForecast(storedForecast, { ...view, prospects, change }),
   };
+}
+
+async function readOpenCrashes(
+  source: FactSource,
+  observed: FleetView['observed'],
+  now: EpochMs,
+): Promise<OpenCrash[]> {
+  const crashes = listOpenCrashes(Object.fromEntries(await source.rows(WATCHED_MACHINES)), now);
+  if (crashes.length === 0) return [];
+  const claims = Object.fromEntries(await source.rows(CLAIMS));
+  return crashes.filter(
+    ({ name }) =>
+      currentClaim(claims, name, now) === undefined && observed.get(name)?.maintenance === undefined,
+  );
 }
 
 /** A campaign also fails if one of its hypervisors does. That is no standstill as long as it reboots others. */

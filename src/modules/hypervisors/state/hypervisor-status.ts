@@ -148,6 +148,7 @@ function judgeState(facts: StoredFacts): State {
   if (claim !== undefined) return { state: 'claimed', why: quoteReason(claim.by, claim.reason) };
   if (disabled !== undefined) return { state: 'disabled', why: describeCordon(disabled) };
 
+  if (facts.isCrashed) return { state: 'down', why: 'it has crashed since its reboot' };
   const hasComeBackSince = rebootSinceAnswer !== undefined && rebootSinceAnswer.at >= seen.at;
   if (!seen.up && !hasComeBackSince)
     return { state: 'down', why: 'its compute service does not report to Nova' };

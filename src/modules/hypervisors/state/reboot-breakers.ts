@@ -75,7 +75,8 @@ export function openBreakers(
     open.set(ALL_REBOOTS, openForFailures(recent, rule));
   if (!rule.perKernel) return Object.fromEntries(open);
 
-  for (const [name, { kernel, why, at }] of failed) {
+  for (const [name, { kernel, why, at, reason }] of failed) {
+    if (reason?.code === 'cloud-unavailable') continue;
     const breaker = kernelBreaker(kernel);
     if (open.has(breaker) || !isSinceLastReset(breaker, at) || isProven(kernel, machines, at)) continue;
     open.set(breaker, {

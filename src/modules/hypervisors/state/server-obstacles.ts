@@ -83,7 +83,7 @@ function confirmResizeCommand(id: string): string {
 function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
   const { wait, plan, notices } = facts;
   const { bar } = server;
-  const { who, nextStep, command } = describeServerCause(server.cause);
+  const { who, nextStep, command, setting } = describeServerCause(server.cause);
   const label = who === 'owner' ? `The owner of ${server.name} can run` : `For ${server.name}`;
   const actions = command === undefined ? [] : [{ label, command: `${command} ${server.id}` }];
 
@@ -126,7 +126,8 @@ function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
 
   if (server.canAsk && plan?.waitTerms?.asksOwners && who === 'owner')
     return { who, nextStep: describeComingRequest(plan.waitTerms.days), actions: [] };
-  const advice = who === 'owner' ? `The owner can clear this. ${nextStep}` : nextStep;
+  const step = setting === undefined ? nextStep : `${nextStep} ${setting}`;
+  const advice = who === 'owner' ? `The owner can clear this. ${step}` : step;
   return { who, nextStep: reportText`${advice}${describeWait(facts)}`, actions };
 }
 

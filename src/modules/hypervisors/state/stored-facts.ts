@@ -24,6 +24,7 @@ import { isReserved, RESERVED } from '../tables/reservations.ts';
 import { LAST_MOVES, LOADS } from '../tables/servers.ts';
 import { type KnownWait, WAITS } from '../tables/waits.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
+import { isDownAfterCrash } from './crashes.ts';
 import { convertEarlierPlan } from './earlier-plans.ts';
 import { type NoticeRecords, readNoticeRecords } from './notice-records.ts';
 import { breakerRule, openBreakers } from './reboot-breakers.ts';
@@ -57,6 +58,8 @@ export interface StoredFacts extends ObstacleFacts {
   readonly isReserved?: boolean;
   /** When the latest reply about a reboot was given or decided on, by server id. */
   readonly repliedAt?: ReadonlyMap<string, string>;
+  /** It has crashed since its reboot, and has not answered again. */
+  readonly isCrashed?: boolean;
   /** The circuit breakers that are open. */
   readonly breakers?: Breakers;
   /** Why no scheduled campaign will get to the hypervisor, according to the forecast. */
@@ -100,9 +103,10 @@ export async function readStoredFacts(
   const { notices, requests, restartNotices } = await readNoticeRecords((table) => source.rows(table));
   const repliedAt = plans.size === 0 ? undefined : await readReplyTimes(source);
   const storedBreakers = Object.fromEntries(await source.rows(BREAKERS));
+  const machines = Object.fromEntries(await source.rows(WATCHED_MACHINES));
   const breakers = openBreakers(storedBreakers, Object.fromEntries(reboots), {
     rule: breakerRule(site.rules),
-    machines: Object.fromEntries(await source.rows(WATCHED_MACHINES)),
+    machines,
     now,
   });
 
@@ -131,6 +135,7 @@ export async function readStoredFacts(
       restartNotices,
       requests,
       repliedAt,
+      isCrashed: isDownAfterCrash(machines[name]?.boot, now),
       breakers,
     });
   }

@@ -49,6 +49,11 @@ export function kernelToBoot({ kernelAfterUpdate, next }: KnownNeed): string {
   return kernelAfterUpdate ?? next;
 }
 
+/** Whether the update before the reboot will replace the kernel that boots next. */
+export function expectsNewKernel(need: KnownNeed): boolean {
+  return kernelToBoot(need) !== need.next;
+}
+
 /** The hypervisors that are known to be unprotected against a required fix. */
 export function unprotectedAmong(needs: Readonly<Record<string, RebootNeed>>): string[] {
   return Object.entries(needs).flatMap(([name, need]) =>

@@ -9,3 +9,6 @@ export function noneWithoutCloud(error: unknown): [] {
   if (codeOf(error) === NO_CLOUD) return [];
   throw error;
 }
+
+/** The code of an error which says that a service of the cloud is down. */
+export const CLOUD_UNAVAILABLE = 'cloud-unavailable';

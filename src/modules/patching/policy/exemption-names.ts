@@ -3,6 +3,7 @@
 import { formatCount } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
+import { projectsCalled } from '../../openstack/fleet/projects.ts';
 import type { EvaluationInput } from '../findings/finding-history.ts';
 import { exemptionKey } from './exempting.ts';
 import type { Exemption, ExemptNames } from './exemptions.ts';
@@ -36,10 +37,12 @@ function serverLookup(servers: readonly Server[], projectNames: Readonly<Record<
   const byId = Map.groupBy(servers, ({ id }) => id);
   const byName = Map.groupBy(servers, ({ name }) => name);
   const byProjectId = Map.groupBy(servers, ({ projectId }) => projectId);
-  const byProjectName = Map.groupBy(servers, ({ projectId }) => projectNames[projectId]);
+  const names = Object.fromEntries(byProjectId.keys().map((id) => [id, projectNames[id] ?? id]));
   return ({ server, project }: Exemption): readonly Server[] => {
     const inProject =
-      project === undefined ? undefined : (byProjectId.get(project) ?? byProjectName.get(project) ?? []);
+      project === undefined
+        ? undefined
+        : projectsCalled(project, names).flatMap((id) => byProjectId.get(id)!);
     if (server === undefined) return inProject ?? [];
     return (byId.get(server) ?? byName.get(server) ?? []).filter((one) => inProject?.includes(one) ?? true);
   };

@@ -4,6 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import type { Context } from '../../../core/context.ts';
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
+import { isInProject } from '../../openstack/fleet/projects.ts';
 import type { AnnouncedRestart } from '../../openstack/owners/owner-list.ts';
 import { type RecipientData, recipientFor } from '../../openstack/owners/recipient.ts';
 import type { EvaluatedServer } from '../findings/finding-history.ts';
@@ -46,7 +47,8 @@ export async function findRecipients(
   const owners = await ctx.cloud.owners(found.map(([server]) => server));
   const contacts = await ctx.cloud.projectContacts(projectIds);
   const projects = await ctx.cloud.projectNames(projectIds);
-  const isCalled = (id: string, name: string) => id === name || projects[id] === name;
+  const isCalled = (id: string, reference: string) =>
+    isInProject({ projectId: id, projectName: projects[id] }, reference, 'protects');
 
   const owned: ServerWithOwner[] = [];
   const unowned: ComplianceDay['unowned'][number][] = [];

@@ -78,6 +78,24 @@ it("does not take yesterday's dead compute service as its baseline, unless the h
   expect(countOnNewKernel(site)).toBe(2);
 });
 
+it.for([
+  ['goes on if a hypervisor that it has not touched dies', 'hv4', 3],
+  ['ends if the compute service of the hypervisor that it has just rebooted dies', 'hv1', 2],
+] as const)('a night %s', async ([, name, rebooted]) => {
+  const site = await openHarmSite({ hosts: 4, serversPerHost: 1 });
+  const { world } = site;
+  let hasDied = false;
+  world.watch(() => {
+    if (hasDied || site.events('uncordoned').length === 0) return;
+    hasDied = true;
+    stopAgent(world, world.named(name));
+  });
+
+  await playNight(site, { rings: [] });
+
+  expect(countOnNewKernel(site)).toBe(rebooted);
+});
+
 it('reports one hardware failure late in a round, and finishes that very night', async () => {
   const { site, states, before, dead } = await playRoundWithHardwareFailure(27, [2, 22, 0]);
 

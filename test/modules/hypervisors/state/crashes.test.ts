@@ -7,7 +7,11 @@ import {
   listExcusedHosts,
   withoutDamage,
 } from '../../../../src/modules/hypervisors/health/rebooted-hosts.ts';
-import { isProven, stopsRollout } from '../../../../src/modules/hypervisors/state/crashes.ts';
+import {
+  isProven,
+  listOpenCrashes,
+  stopsRollout,
+} from '../../../../src/modules/hypervisors/state/crashes.ts';
 import { openBreakers } from '../../../../src/modules/hypervisors/state/reboot-breakers.ts';
 import type { Claims } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import type { WatchedBoot } from '../../../../src/modules/hypervisors/tables/watched-machines.ts';
@@ -33,6 +37,16 @@ it.for<[string, Partial<WatchedBoot>, boolean]>([
   const machines = { ...witnesses(19), last: watched({ guestsSince: hoursAgo(48), ...boot }) };
 
   expect(isProven(KERNEL, machines, NOW)).toBe(expected);
+});
+
+it.for<[string, Partial<WatchedBoot>, boolean[]]>([
+  ['has been down for two days', { bootId: undefined, crashes: [crashAt(48)] }, [true]],
+  ['is back after a crash today', { crashes: [crashAt(48), crashAt(23)] }, [false]],
+  ['is back after a crash yesterday', { crashes: [crashAt(25)] }, []],
+  ['is back after a crash that has opened a breaker', { crashes: [{ ...crashAt(2), isBlamed: true }] }, []],
+  ['is no longer watched', { bootId: undefined, crashes: [crashAt(48)], endedAt: hoursAgo(3) }, []],
+])('decides whether operators should look at a machine that %s', ([, boot, areDown]) => {
+  expect(listOpenCrashes({ hv1: watched(boot) }, NOW).map(({ isDown }) => isDown)).toEqual(areDown);
 });
 
 const resetAt = (hours: number): Breaker => ({

@@ -12,6 +12,7 @@ import { reviewHypervisors } from '../../campaign/steps/review-hypervisors.ts';
 import { endedRuns } from '../../compute-service/steps/ended-runs.ts';
 import { cloudForRules } from '../../options/rule-references.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
+import { describeMismatches } from '../../options/steps/warn-of-mismatches.ts';
 import { needsSomebody } from '../../state/obstacles.ts';
 import { groupObstructed, type Obstructed } from '../../state/obstructed.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
@@ -40,6 +41,8 @@ export type AuditState = {
   readonly unasked: UncheckedKinds;
   /** The hypervisors that stay unpatched until somebody acts. Absent in journals of earlier releases. */
   readonly unpatched?: readonly Obstructed[];
+  /** A sentence for each name in the site's rules that the cloud does not have. */
+  readonly mismatches?: readonly string[];
 };
 
 /** What each host has answered about its reboot, or why there are no answers. */
@@ -87,6 +90,7 @@ export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Pro
       findings: await compute(AUDITOR, auditCloud, input),
       unasked: listUncheckedKinds(input),
       unpatched: obstructed.filter(needsSomebody),
+      mismatches: await describeMismatches({ ...site, cloud }, fleet),
     };
   });
 }

@@ -6,7 +6,7 @@ import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
-import { reportText } from '../../../../core/reports/text.ts';
+import { type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { type MachineCrash, PROVEN_BY } from '../../state/crashes.ts';
 import { kernelBreaker } from '../../state/reboot-breakers.ts';
 
@@ -24,13 +24,17 @@ export function describeCrashes(crashes: readonly MachineCrash[]): string {
   return joinClauses(crashes.length > 1 ? `${crashes.length} machines crashed` : undefined, ...named);
 }
 
+export function describeCrash(crash: MachineCrash): ReportText {
+  return reportText`It ${HAPPENED[crash.kind]} on ${{ at: crash.at }}, ${describeDelay(crash)}.`;
+}
+
 export function crashSection(crashes: readonly MachineCrash[]): ReportSection {
   const items = crashes.map(
     (crash): ReportItem => ({
       code: 'machine-crashed',
       subject: crash.name,
       facts: { machine: crash.name, kernel: crash.kernel, at: toIso(crash.at) },
-      text: reportText`It ${HAPPENED[crash.kind]} on ${{ at: crash.at }}, ${describeDelay(crash)}.`,
+      text: describeCrash(crash),
     }),
   );
   return { key: 'crashed', title: 'Crashed machines', state: 'needs you', items };

@@ -27,7 +27,7 @@ import {
   toBaseline,
   type Unanswered,
 } from '../health-check.ts';
-import { listExcusedHosts, withoutDamage } from '../rebooted-hosts.ts';
+import { findDamage, listExcusedHosts, withoutDamage } from '../rebooted-hosts.ts';
 
 export interface GateSettings {
   readonly gate: z.output<typeof gateSettings>;
@@ -75,11 +75,13 @@ async function judgeReadings(
   readings: Readings,
   baseline: Baseline,
 ): Promise<readonly Signal[]> {
-  const signals = evaluateGate(readings, options.gate, baseline);
-  if (collectFaults(signals).down.length === 0) return signals;
+  const down = readings.cloud !== undefined && 'health' in readings.cloud ? readings.cloud.health.down : [];
+  if (down.length === 0) return evaluateGate(readings, options.gate, baseline);
+  const machines = await readMachines(scope);
   return evaluateGate(readings, options.gate, {
     ...baseline,
-    excusedHosts: listExcusedHosts(await readMachines(scope)),
+    damage: findDamage(down, machines),
+    excusedHosts: listExcusedHosts(machines),
   });
 }
 

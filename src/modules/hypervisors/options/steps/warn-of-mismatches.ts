@@ -5,15 +5,17 @@ import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { readMismatches, referencesOfArmed } from '../../../openstack/fleet/unmatched-settings.ts';
 import { mismatchSection, type NamingRules, referencesOfRules } from '../rule-references.ts';
 
+type RulesInCloud = Pick<Context<NamingRules>, 'cloud' | 'armed' | 'options'>;
+
 const STEP = 'check the names in the settings';
 
 /** Returns a sentence for each mismatch. Call it inside a step. */
-export async function describeMismatches(ctx: Context<NamingRules>, fleet?: Fleet): Promise<string[]> {
+export async function describeMismatches(ctx: RulesInCloud, fleet?: Fleet): Promise<string[]> {
   const mismatches = await readMismatches(ctx.cloud, referencesOf(ctx), fleet?.hypervisors);
   return mismatches.map(({ text }) => text);
 }
 
-function referencesOf({ armed, options }: Context<NamingRules>) {
+function referencesOf({ armed, options }: RulesInCloud) {
   return [...referencesOfArmed(armed), ...referencesOfRules(options)];
 }
 

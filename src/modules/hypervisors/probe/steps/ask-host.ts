@@ -4,7 +4,7 @@ import { CallError, messageOf } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Clients, Context } from '../../../../core/context.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
-import type { KnownNeed, RebootNeed } from '../../tables/reboot-need.ts';
+import { expectsNewKernel, type KnownNeed, type RebootNeed } from '../../tables/reboot-need.ts';
 import { BOOT_PROBE, type HostBoot, parseBoot } from '../host-boot.ts';
 import { guestsProbe, type HostGuests, parseHostGuests } from '../host-guests.ts';
 import {
@@ -92,8 +92,8 @@ function kernelRulesBeforeUpdate(
   settings: NeedSettings,
   packages: PackageSettings,
 ): NeedSettings {
-  const isNewKernelExpected = (need.kernelAfterUpdate ?? need.next) !== need.next;
-  return isUpdatedBySite(settings, packages) || isNewKernelExpected ? { ...settings, kernels: [] } : settings;
+  if (expectsNewKernel(need)) return { ...settings, expectsNewKernel: true };
+  return isUpdatedBySite(settings, packages) ? { ...settings, kernels: [] } : settings;
 }
 
 /** Asks for the installed packages and the pending updates. */

@@ -16,17 +16,24 @@ const PROBE_MS = 120_000;
 export async function whyUnfit(
   host: Host,
   next: string,
-  { kernels = [], bootFiles = false, bootFreeMb = 0, isPolling = false }: NeedSettings,
+  {
+    kernels = [],
+    bootFiles = false,
+    bootFreeMb = 0,
+    isPolling = false,
+    expectsNewKernel = false,
+  }: NeedSettings,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const isAllowed = kernels.length === 0 || kernels.some((pattern) => matchesWildcard(next, pattern));
-  if (!isAllowed) return `the next kernel, ${next}, is not on the list of allowed kernels (option kernels)`;
+  if (!isAllowed && !expectsNewKernel)
+    return `the next kernel, ${next}, is not on the list of allowed kernels (option kernels)`;
   if (!bootFiles) return undefined;
   const { stdout } = await host.run(bootFilesProbe(next, { unpack: !isPolling }), {
     timeoutMs: PROBE_MS,
     signal,
   });
-  return whyUnbootable(stdout, next, bootFreeMb);
+  return whyUnbootable(stdout, next, bootFreeMb, { checksDrivers: !expectsNewKernel });
 }
 
 /** The kernel that boots next, or why the host must not be rebooted, and the boot in which that was seen. */

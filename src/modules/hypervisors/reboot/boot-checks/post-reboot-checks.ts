@@ -73,6 +73,16 @@ export function whyWontRecover(expected: ExpectedAfterBoot, seen: BootObservatio
   return kernels && describeWrongKernel(kernels.running, kernels.next);
 }
 
+/** Why the checks cannot be completed, if the host itself is well and only Nova or Neutron does not answer. */
+export function whyCloudCannotConfirm(
+  expected: ExpectedAfterBoot,
+  { boot, service, agents }: BootObservation,
+  hostChecks: readonly Check[],
+): string | undefined {
+  if (![...checkBoot(expected, boot), ...hostChecks].every(({ ok }) => ok)) return undefined;
+  return [service, agents].find((answer) => 'away' in answer)?.away;
+}
+
 /** The error of a verification. `faults`: what the failed checks have seen. */
 export function describeFailedChecks(
   name: string,

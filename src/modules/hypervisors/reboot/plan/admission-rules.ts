@@ -30,7 +30,7 @@ interface CampaignWindow extends SiteWindow {
 
 export const ADMIT_ALL: Admission = { rings: [], ringDays: 1, budgets: [], rackPrefixes: [], backSeconds: 0 };
 
-const NO_GUESTS = { sources: [], reach: ANYWHERE };
+const NO_OTHER_WORK = { sources: [], reach: ANYWHERE, underWay: [] };
 
 interface AdmissionInput {
   readonly fleet: Fleet;
@@ -49,19 +49,20 @@ interface AdmissionCandidate {
 
 /**
  * Returns the gates that a hypervisor must pass (`all`), and two of them by name for callers that need only one.
- * `ready` names the hypervisors that have no other obstacle. With `guests`, rings choose members that bring guests.
+ * `ready` names the hypervisors that have no other obstacle. With `tonight`, rings choose members that bring guests,
+ * and keep places for the reboots of other runs.
  */
 export function admissionRules(
   { fleet, needs, lost, exclusions, admission }: AdmissionInput,
   ready: readonly string[],
-  guests: Pick<RingWorld, 'sources' | 'reach'> = NO_GUESTS,
+  tonight: Pick<RingWorld, 'sources' | 'reach' | 'underWay'> = NO_OTHER_WORK,
 ): {
   readonly rings: Gate<{ readonly name: string }>;
   readonly budget: Gate<AdmissionCandidate>;
   readonly all: readonly Gate<AdmissionCandidate>[];
 } {
   const { now, records } = exclusions;
-  const rings = ringGate(admission, { ...exclusions, ...guests, fleet, needs, lost, ready });
+  const rings = ringGate(admission, { ...exclusions, ...tonight, fleet, needs, lost, ready });
   const since = budgetStart(admission.window, now);
   const spent = fleet.hypervisors.flatMap((hypervisor) => {
     const record = records[hypervisor.name];

@@ -53,6 +53,7 @@ import {
   withEarlyStarts,
 } from './reboot-waits.ts';
 import { type Postponement, postponeForRestarts } from './restart-dates.ts';
+import { listUnderWay } from './rings.ts';
 import { ROOM_LATER, RoomOrder } from './room-order.ts';
 import {
   movers,
@@ -91,7 +92,8 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const sources = withRoomNow
     .filter(({ guests, restarts, givenBackAt }) => (guests > 0 || restarts) && givenBackAt === undefined)
     .map(({ name, restarts }) => ({ name, keepsGuests: restarts !== undefined }));
-  const gates = admissionRules(input, ringCandidates, { sources, reach: input.room.reach });
+  const underWay = listUnderWay(input.fleet, input).filter((name) => !ringCandidates.includes(name));
+  const gates = admissionRules(input, ringCandidates, { sources, reach: input.room.reach, underWay });
   const admitted = admit(queue, [...gates.all, roomOrder.replanningGate(limit)], limit);
   const order = admitted.order.map(({ name }) => {
     // The gate has stored tonight's drains in `roomOrder`. The entries of `queue` still count the moves of stage 2, so

@@ -7,13 +7,14 @@
 import { formatCount, formatDay, formatDuration } from '../../../../common/format.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
-import { describeCordon, maintenanceOf } from '../../compute-service/disable-reason.ts';
+import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
+import { describeCordon, maintenanceOf, rebootRunOf } from '../../compute-service/disable-reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { isProven } from '../../state/crashes.ts';
 import { type Claims, currentClaim } from '../../tables/claims.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import { findAbandonedReboot, type RebootRecord } from '../../tables/reboots.ts';
+import type { KnownWait } from '../../tables/waits.ts';
 import type { Gate } from './admission.ts';
 import { type GuestSource, type GuestWorld, KernelGuests } from './ring-guests.ts';
 
@@ -35,6 +36,8 @@ export interface RingWorld extends GuestWorld {
   readonly ready: readonly string[];
   /** Those of them whose drain could give a kernel its first guests. */
   readonly sources: readonly GuestSource[];
+  /** Names of the hypervisors that other runs are about to reboot. They take their places first. */
+  readonly underWay: readonly string[];
   readonly now: EpochMs;
   readonly zone: string;
 }
@@ -82,12 +85,42 @@ export function ringGate(rule: RingRule, world: RingWorld): Gate<{ readonly name
     },
     take({ name }) {
       const rollout = findRollout(name);
-      if (rollout === undefined) return;
-      rollout.freePlaces -= 1;
-      rollout.size += 1;
-      rollout.guests.take(name);
+      if (rollout !== undefined) takePlace(rollout, name);
     },
   };
+}
+
+/** Whether the hypervisor would take one of a limited number of places. */
+export function competesForPlace({ rings }: RingRule, world: RingWorld, name: string): boolean {
+  const kernel = pendingKernel(world.needs[name]);
+  return kernel !== undefined && Number.isFinite(traceRollout(kernel, rings, world).freePlaces);
+}
+
+/** The hypervisors that a run has disabled for a reboot, unless that run has ended or is waiting for servers. */
+export function listUnderWay(
+  { hypervisors }: Fleet,
+  {
+    ended,
+    waiting,
+  }: { readonly ended: readonly string[]; readonly waiting: Readonly<Record<string, KnownWait>> },
+): string[] {
+  return hypervisors.flatMap(({ name, disabled = '' }) => {
+    const run = rebootRunOf(disabled);
+    return run === undefined || ended.includes(run) || waiting[name]?.run === run ? [] : [name];
+  });
+}
+
+function takePlace(rollout: Rollout, name: string): void {
+  rollout.freePlaces -= 1;
+  rollout.size += 1;
+  rollout.guests.take(name);
+}
+
+/** The latest answer of such a hypervisor may be older than its next kernel, so it counts for every kernel. */
+function withUnderWay(rollout: Rollout, verified: readonly Verified[], { underWay }: RingWorld): Rollout {
+  for (const name of underWay)
+    if (verified.every(({ hypervisor }) => hypervisor.name !== name)) takePlace(rollout, name);
+  return rollout;
 }
 
 function traceRollout(kernel: string, rings: readonly Ring[], world: RingWorld): Rollout {
@@ -111,7 +144,7 @@ function traceRollout(kernel: string, rings: readonly Ring[], world: RingWorld):
       (name) => isLast || findAbandonedReboot(world.records[name], world.needs[name]) === undefined,
     );
     const freePlaces = countFreePlaces(ring, kernel, { ...world, ready, members });
-    if (freePlaces > 0) return { ...progress, completed, ring, freePlaces };
+    if (freePlaces > 0) return withUnderWay({ ...progress, completed, ring, freePlaces }, verified, world);
     completed.push(members);
     inNoRing = inNoRing.filter((candidate) => !members.includes(candidate));
   }

@@ -16,6 +16,7 @@ import { type Exclusions, whyAllStopped } from '../../state/exclusions.ts';
 import { findNeedAgain } from '../../state/steps/find-need.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { readPendingReboots } from '../../state/steps/read-needs.ts';
+import { expectsNewKernel } from '../../tables/reboot-need.ts';
 import { mayInstallFirst } from '../../update/install-order.ts';
 import { checkTurn } from '../plan/check-turn.ts';
 import { predictSeconds } from '../plan/prediction.ts';
@@ -49,6 +50,8 @@ export type Before = {
   readonly makesRoom?: true;
   /** The update may come before the shutdowns. Absent in journals of older versions, whose runs keep their order. */
   readonly mayInstallFirst?: boolean;
+  /** The update will replace the kernel `next`. */
+  readonly expectsNewKernel?: true;
 };
 
 export interface ReadyToDrain {
@@ -226,6 +229,7 @@ async function examineHypervisor(
     roles,
     makesRoom: planned.makesRoom === undefined ? undefined : true,
     mayInstallFirst: mayInstallFirst(ctx.options),
+    expectsNewKernel: expectsNewKernel(need) || undefined,
     ...(await readServices(work)),
   };
   return {

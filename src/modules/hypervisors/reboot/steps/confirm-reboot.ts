@@ -51,8 +51,9 @@ async function findObstacle(
   const { ctx, name, before, held, drain } = downtime;
   const occupied = await whyOthersRemain(downtime, scope);
   if (occupied !== undefined) return occupied;
+  const options = { ...ctx.options, expectsNewKernel: updated === undefined && before.expectsNewKernel };
   const why =
-    (await whyNotReadyNow(ctx, scope, { ...before, ...updated, name, roles: held.roles })) ??
+    (await whyNotReadyNow({ ...ctx, options }, scope, { ...before, ...updated, name, roles: held.roles })) ??
     (await whyAnyNoticeForbids(downtime, scope)) ??
     whyTooLateToReboot(downtime, scope.now(), drain.toStop.length * SHUTDOWN_MS);
   return asReason('not-ready', why);

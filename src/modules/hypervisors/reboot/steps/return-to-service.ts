@@ -5,6 +5,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { Context } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
+import { CLOUD_UNAVAILABLE } from '../../../openstack/fleet/no-cloud.ts';
 import { type Moved, putInService } from '../../compute-service/steps/cordon.ts';
 import { startAllAgain } from '../../drain/steps/start-again.ts';
 import type { HypervisorWork } from '../../names/hypervisor-work.ts';
@@ -138,8 +139,9 @@ export async function abortAndEnable(
 
 /** `before` is what had happened until the error. */
 export function failed(name: string, error: Error, before?: string): HypervisorResult {
+  const code = codeOf(error);
   const reason: Reason<OutcomeCode> = {
-    code: codeOf(error) === CHECKS_FAILED ? CHECKS_FAILED : 'step-failed',
+    code: code === CHECKS_FAILED || code === CLOUD_UNAVAILABLE ? code : 'step-failed',
     facts: { finding: messageOf(error), before: before || undefined },
     remarks: [],
   };

@@ -13,6 +13,7 @@ import type { RebootWork } from './reboot-work.ts';
 import { recordOutcome } from './record-outcome.ts';
 import { abortAndEnable, type HypervisorResult } from './return-to-service.ts';
 import { takeTurn } from './take-turn.ts';
+import { waitForRing } from './wait-for-ring.ts';
 
 /** The hypervisor was returned to service, or that has failed. */
 interface GaveUp {
@@ -28,8 +29,8 @@ export async function waitUntilDrainable(work: RebootWork, check: MustWait): Pro
     if (wait.kind === 'gave-up') return await giveUpWaiting(work, check, wait.obstacle);
 
     await waitForWindow(ctx, `window for ${name}`, longestBootTimeout(ctx.options) * 60_000);
-    const unhealthy = await takeTurn(work);
-    if (unhealthy !== undefined) return await enableAgain(work, unhealthy);
+    const obstacle = (await waitForRing(work, wait.agreed)) ?? (await takeTurn(work));
+    if (obstacle !== undefined) return await enableAgain(work, obstacle);
 
     const plan = await checkHypervisor(work, { key: `look at ${name} after the wait`, agreed: wait.agreed });
     if (plan.kind === 'ready') return plan;

@@ -66,7 +66,7 @@ function tonight({
   const world = { fleet, needs, records: known, lost: ['moved'], ready, now: NOW, zone: 'UTC' };
   const gate = ringGate(
     { rings, ringDays: 1 },
-    { ...world, claims: {}, machines: {}, reach: ANYWHERE, sources, ...more },
+    { ...world, claims: {}, machines: {}, reach: ANYWHERE, sources, underWay: [], ...more },
   );
   const { order, held } = admit(
     ready.map((name) => ({ name })),
@@ -82,6 +82,16 @@ function tonight({
 describe('rollout rings', () => {
   it.each<{ what: string; given: Case; go: string[]; why?: Record<string, string> }>([
     { what: 'block no hypervisor if none are configured', given: { rings: [] }, go: NAMES },
+    {
+      what: 'keep a place for a hypervisor that another run is rebooting',
+      given: { rings: [{ hypervisors: 2 }, 'all'], more: { underWay: ['hv9'] } },
+      go: ['hv1'],
+    },
+    {
+      what: 'count a hypervisor once if its run has verified it but has not ended',
+      given: { rings: [{ hypervisors: 2 }, 'all'], verified: { hv1: 0 }, more: { underWay: ['hv1'] } },
+      go: ['hv2'],
+    },
     {
       what: 'start with one hypervisor',
       given: {},

@@ -2,9 +2,11 @@
 
 import { messageOf, PermanentError } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
+import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import { handBackDisabled, ownReason } from '../../../compute-service/disable-reason.ts';
 import { beginWatch, resumeWatch } from '../../../drain/harm/steps/watch-machine.ts';
 import { CHECKS_FAILED } from '../../../names/reason.ts';
@@ -23,6 +25,7 @@ import {
   describeFailedChecks,
   type ExpectedAfterBoot,
   evaluateChecks,
+  whyCloudCannotConfirm,
   whyWontRecover,
 } from '../post-reboot-checks.ts';
 
@@ -41,6 +44,10 @@ interface HostObservation extends BootObservation {
 /** Nova loads all services to show one, and by default their heartbeats come only every ten seconds. */
 const ASK_NOVA_EVERY_MS = 6000;
 
+/** While only the cloud does not answer, the time for the checks is extended by this much, up to twelve times. */
+const EXTENSION_MS = 5 * 60_000;
+const MOST_EXTENSIONS = 12;
+
 /** Shown when the host still answers from its old boot long after the reboot request. */
 const NEVER_WENT_DOWN =
   'the host is responding but has not rebooted; a program such as molly-guard may have blocked the request, or the host needs longer than stopWithinSeconds to shut down';
@@ -54,7 +61,8 @@ export async function verifyHost(
 ): Promise<readonly Check[]> {
   const withinMs = backWithinMinutes * 60_000;
   const label = `Wait for ${name} and run its checks`;
-  const options = { effect: 'read', timeoutMs: withinMs + 5 * 60_000, label, phase: 'checks' } as const;
+  const timeoutMs = withinMs + (MOST_EXTENSIONS + 1) * EXTENSION_MS;
+  const options = { effect: 'read', timeoutMs, label, phase: 'checks' } as const;
   return ctx.step(key, options, async (scope) => {
     const { last, answeredAt, boots, hasPassed, whyHopeless } = await watchBoot(
       ctx,
@@ -71,6 +79,11 @@ export async function verifyHost(
       const kernel = expected.next === undefined ? '' : `Running kernel ${expected.next}. `;
       scope.log.info(`${kernel}The checks of the host passed.`);
       return checks;
+    }
+    const outage = last && whyCloudCannotConfirm(expected, last, last.host);
+    if (outage !== undefined) {
+      const unverified = `${name} is responding, but OpenStack did not answer during its checks`;
+      throw new PermanentError(joinClauses(unverified, outage), { code: CLOUD_UNAVAILABLE });
     }
     const faults = new Set(checks.flatMap(({ ok, saw }) => (ok ? [] : [saw])));
     if (boots.size > 1) faults.add(`the host has booted ${boots.size} times during the checks`);
@@ -102,6 +115,8 @@ interface Watch {
   /** The ids of its new boots. */
   readonly boots: Set<string | undefined>;
   hasPassed: boolean;
+  /** When the cloud last kept a healthy host from passing its checks. */
+  outageAt?: EpochMs;
   /** Why waiting any longer cannot help. */
   whyHopeless?: string;
 }
@@ -129,10 +144,19 @@ async function watchBoot(
       watch.boots.add(readBootId(boot));
       watch.hasPassed = allChecks(expected, watch.last).every(({ ok }) => ok);
       watch.whyHopeless = whyWontRecover(expected, watch.last);
+      if (whyCloudCannotConfirm(expected, watch.last, watch.last.host) !== undefined)
+        watch.outageAt = scope.now().getTime();
     } else if (!('away' in boot) && shutdownTimeout.aborted) watch.whyHopeless = NEVER_WENT_DOWN;
     return watch.hasPassed || watch.whyHopeless !== undefined;
   };
-  if (await pollUntil(isDecided, { everyMs: pollMs, withinMs, signal, timers })) return watch;
+  const polling = { everyMs: pollMs, signal, timers };
+  if (await pollUntil(isDecided, { ...polling, withinMs })) return watch;
+
+  // Once the cloud is back, it still takes a while to see the heartbeats.
+  const extensionMs = Math.min(withinMs, EXTENSION_MS);
+  const isOutageRecent = () => scope.now().getTime() - (watch.outageAt ?? 0) < extensionMs;
+  for (let count = 0; count < MOST_EXTENSIONS && isOutageRecent(); count += 1)
+    if (await pollUntil(isDecided, { ...polling, withinMs: extensionMs })) return watch;
 
   // The error about a host that has not come back also says what Nova knows.
   const { boot } = watch;

@@ -107,6 +107,19 @@ export class PlannedFleet {
     return { firstMoves: [], places, restarts };
   }
 
+  /**
+   * Like `findDrainWithRestarts`, for a later night. The servers that earlier drains are going to move to the hypervisor
+   * may stay too. They are not among its `restarts`, because they get their notices once they have arrived.
+   */
+  foreseeRestarts(name: string, candidates: readonly Server[]): PlannedDrain | undefined {
+    const own = new Set(
+      this.#input.fleet.servers.flatMap(({ id, hypervisor }) => (hypervisor === name ? id : [])),
+    );
+    const arrivals = this.#draft.serversOn(name).filter(({ id }) => !own.has(id));
+    const drain = this.findDrainWithRestarts(name, [...candidates, ...arrivals]);
+    return drain && { ...drain, restarts: drain.restarts?.filter(({ id }) => own.has(id)) };
+  }
+
   /** From now on, the hypervisor counts as rebooted. */
   reboot(name: string, { firstMoves, places }: PlannedDrain): void {
     for (const { server, to } of firstMoves) this.#draft.move(server, to);

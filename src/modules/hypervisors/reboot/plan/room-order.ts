@@ -109,9 +109,7 @@ export class RoomOrder {
         !candidates.includes(server),
     );
     const drain =
-      barred.length === 0
-        ? undefined
-        : this.#afterwards.findDrainWithRestarts(name, [...candidates, ...barred]);
+      barred.length === 0 ? undefined : this.#afterwards.foreseeRestarts(name, [...candidates, ...barred]);
     return barred.filter((server) => drain?.restarts?.includes(server));
   }
 
@@ -222,7 +220,7 @@ function simulate(
   };
   const tryWithRestarts = (name: string): boolean => {
     const drain =
-      afterwards.findDrain(name) ?? afterwards.findDrainWithRestarts(name, candidatesForRoom(input, name));
+      afterwards.findDrain(name) ?? afterwards.foreseeRestarts(name, candidatesForRoom(input, name));
     if (drain === undefined) return false;
     afterwards.reboot(name, drain);
     drains.set(name, drain);

@@ -253,14 +253,20 @@ describe('a lack of room', () => {
     ],
     ['an unknown owner', {}, { a: { kind: 'barred', bar: { code: 'no-owner' } } }, 'no-owner'],
   ])('names the server that fits nowhere if %s bars its restart', (_, site, statuses, code) => {
-    const held = plan(load, site, statuses).held.find(({ name }) => name === 'hv1');
+    const held = plan({ ...load, hv2: { e: 96 } }, site, statuses).held.find(({ name }) => name === 'hv1');
     const servers = [{ id: 'a', cause: { code: 'no-room' }, bar: { code } }];
     expect(held?.reasons).toMatchObject([{ code: 'servers-block', facts: { servers } }]);
   });
 
-  it('asks the owner to unlock a server that fits nowhere', () => {
-    const planned = plan(load, { servers: { a: { locked: true } }, policy: MOVES_LOCKED });
+  it('asks the owner to unlock a server that fits nowhere, even if other drains will use its hypervisor', () => {
+    const site = { hosts: { hv1: NEW, hv2: OLD }, servers: { a: { locked: true } }, policy: MOVES_LOCKED };
+    const planned = plan({ hv1: { a: 64, b: 32 }, hv2: { c: 32, d: 16, e: 16, f: 16, g: 8 } }, site);
     expect(listBlockers(planned)).toEqual([{ id: 'a', hypervisor: 'hv1', cause: 'locked' }]);
+  });
+
+  it('reports no missing capacity if a server that an earlier drain brings can be restarted too', () => {
+    const { held } = plan(load, {}, { a: { kind: 'barred', bar: { code: 'no-owner' } } });
+    expect(held.map(({ reasons }) => reasons?.[0]?.code)).toEqual(['restart-planned', 'restart-planned']);
   });
 
   it('chooses another server than one that is barred', () => {

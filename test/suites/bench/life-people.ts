@@ -15,14 +15,14 @@ import { mentions, readNews, readSettings } from '../promises/wording.ts';
 /** This share of the announcements is answered with a night three days after the mail. */
 const CHOOSING = 0.1;
 
-/** Every fourth owner never reads her mails. */
+/** Every fourth owner never reads her mails. Operators add no hardware, so that the fleet stays as full as it is. */
 export async function followMails(
   site: Site,
   mails: readonly DeliveredMail[],
   dice: RandomState,
 ): Promise<void> {
   await repairReportedHosts(site);
-  await followStatus(site, mails);
+  await followStatus(site, mails, { buysHardware: false });
   await changeSettings(site, mails);
   const silent = site.world.state.users.filter((_, index) => index % 4 === 0).map(({ email }) => email);
   const read = mails.filter(({ to }) => !silent.includes(to));

@@ -27,7 +27,11 @@ const REPAIRS: readonly [RegExp, (site: Site, host: SimulatedHypervisor) => void
   [ADVICE.rebootByHand, rebootByHand],
 ];
 
-export async function followStatus(site: Site, mails: readonly DeliveredMail[]): Promise<void> {
+export async function followStatus(
+  site: Site,
+  mails: readonly DeliveredMail[],
+  { buysHardware = true } = {},
+): Promise<void> {
   const { sections, needs } = await site.readJson<Status>('/status');
   const items = sections.flatMap(({ key, items: all = [] }) => (key === 'needs' ? all : []));
   const urgent = await Promise.all([...items, ...needs].map((item) => withDetails(site, textOf(item))));
@@ -44,7 +48,7 @@ export async function followStatus(site: Site, mails: readonly DeliveredMail[]):
   await typeCures(site, urgent.join('\n'));
   for (const need of needs) await decide(site, need);
   for (const text of urgent.filter((item) => ADVICE.dismiss.test(item))) await dismiss(site, text);
-  if (urgent.some((text) => ADVICE.addCapacity.test(text))) addCapacity(site);
+  if (buysHardware && urgent.some((text) => ADVICE.addCapacity.test(text))) addCapacity(site);
   const needsSnapshot = site.layout.choices?.usesSnapshots && urgent.some((text) => ADVICE.renew.test(text));
   if (needsSnapshot && site.archive.newest.at < site.world.now - 7 * DAY_MS) await site.publish({});
 }

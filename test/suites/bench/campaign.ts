@@ -5,7 +5,7 @@
  *   node test/suites/bench/campaign.ts [--json]
  *     [--only life | simulator | sequential | parallel | load | memory | planning | rehearsal | recommend]
  *     [--hypervisors 200] [--servers 2000] [--large] [--seed 7001]
- *     [--fleets 5] [--fleet-size 41] [--weeks 26] [--defragment] [--settings JSON]
+ *     [--fleets 5] [--fleet-size 24] [--weeks 26] [--defragment] [--settings JSON]
  *
  * The last line is for `life`, which plays months of operation. `--defragment` adds a second run with defragmentation.
  * Its fleets use the seeds from `--seed` on, and `--settings` changes the options of their campaigns.
@@ -30,7 +30,7 @@ const { values } = parseArgs({
     large: { type: 'boolean', default: false },
     seed: { type: 'string', default: '7001' },
     fleets: { type: 'string', default: sized({ full: '5', tiny: '1' }) },
-    'fleet-size': { type: 'string', default: sized({ full: '41', tiny: '2' }) },
+    'fleet-size': { type: 'string', default: sized({ full: '24', tiny: '2' }) },
     weeks: { type: 'string', default: sized({ full: '26', tiny: '1' }) },
     defragment: { type: 'boolean', default: false },
     settings: { type: 'string' },

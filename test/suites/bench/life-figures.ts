@@ -56,15 +56,15 @@ const YEAR_MS = 365 * DAY_MS;
 /** `control` is the same fleet without defragmentation. */
 export function judgeLife(life: Life, control?: Life): Omit<Figure, 'how'>[] {
   const rounds = judgeRounds(life);
-  const deadlines = rounds.length * life.hypervisors.length;
+  const days = rounds.flatMap((round) => round.days);
   const late = sum(rounds.map(({ lateHypervisors }) => lateHypervisors));
   const logged = (wanted: string): number => life.events.filter(({ what }) => what === wanted).length;
   const advised = Map.groupBy(life.advice, ({ what }) => what);
   return [
     countOnTime(rounds, { hadRepair: false }),
     countOnTime(rounds, { hadRepair: true }),
-    { what: 'deadlines met', figure: `${deadlines - late} of ${deadlines}` },
-    atMost('median days until a hypervisor is patched', median(rounds.flatMap(({ days }) => days))),
+    { what: 'deadlines met', figure: `${days.length - late} of ${days.length}` },
+    atMost('median days until a hypervisor is patched', days.length === 0 ? Number.NaN : median(days)),
     atMost('nights per round', nightsPerRound(life), control && nightsPerRound(control)),
     ...countRestarts(life),
     atMost('migrations per server and round', logged('moved') / life.servers / life.rounds.length, 1.2),

@@ -381,7 +381,13 @@ it.each<[ServerCause, boolean]>([
 ])('asks to unlock a server with the cause %j, and suggests allow.locked: %s', (cause, isSuggested) => {
   const bar = { code: 'protected', isLocked: true, status: 'ACTIVE' } as const;
   const entry = { kind: 'request', cause: 'locked', server: { id: 's1', name: 'db' } } as const;
-  const request = { entry, hypervisor: 'hv1', email: 'kim@example.org', at: day(0), isUnsent: true } as const;
+  const request = {
+    entry,
+    hypervisor: 'hv1',
+    email: 'kim@example.org',
+    at: '2026-11-24T22:00:00Z',
+    isUnsent: true,
+  } as const;
   const requests = new Map([['s1', { ...request, delivery: judgeDelivery(request, {}) }]]);
 
   const { obstacles } = statusFromRows('hv1', { seen, obstacle: planned(blockedBy(cause, bar)), requests });

@@ -1,5 +1,6 @@
 /** The `openstack` commands that a text suggests, as a person would run them against the simulated cloud. */
 import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
+import { startServer } from '../../../../src/simulation/cloud/servers.ts';
 import type { SimulatedHypervisor, User } from '../../../../src/simulation/cloud/state.ts';
 import type { Site } from '../site/site.ts';
 
@@ -10,6 +11,7 @@ const SERVER_ACTIONS: Readonly<Record<string, string>> = {
   'resize confirm': 'confirmResize',
 };
 const ON_SERVERS = /openstack server (unlock|start|stop|resize confirm)((?: vm-\d+)+)/g;
+const HARD_REBOOT = /openstack server reboot --hard (vm-\d+)/g;
 const SET_POLICY = /openstack server set --property nightshift:drain=(\w+) (vm-\d+)/g;
 const ENABLE = /openstack compute service set --enable "\$\(openstack hypervisor show (\S+)/g;
 
@@ -21,6 +23,13 @@ export async function runServerCommands(site: Site, user: User, text: string): P
     server.metadata['nightshift:drain'] = policy;
     server.updatedAt = site.world.now;
     site.note('advised drain policy', id);
+  }
+  // The simulated API has no reboots.
+  for (const [, id = ''] of text.matchAll(HARD_REBOOT)) {
+    const server = site.world.server(id);
+    if (server?.vmState !== 'error' || server.task !== null) continue;
+    startServer(site.world, server);
+    site.note('advised hard reboot', id);
   }
   for (const [, verb = '', servers = ''] of text.matchAll(ON_SERVERS))
     for (const server of servers.trim().split(' ')) {

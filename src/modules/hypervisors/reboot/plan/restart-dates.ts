@@ -179,7 +179,11 @@ function listAnnouncements(
   const lacksNotice = (server: Server): boolean => notifiedAt(lastResort, server, restartAt) === undefined;
   const furtherNotices = countFurtherNotices(lastResort, restartAt, urgencies[name]?.dueAt);
   const hasFallenShort = forRoom.some(lacksNotice) && !forRoom.every(lacksNotice);
-  const spares = chooseSpares(otherCandidates, furtherNotices, hasFallenShort);
+  // No room is kept for the last night, so other drains may use all of it.
+  const isLastNight = restartAt >= lastNightBefore(lastResort.nights, urgencies[name]?.dueAt);
+  const spares = isLastNight
+    ? otherCandidates
+    : chooseSpares(otherCandidates, furtherNotices, hasFallenShort);
   // Near a deadline, the spares are made up every night, before they are needed.
   const sendsNotices = furtherNotices === 'none' || servers.some(lacksNotice);
   const toNotify = sendsNotices ? [...servers, ...spares].filter(lacksNotice) : [];

@@ -189,6 +189,7 @@ describe('a lack of room', () => {
     [14, ['a', 'e']],
     [7, ['a', 'b', 'c', 'e', 'f']],
     [4, ['a', 'b', 'c', 'e', 'f']],
+    [3, ['a', 'b', 'c', 'd', 'e', 'f']],
   ])(
     'with %i days left, announces %j but restarts only the largest server of each hypervisor',
     (days, ids) => {

@@ -28,6 +28,7 @@ import {
   awaitedDeployments,
   defaultVersion,
   formatNextAction,
+  NoAction,
   nextAction,
   nextSystemAction,
   openOn,
@@ -126,9 +127,8 @@ async function announce(ctx: Ctx, next: Next, effects: readonly string[]): Promi
   const expected = await ctx.step('effects on customers', { effect: 'read', label }, async (scope) => {
     if (customers === undefined) return [];
     const action = next(await readEdpmState(ctx, scope));
-    if (action.act === 'none') throw new PermanentError(action.why);
-    // 'none' means that an operator has to intervene, and 'nothing' that there is nothing to do.
-    return action.act === 'nothing' ? [] : [...effects, ...(thenReboot ? [MIGRATIONS] : [])];
+    if (action.act === NoAction.needsOperator) throw new PermanentError(action.why);
+    return action.act === NoAction.finished ? [] : [...effects, ...(thenReboot ? [MIGRATIONS] : [])];
   });
   const closeAnnouncement = await announceUpdate(ctx, expected, stageMinutes * 60_000);
   return () => closeAnnouncement(thenReboot ? 'reboots-follow' : 'complete');
@@ -204,7 +204,7 @@ async function preview(ctx: Ctx, introduction: string, next: Next, remarks: Rema
   const label = 'Determine the next step of the update';
   const nextActionText = await ctx.step('next', { effect: 'read', label }, async (scope) => {
     const action = next(await readEdpmState(ctx, scope));
-    if (action.act === 'none') throw new PermanentError(action.why);
+    if (action.act === NoAction.needsOperator) throw new PermanentError(action.why);
     return formatNextAction(action);
   });
   const delayCheck = { effect: 'read', label: 'Check what could delay the update' } as const;

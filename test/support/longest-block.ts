@@ -3,11 +3,11 @@
 /** Returns the function that ends the measurement. It gives CPU time of this thread, which other processes do not affect. */
 export function watchLongestBlock(): () => number {
   let longestMs = 0;
-  let lastFailureMs = process.threadCpuUsage();
+  let timeOfLastFailure = process.threadCpuUsage();
   function endTurn(): void {
-    const { user, system } = process.threadCpuUsage(lastFailureMs);
+    const { user, system } = process.threadCpuUsage(timeOfLastFailure);
     longestMs = Math.max(longestMs, (user + system) / 1000);
-    lastFailureMs = process.threadCpuUsage();
+    timeOfLastFailure = process.threadCpuUsage();
   }
   const timer = setInterval(endTurn, 5).unref();
   return () => {

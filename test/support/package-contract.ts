@@ -9,8 +9,8 @@ import {
 import { packageProbe, parsePackages } from '../../src/modules/hypervisors/probe/packages/package-probe.ts';
 import { judgeFix } from '../../src/modules/hypervisors/state/fixes/judge-fix.ts';
 import {
+  buildPackageQuestion,
   planUpdates,
-  questionAbout,
   selectUpdates,
 } from '../../src/modules/hypervisors/state/fixes/plan-updates.ts';
 import type { Published } from './package-roots.ts';
@@ -60,7 +60,7 @@ const RUN = { timeoutMs: 120_000 };
 /** Asks about one fix as a survey does. The boot loader starts the newest kernel. */
 export async function lookAt(host: Host, fix: RequiredFix, refresh = false) {
   const fixes = { 'CVE-1': fix };
-  const question = { ...questionAbout(fixes), refresh };
+  const question = { ...buildPackageQuestion(fixes), refresh };
   const answer = parsePackages(await host.run(packageProbe(question), RUN), question);
   if (answer.kind === 'unknown') throw new Error(answer.why);
   const manager = PACKAGE_MANAGERS[answer.packages.manager];

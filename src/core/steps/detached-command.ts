@@ -249,7 +249,8 @@ export class Detached {
     const hasEndedBeforeAnswer = first.trim() === HELLO.trim();
     if (hasEndedBeforeAnswer) throw connectionLost(host);
     const [state = '', ...words] = first.slice(HELLO.length).split(' ');
-    if (!first.startsWith(HELLO) || !ANSWERS[act].includes(state)) throw notUnderstood(host, result);
+    if (!first.startsWith(HELLO) || !ANSWERS[act].includes(state))
+      throw describeUnexpectedOutput(host, result);
     return { state, words, result: { ...result, stdout: result.stdout.slice(first.length + 1) } };
   }
 
@@ -300,7 +301,7 @@ function connectionLost(host: string): Error {
 }
 
 /** The error is not permanent, because that would mean that nothing has happened. */
-function notUnderstood(host: string, { exit, stdout, stderr }: CommandResult): Error {
+function describeUnexpectedOutput(host: string, { exit, stdout, stderr }: CommandResult): Error {
   const [first = ''] = (stdout || stderr).split('\n', 1);
   return new Error(
     `the outcome of the command is unknown, because the answer of ${host} was not understood. It begins with "${first.slice(0, MAX_SHOWN_LENGTH)}", and has the exit code ${exit}`,

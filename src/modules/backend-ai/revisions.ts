@@ -54,7 +54,7 @@ export function parseShippedPackage(text: string): ShippedPackage {
 
 function parseRevision(line: string): Revision {
   const [, follows, dependsOn, id, title] = REVISION_LINE.exec(line) ?? [];
-  if (id === undefined) throw notUnderstood(line);
+  if (id === undefined) throw describeUnexpectedOutput(line);
   return {
     id,
     follows: follows?.split(', ') ?? [],
@@ -67,7 +67,7 @@ function parseRevision(line: string): Revision {
 export function parseCurrentRevision(text: string): string {
   const ids = linesOf(text).flatMap((line) => {
     const id = CURRENT_LINE.exec(line)?.[1];
-    if (id === undefined && !LOG_LINE.test(line)) throw notUnderstood(line);
+    if (id === undefined && !LOG_LINE.test(line)) throw describeUnexpectedOutput(line);
     return id ?? [];
   });
   if (ids.length === 1) return ids[0]!;
@@ -82,7 +82,7 @@ function linesOf(text: string): readonly string[] {
   return text.split('\n').flatMap((line) => line.trim() || []);
 }
 
-function notUnderstood(line: string): PermanentError {
+function describeUnexpectedOutput(line: string): PermanentError {
   return new PermanentError(`Nightshift does not understand the line "${line.slice(0, 200)}"`);
 }
 

@@ -9,7 +9,7 @@ import { type ReportItem, type StructuredReport } from '../../core/reports/repor
 import { createSheet } from '../../core/reports/sheet.ts';
 import { parseBoot } from '../hypervisors/probe/host-boot.ts';
 import { parseNextKernel } from '../hypervisors/probe/next-kernel.ts';
-import { notUnderstood, signsOfNext } from '../hypervisors/probe/reboot-need.ts';
+import { describeUnexpectedOutput, signsOfNext } from '../hypervisors/probe/reboot-need.ts';
 import { parseSigns } from '../hypervisors/probe/reboot-signs.ts';
 
 export type RebootAnswer = { readonly need: 'yes' | 'no' | 'unknown'; readonly why: string };
@@ -42,7 +42,7 @@ const REBOOT_OTHERS: ReportItem = {
  */
 export function parseRebootNeed(answer: CommandResult): RebootAnswer {
   const boot = parseBoot(answer);
-  if (boot === undefined) return { need: 'unknown', why: notUnderstood(answer) };
+  if (boot === undefined) return { need: 'unknown', why: describeUnexpectedOutput(answer) };
   const { signs, doubt, hasAskedDnf } = parseSigns(answer.stdout);
   const evidence = [...signsOfNext(boot.running, parseNextKernel(answer)), ...signs];
   if (evidence.length > 0) return { need: 'yes', why: evidence.map(({ why }) => why).join('; ') };

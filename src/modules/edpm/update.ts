@@ -31,8 +31,11 @@ export interface Choices {
   readonly excludePackages?: readonly string[];
 }
 
+/** The two ways in which an update takes no further action. Journals store the values, so only the names may change. */
+export const NoAction = { finished: 'nothing', needsOperator: 'none' } as const;
+
 export type EdpmAction =
-  | { readonly act: 'nothing'; readonly why: string }
+  | { readonly act: typeof NoAction.finished; readonly why: string }
   | { readonly act: 'set target'; readonly version: string }
   /**
    * Wait for openstack-operator. `blocker` is set if nothing is left to deploy, and explains why the stage may be
@@ -56,8 +59,7 @@ export type EdpmAction =
       /** Numbers the deployments of a phase, from 1. The operators never retry a failed one. */
       readonly attempt: number;
     }
-  /** The update needs manual intervention. */
-  | { readonly act: 'none'; readonly why: string };
+  | { readonly act: typeof NoAction.needsOperator; readonly why: string };
 
 /**
  * Labels that mark a deployment as created by Nightshift, with its version and phase. Any run can find the deployment
@@ -90,9 +92,9 @@ export function defaultVersion({ version }: EdpmState): string {
 
 export function nextAction(edpm: EdpmState, wanted: string, choices: Choices = {}): EdpmAction {
   const { version } = edpm;
-  if (version.deployed === wanted) return { act: 'nothing', why: `${wanted} is deployed` };
+  if (version.deployed === wanted) return { act: NoAction.finished, why: `${wanted} is deployed` };
   const unknown = whyUnknownNodeSet(edpm, choices.ovnNodeSets ?? []);
-  if (unknown !== undefined) return { act: 'none', why: unknown };
+  if (unknown !== undefined) return { act: NoAction.needsOperator, why: unknown };
   if (version.target !== wanted) return start(edpm, wanted, choices);
   const see = `see ${oc(edpm, `describe openstackcontrolplane ${version.name}`)}`;
   for (const stage of STAGES) {
@@ -101,7 +103,7 @@ export function nextAction(edpm: EdpmState, wanted: string, choices: Choices = {
     const stuck = whyStuck(condition);
     if (stuck !== undefined)
       return {
-        act: 'none',
+        act: NoAction.needsOperator,
         why: `${stage.says} cannot be updated. It reports "${stuck}". For details, ${see}`,
       };
     if (stage.phase !== undefined && condition?.status === 'False')
@@ -117,10 +119,18 @@ export function nextAction(edpm: EdpmState, wanted: string, choices: Choices = {
  */
 export function nextSystemAction(edpm: EdpmState, mark: string, choices: Choices = {}): EdpmAction {
   const unknown = whyUnknownNodeSet(edpm, choices.nodeSets ?? []);
-  if (unknown !== undefined) return { act: 'none', why: unknown };
+  if (unknown !== undefined) return { act: NoAction.needsOperator, why: unknown };
   if (edpm.nodeSets.length === 0)
-    return { act: 'none', why: 'there is nothing to update, because no node set has any nodes' };
-  return deploy(edpm, 'update-system', mark, choices) ?? { act: 'nothing', why: 'update-system is deployed' };
+    return {
+      act: NoAction.needsOperator,
+      why: 'there is nothing to update, because no node set has any nodes',
+    };
+  return (
+    deploy(edpm, 'update-system', mark, choices) ?? {
+      act: NoAction.finished,
+      why: 'update-system is deployed',
+    }
+  );
 }
 
 /** Operators before 18.0 FR3 only have `update`, which does both phases at once. */
@@ -142,9 +152,9 @@ export function lastProgress({ version, deployments }: EdpmState, since: Date): 
 /** Returns the text that follows "Next step:" in a report. */
 export function formatNextAction(act: EdpmAction): string {
   switch (act.act) {
-    case 'nothing':
+    case NoAction.finished:
       return `none, because ${act.why}`;
-    case 'none':
+    case NoAction.needsOperator:
       return joinClauses('none until a problem is fixed', act.why);
     case 'set target':
       return `set the target version to ${act.version}. The control plane then updates itself and reports when the nodes can be updated`;
@@ -209,16 +219,16 @@ function start(edpm: EdpmState, wanted: string, choices: Choices): EdpmAction {
   const { version, nodeSets } = edpm;
   if (isUpdating(version))
     return {
-      act: 'none',
+      act: NoAction.needsOperator,
       why: `an update to ${version.target} is already in progress. To finish it, run the job without the option \`version\``,
     };
   if (version.available !== wanted)
     return {
-      act: 'none',
+      act: NoAction.needsOperator,
       why: `version ${wanted} is not available; openstack-operator offers ${version.available ?? 'no version'}`,
     };
   const why = whyNotDeployable(edpm, 'ovn', choices) ?? whyNotDeployable(edpm, 'update-services', choices);
-  if (why !== undefined) return { act: 'none', why };
+  if (why !== undefined) return { act: NoAction.needsOperator, why };
   // openstack-operator would wrongly record the images of the new target for a deployment that is already running.
   return awaitOthers(edpm, nodeSets) ?? { act: 'set target', version: wanted };
 }
@@ -233,7 +243,7 @@ function deploy(edpm: EdpmState, phase: Phase, version: string, choices: Choices
   const [first] = left;
   if (first === undefined) return undefined;
   const why = whyNotDeployable(edpm, phase, choices);
-  if (why !== undefined) return { act: 'none', why };
+  if (why !== undefined) return { act: NoAction.needsOperator, why };
 
   const type = typeOf(edpm, phase, choices);
   const varsOf = (set: NodeSetInfo) => exclusionsFor(set, type, choices.excludePackages ?? []);

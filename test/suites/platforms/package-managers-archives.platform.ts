@@ -9,7 +9,10 @@ import {
 } from '../../../src/modules/hypervisors/probe/packages/package-probe.ts';
 import { askSnapshotStanding } from '../../../src/modules/hypervisors/probe/steps/ask-snapshot.ts';
 import { checkedHost } from '../../../src/modules/hypervisors/state/fixes/kept-evidence.ts';
-import { planUpdates, questionAbout } from '../../../src/modules/hypervisors/state/fixes/plan-updates.ts';
+import {
+  buildPackageQuestion,
+  planUpdates,
+} from '../../../src/modules/hypervisors/state/fixes/plan-updates.ts';
 import { ruleStatus } from '../../../src/modules/hypervisors/state/rule/rule-status.ts';
 import { advanceClocks } from '../../../src/modules/hypervisors/state/rule/update-clocks.ts';
 import { readConfiguredSite } from '../../../src/modules/hypervisors/state/site.ts';
@@ -18,7 +21,7 @@ import { AptRoot, type Built, DnfRoot } from '../../support/package-roots.ts';
 
 /** Judges a host as a survey does. Every host must get the same answer from the rule and from its list of updates. */
 async function judge(root: AptRoot | DnfRoot, { options = {}, before = [] as readonly OpenUpdate[] } = {}) {
-  const question = questionAbout();
+  const question = buildPackageQuestion();
   const answer = parsePackages(await root.run(packageProbe(question)), question);
   if (answer.kind === 'unknown') throw new Error(answer.why);
   const { kernels, manager } = answer.packages;

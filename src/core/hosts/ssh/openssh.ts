@@ -151,7 +151,7 @@ class Session {
     if (exit === SSH_FAILED || exit === null)
       throw command.outcomeUnknown('the connection was lost', this.#ownMessages || undefined);
     const result = command.result();
-    if (result === undefined) throw command.notUnderstood();
+    if (result === undefined) throw command.describeUnexpectedOutput();
     return result;
   }
 

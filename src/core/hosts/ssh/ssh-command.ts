@@ -80,7 +80,7 @@ export class SshCommand {
     });
   }
 
-  notUnderstood(): SshError {
+  describeUnexpectedOutput(): SshError {
     return this.outcomeUnknown(joinClauses('the answer was not understood', this.loginAnswer));
   }
 

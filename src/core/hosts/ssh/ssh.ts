@@ -122,7 +122,7 @@ async function execute(connection: SshConnection, command: SshCommand): Promise<
       throw command.outcomeUnknown('the connection was lost', connection.lost);
     const result = command.result();
     if (result !== undefined) return result;
-    throw sessionExit > 0 ? command.sessionRefused() : command.notUnderstood();
+    throw sessionExit > 0 ? command.sessionRefused() : command.describeUnexpectedOutput();
   } catch (error) {
     if (stop.aborted) await terminate(channel);
     throw error;

@@ -24,6 +24,7 @@ import {
   formatWait,
   LABELS,
   lastProgress,
+  NoAction,
 } from '../update.ts';
 import type { EdpmSettings } from './edpm-options.ts';
 
@@ -47,10 +48,9 @@ export async function updateEdpm(ctx: Ctx, version: string, next: Next): Promise
   for (let stage = 1; ; stage += 1) {
     const act = await awaitAction(ctx, { stage, version, next });
     switch (act.act) {
-      // 'nothing' means that the update is complete, and 'none' that it cannot continue.
-      case 'nothing':
+      case NoAction.finished:
         return act.why;
-      case 'none':
+      case NoAction.needsOperator:
         throw new PermanentError(act.why);
       case 'set target':
         await waitForWindow(ctx, `window for stage ${stage}`, stageMinutes * 60_000);
@@ -97,7 +97,7 @@ function awaitAction(ctx: Ctx, { stage, version, next }: Stage): Promise<EdpmAct
   return ctx.waitUntil<EdpmAction>(`stage ${stage}`, wait, async (scope) => {
     const edpm = await readEdpmState(ctx, scope);
     const act = next(edpm);
-    if (act.act === 'none') stop(act.why);
+    if (act.act === NoAction.needsOperator) stop(act.why);
     if (act.act !== 'wait') {
       ctx.note({ subject, verdict: 'next', why: formatNextAction(act) });
       return act;

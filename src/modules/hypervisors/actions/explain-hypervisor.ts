@@ -7,6 +7,7 @@ import type { SubjectNote } from '../../../core/engine/runs/records.ts';
 import { toSentences } from '../../../core/reports/text.ts';
 import { explainHypervisor } from '../history/hypervisor-story.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { describeNotified, describePlannedRestarts } from '../state/describe-restarts.ts';
 import { expectedBy } from '../state/fleet-outlook.ts';
 import type { FleetView } from '../state/fleet-view.ts';
@@ -73,7 +74,8 @@ async function readResponsibleNote(
   { label, run }: HypervisorStatus,
   latest: SubjectNote,
 ): Promise<SubjectNote> {
-  const mayBeShortened = label === 'blocked' || (label === 'failed' && latest.note.verdict === 'needs you');
+  const mayBeShortened =
+    label === 'blocked' || (label === 'failed' && latest.note.verdict === NEEDS_ATTENTION);
   if (run === undefined || !mayBeShortened) return latest;
   const notes = (await runs.getWithoutChildren(run))?.notes ?? [];
   const note = notes.find(({ subject }) => subject === latest.note.subject);

@@ -5,8 +5,8 @@ import { whyController } from './explain-controller.ts';
 import { whyFix } from './explain-fix.ts';
 import { whyHypervisor } from './explain-hypervisor.ts';
 import { whyRule } from './explain-rule.ts';
+import { whyServer } from './explain-server.ts';
 import { readView } from './read-view.ts';
-import { whyServer } from './servers.ts';
 
 const explain: Explain = async (engine, words, context) => {
   const view = await readView(engine, context);

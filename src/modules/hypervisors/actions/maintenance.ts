@@ -26,6 +26,7 @@ import { followAction } from '../../../core/reports/run-actions.ts';
 import { formatStaying } from '../maintenance/maintenance-report.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { MaintenanceOptions } from '../options/maintenance-options.ts';
 import {
   MAINTENANCE_CHANGES,
@@ -202,7 +203,7 @@ export async function undrain(
   const maintenance = findMaintenance(typed, await listMaintenances(engine));
   const { hypervisor, run, state } = maintenance;
 
-  if (state === 'empty' || state === 'needs you') {
+  if (state === 'empty' || state === NEEDS_ATTENTION) {
     const value: MaintenanceChange = { id: randomUUID(), run, by, until, acceptChanges };
     await control.setRow({ table: MAINTENANCE_CHANGES, key: hypervisor, value }, { by, why });
     await control.signal(run);

@@ -8,7 +8,7 @@ import { recordedOrphans, syncOrphans } from '../../../core/orphans/find-orphans
 import { followAction } from '../../../core/reports/run-actions.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { RETURN_JOB } from '../names/jobs.ts';
-import { holdsAmong } from '../tables/hand-back.ts';
+import { listOrphanedHolds } from '../tables/hand-back.ts';
 
 export const RETURN_ORPHAN = defineAction({
   id: 'returnOrphan',
@@ -23,7 +23,9 @@ export const RETURN_ORPHAN = defineAction({
   job: RETURN_JOB,
   async run({ hypervisor: typed, why }, { engine, config, by, via }) {
     await syncOrphans(engine, config.stateDir);
-    const names = [...new Set(holdsAmong(await recordedOrphans(engine)).map((orphan) => orphan.hypervisor))];
+    const names = [
+      ...new Set(listOrphanedHolds(await recordedOrphans(engine)).map((orphan) => orphan.hypervisor)),
+    ];
     const hypervisor = findHypervisor(typed, names);
     if (typeof hypervisor !== 'string')
       throw new RefusedError(`${typed} is not an orphaned hypervisor (orphaned: ${formatList(names)})`);

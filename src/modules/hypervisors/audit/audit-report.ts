@@ -8,6 +8,7 @@ import { createSheet } from '../../../core/reports/sheet.ts';
 import { joinSentences, type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import { verdictName } from '../../../core/reports/verdicts.ts';
 import { countStates } from '../campaign/report-parts.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { mismatchSection } from '../options/rule-references.ts';
 import { namesIn, type Obstructed, obstructedSections } from '../state/obstructed.ts';
 import { AUDIT_KINDS, type AuditFinding, type AuditKind, type UncheckedKinds } from './audit.ts';
@@ -157,7 +158,7 @@ function describeKind({ findings }: Audit, kind: AuditKind, maxShown: number): R
   return {
     key: `found-${kind}`,
     title: capitalised(nameKind(kind, found.length)),
-    state: found.some(({ isNew }) => isNew) ? 'needs you' : undefined,
+    state: found.some(({ isNew }) => isNew) ? NEEDS_ATTENTION : undefined,
     items: [...found.slice(0, maxShown).map(describeFinding), ...(hidden > 0 ? [hintItem] : [])],
   };
 }

@@ -15,7 +15,11 @@ const Fingerprint = z
   });
 
 export function bmcSchema(site: ResolveContext) {
-  const ironic = z
+  return z.array(entrySchema(site).superRefine(checkEntry));
+}
+
+function ironicSchema(site: ResolveContext) {
+  return z
     .strictObject({
       node: template(() => undefined).describe(
         'Name or UUID of the Ironic node. You can use {{ hypervisor }} and {{ shortname }}',
@@ -29,7 +33,10 @@ export function bmcSchema(site: ResolveContext) {
         .describe('Path of the clouds.yaml file that describes the cloud that runs Ironic'),
     })
     .superRefine((settings, ctx) => exactlyOne(settings, ['cloud', 'url'], ctx));
-  const entry = z.strictObject({
+}
+
+function entrySchema(site: ResolveContext) {
+  return z.strictObject({
     hypervisors: Word.default('*').describe(
       'Full or short hostname of the hypervisors that this entry applies to. Use * as a wildcard',
     ),
@@ -43,7 +50,9 @@ export function bmcSchema(site: ResolveContext) {
       .describe(
         'IPMI address of the BMC, as host or host:port. You can use {{ hypervisor }} and {{ shortname }}. Requires ipmitool',
       ),
-    ironic: ironic.optional().describe('Reset the machine through Ironic instead of Redfish or IPMI'),
+    ironic: ironicSchema(site)
+      .optional()
+      .describe('Reset the machine through Ironic instead of Redfish or IPMI'),
     user: Word.optional().describe('User name for the BMC or the standalone Ironic'),
     password: secret(site).optional().describe('Password for the BMC or the standalone Ironic'),
     ca: file(site)
@@ -69,30 +78,32 @@ export function bmcSchema(site: ResolveContext) {
         'Refuse to reset a hypervisor if its BMC reports a different machine UUID than the hypervisor does',
       ),
   });
-  return z.array(
-    entry.superRefine((settings, ctx) => {
-      const fault = (key: string, message: string) => ctx.addIssue({ code: 'custom', path: [key], message });
-      exactlyOne(settings, PROTOCOLS, ctx);
-      signInFaults(settings, ctx);
-      if ((settings.redfish ?? settings.ipmi) && !settings.user && !settings.password)
-        fault('user', 'is missing');
-      if (settings.fingerprints && !settings.redfish?.startsWith('https:'))
-        fault('fingerprints', 'requires a redfish URL with https');
-      if (settings.fingerprints && settings.ca) fault('fingerprints', 'cannot be used together with ca');
-      if (settings.cipherSuite && !settings.ipmi) fault('cipherSuite', 'can only be used with ipmi');
-      if (settings.ironic?.cloud && (settings.user ?? settings.ca))
-        fault(
-          'ironic',
-          'cannot be used with user or ca when `cloud` is set, because both then come from clouds.yaml',
-        );
-      const target = settings.redfish ?? settings.ipmi ?? settings.ironic?.node;
-      if (target !== undefined && !namesHypervisor(target) && /[*?]/.test(settings.hypervisors))
-        fault(
-          'hypervisors',
-          `matches several hypervisors, which would all be reset through ${target}; name one hypervisor, or use {{ hypervisor }} or {{ shortname }} in the address`,
-        );
-    }),
-  );
+}
+
+type BmcEntry = z.output<ReturnType<typeof entrySchema>>;
+
+/** Reports the settings that are missing, or that do not go together. */
+function checkEntry(settings: BmcEntry, ctx: z.RefinementCtx): void {
+  const fault = (key: string, message: string) => ctx.addIssue({ code: 'custom', path: [key], message });
+  exactlyOne(settings, PROTOCOLS, ctx);
+  signInFaults(settings, ctx);
+  if ((settings.redfish ?? settings.ipmi) && !settings.user && !settings.password)
+    fault('user', 'is missing');
+  if (settings.fingerprints && !settings.redfish?.startsWith('https:'))
+    fault('fingerprints', 'requires a redfish URL with https');
+  if (settings.fingerprints && settings.ca) fault('fingerprints', 'cannot be used together with ca');
+  if (settings.cipherSuite && !settings.ipmi) fault('cipherSuite', 'can only be used with ipmi');
+  if (settings.ironic?.cloud && (settings.user ?? settings.ca))
+    fault(
+      'ironic',
+      'cannot be used with user or ca when `cloud` is set, because both then come from clouds.yaml',
+    );
+  const target = settings.redfish ?? settings.ipmi ?? settings.ironic?.node;
+  if (target !== undefined && !namesHypervisor(target) && /[*?]/.test(settings.hypervisors))
+    fault(
+      'hypervisors',
+      `matches several hypervisors, which would all be reset through ${target}; name one hypervisor, or use {{ hypervisor }} or {{ shortname }} in the address`,
+    );
 }
 
 function template(faultOf: (filled: string) => string | undefined) {

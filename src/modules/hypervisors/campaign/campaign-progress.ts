@@ -5,7 +5,7 @@ import { isMigrationFailure, isStubbornCode } from '../names/obstacle.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { PlannedReboot, RebootPlan, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
-import { unprotectedAmong } from '../tables/reboot-need.ts';
+import { listUnprotectedNeeds } from '../tables/reboot-need.ts';
 
 export interface CampaignProgress {
   readonly plan: RebootPlan & {
@@ -22,7 +22,7 @@ export interface CampaignProgress {
 }
 
 /** The hypervisors that still need a reboot, tonight or later. Servers that are sent there would move twice. */
-export function stillPending({ plan, outcomes }: CampaignProgress): string[] {
+export function listPendingReboots({ plan, outcomes }: CampaignProgress): string[] {
   const upToDate = new Set(
     outcomes
       .filter(({ verdict }) => verdict === Verdict.rebooted || verdict === Verdict.notNeeded)
@@ -34,7 +34,7 @@ export function stillPending({ plan, outcomes }: CampaignProgress): string[] {
 
 /** The survey's answers for the hypervisors that still need a reboot. */
 export function pendingNeeds(progress: CampaignProgress): RebootPlanInput['needs'] {
-  const pending = new Set(stillPending(progress));
+  const pending = new Set(listPendingReboots(progress));
   return Object.fromEntries(Object.entries(progress.plan.needs ?? {}).filter(([name]) => pending.has(name)));
 }
 
@@ -59,19 +59,19 @@ export function putOffForRoom(outcomes: CampaignProgress['outcomes']): string[] 
 interface FailedDrain {
   readonly planned: PlannedReboot;
   /** A live migration failed or leaked an allocation, which another try may overcome. */
-  readonly byMigration: boolean;
+  readonly isMigrationFault: boolean;
 }
 
 /** Lists the drains that have failed for the first time, counting earlier runs too, and that no operator has ended. */
-export function failedOnce({ plan, outcomes, retried }: CampaignProgress): FailedDrain[] {
+export function listFirstFailures({ plan, outcomes, retried }: CampaignProgress): FailedDrain[] {
   return outcomes.flatMap(({ name, verdict, cancelled, why, code }) => {
     if (verdict !== Verdict.returnedToService || cancelled || retried.has(name)) return [];
     const planned = plan.order.find((entry) => entry.name === name);
     const hasFailedInEarlierRun = planned?.givenBackAt !== undefined;
     if (planned === undefined || hasFailedInEarlierRun) return [];
     const wasEnabledByOperator = (code ?? codeOfEarlierObstacle(why)) === 'enabled-by-others';
-    const byMigration = isMigrationFailure(code) || code === 'allocation-left';
-    return wasEnabledByOperator || isStubbornCode(code) ? [] : [{ planned, byMigration }];
+    const isMigrationFault = isMigrationFailure(code) || code === 'allocation-left';
+    return wasEnabledByOperator || isStubbornCode(code) ? [] : [{ planned, isMigrationFault }];
   });
 }
 
@@ -81,13 +81,15 @@ export function failedOnce({ plan, outcomes, retried }: CampaignProgress): Faile
  */
 export function dueForSecondTry(progress: CampaignProgress): PlannedReboot[] {
   if (progress.outcomes.at(-1)?.verdict !== Verdict.rebooted) return [];
-  return failedOnce(progress).flatMap(({ planned, byMigration }) => (byMigration ? [planned] : []));
+  return listFirstFailures(progress).flatMap(({ planned, isMigrationFault }) =>
+    isMigrationFault ? [planned] : [],
+  );
 }
 
 /** The hypervisors that the survey found unprotected against a required fix, and that have not been rebooted since. */
-export function stillUnprotected({ plan: { needs = {} }, outcomes }: CampaignProgress): string[] {
+export function listUnprotected({ plan: { needs = {} }, outcomes }: CampaignProgress): string[] {
   const done = new Set(
     outcomes.filter(({ verdict }) => verdict === Verdict.rebooted).map(({ name }) => name),
   );
-  return unprotectedAmong(needs).filter((name) => !done.has(name));
+  return listUnprotectedNeeds(needs).filter((name) => !done.has(name));
 }

@@ -7,6 +7,7 @@ import type { ReportItem, ReportSection } from '../../../core/reports/report.ts'
 import { reportText, toSentences } from '../../../core/reports/text.ts';
 import { enableCommand } from '../compute-service/disable-reason.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { describeUpdates } from '../state/fixes/describe-updates.ts';
@@ -19,7 +20,7 @@ export const SHOWN = 12;
 
 /** The keys are part of the JSON, so never rename them. */
 const SECTIONS = {
-  attention: { state: 'needs you' },
+  attention: { state: NEEDS_ATTENTION },
   rebooted: { state: 'rebooted' },
   room: { title: 'Making room' },
   returned: { state: 'given back', title: 'Returned to service without a reboot' },

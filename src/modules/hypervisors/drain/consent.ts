@@ -16,12 +16,12 @@ import { nextMailAt } from './owner-notices.ts';
 
 export type Answer =
   | {
-      readonly is: 'yes';
+      readonly kind: 'yes';
       readonly by: 'owner' | 'operator' | 'link';
       readonly why: string;
       readonly from?: string;
     }
-  | { readonly is: 'no'; readonly by: 'operator' | 'link'; readonly why: string; readonly until?: string };
+  | { readonly kind: 'no'; readonly by: 'operator' | 'link'; readonly why: string; readonly until?: string };
 
 /** A reply that an operator has recorded. */
 interface RecordedAnswer {
@@ -44,22 +44,27 @@ export function findAnswer(
   // An operator's record overrides the owner's reply.
   if (recorded === undefined && reply?.time !== undefined) {
     if (reply.answer === 'more-time')
-      return { is: 'no', by: 'link', why: 'its owner replied that it must keep running', until: reply.time };
+      return {
+        kind: 'no',
+        by: 'link',
+        why: 'its owner replied that it must keep running',
+        until: reply.time,
+      };
     if (!hasVeto(ownPreference))
-      return { is: 'yes', by: 'link', why: 'its owner replied that it may be restarted', from: reply.time };
+      return { kind: 'yes', by: 'link', why: 'its owner replied that it may be restarted', from: reply.time };
   }
   if (ownPreference?.preference === 'stop')
-    return { is: 'yes', by: 'owner', why: `its owner agrees to a restart (${ownPreference.says})` };
+    return { kind: 'yes', by: 'owner', why: `its owner agrees to a restart (${ownPreference.says})` };
   if (recorded === undefined || hasVeto(ownPreference)) return undefined;
   const { answer, by, why } = recorded;
   if (answer === 'yes')
     return {
-      is: 'yes',
+      kind: 'yes',
       by: 'operator',
       why: quoteReason(`${by} recorded that its owner agrees to a restart`, why),
     };
   return {
-    is: 'no',
+    kind: 'no',
     by: 'operator',
     why: quoteReason(`${by} recorded that its owner does not agree to a restart`, why),
   };
@@ -196,7 +201,7 @@ export function mayBeDue(
 }
 
 function isToBeAsked({ notice, answer }: NoticeAndAnswer): boolean {
-  return notice === undefined && answer?.is !== 'no';
+  return notice === undefined && answer?.kind !== 'no';
 }
 
 function isToBeReminded(
@@ -211,31 +216,31 @@ function isToBeReminded(
 
 /** Status of the question for one server. */
 export type ConsentStatus =
-  | { readonly is: 'agreed'; readonly answer: Answer & { readonly is: 'yes' } }
-  /** A refusal is `fresh` until it has been stored. */
-  | { readonly is: 'refused'; readonly why: string; readonly fresh: boolean }
-  | { readonly is: 'open'; readonly why: string };
+  | { readonly kind: 'agreed'; readonly answer: Answer & { readonly kind: 'yes' } }
+  | { readonly kind: 'refused'; readonly why: string; readonly isStored: boolean }
+  | { readonly kind: 'open'; readonly why: string };
 
 /** An agreement takes effect once the notice period is over, or at once if there is nobody to notify. */
 export function judgeConsent(
   { answer, notice, refusal }: NoticeAndAnswer & { readonly refusal: OwnerRefusal | undefined },
   { now, noticeHours }: { now: EpochMs; noticeHours: number },
 ): ConsentStatus {
-  if (refusal !== undefined && answer?.is !== 'yes') return { is: 'refused', why: refusal.why, fresh: false };
-  if (answer?.is === 'no') return { is: 'refused', why: answer.why, fresh: true };
+  if (refusal !== undefined && answer?.kind !== 'yes')
+    return { kind: 'refused', why: refusal.why, isStored: true };
+  if (answer?.kind === 'no') return { kind: 'refused', why: answer.why, isStored: false };
   const noticeText = notice === undefined ? 'its owner has not been notified yet' : describeDelivery(notice);
-  if (answer === undefined) return { is: 'open', why: noticeText };
-  if (notice === undefined) return { is: 'open', why: joinClauses(noticeText, answer.why) };
+  if (answer === undefined) return { kind: 'open', why: noticeText };
+  if (notice === undefined) return { kind: 'open', why: joinClauses(noticeText, answer.why) };
   if (noticeHours > 0 && endOfNotice(notice.delivery, noticeHours, now) > now)
-    return { is: 'open', why: `${noticeText}, and the notice period is not over` };
+    return { kind: 'open', why: `${noticeText}, and the notice period is not over` };
   const isAgreedForLater = typeof answer.from === 'string' && Date.parse(answer.from) > now;
-  if (isAgreedForLater) return { is: 'open', why: answer.why };
-  return { is: 'agreed', answer };
+  if (isAgreedForLater) return { kind: 'open', why: answer.why };
+  return { kind: 'agreed', answer };
 }
 
 /** Short description of the answer, for lists. */
 export function formatAnswer(status: ConsentStatus, { answer, notice }: NoticeAndAnswer): string {
-  if (status.is === 'refused') return status.why;
+  if (status.kind === 'refused') return status.why;
   if (answer !== undefined) return answer.why;
   if (notice === undefined) return 'not asked yet';
   if (notice.email === null) return 'no owner is known';

@@ -4,6 +4,7 @@ import type { Mail } from '../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { toSentences } from '../../../core/reports/text.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 
 interface FailingDrains {
   readonly name: string;
@@ -45,10 +46,10 @@ export function failingDrainsSections(hypervisors: readonly FailingDrains[]): Re
     {
       key: 'decide',
       title: 'Drains that keep failing',
-      state: 'needs you',
+      state: NEEDS_ATTENTION,
       items: hypervisors.map(failingItem),
     },
-    { key: 'choices', title: 'Choose one of these', state: 'needs you', items: CHOICES },
+    { key: 'choices', title: 'Choose one of these', state: NEEDS_ATTENTION, items: CHOICES },
   ];
 }
 

@@ -66,18 +66,18 @@ export type DrainDecision =
   | ({ readonly does: 'blocks' } & Blocking);
 
 /** What a status means for a drain. A cause means that the server blocks it. */
-type StatusMeaning = 'runs' | 'paused' | 'rests' | 'busy' | ServerCause;
+type StatusMeaning = 'runs' | 'paused' | 'at-rest' | 'busy' | ServerCause;
 
 /** Every status of the Compute API, and ORPHANED of `Occupancy`. */
 const STATUS_MEANINGS: ReadonlyMap<string, StatusMeaning> = new Map<string, StatusMeaning>([
   ['ACTIVE', 'runs'],
   ['PAUSED', 'paused'],
-  ['SHUTOFF', 'rests'],
-  ['SUSPENDED', 'rests'],
-  ['SHELVED', 'rests'],
-  ['SHELVED_OFFLOADED', 'rests'],
-  ['SOFT_DELETED', 'rests'],
-  ['DELETED', 'rests'],
+  ['SHUTOFF', 'at-rest'],
+  ['SUSPENDED', 'at-rest'],
+  ['SHELVED', 'at-rest'],
+  ['SHELVED_OFFLOADED', 'at-rest'],
+  ['SOFT_DELETED', 'at-rest'],
+  ['DELETED', 'at-rest'],
   ['BUILD', 'busy'],
   ['REBUILD', 'busy'],
   ['REBOOT', 'busy'],
@@ -94,7 +94,7 @@ const STATUS_MEANINGS: ReadonlyMap<string, StatusMeaning> = new Map<string, Stat
 ]);
 
 /** What the policy reads of a server. `metadata`, `projectId`, `name` and `tags` determine the owner's preference. Without them there is none. */
-export type Drained = Pick<
+export type PolicySubject = Pick<
   Server,
   'status' | 'task' | 'poweredOff' | 'locked' | 'pinned' | 'pinnedBy' | 'coldMigration'
 > &
@@ -104,31 +104,31 @@ export type Drained = Pick<
  * Servers with an unknown status block. A lock counts as the owner's veto, although Nova lets administrators move and
  * stop locked servers. Servers that are not running stay where they are, regardless of the preference.
  */
-export function decideDrain(server: Drained, policy: DrainPolicy = LIVE_ONLY): DrainDecision {
+export function decideDrain(server: PolicySubject, policy: DrainPolicy = LIVE_ONLY): DrainDecision {
   const { status, task } = server;
   const meaning = interpretStatus(server);
   const mightStayOff = whyMightStayOff(server, policy);
   const isAgreed = mightStayOff === undefined && hasAgreed(server, policy);
-  if (isCause(meaning) && !isAgreed) return blocks(meaning, server, policy);
+  if (isCause(meaning) && !isAgreed) return blockedBy(meaning, server, policy);
   if (meaning === 'busy' || task !== undefined)
     return { does: 'waits', cause: { code: 'busy', status, task } };
-  if (meaning === 'rests') return { does: 'stays' };
+  if (meaning === 'at-rest') return { does: 'stays' };
   if (isAgreed) return { does: 'stop' };
 
   const way = chooseWay(server, policy, { isPaused: meaning === 'paused' });
   if (mightStayOff === 'runs-nightshift' && way !== 'live')
-    return blocks({ code: mightStayOff, tie: findTie(server, policy) }, server, policy);
+    return blockedBy({ code: mightStayOff, tie: findTie(server, policy) }, server, policy);
   if (mightStayOff === 'needs-secret' && isInterruption(way))
-    return blocks({ code: mightStayOff }, server, policy);
-  if (isCause(way)) return blocks(way, server, policy);
+    return blockedBy({ code: mightStayOff }, server, policy);
+  if (isCause(way)) return blockedBy(way, server, policy);
   const mayIgnoreLock = way === 'live' && policy.allow.locked;
-  if (server.locked && !mayIgnoreLock) return blocks({ code: 'locked' }, server, policy);
+  if (server.locked && !mayIgnoreLock) return blockedBy({ code: 'locked' }, server, policy);
   return { does: way };
 }
 
 /** Why nobody might be able to start the server again. No drain policy, consent or notice allows it to be interrupted. */
 export function whyMightStayOff(
-  server: Drained,
+  server: PolicySubject,
   policy: DrainPolicy,
 ): 'runs-nightshift' | 'needs-secret' | undefined {
   if (listOwnServers(policy).includes(server.id ?? '')) return 'runs-nightshift';
@@ -148,10 +148,10 @@ function isInterruption(way: ReturnType<typeof chooseWay>): boolean {
   return isCause(way) ? way.code === 'policy-not-allowed' : way !== 'live';
 }
 
-function interpretStatus({ status, poweredOff }: Drained): StatusMeaning {
+function interpretStatus({ status, poweredOff }: PolicySubject): StatusMeaning {
   // This is only Nova's record. Before a reboot, the host itself must confirm that nothing runs on it.
   const hasNoGuest = status === 'ERROR' && poweredOff === true;
-  if (hasNoGuest) return 'rests';
+  if (hasNoGuest) return 'at-rest';
   return STATUS_MEANINGS.get(status) ?? { code: 'unknown-status', status };
 }
 
@@ -160,29 +160,29 @@ function isCause(value: string | ServerCause): value is ServerCause {
 }
 
 /** Whether a campaign disables the hypervisor and waits for this server to end, or for its owner to agree to a restart. */
-export function isAwaited(server: Drained, policy?: DrainPolicy): boolean {
+export function isAwaited(server: PolicySubject, policy?: DrainPolicy): boolean {
   const decision = decideDrain(server, policy);
   return decision.does === 'blocks' && decision.isAwaited;
 }
 
 /** Why a server that is not running cannot be migrated either; undefined if it can. */
-export function whyStoppedStays(server: Drained, policy: DrainPolicy): string | undefined {
+export function whyStoppedStays(server: PolicySubject, policy: DrainPolicy): string | undefined {
   if (server.status !== 'SHUTOFF') return `is ${server.status}, and Nova cannot migrate it in that state`;
   if (server.locked) return 'is locked';
   if (server.coldMigration === 'refused') return 'cannot be live-migrated or cold-migrated';
   const stated = preferenceOf(server, policy);
   return stated?.preference === 'never'
-    ? describeServerCause(neverCause(server, stated.says)).problem
+    ? describeServerCause(causeOfVeto(server, stated.says)).problem
     : undefined;
 }
 
-function neverCause({ metadata = {}, tags = [] }: Drained, says: string): ServerCause {
+function causeOfVeto({ metadata = {}, tags = [] }: PolicySubject, says: string): ServerCause {
   return { code: 'policy-never', says, isSiteRule: ownPreferenceOf({ metadata, tags }) === undefined };
 }
 
 /** How a running server leaves, apart from its lock, or why it cannot. A tie is what prevents its live migration. */
 function chooseWay(
-  server: Drained,
+  server: PolicySubject,
   policy: DrainPolicy,
   { isPaused }: { readonly isPaused: boolean },
 ): 'live' | 'cold' | 'stop' | ServerCause {
@@ -208,7 +208,7 @@ function chooseWay(
     case 'ask':
       return tieToAskAbout ?? { code: 'policy-ask', says };
     case 'never':
-      return neverCause(server, says);
+      return causeOfVeto(server, says);
     case undefined:
       return { code: 'policy-invalid', says, valid: validValuesFor({ preference, says }) };
   }
@@ -222,7 +222,7 @@ function fallsBackToCold({ allow, owners }: DrainPolicy): boolean {
 /** The causes that lie outside the server. */
 const CLOUD_FAULTS: ReadonlySet<ServerCause['code']> = new Set(['cell-down', 'orphaned', 'unknown-status']);
 
-function blocks(cause: ServerCause, server: Drained, policy: DrainPolicy): DrainDecision {
+function blockedBy(cause: ServerCause, server: PolicySubject, policy: DrainPolicy): DrainDecision {
   const canWait =
     !CLOUD_FAULTS.has(cause.code) && server.task === undefined && !hasVeto(preferenceOf(server, policy));
   const canAsk = canWait && whyMightStayOff(server, policy) === undefined;
@@ -238,7 +238,7 @@ function blocks(cause: ServerCause, server: Drained, policy: DrainPolicy): Drain
 
 /** A cold migration is impossible if Nova refuses it, the group allows no target, or no matching device is free. */
 function whyNotCold(
-  { id = '', coldMigration }: Drained,
+  { id = '', coldMigration }: PolicySubject,
   { coldPlaces = {} }: DrainPolicy,
   tie: ServerCause | undefined,
 ): ServerCause | undefined {
@@ -254,7 +254,7 @@ function whyNotCold(
  * Returns what ties the server to its hypervisor, whatever its state and its drain policy are: a device, a server
  * group, or a live migration that keeps failing.
  */
-export function findTie(server: Drained, policy: DrainPolicy): ServerCause | undefined {
+export function findTie(server: PolicySubject, policy: DrainPolicy): ServerCause | undefined {
   const { stubborn = [], tied = {} } = policy;
   const { id = '' } = server;
   const devices = listMigrationObstacles(server).filter((obstacle) => appliesAtSite(obstacle, policy));
@@ -271,7 +271,7 @@ export function withGroupTies(policy: DrainPolicy, fleet: Fleet, reach: Migratio
 }
 
 /** Whether it is to be migrated cold, and needs a free device like its own on the target. */
-export function needsDeviceElsewhere(server: Drained, policy: DrainPolicy): boolean {
+export function needsDeviceElsewhere(server: PolicySubject, policy: DrainPolicy): boolean {
   return (
     server.pinned !== undefined &&
     server.coldMigration === undefined &&
@@ -280,11 +280,11 @@ export function needsDeviceElsewhere(server: Drained, policy: DrainPolicy): bool
 }
 
 /** An agreement lapses when the owner withdraws it through the preference, or changes the state of the server. */
-function hasAgreed(server: Drained, policy: DrainPolicy): boolean {
+function hasAgreed(server: PolicySubject, policy: DrainPolicy): boolean {
   const agreement = policy.agreed?.[server.id ?? ''];
   if (agreement === undefined) return false;
   if (agreement.by === 'notice') return !isExemptFromLastResort(server, policy);
-  if (!isCovered(server, agreement.askedIn)) return false;
+  if (!isCoveredByConsent(server, agreement.askedIn)) return false;
   const own = ownPreferenceOf(server);
   const wasGivenByPreference = agreement.by === 'owner';
   return wasGivenByPreference ? own?.preference === 'stop' : !hasVeto(own);
@@ -296,17 +296,17 @@ export function byNotice(servers: readonly Pick<Server, 'id'>[]): Agreements {
 }
 
 /** Whether a notice alone can never allow a restart of the server. */
-export function isExemptFromLastResort(server: Drained, policy: DrainPolicy): boolean {
+export function isExemptFromLastResort(server: PolicySubject, policy: DrainPolicy): boolean {
   return server.status !== 'ACTIVE' || server.locked || hasVeto(preferenceOf(server, policy));
 }
 
 /** Whether the server's drain policy already agrees to a restart. It is still waited for until its notice period is over. */
-export function hasAgreedInAdvance(server: Drained, policy: DrainPolicy | undefined): boolean {
+export function hasAgreedInAdvance(server: PolicySubject, policy: DrainPolicy | undefined): boolean {
   return isAnswerInAdvance(server, policy) && isAwaited(server, policy);
 }
 
 /** Where owners are asked, a server's own drain policy `stop` is its owner's answer. */
-function isAnswerInAdvance(server: Drained, policy: DrainPolicy | undefined): boolean {
+function isAnswerInAdvance(server: PolicySubject, policy: DrainPolicy | undefined): boolean {
   return policy?.owners?.ask === true && ownPreferenceOf(server)?.preference === 'stop';
 }
 
@@ -314,14 +314,17 @@ function isAnswerInAdvance(server: Drained, policy: DrainPolicy | undefined): bo
  * Whether the owner's consent covers the present state of the server. It overrides a lock, a rescue, a pause or a
  * resize only if the server was in that state when its owner was asked.
  */
-export function isCovered({ status, locked }: Drained, askedIn: Agreement['askedIn']): boolean {
+export function isCoveredByConsent(
+  { status, locked }: PolicySubject,
+  askedIn: Agreement['askedIn'],
+): boolean {
   const isSameStatus = status === 'ACTIVE' || status === 'ERROR' || status === askedIn?.status;
   return isSameStatus && (!locked || askedIn?.locked === true);
 }
 
 /** The server's own preference comes before that of its class, and that before its project's. Undefined if there is none. */
 export function preferenceOf(
-  { name = '', projectId = '', projectName, isProjectNameShared, metadata = {}, tags = [] }: Drained,
+  { name = '', projectId = '', projectName, isProjectNameShared, metadata = {}, tags = [] }: PolicySubject,
   { projects, classes }: DrainPolicy,
 ): StatedPreference | undefined {
   const own = ownPreferenceOf({ metadata, tags });

@@ -93,7 +93,7 @@ export function whyStubborn(failed: FailedDeparture): StubbornCode | undefined {
 }
 
 /** The ids of the servers that count as ones that cannot be moved. This ends when a server has left its hypervisor. */
-export function stubbornAmong(
+export function listStubbornServers(
   servers: readonly Pick<Server, 'id' | 'hypervisor'>[],
   departures: FailedDepartures,
 ): string[] {

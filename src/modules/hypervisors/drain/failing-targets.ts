@@ -7,6 +7,7 @@ import type { Mail } from '../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import type { Migration } from '../../openstack/fleet/cloud.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 
 type FailedArrival = {
   /** The uuid of the migration. */
@@ -56,7 +57,7 @@ export function failingTargetMail(site: MailSite, target: string, failures: Fail
     sheet: createSheet({ server: 'server', source: 'source', id: 'ID' }, rows),
     sections: [
       { key: 'summary', text: effect },
-      { key: 'attention', state: 'needs you', items: [{ text: advice }] },
+      { key: 'attention', state: NEEDS_ATTENTION, items: [{ text: advice }] },
     ],
   });
 }

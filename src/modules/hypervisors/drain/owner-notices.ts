@@ -5,6 +5,7 @@ import { DAY_MS } from '../../../common/time/duration.ts';
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Note } from '../../../core/engine/job.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { Reason } from '../names/reason.ts';
 import { describeDelivery, endOfNotice, type TrackedNotice } from '../state/notice-delivery.ts';
 import type { LastMail, MaintenanceNotice, OwnerRefusal } from '../tables/owner-notices.ts';
@@ -53,7 +54,7 @@ export function askedAgainAt({ at, until }: OwnerRefusal): EpochMs {
 /** For the note about a server. It does not claim that the mail has arrived. */
 export function describeMail(email: string | null): Omit<Note, 'subject'> {
   return email === null
-    ? { verdict: 'needs you', why: describeDelivery({ email, delivery: { kind: 'no-owner' } }) }
+    ? { verdict: NEEDS_ATTENTION, why: describeDelivery({ email, delivery: { kind: 'no-owner' } }) }
     : { verdict: 'told', why: `Nightshift wrote to ${email}` };
 }
 

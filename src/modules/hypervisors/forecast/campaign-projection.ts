@@ -13,7 +13,7 @@ import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { sortForReboot } from '../reboot/plan/reboot-sort-order.ts';
 import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
-import { type RebootRecord, recordOf } from '../tables/reboots.ts';
+import { nextRebootRecord, type RebootRecord } from '../tables/reboots.ts';
 import type { Backlog, QueuedReboot, StalledHypervisor } from './campaign-backlog.ts';
 import { ProjectedLoad } from './projected-load.ts';
 import { fitsWindow, type Outage, projectRun, type RunConditions, type RunTimes } from './projected-run.ts';
@@ -183,7 +183,7 @@ class ProjectedCampaign {
 
   #recordReboot({ planned: { name }, took, end }: Outage): void {
     const need = this.#needs[name];
-    this.#records[name] = recordOf(this.#records[name], {
+    this.#records[name] = nextRebootRecord(this.#records[name], {
       at: end,
       verdict: Verdict.rebooted,
       why: 'projected',

@@ -8,7 +8,7 @@ import { fits, freeOn, minus, plus } from '../../openstack/fleet/resources.ts';
 import { estimateDrain } from '../reboot/plan/reboot-order.ts';
 import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
-import { movers } from '../reboot/plan/why-held.ts';
+import { listMigratingServers } from '../reboot/plan/why-held.ts';
 import { withoutReservations } from '../tables/reservations.ts';
 
 interface LoadedHost {
@@ -30,15 +30,15 @@ interface Target {
 const UNRANKED = Number.POSITIVE_INFINITY;
 
 export class ProjectedLoad {
-  readonly #question: RebootPlanInput;
+  readonly #input: RebootPlanInput;
   readonly #hosts = new Map<string, LoadedHost>();
 
-  constructor(question: RebootPlanInput) {
-    this.#question = question;
-    const { hypervisors, servers } = withoutReservations(question.fleet, question.reserved);
+  constructor(input: RebootPlanInput) {
+    this.#input = input;
+    const { hypervisors, servers } = withoutReservations(input.fleet, input.reserved);
     const guests = Map.groupBy(servers, ({ hypervisor }) => hypervisor);
     for (const hypervisor of hypervisors) {
-      const movable = [...movers(guests.get(hypervisor.name) ?? [], question.policy)];
+      const movable = [...listMigratingServers(guests.get(hypervisor.name) ?? [], input.policy)];
       if (hypervisor.up && hypervisor.disabled === undefined)
         this.#hosts.set(hypervisor.name, { hypervisor, free: freeOn(hypervisor), guests: movable });
     }
@@ -47,7 +47,7 @@ export class ProjectedLoad {
   /** Updates the estimate of a drain for the servers that are on the hypervisor by now. */
   current(planned: PlannedReboot): PlannedReboot {
     const guests = this.#hosts.get(planned.name)?.guests ?? [];
-    const estimate = estimateDrain(this.#question, planned.name, [...guests, ...(planned.makesRoom ?? [])]);
+    const estimate = estimateDrain(this.#input, planned.name, [...guests, ...(planned.makesRoom ?? [])]);
     return { ...planned, ...estimate, guests: Math.max(planned.guests, guests.length) };
   }
 
@@ -77,27 +77,38 @@ export class ProjectedLoad {
     const places = new Map<Server, LoadedHost>();
     if (source === undefined || source.guests.length === 0) return places;
     const from = source.hypervisor;
-    const { reach } = this.#question.room;
+    const { reach } = this.#input.room;
     const targets = [...this.#hosts.values()]
       .filter((host) => host !== source && canMigrateTo(from, host.hypervisor, reach))
       .map((host) => ({ host, free: host.free, rank: rankTarget(host.hypervisor.name) ?? UNRANKED }));
     for (const guest of source.guests.toSorted((a, b) => b.size.ramMb - a.size.ramMb)) {
-      const mayLeaveZone = guest.zone === null && reach.crossAzAttach;
-      let best: Target | undefined;
-      for (const candidate of targets) {
-        const { host, free } = candidate;
-        const isZoneAllowed = mayLeaveZone || host.hypervisor.zone === from.zone;
-        if (!isZoneAllowed || !fits(guest.size, free)) continue;
-        if (!isBetter(candidate, best)) continue;
-        if (guest.rejectedBy?.includes(host.hypervisor.name)) continue;
-        if (missingTraits(guest, { from, to: host.hypervisor }).length === 0) best = candidate;
-      }
+      const best = chooseTarget(guest, targets, {
+        from,
+        mayLeaveZone: guest.zone === null && reach.crossAzAttach,
+      });
       if (best === undefined) continue;
       best.free = minus(best.free, guest.size);
       places.set(guest, best.host);
     }
     return places;
   }
+}
+
+function chooseTarget(
+  guest: Server,
+  targets: readonly Target[],
+  { from, mayLeaveZone }: { readonly from: Hypervisor; readonly mayLeaveZone: boolean | undefined },
+): Target | undefined {
+  let best: Target | undefined;
+  for (const candidate of targets) {
+    const to = candidate.host.hypervisor;
+    const isZoneAllowed = mayLeaveZone || to.zone === from.zone;
+    if (!isZoneAllowed || !fits(guest.size, candidate.free) || !isBetter(candidate, best)) continue;
+    const isAccepted =
+      !guest.rejectedBy?.includes(to.name) && missingTraits(guest, { from, to }).length === 0;
+    if (isAccepted) best = candidate;
+  }
+  return best;
 }
 
 /** A drain chooses the fullest target of the best rank. Among targets without a rank, Nova chooses the emptiest. */

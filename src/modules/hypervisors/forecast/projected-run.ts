@@ -7,7 +7,7 @@ import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import type { ParallelEmpty } from '../options/reboot-options.ts';
 import type { AveragePace } from '../reboot/plan/prediction.ts';
 import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
-import type { Took } from '../tables/reboots.ts';
+import type { RebootDurations } from '../tables/reboots.ts';
 import type { PossibleDrains } from './possible-drains.ts';
 import type { ProjectedLoad } from './projected-load.ts';
 
@@ -42,7 +42,7 @@ interface ProjectedRun extends RunConditions, RunTimes {
 /** The time for which one hypervisor is out of service. */
 export interface Outage {
   readonly planned: PlannedReboot;
-  readonly took: Took;
+  readonly took: RebootDurations;
   readonly drainedAt: EpochMs;
   readonly end: EpochMs;
 }

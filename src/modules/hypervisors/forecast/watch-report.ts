@@ -35,16 +35,7 @@ export function compareForecasts(forecasts: readonly ForecastRecord[], { finish,
       ? `The campaign still has to reboot ${left}. This is the last daily report.`
       : `All hypervisors that needed a reboot were ${formatFinish(finish, { deadline, zone })}.`;
   const beforeDeadline = forecasts.filter(({ at }) => Date.parse(at) < deadline);
-  const rows = beforeDeadline.map(({ at, finishAt, onTime, blocked }) => {
-    const prediction = [{ at }, onTime ? 'on track' : 'will be missed'];
-    if (finishAt === null || blocked > 0)
-      return [...prediction, `${formatCount(blocked, 'hypervisor')} needed action`, null];
-    const errorMs = finish === undefined ? undefined : Date.parse(finishAt) - finish;
-    const deviation = errorMs
-      ? `${formatDuration(Math.abs(errorMs))} too ${errorMs < 0 ? 'early' : 'late'}`
-      : null;
-    return [...prediction, { at: finishAt }, deviation];
-  });
+  const rows = beforeDeadline.map((forecast) => forecastRow(forecast, finish));
   const correctCount = beforeDeadline.filter(({ onTime }) => onTime === met).length;
   const report: StructuredReport = {
     headline: `The deadline of ${formatInstant(deadline, zone)} was ${met ? 'met' : 'missed'}.`,
@@ -61,6 +52,15 @@ export function compareForecasts(forecasts: readonly ForecastRecord[], { finish,
     ],
   };
   return { met, report };
+}
+
+function forecastRow({ at, finishAt, onTime, blocked }: ForecastRecord, finish: EpochMs | undefined) {
+  const prediction = [{ at }, onTime ? 'on track' : 'will be missed'];
+  if (finishAt === null || blocked > 0)
+    return [...prediction, `${formatCount(blocked, 'hypervisor')} needed action`, null];
+  const errorMs = finish === undefined ? 0 : Date.parse(finishAt) - finish;
+  const deviation = `${formatDuration(Math.abs(errorMs))} too ${errorMs < 0 ? 'early' : 'late'}`;
+  return [...prediction, { at: finishAt }, errorMs === 0 ? null : deviation];
 }
 
 /** The number of hypervisors, by kernel. */

@@ -15,6 +15,7 @@ import type { ReportText } from '../../../core/reports/text.ts';
 import { joinSentences, reportText } from '../../../core/reports/text.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { Verdict } from '../names/verdict.ts';
 import { explainOutcome } from '../state/describe-outcome.ts';
 import type { MachineStatus } from '../state/hypervisor-status.ts';
@@ -85,28 +86,14 @@ export function describeState({ name, label }: MachineStatus): string {
 }
 
 /** `note` has the details of the run that is responsible for the present state. */
-function describePresent(
-  { status, seen, expectedBy, now }: StoryFacts,
-  note: Note | undefined,
-): StructuredReport {
-  const { label, why, obstacles, roles } = status;
+function describePresent(facts: StoryFacts, note: Note | undefined): StructuredReport {
+  const { status, now } = facts;
+  const { label, why, obstacles } = status;
   const state = describeState(status);
   // The note of a wait already says that the hypervisor is disabled, and gives the commands to record an answer.
   // The remarks and the obstacles below do not repeat either.
   const isWait = note?.verdict === 'waits' && note.until !== undefined;
   const checkedAt = label === 'failed' || isWait ? undefined : obstacles[0]?.checkedAt;
-  const isDisabledMentioned =
-    isWait ||
-    label === 'disabled' ||
-    label === 'failed' ||
-    obstacles.some(({ code }) => code === 'disabled' || code === 'disabled-after-loss');
-  const remarks: ReportText[] = [];
-  if (seen.disabled !== undefined && !isDisabledMentioned)
-    remarks.push('It is disabled in Nova, so no new servers are placed on it.');
-  if (expectedBy !== undefined)
-    remarks.push(reportText`The campaign is expected to reboot it by ${{ day: expectedBy }}.`);
-  if (roles !== undefined) remarks.push(`Host roles: ${roles}.`);
-
   const hasObstacles = obstacles.length > 0;
   // If an earlier release began the wait, only its note says which servers are in the way.
   const isWaitOnlyInNote = isWait && obstacles.every(({ code }) => code === 'unexplained');
@@ -120,7 +107,7 @@ function describePresent(
       ...(isWaitOnlyInNote
         ? [{ key: 'wait', text: describeVerdict(note) }]
         : obstacleSections(isWait ? withoutActions(status) : status, now)),
-      { key: 'remarks', text: joinSentences(remarks) },
+      { key: 'remarks', text: joinSentences(listRemarks(facts, { isWait })) },
       { key: 'servers', sheet },
       { key: 'details', items: (note?.lines ?? []).map((text) => ({ text })) },
       evidenceSection(note?.evidence),
@@ -130,6 +117,25 @@ function describePresent(
       },
     ],
   };
+}
+
+function listRemarks(
+  { status, seen, expectedBy }: StoryFacts,
+  { isWait }: { readonly isWait: boolean },
+): ReportText[] {
+  const { label, obstacles, roles } = status;
+  const isDisabledMentioned =
+    isWait ||
+    label === 'disabled' ||
+    label === 'failed' ||
+    obstacles.some(({ code }) => code === 'disabled' || code === 'disabled-after-loss');
+  const remarks: ReportText[] = [];
+  if (seen.disabled !== undefined && !isDisabledMentioned)
+    remarks.push('It is disabled in Nova, so no new servers are placed on it.');
+  if (expectedBy !== undefined)
+    remarks.push(reportText`The campaign is expected to reboot it by ${{ day: expectedBy }}.`);
+  if (roles !== undefined) remarks.push(`Host roles: ${roles}.`);
+  return remarks;
 }
 
 function withoutActions(status: HypervisorStatus): HypervisorStatus {
@@ -186,7 +192,7 @@ function describeReboot(reboot: RebootRecord, { why }: HypervisorStatus): string
 
 /** Whether a note only repeats the result of this reboot. Its own run writes such a note, and so do later campaigns. */
 function onlyRestates(reboot: RebootRecord, { run, at, verdict }: EarlierNote): boolean {
-  const expectedVerdict = reboot.verdict === Verdict.failed ? 'needs you' : reboot.verdict;
+  const expectedVerdict = reboot.verdict === Verdict.failed ? NEEDS_ATTENTION : reboot.verdict;
   if (verdict !== expectedVerdict) return false;
   const isFromSameRun = isInTree(reboot.run, run);
   const isFromLaterCampaign = rootJobOf(run) === CAMPAIGN_JOB && Date.parse(at) >= reboot.at;

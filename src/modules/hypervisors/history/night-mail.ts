@@ -34,15 +34,9 @@ export function nightMail(
   result: CampaignResult,
   { date, moves, due, undecided = [], deadlines, ...site }: MailFacts,
 ): Mail | undefined {
-  const { subjects: deadlineSubjects = [], attachments = [] } = deadlines ?? {};
-  const isQuietNight = due === undefined && !hasNews(result);
-  if (isQuietNight && deadlineSubjects.length === 0) return undefined;
-  const isReminder = due === 'reminder' && !hasNews(result);
-  // The subject names the most urgent deadline, followed by the result of the night if there is one.
-  const subjectOfNight = isReminder ? reminderSubject(result) : nightSubject(result, date);
-  const subjectParts = deadlineSubjects.slice(0, 1);
-  if (!isQuietNight) subjectParts.push(subjectOfNight);
-  const summary = subjectParts.join('; ');
+  const summary = summarizeForSubject(result, { date, due, deadlines });
+  if (summary === undefined) return undefined;
+  const { attachments = [] } = deadlines ?? {};
   const decisions = failingDrainsSections(result.outcomes.filter(({ name }) => undecided.includes(name)));
   const subject = decisions.length === 0 ? summary : `Your decision is needed: ${summary}`;
   // Each deadline's section has its own forecast, so the general forecast is left out if there are any.
@@ -70,6 +64,19 @@ export function nightMail(
     attachments: attachments.length === 0 ? undefined : attachments,
     reportsFailure: harm !== undefined || result.outcomes.some(({ verdict }) => verdict === Verdict.failed),
   };
+}
+
+/** Names the most urgent deadline, followed by the result of the night. Returns undefined if there is neither. */
+function summarizeForSubject(
+  result: CampaignResult,
+  { date, due, deadlines }: Pick<MailFacts, 'date' | 'due' | 'deadlines'>,
+): string | undefined {
+  const [ofDeadline] = deadlines?.subjects ?? [];
+  const isQuietNight = due === undefined && !hasNews(result);
+  if (isQuietNight) return ofDeadline;
+  const isReminder = due === 'reminder' && !hasNews(result);
+  const ofNight = isReminder ? reminderSubject(result) : nightSubject(result, date);
+  return ofDeadline === undefined ? ofNight : `${ofDeadline}; ${ofNight}`;
 }
 
 function reminderSubject({ obstructed = [], at }: CampaignResult): string {

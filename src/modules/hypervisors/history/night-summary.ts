@@ -4,7 +4,7 @@ import { formatCount, formatDay, formatList } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { countStates } from '../campaign/report-parts.ts';
 import { Verdict } from '../names/verdict.ts';
-import type { MoveOutcome, NightEntry, NotRebooted } from '../tables/nights.ts';
+import type { MoveOutcome, NightEntry, NotRebooted, RebootEntry } from '../tables/nights.ts';
 
 export type NightSummary = {
   readonly rebooted: readonly string[];
@@ -28,35 +28,50 @@ const URGENCY = Object.keys(NOT_REBOOTED_WORDS);
 
 /** Each hypervisor counts once: by its latest reboot if it had one, and otherwise by the latest campaign that names it. */
 export function summariseNight(entries: readonly NightEntry[]): NightSummary {
-  const reboots = entries
-    .filter((entry) => entry.kind === 'reboot')
-    .toSorted((a, b) => compareText(a.phases.drain.from ?? '', b.phases.drain.from ?? ''));
-  const latest = [...new Map(reboots.map((entry) => [entry.name, entry])).values()];
+  const reboots = listLatestReboots(entries);
   const listByVerdict = (verdict: string) =>
-    latest.filter((reboot) => reboot.verdict === verdict).map(({ name }) => name);
-  const notRebooted = latest.flatMap(({ name, verdict, why }): NotRebooted[] =>
-    verdict === Verdict.failed || verdict === Verdict.returnedToService
-      ? [{ names: [name], state: verdict === Verdict.failed ? 'failed' : 'returned', why }]
-      : [],
-  );
-  const listed = new Set(latest.map(({ name }) => name));
-  const campaigns = entries
-    .filter((entry) => entry.kind === 'campaign')
-    .toSorted((a, b) => compareText(b.endedAt, a.endedAt));
-  for (const group of campaigns.flatMap((campaign) => campaign.notRebooted)) {
-    const names = group.names.filter((name) => !listed.has(name));
-    for (const name of names) listed.add(name);
-    if (names.length > 0) notRebooted.push({ ...group, names });
-  }
-  const moves: Partial<Record<MoveOutcome, number>> = {};
-  for (const [, , outcome] of entries.flatMap((entry) => (entry.kind === 'campaign' ? [] : entry.moves)))
-    moves[outcome] = (moves[outcome] ?? 0) + 1;
+    reboots.filter((reboot) => reboot.verdict === verdict).map(({ name }) => name);
+  const notRebooted = [...reboots.flatMap(asNotRebooted), ...listLeftByCampaigns(entries, reboots)];
   return {
     rebooted: listByVerdict(Verdict.rebooted),
     inProgress: listByVerdict('running'),
     notRebooted: notRebooted.toSorted((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state)),
-    moves,
+    moves: countMoves(entries),
   };
+}
+
+function listLatestReboots(entries: readonly NightEntry[]): RebootEntry[] {
+  const oldestFirst = entries
+    .filter((entry) => entry.kind === 'reboot')
+    .toSorted((a, b) => compareText(a.phases.drain.from ?? '', b.phases.drain.from ?? ''));
+  return [...new Map(oldestFirst.map((entry) => [entry.name, entry])).values()];
+}
+
+function asNotRebooted({ name, verdict, why }: RebootEntry): NotRebooted[] {
+  if (verdict === Verdict.failed) return [{ names: [name], state: 'failed', why }];
+  return verdict === Verdict.returnedToService ? [{ names: [name], state: 'returned', why }] : [];
+}
+
+/** The hypervisors without a reboot of their own, as the latest campaign that names each has recorded it. */
+function listLeftByCampaigns(entries: readonly NightEntry[], reboots: readonly RebootEntry[]): NotRebooted[] {
+  const newestFirst = entries
+    .filter((entry) => entry.kind === 'campaign')
+    .toSorted((a, b) => compareText(b.endedAt, a.endedAt));
+  const listed = new Set(reboots.map(({ name }) => name));
+  const groups: NotRebooted[] = [];
+  for (const group of newestFirst.flatMap((campaign) => campaign.notRebooted)) {
+    const names = group.names.filter((name) => !listed.has(name));
+    for (const name of names) listed.add(name);
+    if (names.length > 0) groups.push({ ...group, names });
+  }
+  return groups;
+}
+
+function countMoves(entries: readonly NightEntry[]): NightSummary['moves'] {
+  const counts: Partial<Record<MoveOutcome, number>> = {};
+  for (const [, , outcome] of entries.flatMap((entry) => (entry.kind === 'campaign' ? [] : entry.moves)))
+    counts[outcome] = (counts[outcome] ?? 0) + 1;
+  return counts;
 }
 
 /** `Nightshift rebooted 8 hypervisors. hv17 failed, and 10 others were not rebooted.` */

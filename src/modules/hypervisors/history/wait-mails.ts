@@ -5,6 +5,7 @@ import { withQuery } from '../../../core/console/parts/links.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import { campaignSection, failureItem, outcomeItem } from '../campaign/report-sections.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { type ServerOutcome, toWaitEnd } from './wait-outcome.ts';
@@ -39,7 +40,7 @@ export function describeEndOfWait(wait: EndedWait): StructuredReport & { readonl
       {
         key: 'choices',
         title: 'What you can do',
-        state: isStillBlocked(outcome) ? 'needs you' : undefined,
+        state: isStillBlocked(outcome) ? NEEDS_ATTENTION : undefined,
         items: listChoices(wait),
       },
       { key: 'servers', title: 'Servers', items },
@@ -113,7 +114,7 @@ function serverItem(server: ServerOutcome, outcome: RebootOutcome): ReportItem {
     const start = { label: 'After fixing the cause, start it', command: `openstack server start ${id}` };
     // Resuming the run starts the server.
     const canResume = outcome.verdict === Verdict.failed && !outcome.cancelled;
-    return { ...item, state: 'needs you', actions: canResume ? [] : [start] };
+    return { ...item, state: NEEDS_ATTENTION, actions: canResume ? [] : [start] };
   }
   if (fate !== 'untouched' || outcome.code !== 'waited-in-vain') return item;
   const command = `openstack server set --property nightshift:drain=stop ${id}`;

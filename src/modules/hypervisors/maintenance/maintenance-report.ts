@@ -8,6 +8,7 @@ import { createSheet } from '../../../core/reports/sheet.ts';
 import { formatText, type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import type { DrainEffect } from '../drain/drain-effects.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { type DetectedRole, formatRoles } from '../names/roles.ts';
 import type { Maintenance } from '../tables/maintenances.ts';
 
@@ -83,8 +84,8 @@ function describeState({ hypervisor, state, until, staying = [] }: Maintenance):
   if (state === 'running commands')
     return `${hypervisor} is ${drained}, and the maintenance commands are running.`;
   if (state === 'checking') return `${hypervisor} is being checked before it is enabled.`;
-  if (state === 'needs you' && until === null) return `${hypervisor} needs attention and stays disabled.`;
-  const condition = state === 'needs you' ? 'needs attention' : `is ${drained}`;
+  if (state === NEEDS_ATTENTION && until === null) return `${hypervisor} needs attention and stays disabled.`;
+  const condition = state === NEEDS_ATTENTION ? 'needs attention' : `is ${drained}`;
   return reportText`${hypervisor} ${condition} and stays disabled until ${describeEnd(until)}.`;
 }
 
@@ -96,7 +97,7 @@ function nextSteps({ hypervisor, state, until, problem }: Maintenance): ReportSe
     path: withQuery('/do/undrain', { hypervisor, job: DRAIN_JOB }),
   });
   const end = undrain('Check and enable it now');
-  if (state !== 'needs you')
+  if (state !== NEEDS_ATTENTION)
     return {
       key: 'next',
       items: [{ text: '', actions: [end, undrain('Change the end time', ' --at TIME')] }],

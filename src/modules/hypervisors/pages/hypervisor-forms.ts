@@ -10,7 +10,7 @@ import { recordedOrphans } from '../../../core/orphans/find-orphans.ts';
 import { CLAIM_HYPERVISOR, listClaims, UNCLAIM_HYPERVISOR } from '../actions/claims.ts';
 import { listMaintenances, UNDRAIN_HYPERVISOR } from '../actions/maintenance.ts';
 import { RETURN_ORPHAN } from '../actions/orphans.ts';
-import { holdsAmong } from '../tables/hand-back.ts';
+import { listOrphanedHolds } from '../tables/hand-back.ts';
 import { CAMPAIGN_FORMS } from './campaign-forms.ts';
 
 const forms: ConsoleForms = {
@@ -84,7 +84,7 @@ const forms: ConsoleForms = {
     scope: 'job',
     async open(visit) {
       const hypervisor = subjectOf(visit, 'hypervisor');
-      const orphans = holdsAmong(await recordedOrphans(visit.engine)).filter(
+      const orphans = listOrphanedHolds(await recordedOrphans(visit.engine)).filter(
         (orphan) => orphan.hypervisor === hypervisor,
       );
       if (orphans.length === 0)

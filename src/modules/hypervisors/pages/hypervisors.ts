@@ -76,7 +76,6 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
   );
   const shown = tilesInPlace.filter(({ word }) => !state || word === (EARLIER_NAMES[state] ?? state));
   const runs = new Set(tilesInPlace.flatMap(({ run }) => run ?? []));
-  const lead = html`<strong>${countUpToDate(tilesInPlace)} of ${formatCount(tilesInPlace.length, 'hypervisor')}${place && ` in ${place}`} ${tilesInPlace.length === 1 ? 'is' : 'are'} up to date and in service.</strong>`;
   const updatedAt = fleet.find(({ load }) => load)?.load?.at ?? fleet[0].seenAt;
   const facts = definitions('facts', {
     Servers: countServers(tilesInPlace),
@@ -84,12 +83,9 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
     Updated: capitalised(when(updatedAt, visit)),
   });
   const defragmentation = place === undefined ? await latestDefragmentation(visit) : undefined;
-  const states = countBadges(tilesInPlace).map(
-    ({ tone, word, count }) => [word, html`${icon(tone)} ${capitalised(word)} <b>${count}</b>`] as const,
-  );
   const body = [
     heading(title, {
-      lead,
+      lead: countLine(tilesInPlace, place),
       trail: place && link('/hypervisors', 'All hypervisors'),
       aside: [facts, buttons(refreshButton)],
     }),
@@ -97,7 +93,7 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
       visit,
       visit.overview.needs.filter(({ run = '' }) => runs.has(run)),
     ),
-    chips(visit, 'state', [['', html`All <b>${tilesInPlace.length}</b>`], ...states]),
+    stateChips(visit, tilesInPlace),
     shown.length > MAX_TILES &&
       html`<p class="quiet">Each cell is a hypervisor, filled to show its memory use. Select a row to list its hypervisors.</p>`,
     shown.length === 0 ? empty('No hypervisors match the filter.') : fleetMap(shown, fleet),
@@ -106,6 +102,19 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
     defragmentation && defragmentationCard(visit, defragmentation),
   ];
   return { title, body };
+}
+
+function countLine(tiles: readonly FleetTile[], place: string | undefined): Html {
+  const count = `${countUpToDate(tiles)} of ${formatCount(tiles.length, 'hypervisor')}`;
+  return html`<strong>${count}${place && ` in ${place}`} ${tiles.length === 1 ? 'is' : 'are'} up to date and in service.</strong>`;
+}
+
+/** The filters by state, each with its count. */
+function stateChips(visit: Visit, tiles: readonly FleetTile[]): HtmlContent {
+  const states = countBadges(tiles).map(
+    ({ tone, word, count }) => [word, html`${icon(tone)} ${capitalised(word)} <b>${count}</b>`] as const,
+  );
+  return chips(visit, 'state', [['', html`All <b>${tiles.length}</b>`], ...states]);
 }
 
 /** Returns undefined unless the count of every hypervisor is known. */

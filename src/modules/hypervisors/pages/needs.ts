@@ -11,6 +11,7 @@ import { recordedOrphans } from '../../../core/orphans/find-orphans.ts';
 import { joinSentences } from '../../../core/reports/text.ts';
 import { listMaintenances } from '../actions/maintenance.ts';
 import { DRAIN_JOB, RETURN_JOB, ROLL_JOB } from '../names/jobs.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { failedChecks } from '../reboot/reboot-story.ts';
 import {
   describeEndangeredMachines,
@@ -31,7 +32,7 @@ import {
   obstructedItem,
 } from '../state/obstructed.ts';
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
-import { holdsAmong } from '../tables/hand-back.ts';
+import { listOrphanedHolds } from '../tables/hand-back.ts';
 import { crashNeeds } from './crash-needs.ts';
 import { deadlineNeeds } from './deadline-needs.ts';
 import { fixNeeds } from './fix.ts';
@@ -141,7 +142,10 @@ function controllerNeeds({ controllers, due, now }: FleetView): OperatorNeed[] {
 }
 
 async function orphanNeeds(engine: Engine): Promise<OperatorNeed[]> {
-  const byHypervisor = Map.groupBy(holdsAmong(await recordedOrphans(engine)), ({ hypervisor }) => hypervisor);
+  const byHypervisor = Map.groupBy(
+    listOrphanedHolds(await recordedOrphans(engine)),
+    ({ hypervisor }) => hypervisor,
+  );
   return [...byHypervisor].map(([hypervisor, orphans]) => ({
     tone: 'failed',
     headline: `${hypervisor} was left behind by a lost or killed run`,
@@ -193,7 +197,7 @@ async function failedRebootNeeds(
 }
 
 async function maintenanceNeeds(engine: Engine): Promise<OperatorNeed[]> {
-  const stuck = (await listMaintenances(engine)).filter(({ state }) => state === 'needs you');
+  const stuck = (await listMaintenances(engine)).filter(({ state }) => state === NEEDS_ATTENTION);
   return stuck.map(({ hypervisor, run, by, reason, problem }) => ({
     tone: 'needs',
     headline: `The maintenance of ${hypervisor} needs attention`,

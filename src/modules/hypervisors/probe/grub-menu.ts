@@ -49,16 +49,16 @@ function select(entries: readonly Entry[], part: string): Entry {
 function parseMenu(config: readonly string[]): { menu: Entry; selections: string[] } {
   const menu: Entry = { names: [], entries: [] };
   const selections: string[] = [];
-  const open = [menu];
+  const openBlocks = [menu];
   for (const line of config) {
     const [command = '', first = '', ...rest] = splitGrubWords(line);
-    const current = open.at(-1) ?? menu;
+    const current = openBlocks.at(-1) ?? menu;
     if (command === 'menuentry' || command === 'submenu') {
       const entry = { names: [first, ...findIds(rest)], entries: [] };
       current.entries.push(entry);
-      if (rest.at(-1) !== '}') open.push(entry);
-    } else if (command === 'function') open.push({ names: [], entries: [] });
-    else if (command === '}') open.pop();
+      if (rest.at(-1) !== '}') openBlocks.push(entry);
+    } else if (command === 'function') openBlocks.push({ names: [], entries: [] });
+    else if (command === '}') openBlocks.pop();
     else if (/^linux(?:16|efi)?$/.test(command)) current.image ??= first;
     else if (command === 'set' && first.startsWith('default=') && current === menu)
       selections.push(first.slice('default='.length));

@@ -40,27 +40,26 @@ function matchPairs(text: string, pattern: string): [string, string][] {
   return [...text.matchAll(new RegExp(`^${pattern}$`, 'gm'))].map(([, key = '', value = '']) => [key, value]);
 }
 
-function parseLinks(text: string): HostConnections['links'] {
+/** What sysfs says about the links, each by the name of the link. */
+function readLinkFacts(text: string) {
   // `file` is a pattern for the rest of a line about a link. The result maps each link to the group in that pattern.
   const readByLink = (file: string) => new Map(matchPairs(text, `/sys/class/net/([^/\\n]+)/${file}`));
-  const types = readByLink('uevent:DEVTYPE=(.*)');
-  const masters = readByLink('master/uevent:INTERFACE=(.*)');
-  const carriers = readByLink('carrier:(\\d)');
-  const physicalCards = readByLink('device/vendor');
-  // Virtual functions and their representors belong to guests.
-  const virtualFunctions = new Map([
-    ...readByLink('device/physfn'),
-    ...readByLink('phys_port_name:.*[vs]f\\d+'),
-  ]);
+  return {
+    types: readByLink('uevent:DEVTYPE=(.*)'),
+    masters: readByLink('master/uevent:INTERFACE=(.*)'),
+    carriers: readByLink('carrier:(\\d)'),
+    physicalCards: readByLink('device/vendor'),
+    // Virtual functions and their representors belong to guests.
+    virtualFunctions: new Map([...readByLink('device/physfn'), ...readByLink('phys_port_name:.*[vs]f\\d+')]),
+  };
+}
 
-  const links = new Map<string, string>();
-  for (const [name, carrier] of carriers) {
-    const master = masters.get(name) ?? '';
-    const isUplink = (physicalCards.has(name) && !virtualFunctions.has(name)) || types.get(name) === 'bond';
-    const isPermanentVlan = types.get(name) === 'vlan' && !ON_DEMAND.test(master);
-    if (carrier === '1' && (isUplink || isPermanentVlan))
-      links.set(name, ON_DEMAND.test(master) ? '' : master);
-  }
+type LinkFacts = ReturnType<typeof readLinkFacts>;
+
+function parseLinks(text: string): HostConnections['links'] {
+  const facts = readLinkFacts(text);
+  const { types, carriers, physicalCards } = facts;
+  const links = listUplinks(facts);
   // Only the bridges of these links count, because any other bridge has a carrier only while it has guests.
   for (const bridge of new Set(links.values()))
     if (types.get(bridge) === 'bridge' && carriers.get(bridge) === '1') links.set(bridge, '');
@@ -69,6 +68,25 @@ function parseLinks(text: string): HostConnections['links'] {
     if (!INNER_BRIDGES.has(bridge) && !ON_DEMAND.test(bridge) && !isDown) links.set(port, bridge);
   }
   return Object.fromEntries([...links].filter(([name]) => !ON_DEMAND.test(name)));
+}
+
+/** Maps the cards, bonds and permanent VLANs that are up to their masters. */
+function listUplinks({
+  types,
+  masters,
+  carriers,
+  physicalCards,
+  virtualFunctions,
+}: LinkFacts): Map<string, string> {
+  const links = new Map<string, string>();
+  for (const [name, carrier] of carriers) {
+    const master = masters.get(name) ?? '';
+    const isUplink = (physicalCards.has(name) && !virtualFunctions.has(name)) || types.get(name) === 'bond';
+    const isPermanentVlan = types.get(name) === 'vlan' && !ON_DEMAND.test(master);
+    if (carrier === '1' && (isUplink || isPermanentVlan))
+      links.set(name, ON_DEMAND.test(master) ? '' : master);
+  }
+  return links;
 }
 
 /** Nova mounts the shares of volumes only while a guest uses them, so only mounts that are meant to last count. */

@@ -29,7 +29,7 @@ export function isFulfilled({ since }: RebootRequest, { bootedAt }: HostBoot): b
 }
 
 /** The reasons that apply to this boot, and whether the next one installs firmware. */
-export function demandsOn(
+export function listRebootDemands(
   boot: HostBoot,
   { requests, maxUptimeDays = Number.POSITIVE_INFINITY, hasStagedFirmware, now }: RebootDemands,
 ): { readonly reasons: readonly RebootSign[]; readonly firmware: boolean } {

@@ -2,17 +2,17 @@
 
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
-import type { RebootNeed } from '../tables/reboot-need.ts';
+import { type RebootNeed, SITE_UPDATE_SIGN } from '../tables/reboot-need.ts';
 import { BOOT_PROBE, parseBoot, parseLines } from './host-boot.ts';
 import { NEXT_KERNEL_PROBE, type NextKernel, parseNextKernel } from './next-kernel.ts';
 import { SHORTCUT_PROBE } from './reboot-command.ts';
-import { demandsOn, type RebootDemands, type RebootSign } from './reboot-demands.ts';
+import { listRebootDemands, type RebootDemands, type RebootSign } from './reboot-demands.ts';
 import { parseSigns, SIGNS_PROBE } from './reboot-signs.ts';
 import { parseServices, SERVICE_PROBE } from './service-probe.ts';
 import { NAMES_PROBE } from './verify-host-name.ts';
 
 /** Higher exit codes mean that the shell could not run the command, or that it was killed. */
-export const LAST_EXIT = 125;
+export const HIGHEST_ORDINARY_EXIT = 125;
 
 /**
  * Shell script that reads all signs of a need. Its first argument is the option `nextKernel`. The second, if not
@@ -26,7 +26,10 @@ ${SIGNS_PROBE}
 ${SERVICE_PROBE}
 if [ -n "$2" ]; then sh -c "$2" >/dev/null 2>&1; echo "update=$?"; fi`;
 
-const UPDATE_PENDING: RebootSign = { code: 'update', why: 'an update is pending (option updateProbe)' };
+const UPDATE_PENDING: RebootSign = {
+  code: SITE_UPDATE_SIGN,
+  why: 'an update is pending (option updateProbe)',
+};
 
 /** The command line of the probe. */
 export function needProbe(nextKernel: string, updateProbe = ''): readonly string[] {
@@ -36,15 +39,15 @@ export function needProbe(nextKernel: string, updateProbe = ''): readonly string
 /** Parses the probe's output. Anything ambiguous is unclear, never a no. */
 export function parseNeed(answer: CommandResult, demands?: RebootDemands): RebootNeed {
   const boot = parseBoot(answer);
-  if (boot === undefined) return { need: 'unclear', why: notUnderstood(answer) };
+  if (boot === undefined) return { need: 'unclear', why: describeUnexpectedOutput(answer) };
   const next = parseNextKernel(answer);
   if ('unknown' in next) return { need: 'unclear', why: next.unknown };
 
   const { signs, doubt } = parseSigns(answer.stdout);
   const updateProbeExit = Number(parseLines(answer.stdout).get('update') ?? 0);
-  const { reasons = [], firmware = false } = demands ? demandsOn(boot, demands) : {};
+  const { reasons = [], firmware = false } = demands ? listRebootDemands(boot, demands) : {};
   const evidence = [...signsOfNext(boot.running, next), ...signs];
-  const hasUpdateProbeFailed = updateProbeExit > LAST_EXIT;
+  const hasUpdateProbeFailed = updateProbeExit > HIGHEST_ORDINARY_EXIT;
   if (updateProbeExit > 0 && !hasUpdateProbeFailed) evidence.push(UPDATE_PENDING);
   evidence.push(...reasons);
   const services = parseServices(answer.stdout);
@@ -79,7 +82,7 @@ export function signsOfNext(running: string, next: NextKernel): RebootSign[] {
 }
 
 /** The reason to give when the probe did not run to its end. */
-export function notUnderstood({ exit, stderr }: CommandResult): string {
+export function describeUnexpectedOutput({ exit, stderr }: CommandResult): string {
   const [complaint] = stderr.trim().split('\n');
   return `the host returned unexpected output (exit ${exit})${complaint ? `: ${complaint}` : ''}`;
 }

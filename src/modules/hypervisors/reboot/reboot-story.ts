@@ -24,31 +24,21 @@ const SKIPPED: Phase = { state: 'skipped' };
 export function rebootStory(journal: readonly JournalEntry[], hasRunEnded: boolean): RebootStory {
   const steps = journal.map(upgradeEarlierStep);
   const inPhase = (name: PhaseName | 'preparation' | 'fixes') => steps.filter(({ phase }) => phase === name);
-  const verification = inPhase('checks').at(0);
   // Once the hypervisor is being enabled, none of the earlier phases can start or continue.
   const isFinal = hasRunEnded || inPhase('enable').length > 0;
-  const drainPhase = summarisePhase(inPhase('drain'), isFinal);
-  const isDrained = inPhase('preparation').length > 0 || endsEmpty(inPhase('drain'));
-  // Between two migrations, all steps so far have ended although the drain has not.
-  const isPartlyDrained = drainPhase.from !== undefined && !isDrained;
-  // An update that has come before the shutdowns lies within the drain.
-  const afterDrain = steps.slice(steps.findLastIndex(({ phase }) => phase === 'drain') + 1);
-  const boot = bootPhases(
-    afterDrain.filter(({ phase }) => phase === 'reboot'),
-    verification,
-    isFinal,
-  );
+  const verification = inPhase('checks').at(0);
+  const boot = bootPhases(listRebootSteps(steps), verification, isFinal);
   // The required fixes are checked in a step of their own, after the other checks have passed.
   const fixes = inPhase('fixes').at(0);
   const checks = [...readChecks(verification), ...readChecks(fixes)];
   return {
     phases: {
-      disable: endsSkipped(inPhase('disable')) ? SKIPPED : summarisePhase(inPhase('disable'), isFinal),
-      drain: isPartlyDrained ? unfinished(drainPhase, isFinal) : drainPhase,
+      disable: switchPhase(inPhase('disable'), isFinal),
+      drain: drainPhase(inPhase('drain'), { isFinal, hasMovedOn: inPhase('preparation').length > 0 }),
       reboot: boot.reboot,
       checks:
         fixes === undefined ? boot.checks : { ...summarisePhase([fixes], isFinal), from: boot.checks.from },
-      enable: endsSkipped(inPhase('enable')) ? SKIPPED : summarisePhase(inPhase('enable'), hasRunEnded),
+      enable: switchPhase(inPhase('enable'), hasRunEnded),
     },
     moves: movesIn(journal, isFinal),
     checks: checks.toSorted((a, b) => Number(a.ok) - Number(b.ok)),
@@ -68,6 +58,27 @@ function summarisePhase(steps: readonly JournalEntry[], isFinal: boolean): Phase
   const phase = { state: 'done', from: steps[0]?.startedAt, to: ends.toSorted().at(-1) } as const;
   if (last.state === 'failed') return { ...phase, state: 'failed' };
   return last.state === 'begun' || last.state === 'unknown' ? unfinished(phase, isFinal) : phase;
+}
+
+/** The phase in which the hypervisor is disabled or enabled. */
+function switchPhase(steps: readonly JournalEntry[], isFinal: boolean): Phase {
+  return endsSkipped(steps) ? SKIPPED : summarisePhase(steps, isFinal);
+}
+
+function drainPhase(
+  steps: readonly JournalEntry[],
+  { isFinal, hasMovedOn }: { isFinal: boolean; hasMovedOn: boolean },
+): Phase {
+  const phase = summarisePhase(steps, isFinal);
+  // Between two migrations, all steps so far have ended although the drain has not.
+  const isPartlyDrained = phase.from !== undefined && !hasMovedOn && !endsEmpty(steps);
+  return isPartlyDrained ? unfinished(phase, isFinal) : phase;
+}
+
+/** Leaves out an update that has come before the shutdowns, because that lies within the drain. */
+function listRebootSteps(steps: readonly JournalEntry[]): JournalEntry[] {
+  const afterDrain = steps.slice(steps.findLastIndex(({ phase }) => phase === 'drain') + 1);
+  return afterDrain.filter(({ phase }) => phase === 'reboot');
 }
 
 function unfinished({ from, to }: Phase, isFinal: boolean): Phase {

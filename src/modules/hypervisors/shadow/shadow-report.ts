@@ -10,22 +10,30 @@ import {
   countShadow,
   type ShadowCase,
   type ShadowNight,
-  type ShadowVerdict,
+  ShadowVerdict,
   VERDICTS,
 } from './shadow.ts';
 
 const LABELS: Readonly<Record<ShadowVerdict, string>> = {
-  both: 'rebooted by operators, as Nightshift had planned',
-  sooner: 'rebooted by operators earlier than planned',
-  left: 'neither planned nor rebooted',
-  'only we': 'planned by Nightshift, but not rebooted',
-  'only they': 'rebooted by operators, but not planned',
-  open: 'planned for a later night',
-  unseen: 'unknown because the host was unreachable',
+  [ShadowVerdict.bothRebooted]: 'rebooted by operators, as Nightshift had planned',
+  [ShadowVerdict.rebootedBeforeItsTurn]: 'rebooted by operators earlier than planned',
+  [ShadowVerdict.bothLeftAlone]: 'neither planned nor rebooted',
+  [ShadowVerdict.onlyNightshift]: 'planned by Nightshift, but not rebooted',
+  [ShadowVerdict.onlyOperators]: 'rebooted by operators, but not planned',
+  [ShadowVerdict.turnNotReached]: 'planned for a later night',
+  [ShadowVerdict.hostUnreachable]: 'unknown because the host was unreachable',
 };
 
 /** Disagreements come first. */
-const ORDER: readonly ShadowVerdict[] = ['only they', 'only we', 'both', 'sooner', 'left', 'open', 'unseen'];
+const ORDER: readonly ShadowVerdict[] = [
+  ShadowVerdict.onlyOperators,
+  ShadowVerdict.onlyNightshift,
+  ShadowVerdict.bothRebooted,
+  ShadowVerdict.rebootedBeforeItsTurn,
+  ShadowVerdict.bothLeftAlone,
+  ShadowVerdict.turnNotReached,
+  ShadowVerdict.hostUnreachable,
+];
 
 export interface ShadowReport {
   readonly nights: readonly ShadowNight[];
@@ -108,7 +116,7 @@ function measureDelay(plannedAt: string, { to }: NonNullable<ShadowCase['theirs'
 function describeDelays(cases: readonly ShadowCase[]): string {
   const delays = cases
     .flatMap(({ verdict, ours: plannedAt, theirs: actualReboot }) =>
-      verdict === 'both' && plannedAt !== undefined && actualReboot !== undefined
+      verdict === ShadowVerdict.bothRebooted && plannedAt !== undefined && actualReboot !== undefined
         ? [measureDelay(plannedAt, actualReboot)]
         : [],
     )

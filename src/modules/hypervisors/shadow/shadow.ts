@@ -67,23 +67,20 @@ export function listBoots(needs: Needs): Boots {
   return Object.fromEntries(known);
 }
 
-/** In these values and in the fields below, "we" and "ours" mean Nightshift, and "they" and "theirs" the operators. */
-export const VERDICTS = [
-  // Nightshift had planned the reboot, and operators performed it.
-  'both',
-  // Operators rebooted the hypervisor before its turn.
-  'sooner',
-  // Neither side wanted to reboot it.
-  'left',
-  // Only Nightshift, or only the operators, wanted to.
-  'only we',
-  'only they',
-  // Its turn has not come, and operators have not rebooted it either.
-  'open',
-  // The host could not be reached, then or since.
-  'unseen',
-] as const;
-export type ShadowVerdict = (typeof VERDICTS)[number];
+/** How Nightshift's decision compares with what operators did. The values appear in JSON, so only the names may change. */
+export const ShadowVerdict = {
+  bothRebooted: 'both',
+  rebootedBeforeItsTurn: 'sooner',
+  bothLeftAlone: 'left',
+  onlyNightshift: 'only we',
+  onlyOperators: 'only they',
+  turnNotReached: 'open',
+  hostUnreachable: 'unseen',
+} as const;
+
+export type ShadowVerdict = (typeof ShadowVerdict)[keyof typeof ShadowVerdict];
+
+export const VERDICTS = Object.values(ShadowVerdict);
 
 /** One reboot that Nightshift has considered or that operators have performed. */
 export type ShadowCase = {
@@ -100,7 +97,7 @@ export type ShadowCase = {
 
 type BootsAtTime = { readonly at: string; readonly boots: Boots };
 type Decision = {
-  readonly kind: 'do' | 'later' | 'wait' | 'hold';
+  readonly kind: 'reboot' | 'later' | 'wait' | 'skip';
   readonly why: string;
   readonly seconds?: number;
 };
@@ -153,18 +150,18 @@ function recordDecisions(histories: Map<string, BootHistory>, night: ShadowNight
     const history = histories.get(name) ?? {};
     histories.set(name, history);
     history.last = { at, decision };
-    if (decision.kind === 'do') history.firstPlanned ??= { at, decision };
+    if (decision.kind === 'reboot') history.firstPlanned ??= { at, decision };
   };
   const wasPlanned = (name: string): boolean => histories.get(name)?.firstPlanned !== undefined;
   // Dry runs reboot nothing, so each night plans the same hypervisors again. A real campaign would have finished those,
   // and would have given their places to the first ones in `later`.
   const freedPlaces = order.filter(({ name }) => wasPlanned(name)).length;
-  for (const { name, why, seconds } of order) record(name, { kind: 'do', why, seconds });
+  for (const { name, why, seconds } of order) record(name, { kind: 'reboot', why, seconds });
   const next = later.filter((name) => !wasPlanned(name));
   for (const [place, name] of next.entries())
-    record(name, { kind: place < freedPlaces ? 'do' : 'later', why: 'the hypervisor needed a reboot' });
+    record(name, { kind: place < freedPlaces ? 'reboot' : 'later', why: 'the hypervisor needed a reboot' });
   for (const { name, why } of waits) record(name, { kind: 'wait', why });
-  for (const { name, why } of held) record(name, { kind: 'hold', why });
+  for (const { name, why } of held) record(name, { kind: 'skip', why });
 }
 
 /** The case of a boot that operators have ended. */
@@ -179,23 +176,34 @@ function judgeEndedBoot(
   const isExact = bootedAt !== undefined && bootedAt >= from && bootedAt <= observation.at;
   const theirs = isExact ? { from: bootedAt, to: bootedAt } : { from, to: observation.at };
   if (firstPlanned !== undefined)
-    return [{ ...toCase(name, 'both', firstPlanned.decision), ours: firstPlanned.at, theirs }];
+    return [
+      { ...toCase(name, ShadowVerdict.bothRebooted, firstPlanned.decision), ours: firstPlanned.at, theirs },
+    ];
   if (last === undefined) {
     const why = `the hypervisor did not need a reboot, because it was already running the kernel that would boot next${running === undefined ? '' : ` (${running})`}`;
-    return [{ name, verdict: 'only they', why, theirs }];
+    return [{ name, verdict: ShadowVerdict.onlyOperators, why, theirs }];
   }
-  const verdict = last.decision.kind === 'later' ? 'sooner' : 'only they';
+  const verdict =
+    last.decision.kind === 'later' ? ShadowVerdict.rebootedBeforeItsTurn : ShadowVerdict.onlyOperators;
   return [{ ...toCase(name, verdict, last.decision), theirs }];
 }
+
+const VERDICT_WITHOUT_REBOOT = {
+  reboot: ShadowVerdict.onlyNightshift,
+  later: ShadowVerdict.turnNotReached,
+  wait: ShadowVerdict.bothLeftAlone,
+  skip: ShadowVerdict.bothLeftAlone,
+} as const;
 
 /** The case of a boot that is still running, as far as is known. */
 function judgeRunningBoot(name: string, { firstPlanned, last, seenAt }: BootHistory): ShadowCase[] {
   if (last === undefined) return [];
   const { decision, at } = firstPlanned ?? last;
   const wasSeenAfterDecision = seenAt !== undefined && seenAt > at;
-  if (!wasSeenAfterDecision) return [{ ...toCase(name, 'unseen', decision), ours: firstPlanned?.at }];
-  const verdicts = { do: 'only we', later: 'open', wait: 'left', hold: 'left' } as const;
-  return [{ ...toCase(name, verdicts[decision.kind], decision), ours: firstPlanned?.at }];
+  if (!wasSeenAfterDecision)
+    return [{ ...toCase(name, ShadowVerdict.hostUnreachable, decision), ours: firstPlanned?.at }];
+
+  return [{ ...toCase(name, VERDICT_WITHOUT_REBOOT[decision.kind], decision), ours: firstPlanned?.at }];
 }
 
 function toCase(name: string, verdict: ShadowVerdict, { why, seconds }: Decision): ShadowCase {
@@ -217,7 +225,11 @@ export function countAgreement(cases: readonly ShadowCase[]): {
   readonly agreed: number;
   readonly evaluated: number;
 } {
-  const { both, sooner, left, 'only we': onlyWe, 'only they': onlyThey } = countShadow(cases);
-  const agreed = both + sooner + left;
-  return { agreed, evaluated: agreed + onlyWe + onlyThey };
+  const counts = countShadow(cases);
+  const agreed =
+    counts[ShadowVerdict.bothRebooted] +
+    counts[ShadowVerdict.rebootedBeforeItsTurn] +
+    counts[ShadowVerdict.bothLeftAlone];
+  const disagreed = counts[ShadowVerdict.onlyNightshift] + counts[ShadowVerdict.onlyOperators];
+  return { agreed, evaluated: agreed + disagreed };
 }

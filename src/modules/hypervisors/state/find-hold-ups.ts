@@ -26,33 +26,53 @@ export function createHoldUpFinder(facts: HoldUpFacts): (machines: readonly DueM
     });
 }
 
+/** A job's timetable, with the facts from which its hold-ups follow. */
+interface JobFacts extends Omit<HoldUpFacts, 'timetables'> {
+  readonly timetable: Timetable;
+  /** `firstStartFrom` for the job's schedule. It remembers its answers, because most machines ask the same. */
+  readonly firstStart: (from: EpochMs) => EpochMs;
+}
+
 function holdUpFinder(timetable: Timetable, { now, observed }: HoldUpFacts) {
-  const { job, schedule, standstills, isRunning } = timetable;
+  const firstStart = memoize((from: EpochMs) => firstStartFrom(timetable.schedule, from));
+  const facts = { timetable, now, observed, firstStart };
   const fullStop = findFullStop(timetable);
-  const pause = standstills.find(({ kind }) => kind === 'pause');
-  const firstStart = memoize((from: EpochMs) => firstStartFrom(schedule, from));
-
   return (machine: DueMachine): HoldUp | undefined => {
-    const { name, due, prospect, needsMoreThanReboot } = machine;
-    if (needsMoreThanReboot) return undefined;
-    if (fullStop !== undefined) return { job, ...fullStop };
-    // A wait matters if it skips a run, and the machine is then late.
-    const endangers = (until: EpochMs): boolean =>
-      firstStart(until) > firstStart(now) && (firstStart(until) > due || isLate(machine));
-
-    if (pause !== undefined && !isRunning && endangers(pausedUntil(timetable))) return { job, ...pause };
-    const { claim, maintenance } = observed.get(name) ?? {};
-    if (claim !== undefined && endangers(claim.until))
-      return { job, kind: 'claim', key: claim.key ?? name, by: claim.by, until: toIso(claim.until) };
-    if (maintenance?.until && endangers(Date.parse(maintenance.until)))
-      return { job, kind: 'maintenance', hypervisor: name, until: maintenance.until };
-
-    // With a date, the forecast has better advice. Runs of the further schedules may or may not take the machine.
-    if (prospect !== 'undated' || isRunning || schedule?.schedules !== undefined || due < now)
-      return undefined;
-    const next = firstStart(now);
-    return next > due ? { job, kind: 'no-run', next: next === NEVER ? undefined : next } : undefined;
+    if (machine.needsMoreThanReboot) return undefined;
+    if (fullStop !== undefined) return { job: timetable.job, ...fullStop };
+    return findEndangeringWait(machine, facts) ?? findLackOfRun(machine, facts);
   };
+}
+
+/** A pause, a claim or a maintenance matters if it skips a run, and the machine is then late. */
+function findEndangeringWait(
+  machine: DueMachine,
+  { timetable, now, observed, firstStart }: JobFacts,
+): HoldUp | undefined {
+  const { name, due } = machine;
+  const { job, standstills, isRunning } = timetable;
+  const endangers = (until: EpochMs): boolean =>
+    firstStart(until) > firstStart(now) && (firstStart(until) > due || isLate(machine));
+
+  const pause = standstills.find(({ kind }) => kind === 'pause');
+  if (pause !== undefined && !isRunning && endangers(pausedUntil(timetable))) return { job, ...pause };
+  const { claim, maintenance } = observed.get(name) ?? {};
+  if (claim !== undefined && endangers(claim.until))
+    return { job, kind: 'claim', key: claim.key ?? name, by: claim.by, until: toIso(claim.until) };
+  if (maintenance?.until && endangers(Date.parse(maintenance.until)))
+    return { job, kind: 'maintenance', hypervisor: name, until: maintenance.until };
+  return undefined;
+}
+
+function findLackOfRun(
+  { due, prospect }: DueMachine,
+  { timetable, now, firstStart }: JobFacts,
+): HoldUp | undefined {
+  const { job, schedule, isRunning } = timetable;
+  // With a date, the forecast has better advice. Runs of the further schedules may or may not take the machine.
+  if (prospect !== 'undated' || isRunning || schedule?.schedules !== undefined || due < now) return undefined;
+  const next = firstStart(now);
+  return next > due ? { job, kind: 'no-run', next: next === NEVER ? undefined : next } : undefined;
 }
 
 /** The forecast for controllers is the end of the next run, which may have been paused since. */

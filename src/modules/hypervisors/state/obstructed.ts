@@ -8,6 +8,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { formatText, joinSentences, type ReportText } from '../../../core/reports/text.ts';
 import { verdictName } from '../../../core/reports/verdicts.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { MachineStatus } from './hypervisor-status.ts';
 import type { HypervisorObstacle } from './obstacle-types.ts';
 
@@ -21,7 +22,7 @@ export type Obstructed = {
 
 /** The section of a report for each state that can have obstacles, the most urgent first. Never rename the keys. */
 const SECTIONS = {
-  failed: { key: 'attention', state: 'needs you', is: 'needs attention', are: 'need attention' },
+  failed: { key: 'attention', state: NEEDS_ATTENTION, is: 'needs attention', are: 'need attention' },
   down: { key: 'down', state: 'stands still', is: 'is down', are: 'are down' },
   blocked: { key: 'blocked', state: 'blocked', is: 'is blocked', are: 'are blocked' },
   'in-maintenance': {

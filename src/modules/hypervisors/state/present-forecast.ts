@@ -5,6 +5,7 @@ import { type EpochMs, type Present, parseInstants } from '../../../common/time/
 import { renderSections } from '../../../core/reports/render-text.ts';
 import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
 import { CAMPAIGN_JOB, ROLL_JOB } from '../names/jobs.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { ForecastRecord, StoredForecast } from '../tables/forecasts.ts';
 import type { DueMachine, Prospect } from './deadline-outlook.ts';
 import { groupByHoldUp, holdUpItem } from './describe-hold-ups.ts';
@@ -123,7 +124,7 @@ function listAdvice(stored: StoredForecast, { change, prospects }: PresentFacts)
 function holdUpSection(machines: readonly DueMachine[], now: EpochMs): ReportSection {
   return {
     key: 'held-up',
-    state: 'needs you',
+    state: NEEDS_ATTENTION,
     title: 'What is in the way',
     items: groupByHoldUp(machines).map((group) => holdUpItem(group, now)),
   };

@@ -3,7 +3,7 @@
 import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { windowAt } from '../../../common/time/window.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import type { StoredForecast } from '../tables/forecasts.ts';
@@ -48,20 +48,26 @@ export function planTonight({ campaign, prospects, forecast, now }: TonightFacts
     return { kind: 'held-up', holdUp: { job, ...pause } };
   if (start === NEVER) return { kind: 'held-up', holdUp: { job, kind: 'no-run', next: undefined } };
 
-  const end = endOfRun(campaign, start);
-  const dated = pending.flatMap(([name, prospect]) =>
-    // A hypervisor that is behind its own date has the end of the campaign as its prospect, but goes next.
-    typeof prospect === 'number' ? { name, date: forecast?.dates?.[name] ?? prospect } : [],
-  );
   return {
     kind: 'run',
     start: isRunning ? undefined : start,
-    hypervisors: dated
-      .filter(({ date }) => date <= end)
-      .toSorted((a, b) => a.date - b.date || byName(a.name, b.name))
-      .map(({ name }) => ({ name, restarts: forecast?.restarts?.[name] ?? [] })),
+    hypervisors: listDoneBy(endOfRun(campaign, start), { prospects, forecast }),
     undated: pending.filter(([, prospect]) => prospect === 'undated').map(([name]) => name),
   };
+}
+
+function listDoneBy(
+  end: EpochMs,
+  { prospects, forecast }: Pick<TonightFacts, 'prospects' | 'forecast'>,
+): PlannedRun['hypervisors'] {
+  const dated = [...prospects].flatMap(([name, prospect]) =>
+    // A hypervisor that is behind its own date has the end of the campaign as its prospect, but goes next.
+    typeof prospect === 'number' ? { name, date: forecast?.dates?.[name] ?? prospect } : [],
+  );
+  return dated
+    .filter(({ date }) => date <= end)
+    .toSorted((a, b) => a.date - b.date || byName(a.name, b.name))
+    .map(({ name }) => ({ name, restarts: forecast?.restarts?.[name] ?? [] }));
 }
 
 /** A run ends with its window. Without one, what is done after the next start belongs to that run. */
@@ -78,11 +84,14 @@ export function describeTonight(plan: TonightsPlan, isDryRun: boolean): ReportTe
     return plan.holdUp.kind === 'failures'
       ? 'There is no plan, because the latest campaigns have failed.'
       : joinSentences(['Nothing will be rebooted.', describeHoldUp(plan.holdUp)]);
-  const { start, hypervisors, undated } = plan;
+  return describePlannedRun(plan, isDryRun);
+}
+
+function describePlannedRun({ start, hypervisors, undated }: PlannedRun, isDryRun: boolean): ReportText {
   const opening =
     start === undefined
       ? 'The campaign is running'
-      : reportText`The next campaign starts on ${{ at: toIso(start) }}`;
+      : reportText`The next campaign starts on ${{ at: start }}`;
   const isRehearsal = isDryRun && start !== undefined;
   const verb = isRehearsal ? 'would' : 'will';
   const names = hypervisors.map(({ name }) => name);

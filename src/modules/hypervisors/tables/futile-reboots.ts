@@ -1,27 +1,34 @@
 /** Guard against reboot loops: remembers hypervisors that still report a need for a reboot right after one. */
 
-import { defineTable } from '../../../core/engine/table-name.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import { signsOfEarlierNeed } from '../names/earlier-releases.ts';
 import type { Reason } from '../names/reason.ts';
-import type { RebootNeed } from './reboot-need.ts';
+import type { KnownNeed, RebootNeed } from './reboot-need.ts';
 
 /** Futile reboots, by hypervisor. */
-export const FUTILE_REBOOTS = defineTable<FutileReboot>('rebooted-in-vain');
+export const FUTILE_REBOOTS = defineConvertedTable<FutileReboot, Omit<FutileReboot, 'signs'>>(
+  'rebooted-in-vain',
+  {
+    instants: { at: true },
+    upgrade: (row) => ({ ...row, signs: signsOf(row) }),
+  },
+);
 
 export type FutileReboot = {
-  /** When the hypervisor was rebooted, ISO 8601 in UTC. */
-  readonly at: string;
+  /** When the hypervisor was rebooted. */
+  readonly at: EpochMs;
   readonly bootId: string;
   /** The need that it still reported. */
   readonly why: string;
   /** The codes of the reasons in `why`. */
-  readonly signs?: readonly string[];
+  readonly signs: readonly string[];
 };
 
 /** Returns the record to store if the host still needs a reboot, unless another kernel boots next. */
 export function detectFutileReboot(need: RebootNeed, at: Date): FutileReboot | undefined {
   if (need.need !== 'yes' || need.running !== need.next) return undefined;
-  return { at: at.toISOString(), bootId: need.bootId, why: need.why, signs: need.signs };
+  return { at: at.getTime(), bootId: need.bootId, why: need.why, signs: signsOf(need) };
 }
 
 /** Why the hypervisor is not rebooted for the same need again; undefined when anything has changed since. */
@@ -30,11 +37,15 @@ export function whyFutile(
   need: RebootNeed | undefined,
 ): Reason | undefined {
   if (futileReboot === undefined || need?.need !== 'yes') return undefined;
-  if (need.bootId !== futileReboot.bootId || serializeSigns(need) !== serializeSigns(futileReboot))
+  if (
+    need.bootId !== futileReboot.bootId ||
+    JSON.stringify(signsOf(need)) !== JSON.stringify(futileReboot.signs)
+  )
     return undefined;
-  return { code: 'futile-reboot', facts: { at: futileReboot.at, why: futileReboot.why } };
+  return { code: 'futile-reboot', facts: { at: toIso(futileReboot.at), why: futileReboot.why } };
 }
 
-function serializeSigns({ signs, why }: Pick<FutileReboot, 'signs' | 'why'>): string {
-  return JSON.stringify(signs ?? signsOfEarlierNeed(why));
+/** The rows and the journals of early releases have only the sentence. */
+function signsOf({ signs, why }: Pick<KnownNeed, 'signs' | 'why'>): readonly string[] {
+  return signs ?? signsOfEarlierNeed(why);
 }

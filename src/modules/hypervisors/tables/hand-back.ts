@@ -65,7 +65,7 @@ function describePreparedRole(hypervisor: string, role: RoleName): string {
 }
 
 /** Picks the changes to hypervisors out of everything that lost or killed runs have left behind. */
-export function holdsAmong(orphans: Iterable<Orphan>): OrphanedHold[] {
+export function listOrphanedHolds(orphans: Iterable<Orphan>): OrphanedHold[] {
   return [...orphans].flatMap((orphan) => {
     const undo = JSON.parse(orphan.undo ?? 'null') as Partial<OrphanedHold> | null;
     if (orphan.undone || undo?.hypervisor === undefined || undo.hold === undefined) return [];

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 
 /** Maintenances under way, by hypervisor. Only their runs write it. */
 export const MAINTENANCES = defineTable<Maintenance>('maintenances');
@@ -13,7 +14,7 @@ export const MaintenanceSchema = z.object({
   run: z.string(),
   by: z.string(),
   reason: z.string(),
-  state: z.enum(['draining', 'running commands', 'empty', 'checking', 'needs you']),
+  state: z.enum(['draining', 'running commands', 'empty', 'checking', NEEDS_ATTENTION]),
   until: Timestamp.nullable().describe(
     'When the maintenance of the hypervisor ends. Null if it lasts until its commands finish or an operator ends it',
   ),

@@ -44,6 +44,9 @@ type UnclearNeed = {
   readonly cause?: string;
 };
 
+/** One of `signs`: the site's own commands have something to install, by `updateProbe` or by a new snapshot. */
+export const SITE_UPDATE_SIGN = 'update';
+
 /** The kernel that the hypervisor is expected to run after its reboot. */
 export function kernelToBoot({ kernelAfterUpdate, next }: KnownNeed): string {
   return kernelAfterUpdate ?? next;
@@ -55,7 +58,7 @@ export function expectsNewKernel(need: KnownNeed): boolean {
 }
 
 /** The hypervisors that are known to be unprotected against a required fix. */
-export function unprotectedAmong(needs: Readonly<Record<string, RebootNeed>>): string[] {
+export function listUnprotectedNeeds(needs: Readonly<Record<string, RebootNeed>>): string[] {
   return Object.entries(needs).flatMap(([name, need]) =>
     need.need !== 'unclear' && need.updates?.kind === 'pending' && need.updates.fixes ? [name] : [],
   );

@@ -25,7 +25,7 @@ export type RebootRecord = {
   /** Number of its servers in ERROR before anything was done. Only daemons of earlier releases read it. */
   readonly errors: number;
   /** Durations of past successful reboots, the latest last. */
-  readonly took: readonly Took[];
+  readonly took: readonly RebootDurations[];
   /** The latest time it was given back since its last successful reboot. Cancelled runs do not count. */
   readonly givenBack?: GivenBack;
 };
@@ -41,7 +41,7 @@ export type GivenBack = {
 };
 
 /** The durations of one reboot. */
-export type Took = {
+export type RebootDurations = {
   readonly drainSeconds: number;
   /** How long the drain was expected to take, from the sizes of the servers. */
   readonly plannedSeconds: number;
@@ -55,13 +55,13 @@ export type RebootRecords = Readonly<Record<string, RebootRecord>>;
 const KEPT_DURATIONS = 10;
 
 type FinishedReboot = Omit<RebootRecord, 'took' | 'givenBack'> & {
-  readonly took?: Took;
+  readonly took?: RebootDurations;
   /** Boot id when it was given back, unless that was because its run was cancelled. */
   readonly givenBackIn?: string;
 };
 
 /** Returns the record after this outcome. A resumed run replaces its earlier outcome. */
-export function recordOf(before: RebootRecord | undefined, ended: FinishedReboot): RebootRecord {
+export function nextRebootRecord(before: RebootRecord | undefined, ended: FinishedReboot): RebootRecord {
   const { took, givenBackIn: _, ...outcome } = ended;
   const earlierDurations = before?.took ?? [];
   return {

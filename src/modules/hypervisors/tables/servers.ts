@@ -59,7 +59,7 @@ export function withMove(earlier: readonly ServerMove[], move: ServerMove): Serv
 }
 
 /** Where the server is by the newest fact: a list that was read at `listed.at`, or a move since then. */
-export function whereIs(
+export function locateServer(
   listed: { readonly hypervisor: string; readonly at: string },
   moves: readonly ServerMove[],
 ): { readonly hypervisor: string; readonly at: string } {

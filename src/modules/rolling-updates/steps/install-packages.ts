@@ -6,7 +6,7 @@ import type { Context } from '../../../core/context.ts';
 import type { NeedSettings } from '../../hypervisors/options/need-options.ts';
 import { askPackages, PACKAGE_PROBE_MS } from '../../hypervisors/probe/steps/ask-host.ts';
 import { refreshFailed } from '../../hypervisors/state/fixes/missing-fix.ts';
-import { questionAbout, selectUpdates } from '../../hypervisors/state/fixes/plan-updates.ts';
+import { buildPackageQuestion, selectUpdates } from '../../hypervisors/state/fixes/plan-updates.ts';
 import { describeShortfall, findShortfall } from '../../hypervisors/state/next-boot.ts';
 import { type Installation, installCommand } from '../../hypervisors/update/steps/install-updates.ts';
 import { type ClusteredServices, listClusterMembers } from '../rolling.ts';
@@ -23,7 +23,7 @@ export async function askUpdates(
   signal: AbortSignal,
   refresh = false,
 ): Promise<MachineUpdates> {
-  const answer = await askPackages(ctx, name, { ...questionAbout(ctx.fixes), refresh }, signal);
+  const answer = await askPackages(ctx, name, { ...buildPackageQuestion(ctx.fixes), refresh }, signal);
   if (answer.kind === 'unknown') return { kind: 'unknown', why: answer.why };
   const { packages } = answer;
   const { repositories, manager, unfinished } = packages;

@@ -12,9 +12,9 @@ import type {
 import type { RebootOutcome } from '../../../../src/modules/hypervisors/reboot/reboot-outcome.ts';
 import type { RebootNeed } from '../../../../src/modules/hypervisors/tables/reboot-need.ts';
 import {
+  nextRebootRecord,
   type RebootRecord,
   type RebootRecords,
-  recordOf,
 } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { reservedReason } from '../../../../src/modules/hypervisors/tables/reservations.ts';
 import type { Fleet, Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
@@ -37,7 +37,7 @@ type End = 'done' | 'back' | 'cancelled' | 'failed';
 function historyOf(ends: readonly End[], days = 0): RebootRecord | undefined {
   let record: RebootRecord | undefined;
   for (const [i, end] of ends.entries())
-    record = recordOf(record, ended(end, TUESDAY + (days - ends.length + 1 + i) * DAY_MS));
+    record = nextRebootRecord(record, ended(end, TUESDAY + (days - ends.length + 1 + i) * DAY_MS));
   return record;
 }
 
@@ -285,7 +285,7 @@ describe('a campaign over many nights', () => {
               const i = Number(name.slice(2));
               const goes = fails[i] === 0;
               const end = ended(goes ? 'done' : 'back', TUESDAY + night * DAY_MS + minute * 60_000);
-              records[name] = recordOf(records[name], end);
+              records[name] = nextRebootRecord(records[name], end);
               outcomes.push({ name, verdict: end.verdict });
               if (goes) waiting.delete(name);
               else fails[i] = (fails[i] ?? 0) - 1;

@@ -8,39 +8,39 @@ const our = (action: string, id = action): ServerAction => ({ id, action, ours: 
 const their = (action: string, id = action): ServerAction => ({ id, action, ours: false });
 
 it.each<[string, ServerAction[], string | null, object]>([
-  ['nothing has happened since the stop request', [create], 'r1', { is: 'nobody' }],
-  ['the server has no recorded actions', [], null, { is: 'nobody' }],
-  ['Nightshift stopped it', [our('stop'), create], 'r1', { is: 'we', started: false }],
+  ['nothing has happened since the stop request', [create], 'r1', { kind: 'no-action' }],
+  ['the server has no recorded actions', [], null, { kind: 'no-action' }],
+  ['Nightshift stopped it', [our('stop'), create], 'r1', { kind: 'own-actions', isStartedAgain: false }],
   [
     'Nightshift stopped and started it',
     [our('start'), our('stop'), create],
     'r1',
-    { is: 'we', started: true },
+    { kind: 'own-actions', isStartedAgain: true },
   ],
-  ['its owner stopped it', [their('stop'), create], 'r1', { is: 'somebody', action: 'stop' }],
+  ['its owner stopped it', [their('stop'), create], 'r1', { kind: 'foreign-action', action: 'stop' }],
   [
     'its owner started it after Nightshift stopped it',
     [their('start'), our('stop'), create],
     'r1',
-    { is: 'somebody', action: 'start' },
+    { kind: 'foreign-action', action: 'start' },
   ],
   [
     'its owner stopped it again after Nightshift started it',
     [their('stop', 's2'), our('start'), our('stop'), create],
     'r1',
-    { is: 'somebody', action: 'stop' },
+    { kind: 'foreign-action', action: 'stop' },
   ],
   [
     "Nightshift's OpenStack user performed another action",
     [our('rebuild'), our('stop'), create],
     'r1',
-    { is: 'somebody', action: 'rebuild' },
+    { kind: 'foreign-action', action: 'rebuild' },
   ],
   [
     'the last known action is no longer listed',
     [our('stop'), create],
     'r0',
-    { is: 'somebody', action: 'create' },
+    { kind: 'foreign-action', action: 'create' },
   ],
 ])('determines who last acted on a stopped server when %s', (_, actions, before, acted) => {
   expect(actionSinceStop(actions, before)).toEqual(acted);

@@ -18,9 +18,9 @@ import type { ConsentRequest } from '../../../../src/modules/openstack/owners/li
 const AT = '2026-11-24T23:00:00.000Z';
 const ALICE = { email: 'alice@alpha.example', name: 'alice', by: 'user' } as const;
 const BOB = { email: 'bob@beta.example', by: 'user' } as const;
-const YES: Answer = { is: 'yes', by: 'owner', why: 'its owner agrees' };
+const YES: Answer = { kind: 'yes', by: 'owner', why: 'its owner agrees' };
 const NO: Answer = {
-  is: 'no',
+  kind: 'no',
   by: 'operator',
   why: 'kim recorded that its owner does not agree to a restart: no',
 };
@@ -221,7 +221,7 @@ describe("an owner's answer", () => {
   ])("determines an owner's answer to a request to stop a server (%s)", (_, wish, said, expected) => {
     const metadata: Record<string, string> = wish === undefined ? {} : { 'nightshift:drain': wish };
     const answer = findAnswer({ metadata }, said && noted(said));
-    expect(answer && `${answer.is} by ${answer.by}`).toBe(expected);
+    expect(answer && `${answer.kind} by ${answer.by}`).toBe(expected);
   });
 
   it.each<[string, Parameters<typeof judgeConsent>[0], string, ConsentStatus['is']]>([
@@ -277,6 +277,6 @@ describe("an owner's answer", () => {
       'agreed',
     ],
   ])('determines the status of a request to stop a server (%s)', (_, known, at, is) => {
-    expect(judgeConsent(known, { now: Date.parse(at), noticeHours: 48 }).is).toBe(is);
+    expect(judgeConsent(known, { now: Date.parse(at), noticeHours: 48 }).kind).toBe(is);
   });
 });

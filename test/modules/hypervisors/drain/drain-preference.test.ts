@@ -31,7 +31,7 @@ it('blocks the drain of a server that has a misspelt tag', () => {
 
 it('treats the tag poweroff as consent to stop the server', () => {
   expect(findAnswer({ metadata: {}, tags: [tag('poweroff')] }, undefined)).toMatchObject({
-    is: 'yes',
+    kind: 'yes',
     by: 'owner',
   });
 });

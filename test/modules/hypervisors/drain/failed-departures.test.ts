@@ -6,7 +6,7 @@ import type { DrainPolicy } from '../../../../src/modules/hypervisors/drain/drai
 import {
   type FailedDeparture,
   findServiceOutage,
-  stubbornAmong,
+  listStubbornServers,
   whyStubborn,
   withFailedDeparture,
 } from '../../../../src/modules/hypervisors/drain/failed-departures.ts';
@@ -44,8 +44,8 @@ it.each<[Record<number, string>, string | undefined]>([
   }
 
   expect(whyStubborn(web!)).toBe(code);
-  expect(stubbornAmong([{ id: 'web', hypervisor: 'hv1' }], { web: web! })).toEqual(code ? ['web'] : []);
-  expect(stubbornAmong([{ id: 'web', hypervisor: 'hv7' }], { web: web! })).toEqual([]);
+  expect(listStubbornServers([{ id: 'web', hypervisor: 'hv1' }], { web: web! })).toEqual(code ? ['web'] : []);
+  expect(listStubbornServers([{ id: 'web', hypervisor: 'hv7' }], { web: web! })).toEqual([]);
 });
 
 it.each([

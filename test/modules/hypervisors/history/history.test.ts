@@ -3,14 +3,14 @@
 import { describe, expect, it } from 'vitest';
 import { html } from '../../../../src/core/console/parts/html.ts';
 import type { JournalEntry } from '../../../../src/core/engine/job.ts';
+import stepLabels from '../../../../src/modules/hypervisors/history/earlier-step-labels.ts';
 import { nightHeadline, summariseNight } from '../../../../src/modules/hypervisors/history/night-summary.ts';
 import { listPrecautions } from '../../../../src/modules/hypervisors/history/precautions.ts';
-import stepLabels from '../../../../src/modules/hypervisors/history/step-labels.ts';
 import { burnDownCard, nightsOfCampaign } from '../../../../src/modules/hypervisors/pages/burn-down.ts';
 import { timeAxis } from '../../../../src/modules/hypervisors/pages/night-timeline.ts';
 import { rebootEntry, rebootStory } from '../../../../src/modules/hypervisors/reboot/reboot-story.ts';
 import { type NightEntry, nightOf } from '../../../../src/modules/hypervisors/tables/nights.ts';
-import { whereIs } from '../../../../src/modules/hypervisors/tables/servers.ts';
+import { locateServer } from '../../../../src/modules/hypervisors/tables/servers.ts';
 
 type Step = Pick<JournalEntry, 'key'> & Partial<JournalEntry>;
 
@@ -253,7 +253,7 @@ it.each([
   (listedAt, hypervisor) => {
     const times = { startedAt: at('22:29'), endedAt: at('22:30') };
     const move = { name: 'a', how: 'live', from: 'hv1', to: 'hv2', run: 'r', ...times } as const;
-    expect(whereIs({ hypervisor: 'hv1', at: at(listedAt) }, [move]).hypervisor).toBe(hypervisor);
+    expect(locateServer({ hypervisor: 'hv1', at: at(listedAt) }, [move]).hypervisor).toBe(hypervisor);
   },
 );
 

@@ -53,7 +53,7 @@ async function openSite(messes: Record<string, Mess>) {
     },
     agree: (id: string) => site.control.approve(RUN, { key: `stop ${id}`, answer: 'yes', ...KIM }),
     finish: async () => (await site.goOn(RUN)).notes.find(({ subject }) => subject === 'hypervisor hv1'),
-    whereIs: (id: string) => `${world.server(id)?.vmState} on ${world.server(id)?.host}`,
+    locateServer: (id: string) => `${world.server(id)?.vmState} on ${world.server(id)?.host}`,
   };
 }
 
@@ -92,8 +92,8 @@ it('asks the owner about every server that blocks, and reboots the hypervisor af
   site.world.server('unlocked')!.locked = false;
 
   expect(await site.finish()).toMatchObject({ verdict: 'done' });
-  expect(new Set(Object.keys(messes).map(site.whereIs))).toEqual(new Set(['active on hv1']));
-  expect(['plain', 'unlocked'].map(site.whereIs)).toEqual(['active on hv2', 'active on hv2']);
+  expect(new Set(Object.keys(messes).map(site.locateServer))).toEqual(new Set(['active on hv1']));
+  expect(['plain', 'unlocked'].map(site.locateServer)).toEqual(['active on hv2', 'active on hv2']);
   expect(site.world.server('locked')?.locked).toBe(true);
 });
 
@@ -105,7 +105,7 @@ it('does not end a rescue that began after the owner was asked', async () => {
   putInRescue(site.world, site.world.server('a')!);
 
   expect(await site.finish()).toMatchObject({ verdict: 'given back' });
-  expect(site.whereIs('a')).toBe('rescued on hv1');
+  expect(site.locateServer('a')).toBe('rescued on hv1');
 });
 
 it('migrates a locked server where the site allows that, and leaves a server in ERROR without a guest alone', async () => {
@@ -117,7 +117,7 @@ it('migrates a locked server where the site allows that, and leaves a server in 
   await site.start({ allow: { locked: true } });
 
   expect(await site.finish()).toMatchObject({ verdict: 'done' });
-  expect(['locked', 'missing', 'off'].map(site.whereIs)).toEqual([
+  expect(['locked', 'missing', 'off'].map(site.locateServer)).toEqual([
     'active on hv2',
     'error on hv1',
     'error on hv1',
@@ -135,7 +135,7 @@ it('moves nothing if a server in ERROR runs although Nova records that it does n
   await site.start({});
 
   expect(await site.finish()).toMatchObject({ verdict: 'given back' });
-  expect(site.whereIs('plain')).toBe('active on hv1');
+  expect(site.locateServer('plain')).toBe('active on hv1');
 });
 
 it('tells operators how to free the hypervisor that an unconfirmed resize has left', async () => {
@@ -178,6 +178,6 @@ describe('a hypervisor above its capacity', () => {
 
     site.raise(ratio);
     site.world.server('locked')!.locked = false;
-    expect([await site.campaign(), site.whereIs('a')]).toEqual([undefined, 'active on hv2']);
+    expect([await site.campaign(), site.locateServer('a')]).toEqual([undefined, 'active on hv2']);
   });
 });

@@ -19,7 +19,7 @@ import {
 import { judgeDelivery } from '../../../../src/modules/hypervisors/state/notice-delivery.ts';
 import { groupObstructed, obstructedItem } from '../../../../src/modules/hypervisors/state/obstructed.ts';
 import { seenHypervisors } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
-import { recordOf } from '../../../../src/modules/hypervisors/tables/reboots.ts';
+import { nextRebootRecord } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { hypervisor } from '../../../support/builders.ts';
 import { CLAIM, NEEDS_REBOOT, type Rows, SEEN_AT, statusFromRows } from '../support/stored-facts.ts';
 
@@ -68,8 +68,8 @@ function givenBackOn(...days: number[]) {
   } as const;
   const [first = 0, ...rest] = days;
   return rest.reduce(
-    (before, n) => recordOf(before, { ...ended, at: day(n) }),
-    recordOf(undefined, { ...ended, at: day(first) }),
+    (before, n) => nextRebootRecord(before, { ...ended, at: day(n) }),
+    nextRebootRecord(undefined, { ...ended, at: day(first) }),
   );
 }
 

@@ -1,6 +1,10 @@
 /** A hypervisor whose reboot did not help is not rebooted again, unless the reason has changed. */
 import { expect, it } from 'vitest';
-import { detectFutileReboot, whyFutile } from '../../../../src/modules/hypervisors/tables/futile-reboots.ts';
+import {
+  detectFutileReboot,
+  FUTILE_REBOOTS,
+  whyFutile,
+} from '../../../../src/modules/hypervisors/tables/futile-reboots.ts';
 
 const need = {
   need: 'yes',
@@ -26,7 +30,8 @@ it.each([
 );
 
 it('recognises an ineffective reboot that an earlier release recorded as text', () => {
-  const earlier = { at: '2026-11-24T23:00:00.000Z', bootId: 'b2', why: '/run/reboot-required' };
+  const stored = { at: '2026-11-24T23:00:00.000Z', bootId: 'b2', why: '/run/reboot-required' };
+  const earlier = FUTILE_REBOOTS.fromStored(stored);
 
   expect(whyFutile(earlier, need)).toBeDefined();
   expect(whyFutile(earlier, { ...need, signs: ['firmware'] })).toBeUndefined();

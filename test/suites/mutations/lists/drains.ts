@@ -40,7 +40,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/wait-for-consent.ts',
+    'src/modules/hypervisors/drain/steps/read-consent-statuses.ts',
     [WAYS_OUT],
     [
       [
@@ -233,7 +233,7 @@ export const DRAINS = [
     [
       [
         'a server that keeps stopping is started again and again',
-        'acted.started && !this.#mayRepeat',
+        'sinceStop.isStartedAgain && !this.#mayRepeat',
         'false',
       ],
       ['each server waits for the start of the one before it', 'await requestStarts(ctx, guests);', ''],
@@ -286,15 +286,15 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/compute-service/steps/cordon.ts',
+    'src/modules/hypervisors/compute-service/steps/assert-unharmed.ts',
     [DRAIN_LOOKS],
     [
+      ['a hypervisor is enabled although a cold migration is unconfirmed', "by === 'cold' &&", 'false &&'],
       [
         'a hypervisor is enabled although a moved server cannot be seen',
         "status === 'ERROR' || status === 'UNKNOWN'",
         "status === 'ERROR'",
       ],
-      ['a hypervisor is enabled although a cold migration is unconfirmed', "by === 'cold' &&", 'false &&'],
     ],
   ),
   ...mutantsOf(
@@ -347,7 +347,11 @@ export const DRAINS = [
     'src/modules/hypervisors/drain/restart-notices.ts',
     ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
     [
-      ['a protected server is chosen for a restart', 'if (isExemptFromLastResort(server, policy))', 'if (false)'],
+      [
+        'a protected server is chosen for a restart',
+        'if (isExemptFromLastResort(server, policy))',
+        'if (false)',
+      ],
       ['a restart is announced that the drain would refuse', 'if (mightStayOff !== undefined)', 'if (false)'],
       ['members of a cluster are restarted together', '...stoppedTogether,', ''],
     ],

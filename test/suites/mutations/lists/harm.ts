@@ -105,9 +105,10 @@ export const HARM_GUARDS = [
       ],
     ],
   ),
-  ...mutantsOf(`${DRAIN}/steps/move-server.ts`, HARM, [
+  ...mutantsOf('src/modules/hypervisors/drain/steps/check-moved-server.ts', HARM, [
     ['the first guest is not watched', '!isFirstGuest && !latest.isPaused', '!latest.isPaused'],
   ]),
+  ...mutantsOf(`${DRAIN}/steps/move-server.ts`, HARM, []),
   ...mutantsOf(
     `${DRAIN}/harm/steps/first-guest.ts`,
     ['test/modules/hypervisors/drain/steps/first-guest.test.ts'],

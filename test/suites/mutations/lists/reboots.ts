@@ -7,7 +7,7 @@ const CAMPAIGN_LOOKS = 'test/modules/hypervisors/jobs/campaign-second-looks.test
 
 export const REBOOTS = [
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/reboot.ts',
+    'src/modules/hypervisors/reboot/steps/confirm-empty.ts',
     [SECOND_LOOKS],
     [
       [
@@ -15,6 +15,12 @@ export const REBOOTS = [
         'return evidence.notOurs;',
         'return undefined;',
       ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/steps/reboot.ts',
+    [SECOND_LOOKS],
+    [
       ['a reboot begins during a freeze', 'disruptive: true,', ''],
       ["somebody else's reboot is taken for our own", 'scope.attempt === 1 && !scope.resumed', 'false'],
     ],
@@ -134,15 +140,15 @@ export const REBOOTS = [
     [['an update begins during a freeze', 'disruptive: true,', '']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/maintenance/steps/maintain-hypervisor.ts',
+    'src/modules/hypervisors/maintenance/steps/drain-for-maintenance.ts',
     [CAMPAIGN_LOOKS],
     [
-      ['a maintenance begins although a role needs the host', 'if (refusal !== undefined)', 'if (false)'],
       [
         'a maintenance begins on a host with a running server',
         '?? (await whyNotEmpty(ctx, name, scope))?.facts.finding',
         '',
       ],
+      ['a maintenance begins although a role needs the host', 'if (refusal !== undefined)', 'if (false)'],
     ],
   ),
   ...mutantsOf(

@@ -20,7 +20,7 @@ export const ROLES = [
         'false',
       ],
       ['a controller is not verified', 'await verifyController(ctx, name, before);', ''],
-      ['the next run forgets a controller that has failed', 'await expectChecks(ctx, name, before);', ''],
+      ['the next run forgets a controller that has failed', 'await markUnverified(ctx, name, before);', ''],
     ],
   ),
   ...mutantsOf(

@@ -16,7 +16,7 @@ import { describeMismatches } from '../../options/steps/warn-of-mismatches.ts';
 import { needsSomebody } from '../../state/obstacles.ts';
 import { groupObstructed, type Obstructed } from '../../state/obstructed.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
-import { holdsAmong } from '../../tables/hand-back.ts';
+import { listOrphanedHolds } from '../../tables/hand-back.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { RESERVED } from '../../tables/reservations.ts';
@@ -74,7 +74,7 @@ export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Pro
       policy: { projects, classes, allow, movable, owners, self, ownServer: ctx.ownServer },
       reboots: Object.fromEntries(await table(REBOOTS).all()),
       ended: await endedRuns(scope, fleet),
-      orphaned: holdsAmong((await table(ORPHANS).all()).values()).map(({ hypervisor }) => hypervisor),
+      orphaned: listOrphanedHolds((await table(ORPHANS).all()).values()).map(({ hypervisor }) => hypervisor),
       reserved: Object.fromEntries(await table(RESERVED).all()),
     };
     // As in a dry run, a campaign that is not armed at all shows what it would do.

@@ -49,6 +49,7 @@ export function checkDrain(drain: AssignedDrain, state: ParallelState, rules: Pa
   const checks = [
     checkSourceIsEmptied,
     checkTargets,
+    checkReach,
     checkCapacity,
     checkHeadroom,
     checkAffinity,
@@ -68,20 +69,25 @@ function* checkSourceIsEmptied({ drain, serversOn, moves, allMoves, source }: Si
   if (allMoves.some(({ to }) => to === source)) yield `servers are being migrated to ${source.name}`;
 }
 
-function* checkTargets({ moves, source, underWay, reach, limits, pending }: Situation): Generator<string> {
-  const cells = labelsOf(source, reach.cellPrefixes);
+function* checkTargets({ moves, underWay, limits, pending }: Situation): Generator<string> {
   for (const { server, to } of moves) {
-    if (!to.up || to.disabled !== undefined || underWay.some(({ name }) => name === to.name))
-      yield `${to.name} is out of service`;
+    const isBeingDrained = underWay.some(({ name }) => name === to.name);
+    if (!to.up || to.disabled !== undefined || isBeingDrained) yield `${to.name} is out of service`;
     if (limits.moveOnce && underWay.length > 0 && pending.has(to.name))
       yield `${server.name} would move twice`;
+  }
+}
+
+function* checkReach({ moves, source, reach }: Situation): Generator<string> {
+  const cells = labelsOf(source, reach.cellPrefixes);
+  for (const { server, to } of moves) {
     // `server.zone` is null if the server may run in any zone, and undefined if that is unknown.
     const zone = reach.crossAzAttach && server.zone !== undefined ? server.zone : source.zone;
     if (typeof zone === 'string' && zone !== to.zone) yield `${server.name} must stay in zone ${zone}`;
     if (cells.length > 0 && !cells.some((cell) => to.aggregates.includes(cell)))
       yield `${to.name} is in another cell`;
     for (const isolated of reach.isolatedAggregates ?? [])
-      if ([source, to].filter(({ aggregates }) => aggregates.includes(isolated)).length === 1)
+      if (source.aggregates.includes(isolated) !== to.aggregates.includes(isolated))
         yield `${server.name} would enter or leave the isolated aggregate ${isolated}`;
     for (const trait of server.requiredTraits ?? [])
       if (source.traits.includes(trait) && !to.traits.includes(trait)) yield `${to.name} lacks ${trait}`;
@@ -208,23 +214,26 @@ function* checkNetwork({ drain, source, moves, allMoves, underWay, limits }: Sit
     allMoves.some(({ server }) => server.hypervisor === name),
   );
   for (const { to } of moves) {
-    const usedLinks: [link: string, limit: number | undefined][] = [
-      ['the network', limits.migrations],
-      [`the link of ${to.name}`, limits.perTarget],
-    ];
-    for (const { prefix, migrations } of limits.links) {
-      const [sourceLabels, targetLabels] = [labelsOf(source, [prefix]), labelsOf(to, [prefix])];
-      for (const label of [...sourceLabels, ...targetLabels])
-        if (sourceLabels.includes(label) !== targetLabels.includes(label))
-          usedLinks.push([`the uplink of ${label}`, migrations]);
-    }
-    for (const [link, limit] of usedLinks) {
+    for (const [link, limit] of listLinks(source, to, limits)) {
       if (limit === undefined) continue;
       if (!drain.links.includes(link)) yield `${link} is not reserved`;
       const load = moving.reduce((sum, { links, atOnce }) => sum + (links.includes(link) ? atOnce : 0), 0);
       if (load > limit) yield `${link} would carry ${load} migrations`;
     }
   }
+}
+
+type LimitedLink = readonly [link: string, limit: number | undefined];
+
+/** The links that a migration between the two hypervisors uses. */
+function listLinks(source: Hypervisor, to: Hypervisor, limits: ParallelRules['limits']): LimitedLink[] {
+  const uplinks = limits.links.flatMap(({ prefix, migrations }) => {
+    const [sourceLabels, targetLabels] = [labelsOf(source, [prefix]), labelsOf(to, [prefix])];
+    return [...sourceLabels, ...targetLabels]
+      .filter((label) => sourceLabels.includes(label) !== targetLabels.includes(label))
+      .map((label): LimitedLink => [`the uplink of ${label}`, migrations]);
+  });
+  return [['the network', limits.migrations], [`the link of ${to.name}`, limits.perTarget], ...uplinks];
 }
 
 function freeAfter(host: Hypervisor, moves: readonly CheckedMove[], kind: keyof Resources): number {

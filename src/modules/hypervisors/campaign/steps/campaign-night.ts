@@ -7,6 +7,7 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { rebootReason } from '../../compute-service/disable-reason.ts';
 import type { Baseline } from '../../health/health-check.ts';
 import { codeOfEarlierNote } from '../../names/earlier-releases.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
@@ -60,7 +61,7 @@ export async function addOutcomeToNight(
   outcomes.push({ ...outcome, why });
   ctx.note({
     subject: `hypervisor ${name}`,
-    verdict: verdict === Verdict.failed ? 'needs you' : verdict,
+    verdict: verdict === Verdict.failed ? NEEDS_ATTENTION : verdict,
     code: verdict,
     why,
   });

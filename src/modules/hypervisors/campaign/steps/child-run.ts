@@ -3,7 +3,12 @@
 import { REBOOT_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { rebootSettings } from '../../options/reboot-options.ts';
-import { type CampaignProgress, nextRunKey, stillPending, stillUnprotected } from '../campaign-progress.ts';
+import {
+  type CampaignProgress,
+  listPendingReboots,
+  listUnprotected,
+  nextRunKey,
+} from '../campaign-progress.ts';
 import type { AssignedDrain } from '../parallel/parallel-state.ts';
 
 /** Arguments for starting a hypervisor's own run: its key, job, options and label. */
@@ -15,8 +20,8 @@ export function describeChildRun(
 ) {
   const settings = Object.fromEntries(Object.entries(options).filter(([key]) => key in rebootSettings));
   // A wait ends days later, so its run finds out for itself which hypervisors still need a reboot.
-  const pending = wait ? [] : stillPending(night).filter((name) => name !== hypervisor);
-  const avoid = [...new Set([...options.avoid, ...pending, ...stillUnprotected(night)])];
+  const pending = wait ? [] : listPendingReboots(night).filter((name) => name !== hypervisor);
+  const avoid = [...new Set([...options.avoid, ...pending, ...listUnprotected(night)])];
   const assigned = drain && {
     moves: drain.moves,
     stops: drain.stops,

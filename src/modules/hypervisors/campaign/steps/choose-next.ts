@@ -13,12 +13,12 @@ import { findOwnHypervisors } from '../../options/own-servers.ts';
 import { budgetStart, whyNotInWindow } from '../../reboot/plan/admission-rules.ts';
 import { predictorFor } from '../../reboot/plan/prediction.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
-import { movers } from '../../reboot/plan/why-held.ts';
+import { listMigratingServers } from '../../reboot/plan/why-held.ts';
 import { whyAllStopped } from '../../state/exclusions.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
 import { WAITS } from '../../tables/waits.ts';
-import { stillPending, stillUnprotected } from '../campaign-progress.ts';
+import { listPendingReboots, listUnprotected } from '../campaign-progress.ts';
 import { parallelRulesOf } from '../campaign-rules.ts';
 import { type NextDrain, nextDrain, whyTooManyOut } from '../parallel/parallel-scheduler.ts';
 import type { AssignedDrain, ParallelRules } from '../parallel/parallel-state.ts';
@@ -87,24 +87,11 @@ export async function chooseNext(
   // A drain that cannot run in parallel waits until the others have ended.
   const drainAloneOrWait = (why: string): NextDrain =>
     running.length === 0 ? { is: 'alone', name: first, why } : { is: 'wait', why };
-  const busyHypervisor = await findOtherDrain(ctx, scope, fleet);
-  if (busyHypervisor !== undefined) return drainAloneOrWait(`another run is working on ${busyHypervisor}`);
-
-  // Nothing overtakes a hypervisor that has to make room, because the drains behind it depend on its reboot.
-  const roomMakerIndex = candidates.findIndex(
-    ({ makesRoom, restartsForRoom }) => makesRoom || restartsForRoom,
-  );
-  if (roomMakerIndex === 0)
-    return drainAloneOrWait(`the servers of ${first} do not fit elsewhere as the cloud is`);
-  const beforeRoomMaker = roomMakerIndex === -1 ? candidates : candidates.slice(0, roomMakerIndex);
-
-  // A hypervisor that Nightshift itself runs on is never drained in parallel with others.
-  const own = findOwnHypervisors(fleet, ctx.options);
-  const [head, ...rest] = beforeRoomMaker.map(({ name }) => name).filter((name) => !own.has(name));
-  if (head === undefined) return drainAloneOrWait(`Nightshift itself runs on ${first}`);
+  const parallel = await findParallelCandidates(ctx, scope, { candidates, fleet });
+  if ('why' in parallel) return drainAloneOrWait(parallel.why);
 
   const budgetsSince = budgetStart(window, scope.now().getTime());
-  const pending = [...stillPending(night), ...stillUnprotected(night), ...ctx.options.avoid];
+  const pending = [...listPendingReboots(night), ...listUnprotected(night), ...ctx.options.avoid];
   const state = {
     underWay: running.flatMap(({ drain }) => drain ?? []),
     failed: night.outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.failed ? [name] : [])),
@@ -115,8 +102,31 @@ export async function chooseNext(
     lastChoices: await readLastChoiceTargets(scope, pending),
   };
   return chooseWithCandidates(ctx, fleet, (refinedFleet) =>
-    nextDrain([head, ...rest], { ...state, fleet: refinedFleet }, rules),
+    nextDrain(parallel.names, { ...state, fleet: refinedFleet }, rules),
   );
+}
+
+/** Returns those of the candidates that may be drained beside others, or why the first of them must be drained alone. */
+async function findParallelCandidates(
+  ctx: Campaign,
+  scope: StepScope,
+  { candidates, fleet }: { readonly candidates: readonly PlannedReboot[]; readonly fleet: Fleet },
+): Promise<{ readonly names: readonly [string, ...string[]] } | { readonly why: string }> {
+  const first = candidates[0]?.name;
+  const busyHypervisor = await findOtherDrain(ctx, scope, fleet);
+  if (busyHypervisor !== undefined) return { why: `another run is working on ${busyHypervisor}` };
+
+  // Nothing overtakes a hypervisor that has to make room, because the drains behind it depend on its reboot.
+  const roomMakerIndex = candidates.findIndex(
+    ({ makesRoom, restartsForRoom }) => makesRoom || restartsForRoom,
+  );
+  if (roomMakerIndex === 0) return { why: `the servers of ${first} do not fit elsewhere as the cloud is` };
+  const beforeRoomMaker = roomMakerIndex === -1 ? candidates : candidates.slice(0, roomMakerIndex);
+
+  // A hypervisor that Nightshift itself runs on is never drained in parallel with others.
+  const own = findOwnHypervisors(fleet, ctx.options);
+  const [head, ...rest] = beforeRoomMaker.map(({ name }) => name).filter((name) => !own.has(name));
+  return head === undefined ? { why: `Nightshift itself runs on ${first}` } : { names: [head, ...rest] };
 }
 
 /** Why the limits for zones and racks let none of these start. The plan knows that without asking the cloud. */
@@ -163,7 +173,7 @@ async function findOtherDrain(ctx: Campaign, scope: StepScope, fleet: Fleet): Pr
     if ((await scope.hasEnded(run)) || (await scope.table(WAITS).get(name)) !== undefined) continue;
     const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
     const isMoving =
-      movers(servers, ctx.options).length > 0 || servers.some(({ task }) => task !== undefined);
+      listMigratingServers(servers, ctx.options).length > 0 || servers.some(({ task }) => task !== undefined);
     const isForReboot = rebootRunOf(disabled) !== undefined;
     if (isMoving || isForReboot) return name;
   }

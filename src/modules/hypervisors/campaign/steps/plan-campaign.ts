@@ -3,6 +3,7 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { addSections, type ReportSection } from '../../../../core/reports/report.ts';
 import { previewGate } from '../../health/steps/await-health.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { describeMismatches } from '../../options/steps/warn-of-mismatches.ts';
@@ -98,7 +99,7 @@ function noteDecisions(ctx: Campaign, plan: CampaignPlan): void {
   }
   for (const note of notesOnUnchecked(unchecked)) ctx.note(note);
   for (const { name, why } of plan.left ?? [])
-    ctx.note({ subject: `hypervisor ${name}`, verdict: 'needs you', why });
+    ctx.note({ subject: `hypervisor ${name}`, verdict: NEEDS_ATTENTION, why });
   // A run that is already waiting reports more detail itself.
   for (const { name, why } of plan.waits.filter((wait) => !isUnderWay(wait)))
     ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', why });

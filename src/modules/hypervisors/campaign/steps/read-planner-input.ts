@@ -7,7 +7,7 @@ import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { rebootReason } from '../../compute-service/disable-reason.ts';
 import { endedRuns } from '../../compute-service/steps/ended-runs.ts';
 import { readReservations } from '../../compute-service/steps/reserve.ts';
-import { stubbornAmong } from '../../drain/failed-departures.ts';
+import { listStubbornServers } from '../../drain/failed-departures.ts';
 import { devicesFor } from '../../drain/steps/cold-places.ts';
 import { findOccupied } from '../../drain/steps/find-occupied.ts';
 import { findAboveCapacity, findResizedAway } from '../../drain/steps/find-undrainable.ts';
@@ -51,7 +51,7 @@ export async function readPlannerInput(
   { site, needs, only, waitRuns, deadline }: PlannerInputSubject,
 ) {
   const { table } = scope;
-  const { limit, mbPerSecond, maxWaiting, projects, classes, allow, movable, owners, self } = site.options;
+  const { limit, mbPerSecond, maxWaiting, owners, listDomains } = site.options;
   // An unarmed job still shows what it would do.
   const isUnarmedDryRun = !ctx.acting && site.armed === false;
   const armed = isUnarmedDryRun ? true : site.armed;
@@ -65,34 +65,11 @@ export async function readPlannerInput(
   const ended = await endedRuns(scope, trackedFleet);
   const { fleet, waiting } = await readWaits(scope, trackedFleet, waitRuns);
   const lives = Object.fromEntries(await table(LIVES).all());
-  const failures = await readFailedDepartures(scope);
-  const stubborn = stubbornAmong(fleet.servers, failures);
-  const policy = {
-    projects,
-    classes,
-    allow,
-    movable,
-    owners,
-    self,
-    ownServer: ctx.ownServer,
-    stubborn,
-    failures,
-  };
+  const policy = await readDrainPolicy(ctx, scope, { site, fleet });
   const measured = Object.fromEntries(await table(BANDWIDTH).all());
   const admission = await readAdmission(ctx, scope, site);
   const search = { fleet, isWanted, policy };
-  // These hypervisors may have guests that Nova does not list.
-  const suspects = Object.entries(needs).flatMap(([name, need]) => {
-    const hasFailedDrain = findAbandonedReboot(exclusions.records[name], need) !== undefined;
-    return isWanted(name) && (hasFailedDrain || (need.need === 'yes' && need.wasOccupied)) ? [name] : [];
-  });
-  // If a hypervisor has several of these reasons, a later one overwrites an earlier one. Being above capacity comes
-  // first, because it is the only reason that restarting servers (the last resort) overcomes.
-  const undrainable = {
-    ...(await findAboveCapacity(ctx, scope, search)),
-    ...(await findResizedAway(ctx, search)),
-    ...(await findOccupied(ctx, scope, { fleet, suspects, listDomains: site.options.listDomains })),
-  };
+  const undrainable = await findUndrainable(ctx, scope, { ...search, needs, exclusions, listDomains });
   const urgencies = await readUrgencies(ctx, scope, deadline);
   return {
     fleet,
@@ -124,6 +101,42 @@ export async function readPlannerInput(
     notice: await noticesOf(site.options, scope),
     devices: await devicesFor(ctx.cloud, fleet.servers, policy),
     room: roomRules(site.options),
+  };
+}
+
+/** The site's drain policy, with the servers whose migrations have failed. */
+async function readDrainPolicy(
+  { ownServer }: Context<unknown>,
+  scope: StepScope,
+  { site, fleet }: { readonly site: CampaignSite; readonly fleet: Fleet },
+) {
+  const { projects, classes, allow, movable, owners, self } = site.options;
+  const failures = await readFailedDepartures(scope);
+  const stubborn = listStubbornServers(fleet.servers, failures);
+  return { projects, classes, allow, movable, owners, self, ownServer, stubborn, failures };
+}
+
+type UndrainableSearch = Parameters<typeof findResizedAway>[1] &
+  Pick<RebootPlanInput, 'needs' | 'exclusions'> & { readonly listDomains: string };
+
+/** Returns why a drain would not empty a hypervisor, for each to which that applies. */
+async function findUndrainable(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { needs, exclusions, listDomains, ...search }: UndrainableSearch,
+) {
+  const { fleet, isWanted } = search;
+  // These hypervisors may have guests that Nova does not list.
+  const suspects = Object.entries(needs).flatMap(([name, need]) => {
+    const hasFailedDrain = findAbandonedReboot(exclusions.records[name], need) !== undefined;
+    return isWanted(name) && (hasFailedDrain || (need.need === 'yes' && need.wasOccupied)) ? [name] : [];
+  });
+  // If a hypervisor has several of these reasons, a later one overwrites an earlier one. Being above capacity comes
+  // first, because it is the only reason that restarting servers (the last resort) overcomes.
+  return {
+    ...(await findAboveCapacity(ctx, scope, search)),
+    ...(await findResizedAway(ctx, search)),
+    ...(await findOccupied(ctx, scope, { fleet, suspects, listDomains })),
   };
 }
 

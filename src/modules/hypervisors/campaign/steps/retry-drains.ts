@@ -4,7 +4,7 @@ import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { openDeadlines } from '../../tables/deadlines.ts';
-import { failedOnce, nextRunKey } from '../campaign-progress.ts';
+import { listFirstFailures, nextRunKey } from '../campaign-progress.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { CampaignStop } from '../night-tally.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
@@ -21,16 +21,16 @@ import { describeChildRun } from './child-run.ts';
  * as well, because the next run may be too late. Returns what stops the campaign, if anything.
  */
 export async function retryRemaining(ctx: Campaign, night: CampaignNight): Promise<CampaignStop | undefined> {
-  const failed = failedOnce(night);
+  const failed = listFirstFailures(night);
   const label = 'Read open deadlines';
-  const hasOtherFailures = failed.some(({ byMigration }) => !byMigration);
+  const hasOtherFailures = failed.some(({ isMigrationFault }) => !isMigrationFault);
   // A deadline of the option `by` counts for every drain here, and `dueAt` only for the drain of its own hypervisor.
   const watchedDeadlines = hasOtherFailures
     ? await ctx.step('read open deadlines', { effect: 'read', label }, openDeadlines)
     : [];
-  const due = failed.flatMap(({ planned, byMigration }) => {
+  const due = failed.flatMap(({ planned, isMigrationFault }) => {
     const isUnderDeadline = watchedDeadlines.length > 0 || planned.dueAt !== undefined;
-    return byMigration || isUnderDeadline ? [planned] : [];
+    return isMigrationFault || isUnderDeadline ? [planned] : [];
   });
   return retryDrains(ctx, night, due);
 }
@@ -52,7 +52,7 @@ export async function retryDrains(
     // The label goes into the step keys of the checks, so this try is not answered from the journal of the first.
     const secondTry = { ...planned, label: key };
     const { admitted, refusal } = await checkBeforeStart(ctx, night, [secondTry], keepFirstOutcome);
-    if (refusal?.is === 'stopped') return toCampaignStop(refusal);
+    if (refusal?.kind === 'stopped') return toCampaignStop(refusal);
     if (admitted.length === 0) continue;
     const outcome = await readOutcome(ctx, name, await ctx.call(...describeChildRun(ctx, night, name)));
     const whyMustStop = await addOutcomeToNight(ctx, night, outcome);

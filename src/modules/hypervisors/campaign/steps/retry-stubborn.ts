@@ -6,10 +6,10 @@ import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { REVIEW_BEFORE_PLAN } from '../../drain/harm/steps/review-servers.ts';
-import { asGuest } from '../../drain/steps/find-guests.ts';
 import type { Guest, GuestMove } from '../../drain/steps/guest.ts';
 import { chooseAnother, withTargets } from '../../drain/steps/migration-target.ts';
 import { moveServer } from '../../drain/steps/move-server.ts';
+import { asGuest } from '../../drain/steps/read-guests.ts';
 import {
   FAILED_DEPARTURES,
   readFailedDepartures,
@@ -20,7 +20,7 @@ import type { Campaign } from '../../options/campaign-options.ts';
 import { isUnderWay } from '../../reboot/plan/reboot-plan.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { currentClaim } from '../../tables/claims.ts';
-import { stillPending } from '../campaign-progress.ts';
+import { listPendingReboots } from '../campaign-progress.ts';
 import type { CampaignStop } from '../night-tally.ts';
 import { type CampaignNight, readStopRequest } from './campaign-night.ts';
 
@@ -33,48 +33,54 @@ type Retry = {
 
 interface Retried {
   /** The hypervisors that a server has left. Tonight's plan for them is out of date. */
-  readonly freed: readonly string[];
+  readonly unblocked: readonly string[];
   readonly stop?: CampaignStop;
 }
 
 export async function retryStubborn(ctx: Campaign, night: CampaignNight): Promise<Retried> {
-  const freed: string[] = [];
-  const blocked = findBlocked(ctx, night);
-  // A run that an earlier release began lacks the step REVIEW_BEFORE_PLAN, and its replay must not add the steps
-  // below.
-  if (blocked.size === 0 || !ctx.hasBegun(REVIEW_BEFORE_PLAN)) return { freed };
-  const settings = { ...ctx.options, avoid: stillPending(night) };
+  const unblocked: string[] = [];
+  const blocked = findHypervisorsToRetry(ctx, night);
+  const isFromEarlierRelease = !ctx.hasBegun(REVIEW_BEFORE_PLAN);
+  if (blocked.size === 0 || isFromEarlierRelease) return { unblocked };
+  const settings = { ...ctx.options, avoid: listPendingReboots(night) };
   const found = await tryStep(() =>
     ctx.step('find failed migrations', { effect: 'read', label: 'Find failed migrations' }, (scope) =>
       findRetries(ctx, scope, { blocked, settings }),
     ),
   );
-  if (!found.ok || found.value.length === 0) return { freed };
+  if (!found.ok || found.value.length === 0) return { unblocked };
   const baseline = await tryStep(() => takeBaseline(ctx, 'baseline for retries'));
-  if (!baseline.ok) return { freed };
+  if (!baseline.ok) return { unblocked };
 
   for (const { guest, from, onlyThere } of found.value) {
     const key = `migrate ${guest.id} off ${from}`;
     const { why: healthProblem } = await whyUnhealthy(ctx, from, baseline.value, `gate before ${guest.id}`);
-    if (healthProblem !== null) return { freed, stop: { stopped: healthProblem, isUnhealthy: true } };
-    const label = `Check that ${guest.name} may be migrated`;
-    const options = { effect: 'read', disruptive: true, label } as const;
-    // The step is disruptive, so that a freeze holds the run before this check and not after it.
-    const mayMigrate = await ctx.step(`ready to ${key}`, options, async (scope) => {
-      const { claims, now } = await readExclusions(ctx, scope);
-      return currentClaim(claims, from, now) === undefined && (await readStopRequest(ctx, scope)) === null;
-    });
-    if (!mayMigrate) continue;
+    if (healthProblem !== null) return { unblocked, stop: { stopped: healthProblem, isUnhealthy: true } };
+    if (!(await mayMigrateNow(ctx, { guest, from, key }))) continue;
     const whyLate: GuestMove['whyLate'] = (now, takesMs = 0) => whyTooLate(ctx, now, takesMs);
     const result = await retryMigration(ctx, { guest, from, onlyThere, key, settings, whyLate });
-    if (result?.how === 'halted' || result?.how === 'lost') return { freed, stop: { stopped: result.why } };
-    if (result?.how === 'moved') freed.push(from);
+    if (result?.how === 'halted' || result?.how === 'lost')
+      return { unblocked, stop: { stopped: result.why } };
+    if (result?.how === 'moved') unblocked.push(from);
   }
-  return { freed };
+  return { unblocked };
+}
+
+/** The step is disruptive, so that a freeze holds the run before this check and not after it. */
+function mayMigrateNow(ctx: Campaign, { guest, from, key }: Pick<GuestMove, 'guest' | 'from' | 'key'>) {
+  const options = {
+    effect: 'read',
+    disruptive: true,
+    label: `Check that ${guest.name} may be migrated`,
+  } as const;
+  return ctx.step(`ready to ${key}`, options, async (scope) => {
+    const { claims, now } = await readExclusions(ctx, scope);
+    return currentClaim(claims, from, now) === undefined && (await readStopRequest(ctx, scope)) === null;
+  });
 }
 
 /** Finds the hypervisors that only their servers keep from being drained. */
-function findBlocked({ options }: Campaign, { plan }: CampaignNight): Set<string> {
+function findHypervisorsToRetry({ options }: Campaign, { plan }: CampaignNight): Set<string> {
   const runningWaits = plan.waits.filter(isUnderWay);
   const held = plan.held.filter(
     ({ isBlocked, reasons = [] }) =>

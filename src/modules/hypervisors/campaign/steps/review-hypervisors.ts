@@ -24,7 +24,7 @@ import { withAnswer } from '../../tables/last-seen.ts';
 import { OBSTACLE_AGES, type ObstacleAges, PLAN_OBSTACLES } from '../../tables/plan-obstacles.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { type CampaignResult, needsLeft, type TakenByOthers } from '../night-tally.ts';
-import { obstaclesIn } from '../plan-obstacles.ts';
+import { listPlanVerdicts } from '../plan-obstacles.ts';
 import { PLANNER, type PlannerInputSubject, readPlannerInput } from './read-planner-input.ts';
 
 /**
@@ -110,7 +110,7 @@ export async function recordObstacles(
   const stored = await readStoredFacts(stepSource(scope), siteOfRun, now);
   const earlierRows = await scope.table(PLAN_OBSTACLES).all();
   const statuses: HypervisorStatus[] = [];
-  for (const [name, planVerdict] of obstaclesIn(plan, plannerInput, waitTermsOf(site.options))) {
+  for (const [name, planVerdict] of listPlanVerdicts(plan, plannerInput, waitTermsOf(site.options))) {
     const facts = stored.get(name);
     if (facts === undefined) continue;
     const obstacle = planVerdict && {

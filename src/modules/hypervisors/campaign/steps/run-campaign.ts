@@ -11,7 +11,7 @@ import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { updateBreakers } from '../../reboot/steps/update-breakers.ts';
 import { breakerRule } from '../../state/reboot-breakers.ts';
-import { dueForSecondTry, stillPending } from '../campaign-progress.ts';
+import { dueForSecondTry, listPendingReboots } from '../campaign-progress.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { CampaignResult, CampaignStop } from '../night-tally.ts';
 import { batchesOf } from '../parallel/parallel-batches.ts';
@@ -120,10 +120,10 @@ async function runNight(
     night.baseline = baseline.value;
     const retried = await retryStubborn(ctx, night);
     if (retried.stop !== undefined) return retried.stop;
-    for (const name of retried.freed)
+    for (const name of retried.unblocked)
       turns.set(name, { kind: 'not-started', why: 'a server that blocked it has now been migrated' });
 
-    const waits = plan.waits.filter(({ name }) => !retried.freed.includes(name));
+    const waits = plan.waits.filter(({ name }) => !retried.unblocked.includes(name));
     const earlyWaits = waits.filter(({ startsFirst }) => startsFirst);
     const lateWaits = waits.filter(({ startsFirst }) => !startsFirst);
     const stop =
@@ -165,7 +165,7 @@ async function prepareRestarts(
   night: CampaignNight,
   stop: CampaignStop | undefined,
 ): Promise<void> {
-  if (stillPending(night).length === 0 || stop?.isUnhealthy || stop?.openBreaker) return;
+  if (listPendingReboots(night).length === 0 || stop?.isUnhealthy || stop?.openBreaker) return;
   if (night.outcomes.length > 0) await mailFurtherRestarts(ctx, night);
   await closeUntilRestart(ctx, night);
 }

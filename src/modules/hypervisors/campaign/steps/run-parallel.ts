@@ -166,7 +166,7 @@ export class ParallelCampaign {
     const { admitted, refusal } = await checkBeforeStart(this.#ctx, this.#night, [candidate], (_, why) =>
       this.#skip(name, why),
     );
-    if (refusal?.is === 'stopped') this.#stop = toCampaignStop(refusal);
+    if (refusal?.kind === 'stopped') this.#stop = toCampaignStop(refusal);
     return admitted.length > 0;
   }
 

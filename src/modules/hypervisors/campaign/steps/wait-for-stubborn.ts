@@ -3,7 +3,7 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { isStubbornCode } from '../../names/obstacle.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
-import { stillPending } from '../campaign-progress.ts';
+import { listPendingReboots } from '../campaign-progress.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { CampaignStop } from '../night-tally.ts';
 import type { CampaignNight } from './campaign-night.ts';
@@ -28,24 +28,8 @@ export async function waitForStubborn(
   if (stop?.isUnhealthy || stop?.openBreaker) return;
   if (whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack) !== null) return;
 
-  const pendingWithoutWait = new Set(stillPending(night)).difference(
-    new Set(plan.waits.map(({ name }) => name)),
-  );
-  const needs = Object.fromEntries(
-    Object.entries(plan.needs).filter(([name]) => pendingWithoutWait.has(name)),
-  );
-  const label = 'Plan the waits for servers whose migration keeps failing';
   const planned = await tryStep(() =>
-    ctx.step('plan the waits for stubborn servers', { effect: 'read', label }, async (scope) => {
-      const plannerInput = {
-        ...(await readPlannerInput(ctx, scope, { site: ctx, needs, deadline: plan.deadline })),
-        maxWaiting: freeWaitSlots,
-      };
-      const { waits, stubborn = [] } = await scope.compute(PLANNER, planReboots, plannerInput);
-      const mayStart = stop === undefined ? waits : waits.filter(({ startsFirst }) => startsFirst);
-      const due = mayStart.filter(({ name }) => blockedTonight.has(name));
-      return { waits: due, stubborn };
-    }),
+    planWaits(ctx, night, { blockedTonight, freeWaitSlots, hasEndedEarly: stop !== undefined }),
   );
   if (!planned.ok) return;
   const turns: WaitTurns = new Map();
@@ -60,4 +44,31 @@ export async function waitForStubborn(
     outcomes[index] = { ...outcome, isWaiting: true };
     ctx.note({ subject: `hypervisor ${outcome.name}`, verdict: 'waits', why: outcome.why });
   }
+}
+
+interface WaitLimits {
+  readonly blockedTonight: ReadonlySet<string>;
+  readonly freeWaitSlots: number;
+  readonly hasEndedEarly: boolean;
+}
+
+function planWaits(
+  ctx: Campaign,
+  night: CampaignNight & { readonly plan: CampaignPlan },
+  { blockedTonight, freeWaitSlots, hasEndedEarly }: WaitLimits,
+) {
+  const { plan } = night;
+  const waiting = new Set(plan.waits.map(({ name }) => name));
+  const pending = new Set(listPendingReboots(night)).difference(waiting);
+  const needs = Object.fromEntries(Object.entries(plan.needs).filter(([name]) => pending.has(name)));
+  const label = 'Plan the waits for servers whose migration keeps failing';
+  return ctx.step('plan the waits for stubborn servers', { effect: 'read', label }, async (scope) => {
+    const input = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline: plan.deadline });
+    const { waits, stubborn = [] } = await scope.compute(PLANNER, planReboots, {
+      ...input,
+      maxWaiting: freeWaitSlots,
+    });
+    const mayStart = hasEndedEarly ? waits.filter(({ startsFirst }) => startsFirst) : waits;
+    return { waits: mayStart.filter(({ name }) => blockedTonight.has(name)), stubborn };
+  });
 }

@@ -1,44 +1,23 @@
 /** Disables a hypervisor under a reason of our own, and enables it again only while that reason still stands. */
 
 import { PermanentError } from '../../../../common/errors.ts';
-import { formatCount, formatList } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { pollUntil } from '../../../../core/steps/pause.ts';
 import { CLEANUP } from '../../../../core/steps/try-step.ts';
-import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
-import { isFinal } from '../../../openstack/fleet/is-final.ts';
+import type { Moved } from '../../names/moved-server.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../names/reason.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
 import { isReasonOf, RESERVED } from '../../tables/reservations.ts';
 import { recordChange } from '../../tables/steps/record-seen.ts';
-import { LOST_SERVERS } from '../../tables/watched-servers.ts';
 import { describeCordon, handBackDisabled, ownReason, removalReason } from '../disable-reason.ts';
+import { assertServersUnharmed, type MovedServers, SETTLE_MS } from './assert-unharmed.ts';
 import { noteBackInService } from './due-back.ts';
 
-/** A server that a drain has tried to move or stop. */
-export type Moved = {
-  readonly id: string;
-  readonly name: string;
-  readonly by: 'live' | 'cold' | 'stop';
-  /** Its newest action before we asked it to stop; only for `by: 'stop'`. */
-  readonly action: string | null;
-  /** It was in ERROR before the drain, so its state afterwards says nothing about the hypervisor. */
-  readonly wasInError?: true;
-  /** How it was lost during its migration, as a sentence about the server. */
-  readonly lost?: string;
-};
-
-interface Drained {
-  readonly moved: readonly Moved[];
-  readonly pollMs: number;
-}
-
 /** The stored result of a step that disables a hypervisor. */
-export type Cordon = { readonly ours: true } | { readonly ours: false; readonly why: string };
+export type DisableResult = { readonly ours: true } | { readonly ours: false; readonly why: string };
 
 /** The hypervisor returns to service, unless somebody else has disabled it in the meantime. */
-export type UncordonResult =
+export type EnableResult =
   | { readonly to: (typeof ReleasedTo)['service'] }
   | { readonly to: (typeof ReleasedTo)['whoeverDisabledIt']; readonly why: string };
 
@@ -46,9 +25,6 @@ const ENABLED_BY_OTHERS = asReason(
   'enabled-by-others',
   'the hypervisor was enabled in the meantime, so new servers may be placed on it',
 );
-
-/** How long to wait for migrations that are still running after the drain. */
-const SETTLE_MS = 15 * 60_000;
 
 /**
  * Disables the hypervisor's compute service, after writing the instructions for undoing that. A hypervisor that somebody
@@ -63,7 +39,7 @@ export async function disableInNova(
   whyNot: (scope: StepScope) => Promise<string | undefined>,
   { reason = ownReason(ctx), record }: { reason?: string; record?: (scope: StepScope) => void } = {},
 ): Promise<Reason<ObstacleCode> | undefined> {
-  const result = await ctx.step<Cordon>(
+  const result = await ctx.step<DisableResult>(
     `cordon ${name}`,
     { effect: 'idempotent', disruptive: true, label: `Disable ${name} in Nova`, phase: 'disable' },
     async (scope) => {
@@ -97,15 +73,15 @@ export async function disableInNova(
  * Enables the hypervisor again if it is still disabled under exactly `reason`. If one of the moved servers is
  * broken, this fails and the hypervisor stays disabled.
  */
-export async function uncordonAs(
+export async function enableInNova(
   ctx: Context<unknown>,
   name: string,
-  { moved, reason, pollMs }: Drained & { readonly reason: string },
-): Promise<UncordonResult> {
+  { moved, reason, pollMs }: MovedServers & { readonly reason: string },
+): Promise<EnableResult> {
   const label = `Enable ${name} in Nova`;
   const options = { ...CLEANUP, timeoutMs: SETTLE_MS + 5 * 60_000, label, phase: 'enable' };
-  const result = await ctx.step<UncordonResult>(`uncordon ${name}`, options, async (scope) => {
-    await assertWhole(ctx, { moved, pollMs }, scope);
+  const result = await ctx.step<EnableResult>(`uncordon ${name}`, options, async (scope) => {
+    await assertServersUnharmed(ctx, { moved, pollMs }, scope);
     const { disabled } = await ctx.cloud.service(name);
     if (disabled === reason) {
       await ctx.cloud.uncordon(name);
@@ -127,7 +103,7 @@ export async function uncordonAs(
 }
 
 /**
- * Like `uncordonAs`, but fails if the hypervisor stays disabled under another reason: the cloud has lost a host, whether
+ * Like `enableInNova`, but fails if the hypervisor stays disabled under another reason: the cloud has lost a host, whether
  * a person or a program such as Masakari has disabled it. A resumed run looks again.
  */
 export async function putInService(
@@ -135,7 +111,7 @@ export async function putInService(
   name: string,
   moved: readonly Moved[] = [],
 ): Promise<void> {
-  const result = await uncordonAs(ctx, name, { moved, reason: ownReason(ctx), pollMs: ctx.options.pollMs });
+  const result = await enableInNova(ctx, name, { moved, reason: ownReason(ctx), pollMs: ctx.options.pollMs });
   if (result.to === ReleasedTo.service) return;
   const label = `Check that ${name} is in service`;
   await ctx.step(`check that ${name} is in service`, { effect: 'read', label }, async () => {
@@ -156,51 +132,6 @@ export async function whyNotOurs(
   const { disabled } = await ctx.cloud.service(name);
   if (disabled === reason || disabled === removalReason(ctx.runId)) return undefined;
   return disabled === undefined ? ENABLED_BY_OTHERS : asReason('taken-over', describeCordon(disabled));
-}
-
-/** Waits for running migrations. Then fails, naming every server that is broken, unless its target is to blame. */
-export async function assertWhole(
-  { cloud }: Context<unknown>,
-  { moved, pollMs }: Drained,
-  { signal, timers, resumed, table }: StepScope,
-): Promise<void> {
-  for (const { id, name } of moved) {
-    const polling = { everyMs: pollMs, withinMs: SETTLE_MS, signal, timers };
-    const hasSettled = await pollUntil(async () => !(await isMoving(cloud, id)), polling);
-    if (!hasSettled) throw new PermanentError(`the migration of ${name} did not finish in time`);
-  }
-  // Uses the names from before: Nova does not know the name of a server whose cell is down.
-  const faultsByServer = await Promise.all(
-    moved.map(async ({ id, name, by, lost, wasInError }) => {
-      const server = await cloud.server(id);
-      const loss = await table(LOST_SERVERS).get(id);
-      const isLostOnTarget = loss?.work === 'moved' && loss.hypervisor === server?.hypervisor;
-      const hasOtherCause = wasInError || isLostOnTarget;
-      if (server !== undefined && isHarmed(server, by) && !hasOtherCause)
-        return [{ text: `${name} is in ${server.status}`, isCertain: server.status !== 'UNKNOWN' }];
-      // An operator who resumes the run has dealt with the lost server.
-      return lost === undefined || resumed ? [] : [{ text: `${name} was lost`, isCertain: true }];
-    }),
-  );
-  const faults = faultsByServer.flat();
-  if (faults.length > 0) {
-    const count = formatCount(faults.length, 'server');
-    const verb = faults.every(({ isCertain }) => isCertain) ? 'left' : 'may have left';
-    throw new PermanentError(
-      `the drain ${verb} ${count} broken: ${formatList(faults.map(({ text }) => text))}`,
-    );
-  }
-}
-
-async function isMoving(cloud: Cloud, id: string): Promise<boolean> {
-  const [latest] = await cloud.migrations(id);
-  if (latest?.kind === 'live-migration' && !isFinal(latest)) return true;
-  return (await cloud.server(id))?.task === 'migrating';
-}
-
-function isHarmed({ status }: Server, by: Moved['by']): boolean {
-  if (by === 'cold' && (status === 'RESIZE' || status === 'VERIFY_RESIZE')) return true;
-  return status === 'ERROR' || status === 'UNKNOWN';
 }
 
 /** The name under which the instructions for enabling the hypervisor by hand are filed. */

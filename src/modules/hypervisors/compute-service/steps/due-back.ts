@@ -6,8 +6,9 @@ import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import { cancelAction, followAction } from '../../../../core/reports/run-actions.ts';
 import { reportText } from '../../../../core/reports/text.ts';
 import type { WindowSettings } from '../../../../core/steps/maintenance-window.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 
-/** Call it once the hypervisor is disabled. The mail is withdrawn by `uncordonAs`, and when the run ends. */
+/** Call it once the hypervisor is disabled. The mail is withdrawn by `enableInNova`, and when the run ends. */
 export function expectBackInWindow(ctx: Context<WindowSettings>, name: string): void {
   const { window, operators, runId } = ctx;
   if (window === undefined || ctx.options.outsideWindow || operators.length === 0) return;
@@ -25,7 +26,7 @@ export function expectBackInWindow(ctx: Context<WindowSettings>, name: string): 
       headline: `${subject}.`,
       sections: [
         { key: 'summary', text: closed },
-        { key: 'attention', state: 'needs you', items: [item] },
+        { key: 'attention', state: NEEDS_ATTENTION, items: [item] },
       ],
     });
   };

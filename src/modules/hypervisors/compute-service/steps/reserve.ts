@@ -4,6 +4,7 @@ import { isPermanent, messageOf } from '../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { defineTable } from '../../../../core/engine/table-name.ts';
 import { CLEANUP } from '../../../../core/steps/try-step.ts';
+import type { Moved } from '../../names/moved-server.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
 import {
   isReasonOf,
@@ -14,10 +15,11 @@ import {
 } from '../../tables/reservations.ts';
 import { recordChange } from '../../tables/steps/record-seen.ts';
 import { describeCordon, handBackDisabled } from '../disable-reason.ts';
-import { assertWhole, type Cordon, handBackSubject, type Moved } from './cordon.ts';
+import { assertServersUnharmed } from './assert-unharmed.ts';
+import { type DisableResult, handBackSubject } from './cordon.ts';
 
-/** Runs that are still reserving hypervisors: run → true. */
-const EMPTYING = defineTable<true>('emptying');
+/** Has a row for each run that is still reserving hypervisors. */
+const RESERVING_RUNS = defineTable<true>('emptying');
 
 /** How a reservation ended. */
 export type ReservationEnd =
@@ -40,7 +42,7 @@ export async function beginReserving(
 ): Promise<void> {
   const label = 'Start reserving hypervisors';
   await ctx.step('begin to reserve', { effect: 'idempotent', disruptive: true, label }, async ({ table }) => {
-    table(EMPTYING).set(ctx.runId, true);
+    table(RESERVING_RUNS).set(ctx.runId, true);
   });
   await ctx.start('reserved', 'return-reserved', { run: ctx.runId, until, ...polling });
 }
@@ -49,7 +51,7 @@ export async function beginReserving(
 export async function endReserving(ctx: Context<unknown>, run: string): Promise<void> {
   const label = 'Finish reserving hypervisors';
   await ctx.step('end of reserving', { effect: 'idempotent', label }, async ({ table }) => {
-    table(EMPTYING).delete(run);
+    table(RESERVING_RUNS).delete(run);
   });
 }
 
@@ -60,7 +62,7 @@ export async function stillReserved(
 ): Promise<{ readonly isOver: boolean; readonly names: readonly string[] }> {
   const reservations = await readReservations(scope);
   const names = Object.keys(reservations).filter((name) => reservations[name]?.run === run);
-  return { isOver: (await scope.table(EMPTYING).get(run)) === undefined, names };
+  return { isOver: (await scope.table(RESERVING_RUNS).get(run)) === undefined, names };
 }
 
 /** Like `disableInNova`, but under a reason that lets a campaign take the hypervisor over. */
@@ -69,11 +71,11 @@ export async function reserve(
   name: string,
   until: string,
   { forRestarts }: Pick<Reserved, 'forRestarts'> = {},
-): Promise<Cordon> {
+): Promise<DisableResult> {
   const row: Reserved = { run: ctx.runId, until, forRestarts };
   const reason = reservedReason(row);
   const options = { effect: 'idempotent', disruptive: true, label: `Disable and reserve ${name}` } as const;
-  return ctx.step<Cordon>(`reserve ${name}`, options, async (scope) => {
+  return ctx.step<DisableResult>(`reserve ${name}`, options, async (scope) => {
     const { disabled } = await ctx.cloud.service(name);
     if (disabled !== undefined && !isReasonOf(row, disabled)) {
       const why = describeCordon(disabled);
@@ -126,7 +128,7 @@ async function whyServersAreHarmed(
   scope: StepScope,
 ): Promise<string | undefined> {
   try {
-    await assertWhole(ctx, { moved, pollMs: ctx.options.pollMs }, scope);
+    await assertServersUnharmed(ctx, { moved, pollMs: ctx.options.pollMs }, scope);
     return undefined;
   } catch (error) {
     // Transient errors are retried by the step itself.

@@ -7,6 +7,7 @@ import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { type MachineCrash, PROVEN_BY } from '../../state/crashes.ts';
 import { kernelBreaker } from '../../state/reboot-breakers.ts';
 
@@ -37,7 +38,7 @@ export function crashSection(crashes: readonly MachineCrash[]): ReportSection {
       text: describeCrash(crash),
     }),
   );
-  return { key: 'crashed', title: 'Crashed machines', state: 'needs you', items };
+  return { key: 'crashed', title: 'Crashed machines', state: NEEDS_ATTENTION, items };
 }
 
 interface CrashAlarm {
@@ -65,7 +66,7 @@ export function crashMail(site: MailSite, { crashes, lostServers, onSameKernel }
     headline: `${what} within a week of being rebooted. ${consequence}`,
     sections: [
       crashSection(crashes),
-      { key: 'attention', title: 'What to do', state: 'needs you', items: steps },
+      { key: 'attention', title: 'What to do', state: NEEDS_ATTENTION, items: steps },
       lostServers,
     ],
   });

@@ -7,6 +7,7 @@ import { type MailSite, operatorMail } from '../../../../core/reports/operator-m
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { joinSentences, reportText } from '../../../../core/reports/text.ts';
 import { enableCommand } from '../../compute-service/disable-reason.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { MachineCrash } from '../../state/crashes.ts';
 import { ALL_REBOOTS, kernelBreaker } from '../../state/reboot-breakers.ts';
 import type { LostServer, Symptom, WatchedServer } from '../../tables/watched-servers.ts';
@@ -117,7 +118,7 @@ export function lossSection(lost: readonly LostServer[], owners?: Alarm['owners'
   return {
     key: 'lost',
     title: 'Lost servers',
-    state: 'needs you',
+    state: NEEDS_ATTENTION,
     items: others > 0 ? [...items, rest] : items,
   };
 }
@@ -141,7 +142,7 @@ export function reviewSections(review: ServerReview | undefined): ReportSection[
     {
       key: 'volumes',
       title: 'Volumes that were not detached',
-      state: 'needs you',
+      state: NEEDS_ATTENTION,
       items: (review.stillAttached ?? []).flatMap(volumeItems),
     },
     {
@@ -206,7 +207,7 @@ export function lossMail(site: MailSite, alarm: Alarm): Mail {
       {
         key: 'attention',
         title: 'What to do',
-        state: 'needs you',
+        state: NEEDS_ATTENTION,
         items: listRecoverySteps(blamed, alarm),
       },
     ],

@@ -112,13 +112,13 @@ export function isHostFailure({ symptom }: NoticedLoss): boolean {
 }
 
 /** The time of a stop or a crash is recorded. For other symptoms, the time of the check has to do. */
-export function lostAtMs({ symptom, noticedAt }: NoticedLoss): EpochMs {
+export function timeOfLoss({ symptom, noticedAt }: NoticedLoss): EpochMs {
   return ('at' in symptom ? symptom.at : undefined) ?? noticedAt;
 }
 
 /** Whether the server was lost before its watch expired. Expired rows stay in the table until a run deletes them. */
 export function isWithinWatch(loss: NoticedLoss): boolean {
-  return lostAtMs(loss) - loss.since < WATCHED_FOR_MS;
+  return timeOfLoss(loss) - loss.since < WATCHED_FOR_MS;
 }
 
 /** Decides for each loss whether Nightshift's work is blamed. `earlier` are the losses that are already recorded. */
@@ -144,8 +144,10 @@ export function isBlamedOnWork(
     watchedCount,
   }: { readonly knownLosses: readonly NoticedLoss[]; readonly watchedCount: number },
 ): boolean {
-  if (lostAtMs(loss) - loss.since < SOON_MS) return true;
-  const lossesThatDay = knownLosses.filter((other) => Math.abs(lostAtMs(other) - lostAtMs(loss)) < DAY_MS);
+  if (timeOfLoss(loss) - loss.since < SOON_MS) return true;
+  const lossesThatDay = knownLosses.filter(
+    (other) => Math.abs(timeOfLoss(other) - timeOfLoss(loss)) < DAY_MS,
+  );
   return lossesThatDay.length > Math.max(1, NORMAL_SHUTDOWN_SHARE * watchedCount);
 }
 
@@ -156,5 +158,5 @@ export function isBlamedOnWork(
 export function stopsMigrations(loss: LostServer, breaker: Breaker | undefined, now: EpochMs): boolean {
   if (isHostFailure(loss)) return false;
   const isAcknowledged = breaker?.state === 'closed' && Date.parse(breaker.since) >= loss.noticedAt;
-  return !isAcknowledged && (loss.isBlamed || now - lostAtMs(loss) < SOON_MS);
+  return !isAcknowledged && (loss.isBlamed || now - timeOfLoss(loss) < SOON_MS);
 }

@@ -5,14 +5,15 @@ import { compareText } from '../../../../common/text/compare-text.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import type { Moved } from '../../compute-service/steps/cordon.ts';
+import type { Moved } from '../../names/moved-server.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../names/reason.ts';
 import { containHarm } from '../harm/steps/contain-harm.ts';
-import { type DrainStepSettings, findGuests, forLastTry, type GuestsFound } from './find-guests.ts';
+import { findGuests, forLastTry, type GuestsFound } from './find-guests.ts';
 import type { Guest, GuestMove } from './guest.ts';
 import { formatLate, moveGuests } from './move-guests.ts';
 import { moveServer } from './move-server.ts';
+import type { DrainStepSettings } from './read-guests.ts';
 import { recordFailedDeparture } from './record-departures.ts';
 import { awaitShutdown, stopGuest } from './stop-guest.ts';
 import { withoutWaiting } from './without-waiting.ts';
@@ -73,7 +74,7 @@ export class Drain {
     while (this.#checkNumber < MAX_CHECKS) {
       this.#checkNumber += 1;
       const check = {
-        look: this.#checkNumber,
+        checkNumber: this.#checkNumber,
         settings,
         mayStop,
         wasEmpty: emptyChecks > 0,
@@ -83,9 +84,9 @@ export class Drain {
       const found = await tryStep(() => findGuests(this.#ctx, this.#name, check));
       if (!found.ok)
         return asReason('step-failed', joinClauses('its servers cannot be listed', found.error.message));
-      const { running, stuck, code, toStop } = found.value;
+      const { running, stuck: whyStuck, code, toStop } = found.value;
       if (code === 'server-lost') await containHarm(this.#ctx, `look ${this.#checkNumber} at ${this.#name}`);
-      if (stuck !== null) return loadReason({ why: stuck, code });
+      if (whyStuck !== null) return loadReason({ why: whyStuck, code });
       this.#toStop = toStop ?? [];
       if (toStop !== undefined) return undefined;
       const moveObstacle = await this.#moveAll(found.value);

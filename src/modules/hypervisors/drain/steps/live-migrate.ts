@@ -4,9 +4,10 @@
  * server may show its new hypervisor while the migration is still running: see `readMoveStatus`.
  */
 
-import { isRetryable, PermanentError } from '../../../../common/errors.ts';
+import { PermanentError } from '../../../../common/errors.ts';
 import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -20,6 +21,7 @@ import { claimTarget, renewClaim } from '../harm/steps/first-guest.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
 import { amountSent, NO_REPORTS, withProgressReport } from '../migration-progress.ts';
 import { type MigrationState, nextActionForStuckMigration, whyStuck } from '../stuck-migration.ts';
+import { ABORT_MS, type AbortResult, abortMigration } from './abort-migration.ts';
 import {
   type Guest,
   type GuestMove,
@@ -37,9 +39,6 @@ import { moveDetails, moveStep, recordMove } from './record-move.ts';
 import { watchCluster } from './watch-cluster.ts';
 
 const NOT_STARTED = 'Nova accepted the request, but no migration started';
-const ABORT_MS = 3 * 60_000;
-/** Aborts are repeated after this many checks, because Nova silently loses those that come too early. */
-const CHECKS_PER_ABORT = 5;
 /** Two attempts have three phases each (`queued`, `waits`, `runs`). The phases `forced` and `post-copy` may follow. */
 const MAX_PHASES = 8;
 /** Timers cannot be set for much longer. */
@@ -115,12 +114,6 @@ export function timeLimitMs(
   return allowedMs(ramMb + diskGb * 1024, mbPerSecond, bounds);
 }
 
-type AbortResult =
-  /** The server is still on its source. `migration` is undefined if none was running. */
-  | { readonly kind: 'stayed'; readonly migration: Migration | undefined }
-  /** The migration has completed meanwhile, or the server was deleted or stopped. */
-  | { readonly kind: 'over'; readonly value: Migrated };
-
 /** One try of the step: requests migrations and follows them. */
 class LiveMigration {
   readonly #ctx: Context<unknown>;
@@ -136,7 +129,7 @@ class LiveMigration {
   /** Why the server has not left, for a failure at a time when no migration is running. */
   #whyPending = NOT_STARTED;
   #phase: MigrationState['phase'] = 'waits';
-  #phaseSinceMs: number;
+  #phaseSince: EpochMs;
   #progress = NO_REPORTS;
 
   constructor(
@@ -150,7 +143,7 @@ class LiveMigration {
     this.#whyClusterNotReady = watchCluster(ctx, move, scope);
     this.#attempts = attempts;
     this.#signal = AbortSignal.any([scope.signal, scope.revoked]);
-    this.#phaseSinceMs = scope.now().getTime();
+    this.#phaseSince = scope.now().getTime();
   }
 
   async run(withinMs: number): Promise<Migrated> {
@@ -220,7 +213,7 @@ class LiveMigration {
 
   #enterPhase(phase: MigrationState['phase']): void {
     this.#phase = phase;
-    this.#phaseSinceMs = this.#nowMs;
+    this.#phaseSince = this.#now;
     if (phase === 'runs' || phase === 'forced') this.#progress = NO_REPORTS;
   }
 
@@ -329,7 +322,7 @@ class LiveMigration {
     this.#progress = withProgressReport(
       this.#progress,
       await this.#ctx.cloud.progress(guest.id, id),
-      this.#nowMs,
+      this.#now,
     );
   }
 
@@ -374,30 +367,8 @@ class LiveMigration {
     throw new PermanentError(joinClauses(`${guest.name} did not leave ${from}`, trouble, outcome), { code });
   }
 
-  async #abort(): Promise<AbortResult> {
-    const { cloud } = this.#ctx;
-    const { guest, from, settings } = this.#move;
-    let checks = 0;
-    let aborted: Migration | undefined;
-    const tryToAbort = async (): Promise<AbortResult | undefined> => {
-      const status = await this.#readStatus();
-      if (status.kind === 'over') return status;
-      if (status.kind !== 'running') return { kind: 'stayed', migration: aborted };
-      aborted = status.migration;
-      if (checks === 0)
-        this.#scope.log.info(`Aborting the migration of ${guest.name}.`, { server: guest.name });
-      if (checks % CHECKS_PER_ABORT === 0)
-        await cloud.abortMigration(guest.id, status.migration.id).catch(ignoreRetryable);
-      checks += 1;
-      return undefined;
-    };
-
-    const { signal, timers } = this.#scope;
-    const ended = await poll(tryToAbort, { everyMs: settings.pollMs, withinMs: ABORT_MS, signal, timers });
-    if (ended !== undefined) return ended;
-    throw new PermanentError(
-      `the migration of ${guest.name} off ${from} did not finish and could not be aborted`,
-    );
+  #abort(): Promise<AbortResult> {
+    return abortMigration(this.#ctx, { ...this.#move, guest: this.#attempts.guest }, this.#scope);
   }
 
   /** Records the throughput by the bytes that were sent. A flavor's disk may be thin, or on shared storage. */
@@ -409,7 +380,7 @@ class LiveMigration {
     table.set(from, measure((await table.get(from)) ?? [], sent.mb, sent.seconds));
   }
 
-  get #nowMs(): number {
+  get #now(): EpochMs {
     return this.#scope.now().getTime();
   }
 
@@ -418,8 +389,8 @@ class LiveMigration {
     const isWaiting = this.#phase === 'waits' || this.#phase === 'queued';
     const queuedMs = isWaiting ? (guest.queuedMs ?? 0) : 0;
     return {
-      nowMs: this.#nowMs,
-      sinceMs: this.#phaseSinceMs,
+      nowMs: this.#now,
+      sinceMs: this.#phaseSince,
       phase: this.#phase,
       progress: this.#progress,
       withinMs: timeLimitMs(guest, settings) + queuedMs,
@@ -440,11 +411,6 @@ class LiveMigration {
     };
     return { stalledAfterMs: stalledAfterSeconds * 1000, mostRewrites, waived };
   }
-}
-
-/** A migration is briefly in a state in which Nova refuses to abort it. */
-function ignoreRetryable(error: unknown): void {
-  if (!isRetryable(error)) throw error;
 }
 
 const ACTION_LOG = {

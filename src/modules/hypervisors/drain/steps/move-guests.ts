@@ -30,26 +30,11 @@ export function formatLate(why: string): string {
 export async function moveGuests(
   ctx: Context<unknown>,
   guests: readonly Guest[],
-  { settings, keyOf, whyLate, move }: Mover,
+  mover: Mover,
 ): Promise<Reason<ObstacleCode> | undefined> {
+  const { settings } = mover;
   const atOnce = migrationsAtOnce(settings);
-  let firstFailure: string | undefined;
-  const whyStop = async (): Promise<string | null> => {
-    const late = whyLate(ctx.now());
-    return firstFailure ?? (late === undefined ? null : formatLate(late));
-  };
-  const moveInOrder = async (queue: readonly Guest[]): Promise<Reason<ObstacleCode> | undefined> => {
-    for (const guest of queue) {
-      const options = { effect: 'read', label: `Check that there is time to migrate ${guest.name}` } as const;
-      // The answer is journalled, because a replay does not repeat the timing between queues.
-      const stopCheck = atOnce > 1 ? ctx.step(`ready to ${keyOf(guest)}`, options, whyStop) : whyStop();
-      const why = await stopCheck;
-      const obstacle = why === null ? await move(guest) : asReason('drain-stopped', why);
-      firstFailure ??= obstacle?.facts.finding;
-      if (obstacle !== undefined) return obstacle;
-    }
-    return undefined;
-  };
+  const moveInOrder = createQueueRunner(ctx, mover, { isParallel: atOnce > 1 });
   // Only the journals of earlier releases have trial guests.
   const trials = guests.filter(({ isTrial }) => isTrial);
   const failedBefore = guests.filter(({ isTrial, failedTo }) => !isTrial && failedTo !== undefined);
@@ -68,6 +53,30 @@ export async function moveGuests(
   // Every queue must end before the error of one is thrown.
   await Promise.allSettled(runningQueues);
   return mergeObstacles((await Promise.all(runningQueues)).filter((obstacle) => obstacle !== undefined));
+}
+
+/** Returns a function that moves the guests of one queue in order. After a failure in any queue, all of them stop. */
+function createQueueRunner(
+  ctx: Context<unknown>,
+  { keyOf, whyLate, move }: Mover,
+  { isParallel }: { readonly isParallel: boolean },
+): (queue: readonly Guest[]) => Promise<Reason<ObstacleCode> | undefined> {
+  let firstFailure: string | undefined;
+  const whyStop = async (): Promise<string | null> => {
+    const late = whyLate(ctx.now());
+    return firstFailure ?? (late === undefined ? null : formatLate(late));
+  };
+  return async (queue) => {
+    for (const guest of queue) {
+      const options = { effect: 'read', label: `Check that there is time to migrate ${guest.name}` } as const;
+      // The answer is journalled, because a replay does not repeat the timing between queues.
+      const why = await (isParallel ? ctx.step(`ready to ${keyOf(guest)}`, options, whyStop) : whyStop());
+      const obstacle = why === null ? await move(guest) : asReason('drain-stopped', why);
+      firstFailure ??= obstacle?.facts.finding;
+      if (obstacle !== undefined) return obstacle;
+    }
+    return undefined;
+  };
 }
 
 function mergeObstacles(obstacles: readonly Reason<ObstacleCode>[]): Reason<ObstacleCode> | undefined {

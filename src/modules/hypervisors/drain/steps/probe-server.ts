@@ -5,7 +5,7 @@ import type { Context } from '../../../../core/context.ts';
 import { type Polling, pollUntil } from '../../../../core/steps/pause.ts';
 import type { MonitorRules } from '../../options/monitor-options.ts';
 import { fillCommand } from '../../options/site-command.ts';
-import { LAST_EXIT } from '../../probe/reboot-need.ts';
+import { HIGHEST_ORDINARY_EXIT } from '../../probe/reboot-need.ts';
 import { runSiteCommand } from '../../probe/steps/run-site-command.ts';
 import type { GuestMove, MoveScope } from './guest.ts';
 
@@ -71,7 +71,7 @@ export async function respondsInTime(
 async function responds(ctx: Ctx, probe: Probe, signal: AbortSignal): Promise<boolean> {
   const command = fillCommand(probe, { address: probe.address, id: probe.id });
   const { exit, stderr } = await runSiteCommand(ctx, command, { timeoutMs: PROBE_MS, signal });
-  if (exit <= LAST_EXIT) return exit === 0;
+  if (exit <= HIGHEST_ORDINARY_EXIT) return exit === 0;
   throw new PermanentError(
     `the probe of option monitor cannot run on ${probe.on} (exit ${exit}): ${stderr.trim()}`,
   );

@@ -25,7 +25,7 @@ export interface Term {
   readonly until: Date;
 }
 
-/** Call it from a check that continues the wait, inside `asCourtesy` so that a failure does not end that wait. */
+/** Call it from a check that continues the wait, inside `ignoringFailure` so that a failure does not end that wait. */
 export async function recordWait(
   ctx: Context<unknown>,
   scope: StepScope,
@@ -53,7 +53,7 @@ export async function recordWait(
 }
 
 /** Logs a failure of `notify` instead of throwing, so that it does not end the wait. */
-export async function asCourtesy(scope: StepScope, notify: () => Promise<void>): Promise<void> {
+export async function ignoringFailure(scope: StepScope, notify: () => Promise<void>): Promise<void> {
   try {
     await notify();
   } catch (error) {

@@ -114,7 +114,7 @@ async function storeOwnQuestions(
   for (const { server, cause } of pinned.filter(({ isAskable }) => isAskable)) {
     const { answer } = await findConsent(server, ctx.runId);
     const refusal = standingRefusal(refusals, server.id, scope.now().getTime());
-    if (refusal !== undefined && answer?.is !== 'yes') continue;
+    if (refusal !== undefined && answer?.kind !== 'yes') continue;
     const stored = storedQuestions.get(server.id);
     const outlook = formatExpectedEnd(expectedEndOf(lives, server, scope.now().getTime())) ?? null;
     const isStored = stored?.run === ctx.runId;
@@ -247,7 +247,7 @@ function toNews(digest: Digest, now: EpochMs): News[] {
     };
     return {
       entry:
-        open.answer?.is === 'yes'
+        open.answer?.kind === 'yes'
           ? { kind: 'stop', ...planned }
           : { kind: 'question', ...planned, ...question },
       owner: digest.owner,

@@ -8,7 +8,7 @@ import { poll } from '../../../../core/steps/pause.ts';
 import { CLEANUP, tryStep } from '../../../../core/steps/try-step.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { describeCordon, ownReason, runOf } from '../../compute-service/disable-reason.ts';
-import type { Moved } from '../../compute-service/steps/cordon.ts';
+import type { Moved } from '../../names/moved-server.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { watchServer } from '../harm/steps/find-harm.ts';
 import { type EndOfStop, recordEndOfStop } from './record-move.ts';
@@ -59,7 +59,7 @@ async function requestStarts(ctx: Ctx, guests: readonly ToStart[]): Promise<void
   await tryStep(() =>
     ctx.step(key, { effect: 'idempotent', added: true, timeoutMs: START_MS, label }, async (scope) => {
       for (const guest of guests)
-        await new Start(ctx, scope, guest).advance().catch(() => scope.signal.throwIfAborted());
+        await new StartAttempt(ctx, scope, guest).advance().catch(() => scope.signal.throwIfAborted());
     }),
   );
 }
@@ -79,7 +79,7 @@ async function startAgain(ctx: Ctx, guest: ToStart): Promise<void> {
   };
   const whyNotStarted = await ctx.step<string | null>(startKey(guest), options, async (scope) => {
     const { signal, timers } = scope;
-    const start = new Start(ctx, scope, guest);
+    const start = new StartAttempt(ctx, scope, guest);
     const ended = await poll(() => start.advance(), {
       everyMs: ctx.options.pollMs,
       withinMs: START_MS,
@@ -87,7 +87,7 @@ async function startAgain(ctx: Ctx, guest: ToStart): Promise<void> {
       timers,
     });
     if (ended === undefined) throw new PermanentError(`the server ${name} did not start in time`);
-    await ctx.handback.clear(handbackSubject(guest));
+    await ctx.handback.clear(stoppedServerSubject(guest));
     await recordEndOfStop(scope, guest, toEndOfStop(ended));
     if (ended.kind === 'started') {
       if (!guest.wasInError) watchServer(ctx, scope, { id, name, work: 'restarted', hypervisor });
@@ -118,7 +118,7 @@ async function recordFailedStart(ctx: Ctx, guest: ToStart, { message }: Error): 
 }
 
 /** One try to start a server. */
-class Start {
+class StartAttempt {
   readonly #ctx: Ctx;
   readonly #scope: StepScope;
   readonly #guest: ToStart;
@@ -142,13 +142,13 @@ class Start {
     if (server === undefined) return leave('it was deleted in the meantime');
     if (server.task !== undefined) return undefined;
 
-    const acted = actionSinceStop(await cloud.actions(id), action);
-    if (acted.is === 'nobody') return leave('Nightshift did not stop it');
-    if (acted.is === 'somebody')
-      return leave(`somebody has acted on it since (${acted.action}), so Nightshift did not start it`);
-    if (isRunning) return { kind: acted.started ? 'started' : 'never stopped' };
+    const sinceStop = actionSinceStop(await cloud.actions(id), action);
+    if (sinceStop.kind === 'no-action') return leave('Nightshift did not stop it');
+    if (sinceStop.kind === 'foreign-action')
+      return leave(`somebody has acted on it since (${sinceStop.action}), so Nightshift did not start it`);
+    if (isRunning) return { kind: sinceStop.isStartedAgain ? 'started' : 'never stopped' };
 
-    const hasFailed = (acted.started && !this.#mayRepeat) || server.status !== 'SHUTOFF';
+    const hasFailed = (sinceStop.isStartedAgain && !this.#mayRepeat) || server.status !== 'SHUTOFF';
     if (hasFailed && wasInError) return leave('it was in ERROR before, and does not start');
     if (hasFailed) throw new PermanentError(await this.#explainFailure(server));
 
@@ -193,6 +193,6 @@ export function formatStopped(touched: ReadonlyMap<string, Moved>): string | und
   return `${formatCount(names.length, 'server')} ${are} stopped because of the drain: ${formatList(names, 3)}`;
 }
 
-export function handbackSubject({ name, id }: { readonly name: string; readonly id: string }): string {
+export function stoppedServerSubject({ name, id }: { readonly name: string; readonly id: string }): string {
   return `server ${name} ${id}`;
 }

@@ -13,7 +13,7 @@ import { type GuestMove, type TooLate, tooLate } from './guest.ts';
 import { guardInterruption, type InterruptionGuard } from './interruption-guards.ts';
 import { timeLimitMs } from './live-migrate.ts';
 import { moveStep } from './record-move.ts';
-import { handbackSubject } from './start-again.ts';
+import { stoppedServerSubject } from './start-again.ts';
 
 type Down = { readonly how: 'stopped' | 'deleted' };
 
@@ -51,7 +51,8 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
       async verify() {
         const down = asDown(await ctx.cloud.server(guest.id));
         if (down !== undefined) return { happened: 'yes', value: down };
-        const wasRequested = actionSinceStop(await ctx.cloud.actions(guest.id), guest.action).is === 'we';
+        const wasRequested =
+          actionSinceStop(await ctx.cloud.actions(guest.id), guest.action).kind === 'own-actions';
         return wasRequested ? { happened: 'yes', value: { how: 'stopping' } } : { happened: 'no' };
       },
     },
@@ -130,7 +131,7 @@ class StopRequest {
   async #stop(): Promise<StopResult> {
     const { guest, from } = this.#move;
     await this.#ctx.handback.write(
-      handbackSubject(guest),
+      stoppedServerSubject(guest),
       [`# ${guest.name} on ${from} was stopped for a reboot`, `openstack server start ${guest.id}`],
       recoveryOf(from, { kind: 'stopped server', id: guest.id, name: guest.name, action: guest.action }),
     );

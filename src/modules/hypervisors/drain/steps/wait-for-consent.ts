@@ -5,70 +5,52 @@
  * something to send or to store. That ends the round, because a check that goes on waiting writes nothing.
  */
 
-import { formatCount } from '../../../../common/format.ts';
-import { compareText } from '../../../../common/text/compare-text.ts';
 import { reasonsByName } from '../../../../common/text/reasons-by-name.ts';
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import type { Note } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import type { Server } from '../../../openstack/fleet/cloud.ts';
-import { mailKey } from '../../../openstack/fleet/owners.ts';
-import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
-import { consentCommand } from '../../names/consent-command.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
 import type { OwnerRules } from '../../options/owner-options.ts';
-import { describeServerCause } from '../../state/describe-server-cause.ts';
-import type { TrackedNotice } from '../../state/notice-delivery.ts';
-import { type MaintenanceNotice, OWNER_MAILS, OWNER_REFUSALS } from '../../tables/owner-notices.ts';
-import type { KnownWait } from '../../tables/waits.ts';
-import {
-  type Answer,
-  type ConsentStatus,
-  findDueMails,
-  formatAnswer,
-  judgeConsent,
-  mayBeDue,
-  remindAt,
-  termsForAnswer,
-} from '../consent.ts';
-import { type Agreements, isCovered } from '../drain-policy.ts';
-import { describeLateMail, describeMail, nextMailAt, standingRefusal } from '../owner-notices.ts';
+import { OWNER_REFUSALS } from '../../tables/owner-notices.ts';
+import { remindAt, termsForAnswer } from '../consent.ts';
+import type { Agreements } from '../drain-policy.ts';
 import { formatNoticePeriod, waitTermsOf } from '../wait-report.ts';
-import { type CheckWaitSettings, whyWaitIsPointless } from './check-wait.ts';
-import { type Pinned, pollPinnedServers } from './pinned-servers.ts';
-import { readConsent } from './read-consent.ts';
-import { asCourtesy, type InTheWay, recordWait, type Term } from './record-wait.ts';
-import { recordWaitProgress } from './record-wait-progress.ts';
+import { whyWaitIsPointless } from './check-wait.ts';
+import { pollPinnedServers } from './pinned-servers.ts';
 import {
-  type ConsentSettings,
-  type ConsentTerms,
-  readMailHistory,
-  readOpenQuestions,
-  requestConsent,
-} from './request-consent.ts';
-
-type ConsentContext = Context<ConsentSettings & CheckWaitSettings & { readonly waitDays: number }>;
+  type ConsentContext,
+  isInTheWay,
+  isSomebodyToBeAsked,
+  listConsents,
+  readConsentStatuses,
+  type ServerConsent,
+} from './read-consent-statuses.ts';
+import { type InTheWay, ignoringFailure, type Term } from './record-wait.ts';
+import { recordWaitProgress } from './record-wait-progress.ts';
+import { reportConsents } from './report-consents.ts';
+import { type ConsentTerms, requestConsent } from './request-consent.ts';
 
 type Agreed = Agreements[string] & { readonly id: string; readonly name: string; readonly why: string };
 
 type Refused = { readonly id: string; readonly name: string; readonly why: string; readonly until?: string };
 
-/** What ends one round of the wait. Journals store these values. */
-type WaitResult =
-  /** Every server that is left may be stopped. */
-  | { readonly is: 'free'; readonly agreed: readonly Agreed[] }
-  /** An owner has to be asked or reminded. */
-  | { readonly is: 'untold' }
-  /** A server has ended, or an owner has changed their answer. */
-  | { readonly is: 'changed' }
-  /** Owners have refused. */
-  | { readonly is: 'refused'; readonly refused: readonly Refused[] }
-  /** The wait is given up, for this reason. */
-  | ({ readonly is: 'over' } & StoredReason);
+/** What ends one round of the wait. Journals store the values, so only the names may change. */
+const RoundEnd = {
+  allAgreed: 'free',
+  mailIsDue: 'untold',
+  serversOrAnswersChanged: 'changed',
+  ownersRefused: 'refused',
+  givenUp: 'over',
+} as const;
+
+type RoundResult =
+  | { readonly is: typeof RoundEnd.allAgreed; readonly agreed: readonly Agreed[] }
+  | { readonly is: typeof RoundEnd.mailIsDue | typeof RoundEnd.serversOrAnswersChanged }
+  | { readonly is: typeof RoundEnd.ownersRefused; readonly refused: readonly Refused[] }
+  | ({ readonly is: typeof RoundEnd.givenUp } & StoredReason);
 
 /**
  * Asks the owners, reminds them once, and waits for their answers until the deadline. Servers are not stopped before
@@ -110,7 +92,7 @@ export async function waitForConsent(
     const mailPauseMs: number = requestResult === 'failed' || hasSkippedDueMail ? HOUR_MS : 0;
     const mailNotBefore: Date = new Date(ctx.now().getTime() + mailPauseMs);
     const waited = await tryStep(() =>
-      ctx.waitUntil<WaitResult>(`answers of the owners on ${name}${suffix}`, wait, (scope) =>
+      ctx.waitUntil<RoundResult>(`answers of the owners on ${name}${suffix}`, wait, (scope) =>
         checkAnswers(ctx, name, {
           scope,
           request,
@@ -121,11 +103,12 @@ export async function waitForConsent(
       ),
     );
     if (!waited.ok) return { kind: 'gave-up', obstacle: asReason('step-failed', waited.error.message) };
-    if (waited.value.is === 'over') return { kind: 'gave-up', obstacle: loadReason(waited.value) };
-    if (waited.value.is === 'free') return noteAgreed(ctx, waited.value.agreed);
-    if (waited.value.is === 'refused')
-      await rememberRefused(ctx, `remember who refused on ${name}${suffix}`, waited.value.refused);
-    wasMailDue = waited.value.is === 'untold';
+    const ended = waited.value;
+    if (ended.is === RoundEnd.givenUp) return { kind: 'gave-up', obstacle: loadReason(ended) };
+    if (ended.is === RoundEnd.allAgreed) return noteAgreed(ctx, ended.agreed);
+    if (ended.is === RoundEnd.ownersRefused)
+      await rememberRefused(ctx, `remember who refused on ${name}${suffix}`, ended.refused);
+    wasMailDue = ended.is === RoundEnd.mailIsDue;
   }
 }
 
@@ -176,27 +159,15 @@ interface ConsentCheckContext {
   readonly onSeen: (servers: readonly InTheWay[]) => void;
 }
 
-/** A server that prevents the reboot, and the status of its question. */
-interface ServerConsent {
-  readonly server: Server;
-  readonly why: string;
-  /** No answer of the owner would allow the restart. */
-  readonly isUnanswerable: boolean;
-  readonly askedIn?: Agreed['askedIn'];
-  readonly notice: TrackedNotice | undefined;
-  readonly answer: Answer | undefined;
-  readonly consent: ConsentStatus;
-}
-
 /** Returns undefined while the wait goes on and there is nothing to store or to send. */
 async function checkAnswers(
   ctx: ConsentContext,
   name: string,
   { scope, request, mailNotBefore, term, onSeen }: ConsentCheckContext,
-): Promise<WaitResult | undefined> {
+): Promise<RoundResult | undefined> {
   const { rules } = request;
   const reasonToGiveUp = await whyWaitIsPointless(ctx, name, scope);
-  if (reasonToGiveUp !== undefined) return { is: 'over', ...storeReason(reasonToGiveUp) };
+  if (reasonToGiveUp !== undefined) return { is: RoundEnd.givenUp, ...storeReason(reasonToGiveUp) };
   const pinned = await pollPinnedServers(ctx, name, scope);
   const isCellDown = pinned === undefined;
   if (isCellDown) return undefined;
@@ -208,16 +179,16 @@ async function checkAnswers(
     remaining,
     agreed: listConsents(blockers, rules),
   });
-  const haveAllAgreed = blockers.every(({ consent }) => consent.is === 'agreed');
-  if (haveAllAgreed) return { is: 'free', agreed: blockers.flatMap(asAgreed) };
+  const haveAllAgreed = blockers.every(({ consent }) => consent.kind === 'agreed');
+  if (haveAllAgreed) return { is: RoundEnd.allAgreed, agreed: blockers.flatMap(asAgreed) };
   // New refusals are stored first. The next round then decides whether they end the wait.
   const refused = blockers.flatMap(asRefused);
-  const newRefusals = refused.filter((refusal) => refusal.fresh);
+  const newRefusals = refused.filter((refusal) => !refusal.isStored);
   if (newRefusals.length > 0)
-    return { is: 'refused', refused: newRefusals.map(({ fresh: _fresh, ...refusal }) => refusal) };
+    return { is: RoundEnd.ownersRefused, refused: newRefusals.map(({ isStored: _, ...refusal }) => refusal) };
   if (refused.length > 0 && rules.otherwise !== 'wait')
     return {
-      is: 'over',
+      is: RoundEnd.givenUp,
       why: reasonsByName((names) => `${names} must not be stopped`, refused),
     };
   if (scope.now() >= term.until) {
@@ -225,203 +196,31 @@ async function checkAnswers(
       (names) => `the wait ended with ${names} still running and no consent to a restart`,
       withoutConsent(blockers),
     );
-    return { is: 'over', why, code: 'waited-in-vain' };
+    return { is: RoundEnd.givenUp, why, code: 'waited-in-vain' };
   }
   if (scope.now() >= mailNotBefore && (await isSomebodyToBeAsked(ctx, scope, { blockers, rules })))
-    return { is: 'untold' };
-  if (hasChanged) return { is: 'changed' };
-  await asCourtesy(scope, async () => {
-    const delayedMails = await readDelayedMails(ctx, scope, blockers);
-    const servers = blockers.map((blocker) =>
-      asInTheWay(blocker, rules, delayedMails.get(blocker.server.id)?.why),
-    );
-    onSeen(servers);
-    await recordWait(ctx, scope, { name, ...term, servers });
-    noteServers(ctx, blockers, delayedMails);
-  });
+    return { is: RoundEnd.mailIsDue };
+  if (hasChanged) return { is: RoundEnd.serversOrAnswersChanged };
+  await ignoringFailure(scope, () => reportConsents(ctx, scope, { name, term, rules, blockers, onSeen }));
   return undefined;
 }
 
-const CHANGED_SINCE_ASKED = 'its status or its lock has changed since its owner was asked';
-
-const NEEDS_NO_CONSENT = new Set<Pinned['decision']['does']>(['stays', 'live', 'cold']);
-
-function isInTheWay({ decision }: Pinned): boolean {
-  return !NEEDS_NO_CONSENT.has(decision.does);
-}
-
-async function readConsentStatuses(
-  ctx: ConsentContext,
-  scope: StepScope,
-  { pinned, rules }: { readonly pinned: readonly Pinned[]; readonly rules: OwnerRules },
-): Promise<ServerConsent[]> {
-  const { table, now } = scope;
-  const findConsent = await readConsent(ctx, scope);
-  const refusals = Object.fromEntries(await table(OWNER_REFUSALS).all());
-  const questions = await table(OWNER_QUESTIONS).all();
-  const blockers = pinned.map(async ({ server, decision, cause, isAskable }): Promise<ServerConsent> => {
-    const { notice, answer } = await findConsent(server, ctx.runId);
-    const why = describeServerCause(cause).label;
-    const question = questions.get(server.id);
-    const askedIn = question?.askedIn;
-    const hasChangedSinceAsked = question?.run === ctx.runId && !isCovered(server, askedIn);
-    if (!isAskable || hasChangedSinceAsked) {
-      const { problem } = describeServerCause('cause' in decision ? decision.cause : cause);
-      const consent = {
-        is: 'open',
-        why: hasChangedSinceAsked ? CHANGED_SINCE_ASKED : `it ${problem}`,
-      } as const;
-      return { server, why, isUnanswerable: true, notice, answer: undefined, consent };
-    }
-    const refusal = standingRefusal(refusals, server.id, now().getTime());
-    const consent = judgeConsent(
-      { answer, notice, refusal },
-      { now: now().getTime(), noticeHours: rules.noticeHours },
-    );
-    return { server, why, isUnanswerable: false, askedIn, notice, answer, consent };
-  });
-  return Promise.all(blockers);
-}
-
-function listConsents(
-  blockers: readonly ServerConsent[],
-  { noticeHours }: OwnerRules,
-): NonNullable<KnownWait['agreed']> {
-  const consents = blockers
-    .filter(({ answer }) => answer?.is === 'yes')
-    .map((blocker) => [blocker.server.id, { from: restartFrom(blocker, noticeHours) }] as const);
-  return Object.fromEntries(consents.toSorted(([a], [b]) => compareText(a, b)));
-}
-
-/** The time that the owner has chosen or the end of the notice period, whichever is later. */
-function restartFrom({ answer, notice }: ServerConsent, noticeHours: number): string | undefined {
-  const noticeEnds =
-    notice?.delivery.kind === 'delivered' ? toIso(notice.delivery.at + noticeHours * HOUR_MS) : undefined;
-  return [answer?.is === 'yes' ? answer.from : undefined, noticeEnds]
-    .filter((time) => time !== undefined)
-    .toSorted(compareText)
-    .at(-1);
-}
-
 function asAgreed({ server: { id, name }, consent, askedIn }: ServerConsent): Agreed[] {
-  if (consent.is !== 'agreed') return [];
+  if (consent.kind !== 'agreed') return [];
   return [{ id, name, by: consent.answer.by, why: consent.answer.why, askedIn }];
 }
 
 function asRefused({ server: { id, name }, consent, answer }: ServerConsent) {
-  const until = answer?.is === 'no' ? answer.until : undefined;
-  return consent.is === 'refused' ? [{ id, name, why: consent.why, fresh: consent.fresh, until }] : [];
+  const until = answer?.kind === 'no' ? answer.until : undefined;
+  return consent.kind === 'refused'
+    ? [{ id, name, why: consent.why, isStored: consent.isStored, until }]
+    : [];
 }
 
 function withoutConsent(blockers: readonly ServerConsent[]) {
   return blockers.flatMap(({ server, consent }) =>
-    consent.is === 'agreed' ? [] : [{ name: server.name, why: consent.why }],
+    consent.kind === 'agreed' ? [] : [{ name: server.name, why: consent.why }],
   );
-}
-
-/** Uses the same rules as the actual request. Queries Keystone only for servers whose mail may be due. */
-async function isSomebodyToBeAsked(
-  ctx: ConsentContext,
-  scope: StepScope,
-  { blockers, rules }: { readonly blockers: readonly ServerConsent[]; readonly rules: OwnerRules },
-): Promise<boolean> {
-  const storedQuestions = await scope.table(OWNER_QUESTIONS).all();
-  const askable = blockers.filter(
-    ({ isUnanswerable, consent }) => !isUnanswerable && consent.is !== 'refused',
-  );
-  const withQuestions = askable.map((blocker) => ({
-    ...blocker,
-    question: storedQuestions.get(blocker.server.id),
-  }));
-  const isQuestionMissing = withQuestions.some(({ question }) => question?.run !== ctx.runId);
-  if (isQuestionMissing) return true;
-  const pending = withQuestions.flatMap(({ server, question, notice, answer }) =>
-    question !== undefined && mayBeDue(question, { notice, answer, now: scope.now().getTime() })
-      ? [{ server, question }]
-      : [],
-  );
-  if (pending.length === 0) return false;
-  const { digests, unowned } = findDueMails(
-    await readOpenQuestions(ctx, scope, pending),
-    await readMailHistory(rules, scope),
-  );
-  return digests.length + unowned.length > 0;
-}
-
-/** Describes the server for the note about the wait. `whyLater` says why its owner cannot get another mail yet. */
-function asInTheWay(
-  blocker: ServerConsent,
-  { noticeHours, gatherMinutes }: OwnerRules,
-  whyLater: string | undefined,
-): InTheWay {
-  const { server, why, isUnanswerable, notice, answer, consent } = blocker;
-  const asked =
-    isUnanswerable && consent.is === 'open' ? consent.why : formatAnswer(consent, { answer, notice });
-  const isGathering = awaitsNotice(blocker) && gatherMinutes > 0;
-  const gathering = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
-  // The time of the restart is unknown until the owner has been notified.
-  const isNotified = notice?.delivery.kind === 'delivered' || notice?.delivery.kind === 'no-owner';
-  const restartAt = isNotified ? (restartFrom(blocker, noticeHours) ?? notice.at) : undefined;
-  return {
-    server,
-    why,
-    notice,
-    asked,
-    isOpen: !isUnanswerable && consent.is === 'open' && answer === undefined,
-    agreed: answer?.is === 'yes' ? { from: restartAt } : undefined,
-    delay: whyLater ?? (isGathering ? gathering : undefined),
-  };
-}
-
-function awaitsNotice({ isUnanswerable, notice, consent }: ServerConsent): boolean {
-  return !isUnanswerable && !notice && consent.is === 'open';
-}
-
-/** Notes on the servers whose owners have to wait for their next mail, by server id. */
-type DelayedMails = ReadonlyMap<string, ReturnType<typeof describeLateMail>>;
-
-async function readDelayedMails(
-  ctx: ConsentContext,
-  scope: StepScope,
-  blockers: readonly ServerConsent[],
-): Promise<DelayedMails> {
-  const untold = blockers.filter(awaitsNotice).map(({ server }) => server);
-  if (untold.length === 0) return new Map();
-  const owners = await responsibleOwners(ctx, scope, untold);
-  const mails = await scope.table(OWNER_MAILS).all();
-  return new Map(
-    untold.flatMap(({ id }) => {
-      const email = owners[id]?.email;
-      if (email === undefined) return [];
-      const next = nextMailAt(mails.get(mailKey(email)), scope.now().getTime());
-      return next === undefined ? [] : [[id, describeLateMail(email, toIso(next))] as const];
-    }),
-  );
-}
-
-/** Notes for each server whether its owner was notified, will be later, or is unknown. */
-function noteServers(
-  ctx: ConsentContext,
-  blockers: readonly ServerConsent[],
-  delayedMails: DelayedMails,
-): void {
-  for (const { server, notice, isUnanswerable, consent } of blockers) {
-    if (isUnanswerable || consent.is === 'refused') continue;
-    const note =
-      notice === undefined
-        ? delayedMails.get(server.id)
-        : formatAsked(notice, consentCommand(ctx.runId, server));
-    if (note !== undefined) ctx.note({ subject: `server ${server.name}`, ...note });
-  }
-}
-
-function formatAsked(notice: MaintenanceNotice, command: string): Omit<Note, 'subject'> {
-  const note = { ...describeMail(notice.email), since: notice.at };
-  const howToAgree = `. To agree to a restart on behalf of the owner: ${command}`;
-  const asked = notice.hadAgreed
-    ? ', who had already agreed to a restart'
-    : ', and asked for consent to a restart';
-  return { ...note, why: note.why + (notice.email === null ? howToAgree : asked) };
 }
 
 /** How a wait has ended. `agreed` has the remaining servers, which may all be stopped. */

@@ -18,7 +18,7 @@ import { WAITS } from '../../tables/waits.ts';
 import { waitTermsOf } from '../wait-report.ts';
 import { type CheckWaitSettings, whyWaitIsPointless } from './check-wait.ts';
 import { pollPinnedServers } from './pinned-servers.ts';
-import { asCourtesy, recordWait, type Term } from './record-wait.ts';
+import { ignoringFailure, recordWait, type Term } from './record-wait.ts';
 import { recordWaitProgress } from './record-wait-progress.ts';
 import type { ConsentSettings } from './request-consent.ts';
 import { dropQuestions, type Waited, waitForConsent } from './wait-for-consent.ts';
@@ -133,6 +133,6 @@ async function checkRemainingServers(
     return { why, code: 'waited-in-vain' };
   }
   if (hasChanged) return 'changed';
-  await asCourtesy(scope, () => recordWait(ctx, scope, { name, ...term, servers }));
+  await ignoringFailure(scope, () => recordWait(ctx, scope, { name, ...term, servers }));
   return undefined;
 }

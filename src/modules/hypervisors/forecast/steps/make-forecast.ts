@@ -214,7 +214,7 @@ async function readAgreements(
   const consentOf = await readConsent(ctx, scope);
   for (const server of asked) {
     const { answer } = await consentOf(server, waiting[server.hypervisor]!.run);
-    if (answer?.is === 'yes')
+    if (answer?.kind === 'yes')
       agreed[server.id] = { by: answer.by, askedIn: questions.get(server.id)?.askedIn };
   }
   return agreed;

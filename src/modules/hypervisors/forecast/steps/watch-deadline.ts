@@ -25,14 +25,14 @@ import { readDeadline } from './read-deadline.ts';
 import { renewForecast } from './refresh-forecast.ts';
 import { watchFix } from './watch-fix.ts';
 
-type Watch = Context<{
+type Ctx = Context<{
   readonly by?: string | undefined;
   readonly fix?: string | undefined;
   readonly hosts: string[];
 }>;
 
 /** A dry run reports once. */
-export async function watchDeadline(ctx: Watch): Promise<void> {
+export async function watchDeadline(ctx: Ctx): Promise<void> {
   const { by = '', fix } = ctx.options;
   if (fix !== undefined) return watchFix(ctx, fix, () => readWatchedSite(ctx));
   const deadline = await readDeadline(ctx, by);
@@ -47,41 +47,64 @@ export async function watchDeadline(ctx: Watch): Promise<void> {
   await reportDaily(ctx, deadline);
 }
 
-async function reportDaily(ctx: Watch, deadline: EpochMs): Promise<void> {
-  const { zone = 'UTC' } = ctx;
-  const forecasts: ForecastRecord[] = [];
-  let progress = NO_PROGRESS;
-  await everyMorning(ctx, async (day) => {
-    const send = (subject: string, report: StructuredReport) =>
-      publish(ctx, day, { deadline, subject, report });
-    const assessed = await tryStep(() => surveyAndForecast(ctx, day, { deadline, progress }));
-    const now = ctx.now().getTime();
-    const isLongOverdue = now > deadline + OVERDUE_MS;
-    if (!assessed.ok) {
-      if (isLongOverdue) throw assessed.error;
-      const sections = [{ key: 'error', text: toSentences(assessed.error.message) }];
-      await send('no forecast', { headline: 'No forecast could be made today.', sections });
-      return 'more';
-    }
+/** What the reports of earlier days have found. */
+interface WatchHistory {
+  readonly forecasts: ForecastRecord[];
+  progress: DeadlineProgress;
+}
 
-    const { forecast, kernels } = assessed.value;
-    progress = assessed.value.progress;
-    const sendLastReport = async ({ finish }: { finish: EpochMs | undefined }) => {
-      const { met, report } = compareForecasts(forecasts, { finish, deadline, zone });
-      await send(met ? 'met' : 'missed', addSections(report, kernelSection(kernels)));
-      return 'last' as const;
-    };
-    const lastRebootAt = progress.lastAt;
-    if (forecast.remaining > 0) {
-      forecasts.push(forecast);
-      if (isLongOverdue) return sendLastReport({ finish: undefined });
-      await send(forecastSubject(forecast), toReport(forecast));
-      return 'more';
-    }
-    if (lastRebootAt !== null) return sendLastReport({ finish: lastRebootAt });
-    await send('nothing to reboot', NOTHING_YET);
-    return now > deadline ? 'last' : 'more';
+interface DailyReport {
+  readonly subject: string;
+  readonly report: StructuredReport;
+  readonly isLast: boolean;
+}
+
+async function reportDaily(ctx: Ctx, deadline: EpochMs): Promise<void> {
+  const history: WatchHistory = { forecasts: [], progress: NO_PROGRESS };
+  await everyMorning(ctx, async (day) => {
+    const { subject, report, isLast } = await assessDay(ctx, day, { deadline, history });
+    await publish(ctx, day, { deadline, subject, report });
+    return isLast ? 'last' : 'more';
   });
+}
+
+/** Returns today's report, and adds today's findings to `history`. */
+async function assessDay(
+  ctx: Ctx,
+  day: number,
+  { deadline, history }: { deadline: EpochMs; history: WatchHistory },
+): Promise<DailyReport> {
+  const assessed = await tryStep(() => surveyAndForecast(ctx, day, { deadline, progress: history.progress }));
+  const now = ctx.now().getTime();
+  const isLongOverdue = now > deadline + OVERDUE_MS;
+  if (!assessed.ok) {
+    if (isLongOverdue) throw assessed.error;
+    const sections = [{ key: 'error', text: toSentences(assessed.error.message) }];
+    const report = { headline: 'No forecast could be made today.', sections };
+    return { subject: 'no forecast', report, isLast: false };
+  }
+
+  const { forecast, kernels, progress } = assessed.value;
+  history.progress = progress;
+  const lastReport = (finish: EpochMs | undefined): DailyReport => {
+    const { met, report } = compareForecasts(history.forecasts, {
+      finish,
+      deadline,
+      zone: ctx.zone ?? 'UTC',
+    });
+    return {
+      subject: met ? 'met' : 'missed',
+      report: addSections(report, kernelSection(kernels)),
+      isLast: true,
+    };
+  };
+  if (forecast.remaining > 0) {
+    history.forecasts.push(forecast);
+    if (isLongOverdue) return lastReport(undefined);
+    return { subject: forecastSubject(forecast), report: toReport(forecast), isLast: false };
+  }
+  if (progress.lastAt !== null) return lastReport(progress.lastAt);
+  return { subject: 'nothing to reboot', report: NOTHING_YET, isLast: now > deadline };
 }
 
 const NOTHING_YET: StructuredReport = {
@@ -95,7 +118,7 @@ function toReport({ headline, sections, lines }: ForecastRecord): StructuredRepo
 }
 
 async function surveyAndForecast(
-  ctx: Watch,
+  ctx: Ctx,
   day: number,
   { deadline, progress }: { deadline: EpochMs; progress: DeadlineProgress },
 ) {
@@ -117,7 +140,7 @@ async function surveyAndForecast(
 }
 
 async function recordProgress(
-  ctx: Watch,
+  ctx: Ctx,
   scope: StepScope,
   {
     deadline,
@@ -134,7 +157,7 @@ async function recordProgress(
   storeForecast(ctx, scope, { ...siteForecast, deadline: new Date(deadline).toISOString(), onTime });
 }
 
-function readWatchedSite(ctx: Watch): CampaignSite {
+function readWatchedSite(ctx: Ctx): CampaignSite {
   const site = readCampaignSite(ctx);
   return ctx.options.hosts.length === 0
     ? site
@@ -142,7 +165,7 @@ function readWatchedSite(ctx: Watch): CampaignSite {
 }
 
 async function publish(
-  ctx: Watch,
+  ctx: Ctx,
   day: number,
   { deadline, subject, report }: { deadline: EpochMs; subject: string; report: StructuredReport },
 ): Promise<void> {
@@ -157,7 +180,7 @@ async function publish(
 }
 
 /** A run that a campaign has started leaves the mails to the scheduled campaigns, if one is due within a week. */
-async function isInMorningMail(ctx: Watch, scope: StepScope): Promise<boolean> {
+async function isInMorningMail(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
   if (ctx.trigger.kind !== 'run' || !schedule?.armed) return false;
   const starts = (await schedule.startsWithin?.(7 * DAY_MS, scope)) ?? [];

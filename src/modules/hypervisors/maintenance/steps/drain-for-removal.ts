@@ -13,9 +13,10 @@ import { type WindowSettings, whyTooLate } from '../../../../core/steps/maintena
 import { isCancelled } from '../../../../core/steps/try-step.ts';
 import { nameDevice } from '../../../openstack/fleet/pinned.ts';
 import { describeCordon, removalReason } from '../../compute-service/disable-reason.ts';
-import { disableInNova, type Moved, uncordonAs } from '../../compute-service/steps/cordon.ts';
+import { disableInNova, enableInNova } from '../../compute-service/steps/cordon.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { drain } from '../../drain/steps/drain.ts';
+import type { Moved } from '../../names/moved-server.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
 import { cloudForRules } from '../../options/rule-references.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
@@ -63,7 +64,7 @@ export async function drainForRemoval(ctx: Ctx, name: string): Promise<void> {
   const settings = readLiveOnlyRules(ctx);
   const touched = new Map<string, Moved>();
   const enable = () =>
-    uncordonAs(ctx, name, { moved: [...touched.values()], reason, pollMs: settings.pollMs });
+    enableInNova(ctx, name, { moved: [...touched.values()], reason, pollMs: settings.pollMs });
   const whyLate = (now: Date, takesMs = 0) => whyTooLate(ctx, now, takesMs);
   const drainObstacle = await drain(ctx, name, { settings, touched, whyLate }).catch(
     async (error: unknown) => {

@@ -10,6 +10,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { enableCommand } from '../../compute-service/disable-reason.ts';
 import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
 import { type ExpectedHost, verifyHost } from '../../reboot/boot-checks/steps/verify-host.ts';
 import { extendHoldOff, type HeldOff } from '../../reboot/steps/hold-off.ts';
@@ -51,7 +52,7 @@ export function holdMaintenance(
   return new OpenMaintenance(ctx, maintenance, emptied).run();
 }
 
-/** In the state 'needs you', `until: null` means that the maintenance lasts until an operator ends it. */
+/** While it needs attention, `until: null` means that the maintenance lasts until an operator ends it. */
 class OpenMaintenance {
   readonly #ctx: Ctx;
   readonly #name: string;
@@ -77,7 +78,7 @@ class OpenMaintenance {
   async #begin(): Promise<Progress> {
     const { until } = this.#maintenance;
     const { problem } = this.#emptied;
-    if (problem !== null) return this.#stayOpen({ state: 'needs you', until: null, problem });
+    if (problem !== null) return this.#stayOpen({ state: NEEDS_ATTENTION, until: null, problem });
     const endsAfterCommands = until === null;
     if (endsAfterCommands) return this.#tryToEnd('the maintenance commands succeeded');
     return this.#stayOpen({ state: 'empty', until, problem });
@@ -89,7 +90,7 @@ class OpenMaintenance {
     if ('cancelledBy' in wakeup) return this.#cancel(`cancelled by ${wakeup.cancelledBy}`);
     if ('takenOver' in wakeup) return { kind: 'taken-over', why: wakeup.takenOver };
     if ('problem' in wakeup)
-      return this.#stayOpen({ state: 'needs you', until: this.#maintenance.until, ...wakeup });
+      return this.#stayOpen({ state: NEEDS_ATTENTION, until: this.#maintenance.until, ...wakeup });
     if ('change' in wakeup) {
       const { by, until } = wakeup.change;
       this.#lastChange = wakeup.change;
@@ -159,7 +160,7 @@ class OpenMaintenance {
   async #tryToEnd(cause: string): Promise<Progress> {
     const end = await this.#check(cause);
     return end.kind === 'failed'
-      ? this.#stayOpen({ state: 'needs you', until: null, problem: end.error.message })
+      ? this.#stayOpen({ state: NEEDS_ATTENTION, until: null, problem: end.error.message })
       : end;
   }
 

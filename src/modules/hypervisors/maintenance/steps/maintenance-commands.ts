@@ -6,7 +6,7 @@ import { placeholdersFor } from '../../names/placeholders.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
 import { fillCommand } from '../../options/site-command.ts';
 import { runLongSiteCommand } from '../../probe/steps/run-site-command.ts';
-import { whyNotEmpty } from '../../reboot/steps/reboot.ts';
+import { whyNotEmpty } from '../../reboot/steps/confirm-empty.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { publish } from './maintenance-status.ts';
 

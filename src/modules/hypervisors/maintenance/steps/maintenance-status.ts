@@ -5,6 +5,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { StructuredReport } from '../../../../core/reports/report.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { MaintenanceContext } from '../../options/maintenance-options.ts';
 import { MAINTENANCE_CHANGES, MAINTENANCES, type Maintenance } from '../../tables/maintenances.ts';
 import { describeMaintenance, formatStaying } from '../maintenance-report.ts';
@@ -13,7 +14,7 @@ import { describeMaintenance, formatStaying } from '../maintenance-report.ts';
 export function publish(ctx: MaintenanceContext, maintenance: Maintenance, { table }: StepScope): void {
   const { hypervisor, state, problem, reason, by, staying } = maintenance;
   table(MAINTENANCES).set(hypervisor, maintenance);
-  const verdict = state === 'needs you' ? state : 'in maintenance';
+  const verdict = state === NEEDS_ATTENTION ? state : 'in maintenance';
   ctx.note({
     subject: `hypervisor ${hypervisor}`,
     verdict,

@@ -1,11 +1,11 @@
 /** Moves the stopped servers of a drained hypervisor, for repairs that destroy its disks. */
 import { serverName } from '../../../../common/names.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import type { Moved } from '../../compute-service/steps/cordon.ts';
 import { whyStoppedStays } from '../../drain/drain-policy.ts';
-import { asGuest } from '../../drain/steps/find-guests.ts';
 import type { Guest, GuestMove } from '../../drain/steps/guest.ts';
 import { moveServer } from '../../drain/steps/move-server.ts';
+import { asGuest } from '../../drain/steps/read-guests.ts';
+import type { Moved } from '../../names/moved-server.ts';
 import type { MaintenanceContext } from '../../options/maintenance-options.ts';
 
 /** Returns why a server has stayed; undefined when all have left. Each is added to `touched` before it is moved. */
@@ -14,26 +14,9 @@ export async function moveStopped(
   from: string,
   { touched, whyLate }: { readonly touched: Map<string, Moved> } & Pick<GuestMove, 'whyLate'>,
 ): Promise<string | undefined> {
-  const guestsOrRefusal = await ctx.step<Guest[] | string>(
-    `stopped servers of ${from}`,
-    { effect: 'read', label: `List the stopped servers on ${from}` },
-    async () => {
-      const guests: Guest[] = [];
-      for (const { id } of (await ctx.cloud.occupancy(from)).servers) {
-        const server = await ctx.cloud.server(id);
-        if (server === undefined) continue;
-        const why = whyStoppedStays(server, ctx.options);
-        if (why !== undefined) return `${serverName(server)} ${why}`;
-        const { mbPerSecond } = ctx.options;
-        guests.push({
-          ...(await asGuest(ctx, server, 'cold', ctx.options)),
-          isStopped: true,
-          target: null,
-          mbPerSecond,
-        });
-      }
-      return guests;
-    },
+  const label = `List the stopped servers on ${from}`;
+  const guestsOrRefusal = await ctx.step(`stopped servers of ${from}`, { effect: 'read', label }, () =>
+    listStoppedGuests(ctx, from),
   );
   if (typeof guestsOrRefusal === 'string') return guestsOrRefusal;
   for (const guest of guestsOrRefusal) {
@@ -54,4 +37,19 @@ export async function moveStopped(
     if (moved.value !== undefined && 'why' in moved.value) return moved.value.why;
   }
   return undefined;
+}
+
+/** Returns the servers that are left on the hypervisor, or why one of them cannot be moved. */
+async function listStoppedGuests(ctx: MaintenanceContext, from: string): Promise<Guest[] | string> {
+  const { cloud, options } = ctx;
+  const guests: Guest[] = [];
+  for (const { id } of (await cloud.occupancy(from)).servers) {
+    const server = await cloud.server(id);
+    if (server === undefined) continue;
+    const why = whyStoppedStays(server, options);
+    if (why !== undefined) return `${serverName(server)} ${why}`;
+    const guest = await asGuest(ctx, server, 'cold', options);
+    guests.push({ ...guest, isStopped: true, target: null, mbPerSecond: options.mbPerSecond });
+  }
+  return guests;
 }

@@ -11,17 +11,20 @@ import { ORPHANS } from '../../../../core/engine/runs/orphan.ts';
 import { whatIsHeld } from '../../../../core/orphans/describe-orphans.ts';
 import { noneWithoutCloud } from '../../../openstack/fleet/no-cloud.ts';
 import { describeCordon, ownReason, runOf } from '../../compute-service/disable-reason.ts';
-import { assertWhole, type Moved, uncordonAs } from '../../compute-service/steps/cordon.ts';
+import { assertServersUnharmed } from '../../compute-service/steps/assert-unharmed.ts';
+import { enableInNova } from '../../compute-service/steps/cordon.ts';
 import { startAllAgain } from '../../drain/steps/start-again.ts';
 import { ROLL_JOB } from '../../names/jobs.ts';
+import type { Moved } from '../../names/moved-server.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { configuredRules, type HypervisorRules, parseStoredRules } from '../../options/site-rules.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import { type ExpectedHost, verifyHost } from '../../reboot/boot-checks/steps/verify-host.ts';
-import { endSilences, undoSiteCommand } from '../../reboot/steps/hold-off.ts';
+import { undoSiteCommand } from '../../reboot/steps/hold-off-commands.ts';
+import { endSilences } from '../../reboot/steps/silences.ts';
 import { RoleHolds } from '../../roles/steps/hold-roles.ts';
-import { holdsAmong, type OrphanedHold } from '../../tables/hand-back.ts';
+import { listOrphanedHolds, type OrphanedHold } from '../../tables/hand-back.ts';
 
 type Ctx = Context<HypervisorRules> & { readonly disableReason: string };
 
@@ -67,13 +70,13 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
 
   const { pollMs } = ctx.options;
   await ctx.step('wait for migrations', { effect: 'read', timeoutMs: 3_600_000 }, (scope) =>
-    assertWhole(ctx, { moved: moving, pollMs }, scope),
+    assertServersUnharmed(ctx, { moved: moving, pollMs }, scope),
   );
   const expected = (await expectedByLostRun(ctx, name, orphans)) ?? { serviceId, agents };
   const checks = await verifyHost(ctx, name, expected, { key: `check ${name}` });
   await restoreRoles(ctx, name, orphans);
   for (const orphan of orphans) await undo(ctx, orphan);
-  const enabling = await uncordonAs(ctx, name, { moved: [], reason: ctx.disableReason, pollMs });
+  const enabling = await enableInNova(ctx, name, { moved: [], reason: ctx.disableReason, pollMs });
   await closeOrphans(ctx, orphans);
   if (enabling.to !== ReleasedTo.service)
     throw new PermanentError(
@@ -102,7 +105,7 @@ async function closeOrphans(ctx: Ctx, orphans: readonly OrphanedHold[]): Promise
 function findOrphans(ctx: Context<unknown>, name: string): Promise<OrphanedHost> {
   return ctx.step<OrphanedHost>('find the orphans', { effect: 'read' }, async ({ table }) => {
     const rows = await table(ORPHANS).all();
-    const orphans = holdsAmong(rows.values()).filter(({ hypervisor }) => hypervisor === name);
+    const orphans = listOrphanedHolds(rows.values()).filter(({ hypervisor }) => hypervisor === name);
     if (orphans.length === 0)
       throw new PermanentError(
         `no lost or killed run has left changes on ${name}. To list the orphaned hypervisors, run: nightshift orphan list`,

@@ -4,7 +4,12 @@ import { CallError, messageOf } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Clients, Context } from '../../../../core/context.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
-import { expectsNewKernel, type KnownNeed, type RebootNeed } from '../../tables/reboot-need.ts';
+import {
+  expectsNewKernel,
+  type KnownNeed,
+  type RebootNeed,
+  SITE_UPDATE_SIGN,
+} from '../../tables/reboot-need.ts';
 import { BOOT_PROBE, type HostBoot, parseBoot } from '../host-boot.ts';
 import { guestsProbe, type HostGuests, parseHostGuests } from '../host-guests.ts';
 import {
@@ -15,7 +20,7 @@ import {
 } from '../packages/package-probe.ts';
 import { whyNoFullReboot } from '../reboot-command.ts';
 import type { RebootDemands } from '../reboot-demands.ts';
-import { LAST_EXIT, needProbe, parseNeed } from '../reboot-need.ts';
+import { HIGHEST_ORDINARY_EXIT, needProbe, parseNeed } from '../reboot-need.ts';
 import { whyWrongHost } from '../verify-host-name.ts';
 import { askSnapshot } from './ask-snapshot.ts';
 import { askNextKernel, whyUnfit } from './check-kernel.ts';
@@ -49,7 +54,7 @@ export async function askNeed(
       signal,
     });
     const firmwareExit = await askFirmware(ctx, name, settings, signal);
-    if (firmwareExit > LAST_EXIT)
+    if (firmwareExit > HIGHEST_ORDINARY_EXIT)
       return { need: 'unclear', why: `firmwareProbe failed (exit ${firmwareExit})` };
     const hasStagedFirmware = firmwareExit > 0;
     const reported = parseNeed(answer, demands && { ...demands, hasStagedFirmware });
@@ -61,7 +66,7 @@ export async function askNeed(
     const snapshotMismatch = await askSnapshot(ctx.host(name), packages, signal);
     const needsOnlySnapshot = snapshotMismatch !== undefined && reported.need === 'no';
     const withSnapshot: KnownNeed = needsOnlySnapshot
-      ? { ...reported, need: 'yes', why: snapshotMismatch.why, signs: ['update'] }
+      ? { ...reported, need: 'yes', why: snapshotMismatch.why, signs: [SITE_UPDATE_SIGN] }
       : reported;
     // This precedes a refusal too, so that the caller still learns of the answer and checks the packages.
     const need = await addOtherReasons(withSnapshot);

@@ -19,7 +19,7 @@ export type StateBeforeReboot = { readonly state: HostState; readonly hypervisor
 const PROBE_MS = 60_000;
 
 /** Records the state before the reboot. Permanent error when it cannot be read, because the reboot could not be verified. */
-export async function noteState(
+export async function recordStateBeforeReboot(
   ctx: Context<StateSettings>,
   name: string,
   recordMore?: (scope: StepScope) => Promise<void>,
@@ -37,8 +37,8 @@ export async function noteState(
 
 export type FaultyUnits = Pick<HostState, 'failedUnits' | 'restartingUnits'>;
 
-/** For an update that comes before `noteState`. A unit that the update breaks must not count as having failed before. */
-export function noteFaultyUnits(ctx: Context<unknown>, name: string): Promise<FaultyUnits> {
+/** For an update that comes before `recordStateBeforeReboot`. A unit that the update breaks must not count as having failed before. */
+export function recordFaultyUnits(ctx: Context<unknown>, name: string): Promise<FaultyUnits> {
   const label = `Record the services of ${name}`;
   return ctx.step(`units of ${name} before its update`, { effect: 'read', label }, async ({ signal }) => {
     // The site's command `devices` may fail while guests have the devices.

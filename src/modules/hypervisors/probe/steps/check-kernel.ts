@@ -7,7 +7,7 @@ import { bootFilesProbe, whyUnbootable } from '../boot-files.ts';
 import { parseBoot } from '../host-boot.ts';
 import { parseNextKernel } from '../next-kernel.ts';
 import { whyNoFullReboot } from '../reboot-command.ts';
-import { needProbe, notUnderstood } from '../reboot-need.ts';
+import { describeUnexpectedOutput, needProbe } from '../reboot-need.ts';
 
 /** Long enough to unpack a large initramfs on a busy host. */
 const PROBE_MS = 120_000;
@@ -44,7 +44,7 @@ export async function askNextKernel(
 ): Promise<{ readonly bootId?: string } & ({ readonly next: string } | { readonly unfit: string })> {
   const answer = await host.run(needProbe(settings.nextKernel), { timeoutMs: PROBE_MS, signal });
   const bootId = parseBoot(answer)?.bootId;
-  if (bootId === undefined) return { unfit: notUnderstood(answer) };
+  if (bootId === undefined) return { unfit: describeUnexpectedOutput(answer) };
   const next = parseNextKernel(answer);
   if ('unknown' in next) return { bootId, unfit: next.unknown };
   const unfit =

@@ -22,7 +22,7 @@ import { listOwnServers } from '../../options/own-servers.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import { fewestOf } from './last-resort.ts';
 import type { RebootPlanInput } from './reboot-plan.ts';
-import { movers } from './why-held.ts';
+import { listMigratingServers } from './why-held.ts';
 
 export type RoomInput = Pick<
   RebootPlanInput,
@@ -181,7 +181,7 @@ export class PlannedFleet {
       lastChoices,
       room: { reach },
     } = this.#input;
-    const guests = movers(this.#draft.serversOn(name), policy);
+    const guests = listMigratingServers(this.#draft.serversOn(name), policy);
     const cold = guests.filter((server) => decideDrain(server, policy).does === 'cold');
     const rules = { ...reach, cold, lastChoices, pending: this.#pending };
     return { from: this.#draft.host(name), guests, rules };

@@ -1,5 +1,5 @@
 /** Predicted duration of a hypervisor's drain and reboot: the 90th percentile of past ones, and their mean. */
-import type { RebootRecord, RebootRecords, Took } from '../../tables/reboots.ts';
+import type { RebootDurations, RebootRecord, RebootRecords } from '../../tables/reboots.ts';
 
 /** Measurements replace the estimate once the fleet, or the hypervisor itself, has this many. */
 export const ENOUGH_OF_FLEET = 10;
@@ -46,7 +46,7 @@ export function predictorFor(records: RebootRecords): (estimate: SizeEstimate) =
   };
 }
 
-function measurements(record: RebootRecord | undefined, bootTimeoutSeconds = 0): Took[] {
+function measurements(record: RebootRecord | undefined, bootTimeoutSeconds = 0): RebootDurations[] {
   const longest = Math.max(LONGEST_BOOT_SECONDS, bootTimeoutSeconds);
   return record?.took.filter(({ bootSeconds }) => bootSeconds <= longest) ?? [];
 }
@@ -77,7 +77,7 @@ export function averagePace(records: RebootRecords, settleSeconds: number): Aver
     .toSorted((a, b) => b.at - a.at)
     .flatMap((record) => measurements(record).slice(-1))
     .slice(0, RECENT_REBOOTS);
-  const sum = (field: keyof Took): number =>
+  const sum = (field: keyof RebootDurations): number =>
     recent.reduce((total, measurement) => total + measurement[field], 0);
   const copyingSeconds = recent.reduce(
     (total, measurement) => total + Math.max(0, measurement.drainSeconds - settleSeconds),

@@ -44,7 +44,7 @@ import {
   type RebootPlanInput,
   type RoomMove,
 } from './reboot-plan.ts';
-import { drainFailed, sortForReboot } from './reboot-sort-order.ts';
+import { drainFailedReason, sortForReboot } from './reboot-sort-order.ts';
 import {
   chooseWaits,
   findRunningWait,
@@ -56,7 +56,7 @@ import { type Postponement, postponeForRestarts } from './restart-dates.ts';
 import { listUnderWay } from './rings.ts';
 import { ROOM_LATER, RoomOrder } from './room-order.ts';
 import {
-  movers,
+  listMigratingServers,
   whyHeld,
   whyNoRestartForRoom,
   whyNoticeIsPending,
@@ -398,7 +398,7 @@ function estimateReboot(
 ): PlannedReboot {
   const { needs, urgencies, mbPerSecond, measured, policy, exclusions, admission, room } = input;
   const { name } = hypervisor;
-  const guests = movers(servers, policy);
+  const guests = listMigratingServers(servers, policy);
   const { ramMb, diskGb, drainSeconds } = estimateDrain({ mbPerSecond, measured }, name, guests);
   const needSeconds = predictSeconds(exclusions.records, {
     name,
@@ -419,7 +419,7 @@ function estimateReboot(
     guests: guests.length + stopped,
     ramMb,
     diskGb,
-    why: joinClauses(why, failedDrain && withWhy([drainFailed(failedDrain)], exclusions.zone).why),
+    why: joinClauses(why, failedDrain && withWhy([drainFailedReason(failedDrain)], exclusions.zone).why),
     drainSeconds,
     needSeconds,
     domains,

@@ -40,7 +40,7 @@ export function sortForReboot<T extends Ready>(
       Number(b.isAnnounced ?? false) - Number(a.isAnnounced ?? false) ||
       Number(failsDespiteDueDate(a)) - Number(failsDespiteDueDate(b)) ||
       byDueDate(a, b) ||
-      lastFailureMs(a) - lastFailureMs(b) ||
+      timeOfLastFailure(a) - timeOfLastFailure(b) ||
       byUrgency(a, b) ||
       Number(own.has(a.name)) - Number(own.has(b.name)) ||
       Math.sign(a.drainSeconds) - Math.sign(b.drainSeconds) ||
@@ -55,11 +55,11 @@ function failsDespiteDueDate({ keepsFailing = false, dueAt }: Ready): boolean {
 }
 
 /** When its drain last failed; -Infinity if it never did. */
-export function lastFailureMs({ givenBackAt }: Pick<Ready, 'givenBackAt'>): EpochMs {
+export function timeOfLastFailure({ givenBackAt }: Pick<Ready, 'givenBackAt'>): EpochMs {
   return givenBackAt === undefined ? Number.NEGATIVE_INFINITY : Date.parse(givenBackAt);
 }
 
 /** Why a hypervisor goes last. */
-export function drainFailed({ at, why }: GivenBack): Reason {
+export function drainFailedReason({ at, why }: GivenBack): Reason {
   return { code: 'drain-failed', facts: { at: toIso(at), why } };
 }

@@ -16,7 +16,7 @@ import { findAbandonedReboot } from '../../tables/reboots.ts';
 import type { KnownWait } from '../../tables/waits.ts';
 import { PlannedFleet } from './planned-fleet.ts';
 import { isUnderWay, type PlannedReboot, type PlannedWait, type RebootPlanInput } from './reboot-plan.ts';
-import { drainFailed, lastFailureMs } from './reboot-sort-order.ts';
+import { drainFailedReason, timeOfLastFailure } from './reboot-sort-order.ts';
 
 /** Returns the wait that is keeping the hypervisor disabled, if there is one. */
 export function findRunningWait(
@@ -57,7 +57,7 @@ export function plannedWait(
   const { name } = hypervisor;
   const { exclusions, needs } = input;
   const failedDrain = findAbandonedReboot(exclusions.records[name], needs[name]);
-  const reasons = failedDrain === undefined ? [whyBlocked] : [whyBlocked, drainFailed(failedDrain)];
+  const reasons = failedDrain === undefined ? [whyBlocked] : [whyBlocked, drainFailedReason(failedDrain)];
   return {
     name,
     ...withWhy(reasons, exclusions.zone),
@@ -86,7 +86,7 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
   } = input;
   const inOrder = waits.toSorted(
     (a, b) =>
-      lastFailureMs(a) - lastFailureMs(b) ||
+      timeOfLastFailure(a) - timeOfLastFailure(b) ||
       byUrgency(urgencies[a.name], urgencies[b.name]) ||
       (a.idleDays ?? UNKNOWN_DAYS) - (b.idleDays ?? UNKNOWN_DAYS) ||
       byName(a.name, b.name),
@@ -103,7 +103,7 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
     else if (leavesRoom([wait, ...chosen])) chosen.push(wait);
     else neededAsTargets.push(wait);
   }
-  const hold = (held: readonly PlannedWait[], reason: Reason) =>
+  const blockedBy = (held: readonly PlannedWait[], reason: Reason) =>
     held.map(({ name, reasons = [] }) => ({
       name,
       ...withWhy([...reasons, reason], zone),
@@ -111,8 +111,8 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
     }));
   return {
     chosen,
-    tooMany: hold(tooMany, { code: 'too-many-waits', facts: { waiting: chosen.length, maxWaiting } }),
-    neededAsTargets: hold(neededAsTargets, NEEDED_AS_TARGET),
+    tooMany: blockedBy(tooMany, { code: 'too-many-waits', facts: { waiting: chosen.length, maxWaiting } }),
+    neededAsTargets: blockedBy(neededAsTargets, NEEDED_AS_TARGET),
   };
 }
 

@@ -171,6 +171,6 @@ function whyInvisible({ servers }: Fleet): Reason | undefined {
 const MOVES = new Set<DrainDecision['does']>(['live', 'cold']);
 
 /** Servers that need a place on another hypervisor. */
-export function movers(servers: readonly Server[], policy: DrainPolicy): readonly Server[] {
+export function listMigratingServers(servers: readonly Server[], policy: DrainPolicy): readonly Server[] {
   return servers.filter((server) => MOVES.has(decideDrain(server, policy).does));
 }

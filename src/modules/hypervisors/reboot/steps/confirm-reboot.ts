@@ -8,9 +8,9 @@ import { whyRestartIsOff } from '../../drain/steps/read-restarts.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, storeReason } from '../../names/reason.ts';
 import type { ReadyToBoot } from '../../update/steps/update-host.ts';
+import { whyNotEmpty } from './confirm-empty.ts';
 import { type Downtime, whyTooLateToReboot } from './downtime.ts';
 import { whyNotReadyNow } from './readiness.ts';
-import { whyNotEmpty } from './reboot.ts';
 
 /** Nova gives a guest a minute to shut down, unless the site or its image has another timeout. */
 const SHUTDOWN_MS = 60_000;

@@ -1,9 +1,9 @@
 /** Keeps track of what a reboot has changed, so that it can be undone at the end. */
 
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
-import type { Moved } from '../../compute-service/steps/cordon.ts';
 import { expectBackInWindow } from '../../compute-service/steps/due-back.ts';
 import { Drain } from '../../drain/steps/drain.ts';
+import type { Moved } from '../../names/moved-server.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import { RoleHolds } from '../../roles/steps/hold-roles.ts';
 import type { Before, ReadyToDrain } from './check-hypervisor.ts';

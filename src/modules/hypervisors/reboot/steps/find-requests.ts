@@ -58,13 +58,7 @@ export async function findRequests(
   const due: (Blocker & { readonly server: Server; readonly isUnsent: boolean })[] = [];
   for (const blocker of new Map(blockers.map((one) => [one.id, one])).values()) {
     const isUnsent = ctx.options.owners?.ask !== true || blocker.hasVeto === true;
-    const last = await scope.table(OWNER_NEWS).get(newsKey('request', blocker.id));
-    const isSame =
-      last?.entry.kind === 'request' && last.entry.cause === blocker.cause && (isUnsent || !last.isUnsent);
-    const receipt =
-      last?.receipt === undefined ? undefined : await scope.table(NOTICE_RECEIPTS).get(last.receipt);
-    const hasArrived = last?.email !== null && receipt?.state !== 'refused';
-    if (isSame && hasArrived && now - Date.parse(last.at) < REMIND_AFTER_MS) continue;
+    if (await isRequestStanding(scope, blocker, { isUnsent })) continue;
     const server = await ctx.cloud.server(blocker.id);
     if (server !== undefined) due.push({ ...blocker, server, isUnsent });
   }
@@ -86,6 +80,20 @@ export async function findRequests(
       isUnsent,
     };
   });
+}
+
+/** Whether the same request has reached the owner so recently that no reminder is due. */
+async function isRequestStanding(
+  { table, now }: StepScope,
+  blocker: Blocker,
+  { isUnsent }: { readonly isUnsent: boolean },
+): Promise<boolean> {
+  const last = await table(OWNER_NEWS).get(newsKey('request', blocker.id));
+  const isSame =
+    last?.entry.kind === 'request' && last.entry.cause === blocker.cause && (isUnsent || !last.isUnsent);
+  const receipt = last?.receipt === undefined ? undefined : await table(NOTICE_RECEIPTS).get(last.receipt);
+  const hasArrived = last?.email !== null && receipt?.state !== 'refused';
+  return isSame && hasArrived && now().getTime() - Date.parse(last.at) < REMIND_AFTER_MS;
 }
 
 /** Deletes the requests that were met. A request for a shutdown stays until the reboot, after which its owner is told. */

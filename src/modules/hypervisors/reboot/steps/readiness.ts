@@ -17,13 +17,13 @@ import { REBOOT as DEFAULT_REBOOT_COMMAND } from '../../options/reboot-options.t
 import { askGuests, whyOf } from '../../probe/steps/ask-host.ts';
 import { askRightToInstall, askRightToReboot } from '../../probe/steps/ask-rights.ts';
 import { askState, type StateSettings } from '../../probe/steps/ask-state.ts';
-import { assessRoles, type RoleCover, whyNewRole } from '../../roles/steps/assess-roles.ts';
+import { assessRoles, type RoleOptions, whyNewRole } from '../../roles/steps/assess-roles.ts';
 import type { RoleHolds } from '../../roles/steps/hold-roles.ts';
 import { type PlannedBoot, whyBootFallsShort } from '../../state/steps/check-next-boot.ts';
 import { findNeed } from '../../state/steps/find-need.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 
-export interface ReadinessSettings extends NeedSettings, RoleCover, StateSettings {
+export interface ReadinessSettings extends NeedSettings, RoleOptions, StateSettings {
   readonly listDomains: string;
 }
 

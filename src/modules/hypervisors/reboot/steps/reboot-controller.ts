@@ -19,11 +19,11 @@ import { whyKernelIsStopped } from '../../state/steps/stopped-kernels.ts';
 import type { KnownNeed, RebootNeed } from '../../tables/reboot-need.ts';
 import { finishUpdate, setUpdateGoal, verifyFixes } from '../../update/steps/meet-fixes.ts';
 import { examineMachines, type ReadinessSettings, whyNotReady, whyNotReadyNow } from './readiness.ts';
-import { type Rebooted, requestReboot } from './reboot.ts';
+import { type RebootRequestResult, requestReboot } from './reboot.ts';
 import {
   type ControllerBefore,
-  expectChecks,
-  noteController,
+  markUnverified,
+  recordControllerState,
   verifyController,
 } from './verify-controller.ts';
 
@@ -94,7 +94,7 @@ function checkController(ctx: Ctx, reboot: ControllerReboot): Promise<Controller
     if (need.need === 'no') throw notRebooted(name, 'it no longer needs a reboot');
     const why = await whyNotWithoutDrain(ctx, scope, name, need);
     if (why !== undefined) throw notRebooted(name, why);
-    return noteController(ctx, scope, name, need);
+    return recordControllerState(ctx, scope, name, need);
   });
 }
 
@@ -124,7 +124,7 @@ async function takeDown(
   const whyUnready = async (scope: StepScope) =>
     (await whyNotReadyNow(ctx, scope, boot)) ?? whyKernelIsStopped(ctx, scope, before.next);
   await requestOnce(ctx, reboot, whyUnready);
-  await expectChecks(ctx, name, before);
+  await markUnverified(ctx, name, before);
   const noEffectError = await reboot.awaitBack();
   if (noEffectError !== undefined) return noEffectError;
   await verifyController(ctx, name, before);
@@ -149,7 +149,7 @@ function requestOnce(
   return ctx.step(rebootKey(name), options, async (scope) => {
     if (await hasRebooted(ctx, reboot, scope)) return scope.skipped('the reboot has already happened');
     const why = (await whyUnready(scope)) ?? (await whyInNova(ctx, name)) ?? (await reboot.whyNot(scope));
-    const request: Rebooted =
+    const request: RebootRequestResult =
       why === undefined ? await requestReboot(ctx, reboot, scope) : { asked: false, why };
     if (request.asked) return;
     // After an interrupted attempt, the checks may fail only because the first request is taking the machine down.

@@ -5,22 +5,20 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Verdict } from '../../../../core/engine/job.ts';
 import { poll } from '../../../../core/steps/pause.ts';
-import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
 import { containHarm } from '../../drain/harm/steps/contain-harm.ts';
 import { whyHarmStopsRun } from '../../drain/harm/steps/find-harm.ts';
 import { endWatch } from '../../drain/harm/steps/watch-machine.ts';
-import { checkEmpty, ONE_MOMENT_MS, reasonsByAllocations } from '../../drain/is-empty.ts';
-import { findStaleRecords, noteStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import type { AssignedSettings } from '../../drain/steps/migration-target.ts';
 import { codeOfEarlierObstacle } from '../../names/earlier-releases.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
 import { rebootKey } from '../../names/reboot-key.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { COUNT_GUESTS } from '../../probe/host-guests.ts';
-import { askBoot, askGuests } from '../../probe/steps/ask-host.ts';
-import { STALE_RECORDS } from '../../tables/stale-records.ts';
+import { askBoot } from '../../probe/steps/ask-host.ts';
 import { type ExpectedHost, handBackExpected } from '../boot-checks/steps/verify-host.ts';
+import { unreadableRecords, whyNotEmpty } from './confirm-empty.ts';
 
 /** The boot that a reboot is to end, and how long this host may take to come back. */
 export interface CurrentBoot {
@@ -35,7 +33,7 @@ interface RebootOrder extends CurrentBoot {
 }
 
 /** `asked` says whether the host has received the request to reboot. */
-export type Rebooted = { readonly asked: true } | ({ readonly asked: false } & StoredReason);
+export type RebootRequestResult = { readonly asked: true } | ({ readonly asked: false } & StoredReason);
 
 /**
  * Reboots only out of the expected boot, because a delayed request must not reboot a host twice. And only while no
@@ -69,9 +67,9 @@ export async function rebootEmptyHost(
   name: string,
   { bootId, backWithinMinutes, expected, hasStoppedServers }: RebootOrder,
   whyNotReady: (scope: StepScope) => Promise<string | undefined> = async () => undefined,
-): Promise<Rebooted> {
+): Promise<RebootRequestResult> {
   // Undefined when a person has confirmed that the step took effect.
-  const rebooted = await ctx.step<Rebooted | undefined>(
+  const rebooted = await ctx.step<RebootRequestResult | undefined>(
     rebootKey(name),
     {
       label: `Reboot ${name}`,
@@ -119,61 +117,13 @@ async function whyHarmForbids(
     return asReason('server-lost', await whyHarmStopsRun(ctx, scope, ctx.options, 'quick'));
   } catch (error) {
     scope.signal.throwIfAborted();
-    return unreadable(error);
+    return unreadableRecords(error);
   }
 }
 
-function unreadable(error: unknown): Reason<ObstacleCode> {
-  return asReason(
-    'records-unreadable',
-    joinClauses('its records in Nova and Placement cannot be read', messageOf(error)),
-  );
-}
-
-/** Whether `reboot` failed before it touched the host. */
+/** Whether `rebootEmptyHost` failed before it touched the host. */
 export function wasUnreadable(error: Error): boolean {
   return (codeOf(error) || codeOfEarlierObstacle(error.message)) === 'records-unreadable';
-}
-
-/** Returns why the hypervisor is not empty, or may not stay so. Ask right before acting: an earlier answer proves nothing. */
-export async function whyNotEmpty(
-  ctx: Context<RebootSettings>,
-  name: string,
-  { signal, table }: Pick<StepScope, 'signal' | 'table'>,
-  toStop: readonly string[] = [],
-): Promise<Reason<ObstacleCode> | undefined> {
-  try {
-    // Stale records in Nova and Placement belong to no guest, so those that an earlier check has found are ignored.
-    let staleKeys = (await table(STALE_RECORDS).get(name)) ?? [];
-    let evidence = await readEvidence(ctx, name, signal);
-    // Nova leaks an allocation if a server is deleted during its migration, so the drain itself may have left one.
-    const mayHaveLeaked = reasonsByAllocations(evidence.occupancy, staleKeys).length > 0;
-    if (mayHaveLeaked) {
-      const stale = await findStaleRecords(ctx, name, { table });
-      noteStaleRecords(ctx, name, stale);
-      staleKeys = stale.map(({ key }) => key);
-    }
-    // Evidence that took too long to collect is not valid, but one slow answer should not waste a drain. It is often
-    // the first, for which systemd has to start libvirt.
-    const wasTooSlow = evidence.tookMs > ONE_MOMENT_MS;
-    if (mayHaveLeaked || wasTooSlow) evidence = await readEvidence(ctx, name, signal);
-    const verdict = checkEmpty({ ...evidence, known: staleKeys, toStop });
-    if (!verdict.empty) return asReason('not-empty', joinClauses(...verdict.reasons));
-    // The hypervisor stays empty only as long as it is disabled under this run's reason.
-    return evidence.notOurs;
-  } catch (error) {
-    signal.throwIfAborted();
-    return unreadable(error);
-  }
-}
-
-async function readEvidence(ctx: Context<RebootSettings>, name: string, signal: AbortSignal) {
-  const began = performance.now();
-  const occupancy = await ctx.cloud.occupancy(name);
-  const host = await askGuests(ctx, name, ctx.options.listDomains, signal);
-  // Last, because an enabled hypervisor may have received a server after the checks above.
-  const notOurs = await whyNotOurs(ctx, name);
-  return { occupancy, host, notOurs, tookMs: performance.now() - began };
 }
 
 /** Requests the reboot out of the boot `bootId`, so repeating it is harmless. Does not verify anything first. */
@@ -181,7 +131,7 @@ export async function requestReboot(
   ctx: Context<Pick<RebootSettings, 'reboot'>>,
   { name, bootId }: { name: string; bootId: string },
   scope: Pick<StepScope, 'signal' | 'attempt' | 'resumed' | 'skipped'>,
-): Promise<Rebooted> {
+): Promise<RebootRequestResult> {
   const argv = rebootRequest(bootId, ctx.options.reboot);
   try {
     const { exit, stderr } = await ctx.host(name).run(argv, { timeoutMs: REQUEST_MS, signal: scope.signal });
@@ -211,7 +161,7 @@ async function didReboot(
   ctx: Context<RebootSettings & AssignedSettings>,
   { name, bootId, backWithinMinutes, hasStoppedServers }: RebootOrder & { name: string },
   { signal, timers }: Pick<StepScope, 'signal' | 'timers'>,
-): Promise<Verdict<Rebooted>> {
+): Promise<Verdict<RebootRequestResult>> {
   const { stopWithinSeconds, pollMs } = ctx.options;
   const shutdownTimeout = timers.after(stopWithinSeconds * 1000);
   let lastObservation = '';
@@ -237,6 +187,6 @@ async function didReboot(
   // True whether or not the request took effect.
   const situation = `the hypervisor is empty and disabled (by nightshift), and the campaign ${campaignOutlook}`;
   const why = joinClauses('it is unknown whether the host has rebooted', lastObservation);
-  ctx.note({ subject: `hypervisor ${name}`, verdict: 'needs you', code: 'failed', why });
+  ctx.note({ subject: `hypervisor ${name}`, verdict: NEEDS_ATTENTION, code: 'failed', why });
   return { happened: 'unclear', evidence: joinClauses(lastObservation, situation) };
 }

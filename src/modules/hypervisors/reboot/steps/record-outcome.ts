@@ -6,7 +6,7 @@ import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../state/steps/count-night.ts';
 import { beginCheck } from '../../state/steps/record-evidence.ts';
 import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
-import { REBOOTS, recordOf, type Took } from '../../tables/reboots.ts';
+import { nextRebootRecord, REBOOTS, type RebootDurations } from '../../tables/reboots.ts';
 import { addEntry } from '../../tables/steps/add-night-entry.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
 import type { RebootOutcome } from '../reboot-outcome.ts';
@@ -65,7 +65,7 @@ export async function recordOutcome(
       at: now().getTime(),
       run: ctx.runId,
     } as const;
-    records.set(name, recordOf(before, latest));
+    records.set(name, nextRebootRecord(before, latest));
     // What the host ran before its reboot is no longer evidence.
     if (verdict === Verdict.failed)
       (await beginCheck(ctx, scope, name)).recordFailure({
@@ -77,7 +77,7 @@ export async function recordOutcome(
   });
 }
 
-function measure({ drainMs, bootMs }: Ended, { drainSeconds = 0 }: Start): Took | undefined {
+function measure({ drainMs, bootMs }: Ended, { drainSeconds = 0 }: Start): RebootDurations | undefined {
   if (drainMs === undefined || bootMs === undefined) return undefined;
   return { drainSeconds: drainMs / 1000, plannedSeconds: drainSeconds, bootSeconds: bootMs / 1000 };
 }

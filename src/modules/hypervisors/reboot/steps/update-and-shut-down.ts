@@ -9,13 +9,13 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import {
   type FaultyUnits,
-  noteFaultyUnits,
-  noteState,
+  recordFaultyUnits,
+  recordStateBeforeReboot,
   type StateBeforeReboot,
 } from '../../probe/steps/ask-state.ts';
 import {
   type ReadyToBoot,
-  type Updated,
+  type UpdateResult,
   updateBesideGuests,
   updateHost,
 } from '../../update/steps/update-host.ts';
@@ -56,7 +56,9 @@ export async function updateAndShutDown(downtime: Downtime): Promise<EmptyAndUpd
   if (obstacle !== undefined) return notRebooted(obstacle);
 
   // Only now, because devices return from the servers to the host once it is empty.
-  const recorded = await tryStep(() => noteState(ctx, name, (scope) => recordUuid(ctx, name, scope)));
+  const recorded = await tryStep(() =>
+    recordStateBeforeReboot(ctx, name, (scope) => recordUuid(ctx, name, scope)),
+  );
   if (!recorded.ok) return notRebooted(asReason('step-failed', recorded.error.message));
 
   const updateCtx = hasStoppedServers(downtime) ? withoutWaiting(ctx) : ctx;
@@ -71,7 +73,7 @@ async function installFirst(downtime: Downtime): Promise<Installed | Setback | u
   const { ctx, name, before, drain } = downtime;
   if (drain.toStop.length === 0 || !before.mayInstallFirst) return undefined;
   const startedAt = ctx.now();
-  const units = await tryStep(() => noteFaultyUnits(ctx, name));
+  const units = await tryStep(() => recordFaultyUnits(ctx, name));
   if (!units.ok) return notRebooted(asReason('step-failed', units.error.message));
 
   const updated = await tryStep(() => updateBesideGuests(ctx, { ...before, name }));
@@ -85,7 +87,7 @@ async function installFirst(downtime: Downtime): Promise<Installed | Setback | u
   return obstacle === undefined ? { ...installed, units: units.value } : notRebooted(obstacle);
 }
 
-function judgeUpdate(updated: TriedStep<Updated>): Installed | Setback {
+function judgeUpdate(updated: TriedStep<UpdateResult>): Installed | Setback {
   if (!updated.ok) return toSetback('update', updated.error);
   if ('unfit' in updated.value)
     return notRebooted(

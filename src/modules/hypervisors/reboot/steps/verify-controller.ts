@@ -22,7 +22,7 @@ export type ControllerBefore = Pick<KnownNeed, 'next' | 'roles'> & {
 };
 
 /** For use inside a step. Permanent error if the state cannot be read, because the reboot could not be verified. */
-export async function noteController(
+export async function recordControllerState(
   ctx: Context<unknown>,
   scope: StepScope,
   name: string,
@@ -38,7 +38,7 @@ export async function noteController(
 }
 
 /** From now on, no later run reboots another machine until this one has passed. */
-export function expectChecks(
+export function markUnverified(
   ctx: Context<unknown>,
   name: string,
   { state }: ControllerBefore,

@@ -17,7 +17,7 @@ import type { ProbedHost } from './host-role.ts';
 import { ROLES } from './role-list.ts';
 
 /** The options with which a job protects some roles by itself. */
-export interface RoleCover extends SiteCommands {
+export interface RoleOptions extends SiteCommands {
   /** The job protects the quorum of these clusters, so their roles are left out. */
   readonly clusters?: Readonly<Record<string, ClusteredService>>;
 }
@@ -36,21 +36,21 @@ export async function assessRoles(
   ctx: Clients,
   scope: CheckScope,
   needs: Readonly<Record<string, RebootNeed>>,
-  cover: RoleCover,
+  options: RoleOptions,
 ): Promise<Record<string, RebootNeed>> {
   const hosts = Object.entries(needs).flatMap(([name, need]) =>
     need.need === 'unclear' ? [] : [{ name, services: need.services ?? [] }],
   );
   const detections = hosts.length === 0 ? [] : await detectRoles(ctx, scope, hosts);
-  const detectionFailure = whyUnknown(ctx, detections, cover);
+  const detectionFailure = whyRolesAreUnknown(ctx, detections, options);
   const assess = async (name: string, need: RebootNeed): Promise<RebootNeed> => {
     if (need.need === 'unclear') return need;
-    const roles = listRoles(ctx, name, detections).filter((role) => !isOwnCluster(cover, name, role.name));
+    const roles = listRoles(ctx, name, detections).filter((role) => !isOwnCluster(options, name, role.name));
     const detected = roles.length > 0 ? { ...need, roles } : need;
     if (need.need === 'no') return detected;
     if (detectionFailure !== undefined) return { ...detected, blockedByRole: detectionFailure };
     if (roles.length === 0) return need;
-    return { ...need, ...(await askEachRole(ctx, scope, { name, roles }, cover)) };
+    return { ...need, ...(await askEachRole(ctx, scope, { name, roles }, options)) };
   };
   const assessed = await mapWithLimit(
     Object.entries(needs),
@@ -62,7 +62,7 @@ export async function assessRoles(
 
 /** An orchestrator such as cephadm may have placed a service on the host during its drain. Nothing is prepared for that. */
 export async function whyNewRole(
-  ctx: Context<RoleCover>,
+  ctx: Context<RoleOptions>,
   { signal }: CheckScope,
   name: string,
   known: readonly RoleName[],
@@ -82,7 +82,7 @@ export async function whyNewRole(
   }
 }
 
-function isOwnCluster({ clusters = {} }: RoleCover, host: string, role: RoleName): boolean {
+function isOwnCluster({ clusters = {} }: RoleOptions, host: string, role: RoleName): boolean {
   return Object.values(clusters).some(
     (cluster) => cluster.members.includes(host) && ROLES[role].isServedBy?.(cluster),
   );
@@ -115,7 +115,7 @@ function listRoles(ctx: Clients, host: string, detections: readonly Detection[])
   });
 }
 
-function whyUnknown(
+function whyRolesAreUnknown(
   ctx: Clients,
   detections: readonly Detection[],
   commands: SiteCommands,

@@ -2,7 +2,7 @@
 import { KERNEL, plainVersions, type RequiredFix } from '../../options/required-fixes.ts';
 import type { JudgedHost } from '../../probe/packages/host-packages.ts';
 import { virtualisationRole } from '../../probe/packages/package-managers.ts';
-import { LAST_EXIT } from '../../probe/reboot-need.ts';
+import { HIGHEST_ORDINARY_EXIT } from '../../probe/reboot-need.ts';
 import {
   FIX_STATES,
   type FixFinding,
@@ -21,7 +21,7 @@ export function judgeFix(fix: RequiredFix, host: JudgedHost): FixVerdict {
   const state = stateOfFinding(worst);
 
   const checkExitCode = fix.mitigation && host.checks[fix.mitigation.check];
-  const wasCheckRun = checkExitCode !== undefined && checkExitCode <= LAST_EXIT;
+  const wasCheckRun = checkExitCode !== undefined && checkExitCode <= HIGHEST_ORDINARY_EXIT;
   if (!wasCheckRun || overlooksGuests(fix, host)) return { state, findings };
   const isMitigated = checkExitCode === 0;
   return { state: isMitigated && !isProtected(state) ? 'mitigated' : state, findings, isMitigated };

@@ -57,7 +57,6 @@ export function judgePackage(name: string, fixed: FixedVersions, host: JudgedHos
   if (packages.length === 0) return judgeAbsence(name, host, baseFacts);
   if (packages.some((pkg) => host.unfinished.includes(pkg.name))) return explainUnfinished(host, baseFacts);
 
-  const lacksFix = (version: string): boolean => judgeVersion(version, fixed) !== 'fixed';
   const { installed, running } = findWorstVersions(name, packages, fixed);
   if (isIncomplete(installed, fixed)) return { kind: 'incomplete-version', ...baseFacts, other: installed };
   const facts = {
@@ -65,17 +64,34 @@ export function judgePackage(name: string, fixed: FixedVersions, host: JudgedHos
     running,
     required: findRequiredVersion(installed, fixed) ?? baseFacts.required,
   };
-  if (running !== undefined && !lacksFix(running)) return { kind: 'active', ...facts };
+  if (running !== undefined && judgeVersion(running, fixed) === 'fixed') return { kind: 'active', ...facts };
 
-  // The fix is not known to be running. It may be installed already, or else it must come from an image or a repository.
+  return judgeInactiveFix({ name, packages, installed, fixed }, host, facts);
+}
+
+interface InstalledSource {
+  readonly name: string;
+  readonly packages: readonly InstalledPackage[];
+  /** The worst of their versions. */
+  readonly installed: string;
+  readonly fixed: FixedVersions;
+}
+
+/** The fix is not known to be running. It may be installed already, or else it must come from an image or a repository. */
+function judgeInactiveFix(
+  { name, packages, installed, fixed }: InstalledSource,
+  host: JudgedHost,
+  facts: FindingFacts,
+): FixFinding {
   if (host.unfinished.length > 0 && judgeVersion(installed, fixed) !== 'unlisted-series')
     return explainUnfinished(host, facts);
 
-  const isInContainer = baseFacts.place === 'container';
-  const wouldRebootHelp = isUsefulUpdate(running ?? installed, installed, fixed);
+  const { running = installed, place } = facts;
+  const isInContainer = place === 'container';
+  const wouldRebootHelp = isUsefulUpdate(running, installed, fixed);
   if (wouldRebootHelp)
     return { kind: isInContainer ? 'old-processes' : 'installed', ...facts, other: installed };
-  const unfixedFacts = { ...facts, running: running ?? installed };
+  const unfixedFacts = { ...facts, running };
   if (isInContainer) {
     const oldImage: FixFinding = { kind: 'old-image', ...unfixedFacts, other: installed };
     return explainOtherSeries(installed, fixed, unfixedFacts) ?? oldImage;
@@ -83,7 +99,7 @@ export function judgePackage(name: string, fixed: FixedVersions, host: JudgedHos
   // The versions of a binary package that is numbered apart from its source say nothing about the fix.
   const outdated = packages.filter((pkg) => {
     const version = pkg.name === name ? pkg.version : pkg.sourceVersion;
-    return lacksFix(version) && pkg.version.startsWith(version);
+    return judgeVersion(version, fixed) !== 'fixed' && pkg.version.startsWith(version);
   });
   return judgeOffer({ outdated, installed, fixed }, host, unfixedFacts);
 }

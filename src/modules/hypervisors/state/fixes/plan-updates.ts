@@ -41,7 +41,7 @@ export interface UpdateRules {
 }
 
 /** What a host must be asked so that these fixes can be judged. */
-export function questionAbout(fixes: RequiredFixes = {}): PackageQuestion {
+export function buildPackageQuestion(fixes: RequiredFixes = {}): PackageQuestion {
   const requiredFixes = Object.values(fixes);
   const names = requiredFixes.flatMap(listPackageNames);
   const checks = requiredFixes.flatMap(({ mitigation }) => mitigation?.check ?? []);

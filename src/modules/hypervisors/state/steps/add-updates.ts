@@ -3,8 +3,8 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Clients } from '../../../../core/context.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
-import { LAST_EXIT } from '../../probe/reboot-need.ts';
-import type { KnownNeed, RebootNeed } from '../../tables/reboot-need.ts';
+import { HIGHEST_ORDINARY_EXIT } from '../../probe/reboot-need.ts';
+import { type KnownNeed, type RebootNeed, SITE_UPDATE_SIGN } from '../../tables/reboot-need.ts';
 import { KERNEL_UPDATES, UPDATED_HOSTS, type UpdateStatus } from '../../tables/updates.ts';
 import { describeUpdates, hasOldLists } from '../fixes/describe-updates.ts';
 import { updatedKernel } from '../fixes/judge-kernel.ts';
@@ -78,27 +78,29 @@ async function predictKernel(
   const hasUpdates = plan !== undefined && plan.selected.length > 0;
   const willRunCommand = settings.update !== undefined && (hasUpdates || settings.updateProbe === undefined);
   // What the site's own commands install is known only from a hypervisor on which they have already run.
-  // The sign 'update' comes from updateProbe, or from a package snapshot that has to be switched.
-  if (willRunCommand || need.signs?.includes('update'))
+  if (willRunCommand || need.signs?.includes(SITE_UPDATE_SIGN))
     return (await table(KERNEL_UPDATES).get(need.next)) ?? need.next;
   return hasUpdates ? (plan.kernel ?? need.next) : undefined;
 }
 
 /** Combines what the package manager has reported with the exit code of the site's own command, updateProbe. */
 function applyUpdateProbe(checked: CheckedPackages, settings: Settings): UpdateStatus {
-  const { updateProbe: probe } = settings;
+  const { updateProbe } = settings;
   const status: UpdateStatus =
     checked.kind === 'known' ? checked.plan.status : { kind: 'unknown', why: checked.why };
-  if (probe === undefined) return status;
+  if (updateProbe === undefined) return status;
   const { checks = {} } = checked.kind === 'known' ? checked.host : checked;
-  const exit = checks[probe];
   // With the site's own installation, an update that the probe finds is already part of the need for a reboot.
-  const reportsNothingMore = hasOwnInstallation(settings) || exit === 0;
-  // That counts only if the package manager has no answer of its own.
-  if (reportsNothingMore)
-    return status.kind === 'unknown' && !status.isListed ? { kind: 'none', listsAge: 0 } : status;
-  if (exit === undefined) return status;
-  const hasProbeFailed = exit > LAST_EXIT;
+  const exit = hasOwnInstallation(settings) ? 0 : checks[updateProbe];
+  return exit === undefined ? status : withProbeExit(status, exit);
+}
+
+function withProbeExit(status: UpdateStatus, exit: number): UpdateStatus {
+  if (exit === 0) {
+    const isProbeTheOnlyAnswer = status.kind === 'unknown' && !status.isListed;
+    return isProbeTheOnlyAnswer ? { kind: 'none', listsAge: 0 } : status;
+  }
+  const hasProbeFailed = exit > HIGHEST_ORDINARY_EXIT;
   if (status.kind === 'pending') return hasProbeFailed ? status : { ...status, byProbe: true };
   if (hasProbeFailed) return { kind: 'unknown', why: `updateProbe failed (exit ${exit})` };
   return { kind: 'pending', byProbe: true };

@@ -12,7 +12,7 @@ import { controllersOf } from '../../tables/controllers.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { withVersionsAtBoot } from '../fixes/kept-evidence.ts';
 import type { UpdateRules } from '../fixes/plan-updates.ts';
-import { planUpdates, questionAbout, type UpdatePlan } from '../fixes/plan-updates.ts';
+import { buildPackageQuestion, planUpdates, type UpdatePlan } from '../fixes/plan-updates.ts';
 import { beginCheck } from './record-evidence.ts';
 
 export interface PackageCheck {
@@ -39,7 +39,7 @@ export async function checkPackages(
 ): Promise<CheckedPackages> {
   const { name, nextKernel, settings, refresh = false, names = [], checks = [] } = check;
   const { fixes = {} } = ctx;
-  const forFixes = questionAbout(fixes);
+  const forFixes = buildPackageQuestion(fixes);
   const query = { names: [...forFixes.names, ...names], checks: [...forFixes.checks, ...checks], refresh };
   const evidence = await beginCheck(ctx, scope, name);
   const controller = await isController(ctx, scope, name);

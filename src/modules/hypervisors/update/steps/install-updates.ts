@@ -4,7 +4,7 @@ import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
-import type { Context } from '../../../../core/context.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
 import { type RemoteCommand, runRemotely } from '../../../../core/steps/remote-command.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
@@ -35,13 +35,7 @@ export async function downloadUpdates(
   name: string,
   nextKernel: string,
 ): Promise<Reason<ObstacleCode> | undefined> {
-  const {
-    install,
-    update,
-    before: offerCommands = [],
-    bootFreeMb = 0,
-    updateWithinMinutes = 60,
-  } = ctx.options;
+  const { install, update, before: offerCommands = [], updateWithinMinutes = 60 } = ctx.options;
   const isUpdatedBySite = update !== undefined || offerCommands.length > 0;
   if (install === undefined || isUpdatedBySite) return undefined;
   const timeoutMs = updateWithinMinutes * MINUTE_MS;
@@ -51,30 +45,38 @@ export async function downloadUpdates(
     disruptive: true,
     timeoutMs: timeoutMs + 2 * PACKAGE_PROBE_MS,
   } as const;
-  // The step returns why the download has failed, or null.
   const download = await tryStep(() =>
-    ctx.step(`download updates for ${name}`, options, async (scope) => {
-      const checked = await checkPackages(ctx, scope, { name, nextKernel, settings: ctx.options });
-      if (checked.kind === 'unknown') return checked.why;
-      const { host, plan } = checked;
-      if (host.repositories.kind === 'unknown') return host.repositories.why;
-      if (plan.selected.length === 0) return null;
-      const hasKernel = plan.selected.some(({ kernel }) => kernel !== undefined);
-      const noRoom = hasKernel ? whyNoRoomForKernel(host, bootFreeMb) : undefined;
-      if (noRoom !== undefined) return noRoom;
-
-      const manager = PACKAGE_MANAGERS[host.manager];
-      const command = packageCommandAsRoot(manager, manager.download(plan.selected));
-      const { exit, stdout, stderr } = await ctx.host(name).run(command, { timeoutMs, signal: scope.signal });
-      return exit === 0
-        ? null
-        : `${manager.program} failed with "${firstError(`${stdout}\n${stderr}`.split('\n'))}"`;
-    }),
+    ctx.step(`download updates for ${name}`, options, (scope) =>
+      tryDownload(ctx, scope, { name, nextKernel, timeoutMs }),
+    ),
   );
   const why = download.ok ? download.value : download.error.message;
   return why === null
     ? undefined
     : asReason('not-ready', joinClauses('its updates could not be prepared', why));
+}
+
+/** Returns why the download has failed, or null. */
+async function tryDownload(
+  ctx: Context<InstallSettings>,
+  scope: StepScope,
+  { name, nextKernel, timeoutMs }: { name: string; nextKernel: string; timeoutMs: number },
+): Promise<string | null> {
+  const checked = await checkPackages(ctx, scope, { name, nextKernel, settings: ctx.options });
+  if (checked.kind === 'unknown') return checked.why;
+  const { host, plan } = checked;
+  if (host.repositories.kind === 'unknown') return host.repositories.why;
+  if (plan.selected.length === 0) return null;
+  const hasKernel = plan.selected.some(({ kernel }) => kernel !== undefined);
+  const noRoom = hasKernel ? whyNoRoomForKernel(host, ctx.options.bootFreeMb ?? 0) : undefined;
+  if (noRoom !== undefined) return noRoom;
+
+  const manager = PACKAGE_MANAGERS[host.manager];
+  const command = packageCommandAsRoot(manager, manager.download(plan.selected));
+  const { exit, stdout, stderr } = await ctx.host(name).run(command, { timeoutMs, signal: scope.signal });
+  if (exit === 0) return null;
+  const output = `${stdout}\n${stderr}`.split('\n');
+  return `${manager.program} failed with "${firstError(output)}"`;
 }
 
 function whyNoRoomForKernel({ bootSpace }: JudgedHost, reserveMb: number): string | undefined {

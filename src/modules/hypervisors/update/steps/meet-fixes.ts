@@ -57,43 +57,54 @@ export async function setUpdateGoal(
   const label = `List the updates and open fixes of ${name}`;
   const key = `plan the update of ${name}${hasGuests ? ' before stopping servers' : ''}`;
   return ctx.step<UpdateGoal | null>(key, { ...READ, label }, async (scope) => {
-    const check = {
-      name,
-      nextKernel: next,
-      settings: ctx.options,
-      refresh: refresh && install !== undefined,
-    };
+    const mustRefresh = refresh && install !== undefined;
+    const check = { name, nextKernel: next, settings: ctx.options, refresh: mustRefresh };
     const checked = await checkIdlePackages(ctx, scope, check);
     if (checked.kind === 'unknown' && install === undefined) return null;
-    if (checked.kind === 'unknown') throw unknownPackages(name, checked.why);
+    if (checked.kind === 'unknown') throw unknownPackagesError(name, checked.why);
     const { host, plan } = checked;
     // It is too late for a goal if the host has already rebooted. This happens if a fix is configured before a resume.
     if (host.bootId !== bootId) return null;
-    if (install !== undefined && host.repositories.kind === 'unknown')
-      throw unknownPackages(name, host.repositories.why);
-    const refreshFailure = host.repositories.kind === 'known' ? host.repositories.refreshFailure : undefined;
-    if (check.refresh && refreshFailure !== undefined)
-      throw new PermanentError(`the package lists of ${name} could not be refreshed: ${refreshFailure}`);
+    if (install !== undefined) assertListsUsable(name, host, { mustRefresh });
     if (hasGuests && needsEmptyHost(host, plan, ctx.options)) return null;
 
-    // The report needs the old version of every updated package, but the usual check lists only some packages.
     const names = plan.selected.map((update) => update.name);
-    const areAllListed = names.every((packageName) =>
-      host.installed.some((installed) => installed.name === packageName),
-    );
-    const hostWithVersions = areAllListed
-      ? host
-      : (await requirePackages(ctx, scope, { name, next, names })).host;
+    const versions = await readVersionsBefore(ctx, scope, { name, next, host, names });
     if (names.length > 0)
       scope.table(UPDATED_HOSTS).set(name, { bootId, run: ctx.runId, kernel: plan.kernel ?? next });
     return {
       manager: host.manager,
       updates: plan.selected,
-      versions: newestVersions(hostWithVersions),
+      versions,
       fixes: Object.keys(plan.remedies),
       kernel: plan.kernel,
     };
   });
+}
+
+function assertListsUsable(
+  name: string,
+  { repositories }: JudgedHost,
+  { mustRefresh }: { mustRefresh: boolean },
+): void {
+  if (repositories.kind === 'unknown') throw unknownPackagesError(name, repositories.why);
+  const { refreshFailure } = repositories;
+  if (mustRefresh && refreshFailure !== undefined)
+    throw new PermanentError(`the package lists of ${name} could not be refreshed: ${refreshFailure}`);
+}
+
+/** The report needs the old version of every updated package, but the usual check lists only some packages. */
+async function readVersionsBefore(
+  ctx: Ctx,
+  scope: StepScope,
+  {
+    host,
+    ...asked
+  }: Omit<DrainedHost, 'bootId'> & { readonly host: JudgedHost; readonly names: readonly string[] },
+): Promise<Record<string, string>> {
+  const listed = new Set(host.installed.map(({ name }) => name));
+  const areAllListed = asked.names.every((name) => listed.has(name));
+  return newestVersions(areAllListed ? host : (await requirePackages(ctx, scope, asked)).host);
 }
 
 /** Compares the versions, and applies the mitigations of the fixes that the update has not brought. */
@@ -216,10 +227,10 @@ async function requirePackages(
     names: plainNames,
   });
   if (checked.kind === 'known') return checked;
-  throw unknownPackages(name, checked.why);
+  throw unknownPackagesError(name, checked.why);
 }
 
-function unknownPackages(name: string, why: string): Error {
+function unknownPackagesError(name: string, why: string): Error {
   return new CallError(joinClauses(`the packages of ${name} are unknown`, why), {
     retryable: true,
     sent: true,

@@ -1,7 +1,10 @@
 /** A hypervisor's predicted maintenance time, based on its last ten durations. */
 import { expect, it } from 'vitest';
 import { predictSeconds } from '../../../../../src/modules/hypervisors/reboot/plan/prediction.ts';
-import { recordOf, type Took } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
+import {
+  nextRebootRecord,
+  type RebootDurations,
+} from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 
 const ENDED = {
   at: Date.parse('2026-11-24T23:00:00Z'),
@@ -13,11 +16,11 @@ const ENDED = {
 } as const;
 const hv1 = { name: 'hv1', drainSeconds: 100, backSeconds: 1800 };
 
-function took(bootSeconds: number, [drainSeconds, plannedSeconds] = [0, 0]): Took {
+function took(bootSeconds: number, [drainSeconds, plannedSeconds] = [0, 0]): RebootDurations {
   return { bootSeconds, drainSeconds, plannedSeconds };
 }
 
-function fleetThat(...all: Took[]) {
+function fleetThat(...all: RebootDurations[]) {
   return Object.fromEntries(all.map((one, i) => [`hv${i + 10}`, { ...ENDED, took: [one] }]));
 }
 
@@ -56,9 +59,9 @@ it.each([
 });
 
 it('keeps the last ten maintenance durations of a hypervisor, even after a failed reboot', () => {
-  let record = recordOf(undefined, { ...ENDED, took: took(1) });
-  for (let i = 2; i <= 12; i += 1) record = recordOf(record, { ...ENDED, took: took(i) });
-  const failed = recordOf(record, { ...ENDED, verdict: 'failed', why: 'it does not come back' });
+  let record = nextRebootRecord(undefined, { ...ENDED, took: took(1) });
+  for (let i = 2; i <= 12; i += 1) record = nextRebootRecord(record, { ...ENDED, took: took(i) });
+  const failed = nextRebootRecord(record, { ...ENDED, verdict: 'failed', why: 'it does not come back' });
 
   expect(record.took.map(({ bootSeconds }) => bootSeconds)).toEqual([3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
   expect(failed).toMatchObject({ verdict: 'failed', took: record.took });

@@ -9,10 +9,10 @@ import type { Context, StepScope } from '../../../../../src/context.ts';
 import { REAL_TIMERS } from '../../../../../src/core/engine/clock.ts';
 import type { Host } from '../../../../../src/core/hosts/host.ts';
 import type { RebootSettings } from '../../../../../src/modules/hypervisors/options/reboot-options.ts';
+import { whyNotEmpty } from '../../../../../src/modules/hypervisors/reboot/steps/confirm-empty.ts';
 import {
   rebootEmptyHost,
   rebootRequest,
-  whyNotEmpty,
 } from '../../../../../src/modules/hypervisors/reboot/steps/reboot.ts';
 import { hypervisor } from '../../../../support/builders.ts';
 import { FakeCloud } from '../../../../support/fake-cloud.ts';

@@ -21,7 +21,7 @@ export const approvalCheck: StartCheck = {
     );
     if (!affected.ok)
       return {
-        is: 'held',
+        kind: 'held',
         why: joinClauses('its servers cannot be listed', affected.error.message),
         waited: true,
       };
@@ -34,11 +34,11 @@ export const approvalCheck: StartCheck = {
     });
     if (answered.answer === 'yes') {
       night.approved.add(name);
-      return { is: 'passed', waited: true };
+      return { kind: 'passed', waited: true };
     }
     if (answered.by === 'nobody')
-      return { is: 'stopped', why: `nobody approved ${name} within ${formatDuration(withinMs)}` };
-    return { is: 'held', why: quoteReason(`declined by ${answered.by}`, answered.why), waited: true };
+      return { kind: 'stopped', why: `nobody approved ${name} within ${formatDuration(withinMs)}` };
+    return { kind: 'held', why: quoteReason(`declined by ${answered.by}`, answered.why), waited: true };
   },
 };
 

@@ -8,6 +8,6 @@ export const healthCheck: StartCheck = {
   applies: (_, { candidate }) => isDrainedNow(candidate),
   async run(ctx, { candidate, night, key }) {
     const { why, waited } = await whyUnhealthy(ctx, candidate.name, night.baseline, key);
-    return why === null ? { is: 'passed', waited } : { is: 'stopped', why, isUnhealthy: true };
+    return why === null ? { kind: 'passed', waited } : { kind: 'stopped', why, isUnhealthy: true };
   },
 };

@@ -21,15 +21,15 @@ export function isDrainedNow({ drainSeconds }: Candidate): boolean {
 /** A refusal that may concern other hypervisors too. */
 export type Refusal =
   /** The campaign ends. `isUnhealthy`: because the cloud is not healthy. */
-  | { readonly is: 'stopped'; readonly why: string; readonly isUnhealthy?: true }
+  | { readonly kind: 'stopped'; readonly why: string; readonly isUnhealthy?: true }
   /** There is not enough time left for this hypervisor. A quicker one may still fit. */
-  | { readonly is: 'late'; readonly why: string };
+  | { readonly kind: 'late'; readonly why: string };
 
 /** `waited`: time has passed, so the results of earlier checks may be out of date. */
 export type CheckResult =
-  | { readonly is: 'passed'; readonly waited?: boolean }
+  | { readonly kind: 'passed'; readonly waited?: boolean }
   /** This hypervisor is left out, and the campaign continues. */
-  | { readonly is: 'held'; readonly why: string; readonly waited?: boolean }
+  | { readonly kind: 'held'; readonly why: string; readonly waited?: boolean }
   | Refusal;
 
 interface CheckInput {

@@ -48,9 +48,9 @@ export async function checkBeforeStart(
     if (isRepeat && !hasWaited) break;
     for (const candidate of remaining) {
       const result = await runCheck(ctx, night, candidate, position);
-      if (result.is === 'stopped' || result.is === 'late') return { admitted: [], refusal: result };
+      if (result.kind === 'stopped' || result.kind === 'late') return { admitted: [], refusal: result };
       hasWaited ||= result.waited === true;
-      if (result.is === 'passed') continue;
+      if (result.kind === 'passed') continue;
       remaining.delete(candidate);
       await onHeld(candidate.name, result.why);
     }
@@ -60,7 +60,7 @@ export async function checkBeforeStart(
 
 /** Ends the campaign for this refusal. */
 export function toCampaignStop(refusal: Refusal): CampaignStop {
-  return { stopped: refusal.why, isUnhealthy: refusal.is === 'stopped' ? refusal.isUnhealthy : undefined };
+  return { stopped: refusal.why, isUnhealthy: refusal.kind === 'stopped' ? refusal.isUnhealthy : undefined };
 }
 
 async function runCheck(

@@ -11,6 +11,6 @@ export const stopRequestCheck: StartCheck = {
     const why = await ctx.step(key, { effect: 'read', disruptive: true, label }, (scope) =>
       readStopRequest(ctx, scope),
     );
-    return why === null ? { is: 'passed' } : { is: 'stopped', why };
+    return why === null ? { kind: 'passed' } : { kind: 'stopped', why };
   },
 };

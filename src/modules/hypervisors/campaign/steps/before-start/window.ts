@@ -12,7 +12,7 @@ export const windowCheck: StartCheck = {
   repeatAfterWait: true,
   async run(ctx, { candidate: { name, drainSeconds }, key }) {
     // The run of a wait checks the window itself when the wait is over.
-    if (admissionOf(ctx).window === undefined || drainSeconds === undefined) return { is: 'passed' };
+    if (admissionOf(ctx).window === undefined || drainSeconds === undefined) return { kind: 'passed' };
     const label = `Check the maintenance window before ${name}`;
     const why = await ctx.step(key, { effect: 'read', label }, async (scope) => {
       const { window, backSeconds } = await readAdmission(ctx, scope, ctx);
@@ -20,6 +20,6 @@ export const windowCheck: StartCheck = {
       const needSeconds = predictSeconds(records, { name, drainSeconds, backSeconds });
       return whyNotInWindow(window!, scope.now().getTime(), needSeconds) ?? null;
     });
-    return why === null ? { is: 'passed' } : { is: 'late', why };
+    return why === null ? { kind: 'passed' } : { kind: 'late', why };
   },
 };

@@ -33,9 +33,9 @@ import {
 import {
   type Depth,
   type Findings,
+  type Inspection,
   inspect,
   inspectHostOf,
-  type Look,
   NO_FINDINGS,
   WatchMemory,
 } from './inspect.ts';
@@ -109,11 +109,11 @@ export async function updateLosses(
   settings: WatchSettings,
   depth: Depth = 'servers',
 ): Promise<void> {
-  const look = prepareLook(ctx, scope, { settings, depth });
-  const findings = await inspect(ctx, look);
+  const inspection = prepareInspection(ctx, scope, { settings, depth });
+  const findings = await inspect(ctx, inspection);
   await recordFindings(scope, findings);
   const hasSeenServers = depth !== 'controllers' && findings.watchedCount > 0;
-  if (hasSeenServers && findings.losses.length === 0) lastCheckWithoutLoss.set(ctx.cloud, look.now);
+  if (hasSeenServers && findings.losses.length === 0) lastCheckWithoutLoss.set(ctx.cloud, inspection.now);
 }
 
 /** Records a loss that a run has seen itself. Returns it with its verdict, and with the others of its hypervisor. */
@@ -123,18 +123,21 @@ export async function recordLoss(
   settings: WatchSettings,
   loss: NoticedLoss,
 ): Promise<LostServer[]> {
-  const look = prepareLook(ctx, scope, { settings, depth: 'servers' });
+  const inspection = prepareInspection(ctx, scope, { settings, depth: 'servers' });
   // The loss is certain, even if Nova no longer answers.
-  const findings = await inspectHostOf(ctx, loss, look).catch(() => ({ ...NO_FINDINGS, losses: [loss] }));
+  const findings = await inspectHostOf(ctx, loss, inspection).catch(() => ({
+    ...NO_FINDINGS,
+    losses: [loss],
+  }));
   scope.signal.throwIfAborted();
   return recordFindings(scope, findings);
 }
 
-function prepareLook(
+function prepareInspection(
   { cloud }: Ctx,
   { table, now, signal, timers }: Scope,
-  how: Pick<Look, 'settings' | 'depth'>,
-): Look {
+  how: Pick<Inspection, 'settings' | 'depth'>,
+): Inspection {
   const memory = memories.get(cloud) ?? new WatchMemory();
   memories.set(cloud, memory);
   const pause = (ms: number) => timers.pause(ms, signal);

@@ -19,7 +19,7 @@ import {
   isRunning,
   type MachineSighting,
 } from '../judge-machines.ts';
-import { lostAtMs, type NoticedLoss } from '../judge-servers.ts';
+import { type NoticedLoss, timeOfLoss } from '../judge-servers.ts';
 import { type Asking, askControllers, askMachines } from './ask-machines.ts';
 
 /** `ended`: somebody has taken it down or removed it. `answer` is its present boot, if it answers. */
@@ -59,39 +59,39 @@ export interface Guests {
   readonly losses: readonly NoticedLoss[];
 }
 
-export async function inspectControllers(clients: Clients, around: Surroundings): Promise<MachineChange[]> {
-  const names = chooseSample('controller', around);
+export async function inspectControllers(
+  clients: Clients,
+  surroundings: Surroundings,
+): Promise<MachineChange[]> {
+  const names = chooseSample('controller', surroundings);
   if (names.length === 0) return [];
-  const others = [...new Set([...controllersOf(clients.optionsOf?.(ROLL_JOB), []), ...around.boots.keys()])];
-  const answers = await askControllers(clients, { names, others }, around);
-  return [...answers].flatMap(([name, answer]) => judgeMachine(name, { answer }, around) ?? []);
+  const others = [
+    ...new Set([...controllersOf(clients.optionsOf?.(ROLL_JOB), []), ...surroundings.boots.keys()]),
+  ];
+  const answers = await askControllers(clients, { names, others }, surroundings);
+  return [...answers].flatMap(([name, answer]) => judgeMachine(name, { answer }, surroundings) ?? []);
 }
 
 export async function inspectHypervisors(
   clients: Clients,
-  around: Surroundings,
+  surroundings: Surroundings,
   guests: Guests,
 ): Promise<MachineFindings> {
-  const { boots, now } = around;
+  const { boots, now } = surroundings;
   const watched = [...boots].flatMap(([name, { kind }]) => (kind === 'hypervisor' ? [name] : []));
   const withLosses = guests.losses.map(({ hypervisor }) => hypervisor);
-  const withWatchedServers = guests.servers
-    .filter(
-      (server) => isRunning(server) && guests.watchList.get(server.id)?.hypervisor === server.hypervisor,
-    )
-    .map(({ hypervisor }) => hypervisor);
-  const names = [...new Set([...watched, ...withLosses, ...withWatchedServers])];
+  const names = [...new Set([...watched, ...withLosses, ...listHostsOfWatchedServers(guests)])];
   if (names.length === 0) return { changes: [], losses: [] };
 
   const services = await clients.cloud.serviceStates(names);
   const isKnownToBeDown = (name: string) => boots.has(name) && boots.get(name)?.bootId === undefined;
-  const hasSurprise = (name: string) => services.get(name)?.up === isKnownToBeDown(name);
-  const sampled = chooseSample('hypervisor', around).filter((name) => !isKnownToBeDown(name));
-  const asked = [...new Set([...names.filter(hasSurprise), ...withLosses, ...sampled])];
+  const contradictsRecord = (name: string) => services.get(name)?.up === isKnownToBeDown(name);
+  const sampled = chooseSample('hypervisor', surroundings).filter((name) => !isKnownToBeDown(name));
+  const asked = [...new Set([...names.filter(contradictsRecord), ...withLosses, ...sampled])];
   const answers = await askMachines(
     clients,
     asked.filter((name) => services.has(name)),
-    around.signal,
+    surroundings.signal,
   );
 
   const removed = watched.filter((name) => !services.has(name));
@@ -103,13 +103,19 @@ export async function inspectHypervisors(
     const outage = boot === undefined ? findOutage(sighting, now) : findChange(boot, sighting, now);
     const victims =
       typeof outage === 'object' ? await listVictims(clients, { name, outage, boot, now }, guests) : [];
-    const change = judgeMachine(name, sighting, around, victims.length > 0);
+    const change = judgeMachine(name, sighting, surroundings, victims.length > 0);
     if (change !== undefined) changes.push(change);
     // Nightshift answers for every server of a machine that has crashed, and otherwise for those that it has moved.
     const isOurs = ({ work }: NoticedLoss) => change?.kind === 'crashed' || work !== 'hosted';
     for (const victim of victims.filter(isOurs)) losses.set(victim.id, victim);
   }
   return { changes, losses: [...losses.values()] };
+}
+
+function listHostsOfWatchedServers({ servers, watchList }: Guests): string[] {
+  return servers
+    .filter((server) => isRunning(server) && watchList.get(server.id)?.hypervisor === server.hypervisor)
+    .map(({ hypervisor }) => hypervisor);
 }
 
 /** Those that were asked longest ago go first, and among them those that have had guests longest. */
@@ -157,43 +163,45 @@ interface FailedHost {
   readonly now: EpochMs;
 }
 
+/** The servers that have died with the machine. */
 async function listVictims(
   { cloud }: Clients,
-  { name, outage, boot, now }: FailedHost,
+  host: FailedHost,
   { servers, watchList, losses }: Guests,
 ): Promise<NoticedLoss[]> {
+  const { name, outage, now } = host;
   const symptom = { kind: 'host-crashed', at: outage.at } as const;
   const victims = losses
     .filter((loss) => loss.hypervisor === name)
     .flatMap((loss): NoticedLoss[] => {
       if (loss.symptom.kind === 'evacuated') return [loss];
-      return isEndedBy(outage, { since: loss.since, until: lostAtMs(loss) }) ? [{ ...loss, symptom }] : [];
+      return isEndedBy(outage, { since: loss.since, until: timeOfLoss(loss) }) ? [{ ...loss, symptom }] : [];
     });
   for (const server of servers) {
     if (server.hypervisor !== name || losses.some(({ id }) => id === server.id)) continue;
     const stored = watchList.get(server.id);
     const watched = stored?.hypervisor === name ? stored : undefined;
-    const hosted =
-      boot &&
-      ({
-        id: server.id,
-        name: server.name,
-        work: 'hosted',
-        hypervisor: name,
-        since: outage.at,
-        run: boot.run,
-      } as const);
-    const subject = watched ?? hosted;
+    const subject = watched ?? asHostedServer(server, host);
     if (subject === undefined) continue;
-    // Nova stops the servers of a hypervisor when that is back, unless it resumes them.
-    const [latest] =
-      server.status === 'SHUTOFF' && outage.kind === 'rebooted' ? await cloud.actions(server.id) : [];
-    const stoppedAt = latest?.byNova && latest.at !== undefined ? Date.parse(latest.at) : 0;
-    const life = {
-      since: watched?.since ?? Date.parse(server.createdAt),
-      until: isRunning(server) ? now : stoppedAt,
-    };
-    if (isEndedBy(outage, life)) victims.push({ ...subject, symptom, noticedAt: now });
+    const since = watched?.since ?? Date.parse(server.createdAt);
+    const until = isRunning(server) ? now : await readStopAfterBoot(cloud, server, outage);
+    if (isEndedBy(outage, { since, until })) victims.push({ ...subject, symptom, noticedAt: now });
   }
   return victims;
+}
+
+/** A server that Nightshift has not touched counts only on a machine that it is watching. */
+function asHostedServer({ id, name }: ListedServer, { name: hypervisor, outage, boot }: FailedHost) {
+  return boot && ({ id, name, work: 'hosted', hypervisor, since: outage.at, run: boot.run } as const);
+}
+
+/** Nova stops the servers of a hypervisor when that is back, unless it resumes them. Returns 0 for any other stop. */
+async function readStopAfterBoot(
+  cloud: Clients['cloud'],
+  { id, status }: ListedServer,
+  outage: Outage,
+): Promise<EpochMs> {
+  if (status !== 'SHUTOFF' || outage.kind !== 'rebooted') return 0;
+  const [latest] = await cloud.actions(id);
+  return latest?.byNova && latest.at !== undefined ? Date.parse(latest.at) : 0;
 }

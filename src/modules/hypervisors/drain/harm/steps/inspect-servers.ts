@@ -52,7 +52,9 @@ export async function inspectServers(
 ): Promise<ServerFindings> {
   for (const id of known.keys()) if (!watchList.has(id)) known.delete(id);
   const listed = new Map(servers.filter(({ id }) => watchList.has(id)).map((server) => [server.id, server]));
-  const [losses, explained, deleted]: [NoticedLoss[], string[], string[]] = [[], [], []];
+  const losses: NoticedLoss[] = [];
+  const explained: string[] = [];
+  const deleted: string[] = [];
   const existing = [...watchList.values()].filter(({ isDeleted }) => !isDeleted);
   await mapWithLimit(existing, AT_ONCE, async (watched) => {
     const server = listed.get(watched.id);

@@ -41,7 +41,7 @@ export class WatchMemory {
   readonly askedAt = new Map<string, EpochMs>();
 }
 
-export interface Look extends Asking {
+export interface Inspection extends Asking {
   readonly rows: <Row extends Json>(table: DeclaredTable<Row>) => Promise<ReadonlyMap<string, Row>>;
   readonly memory: WatchMemory;
   readonly now: EpochMs;
@@ -65,9 +65,9 @@ export const NO_FINDINGS: Findings = {
   firstGuests: new Map(),
 };
 
-export async function inspect(clients: Clients, look: Look): Promise<Findings> {
-  const { rows, memory, now, settings, depth } = look;
-  const around = depth === 'servers' ? undefined : await readSurroundings(look);
+export async function inspect(clients: Clients, inspection: Inspection): Promise<Findings> {
+  const { rows, memory, now, settings, depth } = inspection;
+  const around = depth === 'servers' ? undefined : await readSurroundings(inspection);
   const ofControllers = around === undefined ? [] : await inspectControllers(clients, around);
   const watchList = await rows(WATCHED_SERVERS);
   const hasHypervisors = around?.boots.values().some(({ kind }) => kind === 'hypervisor');
@@ -85,23 +85,37 @@ export async function inspect(clients: Clients, look: Look): Promise<Findings> {
   if (around === undefined && found.losses.length === 0) return found;
 
   const guests = { servers, watchList, losses: found.losses };
-  const surroundings = around ?? (await readSurroundings(look));
+  const surroundings = around ?? (await readSurroundings(inspection));
   const { changes, losses } = await inspectHypervisors(clients, surroundings, guests);
   const firstGuests = findFirstGuests(surroundings, guests);
   return { ...found, losses, changes: [...ofControllers, ...changes], firstGuests };
 }
 
 /** Finds out whether a server that a run has seen harmed has died with its hypervisor. */
-export async function inspectHostOf(clients: Clients, loss: NoticedLoss, look: Look): Promise<Findings> {
+export async function inspectHostOf(
+  clients: Clients,
+  loss: NoticedLoss,
+  inspection: Inspection,
+): Promise<Findings> {
   const guests = {
     servers: await clients.cloud.trackedServers(),
-    watchList: await look.rows(WATCHED_SERVERS),
+    watchList: await inspection.rows(WATCHED_SERVERS),
     losses: [loss],
   };
-  return { ...NO_FINDINGS, ...(await inspectHypervisors(clients, await readSurroundings(look), guests)) };
+  return {
+    ...NO_FINDINGS,
+    ...(await inspectHypervisors(clients, await readSurroundings(inspection), guests)),
+  };
 }
 
-async function readSurroundings({ rows, memory, now, depth, signal, pause }: Look): Promise<Surroundings> {
+async function readSurroundings({
+  rows,
+  memory,
+  now,
+  depth,
+  signal,
+  pause,
+}: Inspection): Promise<Surroundings> {
   const boots = new Map<string, WatchedBoot>();
   for (const [name, { boot }] of await rows(WATCHED_MACHINES))
     if (isWatched(boot, now)) boots.set(name, boot);

@@ -1,5 +1,6 @@
 /** Keeps the rows of the watched machines, and opens the breaker of a kernel that crashes them. For use inside a step. */
 import { mayBeSameHost } from '../../../../../common/names.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { isWatched, listCrashes, type MachineCrash, stopsRollout } from '../../../state/crashes.ts';
@@ -68,28 +69,35 @@ export async function recordChanges(
   const noticedAt = scope.now().getTime();
   const crashed: string[] = [];
   for (const change of changes) {
-    const { name, answer } = change;
-    const boot = (await scope.table(WATCHED_MACHINES).get(name))?.boot;
-    // Another run may have recorded this change, or have begun a reboot, while the machines were being asked.
-    if (boot === undefined || boot.bootId !== change.boot.bootId || boot.endedAt !== undefined) continue;
-    const hasEnded = change.kind === 'ended' || (answer !== undefined && answer.running !== boot.kernel);
-    const crash = change.kind === 'crashed' ? [{ ...change.outage, noticedAt, isBlamed: false }] : [];
-    await changeBoot(scope, name, {
-      bootId: answer?.bootId,
-      crashes: [...boot.crashes, ...crash],
-      endedAt: hasEnded ? noticedAt : undefined,
-    });
-    if (change.kind === 'crashed') crashed.push(name);
+    const isRecorded = await recordMachineChange(scope, change, noticedAt);
+    if (isRecorded && change.kind === 'crashed') crashed.push(change.name);
   }
   if (crashed.length === 0) return [];
   const crashes = await judgeCrashes(scope, crashed);
   scope.log.warn(describeCrashes(crashes));
-  for (const [kernel, blamed] of Map.groupBy(
-    crashes.filter(({ isBlamed }) => isBlamed),
-    (crash) => crash.kernel,
-  ))
-    await openBreaker(scope, kernelBreaker(kernel), describeCrashes(blamed));
+  const blamed = crashes.filter(({ isBlamed }) => isBlamed);
+  for (const [kernel, ofKernel] of Map.groupBy(blamed, (crash) => crash.kernel))
+    await openBreaker(scope, kernelBreaker(kernel), describeCrashes(ofKernel));
   return crashes;
+}
+
+/** Returns false if another run has recorded the change, or has begun a reboot, while the machines were being asked. */
+async function recordMachineChange(
+  scope: Scope,
+  change: MachineChange,
+  noticedAt: EpochMs,
+): Promise<boolean> {
+  const { name, answer } = change;
+  const boot = (await scope.table(WATCHED_MACHINES).get(name))?.boot;
+  if (boot === undefined || boot.bootId !== change.boot.bootId || boot.endedAt !== undefined) return false;
+  const hasEnded = change.kind === 'ended' || (answer !== undefined && answer.running !== boot.kernel);
+  const crash = change.kind === 'crashed' ? [{ ...change.outage, noticedAt, isBlamed: false }] : [];
+  await changeBoot(scope, name, {
+    bootId: answer?.bootId,
+    crashes: [...boot.crashes, ...crash],
+    endedAt: hasEnded ? noticedAt : undefined,
+  });
+  return true;
 }
 
 /** Judges the latest crash of each machine. They are all recorded first, because two together may stop a kernel. */

@@ -1,0 +1,127 @@
+/** Reads, for each server that a wait is for, whether its owner was asked and what the answer is. */
+
+import { compareText } from '../../../../common/text/compare-text.ts';
+import { HOUR_MS } from '../../../../common/time/duration.ts';
+import { toIso } from '../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
+import type { Server } from '../../../openstack/fleet/cloud.ts';
+import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
+import type { OwnerRules } from '../../options/owner-options.ts';
+import { describeServerCause } from '../../state/describe-server-cause.ts';
+import type { TrackedNotice } from '../../state/notice-delivery.ts';
+import { OWNER_REFUSALS } from '../../tables/owner-notices.ts';
+import type { KnownWait } from '../../tables/waits.ts';
+import { type Answer, type ConsentStatus, findDueMails, judgeConsent, mayBeDue } from '../consent.ts';
+import { type Agreements, isCoveredByConsent } from '../drain-policy.ts';
+import { standingRefusal } from '../owner-notices.ts';
+import type { CheckWaitSettings } from './check-wait.ts';
+import type { Pinned } from './pinned-servers.ts';
+import { readConsent } from './read-consent.ts';
+import { type ConsentSettings, readMailHistory, readOpenQuestions } from './request-consent.ts';
+
+export type ConsentContext = Context<ConsentSettings & CheckWaitSettings & { readonly waitDays: number }>;
+
+/** A server that prevents the reboot, and the status of its question. */
+export interface ServerConsent {
+  readonly server: Server;
+  readonly why: string;
+  /** No answer of the owner would allow the restart. */
+  readonly isUnanswerable: boolean;
+  readonly askedIn?: Agreements[string]['askedIn'];
+  readonly notice: TrackedNotice | undefined;
+  readonly answer: Answer | undefined;
+  readonly consent: ConsentStatus;
+}
+
+const CHANGED_SINCE_ASKED = 'its status or its lock has changed since its owner was asked';
+
+const NEEDS_NO_CONSENT = new Set<Pinned['decision']['does']>(['stays', 'live', 'cold']);
+
+export function isInTheWay({ decision }: Pinned): boolean {
+  return !NEEDS_NO_CONSENT.has(decision.does);
+}
+
+export async function readConsentStatuses(
+  ctx: ConsentContext,
+  scope: StepScope,
+  { pinned, rules }: { readonly pinned: readonly Pinned[]; readonly rules: OwnerRules },
+): Promise<ServerConsent[]> {
+  const { table, now } = scope;
+  const findConsent = await readConsent(ctx, scope);
+  const refusals = Object.fromEntries(await table(OWNER_REFUSALS).all());
+  const questions = await table(OWNER_QUESTIONS).all();
+  const blockers = pinned.map(async ({ server, decision, cause, isAskable }): Promise<ServerConsent> => {
+    const { notice, answer } = await findConsent(server, ctx.runId);
+    const why = describeServerCause(cause).label;
+    const question = questions.get(server.id);
+    const askedIn = question?.askedIn;
+    const hasChangedSinceAsked = question?.run === ctx.runId && !isCoveredByConsent(server, askedIn);
+    if (!isAskable || hasChangedSinceAsked) {
+      const { problem } = describeServerCause('cause' in decision ? decision.cause : cause);
+      const consent = {
+        kind: 'open',
+        why: hasChangedSinceAsked ? CHANGED_SINCE_ASKED : `it ${problem}`,
+      } as const;
+      return { server, why, isUnanswerable: true, notice, answer: undefined, consent };
+    }
+    const refusal = standingRefusal(refusals, server.id, now().getTime());
+    const consent = judgeConsent(
+      { answer, notice, refusal },
+      { now: now().getTime(), noticeHours: rules.noticeHours },
+    );
+    return { server, why, isUnanswerable: false, askedIn, notice, answer, consent };
+  });
+  return Promise.all(blockers);
+}
+
+export function listConsents(
+  blockers: readonly ServerConsent[],
+  { noticeHours }: OwnerRules,
+): NonNullable<KnownWait['agreed']> {
+  const consents = blockers
+    .filter(({ answer }) => answer?.kind === 'yes')
+    .map((blocker) => [blocker.server.id, { from: earliestRestartOf(blocker, noticeHours) }] as const);
+  return Object.fromEntries(consents.toSorted(([a], [b]) => compareText(a, b)));
+}
+
+/** The time that the owner has chosen or the end of the notice period, whichever is later. */
+export function earliestRestartOf(
+  { answer, notice }: ServerConsent,
+  noticeHours: number,
+): string | undefined {
+  const noticeEnds =
+    notice?.delivery.kind === 'delivered' ? toIso(notice.delivery.at + noticeHours * HOUR_MS) : undefined;
+  return [answer?.kind === 'yes' ? answer.from : undefined, noticeEnds]
+    .filter((time) => time !== undefined)
+    .toSorted(compareText)
+    .at(-1);
+}
+
+/** Uses the same rules as the actual request. Queries Keystone only for servers whose mail may be due. */
+export async function isSomebodyToBeAsked(
+  ctx: ConsentContext,
+  scope: StepScope,
+  { blockers, rules }: { readonly blockers: readonly ServerConsent[]; readonly rules: OwnerRules },
+): Promise<boolean> {
+  const storedQuestions = await scope.table(OWNER_QUESTIONS).all();
+  const askable = blockers.filter(
+    ({ isUnanswerable, consent }) => !isUnanswerable && consent.kind !== 'refused',
+  );
+  const withQuestions = askable.map((blocker) => ({
+    ...blocker,
+    question: storedQuestions.get(blocker.server.id),
+  }));
+  const isQuestionMissing = withQuestions.some(({ question }) => question?.run !== ctx.runId);
+  if (isQuestionMissing) return true;
+  const pending = withQuestions.flatMap(({ server, question, notice, answer }) =>
+    question !== undefined && mayBeDue(question, { notice, answer, now: scope.now().getTime() })
+      ? [{ server, question }]
+      : [],
+  );
+  if (pending.length === 0) return false;
+  const { digests, unowned } = findDueMails(
+    await readOpenQuestions(ctx, scope, pending),
+    await readMailHistory(rules, scope),
+  );
+  return digests.length + unowned.length > 0;
+}

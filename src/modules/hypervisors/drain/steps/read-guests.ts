@@ -1,0 +1,135 @@
+/** Reads the servers of a hypervisor, and sorts them into those that can leave and those that are in the way. */
+
+import type { Context, StepScope } from '../../../../core/context.ts';
+import { pollUntil } from '../../../../core/steps/pause.ts';
+import { usualSpeed } from '../../../openstack/fleet/bandwidth.ts';
+import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
+import type { ColdTargets } from '../../../openstack/fleet/free-devices.ts';
+import type { BlockedServer } from '../../state/describe-servers.ts';
+import { BANDWIDTH } from '../../tables/bandwidth.ts';
+import { clusterOf } from '../cluster-members.ts';
+import { decideDrain } from '../drain-policy.ts';
+import type { MigrateSettings } from '../migrate-settings.ts';
+import { readColdTargets } from './cold-places.ts';
+import type { Guest } from './guest.ts';
+import type { AssignedSettings } from './migration-target.ts';
+
+export type DrainStepSettings = MigrateSettings & AssignedSettings & { readonly listDomains: string };
+/** The servers of a hypervisor at one moment. */
+interface GuestReading {
+  /** The guests that can leave. */
+  readonly leaving: readonly Guest[];
+  /** The servers that cannot leave. If there are none, those that are busy with an operation. */
+  readonly blocked: readonly BlockedServer[];
+  /** Only busy servers are in the way. */
+  readonly mustWait: boolean;
+  readonly coldPlaces: ColdTargets | undefined;
+}
+
+/** Waits for operations on the servers to end. Returns the last reading, even if the time runs out. */
+export async function awaitIdleGuests(
+  ctx: Context<unknown>,
+  { signal, timers, table }: StepScope,
+  name: string,
+  settings: DrainStepSettings,
+): Promise<GuestReading> {
+  const mbPerSecond = usualSpeed((await table(BANDWIDTH).get(name)) ?? [], settings.mbPerSecond);
+  let latest: GuestReading | undefined;
+  const isWaitOver = async (): Promise<boolean> => {
+    const knownPlaces = latest?.coldPlaces;
+    latest = await readGuests(ctx, name, { mbPerSecond, settings, knownPlaces });
+    if (latest.mustWait) return false;
+    // Free devices take lists of the whole cloud to find, so they are looked for again only when the wait is over.
+    if (knownPlaces !== undefined) latest = await readGuests(ctx, name, { mbPerSecond, settings });
+    return !latest.mustWait;
+  };
+  const withinMs = settings.migrateAtLeastSeconds * 1000;
+  await pollUntil(isWaitOver, { everyMs: settings.pollMs, withinMs, signal, timers });
+  return latest!;
+}
+
+async function readGuests(
+  ctx: Context<unknown>,
+  name: string,
+  {
+    mbPerSecond,
+    settings,
+    knownPlaces,
+  }: { mbPerSecond: number; settings: DrainStepSettings; knownPlaces?: ColdTargets | undefined },
+): Promise<GuestReading> {
+  const leaving: Guest[] = [];
+  const unmovable: BlockedServer[] = [];
+  const busy: BlockedServer[] = [];
+  const rows = await readRows(ctx.cloud, name);
+  const servers = rows.flatMap(({ server }) => server ?? []);
+  const coldPlaces = knownPlaces ?? (await readColdTargets(ctx, name, servers, settings));
+  for (const { row, server } of rows) {
+    const decision = server === undefined ? decideRow(row) : decideDrain(server, { ...settings, coldPlaces });
+    if (decision.does === 'waits') busy.push({ name: row.name, cause: decision.cause });
+    else if (decision.does === 'blocks') unmovable.push({ name: row.name, cause: decision.cause });
+    else if (server !== undefined && decision.does !== 'stays') {
+      const place = decision.does === 'cold' ? coldPlaces?.[server.id] : undefined;
+      const target = place !== undefined && 'to' in place ? place.to : null;
+      leaving.push({ ...(await asGuest(ctx, server, decision.does, settings)), mbPerSecond, target });
+    }
+  }
+  const mustWait = unmovable.length === 0 && busy.length > 0;
+  return { leaving, blocked: mustWait ? busy : unmovable, mustWait, coldPlaces };
+}
+
+type OccupyingServer = Awaited<ReturnType<Cloud['occupancy']>>['servers'][number];
+
+/** `server` is absent if the row from Nova's list is all that the drain needs, or all that Nova can show. */
+type ServerRow = { readonly row: OccupyingServer; readonly server?: Server };
+
+/** Reads running servers in full, because Nova's list lacks locks, devices and drain policies. */
+async function readRows(cloud: Cloud, name: string): Promise<ServerRow[]> {
+  const rows: ServerRow[] = [];
+  for (const row of (await cloud.occupancy(name)).servers) {
+    if (!needsFullRead(row)) {
+      rows.push({ row });
+      continue;
+    }
+    const server = await cloud.server(row.id);
+    if (server !== undefined) {
+      rows.push({ row, server });
+      continue;
+    }
+    // Nova cannot show the server. It was just deleted, unless it is still listed on the hypervisor.
+    const isStillListed = (await cloud.occupancy(name)).servers.some(({ id }) => id === row.id);
+    if (isStillListed) rows.push({ row: { ...row, status: 'ORPHANED' } });
+  }
+  return rows;
+}
+
+function needsFullRead(row: OccupyingServer): boolean {
+  const decision = decideRow(row);
+  return decision.does === 'live' || (decision.does === 'blocks' && decision.canAsk);
+}
+
+function decideRow(row: OccupyingServer) {
+  return decideDrain({ ...row, locked: false });
+}
+
+export async function asGuest(
+  { cloud }: Context<unknown>,
+  server: Server,
+  by: Guest['by'],
+  { classes }: Pick<MigrateSettings, 'classes'>,
+): Promise<Omit<Guest, 'mbPerSecond' | 'target'>> {
+  const { id, name, size, status } = server;
+  const [latest] = await cloud.migrations(id);
+  const [action] = by === 'stop' ? await cloud.actions(id) : [];
+  return {
+    id,
+    name,
+    ramMb: size.ramMb,
+    diskGb: size.diskGb,
+    newest: latest?.id ?? null,
+    by,
+    wasPaused: server.isGuestPaused,
+    action: action?.id ?? null,
+    status: by === 'stop' && status !== 'ACTIVE' ? status : undefined,
+    cluster: clusterOf(server, classes) ?? null,
+  };
+}

@@ -1,0 +1,114 @@
+/** Shows operators the state of a wait for owners, in the notes of its run. */
+
+import { formatCount } from '../../../../common/format.ts';
+import { toIso } from '../../../../common/time/instant.ts';
+import type { StepScope } from '../../../../core/context.ts';
+import type { Note } from '../../../../core/engine/job.ts';
+import { mailKey } from '../../../openstack/fleet/owners.ts';
+import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
+import { consentCommand } from '../../names/consent-command.ts';
+import type { OwnerRules } from '../../options/owner-options.ts';
+import { type MaintenanceNotice, OWNER_MAILS } from '../../tables/owner-notices.ts';
+import { formatAnswer } from '../consent.ts';
+import { describeLateMail, describeMail, nextMailAt } from '../owner-notices.ts';
+import { type ConsentContext, earliestRestartOf, type ServerConsent } from './read-consent-statuses.ts';
+import { type InTheWay, recordWait, type Term } from './record-wait.ts';
+
+interface OpenWait {
+  readonly name: string;
+  readonly term: Term;
+  readonly rules: OwnerRules;
+  readonly blockers: readonly ServerConsent[];
+  readonly onSeen: (servers: readonly InTheWay[]) => void;
+}
+
+/** Publishes the state of the wait and of each question.  */
+export async function reportConsents(
+  ctx: ConsentContext,
+  scope: StepScope,
+  { name, term, rules, blockers, onSeen }: OpenWait,
+): Promise<void> {
+  const delayedMails = await readDelayedMails(ctx, scope, blockers);
+  const servers = blockers.map((blocker) =>
+    asInTheWay(blocker, rules, delayedMails.get(blocker.server.id)?.why),
+  );
+  onSeen(servers);
+  await recordWait(ctx, scope, { name, ...term, servers });
+  noteServers(ctx, blockers, delayedMails);
+}
+
+/** Describes the server for the note about the wait. `whyLater` says why its owner cannot get another mail yet. */
+function asInTheWay(
+  blocker: ServerConsent,
+  { noticeHours, gatherMinutes }: OwnerRules,
+  whyLater: string | undefined,
+): InTheWay {
+  const { server, why, isUnanswerable, notice, answer, consent } = blocker;
+  const asked =
+    isUnanswerable && consent.kind === 'open' ? consent.why : formatAnswer(consent, { answer, notice });
+  const isGathering = awaitsNotice(blocker) && gatherMinutes > 0;
+  const gathering = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
+  // The time of the restart is unknown until the owner has been notified.
+  const isNotified = notice?.delivery.kind === 'delivered' || notice?.delivery.kind === 'no-owner';
+  const restartAt = isNotified ? (earliestRestartOf(blocker, noticeHours) ?? notice.at) : undefined;
+  return {
+    server,
+    why,
+    notice,
+    asked,
+    isOpen: !isUnanswerable && consent.kind === 'open' && answer === undefined,
+    agreed: answer?.kind === 'yes' ? { from: restartAt } : undefined,
+    delay: whyLater ?? (isGathering ? gathering : undefined),
+  };
+}
+
+function awaitsNotice({ isUnanswerable, notice, consent }: ServerConsent): boolean {
+  return !isUnanswerable && !notice && consent.kind === 'open';
+}
+
+/** Notes on the servers whose owners have to wait for their next mail, by server id. */
+type DelayedMails = ReadonlyMap<string, ReturnType<typeof describeLateMail>>;
+
+async function readDelayedMails(
+  ctx: ConsentContext,
+  scope: StepScope,
+  blockers: readonly ServerConsent[],
+): Promise<DelayedMails> {
+  const unnotified = blockers.filter(awaitsNotice).map(({ server }) => server);
+  if (unnotified.length === 0) return new Map();
+  const owners = await responsibleOwners(ctx, scope, unnotified);
+  const mails = await scope.table(OWNER_MAILS).all();
+  return new Map(
+    unnotified.flatMap(({ id }) => {
+      const email = owners[id]?.email;
+      if (email === undefined) return [];
+      const next = nextMailAt(mails.get(mailKey(email)), scope.now().getTime());
+      return next === undefined ? [] : [[id, describeLateMail(email, toIso(next))] as const];
+    }),
+  );
+}
+
+/** Notes for each server whether its owner was notified, will be later, or is unknown. */
+function noteServers(
+  ctx: ConsentContext,
+  blockers: readonly ServerConsent[],
+  delayedMails: DelayedMails,
+): void {
+  for (const { server, notice, isUnanswerable, consent } of blockers) {
+    if (isUnanswerable || consent.kind === 'refused') continue;
+    const note =
+      notice === undefined
+        ? delayedMails.get(server.id)
+        : formatAsked(notice, consentCommand(ctx.runId, server));
+    if (note !== undefined) ctx.note({ subject: `server ${server.name}`, ...note });
+  }
+}
+
+function formatAsked(notice: MaintenanceNotice, command: string): Omit<Note, 'subject'> {
+  const note = { ...describeMail(notice.email), since: notice.at };
+  const howToAgree = `. To agree to a restart on behalf of the owner: ${command}`;
+  const asked = notice.hadAgreed
+    ? ', who had already agreed to a restart'
+    : ', and asked for consent to a restart';
+  return { ...note, why: note.why + (notice.email === null ? howToAgree : asked) };
+}

@@ -1,0 +1,99 @@
+/** Empties a hypervisor for a maintenance, and records the state in which it has to come back. */
+
+import { formatInstant, formatList } from '../../../../common/format.ts';
+import { serverName } from '../../../../common/names.ts';
+import type { StepScope } from '../../../../core/context.ts';
+import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
+import { Drain } from '../../drain/steps/drain.ts';
+import type { Moved } from '../../names/moved-server.ts';
+import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
+import { recordStateBeforeReboot, type StateBeforeReboot } from '../../probe/steps/ask-state.ts';
+import { type ExpectedHost, handBackExpected } from '../../reboot/boot-checks/steps/verify-host.ts';
+import { whyNotEmpty } from '../../reboot/steps/confirm-empty.ts';
+import { type HeldOff, holdOff } from '../../reboot/steps/hold-off.ts';
+import type { Maintenance } from '../../tables/maintenances.ts';
+import { moveStopped } from './move-stopped.ts';
+
+/** What has to be undone at the end. */
+export interface MaintenanceChanges {
+  readonly touched: Map<string, Moved>;
+  /** The roles, silences and `holdOff` commands that are in effect. */
+  readonly held: HeldOff;
+}
+
+export type DrainedState = ExpectedHost & Pick<Maintenance, 'staying'>;
+
+type DrainResult =
+  /** `expected` is the state that the hypervisor must be in again at the end. */
+  | { readonly kind: 'drained'; readonly expected: DrainedState }
+  | { readonly kind: 'obstructed'; readonly why: string };
+
+export const CHECK_EMPTY = 'check that it is empty';
+
+function obstructed(why: string): DrainResult {
+  return { kind: 'obstructed', why };
+}
+
+export async function drainForMaintenance(
+  ctx: Ctx,
+  maintenance: Maintenance,
+  { touched, held }: MaintenanceChanges,
+): Promise<DrainResult> {
+  const { hypervisor: name } = maintenance;
+  const { options } = ctx;
+  const allow = { ...options.allow, stop: options.allow.stop && options.stopServers };
+  const whyLate = (now: Date, takesMs = 0) => whyOver(ctx, maintenance, now) ?? whyTooLate(ctx, now, takesMs);
+  const drain = new Drain(ctx, name, {
+    settings: { ...options, allow },
+    touched,
+    whyLate,
+    onProgress: (done, total) => ctx.progress(done, total, 'servers moved'),
+  });
+  const migrationObstacle = await drain.migrateServers();
+  if (migrationObstacle !== undefined) return obstructed(migrationObstacle.facts.finding);
+  // No server is shut down for a maintenance that a role of the host refuses.
+  const mustStop = drain.toStop.length > 0;
+  if (mustStop) {
+    const stopObstacle = (await holdOff(ctx, name, held)) ?? (await drain.stopRemainingServers());
+    if (stopObstacle !== undefined) return obstructed(stopObstacle.facts.finding);
+  }
+  const whyServerStayed = options.moveStopped
+    ? await moveStopped(ctx, name, { touched, whyLate })
+    : undefined;
+  if (whyServerStayed !== undefined) return obstructed(whyServerStayed);
+  const state = await recordStateBeforeReboot(ctx, name);
+  // If servers had to be stopped, the other systems were already paused above.
+  const holdOffObstacle = mustStop ? undefined : await holdOff(ctx, name, held);
+  if (holdOffObstacle !== undefined) return obstructed(holdOffObstacle.facts.finding);
+  const services = await ctx.step(CHECK_EMPTY, { effect: 'read' }, (scope) =>
+    confirmEmpty(ctx, scope, { maintenance, state, held }),
+  );
+  if (typeof services === 'string') return obstructed(services);
+  return { kind: 'drained', expected: { ...state, ...services } };
+}
+
+/** Returns the services that have to be back at the end, or why the maintenance cannot begin. */
+async function confirmEmpty(
+  ctx: Ctx,
+  scope: StepScope,
+  { maintenance, state, held }: { maintenance: Maintenance; state: StateBeforeReboot; held: HeldOff },
+) {
+  const { hypervisor: name } = maintenance;
+  const refusal = await held.roles.whyNotNow(scope);
+  if (refusal !== undefined) return refusal;
+  const agents = (await ctx.cloud.agents(name)).flatMap(({ alive, binary }) => (alive ? [binary] : []));
+  const { id: serviceId } = await ctx.cloud.service(name);
+  const staying = (await ctx.cloud.occupancy(name)).servers.map(serverName);
+  if (ctx.options.moveStopped && staying.length > 0)
+    return `${formatList(staying, 3)} could not be moved off the hypervisor`;
+  const obstacle =
+    whyOver(ctx, maintenance, scope.now()) ?? (await whyNotEmpty(ctx, name, scope))?.facts.finding;
+  if (obstacle !== undefined) return obstacle;
+  await handBackExpected(ctx, name, { ...state, serviceId, agents });
+  return { serviceId, agents, staying: staying.length > 0 ? staying : undefined };
+}
+
+function whyOver({ zone }: Ctx, { until }: Maintenance, now: Date): string | undefined {
+  if (until === null || now < new Date(until)) return undefined;
+  return `the maintenance was scheduled to end on ${formatInstant(new Date(until), zone)}`;
+}

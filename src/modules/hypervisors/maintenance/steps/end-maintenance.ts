@@ -1,0 +1,63 @@
+/** Ends a maintenance: undoes what it has changed, and returns the hypervisor to service. */
+
+import { PermanentError } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
+import { tryStep } from '../../../../core/steps/try-step.ts';
+import { putInService } from '../../compute-service/steps/cordon.ts';
+import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
+import { Verdict } from '../../names/verdict.ts';
+import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
+import { releaseHolds } from '../../reboot/steps/hold-off.ts';
+import {
+  failed,
+  type HypervisorResult,
+  restartServers,
+  returnToService,
+} from '../../reboot/steps/return-to-service.ts';
+import type { MaintenanceChanges } from './drain-for-maintenance.ts';
+import type { MaintenanceEnd } from './hold-maintenance.ts';
+
+/** Resumes what was paused, and enables the hypervisor if it has passed its checks. */
+export async function endMaintenance(
+  ctx: Ctx,
+  name: string,
+  end: MaintenanceEnd,
+  { touched, held }: MaintenanceChanges,
+): Promise<HypervisorResult> {
+  const moved = [...touched.values()];
+  const releaseError = await releaseHolds(ctx, name, held);
+  if (end.kind === 'failed')
+    return failed(name, end.error, joinClauses(formatStopped(touched), releaseError?.message));
+  if (end.kind === 'taken-over') {
+    const why = joinClauses('the checks were skipped', end.why);
+    const ended = await leaveToOthers(ctx, name, { why, touched });
+    return releaseError === undefined ? ended : failed(name, releaseError, ended.why);
+  }
+  if (releaseError !== undefined) return restartServers(ctx, failed(name, releaseError, end.why), moved);
+  return returnToService(ctx, name, { why: end.why, moved });
+}
+
+/**
+ * Ends a maintenance that somebody has taken over in Nova. There is no canary, which could disable the hypervisor
+ * again, and no server starts while they keep it disabled: they may be about to switch it off.
+ */
+async function leaveToOthers(
+  ctx: Ctx,
+  name: string,
+  { why, touched }: Pick<MaintenanceChanges, 'touched'> & { readonly why: string },
+): Promise<HypervisorResult> {
+  const stopped = formatStopped(touched);
+  const ended = await tryStep(async () => {
+    if (stopped !== undefined)
+      await ctx.step('check that servers may start', { effect: 'read' }, async () => {
+        if ((await ctx.cloud.service(name)).disabled === undefined) return;
+        throw new PermanentError(
+          joinClauses(stopped, `Once ${name} is enabled, run: nightshift resume ${name}`),
+        );
+      });
+    const error = await startAllAgain(ctx, name, [...touched.values()]);
+    if (error !== undefined) throw error;
+    await putInService(ctx, name);
+  });
+  return ended.ok ? { name, verdict: Verdict.maintained, why } : failed(name, ended.error, why);
+}

@@ -1,0 +1,232 @@
+/** Runs the site's `holdOff` commands before a reboot, and undoes them afterwards. */
+
+import { messageOf, PermanentError, wasNotSent } from '../../../../common/errors.ts';
+import { formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
+import { MINUTE_MS } from '../../../../common/time/duration.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
+import { CLEANUP } from '../../../../core/steps/try-step.ts';
+import { precautionDetails } from '../../names/precaution.ts';
+import type { RebootSettings } from '../../options/reboot-options.ts';
+import { runSiteCommand } from '../../probe/steps/run-site-command.ts';
+import { type FilledCommand, recoveryOf } from '../../tables/hand-back.ts';
+import {
+  createHoldOffRow,
+  HELD_OFF,
+  holdOffKey,
+  isAbandoned,
+  listOtherUsers,
+  sharedHoldOffKey,
+} from '../../tables/held-off.ts';
+import { undoLines, whySiteCommandFailed } from '../hold-off.ts';
+
+export interface HeldCommands {
+  commands: FilledCommand[];
+  /** The end of a maintenance, ISO 8601. Time limits count from then. */
+  readonly until?: string | undefined;
+}
+
+const COMMAND_TIMEOUT_MS = 2 * MINUTE_MS;
+const MAX_UNDO_ROUNDS = 5;
+const CONNECT_ATTEMPTS = 3;
+const CONNECT_PAUSE_MS = 2000;
+
+/** Repeats the commands that were undone since. Returns why that failed, if it did. */
+export async function reapplyCommands(
+  ctx: Context<RebootSettings>,
+  name: string,
+  { held, scope }: { held: HeldCommands; scope: StepScope },
+): Promise<string | undefined> {
+  for (const command of held.commands) {
+    if ((await scope.table(HELD_OFF).get(holdOffKey(name, command))) !== undefined) continue;
+    const why = await runBefore(ctx, name, { command, held, scope });
+    if (why !== undefined) return joinClauses(`the holdOff command "${command.name}" failed`, why);
+  }
+  return undefined;
+}
+
+export function registerSharedUse(
+  name: string,
+  { command, held, scope }: { command: FilledCommand; held: HeldCommands; scope: StepScope },
+): void {
+  const row = createHoldOffRow(command, scope.now().getTime(), held.until);
+  scope.table(HELD_OFF).set(holdOffKey(name, command), row);
+  scope.table(HELD_OFF).set(sharedHoldOffKey(command), { ...row, words: '' });
+}
+
+/** Runs one command unless somebody else has done it already. Returns why that failed, or undefined. */
+export async function beginHoldOffCommand(
+  ctx: Context<RebootSettings>,
+  name: string,
+  { command, held }: { command: FilledCommand; held: HeldCommands },
+): Promise<string | undefined> {
+  if (command.unless !== undefined && (await isDoneAlready(ctx, name, { command, unless: command.unless }))) {
+    ctx.note({
+      subject: `${command.name} for ${name}`,
+      verdict: 'left',
+      why: 'already done by somebody else',
+    });
+    return undefined;
+  }
+  held.commands.push(command);
+  const key = `hold off ${command.name} for ${name}`;
+  const label = `Start the hold-off ${command.name}`;
+  const details = precautionDetails('take', 'hold-off', command.name);
+  const options = {
+    effect: 'idempotent',
+    disruptive: true,
+    timeoutMs: COMMAND_TIMEOUT_MS * 4,
+    label,
+    details,
+  } as const;
+  // The hypervisor is registered first, so that no other run undoes a shared command that this one needs.
+  if (command.shared)
+    await ctx.step(
+      `count ${name} in for ${command.name}`,
+      { effect: 'idempotent', disruptive: true, label: `Register ${name} for the hold-off ${command.name}` },
+      async (scope) => registerSharedUse(name, { command, held, scope }),
+    );
+  const refused = await ctx.step(key, options, async (scope) => {
+    const why = await runBefore(ctx, name, { command, held, scope });
+    if (why === undefined) return null;
+    scope.skipped(why);
+    // If this is not the first attempt, an earlier one may have taken effect.
+    const hasNothingToUndo = scope.attempt === 1;
+    if (hasNothingToUndo) scope.table(HELD_OFF).delete(holdOffKey(name, command));
+    return { why, undone: hasNothingToUndo };
+  });
+  if (refused === null) return undefined;
+  if (refused.undone) held.commands.pop();
+  return refused.why;
+}
+
+/** Asks the command's `unless` test whether somebody other than Nightshift has put it into effect. */
+async function isDoneAlready(
+  ctx: Context<RebootSettings>,
+  name: string,
+  { command, unless }: { command: FilledCommand; unless: readonly string[] },
+): Promise<boolean> {
+  const key = `look whether ${command.name} is done before ${name}`;
+  const label = `Check whether the hold-off ${command.name} is already in place`;
+  return ctx.step(key, { effect: 'read', label }, async ({ signal, table, now }) => {
+    const rows = await table(HELD_OFF).all();
+    const sharedRow = command.shared ? rows.get(sharedHoldOffKey(command)) : undefined;
+    const isInUse = listOtherUsers(rows, { name, command, now: now().getTime() }).length > 0;
+    const isAppliedByNightshift =
+      sharedRow !== undefined && (isInUse || !isAbandoned(sharedRow, now().getTime()));
+    if (isAppliedByNightshift) return false;
+    const { exit } = await runSiteCommand(
+      ctx,
+      { on: command.on, run: unless },
+      { timeoutMs: COMMAND_TIMEOUT_MS, signal },
+    );
+    return exit === 0;
+  });
+}
+
+/** Writes the instructions for undoing it, then runs `before`. Returns why it did nothing, or undefined on success. */
+async function runBefore(
+  ctx: Context<RebootSettings>,
+  name: string,
+  { command, held, scope }: { command: FilledCommand; held: HeldCommands; scope: StepScope },
+): Promise<string | undefined> {
+  const recovery = recoveryOf(name, { kind: 'site command', command });
+  await ctx.handback.write(commandSubject(name, command), undoLines(command, name), recovery);
+  const why = await sendCommand(ctx, command, scope);
+  if (why === undefined)
+    scope
+      .table(HELD_OFF)
+      .set(holdOffKey(name, command), createHoldOffRow(command, scope.now().getTime(), held.until));
+  else if (scope.attempt === 1) await ctx.handback.clear(commandSubject(name, command));
+  return why;
+}
+
+/** Returns why `before` did nothing, or undefined on success. Throws if the outcome is unknown. */
+async function sendCommand(
+  ctx: Context<RebootSettings>,
+  { on, before }: FilledCommand,
+  scope: StepScope,
+): Promise<string | undefined> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      const result = await runSiteCommand(
+        ctx,
+        { on, run: before },
+        { timeoutMs: COMMAND_TIMEOUT_MS, signal: scope.signal },
+      );
+      return whySiteCommandFailed(on, before, result);
+    } catch (error) {
+      scope.signal.throwIfAborted();
+      if (!wasNotSent(error)) throw error;
+      if (tries === CONNECT_ATTEMPTS) return messageOf(error);
+      await scope.timers.pause(CONNECT_PAUSE_MS, scope.signal);
+    }
+  }
+}
+
+/** A shared command is undone by the last hypervisor that needed it. */
+export async function undoSiteCommand(
+  ctx: Context<RebootSettings>,
+  name: string,
+  command: FilledCommand,
+): Promise<void> {
+  const ownRowKey = holdOffKey(name, command);
+  if (command.shared) {
+    const label = `Unregister ${name} from the hold-off ${command.name}`;
+    await ctx.step(
+      `count ${name} out for ${command.name}`,
+      { effect: 'idempotent', label },
+      async ({ table }) => table(HELD_OFF).delete(ownRowKey),
+    );
+  }
+  const label = `End the hold-off ${command.name}`;
+  const details = precautionDetails('undo', 'hold-off', command.name);
+  const options = { ...CLEANUP, timeoutMs: MAX_UNDO_ROUNDS * COMMAND_TIMEOUT_MS, label, details };
+  await ctx.step(`let go ${command.name} for ${name}`, options, async (scope) => {
+    const { isInEffect, otherUsers } = await undoUnlessNeeded(ctx, scope, { name, command });
+    if (isInEffect) scope.skipped(`not undone yet, because it is still needed for ${formatList(otherUsers)}`);
+    else for (const key of [ownRowKey, sharedHoldOffKey(command)]) scope.table(HELD_OFF).delete(key);
+    await ctx.handback.clear(commandSubject(name, command));
+  });
+}
+
+/** Other hypervisors may register or leave meanwhile, so this repeats until the command is in effect only if one needs it. */
+async function undoUnlessNeeded(
+  ctx: Context<RebootSettings>,
+  { table, now, signal }: StepScope,
+  { name, command }: { name: string; command: FilledCommand },
+): Promise<{ readonly isInEffect: boolean; readonly otherUsers: readonly string[] }> {
+  const readOtherUsers = async () =>
+    listOtherUsers(await table(HELD_OFF).all(), { name, command, now: now().getTime() });
+  let isInEffect = true;
+  let otherUsers = await readOtherUsers();
+  for (let round = 1; round <= MAX_UNDO_ROUNDS; round += 1) {
+    const isNeeded = otherUsers.length > 0;
+    if (isInEffect === isNeeded) break;
+    await applyOrUndo(ctx, { command, shouldApply: isNeeded }, signal);
+    isInEffect = isNeeded;
+    otherUsers = await readOtherUsers();
+  }
+  return { isInEffect, otherUsers };
+}
+
+async function applyOrUndo(
+  ctx: Context<RebootSettings>,
+  { command, shouldApply }: { command: FilledCommand; shouldApply: boolean },
+  signal: AbortSignal,
+): Promise<void> {
+  const argv = shouldApply ? command.before : command.after;
+  const result = await runSiteCommand(
+    ctx,
+    { on: command.on, run: argv },
+    { timeoutMs: COMMAND_TIMEOUT_MS, signal },
+  );
+  const why = whySiteCommandFailed(command.on, argv, result);
+  if (why === undefined) return;
+  const action = shouldApply ? 'applied again' : 'undone';
+  throw new PermanentError(joinClauses(`the holdOff command "${command.name}" could not be ${action}`, why));
+}
+
+function commandSubject(name: string, command: FilledCommand): string {
+  return `${command.name} for ${name}`;
+}

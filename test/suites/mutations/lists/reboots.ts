@@ -135,7 +135,7 @@ export const REBOOTS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/update/steps/update-host.ts',
+    'src/modules/hypervisors/update/steps/run-site-update.ts',
     [SECOND_LOOKS],
     [['an update begins during a freeze', 'disruptive: true,', '']],
   ),

@@ -6,13 +6,11 @@ import {
   PACKAGE_MANAGERS,
   packageCommandAsRoot,
 } from '../../src/modules/hypervisors/probe/packages/package-managers.ts';
-import { packageProbe, parsePackages } from '../../src/modules/hypervisors/probe/packages/package-probe.ts';
+import { packageProbe } from '../../src/modules/hypervisors/probe/packages/package-probe.ts';
+import { parsePackages } from '../../src/modules/hypervisors/probe/packages/parse-packages.ts';
 import { judgeFix } from '../../src/modules/hypervisors/state/fixes/judge-fix.ts';
-import {
-  buildPackageQuestion,
-  planUpdates,
-  selectUpdates,
-} from '../../src/modules/hypervisors/state/fixes/plan-updates.ts';
+import { buildPackageQuestion, planUpdates } from '../../src/modules/hypervisors/state/fixes/plan-updates.ts';
+import { selectUpdates } from '../../src/modules/hypervisors/state/fixes/update-rules.ts';
 import type { Published } from './package-roots.ts';
 
 export interface ContractHost extends Host, Disposable {

@@ -29,7 +29,7 @@ export function describeOrphans(orphans: readonly Orphan[]): string[] {
 }
 
 /** The change, and what to consider before undoing it. A file without a summary explains itself in its first comments. */
-export function whatIsHeld(orphan: Orphan): string {
+export function describeOrphanedChange(orphan: Orphan): string {
   const { subject, summary, caution } = orphan;
   return toSingleLine(joinClauses(summary ?? (partsOf(orphan).comments || subject), caution));
 }
@@ -46,12 +46,14 @@ function partsOf({ lines }: Orphan): { readonly comments: string; readonly steps
 
 /** The way to undo them follows the last one. */
 function groupItems(group: readonly Orphan[]): ReportItem[] {
-  return group.map((orphan, i) => (i < group.length - 1 ? { text: whatIsHeld(orphan) } : orphanItem(orphan)));
+  return group.map((orphan, i) =>
+    i < group.length - 1 ? { text: describeOrphanedChange(orphan) } : orphanItem(orphan),
+  );
 }
 
 export function orphanItem(orphan: Orphan): ReportItem & { readonly text: string } {
   const { command, file, machine } = orphan;
-  const held = whatIsHeld(orphan);
+  const held = describeOrphanedChange(orphan);
   if (command !== undefined)
     return { text: held, actions: [{ label: 'Check it and return it to service', command, path: '/needs' }] };
   const { steps } = partsOf(orphan);

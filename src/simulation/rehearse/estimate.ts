@@ -184,7 +184,7 @@ async function projectCampaign(
   const { maxFailed, customers, noticeHours } = options;
   const notBefore = customers && findRoundStart(undefined, starts[0] ?? from, noticeHours);
   const forecast = await computeForecast(scope, options, {
-    question: planInput,
+    plannerInput: planInput,
     due,
     runs: { starts, notBefore, cron: campaign.cron, concurrency, keepsCalendar: deadline === undefined },
     pace: simulatedPace(world, planInput),

@@ -3,10 +3,8 @@ import { cpSync, existsSync, globSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
 import { PACKAGE_MANAGERS } from '../../../src/modules/hypervisors/probe/packages/package-managers.ts';
-import {
-  packageProbe,
-  parsePackages,
-} from '../../../src/modules/hypervisors/probe/packages/package-probe.ts';
+import { packageProbe } from '../../../src/modules/hypervisors/probe/packages/package-probe.ts';
+import { parsePackages } from '../../../src/modules/hypervisors/probe/packages/parse-packages.ts';
 import { askSnapshotStanding } from '../../../src/modules/hypervisors/probe/steps/ask-snapshot.ts';
 import { checkedHost } from '../../../src/modules/hypervisors/state/fixes/kept-evidence.ts';
 import {

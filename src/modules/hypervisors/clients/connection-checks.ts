@@ -53,18 +53,7 @@ async function checkHypervisor(
   if (name === undefined)
     return [skipped('SSH', 'Nova did not name a hypervisor to test; choose one with --hypervisor NAME')];
   const host = clients.host(name);
-  const ofBuiltIn = {
-    name: 'SSH',
-    address: '`ssh.port`, `ssh.addresses` and `ssh.jump`',
-    fix: `Every hypervisor needs its host key in ${ssh.knownHosts[0]}, and must accept \`ssh.key\` or \`ssh.agent\` for the user ${ssh.user} (\`ssh.user\`). ~/.ssh/config is not read. To collect the host keys: nightshift hosts --from hypervisors --trust`,
-  };
-  const ofOpenSsh = {
-    name: 'SSH',
-    address: `\`ssh.port\`, \`ssh.addresses\` and ${ssh.config}`,
-    fix: `To see each step of the login, run this as the user of the service: ssh -v -F ${ssh.config} ${ssh.user}@${name} true`,
-  };
-  const check = ssh.config === undefined ? ofBuiltIn : ofOpenSsh;
-  const login = await runCheck(check, async (signal) => {
+  const login = await runCheck(describeLoginCheck(ssh, name), async (signal) => {
     const { exit, stdout, stderr } = await host.run(['uname', '-r'], { signal, timeoutMs: COMMAND_MS });
     if (exit !== 0)
       throw new Error(`${name} accepted the login but could not run a command: ${stderr || stdout}`);
@@ -74,6 +63,21 @@ async function checkHypervisor(
 
   const options = readSiteRules({ optionsOf: (job) => jobs[job]?.options ?? {} });
   return [login, ...(await checkAccess({ name, user: ssh.user, host, options }))];
+}
+
+/** The advice after a failed login depends on whether the site uses OpenSSH or the built-in client. */
+function describeLoginCheck(ssh: NonNullable<Config['ssh']>, hypervisor: string) {
+  if (ssh.config === undefined)
+    return {
+      name: 'SSH',
+      address: '`ssh.port`, `ssh.addresses` and `ssh.jump`',
+      fix: `Every hypervisor needs its host key in ${ssh.knownHosts[0]}, and must accept \`ssh.key\` or \`ssh.agent\` for the user ${ssh.user} (\`ssh.user\`). ~/.ssh/config is not read. To collect the host keys: nightshift hosts --from hypervisors --trust`,
+    };
+  return {
+    name: 'SSH',
+    address: `\`ssh.port\`, \`ssh.addresses\` and ${ssh.config}`,
+    fix: `To see each step of the login, run this as the user of the service: ssh -v -F ${ssh.config} ${ssh.user}@${hypervisor} true`,
+  };
 }
 
 function checkAddresses({ ssh }: Config, hypervisors: readonly string[] = []): Connection[] {

@@ -4,6 +4,7 @@
  */
 
 import { formatBytes, formatDuration } from '../../../common/format.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { CopyProgress, MigrationProgress } from '../../openstack/fleet/cloud.ts';
 
 /**
@@ -17,15 +18,15 @@ interface CopyHistory {
   readonly smallestPassBytes: number;
   /** The current pass began with less than every earlier one. */
   readonly isConverging: boolean;
-  readonly firstReportMs: number;
+  readonly firstReportAt: EpochMs;
   /** When the copy last came closer to its end; null if it never has. */
-  readonly advancedAtMs: number | null;
+  readonly advancedAt: EpochMs | null;
 }
 
 /** The bytes of disk and memory that had been sent at a time. */
 interface Sent {
   readonly bytes: number;
-  readonly atMs: number;
+  readonly at: EpochMs;
 }
 
 /** The reports since the migration started to run. A field is absent until the hypervisor has reported on it. */
@@ -57,11 +58,11 @@ export const NO_REPORTS: ProgressHistory = { rewrites: 0 };
 export function withProgressReport(
   history: ProgressHistory,
   report: MigrationProgress | undefined,
-  atMs: number,
+  at: EpochMs,
 ): ProgressHistory {
   if (report === undefined || report.totalBytes <= 0) return history;
   const { disk, memory, processedBytes } = report;
-  const sentNow = { bytes: processedBytes, atMs };
+  const sentNow = { bytes: processedBytes, at };
   const { first, last } = history.sent ?? { first: sentNow, last: sentNow };
   const { recent = [] } = history;
   const isMemoryCopiedOnce = memory.processedBytes > memory.totalBytes;
@@ -71,8 +72,8 @@ export function withProgressReport(
       isMemoryCopiedOnce && isNewReport
         ? [...recent, { ...sentNow, remainingBytes: report.remainingBytes }].slice(-RECENT_REPORTS)
         : recent,
-    disk: withCopyReport(history.disk, disk, atMs),
-    memory: withCopyReport(history.memory, memory, atMs),
+    disk: withCopyReport(history.disk, disk, at),
+    memory: withCopyReport(history.memory, memory, at),
     rewrites: memory.totalBytes > 0 ? memory.processedBytes / memory.totalBytes : history.rewrites,
     // Nova repeats a report for some seconds, so only its first sighting tells the time.
     sent: { first, last: sentNow.bytes > last.bytes ? sentNow : last },
@@ -82,7 +83,7 @@ export function withProgressReport(
 function withCopyReport(
   history: CopyHistory | undefined,
   { totalBytes, remainingBytes }: CopyProgress,
-  atMs: number,
+  at: EpochMs,
 ): CopyHistory | undefined {
   if (totalBytes <= 0) return history;
   const before = history ?? {
@@ -90,8 +91,8 @@ function withCopyReport(
     lowestBytes: totalBytes,
     smallestPassBytes: totalBytes,
     isConverging: true,
-    firstReportMs: atMs,
-    advancedAtMs: null,
+    firstReportAt: at,
+    advancedAt: null,
   };
   const hasNewPassBegun = remainingBytes > before.remainingBytes;
   if (hasNewPassBegun) {
@@ -106,17 +107,17 @@ function withCopyReport(
     ...before,
     remainingBytes,
     lowestBytes: Math.min(before.lowestBytes, remainingBytes),
-    advancedAtMs: hasAdvanced ? atMs : before.advancedAtMs,
+    advancedAt: hasAdvanced ? at : before.advancedAt,
   };
 }
 
 /** Whether the disk or the memory has recently come closer to its end. */
 export function isAdvancing(
   { disk, memory }: ProgressHistory,
-  atMs: number,
+  at: EpochMs,
   { stalledAfterMs }: StallLimits,
 ): boolean {
-  return [disk, memory].some((copy) => atMs - (copy?.advancedAtMs ?? -Infinity) < stalledAfterMs);
+  return [disk, memory].some((copy) => at - (copy?.advancedAt ?? -Infinity) < stalledAfterMs);
 }
 
 /**
@@ -125,14 +126,14 @@ export function isAdvancing(
  */
 export function needsOnlyLongerPause(
   { recent = [], sent }: ProgressHistory,
-  atMs: number,
+  at: EpochMs,
   { stalledAfterMs }: StallLimits,
 ): boolean {
-  if (sent === undefined || recent.length === 0 || atMs - sent.last.atMs >= stalledAfterMs) return false;
+  if (sent === undefined || recent.length === 0 || at - sent.last.at >= stalledAfterMs) return false;
   const first = recent.length > 1 ? recent[0]! : sent.first;
   // On a fast link, the first report already shows several passes. The second one tells the speed.
-  if (first.atMs === sent.last.atMs) return true;
-  const bytesPerMs = (sent.last.bytes - first.bytes) / (sent.last.atMs - first.atMs);
+  if (first.at === sent.last.at) return true;
+  const bytesPerMs = (sent.last.bytes - first.bytes) / (sent.last.at - first.at);
   // Half of the passes are enough, because the first ones are larger, and a short burst of writes does not matter.
   const smallPasses = recent.filter(({ remainingBytes }) => remainingBytes < bytesPerMs * LONGEST_PAUSE_MS);
   return smallPasses.length >= recent.length / 2;
@@ -141,20 +142,20 @@ export function needsOnlyLongerPause(
 /** Why the migration will not complete on its own; undefined while it makes progress, or if that is unknown. */
 export function whyNotConverging(
   history: ProgressHistory,
-  atMs: number,
+  at: EpochMs,
   limits: StallLimits,
 ): string | undefined {
   const { disk, memory, rewrites } = history;
   const { stalledAfterMs, mostRewrites } = limits;
-  const waived = needsOnlyLongerPause(history, atMs, limits) ? limits.waived : undefined;
+  const waived = needsOnlyLongerPause(history, at, limits) ? limits.waived : undefined;
   const current = memory ?? disk;
   // Without memory left to copy, the guest is being switched over to its target.
   if (current === undefined || memory?.remainingBytes === 0) return undefined;
   const left = formatBytes(current.remainingBytes);
   if (rewrites > mostRewrites && !waived?.rewrites)
     return `its memory was copied ${rewrites.toFixed(1)} times, and ${left} still remain to be copied. The server changes its memory faster than it can be copied`;
-  const lastAdvances = [disk, memory].map((copy) => copy?.advancedAtMs ?? copy?.firstReportMs ?? -Infinity);
-  const stalledMs = atMs - Math.max(...lastAdvances);
+  const lastAdvances = [disk, memory].map((copy) => copy?.advancedAt ?? copy?.firstReportAt ?? -Infinity);
+  const stalledMs = at - Math.max(...lastAdvances);
   if (stalledMs < stalledAfterMs || waived?.stall) return undefined;
   const state =
     current.remainingBytes === 0
@@ -165,7 +166,7 @@ export function whyNotConverging(
 
 /** What was sent between the first and the last report; undefined without two different reports. */
 export function amountSent({ sent }: ProgressHistory): { mb: number; seconds: number } | undefined {
-  if (sent === undefined || sent.last.atMs <= sent.first.atMs) return undefined;
+  if (sent === undefined || sent.last.at <= sent.first.at) return undefined;
   const { first, last } = sent;
-  return { mb: (last.bytes - first.bytes) / 1024 ** 2, seconds: (last.atMs - first.atMs) / 1000 };
+  return { mb: (last.bytes - first.bytes) / 1024 ** 2, seconds: (last.at - first.at) / 1000 };
 }

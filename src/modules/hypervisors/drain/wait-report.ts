@@ -10,7 +10,7 @@ import { describeCordon, rebootRunOf } from '../compute-service/disable-reason.t
 import { consentCommand } from '../names/consent-command.ts';
 
 /** A server that prevents the reboot of its hypervisor. */
-export interface Awaited {
+export interface AwaitedServer {
   readonly server: Pick<Server, 'id' | 'name' | 'projectId'>;
   /** Why it cannot be moved: `PCI device of class gpu`. */
   readonly why: string;
@@ -19,11 +19,11 @@ export interface Awaited {
   /** Address of its owner, if known. */
   readonly owner: string | undefined;
   /** When its owner was notified, ISO 8601 in UTC. */
-  readonly told: string | undefined;
+  readonly notifiedAt: string | undefined;
   /** How long servers of this kind usually exist. */
-  readonly kind: ExpectedEnd;
+  readonly lifetime: ExpectedEnd;
   /** Answer to the question whether it may be stopped; undefined if owners are not asked. */
-  readonly asked: string | undefined;
+  readonly answer: string | undefined;
   /** An answer can still be recorded for its owner. */
   readonly isOpen: boolean;
   /** Set if its owner has agreed to a restart. The earliest time for it is unknown until the owner is notified. */
@@ -36,7 +36,7 @@ export interface WaitQuestion {
   readonly run: string;
   readonly since: Date;
   readonly until: Date;
-  readonly servers: readonly Awaited[];
+  readonly servers: readonly AwaitedServer[];
   /** Reason under which the hypervisor is disabled; undefined while it is enabled. */
   readonly disabled: string | undefined;
 }
@@ -63,16 +63,7 @@ export function waitTermsOf({ waitDays, owners }: WaitOptions): WaitTerms {
 /** The content of the note about the wait. */
 export function describeWait({ run, since, until, servers, disabled }: WaitQuestion) {
   const causes = [...new Set(servers.map(({ why }) => nameDevice(why)))];
-  const areOwnersAsked = servers.some(({ asked }) => asked !== undefined);
-  const rows = servers.map((awaited) => [
-    awaited.server.name,
-    awaited.project ?? awaited.server.projectId,
-    awaited.owner ?? null,
-    awaited.told === undefined ? null : { at: awaited.told },
-    awaited.asked ?? null,
-    causes.length > 1 ? nameDevice(awaited.why) : null,
-    awaited.agreed?.from === undefined ? null : { at: awaited.agreed.from },
-  ]);
+  const areOwnersAsked = servers.some(({ answer }) => answer !== undefined);
   const [theyHave, owners] =
     servers.length === 1 ? ['it has', 'its owner has'] : ['they have', 'their owners have'];
   const orToAgree = areOwnersAsked ? `, or ${owners} to agree to a restart` : '';
@@ -82,18 +73,7 @@ export function describeWait({ run, since, until, servers, disabled }: WaitQuest
       `${formatCount(servers.length, 'server')} cannot be live-migrated (${formatList(causes, 3)}), so ${theyHave} to be deleted or shut down${orToAgree}`,
     since: since.toISOString(),
     until: until.toISOString(),
-    sheet: createSheet(
-      {
-        server: 'server',
-        project: 'project',
-        owner: 'owner',
-        notified: 'notified',
-        answer: 'answer',
-        reason: 'reason',
-        from: 'restart from',
-      },
-      rows,
-    ),
+    sheet: tabulateServers(servers, { showsCause: causes.length > 1 }),
     lines: [
       formatDisabled(disabled, run),
       ...formatDelays(servers),
@@ -103,29 +83,54 @@ export function describeWait({ run, since, until, servers, disabled }: WaitQuest
   };
 }
 
+function tabulateServers(
+  servers: readonly AwaitedServer[],
+  { showsCause }: { readonly showsCause: boolean },
+) {
+  const titles = {
+    server: 'server',
+    project: 'project',
+    owner: 'owner',
+    notified: 'notified',
+    answer: 'answer',
+    reason: 'reason',
+    from: 'restart from',
+  };
+  const rows = servers.map((awaited) => [
+    awaited.server.name,
+    awaited.project ?? awaited.server.projectId,
+    awaited.owner ?? null,
+    awaited.notifiedAt === undefined ? null : { at: awaited.notifiedAt },
+    awaited.answer ?? null,
+    showsCause ? nameDevice(awaited.why) : null,
+    awaited.agreed?.from === undefined ? null : { at: awaited.agreed.from },
+  ]);
+  return createSheet(titles, rows);
+}
+
 /**
  * Returns undefined unless all owners have agreed. The text is shown until the next check, by when the notice
  * period may be over, so it does not say that the period is still running.
  */
-export function formatNoticePeriod(servers: readonly Pick<Awaited, 'agreed'>[]): string | undefined {
+export function formatNoticePeriod(servers: readonly Pick<AwaitedServer, 'agreed'>[]): string | undefined {
   if (servers.length === 0 || servers.some(({ agreed }) => agreed === undefined)) return undefined;
   return servers.some(({ agreed }) => agreed?.from === undefined)
     ? 'the notice period starts when the notice is sent'
     : 'the reboot follows the notice period';
 }
 
-function formatAllAgreed(servers: readonly Awaited[]): string | undefined {
+function formatAllAgreed(servers: readonly AwaitedServer[]): string | undefined {
   const period = formatNoticePeriod(servers);
   return period && `${ownersHave(servers)} agreed to a restart, and ${period}`;
 }
 
-function formatDelays(servers: readonly Awaited[]): string[] {
+function formatDelays(servers: readonly AwaitedServer[]): string[] {
   return [...Map.groupBy(servers, ({ delay }) => delay)].flatMap(([delay, alike]) =>
     delay === undefined ? [] : [`${ownersHave(alike)} not been notified yet, because ${delay}.`],
   );
 }
 
-function ownersHave(servers: readonly Awaited[]): string {
+function ownersHave(servers: readonly AwaitedServer[]): string {
   const names = formatList(
     servers.map(({ server }) => server.name),
     3,
@@ -136,11 +141,13 @@ function ownersHave(servers: readonly Awaited[]): string {
 }
 
 /** Servers with the same statistics share a sentence. */
-function formatLifetimes(servers: readonly Awaited[]): string[] {
-  return [...Map.groupBy(servers, ({ kind }) => formatLifetime(kind))].flatMap(([lifetime, alike]) => {
-    const names = alike.map(({ server }) => server.name);
-    return lifetime === undefined ? [] : [`Servers like ${formatList(names, 3)} ${lifetime}.`];
-  });
+function formatLifetimes(servers: readonly AwaitedServer[]): string[] {
+  return [...Map.groupBy(servers, ({ lifetime }) => formatLifetime(lifetime))].flatMap(
+    ([lifetime, alike]) => {
+      const names = alike.map(({ server }) => server.name);
+      return lifetime === undefined ? [] : [`Servers like ${formatList(names, 3)} ${lifetime}.`];
+    },
+  );
 }
 
 function formatLifetime({ medianDays, ninetyDays, endings }: ExpectedEnd): string | undefined {
@@ -157,6 +164,6 @@ function formatDisabled(disabled: string | undefined, run: string): string {
   return `The hypervisor is ${state}, so no new servers are placed on it.`;
 }
 
-function recordCommand(run: string, { server }: Awaited): string {
+function recordCommand(run: string, { server }: AwaitedServer): string {
   return `To record that the owner of ${server.name} agrees to a restart: ${consentCommand(run, server)}`;
 }

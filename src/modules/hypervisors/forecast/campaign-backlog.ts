@@ -56,10 +56,10 @@ export function settledFleet({ fleet, ended }: RebootPlanInput): Fleet {
 }
 
 /** A maintenance that ends by itself only delays its hypervisor, as a claim does. */
-export function withMaintenancesAsClaims<Question extends RebootPlanInput>(
-  input: Question,
+export function withMaintenancesAsClaims<Input extends RebootPlanInput>(
+  input: Input,
   maintenances: ReadonlyMap<string, Maintenance>,
-): Question {
+): Input {
   const { fleet, exclusions, ended } = input;
   const claims = { ...exclusions.claims };
   const hypervisors = fleet.hypervisors.map((host) => {
@@ -110,7 +110,7 @@ export function withSecondNotice(backlog: Backlog, { lastResort }: RebootPlanInp
 }
 
 /** Plans the whole round without the limits of a single night. Missing notices are sent at the time `nextRun`. */
-export function planBacklog(input: RebootPlanInput, nextRun: number): Backlog {
+export function planBacklog(input: RebootPlanInput, nextRun: EpochMs): Backlog {
   const { exclusions, admission, fleet } = input;
   // Notice periods, claims and the limits of a night only delay a reboot, so the projection applies them later.
   const { order, waits, held } = planReboots({
@@ -145,14 +145,14 @@ export function planBacklog(input: RebootPlanInput, nextRun: number): Backlog {
   return { queue, blocked, waiting };
 }
 
-function findWhenFree(input: RebootPlanInput, name: string): number {
+function findWhenFree(input: RebootPlanInput, name: string): EpochMs {
   const claim = claimOn(input.exclusions.claims, name);
   const chosenTimes = Object.values(input.waiting[name]?.agreed ?? {}).map(({ from }) => from);
   return Math.max(claim?.until ?? 0, ...chosenTimes.map((time) => (time ? Date.parse(time) : 0)));
 }
 
 /** Returns 0 if the drain need not wait for a notice to the owner of this server. */
-function earliestInterruption(input: RebootPlanInput, server: Server, nextRun: number): number {
+function earliestInterruption(input: RebootPlanInput, server: Server, nextRun: EpochMs): EpochMs {
   const { notice, policy, exclusions } = input;
   if (!notice?.noticeHours) return 0;
   const isInterrupted = ['stop', 'cold'].includes(decideDrain(server, policy).does);
@@ -185,14 +185,14 @@ export function listRestarts(
 export function withOwnersHelp(
   input: RebootPlanInput,
   backlog: Backlog,
-): { readonly question: RebootPlanInput; readonly servers: readonly Server[] } {
+): { readonly plannerInput: RebootPlanInput; readonly servers: readonly Server[] } {
   const { fleet, policy } = input;
   const blocked = new Set(backlog.blocked.map(({ name }) => name));
   const isInTheWay = (server: Server): boolean =>
     blocked.has(server.hypervisor) && server.status === 'ACTIVE' && 'cause' in decideDrain(server, policy);
   const servers = fleet.servers.map((guest) => (isInTheWay(guest) ? { ...guest, status: 'SHUTOFF' } : guest));
   return {
-    question: { ...input, fleet: { ...fleet, servers } },
+    plannerInput: { ...input, fleet: { ...fleet, servers } },
     servers: fleet.servers.filter(isInTheWay),
   };
 }

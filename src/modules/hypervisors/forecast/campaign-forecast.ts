@@ -2,7 +2,7 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
-import { hypervisorKindOf } from '../campaign/parallel/parallel-assignment.ts';
+import { hypervisorKindOf } from '../campaign/parallel/choose-targets.ts';
 import { comingNights } from '../drain/restart-nights.ts';
 import { Verdict } from '../names/verdict.ts';
 import { type AveragePace, averagePace } from '../reboot/plan/prediction.ts';
@@ -25,7 +25,7 @@ import { estimateWaits, type WaitOutlook } from './wait-outlook.ts';
 
 export interface ForecastInput {
   /** The input of the planner: the fleet, the needs of its hypervisors and the site's rules. */
-  readonly question: RebootPlanInput;
+  readonly plannerInput: RebootPlanInput;
   /** The schedule and the limits as they are configured. Advice is found by trying changes to them. */
   readonly scenario: Scenario;
   readonly rules: DrainRules;
@@ -78,20 +78,25 @@ const FAST_NETWORK_FACTOR = 10;
 
 export function forecastCampaign(input: ForecastInput): CampaignForecast {
   const { scenario, due } = input;
-  const question = { ...input.question, fleet: settledFleet(input.question) };
-  const campaign = createProjector({ ...input, question });
+  const plannerInput = { ...input.plannerInput, fleet: settledFleet(input.plannerInput) };
+  const campaign = createProjector({ ...input, plannerInput });
   const { pace, backlog } = campaign;
   const expected = campaign.project([], 'usual');
   const slowEnds = pace.reboots === 0 ? [] : campaign.project([], 'slow').ends;
-  const latest = latestFinish(slowEnds, { starts: scenario.starts, records: question.exclusions.records });
-  const waits = estimateWaits(question, backlog.waiting);
-  const forecast = { ...expected, pace, latest, waits, restarts: listRestarts(question, backlog) };
+  const latest = latestFinish(slowEnds, {
+    starts: scenario.starts,
+    records: plannerInput.exclusions.records,
+  });
+  const waits = estimateWaits(plannerInput, backlog.waiting);
+  const forecast = { ...expected, pace, latest, waits, restarts: listRestarts(plannerInput, backlog) };
   if (Object.keys(due).length === 0) return forecast;
 
   // Advice on the deadlines assumes that owners shut down the servers that cannot be moved.
-  const ownersHelp = withOwnersHelp(question, backlog);
+  const ownersHelp = withOwnersHelp(plannerInput, backlog);
   const campaignWithHelp =
-    ownersHelp.servers.length === 0 ? campaign : createProjector({ ...input, question: ownersHelp.question });
+    ownersHelp.servers.length === 0
+      ? campaign
+      : createProjector({ ...input, plannerInput: ownersHelp.plannerInput });
   const { dates, ends, blocked } = campaignWithHelp.project([], 'usual');
   const servers = ownersHelp.servers.filter(({ hypervisor }) => hypervisor in dates);
   return {
@@ -111,8 +116,8 @@ interface Projector {
 
 /** Projects one campaign under changing settings. Plans take seconds on a large cloud, so none is made twice. */
 function createProjector(input: ForecastInput): Projector {
-  const { question, rules, otherSeconds } = input;
-  const { now, records } = question.exclusions;
+  const { plannerInput, rules, otherSeconds } = input;
+  const { now, records } = plannerInput.exclusions;
   const usual = { ...averagePace(records, input.settleSeconds), ...input.pace };
   const slow = {
     ...usual,
@@ -121,28 +126,32 @@ function createProjector(input: ForecastInput): Projector {
   };
   const fast = { ...usual, drainFactor: usual.drainFactor / FAST_NETWORK_FACTOR };
   const paces = { usual, fast, slow, 'second-notice': slow };
-  const kinds = new Map(question.fleet.hypervisors.map((host) => [host.name, hypervisorKindOf(host, rules)]));
+  const kinds = new Map(
+    plannerInput.fleet.hypervisors.map((host) => [host.name, hypervisorKindOf(host, rules)]),
+  );
   const cachedBacklog = createCache<Backlog>();
   const cachedDrains = createCache<PossibleDrains>();
   const cachedProjection = createCache<Projection>();
 
   const plan = ({ makeRoom, starts, window }: Scenario): Backlog =>
     cachedBacklog([makeRoom, starts, window?.times.days], () => {
-      const lastResort = question.lastResort && {
-        ...question.lastResort,
+      const lastResort = plannerInput.lastResort && {
+        ...plannerInput.lastResort,
         nights: comingNights(starts, window, now),
       };
-      return planBacklog({ ...question, makeRoom, lastResort }, starts[0] ?? now);
+      return planBacklog({ ...plannerInput, makeRoom, lastResort }, starts[0] ?? now);
     });
   const backlog = plan(applyChanges(input.scenario, []));
 
   const project: Projector['project'] = (changes, assumption) => {
     const scenario = applyChanges(input.scenario, changes);
     const limits = scenario.parallel;
-    const possible = cachedDrains(limits, () => countPossibleDrains(question, backlog, { ...rules, limits }));
-    const conditions = { ...scenario, question, kinds, pace: paces[assumption], otherSeconds, possible };
+    const possible = cachedDrains(limits, () =>
+      countPossibleDrains(plannerInput, backlog, { ...rules, limits }),
+    );
+    const conditions = { ...scenario, plannerInput, kinds, pace: paces[assumption], otherSeconds, possible };
     const planned = plan(scenario);
-    const work = assumption === 'second-notice' ? withSecondNotice(planned, question) : planned;
+    const work = assumption === 'second-notice' ? withSecondNotice(planned, plannerInput) : planned;
     return cachedProjection([scenario, assumption], () => projectCampaign(work, conditions));
   };
   return { pace: usual, backlog, project };
@@ -164,13 +173,13 @@ function applyChanges(present: Scenario, changes: readonly Speedup[]): Scenario 
 }
 
 function suggestChanges({ backlog, pace, project }: Projector, input: ForecastInput): Suggestion | undefined {
-  const { scenario, question } = input;
+  const { scenario, plannerInput } = input;
   const pending = new Set([...backlog.queue, ...backlog.blocked].map(({ name }) => name));
   const openDueDates = Object.entries(input.due).filter(([name]) => pending.has(name));
   // A date that has passed must not hide the advice for the dates that can still be met.
-  const futureDueDates = openDueDates.filter(([, dueAt]) => dueAt > question.exclusions.now);
+  const futureDueDates = openDueDates.filter(([, dueAt]) => dueAt > plannerInput.exclusions.now);
   const due = Object.fromEntries(futureDueDates.length > 0 ? futureDueDates : openDueDates);
-  const speedups = listSpeedups(scenario, backlog, question);
+  const speedups = listSpeedups(scenario, backlog, plannerInput);
   const advice = chooseAdvice(speedups, due, (changes, assumption) => project(changes, assumption).dates);
   if (advice === undefined) return undefined;
 

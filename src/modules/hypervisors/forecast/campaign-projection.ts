@@ -53,7 +53,7 @@ export interface Projection {
 }
 
 interface CampaignConditions extends Scenario, RunConditions {
-  readonly question: RebootPlanInput;
+  readonly plannerInput: RebootPlanInput;
 }
 
 export const HORIZON_DAYS = 180;
@@ -72,16 +72,16 @@ class ProjectedCampaign {
   readonly #needs: Record<string, RebootNeed>;
   readonly #records: Record<string, RebootRecord>;
   /** When each hypervisor that has been rebooted so far was back in service. */
-  readonly #dates = new Map<string, number>();
+  readonly #dates = new Map<string, EpochMs>();
   /** Why the latest run has left out a hypervisor. */
   readonly #refusals = new Map<string, string>();
 
   constructor({ queue, blocked }: Backlog, conditions: CampaignConditions) {
-    const { fleet, needs, exclusions } = conditions.question;
+    const { fleet, needs, exclusions } = conditions.plannerInput;
     this.#conditions = conditions;
     this.#blocked = blocked;
     this.#remaining = new Map(queue.map((planned) => [planned.name, planned]));
-    this.#load = new ProjectedLoad(conditions.question);
+    this.#load = new ProjectedLoad(conditions.plannerInput);
     this.#fleet = { ...fleet, servers: fleet.servers.filter(({ status }) => status === 'ERROR') };
     this.#needs = { ...needs };
     this.#records = { ...exclusions.records };
@@ -109,8 +109,8 @@ class ProjectedCampaign {
   }
 
   #playRun(times: RunTimes): void {
-    const { question, window } = this.#conditions;
-    const { backSeconds } = question.admission;
+    const { plannerInput, window } = this.#conditions;
+    const { backSeconds } = plannerInput.admission;
     let predict = predictorFor(this.#records);
     const predictSeconds = (planned: PlannedReboot) => predict({ ...planned, backSeconds });
     // A run waits for a notice period that ends within its window. Without a window, it waits only briefly.
@@ -137,7 +137,7 @@ class ProjectedCampaign {
 
   /** Returns the hypervisors that the limit, the window, the budgets and the rings allow in this run. */
   #admit(queue: readonly PlannedReboot[], times: RunTimes): PlannedReboot[] {
-    const { question, limit, window, budgets, ringDays } = this.#conditions;
+    const { plannerInput, limit, window, budgets, ringDays } = this.#conditions;
     const admitted = new Map<string, PlannedReboot>();
     // `after` names the hypervisor whose reboot makes the room. It stays in `#needs` until it has been rebooted.
     const waitsForRoom = ({ after }: PlannedReboot) =>
@@ -146,8 +146,8 @@ class ProjectedCampaign {
       fleet: this.#fleetSoFar(),
       needs: this.#needs,
       lost: [],
-      admission: { ...question.admission, window, budgets, ringDays },
-      exclusions: { ...question.exclusions, records: this.#records, now: times.start },
+      admission: { ...plannerInput.admission, window, budgets, ringDays },
+      exclusions: { ...plannerInput.exclusions, records: this.#records, now: times.start },
     };
     const withRoom = queue.filter((planned) => !waitsForRoom(planned)).map(({ name }) => name);
     const { rings, budget } = admissionRules(input, withRoom);
@@ -220,7 +220,7 @@ function findRunTimes(
  * first reboots those that are ready, and then waits for each notice period that ends later in the night.
  */
 function groupByEndOfNotice(order: readonly PlannedReboot[], start: EpochMs): [EpochMs, PlannedReboot[]][] {
-  const times = new Map<string, number>();
+  const times = new Map<string, EpochMs>();
   for (const { name, notBefore = 0, after = '' } of order) {
     const noticeEnd = notBefore < start + SAME_RUN_MS ? start : notBefore;
     // A hypervisor cannot begin before `after`, whose reboot makes room for its servers.

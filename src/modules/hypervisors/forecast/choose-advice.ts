@@ -44,14 +44,9 @@ export function chooseAdvice(speedups: Speedups, allDue: Dates, predict: Predict
   const settings = needsWindow ? withWindow : speedups.settings;
   const leastLateness = latenessWith(largestSteps(settings));
 
-  const isOnTimeIfSlow = (changes: readonly Speedup[], spareMs = 0) =>
-    measureLateness(predict(changes, 'slow'), due, spareMs).hypervisors === 0;
-  const leavesSpareDay = (changes: readonly Speedup[]) => isOnTimeIfSlow(changes, DAY_MS);
-  // Servers that are created during a notice period may need a notice of their own.
-  const allowsSecondNotice = (changes: readonly Speedup[]) =>
-    measureLateness(predict(changes, 'second-notice'), due, DAY_MS).hypervisors === 0;
   const comesClosest = (changes: readonly Speedup[]) =>
     compareLateness(latenessWith(changes), leastLateness) <= 0;
+  const { allowsSecondNotice, leavesSpareDay, isOnTimeIfSlow } = defineGoals(due, predict);
   // The advice aims at the most ambitious goal that the largest changes can reach.
   const goals = needsWindow ? [isOnTimeIfSlow] : [allowsSecondNotice, leavesSpareDay, isOnTimeIfSlow];
   const meetsGoal = goals.find((goal) => goal(largestSteps(settings))) ?? comesClosest;
@@ -61,6 +56,18 @@ export function chooseAdvice(speedups: Speedups, allDue: Dates, predict: Predict
   const gentler = smallest.map((change) => change.gentler ?? change);
   const changes = meetsGoal(gentler) ? gentler : smallest;
   return { changes, isEnough: latenessWith(changes).hypervisors === 0 };
+}
+
+/** Each goal is a test of whether a set of changes reaches it. */
+function defineGoals(due: Dates, predict: Predict) {
+  const isOnTime = (assumption: Assumption, spareMs: number) => (changes: readonly Speedup[]) =>
+    measureLateness(predict(changes, assumption), due, spareMs).hypervisors === 0;
+  return {
+    isOnTimeIfSlow: isOnTime('slow', 0),
+    leavesSpareDay: isOnTime('slow', DAY_MS),
+    // Servers that are created during a notice period may need a notice of their own.
+    allowsSecondNotice: isOnTime('second-notice', DAY_MS),
+  };
 }
 
 function largestSteps(settings: Speedups['settings']): Speedup[] {

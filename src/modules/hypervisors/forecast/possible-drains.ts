@@ -1,7 +1,7 @@
 /** Asks the scheduler how many drains of middling size it would start together on the cloud as it is. */
 
 import type { Server } from '../../openstack/fleet/cloud.ts';
-import { nextDrain } from '../campaign/parallel/parallel-scheduler.ts';
+import { Next, nextDrain } from '../campaign/parallel/parallel-scheduler.ts';
 import type { AssignedDrain, ParallelRules } from '../campaign/parallel/parallel-state.ts';
 import { clusterOf } from '../drain/cluster-members.ts';
 import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
@@ -24,29 +24,10 @@ export function countPossibleDrains(
   siteRules: DrainRules,
 ): PossibleDrains {
   const names = queue.filter(({ guests }) => guests > 0).map(({ name }) => name);
+  // The scheduler begins in the middle of the queue, where the drains have a typical size.
   const middle = Math.floor(names.length / 2);
+  const order = [...names.slice(middle), ...names.slice(0, middle)];
   const fleet = withoutReservations(plannerInput.fleet, plannerInput.reserved);
-  // This starts drains without ever finishing one, until the scheduler refuses the next.
-  const countStarts = (rules: ParallelRules): number => {
-    if (rules.limits.hypervisors <= 1) return 1;
-    // The scheduler begins in the middle of the queue, where the drains have a typical size.
-    const pending = new Set([...names.slice(middle), ...names.slice(0, middle)]);
-    const underWay: AssignedDrain[] = [];
-    for (;;) {
-      const [first, ...rest] = pending;
-      // If every drain could start, the cloud sets no limit of its own.
-      if (first === undefined) return rules.limits.hypervisors;
-      const next = nextDrain(
-        [first, ...rest],
-        { fleet, underWay, pending, failed: [], attempted: [] },
-        rules,
-      );
-      if (next.is !== 'parallel') break;
-      underWay.push(next.drain);
-      pending.delete(next.name);
-    }
-    return Math.max(1, underWay.length);
-  };
   const rules = {
     ...siteRules,
     // The projection applies moveOnce and the budgets itself, because their effect changes with each reboot.
@@ -56,7 +37,27 @@ export function countPossibleDrains(
   };
   const withoutNetworkLimits = { ...rules.limits, links: [], migrations: undefined, perTarget: undefined };
   return {
-    out: countStarts({ ...rules, limits: withoutNetworkLimits, clusterOf: () => undefined }),
-    moving: countStarts(rules),
+    out: countStarts(fleet, order, { ...rules, limits: withoutNetworkLimits, clusterOf: () => undefined }),
+    moving: countStarts(fleet, order, rules),
   };
+}
+
+/** Starts drains without ever finishing one, until the scheduler refuses the next. */
+function countStarts(
+  fleet: RebootPlanInput['fleet'],
+  order: readonly string[],
+  rules: ParallelRules,
+): number {
+  if (rules.limits.hypervisors <= 1) return 1;
+  const pending = new Set(order);
+  const underWay: AssignedDrain[] = [];
+  for (;;) {
+    const [first, ...rest] = pending;
+    // If every drain could start, the cloud sets no limit of its own.
+    if (first === undefined) return rules.limits.hypervisors;
+    const next = nextDrain([first, ...rest], { fleet, underWay, pending, failed: [], attempted: [] }, rules);
+    if (next.is !== Next.drainInParallel) return Math.max(1, underWay.length);
+    underWay.push(next.drain);
+    pending.delete(next.name);
+  }
 }

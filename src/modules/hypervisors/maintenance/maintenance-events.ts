@@ -3,7 +3,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 
 export interface MaintenanceEvent {
   readonly what: 'reminder' | 'end';
-  readonly atMs: number;
+  readonly at: EpochMs;
 }
 
 /** The events of a maintenance whose end was set at `now`. The reminder of a short one comes half-way. */
@@ -15,6 +15,6 @@ export function listMaintenanceEvents(
   if (until === null) return [];
   const endMs = Date.parse(until);
   const leadMs = Math.min(remindMinutes * 60_000, (endMs - now) / 2);
-  const end = { what: 'end', atMs: endMs } as const;
-  return leadMs > 0 ? [{ what: 'reminder', atMs: endMs - leadMs }, end] : [end];
+  const end = { what: 'end', at: endMs } as const;
+  return leadMs > 0 ? [{ what: 'reminder', at: endMs - leadMs }, end] : [end];
 }

@@ -5,7 +5,7 @@ import { actionFields } from '../../../core/console/forms/action-fields.ts';
 import { type ConsoleForms, nothingChanged, perform, subjectOf } from '../../../core/console/forms/form.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { when } from '../../../core/console/parts/times.ts';
-import { whatIsHeld } from '../../../core/orphans/describe-orphans.ts';
+import { describeOrphanedChange } from '../../../core/orphans/describe-orphans.ts';
 import { recordedOrphans } from '../../../core/orphans/find-orphans.ts';
 import { CLAIM_HYPERVISOR, listClaims, UNCLAIM_HYPERVISOR } from '../actions/claims.ts';
 import { listMaintenances, UNDRAIN_HYPERVISOR } from '../actions/maintenance.ts';
@@ -91,7 +91,7 @@ const forms: ConsoleForms = {
         return nothingChanged(`No lost or killed run has left changes on ${hypervisor}.`);
       return {
         title: `Return ${hypervisor} to service?`,
-        facts: orphans.map(whatIsHeld),
+        facts: orphans.map(describeOrphanedChange),
         details:
           'Make sure that nobody is working on the hypervisor. If it passes its checks, Nightshift will undo these changes.',
         fields: actionFields(RETURN_ORPHAN),

@@ -6,7 +6,7 @@ import { asSentence } from '../../../common/text/sentence.ts';
 import { type OperatorNeed, resumeLinks } from '../../../core/console/needs.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
-import { whatIsHeld } from '../../../core/orphans/describe-orphans.ts';
+import { describeOrphanedChange } from '../../../core/orphans/describe-orphans.ts';
 import { recordedOrphans } from '../../../core/orphans/find-orphans.ts';
 import { joinSentences } from '../../../core/reports/text.ts';
 import { listMaintenances } from '../actions/maintenance.ts';
@@ -149,7 +149,7 @@ async function orphanNeeds(engine: Engine): Promise<OperatorNeed[]> {
   return [...byHypervisor].map(([hypervisor, orphans]) => ({
     tone: 'failed',
     headline: `${hypervisor} was left behind by a lost or killed run`,
-    lines: orphans.map(whatIsHeld),
+    lines: orphans.map(describeOrphanedChange),
     otherwise: 'These changes will stay in place.',
     command: orphans[0]?.command,
     since: orphans[0]?.since,

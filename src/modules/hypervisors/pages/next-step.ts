@@ -22,25 +22,15 @@ export async function readNextSteps(visit: Visit): Promise<(status: HypervisorSt
       const steps = new Set(obstacles.map(({ nextStep }) => formatText(nextStep, visit.zone)));
       return html`${[...steps].join(' ')} ${nextCampaign}`;
     }
-    const run = visit.overview.open.get(runId);
-    const endMaintenance = (text: string): HtmlContent =>
-      formLink(visit, { form: 'undrain', label: text, subject: { hypervisor: name, job: DRAIN_JOB } });
-    const canResume = visit.overview.needs.some(
-      (need) => need.run === runId && need.forms.some(({ form }) => form === 'resume'),
-    );
     switch (label) {
       case 'failed':
-        if (run?.job === DRAIN_JOB)
-          return html`Fix the cause, then ${endMaintenance('end the maintenance')}.`;
-        return canResume
-          ? html`Fix the cause, then ${formLink(visit, { form: 'resume', label: 'resume the run', subject: { run: runId } })}.`
-          : 'Fix the cause, then enable the hypervisor in Nova.';
+        return stepAfterFailure(visit, name, runId);
       case 'down':
         return 'Find out why the compute service is not reporting to Nova.';
       case 'in-progress':
         return html`Wait for ${link(pathTo('runs', runId), 'the current run')} to finish.`;
       case 'in-maintenance':
-        return html`${endMaintenance('End the maintenance')} when the work is done.`;
+        return html`${endMaintenanceLink(visit, name, 'End the maintenance')} when the work is done.`;
       case 'disabled':
         return 'Enable it in Nova when it is ready for service.';
       case 'skipped':
@@ -56,6 +46,21 @@ export async function readNextSteps(visit: Visit): Promise<(status: HypervisorSt
         return 'No reboot is needed any more.';
     }
   };
+}
+
+function stepAfterFailure(visit: Visit, name: string, runId: string): HtmlContent {
+  const { open, needs } = visit.overview;
+  if (open.get(runId)?.job === DRAIN_JOB)
+    return html`Fix the cause, then ${endMaintenanceLink(visit, name, 'end the maintenance')}.`;
+  const canResume = needs.some(
+    (need) => need.run === runId && need.forms.some(({ form }) => form === 'resume'),
+  );
+  if (!canResume) return 'Fix the cause, then enable the hypervisor in Nova.';
+  return html`Fix the cause, then ${formLink(visit, { form: 'resume', label: 'resume the run', subject: { run: runId } })}.`;
+}
+
+function endMaintenanceLink(visit: Visit, hypervisor: string, label: string): HtmlContent {
+  return formLink(visit, { form: 'undrain', label, subject: { hypervisor, job: DRAIN_JOB } });
 }
 
 /** Says whether the next campaign includes the hypervisor, if that is known. */

@@ -14,7 +14,7 @@ import type { SeenMachine } from '../tables/last-seen.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import type { Prospect } from './deadline-outlook.ts';
 import { describeUpdates } from './fixes/describe-updates.ts';
-import { whyNoUpdates } from './fixes/plan-updates.ts';
+import { whyNoUpdates } from './fixes/update-rules.ts';
 import type { MachineStatus } from './hypervisor-status.ts';
 import { findHostReasons } from './obstacle-kinds/host-obstacles.ts';
 import { chooseLabel, listObstacles, needsSomebody } from './obstacles.ts';

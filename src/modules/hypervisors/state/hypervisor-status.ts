@@ -15,7 +15,7 @@ import type { UpdateStatus } from '../tables/updates.ts';
 import { explainOutcome } from './describe-outcome.ts';
 import { withWhy } from './describe-reason.ts';
 import { describeUpdates } from './fixes/describe-updates.ts';
-import { whyNoUpdates } from './fixes/plan-updates.ts';
+import { whyNoUpdates } from './fixes/update-rules.ts';
 import { ObstacleSchema } from './obstacle-types.ts';
 import { chooseLabel, listObstacles } from './obstacles.ts';
 import { findOpenNeed, findRebootSinceAnswer, needsReboot } from './present-need.ts';

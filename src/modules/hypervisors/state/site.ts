@@ -14,7 +14,7 @@ import { needSettings } from '../options/need-options.ts';
 import { PatchWithinSchema } from '../options/patch-within.ts';
 import { type RequiredFixes, RequiredFixesSchema } from '../options/required-fixes.ts';
 import { configuredRules, readSiteRules, type SiteRules } from '../options/site-rules.ts';
-import type { UpdateRules } from './fixes/plan-updates.ts';
+import type { UpdateRules } from './fixes/update-rules.ts';
 
 export interface Site {
   readonly zone: string;

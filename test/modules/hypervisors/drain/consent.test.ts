@@ -224,7 +224,7 @@ describe("an owner's answer", () => {
     expect(answer && `${answer.kind} by ${answer.by}`).toBe(expected);
   });
 
-  it.each<[string, Parameters<typeof judgeConsent>[0], string, ConsentStatus['is']]>([
+  it.each<[string, Parameters<typeof judgeConsent>[0], string, ConsentStatus['kind']]>([
     [
       'keeps waiting while the owner has not answered',
       { answer: undefined, notice: TOLD, refusal: undefined },

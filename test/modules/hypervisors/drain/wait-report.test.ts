@@ -2,26 +2,26 @@
 
 import { expect, it } from 'vitest';
 import { readColumn } from '../../../../src/core/reports/sheet.ts';
-import { type Awaited, describeWait } from '../../../../src/modules/hypervisors/drain/wait-report.ts';
+import { type AwaitedServer, describeWait } from '../../../../src/modules/hypervisors/drain/wait-report.ts';
 
-const GPU_A: Awaited = {
+const GPU_A: AwaitedServer = {
   server: { id: '3f2a0000-aaaa', name: 'gpu-a', projectId: 'p1' },
   why: 'PCI device of class gpu',
   project: 'alpha',
   owner: 'alice@alpha.example',
-  told: '2026-11-24T23:00:00.000Z',
-  kind: { medianDays: 3, ninetyDays: 26.04, endings: 41 },
-  asked: 'no answer yet',
+  notifiedAt: '2026-11-24T23:00:00.000Z',
+  lifetime: { medianDays: 3, ninetyDays: 26.04, endings: 41 },
+  answer: 'no answer yet',
   isOpen: true,
 };
-const GPU_B: Awaited = {
+const GPU_B: AwaitedServer = {
   server: { id: '91cc0000-bbbb', name: 'gpu-b', projectId: 'p2' },
   why: 'PCI device of class gpu',
   project: undefined,
   owner: undefined,
-  told: undefined,
-  kind: { medianDays: undefined, ninetyDays: undefined, endings: 2 },
-  asked: 'its owner agrees',
+  notifiedAt: undefined,
+  lifetime: { medianDays: undefined, ninetyDays: undefined, endings: 2 },
+  answer: 'its owner agrees',
   isOpen: false,
 };
 const QUESTION = {
@@ -41,7 +41,7 @@ it("lists the owner, the kind and the owner's answer for each server that blocks
       columns: ['server', 'project', 'owner', 'notified', 'answer', 'reason', 'restart from'],
       keys: ['server', 'project', 'owner', 'notified', 'answer', 'reason', 'from'],
       rows: [
-        ['gpu-a', 'alpha', 'alice@alpha.example', { at: GPU_A.told }, 'no answer yet', null, null],
+        ['gpu-a', 'alpha', 'alice@alpha.example', { at: GPU_A.notifiedAt }, 'no answer yet', null, null],
         ['gpu-b', 'p2', null, null, 'its owner agrees', null, null],
       ],
     },
@@ -53,9 +53,9 @@ it("lists the owner, the kind and the owner's answer for each server that blocks
   });
 });
 
-it('the report on a waiting hypervisor has no column for answers if owners are not asked, and shows devices if they differ between servers', () => {
+it('the report on a waiting hypervisor has no column for answers if owners are not answer, and shows devices if they differ between servers', () => {
   const vgpu = { ...GPU_B, why: 'virtual GPU' };
-  const servers = [GPU_A, vgpu].map((one) => ({ ...one, asked: undefined, isOpen: false }));
+  const servers = [GPU_A, vgpu].map((one) => ({ ...one, answer: undefined, isOpen: false }));
   const { why, sheet, lines } = describeWait({ ...QUESTION, servers });
 
   expect(why).toBe(

@@ -84,7 +84,7 @@ function forecast({
   const now = at('24T08:00');
   const due = Object.fromEntries(hypervisors.map(({ name }) => [name, at(by)]));
   const result = forecastCampaign({
-    question: {
+    plannerInput: {
       ...PLAIN_SITE,
       ...options,
       fleet: { takenAt: '', hypervisors, servers, groups: [] },

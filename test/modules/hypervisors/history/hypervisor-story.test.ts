@@ -112,9 +112,9 @@ it('explains in a sentence why a hypervisor is waiting, and mentions only once t
     why: 'GPU',
     project: undefined,
     owner: undefined,
-    told: undefined,
-    kind: { medianDays: undefined, ninetyDays: undefined, endings: 0 },
-    asked: undefined,
+    notifiedAt: undefined,
+    lifetime: { medianDays: undefined, ninetyDays: undefined, endings: 0 },
+    answer: undefined,
     isOpen: false,
   };
   const times = { since: new Date(at('22:00')), until: new Date(at('23:00')) };

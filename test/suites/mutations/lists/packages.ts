@@ -113,7 +113,7 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/fixes/plan-updates.ts',
+    'src/modules/hypervisors/state/fixes/update-rules.ts',
     [SITE_PACKAGES],
     [['a host gets half of a new release', 'host.repositories.newRelease !== undefined', 'false']],
   ),

@@ -9,18 +9,27 @@ import { drainPlanner } from './parallel-assignment.ts';
 import { checkDrain } from './parallel-check.ts';
 import type { AssignedDrain, ParallelRules, ParallelState } from './parallel-state.ts';
 
+/** What a parallel campaign does next. Journals store the values, so only the names may change. */
+export const Next = {
+  drainInParallel: 'parallel',
+  /** Nothing else starts until that hypervisor is done. */
+  drainAlone: 'alone',
+  skipOverBudget: 'held',
+  wait: 'wait',
+  collectEndedRun: 'ended',
+  stop: 'stop',
+} as const;
+
 export type NextDrain =
-  | { readonly is: 'parallel'; readonly name: string; readonly drain: AssignedDrain }
-  /** It is drained as in a sequential campaign, and nothing else starts until it is done. */
-  | { readonly is: 'alone'; readonly name: string; readonly why: string }
-  /** The hypervisor is left out tonight, because a budget is used up. */
-  | { readonly is: 'held'; readonly name: string; readonly why: string }
-  | { readonly is: 'wait'; readonly why: string };
+  | { readonly is: typeof Next.drainInParallel; readonly name: string; readonly drain: AssignedDrain }
+  | { readonly is: typeof Next.drainAlone; readonly name: string; readonly why: string }
+  | { readonly is: typeof Next.skipOverBudget; readonly name: string; readonly why: string }
+  | { readonly is: typeof Next.wait; readonly why: string };
 
 /** Limits the work of one decision on a large, full cloud. */
 export const MOST_PROPOSALS = 25;
 
-/** Chooses the first hypervisor of `queue` that may start now. The answer is 'wait' only if a drain is under way. */
+/** Chooses the first hypervisor of `queue` that may start now. It waits only if a drain is under way. */
 export function nextDrain(
   queue: readonly [string, ...string[]],
   state: ParallelState,
@@ -40,7 +49,7 @@ export function nextDrain(
 
   for (const name of queue) {
     const overBudget = budget.whyNot({ domains: domains(name) });
-    if (overBudget !== undefined) return { is: 'held', name, why: overBudget };
+    if (overBudget !== undefined) return { is: Next.skipOverBudget, name, why: overBudget };
     const whyOverLimit = whyTooManyOut(domains(name), outOfService, rules);
     if (whyOverLimit === undefined) proposals += 1;
     if (proposals > MOST_PROPOSALS) break;
@@ -51,12 +60,14 @@ export function nextDrain(
       continue;
     }
     const objections = checkDrain(drain, state, rules);
-    if (objections.length === 0) return { is: 'parallel', name, drain };
+    if (objections.length === 0) return { is: Next.drainInParallel, name, drain };
     refusals.push(joinClauses('the safety check failed', ...objections));
   }
   const [name] = queue;
   const [why = ''] = refusals;
-  return busy.length === 0 ? { is: 'alone', name, why } : { is: 'wait', why: `${name} is next, but ${why}` };
+  return busy.length === 0
+    ? { is: Next.drainAlone, name, why }
+    : { is: Next.wait, why: `${name} is next, but ${why}` };
 }
 
 function listDomains(host: Hypervisor | undefined, { rackPrefixes }: ParallelRules): FailureDomain[] {

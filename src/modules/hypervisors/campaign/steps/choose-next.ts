@@ -20,7 +20,7 @@ import { MAINTENANCES } from '../../tables/maintenances.ts';
 import { WAITS } from '../../tables/waits.ts';
 import { listPendingReboots, listUnprotected } from '../campaign-progress.ts';
 import { parallelRulesOf } from '../campaign-rules.ts';
-import { type NextDrain, nextDrain, whyTooManyOut } from '../parallel/parallel-scheduler.ts';
+import { Next, type NextDrain, nextDrain, whyTooManyOut } from '../parallel/parallel-scheduler.ts';
 import type { AssignedDrain, ParallelRules } from '../parallel/parallel-state.ts';
 import { type CampaignNight, readStopRequest } from './campaign-night.ts';
 import { readAdmission } from './read-admission.ts';
@@ -34,8 +34,8 @@ export interface RunningHypervisor {
 }
 
 type Interruption =
-  | { readonly is: 'ended'; readonly name: string }
-  | { readonly is: 'stop'; readonly why: string };
+  | { readonly is: typeof Next.collectEndedRun; readonly name: string }
+  | { readonly is: typeof Next.stop; readonly why: string };
 
 /** The next thing that the campaign does. */
 export type CampaignDecision = NextDrain | Interruption;
@@ -52,9 +52,9 @@ export async function findInterruption(
   scope: StepScope,
   running: readonly RunningHypervisor[],
 ): Promise<Interruption | undefined> {
-  for (const { id, name } of running) if (await scope.hasEnded(id)) return { is: 'ended', name };
+  for (const { id, name } of running) if (await scope.hasEnded(id)) return { is: Next.collectEndedRun, name };
   const why = await readStopRequest(ctx, scope);
-  return why === null ? undefined : { is: 'stop', why };
+  return why === null ? undefined : { is: Next.stop, why };
 }
 
 /** Whether only the end of a run can let another hypervisor start. */
@@ -74,19 +74,19 @@ export async function chooseNext(
     window && planned && whyNotInWindow(window, scope.now().getTime(), predict({ ...planned, backSeconds }));
   const candidates = queue.filter((planned) => whyLate(planned) === undefined);
   const first = candidates[0]?.name;
-  if (first === undefined) return { is: 'stop', why: whyLate(queue[0]) ?? 'not started' };
+  if (first === undefined) return { is: Next.stop, why: whyLate(queue[0]) ?? 'not started' };
   const whyBreakerOpen = whyAllStopped(exclusions);
-  if (whyBreakerOpen !== undefined) return { is: 'stop', why: whyBreakerOpen };
+  if (whyBreakerOpen !== undefined) return { is: Next.stop, why: whyBreakerOpen };
 
   const agreed = byNotice(night.plan.order.flatMap(({ restarts = [] }) => restarts));
   const rules = parallelRulesOf(ctx, night.plan.stubborn, agreed);
   const whyFull = whyAllDomainsFull(candidates, { night, running, rules });
-  if (whyFull !== undefined) return { is: 'wait', why: `${first} is next, but ${whyFull}` };
+  if (whyFull !== undefined) return { is: Next.wait, why: `${first} is next, but ${whyFull}` };
 
   const fleet = await ctx.cloud.trackedFleet();
   // A drain that cannot run in parallel waits until the others have ended.
   const drainAloneOrWait = (why: string): NextDrain =>
-    running.length === 0 ? { is: 'alone', name: first, why } : { is: 'wait', why };
+    running.length === 0 ? { is: Next.drainAlone, name: first, why } : { is: Next.wait, why };
   const parallel = await findParallelCandidates(ctx, scope, { candidates, fleet });
   if ('why' in parallel) return drainAloneOrWait(parallel.why);
 
@@ -152,7 +152,7 @@ async function chooseWithCandidates(
   const asked = new Set<string>();
   for (let fleet = initial; ; ) {
     const next = choose(fleet);
-    if (next.is !== 'parallel' || asked.has(next.name)) return next;
+    if (next.is !== Next.drainInParallel || asked.has(next.name)) return next;
     asked.add(next.name);
     const refinedFleet = await withCandidates(cloud, fleet, ({ hypervisor }) => hypervisor === next.name);
     if (refinedFleet === fleet) return next;

@@ -158,7 +158,7 @@ async function rebootHypervisors(ctx: Campaign, night: CampaignNight): Promise<C
 
 /**
  * Announces restarts for the servers that turned out tonight to be unable to leave, and keeps new servers off the
- * hypervisors that await one. It does nothing after a failed health check (`red`) or an open breaker (`broken`).
+ * hypervisors that await one. It does nothing after a failed health check or an open breaker.
  */
 async function prepareRestarts(
   ctx: Campaign,

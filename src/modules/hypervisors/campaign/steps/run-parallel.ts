@@ -15,7 +15,7 @@ import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { dueForSecondTry } from '../campaign-progress.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { CampaignStop } from '../night-tally.ts';
-import type { NextDrain } from '../parallel/parallel-scheduler.ts';
+import { Next, type NextDrain } from '../parallel/parallel-scheduler.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
 import {
   addOutcomeToNight,
@@ -34,11 +34,9 @@ import {
 } from './choose-next.ts';
 import { lookForRoom } from './look-for-room.ts';
 
-/**
- * The next thing that the campaign does, such as starting a hypervisor or stopping. `at` is when it decided.
- */
+/** `at` is when the campaign decided. */
 type TimedDecision = CampaignDecision & { readonly at: EpochMs };
-type Start = Exclude<NextDrain, { is: 'wait' }> & { readonly at: EpochMs };
+type TimedStart = Exclude<NextDrain, { is: typeof Next.wait }> & { readonly at: EpochMs };
 
 /** While the cloud cannot be read, the next try comes after this many times the option `pollMs`. */
 const POLLS_PER_TRY = 15;
@@ -124,7 +122,7 @@ export class ParallelCampaign {
       if (!isFull)
         decision ??= await chooseNext(ctx, scope, { night: this.#night, running, queue: this.#queue });
       if (decision === undefined) return undefined;
-      if (decision.is !== 'wait') return { ...decision, at: scope.now().getTime() };
+      if (decision.is !== Next.wait) return { ...decision, at: scope.now().getTime() };
       why = joinClauses(awaited, decision.why);
       return undefined;
     });
@@ -132,29 +130,29 @@ export class ParallelCampaign {
 
   async #act(decision: TimedDecision): Promise<void> {
     switch (decision.is) {
-      case 'ended':
+      case Next.collectEndedRun:
         return this.#collect(decision.name);
-      case 'held':
+      case Next.skipOverBudget:
         return this.#skip(decision.name, decision.why);
-      case 'parallel':
-      case 'alone':
+      case Next.drainInParallel:
+      case Next.drainAlone:
         return this.#start(decision);
-      case 'stop':
+      case Next.stop:
         this.#stop = { stopped: decision.why };
         return;
-      case 'wait':
+      case Next.wait:
         return;
     }
   }
 
-  async #start(chosen: Start): Promise<void> {
+  async #start(chosen: TimedStart): Promise<void> {
     const ctx = this.#ctx;
     const { name } = chosen;
     if (!(await this.#passesChecks(name))) return;
     const decision = await this.#confirm(chosen);
-    if (decision.is !== 'parallel' && decision.is !== 'alone') return;
+    if (decision.is !== Next.drainInParallel && decision.is !== Next.drainAlone) return;
     this.#queue = this.#queue.filter((entry) => entry.name !== name);
-    const drain = decision.is === 'parallel' ? decision.drain : undefined;
+    const drain = decision.is === Next.drainInParallel ? decision.drain : undefined;
     const run = await ctx.fork(...describeChildRun(ctx, this.#night, name, { drain }));
     this.#running = [...this.#running, { ...run, name, drain }];
   }
@@ -171,7 +169,7 @@ export class ParallelCampaign {
   }
 
   /** The step is disruptive so that a freeze holds the campaign before this last check, and not after it. */
-  #confirm(chosen: Start): Promise<CampaignDecision> {
+  #confirm(chosen: TimedStart): Promise<CampaignDecision> {
     const ctx = this.#ctx;
     const running = this.#running;
     const queue = this.#queue.filter(({ name }) => name === chosen.name);
@@ -182,7 +180,7 @@ export class ParallelCampaign {
       const decision =
         (await findInterruption(ctx, scope, running)) ??
         (isFresh ? chosen : await chooseNext(ctx, scope, { night: this.#night, running, queue }));
-      if (decision.is === 'alone')
+      if (decision.is === Next.drainAlone)
         scope.log.info(
           joinClauses(`${decision.name} cannot be drained in parallel with other hypervisors`, decision.why),
         );

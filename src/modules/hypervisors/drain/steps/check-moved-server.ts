@@ -25,7 +25,7 @@ type StoredFinding = null | string | { readonly halted: string };
 
 type Health =
   | { readonly kind: 'well' }
-  | { readonly kind: 'no evidence' }
+  | { readonly kind: 'not running' }
   | { readonly kind: 'harmed'; readonly symptom: Symptom };
 
 /** What Nova shows of the server at one moment. */

@@ -1,5 +1,6 @@
 /** Finds the servers that are pinned to a hypervisor, which means that they cannot be live-migrated off it. */
 import { DAY_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
 import { findGroupTies, type GroupTies, isHardGroup } from '../../../openstack/fleet/group-ties.ts';
@@ -27,7 +28,7 @@ type CloudFacts = Pick<DrainPolicy, 'coldPlaces' | 'tied'>;
 interface CachedFacts {
   /** The run and the servers that the facts were read for, as JSON. */
   readonly key: string;
-  readonly atMs: number;
+  readonly at: EpochMs;
   readonly facts: CloudFacts;
 }
 
@@ -59,7 +60,7 @@ export async function pinnedServers(
   }
   const policy = {
     ...ctx.options,
-    ...(await readCloudFacts(ctx, name, { servers, atMs: now().getTime(), maxAgeMs })),
+    ...(await readCloudFacts(ctx, name, { servers, at: now().getTime(), maxAgeMs })),
   };
   return servers.flatMap((server) => {
     const cause = findCause(server, policy);
@@ -72,17 +73,17 @@ export async function pinnedServers(
 async function readCloudFacts(
   ctx: Context<TargetSettings>,
   name: string,
-  { servers, atMs, maxAgeMs }: { servers: readonly Server[]; atMs: number; maxAgeMs: number },
+  { servers, at, maxAgeMs }: { servers: readonly Server[]; at: EpochMs; maxAgeMs: number },
 ): Promise<CloudFacts> {
   const cache = caches.get(ctx.cloud) ?? new Map<string, CachedFacts>();
   caches.set(ctx.cloud, cache);
   const key = JSON.stringify([ctx.runId, servers]);
   const cached = cache.get(name);
-  if (cached?.key === key && Math.abs(atMs - cached.atMs) < maxAgeMs) return cached.facts;
+  if (cached?.key === key && Math.abs(at - cached.at) < maxAgeMs) return cached.facts;
   const coldPlaces = await readColdTargets(ctx, name, servers, ctx.options);
   const facts = { coldPlaces, tied: await readGroupTies(ctx, servers) };
-  for (const [hypervisor, reading] of cache) if (atMs - reading.atMs > DAY_MS) cache.delete(hypervisor);
-  cache.set(name, { key, atMs, facts });
+  for (const [hypervisor, reading] of cache) if (at - reading.at > DAY_MS) cache.delete(hypervisor);
+  cache.set(name, { key, at, facts });
   return facts;
 }
 

@@ -8,15 +8,15 @@ import { expectedLifetimeOf } from '../../../openstack/fleet/server-lifetimes.ts
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import type { TrackedNotice } from '../../state/notice-delivery.ts';
 import { LIVES } from '../../tables/servers.ts';
-import { type Awaited, describeWait } from '../wait-report.ts';
+import { type AwaitedServer, describeWait } from '../wait-report.ts';
 
 /** A server that is waited for. */
-export interface InTheWay extends Pick<Awaited, 'agreed' | 'delay'> {
+export interface InTheWay extends Pick<AwaitedServer, 'agreed' | 'delay'> {
   readonly server: Server;
   readonly why: string;
   readonly notice?: TrackedNotice | undefined;
   /** The owner's answer; absent if owners are not asked. */
-  readonly asked?: string;
+  readonly answer?: string;
   readonly isOpen?: boolean;
 }
 
@@ -36,14 +36,14 @@ export async function recordWait(
   const projects = await ctx.cloud.projectNames(servers.map(({ server }) => server.projectId));
   const unnotified = servers.filter(({ notice }) => notice === undefined).map(({ server }) => server);
   const owners = unnotified.length === 0 ? {} : await responsibleOwners(ctx, scope, unnotified);
-  const rows = servers.map(({ server, why, notice, asked, isOpen = false, agreed, delay }) => ({
+  const rows = servers.map(({ server, why, notice, answer, isOpen = false, agreed, delay }) => ({
     server,
     why,
     project: projects[server.projectId],
     owner: notice === undefined ? owners[server.id]?.email : (notice.email ?? undefined),
-    told: notice?.delivery.kind === 'delivered' ? toIso(notice.delivery.at) : undefined,
-    kind: expectedLifetimeOf(lifetimes, server),
-    asked,
+    notifiedAt: notice?.delivery.kind === 'delivered' ? toIso(notice.delivery.at) : undefined,
+    lifetime: expectedLifetimeOf(lifetimes, server),
+    answer,
     isOpen,
     agreed,
     delay,

@@ -44,7 +44,7 @@ function asInTheWay(
   whyLater: string | undefined,
 ): InTheWay {
   const { server, why, isUnanswerable, notice, answer, consent } = blocker;
-  const asked =
+  const answerText =
     isUnanswerable && consent.kind === 'open' ? consent.why : formatAnswer(consent, { answer, notice });
   const isGathering = awaitsNotice(blocker) && gatherMinutes > 0;
   const gathering = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
@@ -55,7 +55,7 @@ function asInTheWay(
     server,
     why,
     notice,
-    asked,
+    answer: answerText,
     isOpen: !isUnanswerable && consent.kind === 'open' && answer === undefined,
     agreed: answer?.kind === 'yes' ? { from: restartAt } : undefined,
     delay: whyLater ?? (isGathering ? gathering : undefined),

@@ -20,7 +20,7 @@ import { makeForecast, storeForecast } from './make-forecast.ts';
 import { readDeadline } from './read-deadline.ts';
 
 /** An unusable deadline fails the run if an operator has just given it. One from the configuration is only noted. */
-export async function campaignDeadline(ctx: Campaign): Promise<number | undefined> {
+export async function campaignDeadline(ctx: Campaign): Promise<EpochMs | undefined> {
   const { by } = ctx.options;
   if (by === undefined) return undefined;
   const read = await tryStep(() => readDeadline(ctx, by));

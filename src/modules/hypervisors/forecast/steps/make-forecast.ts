@@ -60,19 +60,19 @@ export async function makeForecast(
   const obstructed = subject.obstructed ?? (await reviewHypervisors(ctx, scope, subject));
   const view = await readViewInStep(ctx, scope);
   const { due, beyondReboots } = findDueDates(ctx, view, subject);
-  const question = await readForecastInput(ctx, scope, subject, obstructed);
+  const plannerInput = await readForecastInput(ctx, scope, subject, obstructed);
   const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
   const scheduledStarts = await schedule?.startsWithin?.(HORIZON_DAYS * DAY_MS, scope);
   const now = scope.now().getTime();
   const zone = ctx.zone ?? site.window?.zone ?? 'UTC';
-  const laterStarts = scheduledStarts ?? listManualStarts(question.admission.window, scope.now(), zone);
-  const isRunning = listRebooting(question).length > 0 || (await isChildOfOpenCampaign(ctx, scope));
+  const laterStarts = scheduledStarts ?? listManualStarts(plannerInput.admission.window, scope.now(), zone);
+  const isRunning = listRebooting(plannerInput).length > 0 || (await isChildOfOpenCampaign(ctx, scope));
   // A campaign that is under way counts as a run that starts now.
   const starts = isRunning ? [now, ...laterStarts] : laterStarts;
   const notBefore = subject.roundStart ?? (await readRoundStart(site, scope, starts[0] ?? now));
 
   const forecast = await computeForecast(scope, site.options, {
-    question,
+    plannerInput,
     due,
     runs: { starts, notBefore, cron: schedule?.cron, concurrency: ctx.concurrency },
   });
@@ -152,7 +152,7 @@ export function storeForecast(ctx: Context<unknown>, { table }: StepScope, forec
 }
 
 interface ForecastRequest {
-  readonly question: RebootPlanInput;
+  readonly plannerInput: RebootPlanInput;
   readonly due: ForecastInput['due'];
   readonly runs: CampaignRuns;
   readonly pace?: ForecastInput['pace'];
@@ -164,12 +164,12 @@ export function computeForecast(
   options: CampaignSite['options'],
   request: ForecastRequest,
 ) {
-  const { question, due, runs, pace } = request;
+  const { plannerInput, due, runs, pace } = request;
   const { limit, makeRoom, budgets, ringDays, parallel, parallelEmpty } = options;
-  const { window } = question.admission;
-  const { clusterOf: _, ...rules } = parallelRulesOf({ options }, question.policy.stubborn);
+  const { window } = plannerInput.admission;
+  const { clusterOf: _, ...rules } = parallelRulesOf({ options }, plannerInput.policy.stubborn);
   return compute(FORECASTER, forecastCampaign, {
-    question,
+    plannerInput,
     due,
     pace,
     rules,

@@ -17,7 +17,7 @@ import { extendHoldOff, type HeldOff } from '../../reboot/steps/hold-off.ts';
 import { MAINTENANCE_CHANGES, type Maintenance, type MaintenanceChange } from '../../tables/maintenances.ts';
 import { listMaintenanceEvents, type MaintenanceEvent } from '../maintenance-events.ts';
 import { describeMaintenance, describeReminder } from '../maintenance-report.ts';
-import { notifyOperators, publish } from './maintenance-status.ts';
+import { notifyOperators, publishMaintenanceStatus } from './maintenance-status.ts';
 
 export type MaintenanceEnd =
   | { readonly kind: 'passed'; readonly why: string }
@@ -118,7 +118,7 @@ class OpenMaintenance {
     const [next] = this.#events;
     const wait = {
       why: next ? 'the end of the maintenance' : `an operator to run: nightshift undrain ${this.#name}`,
-      withinMs: (next?.atMs ?? Number.POSITIVE_INFINITY) - ctx.now().getTime(),
+      withinMs: (next?.at ?? Number.POSITIVE_INFINITY) - ctx.now().getTime(),
       everyMs: ctx.options.waitPollSeconds * 1000,
       // The cancellation is journalled like any other wake-up, so that replays take the same path.
       throughCancel: true,
@@ -132,7 +132,7 @@ class OpenMaintenance {
         if (takenOver !== undefined) return { takenOver: takenOver.facts.finding };
         const change = await table(MAINTENANCE_CHANGES).get(this.#name);
         if (change?.run === ctx.runId && change.id !== this.#lastChange?.id) return { change };
-        const due = this.#events.findLast(({ atMs }) => atMs <= now().getTime());
+        const due = this.#events.findLast(({ at }) => at <= now().getTime());
         return due ? { due: due.what } : this.#findStartedServers();
       }),
     );
@@ -191,7 +191,7 @@ class OpenMaintenance {
     const ctx = this.#ctx;
     this.#maintenance = { ...this.#maintenance, ...status };
     await ctx.step(this.#key(`status: ${status.state}`), { effect: 'idempotent' }, async (scope) => {
-      publish(ctx, this.#maintenance, scope);
+      publishMaintenanceStatus(ctx, this.#maintenance, scope);
       if (!status.until) return;
       const held = { ...this.#emptied.held, until: status.until };
       const why = await extendHoldOff(ctx, this.#name, { held, scope });

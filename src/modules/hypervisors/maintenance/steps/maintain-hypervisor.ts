@@ -33,7 +33,7 @@ import {
 import { endMaintenance } from './end-maintenance.ts';
 import { holdMaintenance } from './hold-maintenance.ts';
 import { commandsFor, runCommands } from './maintenance-commands.ts';
-import { publish, unpublish } from './maintenance-status.ts';
+import { clearMaintenanceStatus, publishMaintenanceStatus } from './maintenance-status.ts';
 import { type MaintenancePlan, planMaintenance, whyBusy } from './plan-maintenance.ts';
 
 /** Plans the maintenance and reports its effect. */
@@ -68,7 +68,7 @@ export async function maintainHypervisor(ctx: Ctx, maintenance: Maintenance): Pr
     return { name, verdict: Verdict.notStarted, why: plan.held };
   }
   await ctx.step('begin the maintenance', { effect: 'idempotent' }, async (scope) =>
-    publish(ctx, maintenance, scope),
+    publishMaintenanceStatus(ctx, maintenance, scope),
   );
   try {
     const result =
@@ -76,7 +76,7 @@ export async function maintainHypervisor(ctx: Ctx, maintenance: Maintenance): Pr
     await sendOutcomesOn(ctx, name);
     return result;
   } finally {
-    await unpublish(ctx, name);
+    await clearMaintenanceStatus(ctx, name);
   }
 }
 

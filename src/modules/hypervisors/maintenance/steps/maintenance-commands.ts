@@ -8,14 +8,14 @@ import { fillCommand } from '../../options/site-command.ts';
 import { runLongSiteCommand } from '../../probe/steps/run-site-command.ts';
 import { whyNotEmpty } from '../../reboot/steps/confirm-empty.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
-import { publish } from './maintenance-status.ts';
+import { publishMaintenanceStatus } from './maintenance-status.ts';
 
 /** Stops at the first command that fails or is cancelled, and returns its error. */
 export async function runCommands(ctx: Ctx, maintenance: Maintenance): Promise<Error | undefined> {
   const { hypervisor: name } = maintenance;
   if (ctx.options.commands.length === 0) return undefined;
   await ctx.step('begin the commands', { effect: 'idempotent' }, async (scope) =>
-    publish(ctx, { ...maintenance, state: 'running commands' }, scope),
+    publishMaintenanceStatus(ctx, { ...maintenance, state: 'running commands' }, scope),
   );
   const whyNot = async (scope: StepScope) => (await whyNotEmpty(ctx, name, scope))?.facts.finding;
   try {

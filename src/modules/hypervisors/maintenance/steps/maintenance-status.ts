@@ -11,7 +11,11 @@ import { MAINTENANCE_CHANGES, MAINTENANCES, type Maintenance } from '../../table
 import { describeMaintenance, formatStaying } from '../maintenance-report.ts';
 
 /** For use inside a step, so that a replay does not show an earlier status again. */
-export function publish(ctx: MaintenanceContext, maintenance: Maintenance, { table }: StepScope): void {
+export function publishMaintenanceStatus(
+  ctx: MaintenanceContext,
+  maintenance: Maintenance,
+  { table }: StepScope,
+): void {
   const { hypervisor, state, problem, reason, by, staying } = maintenance;
   table(MAINTENANCES).set(hypervisor, maintenance);
   const verdict = state === NEEDS_ATTENTION ? state : 'in maintenance';
@@ -23,7 +27,7 @@ export function publish(ctx: MaintenanceContext, maintenance: Maintenance, { tab
   if (state !== 'draining') ctx.report(describeMaintenance(maintenance, ctx.zone));
 }
 
-export async function unpublish(ctx: MaintenanceContext, name: string): Promise<void> {
+export async function clearMaintenanceStatus(ctx: MaintenanceContext, name: string): Promise<void> {
   await ctx.step('end the maintenance', { effect: 'idempotent' }, async ({ table }) => {
     if ((await table(MAINTENANCES).get(name))?.run !== ctx.runId) return;
     table(MAINTENANCES).delete(name);

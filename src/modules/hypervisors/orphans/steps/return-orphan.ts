@@ -4,46 +4,30 @@
  */
 
 import { PermanentError } from '../../../../common/errors.ts';
-import { rootJobOf } from '../../../../common/run-names.ts';
 import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { ORPHANS } from '../../../../core/engine/runs/orphan.ts';
-import { whatIsHeld } from '../../../../core/orphans/describe-orphans.ts';
-import { noneWithoutCloud } from '../../../openstack/fleet/no-cloud.ts';
-import { describeCordon, ownReason, runOf } from '../../compute-service/disable-reason.ts';
+import { describeOrphanedChange } from '../../../../core/orphans/describe-orphans.ts';
+import { ownReason } from '../../compute-service/disable-reason.ts';
 import { assertServersUnharmed } from '../../compute-service/steps/assert-unharmed.ts';
 import { enableInNova } from '../../compute-service/steps/cordon.ts';
 import { startAllAgain } from '../../drain/steps/start-again.ts';
-import { ROLL_JOB } from '../../names/jobs.ts';
-import type { Moved } from '../../names/moved-server.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { configuredRules, type HypervisorRules, parseStoredRules } from '../../options/site-rules.ts';
+import { type HypervisorRules, parseStoredRules } from '../../options/site-rules.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import { type ExpectedHost, verifyHost } from '../../reboot/boot-checks/steps/verify-host.ts';
 import { undoSiteCommand } from '../../reboot/steps/hold-off-commands.ts';
 import { endSilences } from '../../reboot/steps/silences.ts';
 import { RoleHolds } from '../../roles/steps/hold-roles.ts';
-import { listOrphanedHolds, type OrphanedHold } from '../../tables/hand-back.ts';
+import type { OrphanedHold } from '../../tables/hand-back.ts';
+import { type OrphanedHost, readOrphanedHost } from './read-orphaned-host.ts';
 
 type Ctx = Context<HypervisorRules> & { readonly disableReason: string };
 
-type OrphanedHost = {
-  /** As JSON: the orphans, and the configured options of campaigns, which say how a host is checked. */
-  readonly orphans: string;
-  readonly rules: string;
-  /** The disable reason in Nova. It is null if somebody has enabled the hypervisor. */
-  readonly reason: string | null;
-  /** Null for a controller, of which only roles were prepared. */
-  readonly serviceId: string | null;
-  readonly agents: readonly string[];
-  /** Servers that the lost run may still be migrating. */
-  readonly moving: readonly Moved[];
-};
-
 export async function returnOrphan(jobCtx: Context<unknown>, name: string): Promise<void> {
   if (jobCtx.acting) await jobCtx.lease(`hypervisor ${name}`, 'it is returning the hypervisor to service');
-  const { reason, serviceId, agents, moving, ...found } = await findOrphans(jobCtx, name);
+  const { reason, serviceId, agents, moving, ...found } = await readOrphanedHost(jobCtx, name);
   const orphans = JSON.parse(found.orphans) as OrphanedHold[];
   const writtenBy = orphans.map(({ run }) => run);
   // From here on, this run stands in for the lost ones.
@@ -53,7 +37,7 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
     disableReason: reason ?? ownReason(jobCtx),
     handback: { ...jobCtx.handback, clear: (subject) => jobCtx.handback.clear(subject, { writtenBy }) },
   };
-  const items = orphans.map((orphan) => ({ text: whatIsHeld(orphan) }));
+  const items = orphans.map((orphan) => ({ text: describeOrphanedChange(orphan) }));
   if (!ctx.acting)
     return ctx.report({
       headline: `${name} would be checked and returned to service.`,
@@ -68,6 +52,22 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
     return ctx.report({ headline: `The roles of ${name} have recovered.`, sections });
   }
 
+  const why = await checkAndEnable(ctx, name, { orphans, serviceId, agents, moving });
+  ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.returnedToService, why });
+  ctx.report({ headline: `${name} is back in service. ${asSentence(why)}`, sections });
+}
+
+interface OrphanedHypervisor extends Pick<OrphanedHost, 'agents' | 'moving'> {
+  readonly orphans: readonly OrphanedHold[];
+  readonly serviceId: string;
+}
+
+/** Returns a clause about the checks. Throws a permanent error if the hypervisor stays disabled. */
+async function checkAndEnable(
+  ctx: Ctx,
+  name: string,
+  { orphans, serviceId, agents, moving }: OrphanedHypervisor,
+): Promise<string> {
   const { pollMs } = ctx.options;
   await ctx.step('wait for migrations', { effect: 'read', timeoutMs: 3_600_000 }, (scope) =>
     assertServersUnharmed(ctx, { moved: moving, pollMs }, scope),
@@ -75,7 +75,7 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
   const expected = (await expectedByLostRun(ctx, name, orphans)) ?? { serviceId, agents };
   const checks = await verifyHost(ctx, name, expected, { key: `check ${name}` });
   await restoreRoles(ctx, name, orphans);
-  for (const orphan of orphans) await undo(ctx, orphan);
+  for (const orphan of orphans) await undoOrphan(ctx, orphan);
   const enabling = await enableInNova(ctx, name, { moved: [], reason: ctx.disableReason, pollMs });
   await closeOrphans(ctx, orphans);
   if (enabling.to !== ReleasedTo.service)
@@ -85,12 +85,7 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
         `It is ${enabling.why}`,
       ),
     );
-  const why = `all ${checks.length} checks passed`;
-  ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.returnedToService, why });
-  ctx.report({
-    headline: `${name} is back in service. ${asSentence(why)}`,
-    sections,
-  });
+  return `all ${checks.length} checks passed`;
 }
 
 async function closeOrphans(ctx: Ctx, orphans: readonly OrphanedHold[]): Promise<void> {
@@ -100,54 +95,6 @@ async function closeOrphans(ctx: Ctx, orphans: readonly OrphanedHold[]): Promise
       if (row !== undefined) table(ORPHANS).set(id, { ...row, undone: true });
     }
   });
-}
-
-function findOrphans(ctx: Context<unknown>, name: string): Promise<OrphanedHost> {
-  return ctx.step<OrphanedHost>('find the orphans', { effect: 'read' }, async ({ table }) => {
-    const rows = await table(ORPHANS).all();
-    const orphans = listOrphanedHolds(rows.values()).filter(({ hypervisor }) => hypervisor === name);
-    if (orphans.length === 0)
-      throw new PermanentError(
-        `no lost or killed run has left changes on ${name}. To list the orphaned hypervisors, run: nightshift orphan list`,
-      );
-    const rules = JSON.stringify(configuredRules(ctx));
-    if (await wasNeverDrained(ctx, name, orphans))
-      return {
-        orphans: JSON.stringify(orphans),
-        rules,
-        reason: null,
-        serviceId: null,
-        agents: [],
-        moving: [],
-      };
-    const { id: serviceId, disabled } = await ctx.cloud.service(name);
-    // Whoever has it now may be about to switch it off, so no server is started and no hold is ended.
-    if (disabled !== undefined && orphans.every(({ run }) => run !== runOf(disabled)))
-      throw new PermanentError(`nothing was changed, because ${name} is now ${describeCordon(disabled)}`);
-    const { servers } = await ctx.cloud.occupancy(name);
-    return {
-      orphans: JSON.stringify(await Promise.all(orphans.map((orphan) => withActionBeforeStop(ctx, orphan)))),
-      rules,
-      reason: disabled ?? null,
-      serviceId,
-      // Which agents were alive before is not known any more, so all of them must be.
-      agents: (await ctx.cloud.agents(name)).map(({ binary }) => binary),
-      moving: servers
-        .filter(({ task }) => task === 'migrating')
-        .map((server) => ({ id: server.id, name: server.name, by: 'live', action: null })),
-    };
-  });
-}
-
-/** `roll-services` only prepares roles, and only on machines that Nova does not know or an operator has disabled. */
-async function wasNeverDrained(
-  { cloud }: Context<unknown>,
-  name: string,
-  orphans: readonly OrphanedHold[],
-): Promise<boolean> {
-  if (orphans.some(({ hold }) => hold.kind !== 'role')) return false;
-  if (orphans.every(({ run }) => rootJobOf(run) === ROLL_JOB)) return true;
-  return (await cloud.hypervisors().catch(noneWithoutCloud)).every((hypervisor) => hypervisor.name !== name);
 }
 
 /** Undefined if the run was lost before it could change the host. A reboot that never happened is not waited for. */
@@ -167,22 +114,6 @@ async function expectedByLostRun(
   return isSameBoot ? withoutReboot : expected;
 }
 
-/**
- * A stopped server is started only if nobody else has acted on it since, which needs the id of its last action before
- * the stop. If the file lacks that id, it is taken from Nova, where only the newest action can be our stop.
- */
-async function withActionBeforeStop(
-  { cloud }: Context<unknown>,
-  orphan: OrphanedHold,
-): Promise<OrphanedHold> {
-  const { hold } = orphan;
-  if (hold.kind !== 'stopped server' || hold.action !== undefined) return orphan;
-  if ((await cloud.server(hold.id)) === undefined) return orphan;
-  const [newest, before] = await cloud.actions(hold.id);
-  const action = newest?.ours && newest.action === 'stop' ? before : newest;
-  return { ...orphan, hold: { ...hold, action: action?.id ?? null } };
-}
-
 async function restoreRoles(ctx: Ctx, name: string, orphans: readonly OrphanedHold[]): Promise<void> {
   const prepared = orphans.flatMap(({ hold }) =>
     hold.kind === 'role' ? [[hold.role, hold.state] as const] : [],
@@ -192,7 +123,7 @@ async function restoreRoles(ctx: Ctx, name: string, orphans: readonly OrphanedHo
   if (error !== undefined) throw error;
 }
 
-async function undo(ctx: Ctx, { hypervisor, hold, run }: OrphanedHold): Promise<void> {
+async function undoOrphan(ctx: Ctx, { hypervisor, hold, run }: OrphanedHold): Promise<void> {
   switch (hold.kind) {
     // Roles are restored first, and the hypervisor is enabled last.
     case 'role':

@@ -4,13 +4,13 @@ import { linesAfter, parseLines } from '../host-boot.ts';
 import { KERNEL_METAPACKAGE, parseKernelRelease, readOffers } from './apt-offers.ts';
 import type { InstalledPackage, PendingUpdate, Repositories } from './host-packages.ts';
 import {
+  addSourcesToWanted,
   capture,
-  dateContent,
+  dateRepositories,
   type ManagerAnswer,
   type PackageManager,
   readCaptured,
   readListAges,
-  wantSources,
 } from './package-manager.ts';
 import { compareDebVersions } from './versions.ts';
 
@@ -43,7 +43,7 @@ stat -c 'lists:%Z' /var/lib/apt/lists/*Release 2>/dev/null
 cat /var/lib/apt/lists/*Release 2>/dev/null | sed -n 's/^Date: /published:/p'
 if [ -n "$1" ]; then
   ${capture('sources', 'apt-cache show --no-all-versions $1', `grep -E '^(Package|Source): '`)}
-  ${wantSources('s/^Source: \\([^ ]*\\).*/\\1/p')}
+  ${addSourcesToWanted('s/^Source: \\([^ ]*\\).*/\\1/p')}
 fi
 ${capture('installed', `dpkg-query -W -f '${FORMAT}\\n'`, `grep -E "${UNFINISHED}| ($wanted)"`)}
 binaries=$(printf '%s\\n' "$answer" | grep -E " ($wanted)" | sed 's/^... \\([^ ]*\\) .*/\\1/')
@@ -152,7 +152,7 @@ function parseRepositories(stdout: string): Repositories {
     ...readOffers(offered.lines, [...lines.flatMap(parseUpdate), ...parseKeptBack(lines)]),
     sources: parseSources(readCaptured('sources', stdout).lines),
     listsAge: Math.max(...ages),
-    ...dateContent(linesAfter('published:', stdout).map(Date.parse), stdout),
+    ...dateRepositories(linesAfter('published:', stdout).map(Date.parse), stdout),
   };
 }
 

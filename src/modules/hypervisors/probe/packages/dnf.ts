@@ -4,16 +4,16 @@ import { type EpochMs } from '../../../../common/time/instant.ts';
 import { linesAfter, parseLines } from '../host-boot.ts';
 import type { InstalledPackage, PendingUpdate, Repositories } from './host-packages.ts';
 import {
+  addSourcesToWanted,
   type Captured,
   capture,
-  dateContent,
+  dateRepositories,
   groupVersions,
   type ManagerAnswer,
   type PackageManager,
   readCaptured,
   readListAges,
   readSystem,
-  wantSources,
 } from './package-manager.ts';
 import { compareRpmVersions } from './versions.ts';
 
@@ -71,7 +71,7 @@ if ! cat /var/cache/*dnf*/*/repodata/repomd.xml 2>/dev/null | sed -n 's/.*<times
 fi
 if [ -n "$1" ] && [ "$1" != kernel ]; then
   ${capture('sources', `${ASK_UNLOCKED} repoquery --qf '%{name} %{source_name}\\n' $1`)}
-  ${wantSources('s/^[^ ]* \\([^ ]*\\)$/\\1/p')}
+  ${addSourcesToWanted('s/^[^ ]* \\([^ ]*\\)$/\\1/p')}
 fi
 ${capture('installed', `rpm -qa --qf ' %{NAME} %{EVR} %{ARCH} %{SOURCERPM} %{INSTALLTIME}\\n'`, 'grep -E " ($wanted)"')}
 binaries=$(printf '%s\\n' "$answer" | grep -E " ($wanted)" | sed 's/^ \\([^ ]*\\) .*/\\1/')
@@ -197,7 +197,7 @@ function parseRepositories(stdout: string, flavour: string): Repositories {
     refreshFailure: readable.exit === 0 ? undefined : (readable.lines[0] ?? 'no error output'),
     // The cache also keeps the lists of repositories that are no longer enabled.
     listsAge: Math.min(...ages),
-    ...dateContent(parseContentDates(stdout), stdout),
+    ...dateRepositories(parseContentDates(stdout), stdout),
   };
 }
 

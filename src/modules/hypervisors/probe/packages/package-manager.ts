@@ -74,7 +74,7 @@ export function readListAges(stdout: string): number[] {
 }
 
 /** Dates the repositories by the newest of their dates. */
-export function dateContent(
+export function dateRepositories(
   dates: readonly EpochMs[],
   stdout: string,
 ): { contentAt?: EpochMs; contentAge?: number } {
@@ -92,7 +92,7 @@ export function groupVersions(rows: readonly (readonly [name: string, version: s
 }
 
 /** Shell code that adds to `$wanted` the source packages that this sed expression finds in `$answer`. */
-export function wantSources(expression: string): string {
+export function addSourcesToWanted(expression: string): string {
   return `for source in $(printf '%s\\n' "$answer" | sed -n '${expression}' | sort -u | tr + .); do wanted="$wanted|$source"; done`;
 }
 

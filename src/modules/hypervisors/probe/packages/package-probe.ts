@@ -1,19 +1,11 @@
 /** The one command that asks a host about its packages, its pending updates and its mitigations. */
 import { shellQuote } from '../../../../common/text/shell-quote.ts';
-import type { CommandResult } from '../../../../core/hosts/host.ts';
-import { BOOT_PROBE, linesAfter, parseBoot, parseLines } from '../host-boot.ts';
+import { BOOT_PROBE } from '../host-boot.ts';
 import { LIBVIRT_PLACES } from '../libvirt-places.ts';
-import type { HostPackages, InstalledPackage } from './host-packages.ts';
-import { CONTAINER_PROBE, parseContainer } from './libvirt-container.ts';
-import { isLocked, lockProbe } from './package-lock.ts';
-import { capture, readCaptured, readSystem } from './package-manager.ts';
-import {
-  isPackageManager,
-  PACKAGE_MANAGERS,
-  packageCommandAsRoot,
-  packageRole,
-  virtualisationRole,
-} from './package-managers.ts';
+import { CONTAINER_PROBE } from './libvirt-container.ts';
+import { lockProbe } from './package-lock.ts';
+import { capture } from './package-manager.ts';
+import { PACKAGE_MANAGERS, packageCommandAsRoot, virtualisationRole } from './package-managers.ts';
 
 export interface PackageQuestion {
   /** The packages whose versions are wanted, besides those with a role. `kernel` asks for the kernels on offer. */
@@ -23,16 +15,6 @@ export interface PackageQuestion {
   /** Refresh the package lists first, which needs root. */
   readonly refresh: boolean;
 }
-
-export type PackageAnswer =
-  | { readonly kind: 'known'; readonly packages: HostPackages }
-  | {
-      readonly kind: 'unknown';
-      readonly why: string;
-      readonly checks?: HostPackages['checks'];
-      /** The host has answered, and has neither apt nor dnf. */
-      readonly hasNoManager?: true;
-    };
 
 /** This pattern matches the beginning of the name of every package that has a role. */
 const ROLE_PREFIXES =
@@ -91,82 +73,4 @@ export function packageProbe({ names, checks, refresh }: PackageQuestion): reado
     [...runChecks, ...askContainer].join('\n'),
   ];
   return ['sh', '-c', PACKAGE_PROBE, 'packages', ...args];
-}
-
-export function parsePackages(result: CommandResult, query: PackageQuestion): PackageAnswer {
-  const { stdout } = result;
-  const { names } = query;
-  const fields = parseLines(stdout);
-  const boot = parseBoot(result);
-  const hasRunToEnd = fields.has('packages');
-  if (boot === undefined || !hasRunToEnd)
-    return { kind: 'unknown', why: `the host returned unexpected output (exit ${result.exit})` };
-  const exits = linesAfter('check:', stdout);
-  const checks = Object.fromEntries(exits.map((exit, i) => [query.checks[i] ?? '', Number(exit)]));
-  const manager = fields.get('manager');
-  if (!isPackageManager(manager))
-    return { kind: 'unknown', why: 'the host has neither apt nor dnf', checks, hasNoManager: true };
-  const answer = PACKAGE_MANAGERS[manager].parse(stdout);
-  if (answer === undefined)
-    return { kind: 'unknown', why: 'the installed packages could not be listed', checks };
-
-  const bootedAt = Number(fields.get('booted')) || 0;
-  const { repositories } = answer;
-  const { sources = {} } = repositories.kind === 'known' ? repositories : {};
-  const wantedSources = [...names, ...Object.values(sources)];
-  const isWanted = ({ name, source }: InstalledPackage): boolean =>
-    names.includes(name) || wantedSources.includes(source) || packageRole(manager, name) !== undefined;
-  const containers = fields.get('containers');
-  const bootSpace = parseBootSpace(fields.get('boot_df') ?? '', linesAfter('boot_file:', stdout));
-  const refreshFailure = parseRefreshFailure(stdout);
-  const container =
-    containers === 'libvirt' && names.some(virtualisationRole) ? parseContainer(stdout, bootedAt) : undefined;
-  const installed = answer.installed
-    .filter(isWanted)
-    .map((hostPackage) => withVersionAtBoot(hostPackage, bootedAt));
-  const packages: HostPackages = {
-    ...answer,
-    manager,
-    system: readSystem('os:', stdout),
-    bootId: boot.bootId,
-    bootedAt,
-    runningRelease: boot.running,
-    isInstalling: isLocked(stdout),
-    asked: names,
-    installed: [...installed, ...(container?.installed ?? [])],
-    libvirtContainer: container?.libvirtContainer,
-    cpuVendor: fields.get('cpu'),
-    checks,
-    repositories:
-      refreshFailure && repositories.kind === 'known' ? { ...repositories, refreshFailure } : repositories,
-    containers: containers === 'libvirt' || containers === 'other' ? containers : undefined,
-    bootSpace,
-  };
-  return { kind: 'known', packages };
-}
-
-function withVersionAtBoot(installed: InstalledPackage, bootedAt: number): InstalledPackage {
-  const { version, sourceVersion, installedAt } = installed;
-  return installedAt < bootedAt ? { ...installed, atBoot: { version, sourceVersion } } : installed;
-}
-
-function parseBootSpace(df: string, sizes: readonly string[]): HostPackages['bootSpace'] {
-  const [, , , freeKib = ''] = df.split(/\s+/);
-  if (!/^\d+$/.test(freeKib) || sizes.length === 0) return undefined;
-  const bytes = sizes.reduce((sum, size) => sum + Number(size), 0);
-  return { freeMb: Math.floor(Number(freeKib) / 1024), kernelMb: Math.ceil(bytes / 2 ** 20) };
-}
-
-function parseRefreshFailure(stdout: string): string | undefined {
-  const { exit = 0, lines } = readCaptured('refresh', stdout);
-  return exit === 0 ? undefined : firstError(lines);
-}
-
-/** The line of a package manager's output that best says why it failed. */
-export function firstError(lines: readonly string[]): string {
-  const printed = lines.map((line) => line.trim()).filter((line) => line !== '');
-  return (printed.find((line) => /^(?:E|Error|sudo): /.test(line)) ?? printed.at(-1) ?? 'no output').slice(
-    0,
-    300,
-  );
 }

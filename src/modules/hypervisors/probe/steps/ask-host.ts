@@ -12,12 +12,8 @@ import {
 } from '../../tables/reboot-need.ts';
 import { BOOT_PROBE, type HostBoot, parseBoot } from '../host-boot.ts';
 import { guestsProbe, type HostGuests, parseHostGuests } from '../host-guests.ts';
-import {
-  type PackageAnswer,
-  type PackageQuestion,
-  packageProbe,
-  parsePackages,
-} from '../packages/package-probe.ts';
+import { type PackageQuestion, packageProbe } from '../packages/package-probe.ts';
+import { type PackageAnswer, parsePackages } from '../packages/parse-packages.ts';
 import { whyNoFullReboot } from '../reboot-command.ts';
 import type { RebootDemands } from '../reboot-demands.ts';
 import { HIGHEST_ORDINARY_EXIT, needProbe, parseNeed } from '../reboot-need.ts';

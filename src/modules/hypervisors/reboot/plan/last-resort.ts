@@ -137,7 +137,7 @@ export function candidatesForRoom(input: RestartInput, hypervisor: string): Serv
  * Takes candidates in order until they are enough, and then drops each one that turns out to be unnecessary. Returns
  * undefined if even all of them are not enough.
  */
-export function fewestOf(
+export function findSmallestSubset(
   candidates: readonly Server[],
   isEnough: (chosen: readonly Server[]) => boolean,
 ): Server[] | undefined {

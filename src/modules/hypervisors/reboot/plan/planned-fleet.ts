@@ -20,7 +20,7 @@ import { placeGuests, rankTargets } from '../../drain/target-ranks.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import { listOwnServers } from '../../options/own-servers.ts';
 import { currentClaim } from '../../tables/claims.ts';
-import { fewestOf } from './last-resort.ts';
+import { findSmallestSubset } from './last-resort.ts';
 import type { RebootPlanInput } from './reboot-plan.ts';
 import { listMigratingServers } from './why-held.ts';
 
@@ -37,7 +37,7 @@ export type RoomInput = Pick<
   | 'urgencies'
   | 'lastResort'
 > & {
-  /** The hypervisors that get servers only if no other one has room. Unrelated to `lastResort`, which restarts servers. */
+  /** The hypervisors that get servers only if no other one has room. */
   readonly lastChoices?: readonly string[];
   /** Ids of servers that are not moved to make room. */
   readonly staying?: readonly string[];
@@ -97,11 +97,13 @@ export class PlannedFleet {
 
   /**
    * Plans a drain in which the fewest `candidates` stay and are restarted, so that the other guests fit. Returns
-   * undefined if all guests fit anyway, because a restart never makes up for missing headroom.
-   */
+   * undefined if all guests fit anyway, because a restart never makes up for missing headroom. */
   findDrainWithRestarts(name: string, candidates: readonly Server[]): PlannedDrain | undefined {
     if (candidates.length === 0 || this.#findPlaces(name) !== undefined) return undefined;
-    const restarts = fewestOf(candidates, (staying) => this.#findPlaces(name, staying) !== undefined);
+    const restarts = findSmallestSubset(
+      candidates,
+      (staying) => this.#findPlaces(name, staying) !== undefined,
+    );
     const places = restarts && this.#findPlaces(name, restarts);
     if (places === undefined || this.#whyNoHeadroom(name, places)) return undefined;
     return { firstMoves: [], places, restarts };

@@ -20,7 +20,7 @@ import type { Announcement, LastResort, PlannedReboot, RebootPlanInput } from '.
 import { RestartCalendar } from './restart-calendar.ts';
 import type { RoomOrder } from './room-order.ts';
 import { chooseSpares, countFurtherNotices } from './spare-servers.ts';
-import { movers } from './why-held.ts';
+import { listMigratingServers } from './why-held.ts';
 
 type LastResortInput = RebootPlanInput & { readonly lastResort: LastResort };
 
@@ -210,7 +210,7 @@ function listAnnouncements(
 /** Today's shortage would be too little tomorrow, so this is the room for all servers that have to leave the hypervisor. */
 function measureMissingRoom({ fleet, policy }: LastResortInput, name: string): Announcement['missingRoom'] {
   const { zone } = fleet.hypervisors.find((host) => host.name === name)!;
-  const leaving = movers(
+  const leaving = listMigratingServers(
     fleet.servers.filter(({ hypervisor }) => hypervisor === name),
     policy,
   );

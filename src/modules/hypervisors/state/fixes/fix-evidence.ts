@@ -9,7 +9,7 @@ import type { DueMachine, Prospect } from '../deadline-outlook.ts';
 import type { Machine } from '../machines.ts';
 import type { Site } from '../site.ts';
 import { requirementKey } from './kept-evidence.ts';
-import { chooseRemedy } from './plan-updates.ts';
+import { chooseRemedy } from './update-rules.ts';
 
 /** Older evidence no longer counts. This is long enough for a campaign that runs once a week. */
 export const MAX_EVIDENCE_AGE_MS = 8 * DAY_MS;

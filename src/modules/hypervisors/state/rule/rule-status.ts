@@ -9,7 +9,7 @@ import { type OpenUpdate, SNAPSHOT } from '../../tables/security-updates.ts';
 import type { DueMachine } from '../deadline-outlook.ts';
 import { isStale } from '../fixes/compare-with-offer.ts';
 import { MAX_EVIDENCE_AGE_MS } from '../fixes/fix-evidence.ts';
-import { isKernelAllowed, mayUpgradeRelease } from '../fixes/plan-updates.ts';
+import { isKernelAllowed, mayUpgradeRelease } from '../fixes/update-rules.ts';
 import type { Machine } from '../machines.ts';
 import type { Site } from '../site.ts';
 

@@ -5,14 +5,14 @@ import type { Clients } from '../../../../core/context.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
 import { CAMPAIGN_JOB, ROLL_JOB } from '../../names/jobs.ts';
 import type { JudgedHost } from '../../probe/packages/host-packages.ts';
-import type { PackageAnswer } from '../../probe/packages/package-probe.ts';
+import type { PackageAnswer } from '../../probe/packages/parse-packages.ts';
 import { askPackages } from '../../probe/steps/ask-host.ts';
 import { askSnapshotStanding } from '../../probe/steps/ask-snapshot.ts';
 import { controllersOf } from '../../tables/controllers.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { withVersionsAtBoot } from '../fixes/kept-evidence.ts';
-import type { UpdateRules } from '../fixes/plan-updates.ts';
 import { buildPackageQuestion, planUpdates, type UpdatePlan } from '../fixes/plan-updates.ts';
+import type { UpdateRules } from '../fixes/update-rules.ts';
 import { beginCheck } from './record-evidence.ts';
 
 export interface PackageCheck {

@@ -12,7 +12,7 @@ import { asReason, type Reason } from '../../names/reason.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
 import type { JudgedHost, PackageManagerName, PendingUpdate } from '../../probe/packages/host-packages.ts';
 import { PACKAGE_MANAGERS, packageCommandAsRoot } from '../../probe/packages/package-managers.ts';
-import { firstError } from '../../probe/packages/package-probe.ts';
+import { firstError } from '../../probe/packages/parse-packages.ts';
 import { PACKAGE_PROBE_MS } from '../../probe/steps/ask-host.ts';
 import { checkPackages } from '../../state/steps/check-packages.ts';
 

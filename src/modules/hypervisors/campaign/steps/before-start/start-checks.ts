@@ -75,13 +75,13 @@ async function runCheck(
     key: check.key(label + keySuffix, candidate),
     applies: check.applies?.(ctx, { candidate, night }) ?? true,
   }));
-  if (!current?.applies) return { is: 'passed' };
+  if (!current?.applies) return { kind: 'passed' };
   // A run that an earlier release began may lack this check in its journal. If it has a later step instead, the check
   // is skipped, so that the replay takes the same path.
   const laterKeys = [
     ...later.filter(({ applies }) => applies).map(({ key }) => key),
     `start ${nextRunKey(night, name)}`,
   ];
-  if (laterKeys.some((next) => ctx.predates(current.key, next))) return { is: 'passed' };
+  if (laterKeys.some((next) => ctx.predates(current.key, next))) return { kind: 'passed' };
   return current.check.run(ctx, { candidate, night, key: current.key });
 }

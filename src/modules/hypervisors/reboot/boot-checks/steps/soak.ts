@@ -11,11 +11,13 @@ import { unlessCausedByUser } from '../../../drain/harm/judge-servers.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { disableAgain, enableAgain } from '../../steps/re-disable.ts';
 
+/** Journals store the values, so only the names may change. */
+const Health = { healthy: 'well', unhealthy: 'sick', disabledByOthers: 'theirs' } as const;
+
 type SoakHealth =
-  | { readonly is: 'well' }
-  | { readonly is: 'sick'; readonly why: string }
-  /** Disabled by somebody else. */
-  | { readonly is: 'theirs'; readonly why: string };
+  | { readonly is: typeof Health.healthy }
+  | { readonly is: typeof Health.unhealthy; readonly why: string }
+  | { readonly is: typeof Health.disabledByOthers; readonly why: string };
 
 const LOOK_EVERY_MS = 30_000;
 /** Extra time for checks that could not be made. They are not the hypervisor's fault, but must end at some point. */
@@ -43,10 +45,10 @@ export async function soak(ctx: Context<RebootSettings>, name: string): Promise<
   const seen = await ctx.waitUntil<SoakHealth>(`soak of ${name}`, wait, async ({ since, now }) => {
     const health = await checkHealth(ctx, name, knownErrors);
     const isOver = now().getTime() - since.getTime() >= soakMs;
-    return isOver || health.is !== 'well' ? health : undefined;
+    return isOver || health.is !== Health.healthy ? health : undefined;
   });
-  if (seen.is === 'well') return undefined;
-  if (seen.is === 'theirs') return seen.why;
+  if (seen.is === Health.healthy) return undefined;
+  if (seen.is === Health.disabledByOthers) return seen.why;
   return disableUnhealthy(ctx, { name, knownErrors, why: seen.why });
 }
 
@@ -59,8 +61,10 @@ async function disableUnhealthy(
   await ctx.step(`take ${name} out after its soak`, { effect: 'idempotent', label }, async (scope) => {
     const { disabled } = await ctx.cloud.service(name);
     const isResumed = disabled === ownReason(ctx);
-    const health = isResumed ? await checkHealth(ctx, name, knownErrors) : ({ is: 'sick', why } as const);
-    if (health.is !== 'sick') {
+    const health = isResumed
+      ? await checkHealth(ctx, name, knownErrors)
+      : ({ is: Health.unhealthy, why } as const);
+    if (health.is !== Health.unhealthy) {
       scope.skipped('the hypervisor is healthy again');
       await enableAgain(ctx, name);
       return;
@@ -78,18 +82,18 @@ async function checkHealth(
 ): Promise<SoakHealth> {
   const { disabled, up, forcedDown } = await ctx.cloud.service(name);
   if (disabled !== undefined && disabled !== ownReason(ctx))
-    return { is: 'theirs', why: describeCordon(disabled) };
+    return { is: Health.disabledByOthers, why: describeCordon(disabled) };
   if (forcedDown || !up)
-    return { is: 'sick', why: `its compute service is ${forcedDown ? 'forced ' : ''}down` };
+    return { is: Health.unhealthy, why: `its compute service is ${forcedDown ? 'forced ' : ''}down` };
   const harmed: string[] = [];
   for (const server of await listServersInError(ctx, name)) {
     if (knownErrors.includes(server.id)) continue;
     const actions = parseInstants(await ctx.cloud.actions(server.id), { at: true });
     if (unlessCausedByUser({ kind: 'error' }, actions)) harmed.push(serverName(server));
   }
-  if (harmed.length === 0) return { is: 'well' };
+  if (harmed.length === 0) return { is: Health.healthy };
   const servers = formatCount(harmed.length, 'server');
-  return { is: 'sick', why: `${servers} on it went into ERROR: ${formatList(harmed, 3)}` };
+  return { is: Health.unhealthy, why: `${servers} on it went into ERROR: ${formatList(harmed, 3)}` };
 }
 
 async function listServersInError({ cloud }: Context<unknown>, name: string) {

@@ -95,7 +95,7 @@ it('does not report findings as resolved if their check was skipped, and says wh
 
   expect(given.gone).toEqual([]);
   expect(hasChanged(given)).toBe(false);
-  expect(describeAudit(given, 20).sections.at(-1)?.items).toMatchObject([
+  expect(describeAudit(given, 20).sections.at(-2)?.items).toMatchObject([
     { facts: { kinds: ['error'] }, text: expect.stringContaining('cell is down') },
     { facts: { kinds: ['kernel', 'pinned'] }, text: expect.stringContaining('askHosts=false') },
   ]);

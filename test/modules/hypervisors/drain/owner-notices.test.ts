@@ -32,7 +32,7 @@ it('does not act on a server before the notice period has passed', () => {
         until: '2026-11-26T23:00:00.000Z',
       },
     },
-    tell: [],
+    unnotified: [],
   });
   expect(early('2026-11-26T23:00:00Z')).toBeUndefined();
 });

@@ -35,7 +35,7 @@ it('says in the last mail about a fix which machines were late', () => {
   const hosts = Object.entries({ hv1: '2027-02-01T23:00:00.000Z', ctl1: '2027-02-03T23:00:00.000Z' }).map(
     ([name, since]) => ({ name, since, state: 'fixed', findings: [], evidence: {}, obstacles: [] }),
   );
-  const fix = { id: 'CVE-1', key: '', deadline: '2027-02-02T00:00:00.000Z', hosts, open: [], due: [] };
+  const fix = { id: 'CVE-1', key: '', deadline: Date.UTC(2027, 1, 2), hosts, open: [], due: [] };
   const view = { ...NOW, fixes: [fix], hypervisors: [], watched: [], due: [] } as unknown as FleetView;
 
   const { sections } = findDeadlineNews(view, new Map(), '2027-02-03');

@@ -24,7 +24,7 @@ export interface AssignedSettings {
 interface Source {
   readonly settings: TargetSettings & AssignedSettings;
   readonly from: string;
-  /** Targets that are chosen last; see `readLastResorts`. */
+  /** Targets that are chosen last; see `readLastChoiceTargets`. */
   readonly failing?: readonly string[];
 }
 

@@ -126,7 +126,7 @@ export class RoleHolds {
       const undone = await tryStep(() =>
         ctx.step(`restore ${role} for ${name}`, { ...CLEANUP, label, details }, async (scope) => {
           await ROLES[role].preparation?.undo(await createRoleCall(ctx, scope, { name, role }), state);
-          await ctx.handback.clear(this.#stoppedServerSubject(role));
+          await ctx.handback.clear(this.#handbackSubject(role));
         }),
       );
       if (!undone.ok) failures.push(undone.error);
@@ -211,7 +211,7 @@ export class RoleHolds {
     const { preparation } = ROLES[role];
     const lines = preparation?.handback(call, state) ?? [];
     const recovery = recoveryOf(this.#name, { kind: 'role', role, state });
-    if (lines.length > 0) await this.#ctx.handback.write(this.#stoppedServerSubject(role), lines, recovery);
+    if (lines.length > 0) await this.#ctx.handback.write(this.#handbackSubject(role), lines, recovery);
     await preparation?.apply(call, state);
   }
 
@@ -257,7 +257,7 @@ export class RoleHolds {
     }
   }
 
-  #stoppedServerSubject(role: RoleName): string {
+  #handbackSubject(role: RoleName): string {
     return `role ${role} of ${this.#name}`;
   }
 

@@ -17,6 +17,8 @@ const RESERVED_PACKAGES: Record<string, RegExp> = {
   ioredis: /^src\/core\/engine\//,
   ssh2: /^src\/(core\/hosts\/ssh|simulation\/cloud|modules\/[^/]+\/clients)\//,
   nodemailer: /^src\/core\/mail\//,
+  marked: /^src\/core\/console\/manual\//,
+  minisearch: /^src\/core\/console\/manual\//,
 };
 
 /** Rules and steps reach the outside world only through `ctx`, so their packages only compute. */
@@ -105,6 +107,8 @@ function whyFileIsForbidden(file: string, target: string): string | undefined {
     return 'the engine may not import the rest of the core';
   if (file.startsWith('src/core/reports/') && /^src\/core\/(?!reports\/)/.test(target))
     return 'reports may not import the rest of the core';
+  if (/\/manual\/(?!places|routes)/.test(target) && !file.includes('/manual/'))
+    return 'the manual is loaded on first use, through its routes';
   const upwards = whyLayerIsForbidden(file, target);
   if (upwards !== undefined) return upwards;
   const [layer, other] = [layerOf(file), layerOf(target)];

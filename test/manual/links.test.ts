@@ -1,10 +1,12 @@
 /**
- * The manual is in one place, and everything that points into it or out of it leads somewhere. The pages use only
- * inline links and `#` headings, so two regular expressions do the work of a Markdown parser.
+ * The manual is in one place, and everything that points into it or out of it leads somewhere. That includes the
+ * sections that messages, mails, alert rules, examples and the console name.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { memoize } from '../../src/common/memoize.ts';
+import { parsePage } from '../../src/core/console/manual/parse-page.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -19,15 +21,7 @@ const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 const isPage = (file: string): boolean => file.endsWith('.md');
 const readProse = (page: string): string => read(page).replace(/^ *```.*?^ *```/gms, '');
 
-/** The anchors that GitHub gives to the headings of a page. */
-function anchors(page: string): string[] {
-  return [...readProse(page).matchAll(/^#+ (.+)$/gm)].map(([, heading]) =>
-    heading!
-      .toLowerCase()
-      .replace(/[^\p{L}\p{N}_ -]/gu, '')
-      .replaceAll(' ', '-'),
-  );
-}
+const anchors = memoize((page: string) => parsePage(page, read(page)).sections.map(({ anchor }) => anchor));
 
 /** The relative links of a page, as paths from the root of the project. */
 function links(page: string): string[] {
@@ -62,8 +56,8 @@ describe('the manual', () => {
     expect(pages.filter((page) => !reached.has(page))).toEqual([]);
   });
 
-  test('finds every manual page that the source code and the example configuration refer to', () => {
-    const named = ['Dockerfile', ...filesIn('src', 'jobs', 'config')].flatMap((file) =>
+  test('finds every manual page and section that the source, a template or an example names', () => {
+    const named = ['Dockerfile', ...pages, ...filesIn('src', 'jobs', 'config')].flatMap((file) =>
       [...read(file).matchAll(/(?<!https?:\S*)\bdocs\/[\w/-]+\.md(#[\w-]+)?/g)].map(([target]) => ({
         file,
         target,

@@ -4,7 +4,19 @@ import { readFileSync } from 'node:fs';
 import type { App } from '../http/context.ts';
 
 const read = (file: string): string => readFileSync(new URL(file, import.meta.url), 'utf8');
-const STYLES = ['base', 'frame', 'content', 'fleet', 'charts', 'map', 'reports', 'hosts', 'forms', 'phone'];
+const STYLES = [
+  'base',
+  'frame',
+  'content',
+  'fleet',
+  'charts',
+  'map',
+  'reports',
+  'hosts',
+  'forms',
+  'phone',
+  'manual',
+];
 
 const ASSETS = {
   'console.css': ['text/css', STYLES.map((name) => read(`browser/${name}.css`)).join('')],

@@ -22,6 +22,7 @@ import type { ReportAction, ReportItem } from '../reports/report.ts';
 import { showAction } from '../reports/run-actions.ts';
 import type { ReportText } from '../reports/text.ts';
 import { formatHostsToRetry, targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
+import type { ManualPlace } from './manual/places.ts';
 import type { FormLink } from './parts/form-values.ts';
 import { pathTo } from './parts/links.ts';
 import { jobTitle, openQuestions, runTitle } from './parts/run-labels.ts';
@@ -38,6 +39,8 @@ export interface OperatorNeed {
   /** The name and page of the subject, such as a run or a job. */
   readonly source?: readonly [name: string, href: string];
   readonly run?: string | undefined;
+  /** The section of the manual that explains it. */
+  readonly manual?: ManualPlace;
   /** The next step on the command line. Default: showing the run. */
   readonly command?: string;
   /** How `nightshift status` shows it. Default: the headline, the lines and the command. */

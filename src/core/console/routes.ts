@@ -12,6 +12,7 @@ import { isFromBrowser, sendErrorPage, sendUnknownPage } from './error-pages.ts'
 import { allForms } from './forms/all-forms.ts';
 import { addFormRoutes } from './forms/form-routes.ts';
 import { addEventRoute } from './live.ts';
+import { MANUAL_PAGES } from './manual/routes.ts';
 import { overviewReader } from './overview.ts';
 import { formValuesOf } from './parts/form-values.ts';
 import { PAGE, redirect, sendPage } from './respond.ts';
@@ -41,6 +42,7 @@ export const PAGES: Readonly<Record<string, PageHandler>> = {
   '/activity': activityPage,
   '/activity.csv': activityCsv,
   '/settings': settingsPage,
+  ...MANUAL_PAGES,
   '/search': searchPage,
   '/why': onJobClock(whyPage),
   '/more': morePage,
@@ -98,10 +100,9 @@ function addPageRoutes(app: App, context: ConsoleContext): void {
       const result = await context.ask(() => handler(visit));
       if ('body' in result) return sendPage(reply, visit, result);
       if ('redirect' in result) return redirect(reply, context.config, result.redirect);
-      reply.headers({
-        'content-disposition': `attachment; filename="${result.fileName}"`,
-        'cache-control': 'no-store',
-      });
+      if (result.fileName !== undefined)
+        reply.header('content-disposition', `attachment; filename="${result.fileName}"`);
+      reply.header('cache-control', 'no-store');
       return reply.type(result.type).send(result.content);
     });
 }

@@ -29,9 +29,10 @@ export interface ConsolePage {
 }
 
 export interface ConsoleDownload {
-  readonly fileName: string;
+  /** Without it, the browser shows the content instead of saving it. */
+  readonly fileName?: string;
   readonly type: string;
-  readonly content: string | NodeJS.ReadableStream;
+  readonly content: string | Buffer | NodeJS.ReadableStream;
 }
 
 export type PageHandler = (

@@ -1,6 +1,7 @@
 /** What a module can contribute to the core. A module's `module.ts` lists its contributions with `defineModule`. */
 
 import type { Layout } from '../../common/settings-layout.ts';
+import type { ManualPlace } from '../console/manual/places.ts';
 
 /**
  * The kinds of contributions, such as `config`, `actions` and `pages`. The part of the core that uses a kind adds it to
@@ -19,6 +20,8 @@ export type Module = {
   readonly requires: readonly string[];
   /** A job that help texts can use as their example. */
   readonly exampleJob?: string;
+  /** Where the manual explains each of its jobs. */
+  readonly jobGuides?: Readonly<Record<string, ManualPlace>>;
   /**
    * The options of its jobs that only choose what a job works on. A user whose permission covers only some jobs may set
    * these, and no others.

@@ -4,6 +4,10 @@ import { defineModule } from '../../core/module-api/define-module.ts';
 export default defineModule({
   name: 'ai-factory',
   requires: ['openstack', 'hypervisors'],
+  jobGuides: {
+    'watch-announcements': 'docs/jobs/watch-announcements.md',
+    'update-ai-factory': 'docs/jobs/watch-announcements.md#install-a-release',
+  },
   config: () => import('./config/index.ts'),
   configLayout: { common: [], subjects: { 'Other platforms': ['announcements'] } },
   checkConfig: () => import('./config/check-delivery.ts'),

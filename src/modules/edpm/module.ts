@@ -4,6 +4,7 @@ import { defineModule } from '../../core/module-api/define-module.ts';
 export default defineModule({
   name: 'edpm',
   requires: ['openstack', 'hypervisors'],
+  jobGuides: { 'update-edpm': 'docs/jobs/update-edpm.md' },
   config: () => import('./config.ts'),
   configLayout: { common: [], subjects: { 'Other platforms': ['kubernetes'] } },
   clients: () => import('./clients/index.ts'),

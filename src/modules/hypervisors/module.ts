@@ -4,6 +4,18 @@ import { defineModule } from '../../core/module-api/define-module.ts';
 export default defineModule({
   name: 'hypervisors',
   requires: ['openstack'],
+  jobGuides: {
+    'reboot-hypervisors': 'docs/jobs/reboot-hypervisors.md',
+    'reboot-hypervisor': 'docs/jobs/reboot-hypervisors.md#what-happens-in-a-night',
+    'watch-deadline': 'docs/jobs/reboot-hypervisors.md#during-a-freeze-a-pause-or-a-failure',
+    'audit-cloud': 'docs/jobs/reboot-hypervisors.md#audit-the-cloud',
+    'drain-hypervisor': 'docs/normal-week.md#how-do-i-drain-a-hypervisor-to-swap-a-disk',
+    'reset-hypervisor': 'docs/guides/health-checks.md#reset-a-hypervisor-that-hangs',
+    'check-moved-servers': 'docs/guides/health-checks.md#check-that-servers-survive-their-migration',
+    'shadow-report': 'docs/guides/control-reboots.md#compare-nightshifts-plans-with-your-own-reboots',
+    'return-orphan': 'docs/guides/deploy.md#orphans',
+    'return-reserved': 'docs/jobs/defragment-hypervisors.md',
+  },
   config: () => import('./config.ts'),
   configLayout: {
     common: ['patchWithin', 'fixes.NAME.by', 'fixes.NAME.fixedIn'],

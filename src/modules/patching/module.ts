@@ -4,6 +4,10 @@ import { defineModule } from '../../core/module-api/define-module.ts';
 export default defineModule({
   name: 'patching',
   requires: ['openstack'],
+  jobGuides: {
+    'patch-compliance': 'docs/jobs/patch-compliance.md',
+    'read-bounces': 'docs/jobs/patch-compliance.md#handle-bounces',
+  },
   config: () => import('./config/index.ts'),
   configLayout: { common: [], subjects: { 'Vulnerabilities and patches': ['feeds', 'vulnerabilities'] } },
   clients: () => import('./clients/index.ts'),

@@ -4,4 +4,5 @@ import { defineModule } from '../../core/module-api/define-module.ts';
 export default defineModule({
   name: 'rolling-updates',
   requires: ['openstack', 'hypervisors'],
+  jobGuides: { 'roll-services': 'docs/guides/host-roles.md#patch-controllers' },
 });

@@ -119,7 +119,8 @@ describe('the pages', () => {
       expect(headers.get('content-security-policy')).toMatch(
         /^default-src 'none'; script-src 'self'; style-src 'self';/,
       );
-      for (const [, href = ''] of html.matchAll(/<a [^>]*href="(\/[^"]*)"/g))
+      // The pages of the manual have their own test.
+      for (const [, href = ''] of html.matchAll(/<a [^>]*href="(\/(?!manual\/)[^"]*)"/g))
         paths.add(
           href
             .replaceAll('&#38;', '&')

@@ -56,7 +56,14 @@ export function formField(
   const control = select
     ? html`<select ${shared}>${selectOptions(select, value)}</select>`
     : html`<input ${shared} type="${secret ? 'password' : 'text'}" value="${value}" placeholder="${placeholder}" autocapitalize="none">`;
-  return html`<div class="field"><label for="${id}">${label}</label>${control}<small id="${id}-help">${fault}${help}</small></div>`;
+  return html`<div class="field"><label for="${id}">${label}</label>${control}<small id="${id}-help">${fault}${helpText(help)}</small></div>`;
+}
+
+/** Descriptions of options put names and values in backticks, as the reference does. */
+export function helpText(help = ''): HtmlContent {
+  return (
+    help !== '' && help.split(/`([^`]+)`/).map((part, i) => (i % 2 === 0 ? part : html`<code>${part}</code>`))
+  );
 }
 
 export function hiddenFields(values: FormValues): HtmlContent {

@@ -5,6 +5,7 @@ import { withoutNoReason } from '../../../common/text/no-reason.ts';
 import { formatPermission } from '../../http/permissions.ts';
 import { assetPath } from '../assets.ts';
 import type { Section } from '../console-module.ts';
+import { MANUAL_PATH } from '../manual/places.ts';
 import type { Visit } from '../visit.ts';
 import { confirmButton, formPath, instantButton, mayChange, postForm } from './actions.ts';
 import { link, linkButton, notice } from './blocks.ts';
@@ -39,6 +40,7 @@ export function moreSections({ modules }: Visit): Section[] {
     ...modules.flatMap((module) => module.moreSections ?? []),
     ['/activity', 'Activity', 'history', 'a'],
     ['/settings', 'Settings', 'sliders', 's'],
+    [MANUAL_PATH, 'Manual', 'book', 'm'],
   ];
 }
 

@@ -30,6 +30,7 @@ const SHAPES = {
   box: html`<path d="M8 1.7l5.6 3v6.6L8 14.3l-5.6-3V4.7zM2.4 4.7L8 7.7l5.6-3M8 7.7v6.6"/>`,
   history: html`<path d="M2 8a6 6 0 1 0 1.9-4.4L2 5.4M2 2.2v3.2h3.2M8 5v3.2l2.2 1.3"/>`,
   sliders: html`<path d="M2 4.5h6.5M12.5 4.5H14M2 11.5h1.5M7.5 11.5H14"/><circle cx="10.5" cy="4.5" r="1.9"/><circle cx="5.5" cy="11.5" r="1.9"/>`,
+  book: html`<path d="M8 4.2C6.7 3 4.6 2.6 1.75 2.75v9.5C4.6 12.1 6.7 12.5 8 13.7c1.3-1.2 3.4-1.6 6.25-1.45v-9.5C11.4 2.6 9.3 3 8 4.2zv9.5"/>`,
   search: html`<circle cx="7" cy="7" r="4.75"/><path d="M10.6 10.6L14 14"/>`,
   pause: html`<path d="M5.2 3v10M10.8 3v10" stroke-width="2.2"/>`,
   dots: html`<path d="M3.5 8h.1M8 8h.1M12.5 8h.1" stroke-width="2.2"/>`,

@@ -1,6 +1,7 @@
 /** The cards under "Needs attention". No answer is highlighted, so that a page never leans towards disruption. */
 import { asSentence } from '../../../common/text/sentence.ts';
 import { formatText } from '../../reports/text.ts';
+import { manualPath } from '../manual/places.ts';
 import type { OperatorNeed } from '../needs.ts';
 import type { Visit } from '../visit.ts';
 import { confirmButton, whoMay } from './actions.ts';
@@ -28,7 +29,7 @@ export function needsSection(visit: Visit, needs: readonly OperatorNeed[]): Html
 }
 
 export function needCard(visit: Visit, need: OperatorNeed, alike: readonly OperatorNeed[] = []): Html {
-  const { tone, headline, lines, otherwise, since, until, forms, source } = need;
+  const { tone, headline, lines, otherwise, since, until, forms, source, manual } = need;
   const others = alike
     .slice(0, MAX_NAMES)
     .map(({ source: other }, i) => other && [i > 0 && ', ', link(other[1], other[0])]);
@@ -44,6 +45,7 @@ export function needCard(visit: Visit, need: OperatorNeed, alike: readonly Opera
       source &&
         source[1] !== visit.path &&
         html`<a class="button wide" href="${source[1]}">${source[1].startsWith('/runs/') ? 'View run' : `View ${source[0]}`}</a>`,
+      manual && html`<a class="button wide" href="${manualPath(manual)}">Read the manual</a>`,
       forms[0] && whoMay(visit, forms[0].subject),
     )}
   </div></article>`;

@@ -8,7 +8,8 @@
 
 import { RUN_ID } from '../../../common/run-names.ts';
 import { COMMAND } from '../../../common/suggested-commands.ts';
-import { badge, shortened, verdictBadge } from './blocks.ts';
+import { MANUAL_PLACE, manualPath } from '../manual/places.ts';
+import { badge, link, shortened, verdictBadge } from './blocks.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import type { Tone } from './icons.ts';
 import { pathTo } from './links.ts';
@@ -54,8 +55,14 @@ export function richText(text: string): HtmlContent {
   const start = text.search(COMMAND);
   const words = (start < 0 ? text : text.slice(0, start))
     .split(RUN_ID)
-    .map((part, i) => (i % 2 === 0 ? part : html`<a href="${pathTo('runs', part)}">${withoutIds(part)}</a>`));
+    .map((part, i) =>
+      i % 2 === 0 ? withLinksToManual(part) : html`<a href="${pathTo('runs', part)}">${withoutIds(part)}</a>`,
+    );
   return [words, start >= 0 && html`<code class="copy">${text.slice(start)}</code>`];
+}
+
+function withLinksToManual(text: string): HtmlContent {
+  return text.split(MANUAL_PLACE).map((part, i) => (i % 2 === 0 ? part : link(manualPath(part), part)));
 }
 
 /** Splits `  label  text` at the two spaces after a label of up to 25 characters. The label is optional. */

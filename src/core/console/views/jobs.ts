@@ -9,7 +9,9 @@ import { formatSchedules } from '../../config/job-schedules.ts';
 import type { RunBrief, RunDetails } from '../../engine/runs/runs.ts';
 import { formatRestriction } from '../../http/option-permissions.ts';
 import { permissionToStart } from '../../http/permissions.ts';
+import { modulesInUse } from '../../module-api/contributions.ts';
 import { findPreview } from '../forms/start-form.ts';
+import { manualPath } from '../manual/places.ts';
 import { confirmButton, formPath, instantButton, mayChange, postForm, whoMay } from '../parts/actions.ts';
 import {
   badge,
@@ -24,7 +26,7 @@ import {
   table,
   withDetail,
 } from '../parts/blocks.ts';
-import { formField } from '../parts/fields.ts';
+import { formField, helpText } from '../parts/fields.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { icon } from '../parts/icons.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
@@ -91,6 +93,7 @@ export async function jobPage(visit: Visit): Promise<ConsolePage> {
     'Next run': schedule.text,
     Window: config.jobs[name]?.window,
     Mode: scopeOf(visit, name),
+    Manual: linksToManual(name),
   });
   const needs = visit.overview.needs.filter(
     ({ run, source }) => jobOfRun(run ?? '') === name || source?.[1] === visit.path,
@@ -144,6 +147,15 @@ async function readSchedules(
   };
 }
 
+/** The manual describes only the built-in jobs. */
+function linksToManual(job: string): HtmlContent {
+  const guide = modulesInUse()
+    .flatMap(({ jobGuides = {} }) => Object.entries(jobGuides))
+    .find(([name]) => name === job)?.[1];
+  const options = manualPath(`docs/reference/job-options.md#${job}`);
+  return guide && html`${link(manualPath(guide), 'How it works')}, and ${link(options, 'all options')}`;
+}
+
 function scopeOf({ config }: Visit, job: string): string {
   const armed = config.jobs[job]?.armed ?? false;
   if (armed === false) return 'Dry runs only (not armed)';
@@ -168,7 +180,11 @@ async function optionsCard(visit: Visit, job: string, preview: RunDetails | unde
   if (isBarred || !mayChange(visit, { job })) {
     const { common, subjects } = arrangeFields(optionFields(definition, configured), layout);
     const all = [...common, ...subjects.flatMap(([, members]) => members)];
-    const rows = all.map(({ label, placeholder, help }) => [label, html`<code>${placeholder}</code>`, help]);
+    const rows = all.map(({ label, placeholder, help }) => [
+      label,
+      html`<code>${placeholder}</code>`,
+      helpText(help),
+    ]);
     return card('Options', [
       remark(isBarred ? `You ${formatRestriction(job)}.` : whoMay(visit, { job })),
       rows.length > 0 && table(['Option', 'Value', 'Description'], rows),

@@ -2,9 +2,10 @@
 
 import { isValidRunId } from '../../../common/run-names.ts';
 import { searchFor } from '../../actions/listing.ts';
-import { card, empty, heading, itemList, type ListItem, shortened } from '../parts/blocks.ts';
+import { MANUAL_PATH } from '../manual/places.ts';
+import { card, empty, heading, itemList, type ListItem, link, shortened } from '../parts/blocks.ts';
 import { type HtmlContent, html } from '../parts/html.ts';
-import { pathTo } from '../parts/links.ts';
+import { pathTo, withQuery } from '../parts/links.ts';
 import { filterForm, searchBox } from '../parts/lists.ts';
 import { jobTitle } from '../parts/run-labels.ts';
 import { runList } from '../parts/run-lists.ts';
@@ -26,11 +27,13 @@ export const searchPage: PageHandler = async (visit) => {
     'You can search for hypervisors and servers that a job has seen, and for owners whose servers have open findings.',
   );
   const form = filterForm('/search', searchBox(visit, 'Hypervisor, job, run, server or owner'), 'Search');
+  const lead =
+    text !== '' && html`${link(withQuery(MANUAL_PATH, { q: text }), 'Search the manual')} for this instead.`;
   return {
     title: 'Search',
     // A search reads the lists of all servers, which is too much to repeat with every change.
     isStatic: true,
-    body: [heading('Search'), form, text !== '' && cards.length === 0 ? nothing : cards],
+    body: [heading('Search', { lead }), form, text !== '' && cards.length === 0 ? nothing : cards],
   };
 };
 

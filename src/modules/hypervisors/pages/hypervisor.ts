@@ -42,13 +42,13 @@ import { obstacleSections } from '../history/hypervisor-story.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../names/jobs.ts';
 import type { DetectedRole, RoleName } from '../names/roles.ts';
 import { Verdict } from '../names/verdict.ts';
-import type { Claim } from '../tables/claims.ts';
 import { LOADS } from '../tables/servers.ts';
 import { feedFindingsCard, hypervisorFixesCard } from './fix.ts';
 import { type FleetTile, fleetTiles } from './fleet-tiles.ts';
 import { capacityCard, serverCards } from './hypervisor-servers.ts';
 import { serverLink } from './links.ts';
 import { readNextSteps } from './next-step.ts';
+import { withReadMore } from './obstacle-manual.ts';
 
 const REBOOT_TONES = {
   [Verdict.rebooted]: 'done',
@@ -165,7 +165,7 @@ async function nextStepCard(visit: Visit, tile: FleetTile): Promise<HtmlContent>
   const showsObstacles =
     tile.obstacles.length > 0 && tile.label !== 'failed' && tile.label !== 'in-maintenance';
   const next = showsObstacles
-    ? reportDetails(visit, { sections: obstacleSections(tile, visit.now.getTime()) })
+    ? reportDetails(visit, { sections: obstacleSections(tile, visit.now.getTime()).map(withReadMore) })
     : html`<p class="body">${describeNextStep(tile)}</p>`;
   return card(
     'What happens next',

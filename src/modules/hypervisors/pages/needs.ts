@@ -36,6 +36,7 @@ import { listOrphanedHolds } from '../tables/hand-back.ts';
 import { crashNeeds } from './crash-needs.ts';
 import { deadlineNeeds } from './deadline-needs.ts';
 import { fixNeeds } from './fix.ts';
+import { manualOnObstacle } from './obstacle-manual.ts';
 import { oldContentNeeds } from './rule.ts';
 
 export async function readHypervisorNeeds(engine: Engine, view: FleetView): Promise<OperatorNeed[]> {
@@ -108,6 +109,7 @@ function unpatchedNeeds(hypervisors: readonly HypervisorStatus[], now: Date): Op
       command: `nightshift why ${name}`,
       item: briefItem(group, now.getTime()),
       source: [name, pathTo('hypervisors', name)],
+      manual: manualOnObstacle(obstacles[0]?.code),
       forms: [],
     };
   });
@@ -136,6 +138,7 @@ function controllerNeeds({ controllers, due, now }: FleetView): OperatorNeed[] {
         actions: obstacles[0]?.actions,
       },
       source: [ROLL_JOB, pathTo('jobs', ROLL_JOB)],
+      manual: manualOnObstacle(obstacles[0]?.code),
       forms: [],
     };
   });

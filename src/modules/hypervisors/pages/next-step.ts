@@ -1,4 +1,5 @@
 /** What will happen to a hypervisor next, or what an operator has to do, according to its present state. */
+
 import { pausedSchedules } from '../../../core/actions/schedules.ts';
 import { formPath, mayChange } from '../../../core/console/parts/actions.ts';
 import { link } from '../../../core/console/parts/blocks.ts';
@@ -11,6 +12,7 @@ import { formatText } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../names/jobs.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
 import type { TonightsPlan } from '../state/tonight.ts';
+import { readMoreAction } from './obstacle-manual.ts';
 import { isDryRunSchedule } from './tonight.ts';
 
 /** Returns a function that gives the next step for one or more hypervisors in the same state. */
@@ -20,7 +22,8 @@ export async function readNextSteps(visit: Visit): Promise<(status: HypervisorSt
     const nextCampaign = html`${campaign}${describeTurn(visit.overview.tonight, name)}`;
     if (obstacles.length > 0 && label !== 'failed' && label !== 'in-maintenance') {
       const steps = new Set(obstacles.map(({ nextStep }) => formatText(nextStep, visit.zone)));
-      return html`${[...steps].join(' ')} ${nextCampaign}`;
+      const { path, label: readMore } = readMoreAction(obstacles[0]?.code);
+      return html`${[...steps].join(' ')} ${nextCampaign} ${link(path, readMore)}`;
     }
     switch (label) {
       case 'failed':

@@ -1,0 +1,123 @@
+/** Full-text search in the manual. It ranks sections, and quotes the passage of each that matches best. */
+import MiniSearch, { type SearchOptions } from 'minisearch';
+import { stemmer } from 'stemmer';
+import { type ManualPage, type ManualSection, passagesOf } from './parse-page.ts';
+import { INDEX_FILE } from './places.ts';
+
+export interface ManualHit {
+  readonly page: ManualPage;
+  readonly section: ManualSection;
+  /** Every second part is a word that was searched for. */
+  readonly excerpt: readonly string[];
+}
+
+interface ManualHits {
+  readonly hits: readonly ManualHit[];
+  readonly total: number;
+  /** Otherwise no section has all the words, and the hits have some of them or similar ones. */
+  readonly isExact: boolean;
+}
+
+export type SearchManual = (text: string, limit: number) => ManualHits;
+
+/** Captures, so that `split` keeps the words. */
+const WORD = /([\p{L}\p{N}]+)/u;
+const STOP_WORDS = new Set(
+  'a an and are be by can do does for how i if in is it my of on or the to what when why with'.split(' '),
+);
+const MAX_WORDS = 10;
+const EXCERPT_LENGTH = 220;
+/** How much of a long passage is shown before its first match. */
+const LEAD_LENGTH = 70;
+
+const EXACT: SearchOptions = { combineWith: 'AND', prefix: (term) => term.length > 3 };
+const SIMILAR: SearchOptions = { combineWith: 'OR', fuzzy: (term) => term.length > 4 && 0.2 };
+
+export async function indexManual(pages: readonly ManualPage[]): Promise<SearchManual> {
+  const entries = pages.flatMap((page) =>
+    page.sections.map((section) => ({
+      page,
+      section,
+      prose: passagesOf(section.blocks.filter(({ type }) => type !== 'code')),
+      examples: passagesOf(section.blocks.filter(({ type }) => type === 'code')),
+    })),
+  );
+  const index = new MiniSearch({
+    fields: ['heading', 'title', 'prose', 'examples'],
+    tokenize: wordsOf,
+    processTerm: termsOf,
+    searchOptions: {
+      tokenize: (text) => wordsOf(text).slice(0, MAX_WORDS),
+      processTerm: (word) => termsOf(word)[0],
+      boost: { heading: 3, examples: 0.3 },
+      boostDocument: (id: number) => weightOf(entries[id]!.page),
+    },
+  });
+  // In chunks, so that the daemon keeps renewing its leases.
+  await index.addAllAsync(
+    entries.map(({ page, section, prose, examples }, id) => ({
+      id,
+      heading: withCompounds(section.title),
+      title: page.title,
+      prose: prose.join('\n'),
+      examples: examples.join('\n'),
+    })),
+  );
+  return (text, limit) => {
+    const exact = index.search(text, EXACT);
+    const results = exact.length > 0 ? exact : index.search(text, SIMILAR);
+    const hits = results.slice(0, limit).map(({ id, terms }) => {
+      const { page, section, prose, examples } = entries[id as number]!;
+      return { page, section, excerpt: excerptOf([...prose, ...examples], new Set(terms)) };
+    });
+    return { hits, total: results.length, isExact: exact.length > 0 };
+  };
+}
+
+/** An operator's question is more likely answered by a guide than by a list or a page for developers. */
+function weightOf({ file }: ManualPage): number {
+  if (file === INDEX_FILE || file.startsWith('docs/development/')) return 0.4;
+  return file.startsWith('docs/reference/') ? 0.7 : 1;
+}
+
+function wordsOf(text: string): string[] {
+  return text.split(WORD).filter((_, i) => i % 2 === 1);
+}
+
+/** So that "backup" finds "Back up", and "setup" finds "Set up". */
+function withCompounds(heading: string): string {
+  return heading.replaceAll(/\b(\w+) (up|back|out)\b/g, '$& $1$2');
+}
+
+/** The stem of a word, followed by those of its parts, so that "room" finds `makeRoom`. */
+function termsOf(word: string): string[] {
+  const parts = word.split(/(?<=[a-z])(?=[A-Z])/);
+  return (parts.length > 1 ? [word, ...parts] : parts)
+    .map((part) => part.toLowerCase())
+    .filter((part) => !STOP_WORDS.has(part))
+    .map(stemmer);
+}
+
+/** From the first passage with the most of the terms. */
+function excerptOf(passages: readonly string[], terms: ReadonlySet<string>): string[] {
+  const matchesOf = (word: string): string[] => termsOf(word).filter((term) => terms.has(term));
+  const counts = passages.map((passage) => new Set(wordsOf(passage).flatMap(matchesOf)).size);
+  const best = passages[counts.indexOf(Math.max(...counts))] ?? '';
+  const mark = (text: string): string[] => {
+    const parts = [''];
+    for (const piece of text.split(WORD))
+      if (matchesOf(piece).length > 0) parts.push(piece, '');
+      else parts[parts.length - 1] += piece;
+    return parts;
+  };
+  const [beforeMatch = '', match] = mark(best);
+  return mark(shortenAround(best, match === undefined ? 0 : beforeMatch.length));
+}
+
+/** Cuts between words. */
+function shortenAround(text: string, position: number): string {
+  const wanted = Math.min(position - LEAD_LENGTH, text.length - EXCERPT_LENGTH);
+  const start = wanted > 0 ? text.lastIndexOf(' ', wanted) + 1 : 0;
+  const end = text.indexOf(' ', Math.max(wanted, 0) + EXCERPT_LENGTH);
+  return `${start > 0 ? '… ' : ''}${end < 0 ? text.slice(start) : `${text.slice(start, end)} …`}`;
+}

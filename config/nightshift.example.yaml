@@ -213,7 +213,7 @@ windows:
 # Security updates must be running within this period. See docs/jobs/reboot-hypervisors.md.
 #patchWithin: 14d
 
-# Vulnerabilities that every hypervisor must be protected against. See docs/guides/required-fixes.md.
+# Vulnerabilities that every hypervisor must be patched against. See docs/guides/required-fixes.md.
 #fixes:
 #  CVE-2026-53359:
 #    by: 2027-07-15

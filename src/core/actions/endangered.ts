@@ -1,8 +1,9 @@
-/** Lets the modules say which of their deadlines an operator has just put at risk. */
+/** Lets the modules say which of their deadlines an operator puts at risk. */
 import { contributions } from '../module-api/contributions.ts';
 import type { RedisActionContext } from './action.ts';
 
-export type OperatorStop = { readonly kind: 'freeze' } | { readonly kind: 'pause'; readonly job: string };
+/** With `isPlanned`, it is not in force yet, and its end is unknown. */
+export type OperatorStop = { readonly isPlanned?: true } & ({ readonly kind: 'freeze' } | { readonly kind: 'pause'; readonly job: string });
 
 /** Resolves with whole sentences, or with undefined if nothing is at risk. */
 export type DescribeEndangered = (
@@ -10,7 +11,7 @@ export type DescribeEndangered = (
   context: Pick<RedisActionContext, 'engine' | 'config' | 'now' | 'zone'>,
 ) => Promise<string | undefined>;
 
-/** It never rejects, because the stop is already in force, and must work whatever else is broken. */
+/** It never rejects, because the stop must work whatever else is broken. */
 export const describeEndangered: DescribeEndangered = async (stop, context) => {
   try {
     const describers = await contributions('endangered');

@@ -18,7 +18,7 @@ export default function configKeys(site: SchemaContext) {
       'The period within which updates of the kernel, its drivers, QEMU, libvirt and the microcode must be running on every hypervisor and controller, such as 14d',
     ),
     fixes: RequiredFixesSchema.optional().describe(
-      'The vulnerabilities against which every hypervisor and controller must be protected, by name, such as CVE-2026-1234',
+      'The vulnerabilities against which every hypervisor and controller must be patched, by name, such as CVE-2026-1234',
     ),
     hostRoles: RoleSettingsSchema.optional().describe(
       'Settings for hypervisors that also run Ceph, routers or control plane services. Nightshift detects these roles without any settings',

@@ -79,7 +79,7 @@ export function describeRolled({ done, plan, lacking, stopped }: RollingResult):
     lacking.length > 0 && `The new packages are not installed on ${formatList(lacking, 10)}.`,
     completed.length > 0 &&
       `${formatCount(completed.length, 'action was', 'actions were')} completed on ${formatList(machines, 5)}${machines.length > 1 ? ', one machine at a time' : ''}.`,
-    skipped.length > 0 && `${formatList(skipped, 5)} could not be brought up to date.`,
+    skipped.length > 0 && `${formatList(skipped, 5)} could not be updated.`,
   ].filter((sentence) => sentence !== false);
   const postponed = `The update of ${formatCount(plan.order.length, 'machine')} was postponed.`;
   return {

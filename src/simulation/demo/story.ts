@@ -94,10 +94,10 @@ function describeReboot(
   if (verdict !== 'done')
     return `${name} ${verdict === 'failed' ? 'has failed' : 'was not rebooted'}. ${asSentence(why)}`;
   if (!fix?.hosts.some((host) => host.name === name && isProtected(host.state)))
-    return `${name} was rebooted, but is not known to be protected.`;
+    return `${name} was rebooted, but is not known to be patched.`;
   const moved = moves.filter(([, , outcome]) => hasMoved(outcome)).length;
   const drain = moved === 0 ? '' : `${formatCount(moved, 'migration')}, `;
-  return `${name} is protected after ${drain}an update and a reboot.`;
+  return `${name} is patched after ${drain}an update and a reboot.`;
 }
 
 /** The result of a run that the visitor has started; nothing until it has ended. */

@@ -8,7 +8,7 @@ import { isOver, type RunRecord } from '../../core/engine/runs/runs.ts';
 import { wrap } from '../../core/reports/text-width.ts';
 import type { NightSummary } from '../../modules/hypervisors/history/night-summary.ts';
 import type { FixStatus } from '../../modules/hypervisors/state/fixes/fix-evidence.ts';
-import { countProtected } from '../../modules/hypervisors/state/fixes/fix-report.ts';
+import { countPatched } from '../../modules/hypervisors/state/fixes/fix-report.ts';
 import type { NotRebooted } from '../../modules/hypervisors/tables/nights.ts';
 import type { NightFacts } from './night-facts.ts';
 import { PATCH_WITHIN_DAYS, VULNERABILITY } from './scenario.ts';
@@ -106,7 +106,7 @@ function describeWork({ rebooted, moves }: NightSummary): string {
 /** Names the advisory, because the standing rule has another deadline. */
 function describeProtection(fix: FixStatus, { zone, now }: OutcomeView): string {
   const deadline = formatDay(new Date(fix.deadline), zone, now);
-  return `${asSentence(countProtected(fix))} ${fix.id} must be fixed by ${deadline}.`;
+  return `${asSentence(countPatched(fix))} ${fix.id} must be fixed by ${deadline}.`;
 }
 
 function describeNotRebooted(

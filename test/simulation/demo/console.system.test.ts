@@ -44,7 +44,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))("in the demo's console, a new op
     expect(inClone.length).toBeLessThan(24);
     expect(inClone.filter((line) => line.length > 80)).toEqual([]);
     expect(screen.join('\n')).toMatch(
-      /advisory.*gpu-308.*reply page.*old kernel.*are protected.*CVE-2026-1234 must be fixed by/s,
+      /advisory.*gpu-308.*reply page.*old kernel.*are patched.*CVE-2026-1234 must be fixed by/s,
     );
   });
 
@@ -58,7 +58,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))("in the demo's console, a new op
       rebooted,
     );
     expect(state.migrations.filter(({ status }) => status === 'completed')).toHaveLength(migrations);
-    expect(count(/(\d+) of 24 hypervisors are protected/)).toBe(24 - count(/kernel on (\d+)/) + rebooted);
+    expect(count(/(\d+) of 24 hypervisors are patched/)).toBe(24 - count(/kernel on (\d+)/) + rebooted);
     expect(text).toMatch(new RegExp(`Hypervisors rebooted ?${rebooted} .*Live migrations ?${migrations} `));
     expect((await readMails()).map(({ subject }) => subject)).toContainEqual(
       expect.stringContaining(`${rebooted} hypervisors rebooted`),

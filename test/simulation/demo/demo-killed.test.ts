@@ -9,7 +9,7 @@ const { home, demo } = demos();
 describe('the demo', () => {
   it('stops the demo on SIGTERM, and continues it on the next start', async () => {
     const first = demo(...SMALL);
-    await first.says(/cannot be moved off|is protected after/);
+    await first.says(/cannot be moved off|is patched after/);
     first.child.kill('SIGTERM');
     const stopped = await first.ended;
     const second = await demo(...SMALL).ended;

@@ -23,7 +23,7 @@ function hypervisors(folder: string) {
 describe('the demo', () => {
   it('the demo continues after it is killed, and reboots each hypervisor once', async () => {
     const first = demo(...SMALL);
-    await first.says(/is protected after|boot its old kernel/);
+    await first.says(/is patched after|boot its old kernel/);
     await first.kill();
     const before = hypervisors('demo').filter(({ boots }) => boots > 0);
 

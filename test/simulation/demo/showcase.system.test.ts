@@ -140,7 +140,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
 
     await expect
       .poll(() => onTerminal(`why ${blocked}`, 200), { interval: 1000 })
-      .toContain(`${blocked} is up to date`);
+      .toContain(`${blocked} is patched`);
     expect(await onTerminal(`why ${server}`, 200)).toContain(
       `Nightshift shut it down for work on ${blocked}.`,
     );
@@ -168,7 +168,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
       expect({ exit, err }, command).toEqual({ exit: 0, err: '' });
       expect(out, command).toMatch(/hv\d+/);
     }
-    await demo.says(new RegExp(`${failed} is protected`));
+    await demo.says(new RegExp(`${failed} is patched`));
     await demo.says(/CVE-2026-1234 is done: all 13 hypervisors/);
 
     expect(commands).toHaveLength(3);

@@ -64,7 +64,7 @@ describe('the story', () => {
     ['hv09', 'failed', ['answers'], 'hv09 has failed. The disk is gone.'],
     ['hv10', 'failed', ['kernel'], 'hv10 has failed. The disk is gone.'],
     ['hv10', 'given back', [], 'hv10 was not rebooted. The disk is gone.'],
-    ['hv10', 'done', [], 'hv10 was rebooted, but is not known to be protected.'],
+    ['hv10', 'done', [], 'hv10 was rebooted, but is not known to be patched.'],
   ] as const)('claims only what was recorded: %s, %s, %j', (name, verdict, failedChecks, text) => {
     const entry = rebootEntry({ run: ID, name, verdict, why: 'the disk is gone' }, rebootStory([], true));
 

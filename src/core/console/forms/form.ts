@@ -77,6 +77,11 @@ export function subjectOf({ query }: Visit, name: string): string {
   return value;
 }
 
+/** Adds the warning that the command line prints after the same action. */
+export function withWarning(outcome: FormOutcome, warning: string | undefined): FormOutcome {
+  return warning === undefined ? outcome : { ...outcome, tone: 'needs', text: `${outcome.text} ${warning}` };
+}
+
 export function nothingChanged(why: string): FormOutcome {
   return { tone: 'held', text: `${why} Nothing was changed.` };
 }

@@ -1,5 +1,6 @@
 /** Forms that concern the whole installation: freeze, thaw, breakers, and a Redis that lost data. */
 
+import { describeEndangered } from '../../actions/endangered.ts';
 import { formatCount, formatList } from '../../../common/format.ts';
 import { NO_REASON, withoutNoReason } from '../../../common/text/no-reason.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
@@ -12,7 +13,7 @@ import { html } from '../parts/html.ts';
 import { jobTitle } from '../parts/run-labels.ts';
 import type { Visit } from '../visit.ts';
 import { actionFields } from './action-fields.ts';
-import { type ConsoleForms, nothingChanged, perform, subjectOf } from './form.ts';
+import { type ConsoleForms, nothingChanged, perform, subjectOf, withWarning } from './form.ts';
 
 const MODE_FIELD: FormField = {
   name: 'mode',
@@ -34,19 +35,21 @@ const MODE_FIELD: FormField = {
 export const INSTALLATION_FORMS: ConsoleForms = {
   // It has no `facts`: an emergency stop must never be refused because something changed.
   freeze: {
-    open: (visit) => ({
+    open: async (visit) => ({
       title: 'Pause all disruptive work?',
       details: [
         'No job will start a migration, a reboot or any other disruptive step until somebody lifts the freeze.',
+        await describeEndangered({ kind: 'freeze', isPlanned: true }, visit),
         ...workInProgress(visit),
-      ].map((line) => html`<p>${line}</p>`),
+      ].map((line) => line && html`<p>${line}</p>`),
       fields: [{ ...MODE_FIELD, initial: visit.overview.mode.mode || 'freeze' }, ...actionFields(FREEZE)],
       button: 'Pause all work',
       async submit({ mode, why }) {
         // A form that was opened before somebody else halted must not weaken that halt.
         const isHalt = mode === 'halt' || visit.overview.mode.mode === 'halt';
         await perform(visit, isHalt ? HALT : FREEZE, { body: { why } });
-        return { text: `All jobs are ${isHalt ? 'halted' : 'frozen'}.` };
+        const text = `All jobs are ${isHalt ? 'halted' : 'frozen'}.`;
+        return withWarning({ text }, await describeEndangered({ kind: 'freeze' }, visit));
       },
     }),
   },

@@ -7,7 +7,7 @@ import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import { describeState, obstacleSections } from '../history/hypervisor-story.ts';
 import { ROLL_JOB } from '../names/jobs.ts';
 import type { FleetView } from '../state/fleet-view.ts';
-import { stateName } from '../state/hypervisor-status.ts';
+import { stateVerdict } from '../state/hypervisor-status.ts';
 
 /** Explains `machine ctl1`, or its name alone. Returns undefined unless a job has checked such a controller. */
 export async function whyController(
@@ -35,7 +35,7 @@ export async function whyController(
   const subject = `machine ${name}`;
   const latestNote = await runs.why(subject);
   const baseNote =
-    latestNote ?? noteOf({ run: '', at: seenAt }, { subject, verdict: stateName(controller), why });
+    latestNote ?? noteOf({ run: '', at: seenAt }, { subject, verdict: stateVerdict(controller), why });
   const history = latestNote && [
     { at: latestNote.at, run: latestNote.run, text: describeVerdict(latestNote.note) },
   ];

@@ -25,7 +25,7 @@ const SECTIONS = {
   room: { title: 'Making room' },
   returned: { state: 'given back', title: 'Returned to service without a reboot' },
   upToDate: { state: 'up to date', title: 'No reboot needed any more' },
-  needsUpdate: { state: 'needs update', title: 'Not up to date, but not in need of a reboot' },
+  needsUpdate: { state: 'needs update', title: 'Pending updates without a planned reboot' },
   waits: { state: 'waits', title: 'Waiting for servers' },
   toDo: { state: 'under way', title: 'In progress or still to do' },
   postponed: { state: 'not tonight' },

@@ -17,3 +17,8 @@ export function isCheckDue(view: FleetView, reported: ReadonlyMap<string, Deadli
   const lacksForecast = due.some(({ prospect, isController }) => prospect === 'undated' && !isController);
   return lacksForecast || hasNewRisk(view, reported);
 }
+
+/** Whether operators have changed something since the forecast was made, so that another check today is worthwhile. */
+export function needsNewForecast({ campaign, due, isForecastOutdated }: FleetView): boolean {
+  return isForecastOutdated && !campaign.isRunning && due.some(({ isController }) => !isController);
+}

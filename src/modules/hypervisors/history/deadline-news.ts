@@ -16,7 +16,7 @@ import {
 import { groupByHoldUp } from '../state/describe-hold-ups.ts';
 import { evidenceFiles } from '../state/fixes/evidence-files.ts';
 import { type FixStatus, isMet } from '../state/fixes/fix-evidence.ts';
-import { countProtected, fixPath, fixSection, summarizeFix } from '../state/fixes/fix-report.ts';
+import { countPatched, fixPath, fixSection, summarizeFix } from '../state/fixes/fix-report.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import { adviceSections } from '../state/present-forecast.ts';
 import { ruleItems, SHOW_RULE, summarizeRule } from '../state/rule/rule-report.ts';
@@ -125,7 +125,7 @@ function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | 
   return {
     id,
     situation: metSituation(key),
-    subject: `${id}: ${countProtected(fix)}`,
+    subject: `${id}: ${countPatched(fix)}`,
     section: evidence,
     isFinished: true,
     attachments: Object.values(evidenceFiles(fix)),

@@ -87,7 +87,7 @@ const LABELS = labelsByPattern({
   'mitigate * on *': 'Apply the mitigation for $1',
   'find unwatched fixes': 'Look for new required fixes',
   'start fix *': 'Start watching a required fix',
-  'verify the fixes of *': 'Check that $1 is protected',
+  'verify the fixes of *': 'Check the required fixes on $1',
   'kernel of * after its update': 'Read the next kernel of $1',
   'record that * was empty': 'Record that $1 was empty',
   'reboot *': 'Reboot $1',

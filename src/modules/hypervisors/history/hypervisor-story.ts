@@ -19,7 +19,7 @@ import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { Verdict } from '../names/verdict.ts';
 import { explainOutcome } from '../state/describe-outcome.ts';
 import type { MachineStatus } from '../state/hypervisor-status.ts';
-import { type HypervisorStatus, stateName } from '../state/hypervisor-status.ts';
+import { type HypervisorStatus, shownLabel, stateVerdict } from '../state/hypervisor-status.ts';
 import { describeAge, mergeAlike } from '../state/obstructed.ts';
 import type { SeenHypervisor } from '../tables/last-seen.ts';
 import type { RebootRecord } from '../tables/reboots.ts';
@@ -48,8 +48,8 @@ const STATE_PHRASES: Readonly<Record<HypervisorStatus['label'], string>> = {
   disabled: 'is disabled',
   'needs-update': 'needs an update',
   'needs-reboot': 'needs a reboot',
-  rebooted: 'is up to date',
-  'up-to-date': 'is up to date',
+  rebooted: 'is patched',
+  'up-to-date': 'is patched',
 };
 
 const REBOOT_ENDS: Readonly<Record<RebootRecord['verdict'], string>> = {
@@ -67,7 +67,7 @@ export function explainHypervisor(facts: StoryFacts): SubjectNote {
   // The current note of a blocked hypervisor describes a wait that has not ended, so it is not part of the history.
   const isWaitNote = isCurrent && status.label === 'blocked';
   const hasCheckFailed = status.state === 'unknown' && facts.seen.answer !== undefined;
-  const verdict = hasCheckFailed ? 'not checked' : stateName(status);
+  const verdict = hasCheckFailed ? 'not checked' : stateVerdict(status);
   const baseNote = latest ?? {
     run: status.run ?? '',
     at: status.seenAt,
@@ -81,8 +81,8 @@ export function explainHypervisor(facts: StoryFacts): SubjectNote {
   };
 }
 
-export function describeState({ name, label }: MachineStatus): string {
-  return `${name} ${STATE_PHRASES[label]}.`;
+export function describeState(status: MachineStatus): string {
+  return `${status.name} ${STATE_PHRASES[shownLabel(status)]}.`;
 }
 
 /** `note` has the details of the run that is responsible for the present state. */

@@ -41,7 +41,7 @@ export function deadlineChart(
   const isDeadlineNear =
     deadline !== undefined && deadline >= actual[0]![0] && deadline <= addDays(today, MAX_DAYS);
   const plot = dayPlot({
-    description: `The number of unprotected machines has gone from ${actual[0]?.[1]} to ${latest[1]}.`,
+    description: `The number of unpatched machines has gone from ${actual[0]?.[1]} to ${latest[1]}.`,
     lines: [
       { mark: 'actual', area: 'area', points: actual },
       { mark: 'likely', points: [latest, ...forecast] },
@@ -53,9 +53,9 @@ export function deadlineChart(
     ...actual.map(([day, count]) => [shortDay(day), count]),
     ...forecast.map(([day, count]) => [`${shortDay(day)} (forecast)`, count]),
   ];
-  return card(captioned('Progress', 'Unprotected machines on each day'), [
+  return card(captioned('Progress', 'Unpatched machines on each day'), [
     html`<div>${plot}<div class="under">${legend({ actual: 'Actual', likely: forecast.length > 0 && 'Forecast' }, 'line')}</div></div>`,
-    asTable(table(['Day', 'Unprotected'], rows)),
+    asTable(table(['Day', 'Unpatched'], rows)),
   ]);
 }
 

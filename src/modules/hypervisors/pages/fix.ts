@@ -34,7 +34,7 @@ import { countMachines } from '../state/deadline-outlook.ts';
 import { evidenceFiles } from '../state/fixes/evidence-files.ts';
 import { type FixStatus, type HostFix, isMet } from '../state/fixes/fix-evidence.ts';
 import {
-  countProtected,
+  countPatched,
   describeEvidence,
   describeFixDeadline,
   FIX_VERDICTS,
@@ -125,11 +125,11 @@ export function fixNeeds(
     return [
       {
         tone: 'needs',
-        headline: `No campaign will protect ${countMachines(stuck)} against ${fix.id}`,
+        headline: `No campaign will patch ${countMachines(stuck)} against ${fix.id}`,
         lines: lines.slice(0, 3),
         item: {
           subject: fix.id,
-          text: `No campaign will protect ${formatList(stuckNames, 3)}.`,
+          text: `No campaign will patch ${formatList(stuckNames, 3)}.`,
           actions: [{ label: 'To see why', command: `nightshift why ${fix.id}` }],
         },
         otherwise: 'The deadline of this fix will not be met.',
@@ -145,7 +145,7 @@ export const fixPage: PageHandler = async (visit) => {
   const fix = findFix(visit.overview.fixes, visit.params.id);
   const head = heading(fix.id, {
     trail: link(FIXES_PATH, 'Required fixes'),
-    lead: html`<strong>${capitalised(countProtected(fix))}.</strong> ${describeFixDeadline(fix, presentOf(visit))}`,
+    lead: html`<strong>${capitalised(countPatched(fix))}.</strong> ${describeFixDeadline(fix, presentOf(visit))}`,
     aside: buttons(
       jobButton(visit, CAMPAIGN_JOB, 'Check now'),
       linkButton(`${fixPath(fix.id)}/evidence.csv`, 'Download the evidence'),
@@ -196,7 +196,7 @@ function unprotectedCard({ zone, overview }: Visit, { hosts }: FixStatus): HtmlC
     formatText(next, zone),
   ]);
   return card(
-    captioned('Not protected', countMachines(open)),
+    captioned('Not patched', countMachines(open)),
     table(['Hypervisors', 'State', 'Evidence', 'Next step'], rows),
   );
 }
@@ -219,7 +219,7 @@ function rulesCard({ fixedIn, check }: FixStatus): Html {
     return [`Fixed on ${system}`, `${formatList(required)}, or later`] as const;
   });
   const rules = { ...Object.fromEntries(versions), Mitigated: check && html`<code>${check}</code> succeeds` };
-  return card('What counts as protected', definitions('pairs', rules));
+  return card('What the fix requires', definitions('pairs', rules));
 }
 
 function protectedCard(visit: Visit, { hosts }: FixStatus): HtmlContent {
@@ -233,9 +233,9 @@ function protectedCard(visit: Visit, { hosts }: FixStatus): HtmlContent {
     host.since && when(host.since, { ...visit, now: visit.engine.clock.now() }),
     host.checkedAt && when(host.checkedAt, { ...visit, now: visit.engine.clock.now() }),
   ];
-  const titles = ['Hypervisor', 'State', 'System', 'Evidence', 'Protected since', 'Last checked'];
+  const titles = ['Hypervisor', 'State', 'System', 'Evidence', 'Since', 'Last checked'];
   return card(
-    captioned('Protected', countMachines(protectedHosts)),
+    captioned(hosts.some(({ state }) => state === 'mitigated') ? 'Patched or mitigated' : 'Patched', countMachines(protectedHosts)),
     paged(visit, 'protected', protectedHosts, (page) => table(titles, page.map(row))),
   );
 }

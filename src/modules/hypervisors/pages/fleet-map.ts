@@ -40,8 +40,8 @@ export function memoryUse(tiles: readonly LoadedTile[]): string | undefined {
   return `${Math.round((100 * sum('used')) / sum('capacity'))}%`;
 }
 
-export function countUpToDate(tiles: readonly FleetTile[]): number {
-  return tiles.filter(({ label }) => label === 'up-to-date' || label === 'rebooted').length;
+export function countPatchedTiles(tiles: readonly FleetTile[]): number {
+  return tiles.filter(({ patched }) => patched).length;
 }
 
 /** The whole `fleet` determines the groups, so that they do not change with a filter. */
@@ -54,7 +54,7 @@ export function fleetMap(tiles: readonly LoadedTile[], fleet: readonly FleetTile
     return card(
       zone === '' ? 'No zone' : `Zone ${zone}`,
       tiles.length > MAX_TILES ? drawStrips(zone, groups) : drawCabinets(groups),
-      html`<small>${countUpToDate(members)} of ${members.length} are up to date${memory && `, and ${memory} of the memory is in use`}.</small>`,
+      html`<small>${countPatchedTiles(members)} of ${members.length} are patched${memory && `, and ${memory} of the memory is in use`}.</small>`,
     );
   });
   return html`<div class="zones">${zones}</div>`;
@@ -109,7 +109,7 @@ function drawStrip(place: { zone: string; aggregate: string }, tiles: readonly L
   const height = CELL.stepY * Math.ceil(tiles.length / CELLS_PER_LINE);
   return html`<li><a href="${withQuery('/hypervisors', place)}"><b>${place.aggregate || 'Others'}</b>
     <svg viewBox="0 0 ${CELL.stepX * CELLS_PER_LINE} ${height}" aria-hidden="true">${tiles.map(drawCell)}</svg>
-    <small>${countUpToDate(tiles)}/${tiles.length}<span class="unseen"> patched</span></small></a></li>`;
+    <small>${countPatchedTiles(tiles)}/${tiles.length}<span class="unseen"> patched</span></small></a></li>`;
 }
 
 /** The cell is filled from the bottom to show the hypervisor's memory use. */

@@ -1,8 +1,9 @@
 /** Forms that claim a hypervisor, end a claim and end a maintenance, together with those of campaigns. */
 
+import nameEndangeredDeadline from '../actions/endangered.ts';
 import { NO_REASON, quoteReason } from '../../../common/text/no-reason.ts';
 import { actionFields } from '../../../core/console/forms/action-fields.ts';
-import { type ConsoleForms, nothingChanged, perform, subjectOf } from '../../../core/console/forms/form.ts';
+import { type ConsoleForms, nothingChanged, perform, subjectOf, withWarning } from '../../../core/console/forms/form.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { when } from '../../../core/console/parts/times.ts';
 import { describeOrphanedChange } from '../../../core/orphans/describe-orphans.ts';
@@ -21,13 +22,14 @@ const forms: ConsoleForms = {
       const existingClaim = (await listClaims(visit.control, visit.now.getTime())).find(
         (claim) => claim.hypervisor === hypervisor,
       );
+      const stop = { kind: 'claim', key: hypervisor } as const;
+      const deadline = await nameEndangeredDeadline({ ...stop, isPlanned: true }, visit);
       return {
         title: `Claim ${hypervisor}?`,
         facts: existingClaim
           ? [quoteReason(`This replaces the claim of ${existingClaim.by}`, existingClaim.reason)]
           : [],
-        details:
-          'Jobs will skip this hypervisor until your claim ends. Work that has already started on it will continue.',
+        details: `Jobs will skip this hypervisor until your claim ends. Work that has already started on it will continue. ${deadline ?? ''}`,
         fields: actionFields(CLAIM_HYPERVISOR, { until: { initial: '1d' } }),
         button: `Claim ${hypervisor}`,
         async submit({ until, reason = NO_REASON }) {
@@ -36,7 +38,8 @@ const forms: ConsoleForms = {
             body: { until, reason },
           });
           const text = `You have claimed ${hypervisor} until ${when(claim.until, visit)}.`;
-          return existingClaim ? { text } : { text, undo: { form: 'unclaim', subject: { hypervisor } } };
+          const undo = existingClaim ? undefined : { form: 'unclaim', subject: { hypervisor } };
+          return withWarning({ text, undo }, await nameEndangeredDeadline(stop, visit));
         },
       };
     },

@@ -31,7 +31,7 @@ import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { defragmentationCard } from './defragmentation.ts';
-import { countUpToDate, fleetMap, memoryUse, withLoads } from './fleet-map.ts';
+import { countPatchedTiles, fleetMap, memoryUse, withLoads } from './fleet-map.ts';
 import { type FleetTile, fleetTiles, MAX_TILES } from './fleet-tiles.ts';
 import { latestDefragmentation } from './read-night.ts';
 
@@ -41,6 +41,7 @@ const FORECAST_SECTIONS = 3;
 const EARLIER_NAMES: Readonly<Record<string, string>> = {
   'to reboot': 'needs reboot',
   'not known': 'unknown',
+  'up to date': 'patched',
   claimed: 'skipped',
 };
 
@@ -105,8 +106,8 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
 }
 
 function countLine(tiles: readonly FleetTile[], place: string | undefined): Html {
-  const count = `${countUpToDate(tiles)} of ${formatCount(tiles.length, 'hypervisor')}`;
-  return html`<strong>${count}${place && ` in ${place}`} ${tiles.length === 1 ? 'is' : 'are'} up to date and in service.</strong>`;
+  const count = `${countPatchedTiles(tiles)} of ${formatCount(tiles.length, 'hypervisor')}`;
+  return html`<strong>${count}${place && ` in ${place}`} ${tiles.length === 1 ? 'is' : 'are'} patched.</strong>`;
 }
 
 /** The filters by state, each with its count. */

@@ -106,16 +106,16 @@ export default {
   },
 } satisfies ConsoleModule;
 
-const UP_TO_DATE = { tone: 'fine', word: 'up to date' } as const;
+const PATCHED = { tone: 'fine', word: 'patched' } as const;
 
 function fleetSection(tiles: readonly FleetTile[], { rule }: FleetView): HtmlContent {
   if (tiles.length === 0) return undefined;
-  const badges = tiles.map((tile) => (tile.label === 'rebooted' ? UP_TO_DATE : tile));
+  const badges = tiles.map((tile) => (tile.label === 'rebooted' ? PATCHED : tile));
   const counts = countBadges(badges).map((share) =>
     share.tone === 'next' && share.count > 1 ? { ...share, word: 'need a reboot' } : share,
   );
   // The standing rule says how many are patched, and a second count would look like a contradiction.
-  const named = rule ? counts.filter(({ word }) => word !== UP_TO_DATE.word) : counts;
+  const named = rule ? counts.filter(({ word }) => word !== PATCHED.word) : counts;
   return html`<section class="section">
     <h2><a class="plain" href="/hypervisors">Hypervisors</a> <small>${tiles.length}</small></h2>
     ${tiles.length <= MAX_TILES && tileGrid(tiles)}${shareBar(counts, named)}

@@ -1,11 +1,13 @@
 /** The lines of this module in `nightshift status`. */
 
+import { describeContentDate } from '../state/fixes/describe-updates.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { formatCount } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { ActionContext } from '../../../core/actions/action.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
-import { type ReportText, reportText } from '../../../core/reports/text.ts';
+import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { nightHeadline, summariseNight } from '../history/night-summary.ts';
 import { summarizeRestarts } from '../state/describe-restarts.ts';
 import { summarizeFix } from '../state/fixes/fix-report.ts';
@@ -27,7 +29,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
       'Hypervisors',
       rule && hypervisors.length > 0
         ? describeExceptions(hypervisors)
-        : describeFleet(hypervisors, forecast, now),
+        : joinSentences([describeFleet(hypervisors, forecast, now), describeContentDate(listContentDates(view), view)]),
     ],
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
     ['Last night', await describeLastNight(context, view)],
@@ -41,6 +43,16 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
     { key: OVERVIEW, items },
     { key: 'others', title: 'Waiting for others', items: waiting.map((group) => briefItem(group, now)) },
   ];
+}
+
+/** Without a standing rule, no evidence is kept, so the dates come from the latest answers of the patched hypervisors. */
+function listContentDates({ hypervisors, observed }: FleetView): EpochMs[] {
+  return hypervisors.flatMap(({ name, patched }) => {
+    const { answer } = observed.get(name)!.seen;
+    if (!patched || answer === undefined || answer.need === 'unclear') return [];
+    const age = answer.updates?.kind === 'none' ? answer.updates.contentAge : undefined;
+    return age === undefined ? [] : answer.at - age * 1000;
+  });
 }
 
 /** A night lasts from noon to noon, so the latest one is the present one only if it has already begun its work. */

@@ -15,7 +15,7 @@ import type { RebootNeed } from '../tables/reboot-need.ts';
 import type { Prospect } from './deadline-outlook.ts';
 import { describeUpdates } from './fixes/describe-updates.ts';
 import { whyNoUpdates } from './fixes/update-rules.ts';
-import type { MachineStatus } from './hypervisor-status.ts';
+import { countOtherUpdates, type MachineStatus } from './hypervisor-status.ts';
 import { findHostReasons } from './obstacle-kinds/host-obstacles.ts';
 import { chooseLabel, listObstacles, needsSomebody } from './obstacles.ts';
 import { needsReboot } from './present-need.ts';
@@ -66,7 +66,8 @@ function judgeController(name: string, facts: ControllerFacts): ControllerStatus
   const reasons = failure === undefined ? listControllerReasons(seen.answer, site) : [failure];
   const obstacles = listObstacles(name, reasons, { seen }, seen.unpatched?.since ?? seen.at);
   const unpatchedSince = toIso(seen.unpatched?.since);
-  const status = { name, label, why, obstacles, unpatchedSince, seenAt: toIso(seen.at) };
+  const otherUpdates = seen.answer.need === 'no' && failure === undefined ? countOtherUpdates(seen.answer.updates) : undefined;
+  const status = { name, label, why, otherUpdates, obstacles, unpatchedSince, seenAt: toIso(seen.at) };
 
   if (failure !== undefined) return { ...status, label: 'failed', prospect: 'stuck' };
   if (label === 'up-to-date') return status;

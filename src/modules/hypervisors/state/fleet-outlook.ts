@@ -4,7 +4,7 @@ import { formatList } from '../../../common/format.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import type { ForecastRecord } from '../tables/forecasts.ts';
-import { type HypervisorStatus, stateName } from './hypervisor-status.ts';
+import { type HypervisorStatus, needsNoWork, stateName } from './hypervisor-status.ts';
 import type { HypervisorObstacle } from './obstacle-types.ts';
 import { needsSomebody } from './obstacles.ts';
 import { daysUnpatched, type Obstructed } from './obstructed.ts';
@@ -72,7 +72,7 @@ export function isPending(hypervisor: HypervisorStatus): boolean {
   return needsReboot && !needsSomebody(hypervisor);
 }
 
-/** `143 of 180 are up to date. 34 should be done by Sat 28 Nov. 3 need somebody to act.` */
+/** `143 of 180 are patched. 34 should be done by Sat 28 Nov. 3 need somebody to act.` */
 export function describeFleet(
   hypervisors: readonly HypervisorStatus[],
   forecast: FinishDate | undefined,
@@ -80,7 +80,7 @@ export function describeFleet(
 ): ReportText {
   if (hypervisors.length === 0)
     return 'No hypervisor has been checked yet. To check them: nightshift run reboot-hypervisors';
-  const done = hypervisors.filter(isDone).length;
+  const done = hypervisors.filter(({ patched }) => patched).length;
   const pending = hypervisors.filter(awaitsCampaign);
   const stuck = hypervisors.filter(needsSomebody).length;
   const expectedDays = pending.flatMap((hypervisor) => expectedBy(hypervisor, forecast, now) ?? []);
@@ -88,7 +88,7 @@ export function describeFleet(
   const undated = pending.length - expectedDays.length;
 
   const sentences: ReportText[] = [
-    `${done} of ${hypervisors.length} ${done === 1 ? 'is' : 'are'} up to date.`,
+    `${done} of ${hypervisors.length} ${done === 1 ? 'is' : 'are'} patched.`,
   ];
   if (day !== undefined) sentences.push(reportText`${expectedDays.length} should be done by ${{ day }}.`);
   if (undated > 0)
@@ -103,14 +103,10 @@ function awaitsCampaign(hypervisor: HypervisorStatus): boolean {
   return isPending(hypervisor) && hypervisor.label !== 'in-maintenance';
 }
 
-function isDone({ label }: HypervisorStatus): boolean {
-  return label === 'up-to-date' || label === 'rebooted';
-}
-
 /** Accounts for the hypervisors that no count includes, such as a patched one in maintenance. */
 export function describeExceptions(hypervisors: readonly HypervisorStatus[]): string {
   const others = hypervisors.filter(
-    (hypervisor) => !isDone(hypervisor) && !awaitsCampaign(hypervisor) && !needsSomebody(hypervisor),
+    (hypervisor) => !needsNoWork(hypervisor) && !awaitsCampaign(hypervisor) && !needsSomebody(hypervisor),
   );
   return Array.from(
     Map.groupBy(others, ({ label }) => label),

@@ -22,7 +22,7 @@ import { type FixStatus, fixStatuses } from './fixes/fix-evidence.ts';
 import { findForecastChange } from './forecast-validity.ts';
 import { HYPERVISOR_STATES, type HypervisorStatus, hypervisorStatus } from './hypervisor-status.ts';
 import { listMachines } from './machines.ts';
-import { findProspects, presentForecast } from './present-forecast.ts';
+import { findProspects, hasNewClaim, presentForecast } from './present-forecast.ts';
 import { findComingRestarts } from './present-reasons.ts';
 import { type RuleStatus, ruleStatus } from './rule/rule-status.ts';
 import type { Site } from './site.ts';
@@ -50,6 +50,8 @@ export interface FleetView extends Present {
   /** The machines that have crashed after their reboot, unless an operator has claimed or drained them. */
   readonly crashes: readonly OpenCrash[];
   readonly forecast: ForecastRecord | undefined;
+  /** The settings, a pause or a claim have changed since the forecast was made. */
+  readonly isForecastOutdated: boolean;
   readonly campaign: Timetable;
   readonly tonight: TonightsPlan;
 }
@@ -90,7 +92,7 @@ export async function readFleetView(source: FactSource, site: Site, now: EpochMs
   ];
 
   const rank = ({ state }: HypervisorStatus): number => HYPERVISOR_STATES.indexOf(state);
-  const hypervisors = statuses.toSorted((a, b) => rank(a) - rank(b));
+  const hypervisors = withVerdictOfRule(statuses, rule).toSorted((a, b) => rank(a) - rank(b));
   const restarts = statuses.flatMap(({ name }) => {
     const coming = findComingRestarts(name, observed.get(name)!, now);
     return coming === undefined ? [] : [{ ...coming, hypervisor: name }];
@@ -107,6 +109,10 @@ export async function readFleetView(source: FactSource, site: Site, now: EpochMs
     watched,
     due,
     restarts,
+    isForecastOutdated:
+      change === undefined
+        ? statuses.some((status) => hasNewClaim(status, storedForecast, { campaign, observed, now }))
+        : change === 'settings' || change === 'pause',
     crashes: await readOpenCrashes(source, observed, now),
     campaign,
     tonight: planTonight({ campaign, prospects, forecast: storedForecast, now }),
@@ -115,6 +121,13 @@ export async function readFleetView(source: FactSource, site: Site, now: EpochMs
     ...view,
     forecast: storedForecast && presentForecast(storedForecast, { ...view, prospects, change }),
   };
+}
+
+/** The standing rule also knows the age of its evidence, and counts the patched hypervisors that are out of service. */
+function withVerdictOfRule(statuses: HypervisorStatus[], rule: RuleStatus | undefined): HypervisorStatus[] {
+  if (rule === undefined) return statuses;
+  const patched = new Set(rule.machines.flatMap(({ name, state }) => (state === 'up-to-date' ? [name] : [])));
+  return statuses.map((status) => ({ ...status, patched: patched.has(status.name) }));
 }
 
 async function readOpenCrashes(

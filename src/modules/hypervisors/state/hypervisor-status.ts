@@ -59,6 +59,17 @@ export const HypervisorStatusSchema = z
     state: z.enum(HYPERVISOR_STATES),
     label: z.enum(HYPERVISOR_LABELS).describe('The state of the hypervisor as it is displayed to operators'),
     why: z.string(),
+    patched: z
+      .boolean()
+      .describe(
+        'Whether the hypervisor counts as patched. With `patchWithin`, this is the verdict of the standing rule',
+      ),
+    otherUpdates: z
+      .int()
+      .optional()
+      .describe(
+        'The number of pending security updates, if none of them needs a reboot. Such a hypervisor has the label needs-update, but counts as patched',
+      ),
     obstacles: z.array(ObstacleSchema).describe('What keeps the hypervisor from being rebooted and patched'),
     unpatchedSince: Timestamp.optional().describe(
       'When Nightshift first found that the hypervisor needs this reboot',
@@ -87,7 +98,7 @@ export const HypervisorStatusSchema = z
 export type HypervisorStatus = RecordOf<typeof HypervisorStatusSchema>;
 
 /** The part of the status that hypervisors and controllers have in common. */
-export type MachineStatus = Pick<HypervisorStatus, 'name' | 'label' | 'obstacles' | 'unpatchedSince'>;
+export type MachineStatus = Pick<HypervisorStatus, 'name' | 'label' | 'obstacles' | 'unpatchedSince' | 'otherUpdates'>;
 
 type Label = HypervisorStatus['label'];
 
@@ -97,9 +108,28 @@ interface State {
   readonly run?: string;
 }
 
-/** Returns the label in words, such as `needs reboot`. */
-export function stateName({ label }: { readonly label: Label }): string {
+type NamedState = Pick<HypervisorStatus, 'label'> & Partial<Pick<HypervisorStatus, 'patched' | 'otherUpdates'>>;
+
+/** The label as the verdict of a note, such as `needs reboot`. */
+export function stateVerdict({ label }: NamedState): string {
   return label.replaceAll('-', ' ');
+}
+
+/** The state as people read it, such as `patched` or `needs reboot`. */
+export function stateName(status: NamedState): string {
+  const label = shownLabel(status);
+  return label === 'up-to-date' ? 'patched' : stateVerdict({ label });
+}
+
+/** The label whose name people see. A hypervisor is called patched only if it is counted as patched. */
+export function shownLabel(status: NamedState): Label {
+  if (status.label === 'rebooted' || !needsNoWork(status)) return status.label;
+  return status.patched === false ? 'unknown' : 'up-to-date';
+}
+
+/** Whether the hypervisor is in service, and has no update that a reboot would bring. */
+export function needsNoWork({ label, otherUpdates }: NamedState): boolean {
+  return label === 'up-to-date' || label === 'rebooted' || otherUpdates !== undefined;
 }
 
 /** An obstacle whose beginning has not been recorded counts from `firstSeen`. */
@@ -113,11 +143,14 @@ export function hypervisorStatus(
   const reasons = findReasons(state, facts);
   const { label, why } = labelState(state, reasons, facts);
   const { kernel, bootedAt } = findLatestBoot(facts);
+  const otherUpdates = label === 'needs-update' ? countOtherUpdates(findLatestUpdates(facts)) : undefined;
   return {
     name,
     state: state.state,
     label,
     why,
+    patched: needsNoWork({ label, otherUpdates }),
+    otherUpdates,
     run: state.run,
     obstacles: listObstacles(name, reasons, facts, firstSeen),
     unpatchedSince: findOpenNeed(facts) && toIso(seen.unpatched?.since),
@@ -228,6 +261,13 @@ function findLatestUpdates(facts: StoredFacts): UpdateStatus | undefined {
   const { answer, updatesAfterReboot } = facts.seen;
   if (findRebootSinceAnswer(facts) !== undefined) return updatesAfterReboot;
   return answer?.need === 'no' ? answer.updates : undefined;
+}
+
+/** Undefined if anything else is pending or in doubt. */
+export function countOtherUpdates(updates: UpdateStatus | undefined): number | undefined {
+  if (updates?.kind !== 'pending') return undefined;
+  const { kind: _, security, listsAge: _age, newRelease: _release, ...obstacles } = updates;
+  return Object.values(obstacles).every((value) => value === undefined) ? security : undefined;
 }
 
 /** After a failed reboot, the kernel is unknown until the host has been asked again. */

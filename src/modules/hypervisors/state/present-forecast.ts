@@ -48,15 +48,13 @@ const CHANGES: Readonly<Record<ForecastChange | 'fleet', string>> = {
 export function findProspects(
   hypervisors: readonly HypervisorStatus[],
   forecast: StoredForecast | undefined,
-  { campaign, observed, now }: ProspectFacts,
+  facts: ProspectFacts,
 ): Map<string, Prospect> {
   const findProspect = (status: HypervisorStatus): Prospect => {
     const { name, unpatchedSince, obstacles } = parseInstants(status, { unpatchedSince: true });
     if (forecast === undefined || obstacles.some(({ code }) => code === 'new-reply')) return 'undated';
     if (judgeValidity(forecast, { fingerprint: undefined, unpatchedSince }) !== 'valid') return 'undated';
-    const assumedClaim = forecast.claimedUntil?.[name] ?? 0;
-    const isClaimKnown = skipSameRuns(campaign, now, assumedClaim, claimedUntil(observed.get(name) ?? {}));
-    return isClaimKnown ? findDate(forecast, name, now) : 'undated';
+    return hasNewClaim(status, forecast, facts) ? 'undated' : findDate(forecast, name, facts.now);
   };
   const prospects = new Map<string, Prospect>();
   for (const hypervisor of hypervisors) {
@@ -64,6 +62,18 @@ export function findProspects(
     else if (isPending(hypervisor)) prospects.set(hypervisor.name, findProspect(hypervisor));
   }
   return prospects;
+}
+
+/** Whether a hypervisor that awaits a campaign has been claimed or released in a way that the forecast does not know. */
+export function hasNewClaim(
+  hypervisor: HypervisorStatus,
+  forecast: StoredForecast | undefined,
+  { campaign, observed, now }: ProspectFacts,
+): boolean {
+  if (forecast === undefined || !isPending(hypervisor)) return false;
+  const { name } = hypervisor;
+  const assumedClaim = forecast.claimedUntil?.[name] ?? 0;
+  return !skipSameRuns(campaign, now, assumedClaim, claimedUntil(observed.get(name) ?? {}));
 }
 
 /** Campaigns may take another order, so a hypervisor whose own date has passed is expected by the end. */

@@ -162,16 +162,11 @@ function listHeadlineClauses(
   ];
 }
 
-/** Together they are the overdue servers of the console's chart. Only those that were scanned and warned are blamed. */
+/** The count is that of the console's chart. Operators need to act only once an owner has been warned in vain. */
 function overdueClauses({ evaluation, notices, round }: ComplianceDay): string[] {
-  const warned = notices.overdue.length;
-  const others = countServers(evaluation.servers.values(), round.now).overdue - warned;
-  const clause = countClause(warned, 'server is overdue', 'servers are overdue');
-  if (warned === 0 || others <= 0) return clause;
-  return [
-    `${clause.join()} despite a warning`,
-    formatCount(others, 'more is past its due date', 'more are past their due dates'),
-  ];
+  if (notices.overdue.length === 0) return [];
+  const { overdue } = countServers(evaluation.servers.values(), round.now);
+  return countClause(Math.max(overdue, notices.overdue.length), 'server is overdue', 'servers are overdue');
 }
 
 /** Returns the count with its words, or nothing for a count of zero. */

@@ -65,7 +65,7 @@ async function remindOperators(
     );
     if (mailReason === undefined) return;
     for (const name of stuck) rows.set(name, night);
-    const subject = `${formatList(stuck, 3)} ${mailReason === 'reminder' ? 'still ' : ''}cannot be brought up to date`;
+    const subject = `${formatList(stuck, 3)} ${mailReason === 'reminder' ? 'still ' : ''}cannot be updated`;
     scope.mail('report', operatorMail(ctx, subject, report));
   });
 }

@@ -67,6 +67,20 @@ it('warns once that a pause outlasts the deadline', async () => {
   ]);
 });
 
+it('renews the forecast after each of two changes on one day', async () => {
+  await using site = await openWithAnnouncedRestart();
+
+  for (const limit of [5, 6]) {
+    await site.edit({ options: { limit } });
+    expect((await site.view()).rule?.due).toMatchObject([{ prospect: 'undated' }]);
+    await site.passDays(0.1);
+    expect((await site.view()).rule?.due).toMatchObject([{ prospect: expect.any(Number) }]);
+  }
+
+  await site.passDays(0.1);
+  expect(await site.checks()).toHaveLength(2);
+});
+
 it('never checks a healthy site outside its campaigns', async () => {
   await using site = await openWithAnnouncedRestart();
 

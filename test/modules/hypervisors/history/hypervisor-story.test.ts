@@ -50,7 +50,7 @@ it('starts the explanation of a hypervisor with its current state, and dates any
   const noted = noteBy('r2', '23:00', { verdict: 'held', why: 'restart-ovs: not started', lines: ['More.'] });
 
   expect(why({ seen, reboot }, noted).lines).toEqual([
-    'hv02 is up to date. 12 of 12 checks.',
+    'hv02 is patched. 12 of 12 checks.',
     'History',
     '  Tue 24 Nov 2026 23:00 UTC  Skipped. restart-ovs: not started.',
     '  Tue 24 Nov 2026 22:30 UTC  The reboot succeeded.',

@@ -26,7 +26,7 @@ async function readStory({ engine: { runs } }: Awaited<ReturnType<typeof openFix
 }
 
 describe('pending updates', () => {
-  it('does not call a host with a pending security update up to date, and does not drain it for a library', async () => {
+  it('calls a host with an update of a library patched, keeps its label, and does not drain it', async () => {
     await using site = await openFixSite({ hypervisors: 2 }, INSTALL);
     site.change({ mirror: { libssl3: '3.0.18-1~deb12u1' } }, site.hosts.slice(0, 1));
 
@@ -136,7 +136,7 @@ describe('a required fix', () => {
     expect(await site.status()).toMatchObject({
       open: [{ state: 'not-available' }],
     });
-    expect((await site.mails()).at(-1)?.text).toContain(`0 of 1 hypervisor is protected`);
+    expect((await site.mails()).at(-1)?.text).toContain(`0 of 1 hypervisor is patched`);
   });
 
   it('does not apply the mitigation if the update brings the fix', async () => {

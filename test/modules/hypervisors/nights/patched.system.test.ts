@@ -1,4 +1,5 @@
 /** Whole nights at sites whose packages are untidy: what is called patched, and which deadline a machine has. */
+import { stateName } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
@@ -55,6 +56,23 @@ it('restarts the servers of a GPU node in time for a kernel, although QEMU has b
 
   expect(why).toMatch(/update of qemu .* Remove the hold.* update of the kernel/);
   expect(await listEvidence(site)).toEqual(['kernel 01-12 on-time', 'qemu 01-11 due']);
+});
+
+it.for([top, {}])('gives one word and one count for a host with an update of a library, given %j', async (rule) => {
+  await using site = await openConfiguredSite({ top: rule }, smallFleet({ hypervisors: 2, each: 0 }));
+  site.hosts[0]!.packages = { mirror: { libssl3: '3.0.18-1~deb12u1' } };
+
+  await site.night();
+
+  const { hypervisors } = await site.view();
+  expect(hypervisors.map((one) => [one.label, stateName(one)])).toEqual([
+    ['needs-update', 'patched'],
+    ['up-to-date', 'patched'],
+  ]);
+  const { facts } = await SHOW_STATUS.run({}, site.context());
+  expect(facts.map(({ text }) => text).join(' ')).toMatch(
+    /2 of 2 (hypervisors )?are patched\. The repositories are from \w+ \d+ Jan/,
+  );
 });
 
 it('calls a host patched after an unmarked update of QEMU of which one package was rebuilt', async () => {

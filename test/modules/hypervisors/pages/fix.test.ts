@@ -49,7 +49,7 @@ beforeAll(async () => {
 });
 afterAll(() => site.close());
 
-it('names the hypervisor that no campaign will protect in the report of the dry run', async () => {
+it('names the hypervisor that no campaign will patch in the report of the dry run', async () => {
   const sections = (await site.engine.runs.get(run))?.report?.sections;
 
   expect(sections?.find(({ title }) => title === CVE)?.items).toMatchObject([
@@ -88,13 +88,22 @@ it('promises no campaign for a hypervisor that cannot be drained', async () => {
 });
 
 it('shows the fix in the status and in the API, and refuses an unknown name', async () => {
-  expect((await site.ask('/api/v1/status')).text).toContain('1 of 4 hypervisors is protected');
+  expect((await site.ask('/api/v1/status')).text).toContain('1 of 4 hypervisors is patched against it');
   expect((await site.ask(`/api/v1/fixes/${CVE}/evidence`)).json).toMatchObject({
     met: false,
     hypervisors: { length: 4 },
   });
   expect((await site.ask('/api/v1/fixes/CVE-0/evidence')).status).toBe(404);
 });
+
+it.for(['/do/freeze', '/do/pause?job=reboot-hypervisors', '/do/claim?hypervisor=hv02'])(
+  'names the first deadline in the form %s',
+  async (path) => {
+    const kim = await ConsoleClient.signedIn(site.url, OPERATE);
+
+    expect((await kim.open(path)).text).toMatch(/holds up the patching of [^.]*hv02[^.]*\. The first deadline is/);
+  },
+);
 
 it('answers first whether the standing rule will be met, and has the forecast in its chart on the first day', async () => {
   const kim = await ConsoleClient.signedIn(site.url, OPERATE);

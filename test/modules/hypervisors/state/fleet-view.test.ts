@@ -7,7 +7,7 @@ import type { Json } from '../../../../src/core/engine/job.ts';
 import { moduleMetrics } from '../../../../src/core/http/module-metrics.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
 import { fixEvidence } from '../../../../src/modules/hypervisors/state/fixes/evidence-files.ts';
-import { countProtected } from '../../../../src/modules/hypervisors/state/fixes/fix-report.ts';
+import { countPatched } from '../../../../src/modules/hypervisors/state/fixes/fix-report.ts';
 import { parseSite } from '../../../../src/modules/hypervisors/state/site.ts';
 import { PLAN_OBSTACLES } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
 import { OWNER_REPLIES } from '../../../../src/modules/openstack/owners/tables.ts';
@@ -42,7 +42,7 @@ it('stops calling a host protected as soon as its advisory is corrected', async 
   ]);
 });
 
-it('keeps a fix open while a controller is not known to be protected', async () => {
+it('keeps a fix open while a controller is not known to be patched', async () => {
   await using site = await openConfiguredSite(requiring('6.1.119-1'));
   await site.dryRun();
   const { config, now } = site.context();
@@ -53,7 +53,7 @@ it('keeps a fix open while a controller is not known to be protected', async () 
   const metrics = await moduleMetrics(site.engine, now, withRoll);
 
   expect(fixes[0]?.open).toMatchObject([{ name: 'ctl1', isController: true }]);
-  expect(countProtected(fixes[0]!)).toBe('3 of 4 machines are protected');
+  expect(countPatched(fixes[0]!)).toBe('3 of 4 machines are patched');
   expect(fixEvidence(fixes[0]!)).toMatchObject({
     met: false,
     hypervisors: { length: 3 },

@@ -254,10 +254,10 @@ describe('the overview', () => {
   });
 
   it.each([
-    [isoDay(2), '1 of 3 is up to date. 1 should be done by Thu 26 Nov 2026. 1 needs somebody to act.'],
+    [isoDay(2), '1 of 3 is patched. 1 should be done by Thu 26 Nov 2026. 1 needs somebody to act.'],
     [
       isoDay(-1),
-      '1 of 3 is up to date. 1 still needs a reboot, and has no date yet. 1 needs somebody to act.',
+      '1 of 3 is patched. 1 still needs a reboot, and has no date yet. 1 needs somebody to act.',
     ],
   ])(
     'promises a date only for hypervisors without an obstacle, and only if it is still ahead (%s)',
@@ -290,11 +290,11 @@ describe('the overview', () => {
     const fleet = [statusOf({ maintenance: { ...maintenance, state: 'empty' } }, 'hv1')];
 
     expect(formatText(describeFleet(fleet, undefined, day(0)), 'UTC')).toBe(
-      '0 of 1 are up to date. hv1 is in maintenance.',
+      '0 of 1 are patched. hv1 is in maintenance.',
     );
   });
 
-  it('names the patched hypervisors that are not counted as up to date', () => {
+  it('names the patched hypervisors that are not counted as patched', () => {
     const patched = { ...seen, unpatched: undefined, answer: { ...NEEDS_REBOOT, need: 'no' } } as const;
     const fleet = [
       statusOf({ seen: patched }, 'hv1'),
@@ -304,7 +304,7 @@ describe('the overview', () => {
     ];
 
     expect(formatText(describeFleet(fleet, undefined, day(0)), 'UTC')).toBe(
-      '1 of 4 is up to date. hv2 and hv3 are disabled. hv4 is down.',
+      '1 of 4 is patched. hv2 and hv3 are disabled. hv4 is down.',
     );
   });
 });

@@ -11,7 +11,7 @@ import { openServer } from '../../../../src/core/http/server.ts';
 import { formatText, type ReportText } from '../../../../src/core/reports/text.ts';
 import { SHOW_FORECAST } from '../../../../src/modules/hypervisors/actions/campaigns.ts';
 import { LIST_HYPERVISORS } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
-import { countProtected } from '../../../../src/modules/hypervisors/state/fixes/fix-report.ts';
+import { countPatched } from '../../../../src/modules/hypervisors/state/fixes/fix-report.ts';
 import type { FleetView } from '../../../../src/modules/hypervisors/state/fleet-view.ts';
 import { needsSomebody } from '../../../../src/modules/hypervisors/state/obstacles.ts';
 import { ConsoleClient } from '../../../core/console/support/client.ts';
@@ -108,7 +108,7 @@ async function expectViewsToAgree(site: ConfiguredSite): Promise<void> {
   const unpatched = list.filter((one) => one.unpatchedSince !== undefined || one.state === 'failed').length;
 
   expect(list).toEqual((await site.view()).hypervisors);
-  expect(status).toMatch(new RegExp(`${done} of 3 (is|are) up to date`));
+  expect(status).toMatch(new RegExp(`${done} of 3 (is|are) patched`));
   expect(Number(/(\d) needs? somebody to act/.exec(status)?.[1] ?? 0)).toBe(stuck);
   expect(stuck > 0 && status.includes('Nothing needs attention')).toBe(false);
   expect(forecast).toMatchObject({ remaining: unpatched, blocked: stuck });
@@ -156,7 +156,7 @@ async function expectPagesToAgree(
   const read = async (path: string) => normalize((await client.open(path)).text);
   const fleetPage = await read('/hypervisors');
   expect(fleetPage).toContain(normalize(forecast!.headline));
-  expect(await read(`/compliance/fixes/${CVE}`)).toContain(normalize(countProtected(fixes[0]!)));
+  expect(await read(`/compliance/fixes/${CVE}`)).toContain(normalize(countPatched(fixes[0]!)));
   for (const { name, label, obstacles } of hypervisors) {
     const page = await read(`/hypervisors/${name}`);
     for (const text of [fleetPage, page]) expect(text).toContain(normalize(`${name} ${label}`));
@@ -170,7 +170,7 @@ function expectMailToAgree({ hypervisors, fixes }: FleetView, mail: string): num
   for (const { name } of stuck) expect(mail).toContain(name);
   const obstacles = stuck.flatMap((hypervisor) => hypervisor.obstacles);
   for (const { cause } of obstacles) expect(normalize(mail)).toContain(normalize(cause));
-  if (fixes[0]!.open.length > 0) expect(normalize(mail)).toContain(normalize(countProtected(fixes[0]!)));
+  if (fixes[0]!.open.length > 0) expect(normalize(mail)).toContain(normalize(countPatched(fixes[0]!)));
   return obstacles.length;
 }
 

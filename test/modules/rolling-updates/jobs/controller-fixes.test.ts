@@ -68,8 +68,8 @@ it('reports a pending kernel that it may not install, mails that once, and remin
     expect.stringMatching(/^hv02: An update of the kernel is pending.*option install/),
   ]);
   expect((await site.mails()).map(({ subject }) => subject)).toEqual([
-    '[nightshift] hv02 cannot be brought up to date',
-    '[nightshift] hv02 still cannot be brought up to date',
+    '[nightshift] hv02 cannot be updated',
+    '[nightshift] hv02 still cannot be updated',
   ]);
 });
 
@@ -81,7 +81,7 @@ it.each([
 
   const { report } = await site.roll(options);
 
-  expect(report?.headline).toBe('hv02 could not be brought up to date.');
+  expect(report?.headline).toBe('hv02 could not be updated.');
   expect(await site.mails()).toHaveLength(1);
 });
 

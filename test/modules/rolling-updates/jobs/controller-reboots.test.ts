@@ -130,7 +130,7 @@ it('reboots no other controller, even in a later run, until an operator accepts 
   expect((await roll()).error).toContain(
     "nightshift reboot accept hv1 --difference 'unit:keepalived.service'",
   );
-  expect((await roll()).report?.headline).toBe('hv2 and hv3 could not be brought up to date.');
+  expect((await roll()).report?.headline).toBe('hv2 and hv3 could not be updated.');
   expect(site.reboots).toEqual(['hv1']);
 
   const value = { differences: ['unit:keepalived.service'], by: 'kim', since: site.now.toISOString() };

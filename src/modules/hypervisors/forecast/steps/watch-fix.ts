@@ -12,7 +12,7 @@ import { survey } from '../../campaign/steps/survey.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
 import { evidenceFiles } from '../../state/fixes/evidence-files.ts';
 import { type FixStatus, isMet } from '../../state/fixes/fix-evidence.ts';
-import { countProtected, describeFix, fixPath } from '../../state/fixes/fix-report.ts';
+import { countPatched, describeFix, fixPath } from '../../state/fixes/fix-report.ts';
 import type { FleetView } from '../../state/fleet-view.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { OVERDUE_MS } from '../../tables/deadlines.ts';
@@ -72,7 +72,7 @@ function reportFailure(
   const headline = `The hypervisors could not be checked for ${id} today.`;
   const text = toSentences(error.message);
   const actions = [{ label: 'See what was last known', command: `nightshift why ${id}`, path: fixPath(id) }];
-  const next = 'Nightshift does not know which hypervisors are protected now. It checks again every morning.';
+  const next = 'Nightshift does not know which hypervisors are patched now. It checks again every morning.';
   const sections = [
     { key: 'error', text },
     { key: 'next', items: [{ text: next, actions }] },
@@ -99,7 +99,7 @@ function reportProgress(
   scope.table(FIX_WATCHES).set(fix.id, { run: ctx.runId, met: isMet(fix) ? fix.key : undefined });
   if (ctx.operators.length > 0)
     scope.mail(`report ${day}`, {
-      ...operatorMail(ctx, `${fix.id}: ${countProtected(fix)}`, report),
+      ...operatorMail(ctx, `${fix.id}: ${countPatched(fix)}`, report),
       attachments: isMet(fix) ? Object.values(evidenceFiles(fix)) : undefined,
     });
   return report;

@@ -15,7 +15,7 @@ export async function warnOfOpenFixes(ctx: Context<unknown>, name: string): Prom
     ),
   );
   if (ids.length === 0) return [];
-  const text = `${name} is back in service, but is not known to be protected against ${formatList(ids)}.`;
+  const text = `${name} is back in service, but is not known to be patched against ${formatList(ids)}.`;
   const check = { label: 'To check it', command: `nightshift run ${CAMPAIGN_JOB} --hosts ${name}` };
   return [{ key: 'fixes', items: [{ code: 'fix-open', facts: { fixes: ids }, text, actions: [check] }] }];
 }

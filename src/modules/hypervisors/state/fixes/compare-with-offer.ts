@@ -1,6 +1,7 @@
 /**
  * The one judgement of "patched": a host runs the newest version on offer of its kernel, drivers, QEMU, libvirt and
- * microcode, compared as source versions. Security marks, pins and holds change nothing about that.
+ * microcode, compared as source versions. Security marks, pins and holds change nothing about that. A required fix asks
+ * the same question, with the version of its advisory in place of the newest one.
  */
 
 import { DAY_MS } from '../../../../common/time/duration.ts';
@@ -21,19 +22,23 @@ export function isStale(contentAgeMs: number, periodMs = 0): boolean {
   return contentAgeMs > Math.max(STALE_CONTENT_MS, periodMs);
 }
 
+/** How far a host could get. */
+export interface Reach {
+  readonly installed: string | undefined;
+  /** The version that the host would have after an upgrade. */
+  readonly installable: string | undefined;
+  /** The newest version that is on offer or installed. */
+  readonly newest: string | undefined;
+}
+
 /** The kernel, a driver, or the packages that were built from one source. Its versions are those of the source. */
-export interface Component {
+export interface Component extends Reach {
   readonly name: string;
   readonly role: PackageRole;
   /** The names of its installed packages. Empty for the kernel, whose packages are named after their versions. */
   readonly packages: readonly string[];
   /** The version that is in effect, if that is known. */
   readonly running: string | undefined;
-  readonly installed: string | undefined;
-  /** The version that the host would have after an upgrade. */
-  readonly installable: string | undefined;
-  /** The newest version that is on offer or installed. */
-  readonly newest: string | undefined;
   readonly compare: CompareVersions;
 }
 
@@ -67,10 +72,19 @@ export function listUpdates(
     .map((version) => ({ version, stage: findStage(version, component) }));
 }
 
+/** How far an update has come that `isEnough` accepts. Of several packages, the one that is furthest behind decides. */
+export function findStageOf(reaches: readonly Reach[], isEnough: (version: string) => boolean): UpdateStage {
+  const haveIt = (field: keyof Reach): boolean =>
+    reaches.length > 0 && reaches.every(({ [field]: version }) => version !== undefined && isEnough(version));
+  if (haveIt('installed')) return 'installed';
+  if (haveIt('installable')) return 'pending';
+  return haveIt('newest') ? 'held' : 'missing';
+}
+
+/** An optional update, such as a backport, can be installed, but does not count as being on offer. */
 export function findStage(version: string, component: Component): UpdateStage {
-  if (hasVersion(component.installed, version, component)) return 'installed';
   if (!hasVersion(component.newest, version, component)) return 'missing';
-  return hasVersion(component.installable, version, component) ? 'pending' : 'held';
+  return findStageOf([component], (candidate) => hasVersion(candidate, version, component));
 }
 
 /** Whether `candidate` is that version or a later one. */
@@ -89,9 +103,12 @@ function sourceName({ name, version, source, sourceVersion }: InstalledPackage):
 
 /** Sorts the known versions, with the oldest first. */
 function inOrder(versions: readonly (string | undefined)[], compare: CompareVersions): string[] {
-  return versions
-    .flatMap((version) => (version === undefined ? [] : withoutRebuild(version)))
-    .toSorted(compare);
+  return versions.filter((version) => version !== undefined).toSorted(compare);
+}
+
+/** The same, as versions of the source. */
+function sourcesInOrder(versions: readonly (string | undefined)[], compare: CompareVersions): string[] {
+  return inOrder(versions, compare).map(withoutRebuild);
 }
 
 function bySource({ manager }: HostPackages): CompareVersions {
@@ -107,7 +124,7 @@ function findReach(
   installed: readonly string[],
   { offered, pending }: { readonly offered: readonly string[]; readonly pending: readonly PendingUpdate[] },
   compare: CompareVersions,
-): Pick<Component, 'installed' | 'installable' | 'newest'> {
+): Reach {
   const newestWith = (versions: readonly (string | undefined)[]) =>
     inOrder([...installed, ...versions], compare).at(-1);
   return {
@@ -120,9 +137,18 @@ function findReach(
   };
 }
 
-function reachOfPackage(name: string, installed: readonly string[], host: HostPackages) {
+/** The versions are those of the binary package, because an advisory may name a rebuild. */
+export function reachOfPackage(name: string, installed: readonly string[], host: HostPackages): Reach {
   const pending = listPending(host).filter((update) => update.name === name);
-  return findReach(installed, { offered: listOfferedVersions(host, name), pending }, bySource(host));
+  const offered = listOfferedVersions(host, name);
+  return findReach(installed, { offered, pending }, PACKAGE_MANAGERS[host.manager].compare);
+}
+
+function asSource(reach: Reach): Reach {
+  const [installed, installable, newest] = [reach.installed, reach.installable, reach.newest].map(
+    (version) => version && withoutRebuild(version),
+  );
+  return { installed, installable, newest };
 }
 
 /** A source is only as far as the oldest of its packages. */
@@ -134,7 +160,7 @@ function sourceComponent(name: string, packages: readonly InstalledPackage[], ho
     // libvirt restarts when it is updated. Guests keep their QEMU, and microcode is loaded during the boot.
     running: roleOn(host, pkg.name) === 'libvirt' ? pkg.version : pkg.atBoot?.version,
   }));
-  const newest = inOrder(
+  const newest = sourcesInOrder(
     all.map((pkg) => pkg.newest),
     compare,
   ).at(-1)!;
@@ -143,7 +169,7 @@ function sourceComponent(name: string, packages: readonly InstalledPackage[], ho
   const current = all.filter((pkg) => !isListed || hasVersion(pkg.newest, newest, { compare }));
   const oldest = (field: 'running' | 'installed' | 'installable') => {
     const versions = current.map((pkg) => pkg[field]);
-    return versions.includes(undefined) ? undefined : inOrder(versions, compare)[0];
+    return versions.includes(undefined) ? undefined : sourcesInOrder(versions, compare)[0];
   };
   return {
     name,
@@ -160,7 +186,7 @@ function sourceComponent(name: string, packages: readonly InstalledPackage[], ho
 /** Older versions of a driver may stay installed for older kernels, so only the newest one counts. */
 function driverComponent(name: string, copies: readonly InstalledPackage[], host: HostPackages): Component {
   const compare = bySource(host);
-  const running = inOrder(
+  const running = sourcesInOrder(
     copies.map(({ atBoot }) => atBoot?.version),
     compare,
   ).at(-1);
@@ -169,7 +195,7 @@ function driverComponent(name: string, copies: readonly InstalledPackage[], host
     copies.map(({ version }) => version),
     host,
   );
-  return { name, role: 'kernel', packages: [name], running, ...reach, compare };
+  return { name, role: 'kernel', packages: [name], running, ...asSource(reach), compare };
 }
 
 export function kernelComponent(host: HostPackages): Component {
@@ -177,7 +203,7 @@ export function kernelComponent(host: HostPackages): Component {
   const pending = listPending(host).filter(({ kernel }) => kernel !== undefined);
   const installed = host.kernels.map(({ version }) => version);
   const reach = findReach(installed, { offered: listFollowedKernels(host), pending }, compare);
-  return { name: KERNEL, role: 'kernel', packages: [], running: host.runningKernel, ...reach, compare };
+  return { name: KERNEL, role: 'kernel', packages: [], running: host.runningKernel, ...asSource(reach), compare };
 }
 
 function plainKernel(version: string): string {

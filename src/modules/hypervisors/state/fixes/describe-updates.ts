@@ -1,6 +1,7 @@
 /** Words for the pending updates of a hypervisor. */
 
-import { formatCount, formatList } from '../../../../common/format.ts';
+import type { EpochMs, Present } from '../../../../common/time/instant.ts';
+import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { PackageRole, UpdateStatus } from '../../tables/updates.ts';
 import { isStale } from './compare-with-offer.ts';
@@ -25,7 +26,7 @@ export function describeUpdates(status: UpdateStatus): string {
   const { roles = [], held = [], inactive = [], security = 0, unfinished = [], fixes = [], byProbe } = status;
   const installable = roles.filter((role) => !held.includes(role));
   const clauses = [
-    fixes.length > 0 && `it is not protected against ${formatList(fixes)}`,
+    fixes.length > 0 && `it is not patched against ${formatList(fixes)}`,
     unfinished.length > 0 && `the installation of ${formatList(unfinished, 3)} has not finished`,
     status.snapshot !== undefined && `it is not on snapshot ${status.snapshot} yet`,
     installable.length > 0 && `an update of ${formatPackageRoles(installable)} is pending`,
@@ -42,13 +43,20 @@ export function describeUpdates(status: UpdateStatus): string {
   return `${joinClauses(...clauses.filter((clause) => clause !== false))}${age}`;
 }
 
-/** Whether "up to date" must be given with the age of the package lists or of their content. */
+/** Whether "patched" must be given with the age of the package lists or of their content. */
 export function hasOldLists(status: UpdateStatus): boolean {
   return status.kind === 'none' && (status.listsAge > FRESH_LISTS || describeContent(status) !== '');
 }
 
 function describeContent({ contentAge = 0 }: { readonly contentAge?: number }): string {
   return isStale(contentAge * 1000) ? `, but ${describeStaleContent(contentAge)}` : '';
+}
+
+/** Qualifies a count of patched machines. `dates` has the newest content among the repositories of each. */
+export function describeContentDate(dates: readonly EpochMs[], { now, zone }: Present): string {
+  if (dates.length === 0) return '';
+  const [oldest, newest] = [Math.min(...dates), Math.max(...dates)].map((at) => formatDay(at, zone, now));
+  return `The repositories are from ${oldest}${oldest === newest ? '' : ' or later'}.`;
 }
 
 export function describeStaleContent(seconds: number): string {

@@ -30,26 +30,29 @@ export function fixPath(id: string): string {
   return `${FIXES_PATH}/${encodeURIComponent(id)}`;
 }
 
-/** `143 of 180 hypervisors are protected`, or `all 180 hypervisors are protected`. */
-export function countProtected({ hosts }: FixStatus): string {
-  const count = hosts.filter(({ state }) => isProtected(state)).length;
+/** `all 180 hypervisors are patched`, or `141 of 180 hypervisors are patched against it, and 2 are mitigated`. */
+export function countPatched({ hosts }: FixStatus, against?: string): string {
+  const mitigated = hosts.filter(({ state }) => state === 'mitigated').length;
+  const count = hosts.filter(({ state }) => isProtected(state)).length - mitigated;
   const total = countMachines(hosts);
-  if (count === hosts.length && count > 1) return `all ${total} are protected`;
-  return `${count} of ${total} ${count === 1 || hosts.length === 1 ? 'is' : 'are'} protected`;
+  const patched = against === undefined ? 'patched' : `patched against ${against}`;
+  if (count === hosts.length && count > 1) return `all ${total} are ${patched}`;
+  const others = mitigated === 0 ? '' : `, and ${formatCount(mitigated, 'is', 'are')} mitigated`;
+  return `${count} of ${total} ${count === 1 || hosts.length === 1 ? 'is' : 'are'} ${patched}${others}`;
 }
 
 export function describeFixDeadline(fix: FixStatus, { now, zone }: Present): string {
   if (fix.due.length > 0) return describeDeadline(fix.due, { now, zone });
   const isOnlyInDoubt = fix.open.length > 0 && fix.open.every((host) => host.wasProtected);
   if (isOnlyInDoubt)
-    return `${formatCount(fix.open.length, 'other was', 'others were')} protected at the last successful check.`;
+    return `${formatCount(fix.open.length, 'other was', 'others were')} patched or mitigated at the last successful check.`;
   const { deadline } = fix;
   return `The deadline ${deadline >= now ? 'is' : 'was'} ${formatDay(deadline, zone, now)}.`;
 }
 
 /** Gives the count and the deadline, for a place that already names the fix. */
 export function summarizeFix(fix: FixStatus, view: Present): string {
-  return [asSentence(countProtected(fix)), ...describeOutOfService(fix), describeFixDeadline(fix, view)].join(
+  return [asSentence(countPatched(fix, 'it')), ...describeOutOfService(fix), describeFixDeadline(fix, view)].join(
     ' ',
   );
 }
@@ -70,10 +73,10 @@ export function needingAction({ open }: FixStatus): HostFix[] {
 export function describeFix(fix: FixStatus, view: Present): StructuredReport {
   const stuck = needingAction(fix).map(({ name }) => name);
   const headline = [
-    `${capitalised(countProtected(fix))} against ${fix.id}.`,
+    `${capitalised(countPatched(fix, fix.id))}.`,
     ...describeOutOfService(fix),
     describeFixDeadline(fix, view),
-    stuck.length > 0 && `Campaigns cannot protect ${formatList(stuck, NAMES_SHOWN)} until an operator acts.`,
+    stuck.length > 0 && `Campaigns cannot patch ${formatList(stuck, NAMES_SHOWN)} until an operator acts.`,
   ];
   const byState = Map.groupBy(fix.hosts, ({ state }) => state);
   return {
@@ -159,7 +162,7 @@ function chooseNextStep({
   const hasFailed = obstacles.some(({ code }) => code === 'reboot-failed');
   if (hasFailed) return 'Its reboot failed, so the host stays disabled until you have repaired it.';
   if (isOutOfService)
-    return 'The host is disabled and empty. Once it is enabled, it keeps the fix open until it is protected.';
+    return 'The host is disabled and empty. Once it is enabled, it keeps the fix open until it is patched.';
   return remedy === undefined ? usualStep : (obstacleText ?? usualStep);
 }
 

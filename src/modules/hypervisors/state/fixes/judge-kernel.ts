@@ -1,4 +1,5 @@
 /** Judges the kernel of a host against the versions in an advisory. */
+import { findStageOf } from './compare-with-offer.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import type { InstalledKernel, JudgedHost } from '../../probe/packages/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../../probe/packages/package-managers.ts';
@@ -33,27 +34,28 @@ export function judgeKernel(fixed: FixedVersions, host: JudgedHost): FixFinding 
   if (verdict === 'fixed') return { kind: 'active', ...facts };
   if (host.unfinished.length > 0 && verdict !== 'unlisted-series') return explainUnfinished(host, facts);
 
-  const afterReboot = nextKernelVersion(host);
-  if (isUsefulUpdate(running, afterReboot, fixed))
-    return { kind: 'installed', ...facts, other: afterReboot, kernel: host.nextKernel };
+  // The boot loader decides which of the installed kernels counts, and only the running series is on offer.
+  const series = nameSeries(host.manager, running);
+  const offered = listOfferedVersions(host, KERNEL).filter(
+    (version) => nameSeries(host.manager, version) === series,
+  );
   const afterUpdate = updatedKernel(host);
-  if (afterUpdate !== undefined && isUsefulUpdate(running, afterUpdate.version, fixed))
-    return explainPending(host, { ...facts, other: afterUpdate.version, kernel: afterUpdate.release });
-  return explainStuckKernel(running, fixed, host, facts);
+  const reach = { installed: nextKernelVersion(host), installable: afterUpdate?.version, newest: offered.at(-1) };
+  const stage = findStageOf([reach], (version) => isUsefulUpdate(running, version, fixed));
+  if (stage === 'installed') return { kind: 'installed', ...facts, other: reach.installed, kernel: host.nextKernel };
+  if (stage === 'pending')
+    return explainPending(host, { ...facts, other: reach.installable, kernel: afterUpdate?.release });
+  return explainStuckKernel({ running, offered, isHeld: stage === 'held' }, fixed, host, facts);
 }
 
 /** Says why neither a reboot nor the pending updates would bring the fix. */
 function explainStuckKernel(
-  running: string,
+  { running, offered, isHeld }: { running: string; offered: readonly string[]; isHeld: boolean },
   fixed: FixedVersions,
   host: JudgedHost,
   facts: FindingFacts,
 ): FixFinding {
   const hasFix = (version: string): boolean => judgeVersion(version, fixed) === 'fixed';
-  const series = nameSeries(host.manager, running);
-  const offered = listOfferedVersions(host, KERNEL).filter(
-    (version) => nameSeries(host.manager, version) === series,
-  );
   const installed = host.kernels.map(({ version }) => version);
 
   // A boot loader that is pinned to one kernel would also pass over those that are yet to be installed.
@@ -63,7 +65,7 @@ function explainStuckKernel(
   if (host.repositories.kind === 'known' && !host.asked.includes(KERNEL))
     return { kind: 'not-checked', ...facts };
   const newest = offered.at(-1);
-  if (newest !== undefined && hasFix(newest)) return { kind: 'held-back', ...facts, other: newest };
+  if (isHeld) return { kind: 'held-back', ...facts, other: newest };
   return explainOtherSeries(running, fixed, facts) ?? explainNotOffered(host, { ...facts, other: newest });
 }
 

@@ -2,6 +2,7 @@
  * Judges a package other than the kernel against the versions in an advisory. A version counts as running if the host
  * has booted with it. In a finding, `other` is the version that is installed or offered, but not running.
  */
+import { findStageOf, reachOfPackage } from './compare-with-offer.ts';
 import type { HostPackages, InstalledPackage, JudgedHost } from '../../probe/packages/host-packages.ts';
 import { nameInContainer } from '../../probe/packages/libvirt-container.ts';
 import { PACKAGE_MANAGERS, packageRole, virtualisationRole } from '../../probe/packages/package-managers.ts';
@@ -168,17 +169,14 @@ function judgeOffer(
   host: JudgedHost,
   facts: FindingFacts,
 ): FixFinding {
-  const isUseful = (version: string | undefined): boolean => isUsefulUpdate(installed, version, fixed);
-  const pending = host.repositories.kind === 'known' ? host.repositories.pending : [];
-  const updates = outdated.map(
-    ({ name }) => pending.find((update) => update.name === name && !update.isHeld)?.version,
-  );
-  if (updates.length > 0 && updates.every(isUseful))
-    return explainPending(host, { ...facts, other: updates[0] });
-  const newest = outdated.map(({ name }) => listOfferedVersions(host, name).at(-1));
+  const reaches = outdated.map(({ name, version }) => reachOfPackage(name, [version], host));
   const hasFix = (version: string | undefined) =>
     version !== undefined && judgeVersion(version, fixed) === 'fixed';
-  if (newest.length > 0 && newest.every(hasFix)) return { kind: 'held-back', ...facts, other: newest[0] };
+  // A newer series is worth installing, but only a version with the fix can be said to be held back.
+  if (findStageOf(reaches, (version) => isUsefulUpdate(installed, version, fixed)) === 'pending')
+    return explainPending(host, { ...facts, other: reaches[0]!.installable });
+  if (findStageOf(reaches, hasFix) === 'held') return { kind: 'held-back', ...facts, other: reaches[0]!.newest };
+  const newest = outdated.map(({ name }) => listOfferedVersions(host, name).at(-1));
   return (
     explainOtherSeries(installed, fixed, facts) ??
     explainNotOffered(host, { ...facts, other: newest.find((version) => !hasFix(version)) })

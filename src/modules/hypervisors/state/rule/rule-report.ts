@@ -1,5 +1,6 @@
 /** The report on the standing rule, `patchWithin`. `status`, `why`, the console and the morning mail all show it. */
 
+import { describeContentDate } from '../fixes/describe-updates.ts';
 import { formatCount, formatDay, formatDuration, formatList } from '../../../../common/format.ts';
 import { type EpochMs, type Present, toIso } from '../../../../common/time/instant.ts';
 import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
@@ -34,7 +35,7 @@ const TITLES: Readonly<Record<RuleState, string>> = {
   unknown: 'Unknown',
   due: 'Due',
   'out-of-service': 'Disabled and empty',
-  'up-to-date': 'Up to date',
+  'up-to-date': 'Patched',
 };
 
 const RENEW = 'Update the mirror, or select a newer snapshot.';
@@ -77,6 +78,7 @@ export function summarizeRule({ machines, due }: RuleStatus, view: Present): str
     `${done} of ${countMachines(machines)} ${done === 1 || machines.length === 1 ? 'is' : 'are'} patched.`,
     others.length > 0 && `${formatList(others)}.`,
     describeDeadline(due, view),
+    describeContentDate(listContentDates(machines.filter(({ state }) => state === 'up-to-date')), view),
     hasContainers && 'QEMU and libvirt in containers are not checked.',
   ]
     .filter(Boolean)

@@ -193,7 +193,7 @@ export async function verifyFixes(
   fixes: readonly string[],
 ): Promise<readonly Check[]> {
   if (fixes.length === 0) return [];
-  const label = `Check that ${name} is protected`;
+  const label = `Check the required fixes on ${name}`;
   return ctx.step(`verify the fixes of ${name}`, { ...READ, label, phase: 'fixes' }, async (scope) => {
     const { plan } = await requirePackages(ctx, scope, { name, next, names: [] });
     const checks = Object.entries(plan.verdicts)
@@ -208,7 +208,7 @@ export async function verifyFixes(
     scope.describe({ checks });
     const evidence = failed.map(({ saw }) => saw).join(' ');
     throw new PermanentError(
-      `the hypervisor is still not protected against ${formatList(failed.map((check) => check.name))} after its reboot. ${evidence.replace(/\.$/, '')}`,
+      `the hypervisor is still not patched against ${formatList(failed.map((check) => check.name))} after its reboot. ${evidence.replace(/\.$/, '')}`,
     );
   });
 }

@@ -3,7 +3,10 @@ import { contributions } from '../module-api/contributions.ts';
 import type { RedisActionContext } from './action.ts';
 
 /** With `isPlanned`, it is not in force yet, and its end is unknown. */
-export type OperatorStop = { readonly isPlanned?: true } & ({ readonly kind: 'freeze' } | { readonly kind: 'pause'; readonly job: string });
+export type OperatorStop = { readonly isPlanned?: true } & (
+  | { readonly kind: 'freeze' }
+  | { readonly kind: 'pause'; readonly job: string }
+);
 
 /** Resolves with whole sentences, or with undefined if nothing is at risk. */
 export type DescribeEndangered = (

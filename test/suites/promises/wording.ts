@@ -3,8 +3,7 @@ import type { DeliveredMail } from './site/relay.ts';
 
 export const CLAIMS = {
   patchedCount: /(\d+) of (\d+) (?:hypervisors?|machines?) (?:is|are) patched(?! against)/,
-  protectedCount:
-    /(CVE-[\d-]+) (?:All )?(\d+)(?: of \d+)? (?:hypervisors?|machines?) (?:is|are) patched/g,
+  protectedCount: /(CVE-[\d-]+) (?:All )?(\d+)(?: of \d+)? (?:hypervisors?|machines?) (?:is|are) patched/g,
   ownersNotified: /(?:has|have) been (?:notified|told)|(?:was|were) (?:notified|told)/,
   deadlineMet: /should be met|should be done by/,
   deadlineInDanger: /will be missed|may be missed|at risk|overdue|has passed|was missed/i,

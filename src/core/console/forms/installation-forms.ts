@@ -1,11 +1,11 @@
 /** Forms that concern the whole installation: freeze, thaw, breakers, and a Redis that lost data. */
 
-import { describeEndangered } from '../../actions/endangered.ts';
 import { formatCount, formatList } from '../../../common/format.ts';
 import { NO_REASON, withoutNoReason } from '../../../common/text/no-reason.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { describeLostChanges } from '../../actions/accept-redis.ts';
 import { listBreakers, RESET_BREAKER } from '../../actions/breakers.ts';
+import { describeEndangered } from '../../actions/endangered.ts';
 import { FREEZE, HALT, THAW } from '../../actions/mode.ts';
 import { describeWork } from '../console-module.ts';
 import type { FormField } from '../parts/fields.ts';

@@ -1,10 +1,10 @@
 /** Names the deadline that a freeze, a pause or a claim endangers, for the command or the form that sets it. */
 import { formatDay, formatList } from '../../../common/format.ts';
 import { mayBeSameHost } from '../../../common/names.ts';
-import type { DueMachine } from '../state/deadline-outlook.ts';
 import type { DescribeEndangered, OperatorStop } from '../../../core/actions/endangered.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB, ROLL_JOB } from '../names/jobs.ts';
+import type { DueMachine } from '../state/deadline-outlook.ts';
 import { describeEndangeredMachines, groupByHoldUp } from '../state/describe-hold-ups.ts';
 import { engineSource } from '../state/engine-source.ts';
 import { type FleetView, readFleetView } from '../state/fleet-view.ts';

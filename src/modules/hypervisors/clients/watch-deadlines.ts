@@ -32,7 +32,9 @@ export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext):
 
     const site = readConfiguredSite(clientsOf(WATCH_JOB));
     const view = await readFleetView(engineSource(engine(), now), site, now.getTime());
-    const isDue = isRepeated ? needsNewForecast(view) : isCheckDue(view, await engine().control.rows(DEADLINE_REPORTS));
+    const isDue = isRepeated
+      ? needsNewForecast(view)
+      : isCheckDue(view, await engine().control.rows(DEADLINE_REPORTS));
     if (!isDue) return;
     await engine().create({ id, job: WATCH_JOB, options: {}, acting: true, trigger: { kind: 'cron' } });
   }

@@ -235,7 +235,10 @@ function protectedCard(visit: Visit, { hosts }: FixStatus): HtmlContent {
   ];
   const titles = ['Hypervisor', 'State', 'System', 'Evidence', 'Since', 'Last checked'];
   return card(
-    captioned(hosts.some(({ state }) => state === 'mitigated') ? 'Patched or mitigated' : 'Patched', countMachines(protectedHosts)),
+    captioned(
+      hosts.some(({ state }) => state === 'mitigated') ? 'Patched or mitigated' : 'Patched',
+      countMachines(protectedHosts),
+    ),
     paged(visit, 'protected', protectedHosts, (page) => table(titles, page.map(row))),
   );
 }

@@ -1,14 +1,20 @@
 /** Forms that claim a hypervisor, end a claim and end a maintenance, together with those of campaigns. */
 
-import nameEndangeredDeadline from '../actions/endangered.ts';
 import { NO_REASON, quoteReason } from '../../../common/text/no-reason.ts';
 import { actionFields } from '../../../core/console/forms/action-fields.ts';
-import { type ConsoleForms, nothingChanged, perform, subjectOf, withWarning } from '../../../core/console/forms/form.ts';
+import {
+  type ConsoleForms,
+  nothingChanged,
+  perform,
+  subjectOf,
+  withWarning,
+} from '../../../core/console/forms/form.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { when } from '../../../core/console/parts/times.ts';
 import { describeOrphanedChange } from '../../../core/orphans/describe-orphans.ts';
 import { recordedOrphans } from '../../../core/orphans/find-orphans.ts';
 import { CLAIM_HYPERVISOR, listClaims, UNCLAIM_HYPERVISOR } from '../actions/claims.ts';
+import nameEndangeredDeadline from '../actions/endangered.ts';
 import { listMaintenances, UNDRAIN_HYPERVISOR } from '../actions/maintenance.ts';
 import { RETURN_ORPHAN } from '../actions/orphans.ts';
 import { listOrphanedHolds } from '../tables/hand-back.ts';

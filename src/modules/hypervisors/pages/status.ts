@@ -1,15 +1,15 @@
 /** The lines of this module in `nightshift status`. */
 
-import { describeContentDate } from '../state/fixes/describe-updates.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
 import { formatCount } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ActionContext } from '../../../core/actions/action.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { nightHeadline, summariseNight } from '../history/night-summary.ts';
 import { summarizeRestarts } from '../state/describe-restarts.ts';
+import { describeContentDate } from '../state/fixes/describe-updates.ts';
 import { summarizeFix } from '../state/fixes/fix-report.ts';
 import { describeExceptions, describeFleet, isWaitingForOthers } from '../state/fleet-outlook.ts';
 import type { FleetView } from '../state/fleet-view.ts';
@@ -29,7 +29,10 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
       'Hypervisors',
       rule && hypervisors.length > 0
         ? describeExceptions(hypervisors)
-        : joinSentences([describeFleet(hypervisors, forecast, now), describeContentDate(listContentDates(view), view)]),
+        : joinSentences([
+            describeFleet(hypervisors, forecast, now),
+            describeContentDate(listContentDates(view), view),
+          ]),
     ],
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
     ['Last night', await describeLastNight(context, view)],

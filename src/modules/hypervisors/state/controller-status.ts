@@ -66,7 +66,8 @@ function judgeController(name: string, facts: ControllerFacts): ControllerStatus
   const reasons = failure === undefined ? listControllerReasons(seen.answer, site) : [failure];
   const obstacles = listObstacles(name, reasons, { seen }, seen.unpatched?.since ?? seen.at);
   const unpatchedSince = toIso(seen.unpatched?.since);
-  const otherUpdates = seen.answer.need === 'no' && failure === undefined ? countOtherUpdates(seen.answer.updates) : undefined;
+  const otherUpdates =
+    seen.answer.need === 'no' && failure === undefined ? countOtherUpdates(seen.answer.updates) : undefined;
   const status = { name, label, why, otherUpdates, obstacles, unpatchedSince, seenAt: toIso(seen.at) };
 
   if (failure !== undefined) return { ...status, label: 'failed', prospect: 'stuck' };

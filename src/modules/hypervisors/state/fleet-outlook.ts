@@ -87,9 +87,7 @@ export function describeFleet(
   const [day] = expectedDays;
   const undated = pending.length - expectedDays.length;
 
-  const sentences: ReportText[] = [
-    `${done} of ${hypervisors.length} ${done === 1 ? 'is' : 'are'} patched.`,
-  ];
+  const sentences: ReportText[] = [`${done} of ${hypervisors.length} ${done === 1 ? 'is' : 'are'} patched.`];
   if (day !== undefined) sentences.push(reportText`${expectedDays.length} should be done by ${{ day }}.`);
   if (undated > 0)
     sentences.push(

@@ -98,7 +98,10 @@ export const HypervisorStatusSchema = z
 export type HypervisorStatus = RecordOf<typeof HypervisorStatusSchema>;
 
 /** The part of the status that hypervisors and controllers have in common. */
-export type MachineStatus = Pick<HypervisorStatus, 'name' | 'label' | 'obstacles' | 'unpatchedSince' | 'otherUpdates'>;
+export type MachineStatus = Pick<
+  HypervisorStatus,
+  'name' | 'label' | 'obstacles' | 'unpatchedSince' | 'otherUpdates'
+>;
 
 type Label = HypervisorStatus['label'];
 
@@ -108,7 +111,8 @@ interface State {
   readonly run?: string;
 }
 
-type NamedState = Pick<HypervisorStatus, 'label'> & Partial<Pick<HypervisorStatus, 'patched' | 'otherUpdates'>>;
+type NamedState = Pick<HypervisorStatus, 'label'> &
+  Partial<Pick<HypervisorStatus, 'patched' | 'otherUpdates'>>;
 
 /** The label as the verdict of a note, such as `needs reboot`. */
 export function stateVerdict({ label }: NamedState): string {

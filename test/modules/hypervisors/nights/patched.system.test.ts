@@ -1,10 +1,11 @@
 /** Whole nights at sites whose packages are untidy: what is called patched, and which deadline a machine has. */
-import { stateName } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
+
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { SHOW_STATUS } from '../../../../src/core/actions/status.ts';
 import { findEvidence } from '../../../../src/modules/hypervisors/pages/rule.ts';
+import { stateName } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
 import { type ConfiguredSite, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
 import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';
@@ -58,22 +59,25 @@ it('restarts the servers of a GPU node in time for a kernel, although QEMU has b
   expect(await listEvidence(site)).toEqual(['kernel 01-12 on-time', 'qemu 01-11 due']);
 });
 
-it.for([top, {}])('gives one word and one count for a host with an update of a library, given %j', async (rule) => {
-  await using site = await openConfiguredSite({ top: rule }, smallFleet({ hypervisors: 2, each: 0 }));
-  site.hosts[0]!.packages = { mirror: { libssl3: '3.0.18-1~deb12u1' } };
+it.for([top, {}])(
+  'gives one word and one count for a host with an update of a library, given %j',
+  async (rule) => {
+    await using site = await openConfiguredSite({ top: rule }, smallFleet({ hypervisors: 2, each: 0 }));
+    site.hosts[0]!.packages = { mirror: { libssl3: '3.0.18-1~deb12u1' } };
 
-  await site.night();
+    await site.night();
 
-  const { hypervisors } = await site.view();
-  expect(hypervisors.map((one) => [one.label, stateName(one)])).toEqual([
-    ['needs-update', 'patched'],
-    ['up-to-date', 'patched'],
-  ]);
-  const { facts } = await SHOW_STATUS.run({}, site.context());
-  expect(facts.map(({ text }) => text).join(' ')).toMatch(
-    /2 of 2 (hypervisors )?are patched\. The repositories are from \w+ \d+ Jan/,
-  );
-});
+    const { hypervisors } = await site.view();
+    expect(hypervisors.map((one) => [one.label, stateName(one)])).toEqual([
+      ['needs-update', 'patched'],
+      ['up-to-date', 'patched'],
+    ]);
+    const { facts } = await SHOW_STATUS.run({}, site.context());
+    expect(facts.map(({ text }) => text).join(' ')).toMatch(
+      /2 of 2 (hypervisors )?are patched\. The repositories are from \w+ \d+ Jan/,
+    );
+  },
+);
 
 it('calls a host patched after an unmarked update of QEMU of which one package was rebuilt', async () => {
   await using site = await openConfiguredSite(

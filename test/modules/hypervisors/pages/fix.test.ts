@@ -101,7 +101,9 @@ it.for(['/do/freeze', '/do/pause?job=reboot-hypervisors', '/do/claim?hypervisor=
   async (path) => {
     const kim = await ConsoleClient.signedIn(site.url, OPERATE);
 
-    expect((await kim.open(path)).text).toMatch(/holds up the patching of [^.]*hv02[^.]*\. The first deadline is/);
+    expect((await kim.open(path)).text).toMatch(
+      /holds up the patching of [^.]*hv02[^.]*\. The first deadline is/,
+    );
   },
 );
 

@@ -255,10 +255,7 @@ describe('the overview', () => {
 
   it.each([
     [isoDay(2), '1 of 3 is patched. 1 should be done by Thu 26 Nov 2026. 1 needs somebody to act.'],
-    [
-      isoDay(-1),
-      '1 of 3 is patched. 1 still needs a reboot, and has no date yet. 1 needs somebody to act.',
-    ],
+    [isoDay(-1), '1 of 3 is patched. 1 still needs a reboot, and has no date yet. 1 needs somebody to act.'],
   ])(
     'promises a date only for hypervisors without an obstacle, and only if it is still ahead (%s)',
     (finishAt, text) => {

@@ -144,7 +144,7 @@ export const DRAINS = [
       ['a server is stopped although another guest remains', 'occupied !== undefined', 'false'],
       [
         'a server is stopped although the host is no longer ready',
-        '(await whyNotReadyNow(ctx, scope, { ...before, ...updated, name, roles: held.roles })) ??',
+        '(await whyNotReadyNow({ ...ctx, options }, scope, { ...before, ...updated, name, roles: held.roles })) ??',
         '',
       ],
       ['the window leaves no time for the shutdowns', 'drain.toStop.length * SHUTDOWN_MS', '0'],

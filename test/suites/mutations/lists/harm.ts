@@ -6,6 +6,7 @@ const HARM = ['test/modules/hypervisors/nights/harm.test.ts'];
 const HEALTHY = ['test/modules/hypervisors/nights/healthy-servers.test.ts'];
 const ONE_LOOK = ['test/modules/hypervisors/drain/steps/find-harm.test.ts'];
 const CRASH_RULES = ['test/modules/hypervisors/state/crashes.test.ts'];
+const ROLLOUT = ['test/modules/hypervisors/nights/rollout.system.test.ts'];
 const RINGS = ['test/modules/hypervisors/reboot/plan/rings.test.ts'];
 
 export const HARM_GUARDS = [
@@ -37,10 +38,23 @@ export const HARM_GUARDS = [
     ['test/modules/rolling-updates/jobs/controller-reboots.test.ts'],
     [['a controller is not watched', 'beginWatch(scope, name, {', 'void ({']],
   ),
+  ...mutantsOf('src/modules/hypervisors/reboot/steps/wait-for-ring.ts', ROLLOUT, [
+    ['a run that has waited ignores the rings', 'ringGate(rules, world).whyNot({ name })', 'undefined'],
+    ['a run that has waited takes the place of a running campaign', 'return isRunning ?', 'return false ?'],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/state/reboot-breakers.ts', ROLLOUT, [
+    ['an outage of Nova is blamed on the kernel', "reason?.code === 'cloud-unavailable'", 'false'],
+  ]),
+  ...mutantsOf(
+    'src/modules/hypervisors/health/steps/await-health.ts',
+    ['test/modules/hypervisors/nights/bad-kernel.system.test.ts'],
+    [["tonight's damage is within the limit of the health check", 'findDamage(down, machines)', '[]']],
+  ),
   ...mutantsOf('src/modules/hypervisors/health/rebooted-hosts.ts', CRASH_RULES, [
     ["yesterday's damage becomes the baseline", 'damage.length === 0', 'true'],
   ]),
   ...mutantsOf('src/modules/hypervisors/reboot/plan/rings.ts', RINGS, [
+    ['the reboots of other runs take no place', 'const name of underWay', 'const name of []'],
     ['the first ring stays empty', 'guests.prefersAnotherTo(world.name)', 'false'],
     ['the day of a ring begins without guests', '(guests.since ?? 0)', '0'],
   ]),

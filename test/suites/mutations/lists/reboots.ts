@@ -80,7 +80,7 @@ export const REBOOTS = [
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/wait-until-drainable.ts',
     [SECOND_LOOKS],
-    [['the health check is skipped after a wait', 'if (unhealthy !== undefined)', 'if (false)']],
+    [['the health check is skipped after a wait', ' ?? (await takeTurn(work))', '']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/end-downtime.ts',

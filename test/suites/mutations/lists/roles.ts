@@ -19,7 +19,7 @@ export const ROLES = [
         'disabled === undefined || isOwnReason(disabled)',
         'false',
       ],
-      ['a controller is not verified', 'await verifyController(ctx, name, before);', ''],
+      ['a controller is not verified', 'await verifyController(ctx, host, before);', ''],
       ['the next run forgets a controller that has failed', 'await markUnverified(ctx, name, before);', ''],
     ],
   ),

@@ -5,24 +5,34 @@ import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts'
 import type { ComputeService, NetworkAgent } from '../../../openstack/fleet/cloud.ts';
 import type { Check } from '../../probe/check.ts';
 import type { HostBoot } from '../../probe/host-boot.ts';
+import type { HostState } from '../../probe/host-state.ts';
 
-/** State recorded before the reboot, to compare with. */
-export interface ExpectedAfterBoot {
+export interface ExpectedBoot {
   /** Id of the old boot, which must have ended. Absent after a maintenance, which need not include a reboot. */
   readonly bootId?: string;
   /** The kernel that must be running. Default: any. */
   readonly next?: string;
+}
+
+/** What was recorded of a hypervisor before its reboot, to compare with. */
+export interface ExpectedHost extends ExpectedBoot {
   readonly serviceId: string;
   /** Nova's id of the hypervisor. If absent, it is not compared. */
   readonly hypervisorId?: string;
   /** Binaries of the network agents that were alive on it. */
   readonly agents?: readonly string[];
+  /** The state of the host before the reboot. If absent, its state is not compared. */
+  readonly state?: HostState;
+  /** Patterns of the differences that a person has accepted for this verification. */
+  readonly accepted?: readonly string[];
 }
+
+/** `away` gives the reason why the host does not answer. */
+export type BootReply = HostBoot | { readonly away: string };
 
 /** One observation of the hypervisor, with the heartbeats collected by earlier ones. */
 export interface BootObservation {
-  /** `away` gives the reason why it does not answer. */
-  readonly boot: HostBoot | { readonly away: string };
+  readonly boot: BootReply;
   readonly service: ComputeService | { readonly away: string };
   /**
    * Heartbeats of its compute service seen since the new boot, ISO 8601: distinct, oldest first. The first may be from
@@ -43,7 +53,7 @@ const REQUIRED_HEARTBEATS = 2;
  * read in the new boot: Nova reports a dead service as up for a while, and its last heartbeat before the reboot may
  * be newer than any that was read.
  */
-export function evaluateChecks(expected: ExpectedAfterBoot, seen: BootObservation): readonly Check[] {
+export function evaluateChecks(expected: ExpectedHost, seen: BootObservation): readonly Check[] {
   const { boot, service, heard } = seen;
   return [
     ...checkBoot(expected, boot),
@@ -68,14 +78,17 @@ export function addAgentHeartbeats(
 }
 
 /** Why waiting cannot help: the host has rebooted, but into another kernel. Undefined otherwise. */
-export function whyWontRecover(expected: ExpectedAfterBoot, seen: BootObservation): string | undefined {
+export function whyWontRecover(
+  expected: ExpectedBoot,
+  seen: Pick<BootObservation, 'boot'>,
+): string | undefined {
   const kernels = findWrongKernel(expected, seen);
   return kernels && describeWrongKernel(kernels.running, kernels.next);
 }
 
 /** Why the checks cannot be completed, if the host itself is well and only Nova or Neutron does not answer. */
 export function whyCloudCannotConfirm(
-  expected: ExpectedAfterBoot,
+  expected: ExpectedHost,
   { boot, service, agents }: BootObservation,
   hostChecks: readonly Check[],
 ): string | undefined {
@@ -86,8 +99,8 @@ export function whyCloudCannotConfirm(
 /** The error of a verification. `faults`: what the failed checks have seen. */
 export function describeFailedChecks(
   name: string,
-  expected: ExpectedAfterBoot,
-  seen: BootObservation | undefined,
+  expected: ExpectedBoot,
+  seen: Pick<BootObservation, 'boot'> | undefined,
   faults: string,
 ): string {
   const kernels = seen && findWrongKernel(expected, seen);
@@ -100,26 +113,30 @@ export function describeFailedChecks(
   return `${name} came back with kernel ${shorten(kernels.running)} instead of ${shorten(kernels.next)}`;
 }
 
-function findWrongKernel({ bootId, next }: ExpectedAfterBoot, { boot }: BootObservation) {
+function findWrongKernel({ bootId, next }: ExpectedBoot, { boot }: Pick<BootObservation, 'boot'>) {
   if ('away' in boot || next === undefined || boot.bootId === bootId || boot.running === next)
     return undefined;
   return { running: boot.running, next };
 }
 
-function checkBoot({ bootId, next }: ExpectedAfterBoot, boot: BootObservation['boot']): Check[] {
+export function hasRebooted({ bootId }: ExpectedBoot, boot: BootReply): boolean {
+  return !('away' in boot) && boot.bootId !== bootId;
+}
+
+export function checkBoot({ bootId, next }: ExpectedBoot, boot: BootReply): Check[] {
   if ('away' in boot) {
     const saw = `the host is not responding: ${boot.away}`;
     return ['answers', 'new boot', 'kernel'].map((name) => ({ name, ok: false, saw }));
   }
   if (next === undefined) return [{ name: 'answers', ok: true, saw: 'the host is responding' }];
-  const hasRebooted = boot.bootId !== bootId;
+  const isNewBoot = boot.bootId !== bootId;
   const isExpectedKernel = boot.running === next;
   return [
     { name: 'answers', ok: true, saw: 'the host is responding' },
     {
       name: 'new boot',
-      ok: hasRebooted,
-      saw: hasRebooted ? `boot id ${boot.bootId}` : 'the host has not rebooted yet',
+      ok: isNewBoot,
+      saw: isNewBoot ? `boot id ${boot.bootId}` : 'the host has not rebooted yet',
     },
     {
       name: 'kernel',
@@ -130,7 +147,7 @@ function checkBoot({ bootId, next }: ExpectedAfterBoot, boot: BootObservation['b
 }
 
 function checkService(
-  { bootId, serviceId, hypervisorId }: ExpectedAfterBoot,
+  { bootId, serviceId, hypervisorId }: ExpectedHost,
   service: BootObservation['service'],
   heard: readonly string[],
 ): Check[] {
@@ -176,7 +193,7 @@ function checkService(
 
 /** One heartbeat is enough here: edits of an agent's record are not dated like one. */
 function checkAgents(
-  { bootId, agents: expected = [] }: ExpectedAfterBoot,
+  { bootId, agents: expected = [] }: ExpectedHost,
   { agents, agentsHeard }: BootObservation,
 ): Check[] {
   const name = 'network agents';

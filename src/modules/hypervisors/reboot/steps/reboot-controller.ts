@@ -127,7 +127,7 @@ async function takeDown(
   await markUnverified(ctx, name, before);
   const noEffectError = await reboot.awaitBack();
   if (noEffectError !== undefined) return noEffectError;
-  await verifyController(ctx, name, before);
+  await verifyController(ctx, host, before);
   await verifyFixes(ctx, host, fixes);
   return roles.awaitRecovery();
 }

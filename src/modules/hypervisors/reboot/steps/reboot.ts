@@ -17,7 +17,8 @@ import { rebootKey } from '../../names/reboot-key.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { COUNT_GUESTS } from '../../probe/host-guests.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
-import { type ExpectedHost, handBackExpected } from '../boot-checks/steps/verify-host.ts';
+import type { ExpectedHost } from '../boot-checks/post-reboot-checks.ts';
+import { handBackExpected } from '../boot-checks/steps/verify-host.ts';
 import { unreadableRecords, whyNotEmpty } from './confirm-empty.ts';
 
 /** The boot that a reboot is to end, and how long this host may take to come back. */

@@ -1,7 +1,6 @@
 /** Records the outcome of a hypervisor's reboot for later campaigns. */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
-import type { OutcomeCode, Reason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../state/steps/count-night.ts';
 import { beginCheck } from '../../state/steps/record-evidence.ts';
@@ -9,29 +8,12 @@ import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nigh
 import { nextRebootRecord, REBOOTS, type RebootDurations } from '../../tables/reboots.ts';
 import { addEntry } from '../../tables/steps/add-night-entry.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
-import type { RebootOutcome } from '../reboot-outcome.ts';
 import { rebootEntry, rebootStory } from '../reboot-story.ts';
+import type { Before } from './check-hypervisor.ts';
+import type { HypervisorResult } from './return-to-service.ts';
 
-/** How the work has ended. `error` is that of a failed step or of a cancellation. */
-interface Ended {
-  readonly verdict: RebootOutcome['verdict'];
-  readonly why: string;
-  readonly reason?: Reason<OutcomeCode>;
-  readonly drainMs?: number;
-  readonly bootMs?: number;
-  readonly error?: Error;
-}
-
-/** The state of the hypervisor when the work began. */
-interface Start {
-  readonly bootId: string;
-  /** The kernel that was to boot. */
-  readonly next: string;
-  /** The number of its servers in ERROR. */
-  readonly errors: number;
-  /** The estimated duration of its drain. */
-  readonly drainSeconds?: number;
-}
+type Ended = Omit<HypervisorResult, 'name'>;
+type Start = Pick<Before, 'bootId' | 'next' | 'errors'> & Partial<Pick<Before, 'drainSeconds'>>;
 
 /** Runs once per run. A resumed run overwrites its earlier record. */
 export async function recordOutcome(

@@ -7,18 +7,14 @@ import { type TriedStep, tryStep } from '../../../../core/steps/try-step.ts';
 import { withoutWaiting } from '../../drain/steps/without-waiting.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
-import {
-  type FaultyUnits,
-  recordFaultyUnits,
-  recordStateBeforeReboot,
-  type StateBeforeReboot,
-} from '../../probe/steps/ask-state.ts';
+import { type FaultyUnits, recordFaultyUnits, recordStateBeforeReboot } from '../../probe/steps/ask-state.ts';
 import {
   type ReadyToBoot,
   type UpdateResult,
   updateBesideGuests,
   updateHost,
 } from '../../update/steps/update-host.ts';
+import type { ExpectedHost } from '../boot-checks/post-reboot-checks.ts';
 import { confirmRebootIsPossible } from './confirm-reboot.ts';
 import { type Downtime, hasStoppedServers } from './downtime.ts';
 import { stopRemainingServers } from './prepare-for-reboot.ts';
@@ -42,7 +38,11 @@ export interface FailedReboot {
 
 type Setback = NotRebootedYet | FailedReboot;
 
-export type EmptyAndUpdated = { readonly kind: 'ready'; readonly boot: StateBeforeReboot & ReadyToBoot };
+export interface EmptyAndUpdated {
+  readonly kind: 'ready';
+  readonly update: ReadyToBoot;
+  readonly expected: Required<Omit<ExpectedHost, 'accepted'>>;
+}
 
 type Installed = { readonly kind: 'installed'; readonly update: ReadyToBoot; readonly units?: FaultyUnits };
 
@@ -65,7 +65,10 @@ export async function updateAndShutDown(downtime: Downtime): Promise<EmptyAndUpd
   const installed = first ?? judgeUpdate(await tryStep(() => updateHost(updateCtx, { ...before, name })));
   if (installed.kind !== 'installed') return installed;
   const state = { ...recorded.value.state, ...installed.units };
-  return { kind: 'ready', boot: { ...recorded.value, state, ...installed.update } };
+  const { update } = installed;
+  const { bootId, serviceId, agents = [] } = before;
+  const expected = { bootId, serviceId, agents, next: update.next, ...recorded.value, state };
+  return { kind: 'ready', update, expected };
 }
 
 /** Installs the update and checks the next boot. Returns undefined if the update has to wait for the empty host. */

@@ -7,8 +7,7 @@ import { asReason, loadReason } from '../../names/reason.ts';
 import { bootTimeoutOf } from '../../options/boot-timeout.ts';
 import type { Check } from '../../probe/check.ts';
 import { verifyFixes } from '../../update/steps/meet-fixes.ts';
-import { type ExpectedHost, verifyHost } from '../boot-checks/steps/verify-host.ts';
-import type { Before } from './check-hypervisor.ts';
+import { verifyHost } from '../boot-checks/steps/verify-host.ts';
 import { type Downtime, hasStoppedServers, whyTooLateToReboot } from './downtime.ts';
 import { renewHoldOff } from './hold-off.ts';
 import { whyNotReadyNow } from './readiness.ts';
@@ -35,32 +34,35 @@ export interface VerifiedReboot {
   readonly wasReset: boolean;
 }
 
-/** What is known about the coming boot once the host has been updated. */
-type NextBoot = Before & CurrentBoot & EmptyAndUpdated['boot'];
-
 export async function updateRebootAndVerify(
   downtime: Downtime,
 ): Promise<NotRebootedYet | FailedReboot | VerifiedReboot> {
   const prepared = await updateAndShutDown(downtime);
   if (prepared.kind !== 'ready') return prepared;
 
-  const backWithinMinutes = bootTimeoutOf(downtime.ctx.options, prepared.boot.state.model);
-  const boot = { ...downtime.before, ...prepared.boot, backWithinMinutes };
-  return (await rebootHost(downtime, boot)) ?? verifyReboot(downtime, boot);
+  return (await rebootHost(downtime, prepared)) ?? verifyReboot(downtime, prepared);
+}
+
+function currentBoot({ ctx }: Downtime, { expected }: EmptyAndUpdated): CurrentBoot {
+  return { bootId: expected.bootId, backWithinMinutes: bootTimeoutOf(ctx.options, expected.state.model) };
 }
 
 /** Returns undefined once the request has reached the host. */
 async function rebootHost(
   downtime: Downtime,
-  boot: NextBoot,
+  prepared: EmptyAndUpdated,
 ): Promise<NotRebootedYet | FailedReboot | undefined> {
   const { ctx, name } = downtime;
   const request = await tryStep(() =>
     rebootEmptyHost(
       ctx,
       name,
-      { ...boot, expected: expectedAfter(boot), hasStoppedServers: hasStoppedServers(downtime) },
-      (scope) => whyNotNow(downtime, boot, scope),
+      {
+        ...currentBoot(downtime, prepared),
+        expected: prepared.expected,
+        hasStoppedServers: hasStoppedServers(downtime),
+      },
+      (scope) => whyNotNow(downtime, prepared, scope),
     ),
   );
   if (!request.ok) {
@@ -74,9 +76,18 @@ async function rebootHost(
 }
 
 /** Repeats the checks that allowed the reboot, because the update or a wait may have taken hours. */
-async function whyNotNow(downtime: Downtime, boot: NextBoot, scope: StepScope): Promise<string | undefined> {
+async function whyNotNow(
+  downtime: Downtime,
+  { update, expected }: EmptyAndUpdated,
+  scope: StepScope,
+): Promise<string | undefined> {
   const { ctx, name, held } = downtime;
-  const notReady = await whyNotReadyNow(ctx, scope, { ...boot, name, roles: held.roles });
+  const notReady = await whyNotReadyNow(ctx, scope, {
+    ...update,
+    bootId: expected.bootId,
+    name,
+    roles: held.roles,
+  });
   if (notReady !== undefined) return notReady;
   // A person who resumes the run decides on the time.
   const tooLate = scope.resumed ? undefined : whyTooLateToReboot(downtime, scope.now());
@@ -85,9 +96,12 @@ async function whyNotNow(downtime: Downtime, boot: NextBoot, scope: StepScope): 
 
 /** Waits for the host, resets it if it hangs and the site allows that, and runs the checks. */
 async function verifyReboot(
-  { ctx, name, held }: Downtime,
-  boot: NextBoot,
+  downtime: Downtime,
+  prepared: EmptyAndUpdated,
 ): Promise<FailedReboot | VerifiedReboot> {
+  const { ctx, name, held, before } = downtime;
+  const { next, fixes = [], changes = [], firmware = before.firmware } = prepared.update;
+  const boot = { ...currentBoot(downtime, prepared), firmware };
   const requestedAt = ctx.now();
   await recordEmptyReboot(ctx, name);
   const recovered = await tryStep(() =>
@@ -96,23 +110,11 @@ async function verifyReboot(
   if (!recovered.ok) return { kind: 'failed', during: 'reboot', error: recovered.error };
   const wasReset = recovered.value;
 
-  const { next, backWithinMinutes, fixes = [], changes = [] } = boot;
   const verified = await tryStep(async () => [
-    ...(await verifyHost(ctx, name, expectedAfter(boot), { backWithinMinutes })),
+    ...(await verifyHost(ctx, name, prepared.expected, boot)),
     ...(await verifyFixes(ctx, { name, next }, fixes)),
   ]);
   if (!verified.ok) return { kind: 'failed', during: 'reboot', error: verified.error, wasReset };
   const bootMs = ctx.now().getTime() - requestedAt.getTime();
   return { kind: 'verified', checks: verified.value, kernel: next, changes, requestedAt, bootMs, wasReset };
-}
-
-function expectedAfter({
-  bootId,
-  serviceId,
-  agents = [],
-  next,
-  state,
-  hypervisorId,
-}: NextBoot): ExpectedHost {
-  return { bootId, serviceId, agents, next, state, hypervisorId };
 }

@@ -1,19 +1,18 @@
-/** Compares a controller with its state before the reboot, as a hypervisor is compared, and remembers one that has not passed. */
+/** The checks of a controller after its reboot: its routing agents and its state. One that has not passed is remembered. */
 
 import { messageOf, PermanentError } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
-import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { pollUntil } from '../../../../core/steps/pause.ts';
 import { beginWatch, endWatch } from '../../drain/harm/steps/watch-machine.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
-import type { HostBoot } from '../../probe/host-boot.ts';
+import type { Check } from '../../probe/check.ts';
 import { checkState, type HostState } from '../../probe/host-state.ts';
 import { acceptCommand, forgetAccepted, readAccepted } from '../../probe/steps/accepted-differences.ts';
-import { askBoot } from '../../probe/steps/ask-host.ts';
 import { askState } from '../../probe/steps/ask-state.ts';
 import { UNVERIFIED } from '../../tables/controllers.ts';
 import type { KnownNeed } from '../../tables/reboot-need.ts';
+import { checkBoot } from '../boot-checks/post-reboot-checks.ts';
+import { verifyBoot } from '../boot-checks/steps/verify-boot.ts';
 
 export type ControllerBefore = Pick<KnownNeed, 'next' | 'roles'> & {
   readonly state: HostState;
@@ -50,36 +49,33 @@ export function markUnverified(
 }
 
 /** Throws a permanent error if the controller has not passed within `backWithinMinutes`. */
-export function verifyController(
+export async function verifyController(
   ctx: Context<{ readonly backWithinMinutes: number; readonly pollMs: number }>,
-  name: string,
-  before: ControllerBefore,
+  { name, bootId }: { readonly name: string; readonly bootId: string },
+  { next, agents, state }: ControllerBefore,
 ): Promise<void> {
-  const withinMs = ctx.options.backWithinMinutes * MINUTE_MS;
-  const label = `Wait for ${name} and run its checks`;
-  const options = { effect: 'read', timeoutMs: withinMs + 5 * MINUTE_MS, label, phase: 'checks' } as const;
-  return ctx.step(`prove ${name}`, options, async (scope) => {
-    let fault: string | undefined;
-    let bootId: string | undefined;
-    const hasPassed = async () => {
-      const boot = await askBoot(ctx, name, scope.signal);
-      bootId = 'away' in boot ? undefined : boot.bootId;
-      fault =
-        whyOtherKernel(boot, before.next) ??
-        (await whyAgentIsDown(ctx, name, before.agents).catch(messageOf)) ??
-        (await whyWorse(ctx, scope, name, before.state));
-      return fault === undefined;
-    };
-    await pollUntil(hasPassed, { ...scope, everyMs: ctx.options.pollMs, withinMs });
-    if (fault !== undefined) throw new PermanentError(describeFailure(name, fault));
-    scope.table(UNVERIFIED).delete(name);
-    beginWatch(scope, name, {
-      kind: 'controller',
-      kernel: before.next,
-      bootId,
-      services: [],
-      run: ctx.runId,
-    });
+  const expected = { bootId, next };
+  await verifyBoot(ctx, {
+    name,
+    expected,
+    backWithinMinutes: ctx.options.backWithinMinutes,
+    inspector: (scope) => async (boot) => ({
+      checks: [
+        ...checkBoot(expected, boot),
+        ...(await checkAgents(ctx, name, agents)),
+        ...('away' in boot ? [] : await compareState(ctx, scope, name, state)),
+      ],
+    }),
+    onPassed(scope, boot) {
+      scope.table(UNVERIFIED).delete(name);
+      beginWatch(scope, name, {
+        kind: 'controller',
+        kernel: next,
+        bootId: boot.bootId,
+        services: [],
+        run: ctx.runId,
+      });
+    },
   });
 }
 
@@ -91,51 +87,47 @@ export async function whyStillFailing(
 ): Promise<string | undefined> {
   for (const [name, { state }] of await scope.table(UNVERIFIED).all()) {
     if (!names.includes(name)) continue;
-    const fault = await whyWorse(ctx, scope, name, state as HostState);
-    if (fault !== undefined) return describeFailure(name, fault);
+    const failed = (await compareState(ctx, scope, name, state as HostState)).filter(({ ok }) => !ok);
+    if (failed.length > 0) return describeFailure(name, failed);
     scope.table(UNVERIFIED).delete(name);
   }
   return undefined;
 }
 
-function describeFailure(name: string, fault: string): string {
-  return joinClauses(`${name} has failed the checks after its reboot`, fault);
+function describeFailure(name: string, failed: readonly Check[]): string {
+  const ids = failed.flatMap(({ acceptable = [] }) => acceptable);
+  return joinClauses(
+    `${name} has failed the checks after its reboot`,
+    ...failed.map(({ saw }) => saw),
+    ids.length === 0 ? undefined : `If that is intended, run \`${acceptCommand(name, ids)}\``,
+  );
 }
 
-function whyOtherKernel(boot: HostBoot | { readonly away: string }, next: string): string | undefined {
-  if ('away' in boot) return `it is not responding: ${boot.away}`;
-  return boot.running === next ? undefined : `it is running kernel ${boot.running} instead of ${next}`;
-}
-
-async function whyAgentIsDown(
+async function checkAgents(
   ctx: Context<unknown>,
   name: string,
   expected: readonly string[],
-): Promise<string | undefined> {
-  if (expected.length === 0) return undefined;
-  const working = await workingAgents(ctx, name);
-  const down = expected.find((id) => !working.includes(id));
-  return down && `its Neutron agent ${down} is down`;
+): Promise<Check[]> {
+  if (expected.length === 0) return [];
+  const fault = await workingAgents(ctx, name).then((working) => {
+    const down = expected.find((id) => !working.includes(id));
+    return down && `its Neutron agent ${down} is down`;
+  }, messageOf);
+  return [{ name: 'network agents', ok: fault === undefined, saw: fault ?? 'working' }];
 }
 
 async function workingAgents({ cloud }: Context<unknown>, name: string): Promise<string[]> {
   return (await cloud.routingAgents(name)).filter(({ isWorking }) => isWorking).map(({ id }) => id);
 }
 
-async function whyWorse(
+async function compareState(
   ctx: Context<unknown>,
   scope: StepScope,
   name: string,
   before: HostState,
-): Promise<string | undefined> {
+): Promise<Check[]> {
   const after = await askState({ ...ctx, options: {} }, name, scope.signal);
   const accepted = [...readSiteRules(ctx).acceptDifferences, ...(await readAccepted(scope, name))];
   // The only difference that cannot be accepted is the loss of KVM, which a controller does not need.
-  const failed = checkState(before, after, accepted).filter(({ ok, acceptable }) => !ok && acceptable);
-  if (failed.length === 0) return undefined;
-  const ids = failed.flatMap(({ acceptable = [] }) => acceptable);
-  return joinClauses(
-    ...failed.map(({ saw }) => saw),
-    `If that is intended, run \`${acceptCommand(name, ids)}\``,
-  );
+  return checkState(before, after, accepted).filter(({ ok, acceptable }) => ok || acceptable);
 }

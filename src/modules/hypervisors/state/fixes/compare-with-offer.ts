@@ -203,7 +203,14 @@ export function kernelComponent(host: HostPackages): Component {
   const pending = listPending(host).filter(({ kernel }) => kernel !== undefined);
   const installed = host.kernels.map(({ version }) => version);
   const reach = findReach(installed, { offered: listFollowedKernels(host), pending }, compare);
-  return { name: KERNEL, role: 'kernel', packages: [], running: host.runningKernel, ...asSource(reach), compare };
+  return {
+    name: KERNEL,
+    role: 'kernel',
+    packages: [],
+    running: host.runningKernel,
+    ...asSource(reach),
+    compare,
+  };
 }
 
 function plainKernel(version: string): string {

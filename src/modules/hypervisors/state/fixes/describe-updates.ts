@@ -1,8 +1,8 @@
 /** Words for the pending updates of a hypervisor. */
 
-import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
+import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import type { PackageRole, UpdateStatus } from '../../tables/updates.ts';
 import { isStale } from './compare-with-offer.ts';
 import { FRESH_LISTS, refreshFailed } from './missing-fix.ts';

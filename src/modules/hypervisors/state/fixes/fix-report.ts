@@ -52,9 +52,11 @@ export function describeFixDeadline(fix: FixStatus, { now, zone }: Present): str
 
 /** Gives the count and the deadline, for a place that already names the fix. */
 export function summarizeFix(fix: FixStatus, view: Present): string {
-  return [asSentence(countPatched(fix, 'it')), ...describeOutOfService(fix), describeFixDeadline(fix, view)].join(
-    ' ',
-  );
+  return [
+    asSentence(countPatched(fix, 'it')),
+    ...describeOutOfService(fix),
+    describeFixDeadline(fix, view),
+  ].join(' ');
 }
 
 /** Mentions the unprotected hypervisors that do not keep the fix open. */

@@ -1,9 +1,10 @@
 /** Judges the kernel of a host against the versions in an advisory. */
-import { findStageOf } from './compare-with-offer.ts';
+
 import { KERNEL } from '../../options/required-fixes.ts';
 import type { InstalledKernel, JudgedHost } from '../../probe/packages/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../../probe/packages/package-managers.ts';
 import type { FixFinding } from '../../tables/fix-verdict.ts';
+import { findStageOf } from './compare-with-offer.ts';
 import {
   type FixedVersions,
   findRequiredVersion,
@@ -40,9 +41,14 @@ export function judgeKernel(fixed: FixedVersions, host: JudgedHost): FixFinding 
     (version) => nameSeries(host.manager, version) === series,
   );
   const afterUpdate = updatedKernel(host);
-  const reach = { installed: nextKernelVersion(host), installable: afterUpdate?.version, newest: offered.at(-1) };
+  const reach = {
+    installed: nextKernelVersion(host),
+    installable: afterUpdate?.version,
+    newest: offered.at(-1),
+  };
   const stage = findStageOf([reach], (version) => isUsefulUpdate(running, version, fixed));
-  if (stage === 'installed') return { kind: 'installed', ...facts, other: reach.installed, kernel: host.nextKernel };
+  if (stage === 'installed')
+    return { kind: 'installed', ...facts, other: reach.installed, kernel: host.nextKernel };
   if (stage === 'pending')
     return explainPending(host, { ...facts, other: reach.installable, kernel: afterUpdate?.release });
   return explainStuckKernel({ running, offered, isHeld: stage === 'held' }, fixed, host, facts);

@@ -2,11 +2,12 @@
  * Judges a package other than the kernel against the versions in an advisory. A version counts as running if the host
  * has booted with it. In a finding, `other` is the version that is installed or offered, but not running.
  */
-import { findStageOf, reachOfPackage } from './compare-with-offer.ts';
+
 import type { HostPackages, InstalledPackage, JudgedHost } from '../../probe/packages/host-packages.ts';
 import { nameInContainer } from '../../probe/packages/libvirt-container.ts';
 import { PACKAGE_MANAGERS, packageRole, virtualisationRole } from '../../probe/packages/package-managers.ts';
 import type { FixFinding } from '../../tables/fix-verdict.ts';
+import { findStageOf, reachOfPackage } from './compare-with-offer.ts';
 import {
   type FixedVersions,
   findRequiredVersion,
@@ -175,7 +176,8 @@ function judgeOffer(
   // A newer series is worth installing, but only a version with the fix can be said to be held back.
   if (findStageOf(reaches, (version) => isUsefulUpdate(installed, version, fixed)) === 'pending')
     return explainPending(host, { ...facts, other: reaches[0]!.installable });
-  if (findStageOf(reaches, hasFix) === 'held') return { kind: 'held-back', ...facts, other: reaches[0]!.newest };
+  if (findStageOf(reaches, hasFix) === 'held')
+    return { kind: 'held-back', ...facts, other: reaches[0]!.newest };
   const newest = outdated.map(({ name }) => listOfferedVersions(host, name).at(-1));
   return (
     explainOtherSeries(installed, fixed, facts) ??

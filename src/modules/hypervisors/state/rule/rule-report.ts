@@ -1,6 +1,5 @@
 /** The report on the standing rule, `patchWithin`. `status`, `why`, the console and the morning mail all show it. */
 
-import { describeContentDate } from '../fixes/describe-updates.ts';
 import { formatCount, formatDay, formatDuration, formatList } from '../../../../common/format.ts';
 import { type EpochMs, type Present, toIso } from '../../../../common/time/instant.ts';
 import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
@@ -10,6 +9,7 @@ import { KERNEL } from '../../options/required-fixes.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
 import { type OpenUpdate, SNAPSHOT } from '../../tables/security-updates.ts';
 import { countMachines, type DueMachine, describeDeadline } from '../deadline-outlook.ts';
+import { describeContentDate } from '../fixes/describe-updates.ts';
 import { describeObstacles } from '../obstructed.ts';
 import {
   type Doubt,

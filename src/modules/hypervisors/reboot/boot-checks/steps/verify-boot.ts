@@ -1,0 +1,148 @@
+/** Waits for a hypervisor or a controller to come back from its reboot, and repeats its checks until they pass. */
+
+import { PermanentError } from '../../../../../common/errors.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import { MINUTE_MS } from '../../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { pollUntil } from '../../../../../core/steps/pause.ts';
+import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
+import { CHECKS_FAILED } from '../../../names/reason.ts';
+import type { Check } from '../../../probe/check.ts';
+import type { HostBoot } from '../../../probe/host-boot.ts';
+import { acceptCommand } from '../../../probe/steps/accepted-differences.ts';
+import { askBoot } from '../../../probe/steps/ask-host.ts';
+import type { VerificationDetails } from '../../reboot-story.ts';
+import {
+  type BootReply,
+  describeFailedChecks,
+  type ExpectedBoot,
+  hasRebooted,
+  whyWontRecover,
+} from '../post-reboot-checks.ts';
+
+/** `stopWithinSeconds` is absent if the caller has already seen the machine go down. */
+type Ctx = Context<{ readonly pollMs: number; readonly stopWithinSeconds?: number }>;
+
+export interface Inspection {
+  readonly checks: readonly Check[];
+  /** The error of the cloud, if nothing else keeps the machine from passing. */
+  readonly outage?: string | undefined;
+}
+
+interface Verification {
+  readonly name: string;
+  readonly expected: ExpectedBoot;
+  readonly backWithinMinutes: number;
+  readonly key?: string | undefined;
+  /** Returns the function that runs all checks once. It may remember its earlier calls in this attempt. */
+  readonly inspector: (scope: StepScope) => (boot: BootReply) => Promise<Inspection>;
+  readonly onPassed: (scope: StepScope, boot: HostBoot) => Promise<void> | void;
+}
+
+/** While only the cloud does not answer, the time for the checks is extended by this much, up to twelve times. */
+const EXTENSION_MS = 5 * MINUTE_MS;
+const MOST_EXTENSIONS = 12;
+
+/** Shown when the host still answers from its old boot long after the reboot request. */
+const NEVER_WENT_DOWN =
+  'the host is responding but has not rebooted; a program such as molly-guard may have blocked the request, or the host needs longer than stopWithinSeconds to shut down';
+
+/** Returns the checks once all have passed. Throws a permanent error with the failed ones once waiting cannot help. */
+export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readonly Check[]> {
+  const { name, expected, backWithinMinutes, key = `prove ${name}`, onPassed } = verification;
+  const label = `Wait for ${name} and run its checks`;
+  const timeoutMs = backWithinMinutes * MINUTE_MS + (MOST_EXTENSIONS + 1) * EXTENSION_MS;
+  return ctx.step(key, { effect: 'read', timeoutMs, label, phase: 'checks' }, async (scope) => {
+    const watch = await watchBoot(ctx, verification, scope);
+    const { last, answeredAt, whyHopeless, passedIn } = watch;
+    const checks = last?.checks ?? [];
+    // After an early end, the other checks have not failed: they had no time to pass.
+    const conclusiveChecks =
+      whyHopeless === undefined ? checks : checks.filter(({ ok, saw }) => ok || saw === whyHopeless);
+    scope.describe({ answeredAt, checks: conclusiveChecks } satisfies VerificationDetails);
+    if (passedIn === undefined) throw toFailure(verification, watch);
+    await onPassed(scope, passedIn);
+    const kernel = expected.next === undefined ? '' : `Running kernel ${expected.next}. `;
+    scope.log.info(`${kernel}The checks of the host passed.`);
+    return checks;
+  });
+}
+
+/** What has been seen of a host since the wait for it began. */
+interface Watch {
+  /** The host's latest answer, which may be from its old boot or say that it is away. */
+  boot?: BootReply;
+  last?: Inspection & { readonly boot: BootReply };
+  /** When the host first answered from a new boot. */
+  answeredAt?: string;
+  /** The ids of its new boots. */
+  readonly boots: Set<string>;
+  /** The boot in which it has passed its checks. */
+  passedIn?: HostBoot | undefined;
+  /** When the cloud last kept a healthy host from passing its checks. */
+  outageAt?: EpochMs;
+  /** Why waiting any longer cannot help. */
+  whyHopeless?: string | undefined;
+}
+
+/** Observes the host until it passes its checks, cannot pass them any more, or has used up its time. */
+async function watchBoot(
+  ctx: Ctx,
+  { name, expected, backWithinMinutes, inspector }: Verification,
+  scope: StepScope,
+): Promise<Watch> {
+  const { signal, timers } = scope;
+  const { pollMs, stopWithinSeconds = backWithinMinutes * 60 } = ctx.options;
+  const inspect = inspector(scope);
+  const shutdownTimeout = timers.after(stopWithinSeconds * 1000);
+  const watch: Watch = { boots: new Set() };
+  const isDecided = async () => {
+    const boot = await askBoot(ctx, name, signal);
+    watch.boot = boot;
+    if ('away' in boot) return false;
+    if (hasRebooted(expected, boot)) {
+      watch.answeredAt ??= scope.now().toISOString();
+      watch.boots.add(boot.bootId);
+      watch.last = { ...(await inspect(boot)), boot };
+      watch.passedIn = watch.last.checks.every(({ ok }) => ok) ? boot : undefined;
+      watch.whyHopeless = whyWontRecover(expected, watch.last);
+      if (watch.last.outage !== undefined) watch.outageAt = scope.now().getTime();
+    } else if (shutdownTimeout.aborted) watch.whyHopeless = NEVER_WENT_DOWN;
+    return watch.passedIn !== undefined || watch.whyHopeless !== undefined;
+  };
+  const polling = { everyMs: pollMs, withinMs: backWithinMinutes * MINUTE_MS, signal, timers };
+  if (await pollUntil(isDecided, polling)) return watch;
+
+  // Once the cloud is back, it still takes a while to see the heartbeats.
+  const extensionMs = Math.min(polling.withinMs, EXTENSION_MS);
+  const isOutageRecent = () => scope.now().getTime() - (watch.outageAt ?? 0) < extensionMs;
+  for (let count = 0; count < MOST_EXTENSIONS && isOutageRecent(); count += 1)
+    if (await pollUntil(isDecided, { ...polling, withinMs: extensionMs })) return watch;
+
+  // The error about a host that has not come back also says what the cloud knows.
+  const { boot } = watch;
+  if (boot !== undefined && !hasRebooted(expected, boot)) watch.last = { ...(await inspect(boot)), boot };
+  return watch;
+}
+
+function toFailure({ name, expected }: Verification, { last, boots, whyHopeless }: Watch): Error {
+  if (last?.outage !== undefined) {
+    const unverified = `${name} is responding, but OpenStack did not answer during its checks`;
+    return new PermanentError(joinClauses(unverified, last.outage), { code: CLOUD_UNAVAILABLE });
+  }
+  const failed = last?.checks.filter(({ ok }) => !ok) ?? [];
+  const faults = new Set(failed.map(({ saw }) => saw));
+  if (boots.size > 1) faults.add(`the host has booted ${boots.size} times during the checks`);
+  const why = whyHopeless ?? joinClauses(...faults, howToAccept(name, expected, failed));
+  return new PermanentError(describeFailedChecks(name, expected, last, why), { code: CHECKS_FAILED });
+}
+
+/** Says how to accept the differences that the checks have found. Returns '' unless that would make all checks pass. */
+function howToAccept(name: string, { bootId }: ExpectedBoot, failed: readonly Check[]): string {
+  const ids = failed.flatMap(({ acceptable = [] }) => acceptable);
+  // A maintenance expects no new boot, and its report has its own advice.
+  const isMaintenance = bootId === undefined;
+  if (isMaintenance || ids.length === 0 || failed.some(({ acceptable }) => !acceptable)) return '';
+  return `If that is intended, run \`${acceptCommand(name, ids)}\` and resume the run`;
+}

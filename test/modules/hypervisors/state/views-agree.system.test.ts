@@ -13,6 +13,7 @@ import { SHOW_FORECAST } from '../../../../src/modules/hypervisors/actions/campa
 import { LIST_HYPERVISORS } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import { countPatched } from '../../../../src/modules/hypervisors/state/fixes/fix-report.ts';
 import type { FleetView } from '../../../../src/modules/hypervisors/state/fleet-view.ts';
+import { stateName } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
 import { needsSomebody } from '../../../../src/modules/hypervisors/state/obstacles.ts';
 import { ConsoleClient } from '../../../core/console/support/client.ts';
 import { OPERATE, TOKENS } from '../../../core/http/support/server.ts';
@@ -157,9 +158,11 @@ async function expectPagesToAgree(
   const fleetPage = await read('/hypervisors');
   expect(fleetPage).toContain(normalize(forecast!.headline));
   expect(await read(`/compliance/fixes/${CVE}`)).toContain(normalize(countPatched(fixes[0]!)));
-  for (const { name, label, obstacles } of hypervisors) {
+  for (const hypervisor of hypervisors) {
+    const { name, obstacles } = hypervisor;
     const page = await read(`/hypervisors/${name}`);
-    for (const text of [fleetPage, page]) expect(text).toContain(normalize(`${name} ${label}`));
+    for (const text of [fleetPage, page])
+      expect(text).toContain(normalize(`${name} ${stateName(hypervisor)}`));
     for (const { cause } of obstacles) expect(page).toContain(normalize(cause));
   }
 }

@@ -12,10 +12,8 @@ export default async function readOwnerList(
   { now, zone }: Present,
 ): Promise<OwnerList> {
   const list = await readLists(engine, (email) => mailKey(email) === mailKey(address), now);
-  const open = list.flatMap(({ entry, notice }) =>
-    (entry.kind === 'restart' || entry.kind === 'delayed') && notice?.restart
-      ? [[entry.server.id, notice.restart.from] as const]
-      : [],
+  const open = list.flatMap(({ entry, openRestart }) =>
+    openRestart ? [[entry.server.id, openRestart] as const] : [],
   );
   return {
     sections: describeList(

@@ -96,6 +96,15 @@ it("begins an owner's one mail about the plan, and her one about the outcome, wi
   ]);
 });
 
+it('announces the round with the first notices, even if nothing else could be done that night', async () => {
+  const { site, mailsTo } = await openWithOwners({ by: '2027-01-25', hosts: ['gpu1'] });
+
+  await site.passDays(3);
+
+  expect(site.rebootNights()).toEqual({ gpu1: 3 });
+  expect(await mailsTo('gpu@example.org')).toHaveLength(2);
+});
+
 it('tells an owner only once of the rounds of a standing rule, unless her server is restarted', async () => {
   const { site, mailsTo } = await openWithOwners({}, '5d');
   await site.passDays(4);

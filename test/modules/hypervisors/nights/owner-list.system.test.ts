@@ -15,6 +15,7 @@ import { readView } from '../../../../src/modules/hypervisors/actions/read-view.
 import readOwnerList from '../../../../src/modules/hypervisors/clients/owner-list.ts';
 import { ownerWatch } from '../../../../src/modules/hypervisors/clients/watch-owner-lists.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
+import { OWNER_REPLIES } from '../../../../src/modules/openstack/owners/tables.ts';
 import { erasePerson } from '../../../../src/modules/patching/actions/person.ts';
 import { crashGuest } from '../../../../src/simulation/cloud/crashes.ts';
 import { OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
@@ -97,6 +98,34 @@ it('shows the plan and then its outcome, to the owner alone', async () => {
       text: expect.stringMatching(/down from Wed 13 Jan .* to Wed 13 Jan/),
     },
   ]);
+});
+
+it.each([
+  ['2027-01-14T22:00:00.000Z', /^Restart after Thu 14 Jan 2027 22:00/],
+  ['2027-01-20T22:00:00.000Z', /^Restart postponed$/],
+])('shows the time %s that the owner has chosen, and lets her change it', async (time, heading) => {
+  const site = await openSite(GPU_NODE, LAST_RESORT);
+  await site.passDays(1);
+  const [from = ''] = (await site.ownerMails())[0]!.to;
+  const at = new Date(site.world.now).toISOString();
+  const server = { id: 'gpu1-s1', name: 'gpu1-s1', deadline: '2027-01-24T22:30:00.000Z' };
+  const value = {
+    id: 'r',
+    at,
+    from,
+    askedAt: at,
+    topic: 'reboot',
+    server,
+    answer: 'may-stop',
+    time,
+    comment: '',
+  } as const;
+  await site.engine.control.setRow({ table: OWNER_REPLIES, key: 'r', value }, KIM);
+
+  const list = await readOwnerList(site.engine, from, { now: site.world.now, zone: 'UTC' });
+
+  expect(list.sections).toMatchObject([{ heading: expect.stringMatching(heading) }]);
+  expect([...list.openRestarts.keys()]).toEqual(['gpu1-s1']);
 });
 
 it('names the next night if the announced one is missed, and needs no new notice for it', async () => {

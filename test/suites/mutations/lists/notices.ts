@@ -15,6 +15,44 @@ export const NOTICES = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/reboot/plan/restart-dates.ts',
+    ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
+    [['a restart is put off although another hypervisor needs its room', ' && mayBeLate() ? ', ' ? ']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/plan/spare-servers.ts',
+    ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
+    [
+      [
+        'the last notices before a deadline are too few again',
+        "furtherNotices === 'none' && hasFallenShort",
+        'false',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/patching/notices/announced-restart.ts',
+    ['test/modules/patching/notices/patch-notice-view.test.ts'],
+    [
+      [
+        'an owner is told to wait for a restart after her deadline',
+        ' && restart.until <= Date.parse(askedBy)',
+        '',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/openstack/owners/pages/reply-page.ts',
+    ['test/modules/openstack/owners/pages/owner-pages.test.ts'],
+    [
+      [
+        'an owner undoes the decision of an operator',
+        "topic === 'reboot' && decision.verdict === 'accepted'",
+        'true',
+      ],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/tables/announced-rounds.ts',
     ['test/modules/hypervisors/forecast/announce-round.test.ts'],
     [['a round that was closed continues without a new notice', 'isClosed ? undefined : round', 'round']],

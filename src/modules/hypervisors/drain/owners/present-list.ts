@@ -1,5 +1,6 @@
 /** An owner's list as it stands now, from stored notices and observations. It asks neither cloud nor hosts. */
 import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { RepliesOf } from '../../../openstack/owners/replies.ts';
 import type { ListEntry, ListedServer, Outcome } from '../../names/list-entry.ts';
 import type { MaintenanceNotice, OwnerNews } from '../../tables/owner-notices.ts';
 import type { ServerMove } from '../../tables/servers.ts';
@@ -39,4 +40,14 @@ export function presentEntry(
   if (told !== undefined && told.entry.kind !== 'delayed') return { entry: told.entry, isUntold: false };
   const kind = judgeUnusedNotice(notice, work, facts, now);
   return kind === undefined ? { entry: told?.entry ?? planned, isUntold: false } : untold({ kind });
+}
+
+/** Moves an announced restart to the time that its owner has chosen. A time after the announced nights needs a new notice. */
+export function afterReply(entry: ListEntry, email: string | null, repliesOf: RepliesOf): ListEntry {
+  if (email === null || (entry.kind !== 'restart' && entry.kind !== 'delayed')) return entry;
+  const chosen = repliesOf(entry.server.id, { email }).find(
+    ({ topic, time }) => topic === 'reboot' && time,
+  )?.time;
+  if (chosen === undefined || chosen <= entry.from) return entry;
+  return chosen < entry.until ? { ...entry, from: chosen } : { kind: 'postponed', server: entry.server };
 }

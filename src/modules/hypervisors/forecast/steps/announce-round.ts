@@ -50,8 +50,13 @@ export function previewRound(ctx: Campaign): void {
 /** Returns undefined if this run has nothing to announce. */
 export function roundOpener(ctx: Campaign, plan: CampaignPlan): OpenRound | undefined {
   const customers = chooseCustomers(ctx);
-  const hasWork = plan.order.length + plan.waits.length > 0 && plan.stopped === null;
+  const hasWork = (hasReboots(plan) || plan.waits.length > 0) && plan.stopped === null;
   return customers && hasWork ? (scope) => openRound(ctx, scope, plan, customers) : undefined;
+}
+
+/** Restarts count from the night of their notices, so that the two notice periods run side by side. */
+function hasReboots({ order, announcements = [] }: CampaignPlan): boolean {
+  return order.length + announcements.length > 0;
 }
 
 /** A round that outlasts its dates is announced again, without another wait. */
@@ -69,14 +74,16 @@ async function openRound(
   const forecast = await makeForecast(ctx, scope, { site: ctx, needs, obstructed, roundStart: from });
   const finishAt = forecast.latestFinishAt ?? forecast.finishAt;
   // A hypervisor that only waits for its owners affects nobody else.
-  if (finishAt === null && plan.order.length === 0) return { from: now, news: [] };
+  if (finishAt === null && !hasReboots(plan)) return { from: now, news: [] };
 
   const isExtended = from === known?.from;
   const { addresses: everybody } = await findCustomers(ctx, scope, customers);
   const readers = isRoutine(ctx) ? customers.to : everybody;
+  // The same mail may announce a restart, which the round must not end before.
+  const restarts = (plan.announcements ?? []).map((restart) => restart.from);
   const round: Round = {
     from,
-    until: finishAt === null ? Math.max(now, from) : Date.parse(finishAt),
+    until: Math.max(finishAt === null ? Math.max(now, from) : Date.parse(finishAt), ...restarts),
     addresses: [...new Set([...readers, ...(known?.addresses.filter(isAddress) ?? [])])],
     hosts: ctx.options.hosts,
   };

@@ -2,6 +2,8 @@
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Engine } from '../../../../../core/engine/engine.ts';
 import { isOver } from '../../../../../core/engine/runs/runs.ts';
+import { indexReplies } from '../../../../openstack/owners/replies.ts';
+import { OWNER_REPLIES } from '../../../../openstack/owners/tables.ts';
 import type { ListEntry } from '../../../names/list-entry.ts';
 import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
@@ -9,7 +11,7 @@ import { type MaintenanceNotice, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../.
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { SERVER_LISTS, SERVER_MOVES } from '../../../tables/servers.ts';
 import { workOf } from '../judge-outcome.ts';
-import { presentEntry } from '../present-list.ts';
+import { afterReply, presentEntry } from '../present-list.ts';
 
 type Store = Pick<Engine, 'control'> & { readonly runs: Pick<Engine['runs'], 'state'> };
 
@@ -19,6 +21,8 @@ export interface PresentEntry {
   readonly isUntold: boolean;
   /** The notice that it has come from, if any. */
   readonly notice?: MaintenanceNotice;
+  /** The announced time of a restart that its owner can still reply to. */
+  readonly openRestart?: string;
 }
 
 /** Returns the entries of the addresses and servers for which `isWanted` holds. */
@@ -32,6 +36,7 @@ export async function readLists(
     email !== null && isWanted(email, id);
   const news = await control.rows(OWNER_NEWS);
   const claims = Object.fromEntries(await control.rows(CLAIMS));
+  const repliesOf = indexReplies((await control.rows(OWNER_REPLIES)).values());
   const entries: PresentEntry[] = [];
   const shown = new Set<string>();
   for (const [id, notice] of await control.rows(OWNER_NOTICES)) {
@@ -56,7 +61,11 @@ export async function readLists(
     const present = presentEntry(facts, now);
     const isHarmedSince =
       'downFrom' in present.entry && (news.get(newsKey('harm', id))?.at ?? '') >= present.entry.downFrom;
-    if (!isHarmedSince) entries.push({ ...present, notice });
+    if (isHarmedSince) continue;
+    const { entry, isUntold } = present;
+    const openRestart =
+      entry.kind === 'restart' || entry.kind === 'delayed' ? notice.restart?.from : undefined;
+    entries.push({ entry: afterReply(entry, notice.email, repliesOf), isUntold, notice, openRestart });
   }
   for (const [key, row] of news) {
     // A newer notice has made it out of date that an earlier one was postponed.

@@ -1,9 +1,11 @@
 /** The restarts that owners are expecting, for the mails of other modules. For use inside a step. */
 import type { StepScope } from '../../../../../core/context.ts';
 import type { AnnouncedRestart } from '../../../../openstack/owners/owner-list.ts';
+import { readReplies } from '../../../../openstack/owners/steps/read-replies.ts';
 import { OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { hasExpired } from '../../owner-notices.ts';
 import { readUnusedNotice, trackNotice } from '../../steps/read-notices.ts';
+import { afterReply } from '../present-list.ts';
 
 /** Leaves out questions and restarts that are only possible, because owners must not count on them. */
 export default async function readAnnouncedRestarts(
@@ -11,7 +13,9 @@ export default async function readAnnouncedRestarts(
 ): Promise<Map<string, AnnouncedRestart>> {
   const now = scope.now().getTime();
   const restarts = new Map<string, AnnouncedRestart>();
-  for (const [id, { entry }] of await scope.table(OWNER_NOTICES).all()) {
+  const repliesOf = await readReplies(scope);
+  for (const [id, stored] of await scope.table(OWNER_NOTICES).all()) {
+    const entry = stored.entry && afterReply(stored.entry, stored.email, repliesOf);
     const isCertain =
       entry?.kind === 'stop' ||
       entry?.kind === 'cold-move' ||

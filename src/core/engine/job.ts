@@ -155,7 +155,7 @@ export interface OpenTable {
 }
 
 /** A table that was opened by its plain name. Each read states the type that it expects. */
-export interface Table {
+interface Table {
   get<T extends Json>(key: string): Promise<T | undefined>;
   /** `keep` maps each row before the next one is parsed, so that a large table takes less memory. */
   all<T extends Json>(keep?: (row: T) => T): Promise<ReadonlyMap<string, T>>;

@@ -1,6 +1,6 @@
 /** Finds the hypervisors that the next campaign could reboot if they were empty. */
 
-import { type Admission, admissionRules } from '../hypervisors/reboot/plan/admission-rules.ts';
+import { type AdmissionSettings, admissionRules } from '../hypervisors/reboot/plan/admission-rules.ts';
 import { type Exclusions, whyExcluded } from '../hypervisors/state/exclusions.ts';
 import { byUrgency, type Urgencies } from '../hypervisors/state/urgency.ts';
 import type { RebootNeed } from '../hypervisors/tables/reboot-need.ts';
@@ -12,7 +12,7 @@ export interface RebootCandidatesInput {
   readonly needs: Readonly<Record<string, RebootNeed>>;
   readonly exclusions: Exclusions;
   /** Admission rules of the campaign. */
-  readonly admission: Admission;
+  readonly admission: AdmissionSettings;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** The command that restarts the units of a cluster member. */
 import { asRoot } from '../../core/hosts/as-root.ts';
-import type { Unit } from '../hypervisors/roles/clusters/cluster-member-probe.ts';
+import type { SystemdUnit } from '../hypervisors/roles/clusters/cluster-member-probe.ts';
 import { END_GUARD } from './restart-guard.ts';
 
 /**
@@ -15,7 +15,7 @@ for pair; do
 done`;
 
 /** Does not wait for the restart. Idempotent: two requests cause one restart. */
-export function restartRequest(units: readonly Unit[]): readonly string[] {
+export function restartRequest(units: readonly SystemdUnit[]): readonly string[] {
   const pairs = units.map(({ name, invocation }) => `${name} ${invocation}`);
   return asRoot(['sh', '-c', RESTART, 'member', ...pairs]);
 }

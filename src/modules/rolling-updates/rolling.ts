@@ -5,7 +5,7 @@
 
 import { reasonsByName } from '../../common/text/reasons-by-name.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
-import type { MemberState, Unit } from '../hypervisors/roles/clusters/cluster-member-probe.ts';
+import type { MemberState, SystemdUnit } from '../hypervisors/roles/clusters/cluster-member-probe.ts';
 import type { ClusteredService } from '../hypervisors/roles/clusters/cluster-schema.ts';
 import { type Cluster, whyStays } from '../hypervisors/roles/clusters/quorum.ts';
 import { signsOfEarlierAction } from './earlier-releases.ts';
@@ -40,7 +40,7 @@ export type MachineAction = { readonly name: string; readonly why: string } & (
   | { readonly act: 'offer' }
   | { readonly act: 'update' }
   | { readonly act: 'reboot'; readonly bootId: string; readonly signs?: readonly string[] }
-  | { readonly act: 'restart'; readonly units: readonly Unit[] }
+  | { readonly act: 'restart'; readonly units: readonly SystemdUnit[] }
 );
 
 export type RollingPlan = {
@@ -211,7 +211,7 @@ function toClusters(services: ClusteredServices, { members }: ClusterState): Clu
 }
 
 /** Each unit once, even if several clusters use it. */
-function listUnits({ members }: ClusterState, name: string): Unit[] {
+function listUnits({ members }: ClusterState, name: string): SystemdUnit[] {
   const units = Object.values(members).flatMap((service) => service[name]?.units ?? []);
   return [...new Map(units.map((unit) => [unit.name, unit])).values()];
 }

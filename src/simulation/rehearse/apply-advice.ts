@@ -3,7 +3,7 @@ import type { SiteWindow } from '../../common/time/window.ts';
 import type { JobSchedule } from '../../core/context.ts';
 import { scheduledStarts } from '../../core/installation/scheduled-starts.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
-import type { Advice } from '../../modules/hypervisors/tables/forecasts.ts';
+import type { AdvisedSettings } from '../../modules/hypervisors/tables/forecasts.ts';
 import {
   campaignOptionsOf,
   type Options,
@@ -12,7 +12,7 @@ import {
   withCampaignOptions,
 } from './site.ts';
 
-export function applyAdvice(currentSite: RehearsedSite, advice: Advice): RehearsedSite {
+export function applyAdvice(currentSite: RehearsedSite, advice: AdvisedSettings): RehearsedSite {
   const site = withCampaignOptions(currentSite, listAdvisedOptions(currentSite, advice));
   const { schedule } = selectKeys(advice, `jobs.${CAMPAIGN_JOB}`);
   const cron = typeof schedule === 'string' ? schedule : scheduleOf(site, CAMPAIGN_JOB)!.cron;
@@ -37,7 +37,7 @@ export function applyAdvice(currentSite: RehearsedSite, advice: Advice): Rehears
 }
 
 /** Returns the options of the campaign that the advice changes, each with its complete new value. */
-export function listAdvisedOptions(site: RehearsedSite, advice: Advice): Options {
+export function listAdvisedOptions(site: RehearsedSite, advice: AdvisedSettings): Options {
   const options = selectKeys(advice, `jobs.${CAMPAIGN_JOB}.options`);
   const parallel = selectKeys(advice, `jobs.${CAMPAIGN_JOB}.options.parallel`);
   if (Object.keys(parallel).length === 0) return options;
@@ -45,7 +45,7 @@ export function listAdvisedOptions(site: RehearsedSite, advice: Advice): Options
 }
 
 /** Returns the advised keys that lie directly in this section of the configuration. */
-function selectKeys(advice: Advice, section: string): Options {
+function selectKeys(advice: AdvisedSettings, section: string): Options {
   const entries = Object.entries(advice).filter(([path]) => path.slice(0, path.lastIndexOf('.')) === section);
   return Object.fromEntries(entries.map(([path, value]) => [path.slice(section.length + 1), value]));
 }

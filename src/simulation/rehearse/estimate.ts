@@ -21,7 +21,7 @@ import { computeForecast } from '../../modules/hypervisors/forecast/steps/make-f
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
 import { fixDeadline } from '../../modules/hypervisors/options/required-fixes.ts';
 import { readSiteRules } from '../../modules/hypervisors/options/site-rules.ts';
-import { estimateDrain } from '../../modules/hypervisors/reboot/plan/reboot-order.ts';
+import { estimateDrain } from '../../modules/hypervisors/reboot/plan/estimate-reboot.ts';
 import { type RebootPlanInput } from '../../modules/hypervisors/reboot/plan/reboot-plan.ts';
 import { findRoundStart } from '../../modules/hypervisors/tables/announced-rounds.ts';
 import { openFleetSimulator } from '../cloud/simulator.ts';

@@ -5,7 +5,7 @@
  */
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
 import { ParallelSchema } from '../../modules/hypervisors/options/parallel-options.ts';
-import type { Advice } from '../../modules/hypervisors/tables/forecasts.ts';
+import type { AdvisedSettings } from '../../modules/hypervisors/tables/forecasts.ts';
 import { applyAdvice, listAdvisedOptions } from './apply-advice.ts';
 import { type Estimate, type Estimator, openEstimator } from './estimate.ts';
 import type { Forecast, Spread } from './forecast.ts';
@@ -17,7 +17,7 @@ interface Variant {
   /** One phrase for each change, such as "name the isolated aggregates". Empty for the site's own settings. */
   readonly names: readonly string[];
   /** The values that override the site's configuration, by the full path of their key. */
-  readonly settings: Advice;
+  readonly settings: AdvisedSettings;
   readonly estimate: Estimate;
 }
 

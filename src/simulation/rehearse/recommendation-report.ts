@@ -3,7 +3,7 @@
 import { formatCount } from '../../common/format.ts';
 import { formatAdvice } from '../../modules/hypervisors/forecast/deadline-report.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
-import type { Advice } from '../../modules/hypervisors/tables/forecasts.ts';
+import type { AdvisedSettings } from '../../modules/hypervisors/tables/forecasts.ts';
 import type { FleetFile } from '../../modules/openstack/fleet/fleet-file.ts';
 import type { Recommendation, Trial } from './recommend.ts';
 import { campaignOptionsOf, type RehearsedSite } from './site.ts';
@@ -129,6 +129,6 @@ function suggestWaits({ fleet: { servers }, site }: Subject): string[] {
   ];
 }
 
-function listKeys(settings: Advice): string[] {
+function listKeys(settings: AdvisedSettings): string[] {
   return formatAdvice(settings).map((line) => `  ${line}`);
 }

@@ -14,7 +14,7 @@ import { ownJobs, siteJobs } from '../../core/installation/jobs.ts';
 import { scheduledStarts } from '../../core/installation/scheduled-starts.ts';
 import { openTemplates, readTemplates } from '../../core/mail/mail-templates.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
-import { parseSite, type Site } from '../../modules/hypervisors/state/site.ts';
+import { parseSite, type SiteSettings } from '../../modules/hypervisors/state/site.ts';
 import type { FleetFile } from '../../modules/openstack/fleet/fleet-file.ts';
 
 /** Options of a job, as they are written in the configuration. */
@@ -25,7 +25,7 @@ export interface RehearsedSite {
   /** See the setting `engine.concurrency`. */
   readonly concurrency: number;
   /** The standing rule and the required fixes, for advice. The rehearsal itself has one kernel and no deadline. */
-  readonly deadlines: Pick<Site, 'patchWithinMs' | 'fixes'>;
+  readonly deadlines: Pick<SiteSettings, 'patchWithinMs' | 'fixes'>;
   /** The example configuration, if it supplies the schedule of a job. */
   readonly example?: string;
   readonly jobs: Registry<Clients>;

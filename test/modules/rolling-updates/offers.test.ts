@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { isForOneMachine } from '../../../src/modules/hypervisors/options/snapshot-options.ts';
 import { offersFor } from '../../../src/modules/hypervisors/probe/package-snapshot.ts';
-import type { Unit } from '../../../src/modules/hypervisors/roles/clusters/cluster-member-probe.ts';
+import type { SystemdUnit } from '../../../src/modules/hypervisors/roles/clusters/cluster-member-probe.ts';
 import {
   formatOffers,
   listInvocations,
@@ -57,14 +57,14 @@ describe('a package snapshot', () => {
 });
 
 describe('the detection of unexpected restarts', () => {
-  const snapshotOf = (...units: readonly Unit[]): ClusterState => ({
+  const snapshotOf = (...units: readonly SystemdUnit[]): ClusterState => ({
     needs: {},
     members: { database: { ctl1: { units } }, bus: { ctl1: { units } } },
   });
   const mariadb = { name: 'mariadb', invocation: '1' };
   const starts = listInvocations(snapshotOf(mariadb, { name: 'exporter', invocation: '1', off: 'failed' }));
 
-  it.each<[string, readonly Unit[], readonly string[]]>([
+  it.each<[string, readonly SystemdUnit[], readonly string[]]>([
     ['ignores a service that has not changed', [mariadb], []],
     ['reports a service that was restarted', [{ ...mariadb, invocation: '2' }], ['mariadb was restarted']],
     ['reports a service that was stopped', [{ ...mariadb, off: 'inactive' }], ['mariadb is inactive']],

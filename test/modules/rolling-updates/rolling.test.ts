@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type {
   MemberState,
-  Unit,
+  SystemdUnit,
 } from '../../../src/modules/hypervisors/roles/clusters/cluster-member-probe.ts';
 import {
   type ClusteredServices,
@@ -28,7 +28,7 @@ const SERVICES: ClusteredServices = {
 };
 const FINE: MachineNeed = { needs: 'nothing', why: '6.1.0-28 runs and boots next', bootId: '1' };
 const KERNEL: MachineNeed = { needs: 'reboot', why: '6.1.0-18 runs, 6.1.0-28 boots next', bootId: '1' };
-const OLD: Unit = { name: 'mariadb', invocation: '1', why: 'mariadb was updated' };
+const OLD: SystemdUnit = { name: 'mariadb', invocation: '1', why: 'mariadb was updated' };
 
 function snapshotOf(
   needs: Record<string, MachineNeed> = {},
@@ -77,7 +77,7 @@ describe('the next action for a machine', () => {
   });
 
   it("the identifier of a machine's pending action stays the same until the machine has restarted or needs a different action", () => {
-    const mark = (unit: Partial<Unit>) =>
+    const mark = (unit: Partial<SystemdUnit>) =>
       fingerprintAction(planNextAction(snapshotOf({}, { a: { units: [{ ...OLD, ...unit }] } }), 'a')!);
     expect(mark({})).toBe(mark({}));
     expect(mark({ invocation: '2' })).not.toBe(mark({}));

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { randomFrom } from '../../../src/common/random.ts';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
 import { WEEKDAYS } from '../../../src/common/time/window.ts';
-import type { Advice } from '../../../src/modules/hypervisors/tables/forecasts.ts';
+import type { AdvisedSettings } from '../../../src/modules/hypervisors/tables/forecasts.ts';
 import { between } from '../../support/campaigns/limits.ts';
 import { type NightlySettings, openNightlySite } from '../../support/campaigns/nightly-site.ts';
 
@@ -67,7 +67,7 @@ async function playUntil(site: Awaited<ReturnType<typeof openSite>>, until: numb
 }
 
 /** The schedule of these sites follows the days of their window. */
-function follow(advice: Advice, { times, options }: NightlySettings): void {
+function follow(advice: AdvisedSettings, { times, options }: NightlySettings): void {
   for (const [path, value] of Object.entries(advice)) {
     const [section, key = ''] = path.split('.').slice(-2);
     if (section === 'nightly') Object.assign(times, { [key]: value });

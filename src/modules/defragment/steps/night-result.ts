@@ -8,7 +8,7 @@ import type { ReservationEnd } from '../../hypervisors/compute-service/steps/res
 import { decideDrain } from '../../hypervisors/drain/drain-policy.ts';
 import type { Guest } from '../../hypervisors/drain/steps/guest.ts';
 import type { MoveResult } from '../../hypervisors/drain/steps/move-server.ts';
-import type { Moved } from '../../hypervisors/names/moved-server.ts';
+import type { MovedServer } from '../../hypervisors/names/moved-server.ts';
 import { ReleasedTo } from '../../hypervisors/names/released-to.ts';
 import { Verdict } from '../../hypervisors/names/verdict.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
@@ -42,7 +42,7 @@ export class NightResult {
   moved = 0;
   movedMb = 0;
   #total = 0;
-  readonly #movesBySource = new Map<string, Moved[]>();
+  readonly #movesBySource = new Map<string, MovedServer[]>();
 
   /** Sets the expected total number of migrations, for the progress display. */
   setExpectedMoves(total: number): void {
@@ -64,7 +64,7 @@ export class NightResult {
     this.#movesBySource.set(from, [...this.movedOff(from), { id, name, by, action }]);
   }
 
-  movedOff(hypervisor: string): readonly Moved[] {
+  movedOff(hypervisor: string): readonly MovedServer[] {
     return this.#movesBySource.get(hypervisor) ?? [];
   }
 

@@ -1,7 +1,7 @@
 /** What is left to do in one run of a campaign: hypervisors that still need a reboot, and drains that get a second try. */
 
 import { codeOfEarlierObstacle } from '../names/earlier-releases.ts';
-import { isMigrationFailure, isStubbornCode } from '../names/obstacle.ts';
+import { isMigrationFailure, isRepeatedFailure } from '../names/obstacle.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { PlannedReboot, RebootPlan, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
@@ -71,7 +71,7 @@ export function listFirstFailures({ plan, outcomes, retried }: CampaignProgress)
     if (planned === undefined || hasFailedInEarlierRun) return [];
     const wasEnabledByOperator = (code ?? codeOfEarlierObstacle(why)) === 'enabled-by-others';
     const isMigrationFault = isMigrationFailure(code) || code === 'allocation-left';
-    return wasEnabledByOperator || isStubbornCode(code) ? [] : [{ planned, isMigrationFault }];
+    return wasEnabledByOperator || isRepeatedFailure(code) ? [] : [{ planned, isMigrationFault }];
   });
 }
 

@@ -5,7 +5,7 @@ import type { Agreements } from '../drain/drain-policy.ts';
 import { longestBootTimeout } from '../options/boot-timeout.ts';
 import type { Campaign } from '../options/campaign-options.ts';
 import { roomRules } from '../options/capacity-options.ts';
-import type { Admission } from '../reboot/plan/admission-rules.ts';
+import type { AdmissionSettings } from '../reboot/plan/admission-rules.ts';
 import type { ParallelRules } from './parallel/parallel-state.ts';
 
 /**
@@ -30,7 +30,7 @@ export function parallelRulesOf(
 }
 
 /** The site's rules for admission: rings, budgets and window. */
-export function admissionOf({ options, window }: Pick<Campaign, 'options' | 'window'>): Admission {
+export function admissionOf({ options, window }: Pick<Campaign, 'options' | 'window'>): AdmissionSettings {
   const { rings, ringDays, budgets, rackPrefixes, outsideWindow } = options;
   return {
     rings,

@@ -16,9 +16,9 @@ const LONGEST_NIGHT_MS = 12 * HOUR_MS;
 export function ownerWatch({ clientsOf, engine }: BackgroundContext): PeriodicTask {
   let last = { news: '', at: 0 };
 
-  async function isNews({ entry, isUntold, notice }: PresentEntry): Promise<boolean> {
+  async function isNews({ entry, isUnmailed, notice }: PresentEntry): Promise<boolean> {
     // Earlier releases left their notices behind without an outcome.
-    if (entry.kind !== 'still-down') return isUntold && notice?.entry !== undefined;
+    if (entry.kind !== 'still-down') return isUnmailed && notice?.entry !== undefined;
     return (await clientsOf(CHECK_JOB).cloud.server(entry.server.id))?.status === 'ACTIVE';
   }
 
@@ -33,14 +33,14 @@ export function ownerWatch({ clientsOf, engine }: BackgroundContext): PeriodicTa
     )
       return;
 
-    const untold: PresentEntry[] = [];
+    const unmailed: PresentEntry[] = [];
     for (const present of await readLists(engine(), () => true, now))
-      if (await isNews(present)) untold.push(present);
-    const news = JSON.stringify(untold.map(({ entry }) => [entry.server.id, entry.kind]));
+      if (await isNews(present)) unmailed.push(present);
+    const news = JSON.stringify(unmailed.map(({ entry }) => [entry.server.id, entry.kind]));
     const hasJustTried = news === last.news && now - last.at < DAY_MS / 4;
-    if (untold.length === 0 || hasJustTried) return;
+    if (unmailed.length === 0 || hasJustTried) return;
     // This completes the work of the run that sent the notice, so it needs no arming of its own.
-    const by = untold[0]!.notice?.run ?? campaign?.id ?? '';
+    const by = unmailed[0]!.notice?.run ?? campaign?.id ?? '';
     await engine().create({ job: CHECK_JOB, options: {}, acting: true, trigger: { kind: 'run', by } });
     last = { news, at: now };
   }

@@ -111,7 +111,7 @@ export interface OpenQuestion extends NoticeAndAnswer {
 }
 
 /** One mail to one owner. */
-export interface Digest {
+export interface OwnerDigest {
   readonly owner: Owner;
   /** Questions asked for the first time. */
   readonly asked: readonly OpenQuestion[];
@@ -120,7 +120,7 @@ export interface Digest {
 }
 
 export interface DueMails {
-  readonly digests: readonly Digest[];
+  readonly digests: readonly OwnerDigest[];
   /** Questions without a known owner. */
   readonly unowned: readonly OpenQuestion[];
 }
@@ -144,7 +144,7 @@ export function findDueMails(
 ): DueMails {
   const withOwner = open.filter((openQuestion) => openQuestion.owner !== undefined);
   const digests = [...Map.groupBy(withOwner, ({ owner }) => mailKey(owner!.email))].flatMap(
-    ([address, ownersQuestions]): Digest[] => {
+    ([address, ownersQuestions]): OwnerDigest[] => {
       if (nextMailAt(mails[address], now) !== undefined) return [];
       const asked = ownersQuestions.filter(isToBeAsked);
       const reminded = ownersQuestions.filter((openQuestion) => isToBeReminded(openQuestion, now));
@@ -161,7 +161,7 @@ export function findDueMails(
 
 /** Earliest time at which all of these servers may be stopped. Notice periods not yet started count from now. */
 export function findEarliestStop(
-  { asked, reminded }: Pick<Digest, 'asked' | 'reminded'>,
+  { asked, reminded }: Pick<OwnerDigest, 'asked' | 'reminded'>,
   now: EpochMs,
 ): EpochMs {
   const times = [...asked, ...reminded].map(

@@ -8,7 +8,7 @@ import { findGroupTies, type GroupTies } from '../../openstack/fleet/group-ties.
 import type { MigrationRules } from '../../openstack/fleet/migration-compatibility.ts';
 import { listMigrationObstacles, VTPM } from '../../openstack/fleet/pinned.ts';
 import { type InProject, isInProject } from '../../openstack/fleet/projects.ts';
-import { type Blocking, KEEPS_FAILING, type ServerCause, VTPM_SECRET } from '../names/server-cause.ts';
+import { type BlockingFacts, KEEPS_FAILING, type ServerCause, VTPM_SECRET } from '../names/server-cause.ts';
 import type { ClusterRule, DrainPreference } from '../options/drain-options.ts';
 import { listOwnServers, type OwnServers } from '../options/own-servers.ts';
 import { effectOf } from '../options/rule-references.ts';
@@ -63,7 +63,7 @@ export type DrainDecision =
   /** An operation is in progress. Check again later. */
   | { readonly does: 'waits'; readonly cause: ServerCause }
   /** It can neither be moved nor stay. */
-  | ({ readonly does: 'blocks' } & Blocking);
+  | ({ readonly does: 'blocks' } & BlockingFacts);
 
 /** What a status means for a drain. A cause means that the server blocks it. */
 type StatusMeaning = 'runs' | 'paused' | 'at-rest' | 'busy' | ServerCause;

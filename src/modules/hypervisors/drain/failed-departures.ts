@@ -1,5 +1,5 @@
 /**
- * Decides what follows when a server could not be live-migrated: it goes first next time, and counts as stubborn once it
+ * Decides what follows when a server could not be live-migrated: it goes first next time, and "keeps failing" once it
  * has failed on two nights. Even then it is tried again each night, and before it is shut down.
  */
 
@@ -7,7 +7,7 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
-import type { ObstacleCode, StubbornCode } from '../names/obstacle.ts';
+import type { ObstacleCode, RepeatedFailureCode } from '../names/obstacle.ts';
 import { asReason, type Reason } from '../names/reason.ts';
 
 /** A server that could not be live-migrated off the hypervisor `from`. */
@@ -84,7 +84,7 @@ function isExcused({ isSourceAtFault, outage }: FailedDeparture): boolean {
 }
 
 /** Why campaigns do not count on a live migration of the server; undefined while they do. */
-export function whyStubborn(failed: FailedDeparture): StubbornCode | undefined {
+export function findRepeatedFailure(failed: FailedDeparture): RepeatedFailureCode | undefined {
   const { at, firstAt = at, targets } = failed;
   const hasFailedOnTwoNights = at - firstAt >= BETWEEN_NIGHTS_MS;
   if (isExcused(failed) || !hasFailedOnTwoNights) return undefined;
@@ -93,12 +93,12 @@ export function whyStubborn(failed: FailedDeparture): StubbornCode | undefined {
 }
 
 /** The ids of the servers that count as ones that cannot be moved. This ends when a server has left its hypervisor. */
-export function listStubbornServers(
+export function listServersThatKeepFailing(
   servers: readonly Pick<Server, 'id' | 'hypervisor'>[],
   departures: FailedDepartures,
 ): string[] {
   return servers.flatMap(({ id, hypervisor }) => {
     const failed = departures[id];
-    return failed?.from === hypervisor && whyStubborn(failed) !== undefined ? [id] : [];
+    return failed?.from === hypervisor && findRepeatedFailure(failed) !== undefined ? [id] : [];
   });
 }

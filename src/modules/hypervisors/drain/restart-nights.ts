@@ -3,7 +3,7 @@ import { DAY_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
 
-export interface Night {
+export interface RestartNight {
   /** When the campaign starts. */
   readonly start: EpochMs;
   readonly startBy: EpochMs;
@@ -21,9 +21,9 @@ export function comingNights(
   scheduled: readonly EpochMs[],
   window: SiteWindow | undefined,
   now: EpochMs,
-): Night[] {
+): RestartNight[] {
   const daily = Array.from({ length: NIGHTS_AHEAD }, (_, day) => now + day * DAY_MS);
-  const nights = new Map<EpochMs, Night>();
+  const nights = new Map<EpochMs, RestartNight>();
   for (const start of scheduled.length > 0 ? scheduled : daily.map((at) => nextOpening(window, at))) {
     const night = nightStartingAt(start, window);
     if (night !== undefined && !nights.has(night.end)) nights.set(night.end, night);
@@ -37,7 +37,7 @@ function nextOpening(window: SiteWindow | undefined, at: EpochMs): EpochMs {
   return (mayStart ? current : next)?.opensAt.getTime() ?? at;
 }
 
-function nightStartingAt(start: EpochMs, window: SiteWindow | undefined): Night | undefined {
+function nightStartingAt(start: EpochMs, window: SiteWindow | undefined): RestartNight | undefined {
   if (window === undefined) return { start, startBy: start + SAME_RUN_MS, end: start + DAY_MS };
   const { mayStart, current } = windowAt(window.times, window.zone, start);
   if (current === undefined || !mayStart) return undefined;
@@ -45,13 +45,16 @@ function nightStartingAt(start: EpochMs, window: SiteWindow | undefined): Night 
 }
 
 /** The period to announce for a restart that must not come before `earliest`. */
-export function periodFrom(nights: readonly Night[], earliest: EpochMs): { from: EpochMs; until: EpochMs } {
+export function periodFrom(
+  nights: readonly RestartNight[],
+  earliest: EpochMs,
+): { from: EpochMs; until: EpochMs } {
   const covered = nights.filter(({ startBy }) => earliest < startBy).slice(0, 1 + RESERVE_NIGHTS);
   const from = Math.max(earliest, covered[0]?.start ?? 0);
   return { from, until: covered.at(-1)?.end ?? from + DAY_MS };
 }
 
 /** The start of the last night that ends by the due date, or 0 if there is none. */
-export function lastNightBefore(nights: readonly Night[], dueAt = Infinity): EpochMs {
+export function lastNightBefore(nights: readonly RestartNight[], dueAt = Infinity): EpochMs {
   return nights.findLast(({ end }) => end <= dueAt)?.start ?? 0;
 }

@@ -7,7 +7,7 @@ import { comingNights } from '../drain/restart-nights.ts';
 import { Verdict } from '../names/verdict.ts';
 import { type AveragePace, averagePace } from '../reboot/plan/prediction.ts';
 import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
-import type { Advice } from '../tables/forecasts.ts';
+import type { AdvisedSettings } from '../tables/forecasts.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import {
   type Backlog,
@@ -42,9 +42,9 @@ export interface ForecastInput {
 export interface Suggestion {
   /** The changes in words. They have to be made together. */
   readonly changes: readonly string[];
-  readonly settings: Advice;
+  readonly settings: AdvisedSettings;
   /** A longer window that is needed as well, but only if migrations turn out to be as slow as assumed. */
-  readonly ifSlow?: Advice;
+  readonly ifSlow?: AdvisedSettings;
   readonly finish: EpochMs;
   /** Whether every hypervisor then meets its due date. */
   readonly isEnough: boolean;

@@ -16,7 +16,13 @@ import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
 import { nextRebootRecord, type RebootRecord } from '../tables/reboots.ts';
 import type { Backlog, QueuedReboot, StalledHypervisor } from './campaign-backlog.ts';
 import { ProjectedLoad } from './projected-load.ts';
-import { fitsWindow, type Outage, projectRun, type RunConditions, type RunTimes } from './projected-run.ts';
+import {
+  fitsWindow,
+  type ProjectedDowntime,
+  projectRun,
+  type RunConditions,
+  type RunTimes,
+} from './projected-run.ts';
 
 /** When a campaign runs, and what else is known about it besides its options. */
 export interface CampaignRuns {
@@ -181,7 +187,7 @@ class ProjectedCampaign {
     return { ...this.#fleet, hypervisors };
   }
 
-  #recordReboot({ planned: { name }, took, end }: Outage): void {
+  #recordReboot({ planned: { name }, took, end }: ProjectedDowntime): void {
     const need = this.#needs[name];
     this.#records[name] = nextRebootRecord(this.#records[name], {
       at: end,

@@ -9,14 +9,14 @@ import { isOfKind } from '../../openstack/fleet/failure-domains.ts';
 import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
-import type { Advice } from '../tables/forecasts.ts';
+import type { AdvisedSettings } from '../tables/forecasts.ts';
 import type { Backlog } from './campaign-backlog.ts';
 import { HORIZON_DAYS, type Scenario } from './campaign-projection.ts';
 
 export interface Speedup {
   /** The instruction for an operator. */
   readonly what: string;
-  readonly settings: Advice;
+  readonly settings: AdvisedSettings;
   readonly apply: (scenario: Scenario) => Scenario;
   /** A slower variant that causes fewer migrations. */
   readonly gentler?: Speedup;
@@ -53,7 +53,7 @@ export function listSpeedups(scenario: Scenario, backlog: Backlog, plannerInput:
   };
 }
 
-function changeOptions(what: string, options: Partial<Scenario> & Advice): Speedup {
+function changeOptions(what: string, options: Partial<Scenario> & AdvisedSettings): Speedup {
   return {
     what,
     settings: prefixKeys(`jobs.${CAMPAIGN_JOB}.options`, options),
@@ -61,7 +61,7 @@ function changeOptions(what: string, options: Partial<Scenario> & Advice): Speed
   };
 }
 
-function changeParallel(what: string, limits: Partial<ParallelLimits> & Advice): Speedup {
+function changeParallel(what: string, limits: Partial<ParallelLimits> & AdvisedSettings): Speedup {
   return {
     what,
     settings: prefixKeys(`jobs.${CAMPAIGN_JOB}.options.parallel`, limits),
@@ -69,7 +69,7 @@ function changeParallel(what: string, limits: Partial<ParallelLimits> & Advice):
   };
 }
 
-function prefixKeys(path: string, settings: Advice): Advice {
+function prefixKeys(path: string, settings: AdvisedSettings): AdvisedSettings {
   return Object.fromEntries(Object.entries(settings).map(([key, value]) => [`${path}.${key}`, value]));
 }
 

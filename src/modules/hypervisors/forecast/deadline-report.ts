@@ -11,7 +11,7 @@ import type { DueMachine, Prospect } from '../state/deadline-outlook.ts';
 import { commonDeadline, formatFinish, summarizeForecast } from '../state/forecast-summary.ts';
 import { needsSomebody } from '../state/obstacles.ts';
 import { namesIn, type Obstructed, obstructedSections } from '../state/obstructed.ts';
-import type { Advice, StoredForecast } from '../tables/forecasts.ts';
+import type { AdvisedSettings, StoredForecast } from '../tables/forecasts.ts';
 import type { StalledHypervisor } from './campaign-backlog.ts';
 import type { CampaignForecast } from './campaign-forecast.ts';
 import { describeWaitOutlook, type WaitRules } from './wait-outlook.ts';
@@ -151,7 +151,7 @@ export function describeAdvice(forecast: CampaignForecast, facts: AdviceFacts): 
   ];
 }
 
-export function formatAdvice(settings: Advice): string[] {
+export function formatAdvice(settings: AdvisedSettings): string[] {
   return Object.entries(settings).map(([path, value]) => `${path}: ${JSON.stringify(value)}`);
 }
 

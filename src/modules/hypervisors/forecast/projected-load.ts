@@ -5,7 +5,7 @@
 import type { Hypervisor, Resources, Server } from '../../openstack/fleet/cloud.ts';
 import { canMigrateTo, missingTraits } from '../../openstack/fleet/migration-compatibility.ts';
 import { fits, freeOn, minus, plus } from '../../openstack/fleet/resources.ts';
-import { estimateDrain } from '../reboot/plan/reboot-order.ts';
+import { estimateDrain } from '../reboot/plan/estimate-reboot.ts';
 import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { listMigratingServers } from '../reboot/plan/why-held.ts';

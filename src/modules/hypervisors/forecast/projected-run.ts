@@ -40,7 +40,7 @@ interface ProjectedRun extends RunConditions, RunTimes {
 }
 
 /** The time for which one hypervisor is out of service. */
-export interface Outage {
+export interface ProjectedDowntime {
   readonly planned: PlannedReboot;
   readonly took: RebootDurations;
   readonly drainedAt: EpochMs;
@@ -56,7 +56,10 @@ export function fitsWindow(
 }
 
 /** Yields the outages in the order of their starts, and moves their servers in `run.load`. */
-export function* projectRun(order: readonly PlannedReboot[], run: ProjectedRun): Generator<Outage> {
+export function* projectRun(
+  order: readonly PlannedReboot[],
+  run: ProjectedRun,
+): Generator<ProjectedDowntime> {
   const parallelQueue: PlannedReboot[] = [];
   const pending = new Set(run.pending);
   let { start } = run;
@@ -84,10 +87,10 @@ interface ParallelState {
   /** The hypervisors whose reboot has not begun. */
   readonly pending: Set<string>;
   /** The hypervisors that are out of service, each with the targets of its servers. */
-  readonly out: Map<string, Outage & { readonly targets: ReadonlySet<string> }>;
+  readonly out: Map<string, ProjectedDowntime & { readonly targets: ReadonlySet<string> }>;
 }
 
-function* projectParallel(order: readonly PlannedReboot[], run: ProjectedRun): Generator<Outage> {
+function* projectParallel(order: readonly PlannedReboot[], run: ProjectedRun): Generator<ProjectedDowntime> {
   const queue = new Set(order);
   const state: ParallelState = { now: run.start, pending: new Set(run.pending), out: new Map() };
   for (;;) {
@@ -130,7 +133,11 @@ function chooseNext(
   return candidates.find(({ name }) => !mustMoveOnce || run.load.fitsOn(name, isRebooted));
 }
 
-function startDrain(planned: PlannedReboot, { now, pending, out }: ParallelState, run: ProjectedRun): Outage {
+function startDrain(
+  planned: PlannedReboot,
+  { now, pending, out }: ParallelState,
+  run: ProjectedRun,
+): ProjectedDowntime {
   const { name } = planned;
   const outage = projectOutage(planned, now, run);
   const mustMoveOnce = run.parallel.moveOnce && out.size > 0;
@@ -158,7 +165,7 @@ function projectOutage(
   planned: PlannedReboot,
   start: EpochMs,
   { pace, otherSeconds, load }: ProjectedRun,
-): Outage {
+): ProjectedDowntime {
   const { bootSeconds, drainFactor, settleSeconds } = pace;
   const plannedSeconds = load.current(planned).drainSeconds;
   const drainSeconds = plannedSeconds === 0 ? 0 : settleSeconds + plannedSeconds * drainFactor;

@@ -1,7 +1,4 @@
-/**
- * Decides whether the cloud can spare another hypervisor. The result of each health check is a signal, which is green if
- * the check has passed and red if it has failed.
- */
+/** Decides from the readings of the health checks whether the cloud can spare another hypervisor. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { mayBeSameHost } from '../../../common/names.ts';
@@ -12,7 +9,7 @@ import { lastWords } from '../../../core/hosts/host.ts';
 import type { OpenAlert, Sample } from '../../../core/monitoring/monitoring.ts';
 import type { CloudHealth } from '../../openstack/fleet/cloud.ts';
 
-/** The signal could not be read. It then counts as red. */
+/** A reading could not be taken. Its check then fails. */
 export type Unanswered = { readonly trouble: string };
 
 /** Faults that already existed when the campaign began. They do not fail a health check. */
@@ -29,7 +26,7 @@ export type Baseline = {
 
 export const NOTHING_WRONG: Baseline = { errorServers: [], downServices: [] };
 
-/** Limits for OpenStack's own signals. False switches a signal off. */
+/** Limits for OpenStack's own checks. False switches a check off. */
 export interface CloudLimits {
   /** How many more servers than at the start may be in ERROR. */
   readonly errorServers: number | false;
@@ -44,7 +41,7 @@ export interface Bounds {
   readonly above?: number;
 }
 
-/** All signals, read at the same time. Signals that are switched off are absent. */
+/** The answers for all checks, read at the same time. Checks that are switched off are absent. */
 export interface Readings {
   readonly cloud?: { readonly health: CloudHealth; readonly tookMs: number } | Unanswered;
   readonly queries?: readonly { name: string; bounds: Bounds; answer: readonly Sample[] | Unanswered }[];
@@ -52,8 +49,9 @@ export interface Readings {
   readonly alerts?: readonly OpenAlert[] | Unanswered;
 }
 
-export type Signal = {
+export type HealthResult = {
   readonly name: string;
+  /** The check has passed. */
   readonly green: boolean;
   readonly says: string;
   /** The faulty servers or services that a wait watches, a few more than the limit allows. Absent in older journals. */
@@ -72,12 +70,12 @@ export function parseService(service: string): { readonly binary: string; readon
   return { binary, host };
 }
 
-/** One result for each signal that was read. */
+/** One result for each reading. */
 export function evaluateGate(
   { cloud, queries = [], commands = [], alerts }: Readings,
   limits: CloudLimits,
   baseline: Baseline,
-): readonly Signal[] {
+): readonly HealthResult[] {
   return [
     ...(cloud === undefined ? [] : evaluateCloud(cloud, limits, baseline)),
     ...queries.map(({ name, bounds, answer }) => evaluateQuery(name, bounds, answer)),
@@ -86,19 +84,19 @@ export function evaluateGate(
   ];
 }
 
-/** All red signals with their explanations; undefined when all are green. */
-export function formatFailedSignal(signals: readonly Signal[]): string | undefined {
-  const failures = signals
+/** All failed checks with their explanations; undefined when all have passed. */
+export function describeFailedHealthChecks(results: readonly HealthResult[]): string | undefined {
+  const failures = results
     .filter(({ green }) => !green)
     .map(({ name, says }) => joinClauses(`the health check "${name}" failed`, says));
   return failures.length === 0 ? undefined : joinClauses(...failures);
 }
 
 /** The faults that a wait has to watch. */
-export function collectFaults(signals: readonly Signal[]): CloudHealth {
+export function collectFaults(results: readonly HealthResult[]): CloudHealth {
   return {
-    errors: signals.flatMap(({ faults }) => faults?.errors ?? []),
-    down: signals.flatMap(({ faults }) => faults?.down ?? []),
+    errors: results.flatMap(({ faults }) => faults?.errors ?? []),
+    down: results.flatMap(({ faults }) => faults?.down ?? []),
   };
 }
 
@@ -106,7 +104,7 @@ function evaluateCloud(
   cloud: NonNullable<Readings['cloud']>,
   { errorServers, services, apiSeconds }: CloudLimits,
   baseline: Baseline,
-): Signal[] {
+): HealthResult[] {
   if ('trouble' in cloud) return [{ name: 'OpenStack', green: false, says: cloud.trouble }];
   const { health, tookMs } = cloud;
   const known = new Set(baseline.errorServers);
@@ -115,20 +113,20 @@ function evaluateCloud(
   const isExcused = (service: string) =>
     excusedHosts.some((name) => mayBeSameHost(name, parseService(service).host));
   const down = health.down.filter((service) => !downServices.includes(service) && !isExcused(service));
-  const signals: Signal[] = [];
+  const results: HealthResult[] = [];
   if (errorServers !== false) {
-    const signal = evaluateNewFaults('ERROR servers', newErrors.map(formatError), errorServers);
-    signals.push(withFaults(signal, { errors: newErrors.slice(0, errorServers + MAX_SHOWN) }));
+    const result = evaluateNewFaults('ERROR servers', newErrors.map(formatError), errorServers);
+    results.push(withFaults(result, { errors: newErrors.slice(0, errorServers + MAX_SHOWN) }));
   }
   if (services !== false) {
-    const signal = evaluateNewFaults('down services and agents', down, services);
+    const result = evaluateNewFaults('down services and agents', down, services);
     const harm = describeDamage(down.filter((one) => damage.includes(one)));
-    const judged = harm === undefined ? signal : { ...signal, green: false, says: harm };
+    const judged = harm === undefined ? result : { ...result, green: false, says: harm };
     const worstFirst = [...new Set([...down.filter((one) => damage.includes(one)), ...down])];
-    signals.push(withFaults(judged, { down: worstFirst.slice(0, services + MAX_SHOWN) }));
+    results.push(withFaults(judged, { down: worstFirst.slice(0, services + MAX_SHOWN) }));
   }
-  if (apiSeconds !== false) signals.push(evaluateLatency(tookMs, apiSeconds));
-  return signals;
+  if (apiSeconds !== false) results.push(evaluateLatency(tookMs, apiSeconds));
+  return results;
 }
 
 function describeDamage(services: readonly string[]): string | undefined {
@@ -137,24 +135,24 @@ function describeDamage(services: readonly string[]): string | undefined {
   return joinClauses(failed, 'To continue, repair the host, or claim it if the kernel is not the cause');
 }
 
-function withFaults(signal: Signal, faults: Partial<CloudHealth>): Signal {
-  return signal.green ? signal : { ...signal, faults };
+function withFaults(result: HealthResult, faults: Partial<CloudHealth>): HealthResult {
+  return result.green ? result : { ...result, faults };
 }
 
-function evaluateNewFaults(name: string, newFaults: readonly string[], allowed: number): Signal {
+function evaluateNewFaults(name: string, newFaults: readonly string[], allowed: number): HealthResult {
   if (newFaults.length === 0) return { name, green: true, says: 'no new ones since the start' };
   const limit = allowed === 0 ? '' : `. The limit is ${allowed}`;
   const says = `${formatCount(newFaults.length, 'is', 'are')} new since the start: ${formatList(newFaults, MAX_SHOWN)}${limit}`;
   return { name, green: newFaults.length <= allowed, says };
 }
 
-function evaluateLatency(tookMs: number, apiSeconds: number): Signal {
+function evaluateLatency(tookMs: number, apiSeconds: number): HealthResult {
   const says = `OpenStack answered in ${(tookMs / 1000).toFixed(1)} s, and the limit is ${apiSeconds} s`;
   return { name: 'API latency', green: tookMs <= apiSeconds * 1000, says };
 }
 
-/** Every series must be within the bounds. A query without any result is red. */
-function evaluateQuery(name: string, bounds: Bounds, answer: readonly Sample[] | Unanswered): Signal {
+/** Every series must be within the bounds. A query without any result fails. */
+function evaluateQuery(name: string, bounds: Bounds, answer: readonly Sample[] | Unanswered): HealthResult {
   if ('trouble' in answer) return { name, green: false, says: answer.trouble };
   if (answer.length === 0) return { name, green: false, says: 'Prometheus returned no series' };
   const wanted = formatBounds(bounds);
@@ -178,14 +176,14 @@ function isInside(value: number, { below, above }: Bounds): boolean {
 }
 
 /** The last line of output explains the result, as with `ceph osd ok-to-stop`. */
-function evaluateCommand(name: string, answer: CommandResult | Unanswered): Signal {
+function evaluateCommand(name: string, answer: CommandResult | Unanswered): HealthResult {
   if ('trouble' in answer) return { name, green: false, says: answer.trouble };
   const lastLine = lastWords(answer);
   if (answer.exit === 0) return { name, green: true, says: lastLine ?? 'exit 0' };
   return { name, green: false, says: quoteReason(`the command exited with ${answer.exit}`, lastLine ?? '') };
 }
 
-function evaluateAlerts(alerts: readonly OpenAlert[] | Unanswered): Signal {
+function evaluateAlerts(alerts: readonly OpenAlert[] | Unanswered): HealthResult {
   const name = 'open alerts';
   if ('trouble' in alerts) return { name, green: false, says: alerts.trouble };
   if (alerts.length === 0) return { name, green: true, says: 'none' };

@@ -17,7 +17,7 @@ export type ListedServer = {
 type Remedy = { readonly text: string; readonly command: string };
 
 /** An entry that starts a notice period. Nothing happens before `from`. */
-export type Plan =
+export type PlannedEntry =
   /** The last resort, for a period of a few nights. */
   | {
       readonly kind: 'restart';
@@ -57,7 +57,7 @@ export type Plan =
 /** The server blocks a hypervisor, and its owner can change that. */
 type Request = { readonly kind: 'request'; readonly cause: ServerCause['code']; readonly by?: string };
 
-export type Outcome =
+export type OutcomeEntry =
   | { readonly kind: 'running-again'; readonly downFrom: string; readonly downUntil?: string }
   /** `down`: the work is in progress. `left-down`: somebody else has acted on the server since its shutdown. */
   | { readonly kind: 'down' | 'still-down' | 'left-down'; readonly downFrom: string }
@@ -68,14 +68,14 @@ export type Outcome =
   | { readonly kind: 'postponed' | 'called-off'; readonly isOff?: boolean };
 
 export type ListEntry = { readonly server: ListedServer } & (
-  | Plan
+  | PlannedEntry
   | { readonly kind: 'live-move'; readonly from: string }
   | Request
-  | Outcome
+  | OutcomeEntry
 );
 
 export type EntryOf<Kind extends ListEntry['kind']> = ListEntry & { readonly kind: Kind };
 
-export function isPlan(entry: ListEntry): entry is EntryOf<Plan['kind']> {
+export function isPlan(entry: ListEntry): entry is EntryOf<PlannedEntry['kind']> {
   return ['restart', 'stop', 'cold-move', 'question'].includes(entry.kind);
 }

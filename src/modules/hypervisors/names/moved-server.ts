@@ -1,7 +1,7 @@
 /** What a drain remembers of each server that it has touched. */
 
 /** A server that a drain has tried to move or stop. */
-export type Moved = {
+export type MovedServer = {
   readonly id: string;
   readonly name: string;
   readonly by: 'live' | 'cold' | 'stop';

@@ -34,7 +34,7 @@ export type ObstacleCode =
   | 'allocation-left'
   /** A server that was moved or restarted has been harmed on another hypervisor. This ends the night. */
   | 'server-lost'
-  | StubbornCode
+  | RepeatedFailureCode
   /** Somebody has disabled the hypervisor under another reason. */
   | 'taken-over'
   /** The hypervisor has got a deadline during its wait, so its blocking servers will be restarted after a notice. */
@@ -45,7 +45,7 @@ export type ObstacleCode =
   | 'waited-in-vain';
 
 /** Live migrations have failed so often that campaigns now treat a server as one that cannot be moved. */
-export type StubbornCode =
+export type RepeatedFailureCode =
   /** Its migrations to several targets have failed, so the server itself is the cause. */
   | 'server-keeps-failing'
   /** The cause is elsewhere. Usually Nova finds no target. */
@@ -58,6 +58,6 @@ export function isMigrationFailure(
   return code === 'outage' || code === 'migration-failed' || code === 'migration-refused';
 }
 
-export function isStubbornCode(code: ObstacleCode | undefined): code is StubbornCode {
+export function isRepeatedFailure(code: ObstacleCode | undefined): code is RepeatedFailureCode {
   return code === 'server-keeps-failing' || code === 'drain-keeps-failing';
 }

@@ -8,7 +8,7 @@ import type { Shortage } from '../../openstack/fleet/shortage.ts';
 import type { ObstacleCode } from './obstacle.ts';
 import type { PackageChange } from './package-changes.ts';
 import type { RestartBar } from './restart-bar.ts';
-import type { Blocking } from './server-cause.ts';
+import type { BlockingFacts } from './server-cause.ts';
 
 /**
  * The facts of each reason by its code. Below, "it" is the hypervisor, and a `finding` is a sentence that says what was
@@ -108,7 +108,7 @@ export type ResizedServer = {
 };
 
 /** `endings` counts the similar servers that have ended. Half did so within `medianDays`, and 90% within `ninetyDays`. */
-export type BlockingServer = Blocking & {
+export type BlockingServer = BlockingFacts & {
   readonly id: string;
   readonly name: string;
   readonly projectId: string;

@@ -43,7 +43,7 @@ export type ServerCause =
 type Interruption = 'cold' | 'stop';
 
 /** Why a server is in the way, and what a campaign can do about that. */
-export type Blocking = {
+export type BlockingFacts = {
   readonly cause: ServerCause;
   /** Its owner's consent to a restart would get a drain past it. Owners are asked only with `owners.ask`. */
   readonly canAsk: boolean;

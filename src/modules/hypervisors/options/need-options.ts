@@ -2,7 +2,12 @@
 
 import { z } from 'zod';
 import type { Settings } from '../../../common/record-type.ts';
-import { isForOneMachine, OfferCommand, type Offers, snapshotSettings } from './snapshot-options.ts';
+import {
+  isForOneMachine,
+  OfferCommand,
+  type OffersAndSnapshot,
+  snapshotSettings,
+} from './snapshot-options.ts';
 
 /** The value of the option `nextKernel` that asks the boot loader. Any other value is a shell command. */
 export const ASK_BOOT_LOADER = 'auto';
@@ -85,7 +90,7 @@ export const needSettings = {
 };
 
 /** How hypervisors get their packages, if another host offers them. */
-export type PackageSettings = Partial<Offers & Settings<typeof snapshotSettings>>;
+export type PackageSettings = Partial<OffersAndSnapshot & Settings<typeof snapshotSettings>>;
 
 type ProbeSettings = Omit<Settings<typeof needSettings>, keyof PackageSettings>;
 

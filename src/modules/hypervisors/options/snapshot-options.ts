@@ -39,7 +39,7 @@ export const snapshotSettings = {
 
 export type PackageOffer = LongSiteCommand;
 
-export interface Offers {
+export interface OffersAndSnapshot {
   readonly before: readonly PackageOffer[];
   /** The package snapshot that all machines should be on. */
   readonly snapshot?: string | undefined;

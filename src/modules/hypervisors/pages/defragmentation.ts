@@ -9,7 +9,7 @@ import { when } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import type { DefragmentEntry, MemoryChange } from '../tables/nights.ts';
 import { hypervisorLink } from './links.ts';
-import { gib } from './moves-card.ts';
+import { formatMemoryInGib } from './moves-card.ts';
 
 const MAX_BARS = 24;
 
@@ -31,15 +31,15 @@ export function defragmentationCard(visit: Visit, { emptied, moves, memory }: De
   });
   const row = (host: MemoryChange): HtmlContent[] => [
     hypervisorLink(host.name),
-    gib(stayedMb(host) + host.departed.mb),
-    gib(host.afterMb),
+    formatMemoryInGib(stayedMb(host) + host.departed.mb),
+    formatMemoryInGib(host.afterMb),
     host.departed.servers,
     host.arrived.servers,
   ];
   const titles = ['Hypervisor', 'Memory before', 'Memory after', 'Moved out', 'Moved in'];
   return card(captioned('Defragmentation', when(new Date(moves[0][0]), visit)), [
     html`<div>
-      <p class="body"><strong>Nightshift migrated ${formatCount(sumArrived('servers'), 'server')} (${gib(sumArrived('mb'))})${emptiedClause}.</strong></p>
+      <p class="body"><strong>Nightshift migrated ${formatCount(sumArrived('servers'), 'server')} (${formatMemoryInGib(sumArrived('mb'))})${emptiedClause}.</strong></p>
       <div class="compare" aria-hidden="true"><div><h3>Before</h3><ul>${bars('departed')}</ul></div><div><h3>After</h3><ul>${bars('arrived')}</ul></div></div>
       <div class="under">${chartLegend}<small>Bars show memory use. Numbers show how many servers moved.</small></div>
     </div>`,

@@ -10,7 +10,7 @@ import { nameDevice } from '../../openstack/fleet/pinned.ts';
 import type { KnownServer } from '../actions/servers.ts';
 import type { HypervisorLoad } from '../tables/servers.ts';
 import { hypervisorLink, serverLink } from './links.ts';
-import { gib } from './moves-card.ts';
+import { formatMemoryInGib } from './moves-card.ts';
 
 interface Resource {
   readonly label: string;
@@ -119,7 +119,7 @@ function serverCard(
   const row = (server: KnownServer): HtmlContent[] => [
     serverLink(server),
     server.project ?? server.projectId,
-    gib(server.ramMb),
+    formatMemoryInGib(server.ramMb),
     server.vcpus,
     lastCell(server),
   ];

@@ -37,7 +37,7 @@ const BADGES: Readonly<Record<MoveOutcome, Badge>> = {
   stayed: { tone: 'skipped', word: 'not migrated' },
 };
 
-export function gib(mb: number): string {
+export function formatMemoryInGib(mb: number): string {
   return `${Number((mb / 1024).toFixed(mb < 10 * 1024 ? 1 : 0)).toLocaleString('en')} GiB`;
 }
 
@@ -56,7 +56,7 @@ export function movesCard(visit: Visit, moves: readonly StoryMove[]): HtmlConten
   const row = (move: StoryMove): HtmlContent[] => [
     serverLink(move),
     move.destination && hypervisorLink(move.destination),
-    move.ramMb !== undefined && gib(move.ramMb),
+    move.ramMb !== undefined && formatMemoryInGib(move.ramMb),
     move.from && clockTime(move.from, visit.zone),
     timelineBar(move, totalSpan, now),
     timeBetween(move.from, move.to),
@@ -66,7 +66,7 @@ export function movesCard(visit: Visit, moves: readonly StoryMove[]): HtmlConten
     (a, b) => Number(b.outcome === 'failed') - Number(a.outcome === 'failed'),
   );
   const titles = ['Server', 'Destination', 'Memory', 'Started', 'Timeline', 'Duration', 'Outcome'];
-  const memory = gib(moves.reduce((sum, { ramMb = 0 }) => sum + ramMb, 0));
+  const memory = formatMemoryInGib(moves.reduce((sum, { ramMb = 0 }) => sum + ramMb, 0));
   return card(
     captioned('Migrations', `${formatCount(moves.length, 'server')} with ${memory} of memory`),
     paged(

@@ -22,7 +22,7 @@ import { nameDevice } from '../../openstack/fleet/pinned.ts';
 import { findServers, type KnownServer } from '../actions/servers.ts';
 import { describeMove } from '../tables/servers.ts';
 import { hypervisorLink } from './links.ts';
-import { gib } from './moves-card.ts';
+import { formatMemoryInGib } from './moves-card.ts';
 
 const TONES = { live: 'done', cold: 'done', stop: 'held', failed: 'failed' } as const;
 
@@ -45,7 +45,7 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
   const facts = definitions('pairs', {
     Project: project,
     Hypervisor: hypervisorLink(hypervisor),
-    Memory: gib(server.ramMb),
+    Memory: formatMemoryInGib(server.ramMb),
     vCPUs: server.vcpus,
     'Cannot be live-migrated': server.pinned && nameDevice(server.pinned),
     'Last seen': when(at, visit),

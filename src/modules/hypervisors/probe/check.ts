@@ -1,6 +1,6 @@
 /** The result of one check of a host. */
 
-export type Check = {
+export type HostCheck = {
   readonly name: string;
   readonly ok: boolean;
   /** What the check has observed, in words. */

@@ -1,7 +1,7 @@
 /** Differences between a host before and after its reboot, and how an operator accepts them. */
 import { formatList } from '../../../common/format.ts';
 import { matchesWildcard } from '../../../common/text/wildcard.ts';
-import type { Check } from './check.ts';
+import type { HostCheck } from './check.ts';
 
 export interface Difference {
   /** The name by which an operator accepts it, such as `unit:smartd.service`. */
@@ -20,7 +20,10 @@ export interface Comparison {
 const MAX_SHOWN = 4;
 
 /** The check passes if one of the `accepted` patterns matches each difference. Accepted ones are still reported. */
-export function judge({ name, unchanged, differences }: Comparison, accepted: readonly string[]): Check {
+export function judgeDifferences(
+  { name, unchanged, differences }: Comparison,
+  accepted: readonly string[],
+): HostCheck {
   const unaccepted = differences.filter(
     ({ id }) => !accepted.some((pattern) => matchesWildcard(id, pattern)),
   );

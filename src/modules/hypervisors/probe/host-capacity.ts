@@ -1,6 +1,6 @@
 /** What a host needs to run guests (libvirt, KVM, CPUs, memory and huge pages), and the checks that it still has it. */
 import { formatCount } from '../../../common/format.ts';
-import type { Check } from './check.ts';
+import type { HostCheck } from './check.ts';
 import type { Comparison } from './differences.ts';
 import { parseLines } from './host-boot.ts';
 import type { HostGuests } from './host-guests.ts';
@@ -45,7 +45,7 @@ export function parseCapacity(text: string): HostCapacity {
 }
 
 /** Where libvirt cannot be asked, its daemon must at least be running again. A failure cannot be accepted. */
-export function checkLibvirt(guests: HostGuests, before?: HostCapacity, after?: HostCapacity): Check[] {
+export function checkLibvirt(guests: HostGuests, before?: HostCapacity, after?: HostCapacity): HostCheck[] {
   const name = 'libvirt';
   if (!guests.known) return [{ name, ok: false, saw: guests.why }];
   if (guests.notAsked === undefined) return [{ name, ok: true, saw: 'libvirt is responding' }];
@@ -56,7 +56,7 @@ export function checkLibvirt(guests: HostGuests, before?: HostCapacity, after?: 
 }
 
 /** An operator cannot accept a failure of this check, because no guest would start. */
-export function checkKvm(before: HostCapacity, after: HostCapacity): Check[] {
+export function checkKvm(before: HostCapacity, after: HostCapacity): HostCheck[] {
   if (!before.kvm) return [];
   const lost =
     'KVM is no longer available (check that the kvm modules are loaded and that virtualisation is enabled in the firmware)';

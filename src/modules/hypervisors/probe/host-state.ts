@@ -1,8 +1,8 @@
 /** State of a host: capacity, devices, connections, units, clock and model, and the checks that a reboot has not made it worse. */
 
 import type { CommandResult } from '../../../core/hosts/host.ts';
-import type { Check } from './check.ts';
-import { type Comparison, judge } from './differences.ts';
+import type { HostCheck } from './check.ts';
+import { type Comparison, judgeDifferences } from './differences.ts';
 import { parseLines } from './host-boot.ts';
 import {
   CAPACITY_PROBE,
@@ -130,12 +130,12 @@ export function checkState(
   before: HostState,
   after: HostState | { readonly unknown: string },
   accepted: readonly string[] = [],
-): readonly Check[] {
+): readonly HostCheck[] {
   if ('unknown' in after) {
     const differences = [{ id: 'state', text: after.unknown }];
-    return [judge({ name: 'state', unchanged: '', differences }, accepted)];
+    return [judgeDifferences({ name: 'state', unchanged: '', differences }, accepted)];
   }
-  const checks: Check[] = [];
+  const checks: HostCheck[] = [];
   const comparisons: Comparison[] = [];
   if (before.capacity && after.capacity) {
     checks.push(...checkKvm(before.capacity, after.capacity));
@@ -145,7 +145,7 @@ export function checkState(
   if (before.connections && after.connections)
     comparisons.push(...compareConnections(before.connections, after.connections));
   comparisons.push(...compareUnits(before, after), ...compareClock(before, after));
-  return [...checks, ...comparisons.map((comparison) => judge(comparison, accepted))];
+  return [...checks, ...comparisons.map((comparison) => judgeDifferences(comparison, accepted))];
 }
 
 function compareUnits(

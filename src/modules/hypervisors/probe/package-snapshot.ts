@@ -10,7 +10,7 @@ import type { CommandResult } from '../../../core/hosts/host.ts';
 import { fillCommand } from '../options/site-command.ts';
 import {
   isForOneMachine,
-  type Offers,
+  type OffersAndSnapshot,
   type PackageOffer,
   selectsSnapshot,
 } from '../options/snapshot-options.ts';
@@ -19,12 +19,12 @@ import {
 export type LockedSnapshot = { readonly name: string } | { readonly unknown: string };
 
 /** The wanted snapshot, if a command selects it. Otherwise it is only compared. */
-export function selectedSnapshot({ before, snapshot }: Offers): string | undefined {
+export function selectedSnapshot({ before, snapshot }: OffersAndSnapshot): string | undefined {
   return before.some(selectsSnapshot) ? snapshot : undefined;
 }
 
 /** The commands that offer packages to this machine only, in order. Without a snapshot, those that select one are left out. */
-export function offersFor({ before, snapshot }: Offers, machine: string): readonly PackageOffer[] {
+export function offersFor({ before, snapshot }: OffersAndSnapshot, machine: string): readonly PackageOffer[] {
   return before
     .filter((offer) => isForOneMachine(offer) && (snapshot !== undefined || !selectsSnapshot(offer)))
     .map((offer) => fillCommand(offer, { snapshot, machine }));

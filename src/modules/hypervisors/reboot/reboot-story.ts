@@ -2,21 +2,21 @@
 import type { JournalEntry } from '../../../core/engine/job.ts';
 import { findListings, movesIn, type StoryMove, spansOf } from '../drain/story-moves.ts';
 import { upgradeEarlierStep } from '../names/earlier-releases.ts';
-import type { Check } from '../probe/check.ts';
+import type { HostCheck } from '../probe/check.ts';
 import type { Phase, PhaseName, RebootEntry } from '../tables/nights.ts';
 
 /** The details of the step that waits for a hypervisor and checks it. */
 export type VerificationDetails = {
   /** When it first answered from its new boot; absent if it never did. */
   readonly answeredAt?: string | undefined;
-  readonly checks: readonly Check[];
+  readonly checks: readonly HostCheck[];
 };
 
 export interface RebootStory {
   readonly phases: Readonly<Record<PhaseName, Phase>>;
   readonly moves: readonly StoryMove[];
   /** Failed checks come first. */
-  readonly checks: readonly Check[];
+  readonly checks: readonly HostCheck[];
 }
 
 const SKIPPED: Phase = { state: 'skipped' };
@@ -131,9 +131,9 @@ function bootPhases(
   return { reboot, checks: { state: verificationPhase.state } };
 }
 
-function readChecks(verification: JournalEntry | undefined): readonly Check[] {
+function readChecks(verification: JournalEntry | undefined): readonly HostCheck[] {
   const details = verification?.details as VerificationDetails | undefined;
-  return details?.checks ?? (verification?.value as readonly Check[] | undefined) ?? [];
+  return details?.checks ?? (verification?.value as readonly HostCheck[] | undefined) ?? [];
 }
 
 export function rebootEntry(

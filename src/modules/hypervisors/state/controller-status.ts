@@ -19,7 +19,7 @@ import { countOtherUpdates, type MachineStatus } from './hypervisor-status.ts';
 import { findHostReasons } from './obstacle-kinds/host-obstacles.ts';
 import { chooseLabel, listObstacles, needsSomebody } from './obstacles.ts';
 import { needsReboot } from './present-need.ts';
-import type { Site } from './site.ts';
+import type { SiteSettings } from './site.ts';
 import type { FactSource } from './stored-facts.ts';
 import { judgeValidity } from './validity.ts';
 
@@ -31,7 +31,7 @@ export interface ControllerStatus extends MachineStatus {
 }
 
 interface ControllerFacts {
-  readonly site: Site;
+  readonly site: SiteSettings;
   readonly now: EpochMs;
   readonly seen: SeenMachine | undefined;
   readonly forecast: RollForecast | undefined;
@@ -41,7 +41,7 @@ interface ControllerFacts {
 
 export async function readControllers(
   source: FactSource,
-  site: Site,
+  site: SiteSettings,
   hypervisors: readonly string[],
   now: EpochMs,
 ): Promise<ControllerStatus[]> {
@@ -86,7 +86,7 @@ function describeNeed(need: RebootNeed): { label: MachineStatus['label']; why: s
   return { label: updates.kind === 'pending' ? 'needs-update' : 'unknown', why: describeUpdates(updates) };
 }
 
-function listControllerReasons(need: RebootNeed, { roll }: Site): Reason[] {
+function listControllerReasons(need: RebootNeed, { roll }: SiteSettings): Reason[] {
   const notScheduled: Reason = { code: 'not-scheduled', facts: {} };
   if (need.need !== 'no') {
     // `rebootsOnSchedule` covers the arming of the job, so the check for hypervisors is given `armed: true`.

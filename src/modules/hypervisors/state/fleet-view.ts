@@ -25,13 +25,13 @@ import { listMachines } from './machines.ts';
 import { findProspects, hasNewClaim, presentForecast } from './present-forecast.ts';
 import { findComingRestarts } from './present-reasons.ts';
 import { type RuleStatus, ruleStatus } from './rule/rule-status.ts';
-import type { Site } from './site.ts';
+import type { SiteSettings } from './site.ts';
 import { type FactSource, readStoredFacts, type StoredFacts } from './stored-facts.ts';
 import type { Timetable } from './timetable.ts';
 import { planTonight, type TonightsPlan } from './tonight.ts';
 
 export interface FleetView extends Present {
-  readonly site: Site;
+  readonly site: SiteSettings;
   /** Those with problems come first, and the others follow by name. */
   readonly hypervisors: readonly HypervisorStatus[];
   readonly controllers: readonly ControllerStatus[];
@@ -58,7 +58,11 @@ export interface FleetView extends Present {
 
 const IDLE: JobActivity = { isRunning: false, standstills: [] };
 
-export async function readFleetView(source: FactSource, site: Site, now: EpochMs): Promise<FleetView> {
+export async function readFleetView(
+  source: FactSource,
+  site: SiteSettings,
+  now: EpochMs,
+): Promise<FleetView> {
   const [observed, evidence, forecasts, deadlines, activity] = await Promise.all([
     readStoredFacts(source, site, now),
     source.rows(FIX_EVIDENCE),
@@ -145,7 +149,11 @@ async function readOpenCrashes(
 }
 
 /** A campaign also fails if one of its hypervisors does. That is no standstill as long as it reboots others. */
-function campaignTimetable(activity: JobActivity, site: Site, observed: FleetView['observed']): Timetable {
+function campaignTimetable(
+  activity: JobActivity,
+  site: SiteSettings,
+  observed: FleetView['observed'],
+): Timetable {
   const hasRebootedSince = (since: string): boolean =>
     observed
       .values()
@@ -157,7 +165,7 @@ function campaignTimetable(activity: JobActivity, site: Site, observed: FleetVie
 }
 
 /** Reads the deadlines that were given with the option `by`. Earlier releases also stored those of fixes here. */
-async function readWatchedDeadlines(source: FactSource, { fixes }: Site): Promise<WatchedDeadline[]> {
+async function readWatchedDeadlines(source: FactSource, { fixes }: SiteSettings): Promise<WatchedDeadline[]> {
   const open: WatchedDeadline[] = [];
   for (const [run, deadline] of await source.rows(DEADLINES))
     if (!Object.hasOwn(fixes, deadline.by) && (await source.isOpen(run))) open.push(deadline);

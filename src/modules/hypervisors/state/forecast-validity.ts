@@ -3,7 +3,7 @@
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { StoredForecast } from '../tables/forecasts.ts';
-import type { Site } from './site.ts';
+import type { SiteSettings } from './site.ts';
 import { findFullStop, firstStartFrom, pausedUntil, type Timetable } from './timetable.ts';
 import { judgeValidity } from './validity.ts';
 
@@ -15,7 +15,11 @@ export type ForecastChange = 'settings' | 'standstill' | 'pause' | 'missed-run';
 
 export function findForecastChange(
   forecast: StoredForecast,
-  { site, campaign, now }: { readonly site: Site; readonly campaign: Timetable; readonly now: EpochMs },
+  {
+    site,
+    campaign,
+    now,
+  }: { readonly site: SiteSettings; readonly campaign: Timetable; readonly now: EpochMs },
 ): ForecastChange | undefined {
   if (judgeValidity(forecast, { fingerprint: site.fingerprints?.forecast }) !== 'valid') return 'settings';
   if (findFullStop(campaign) !== undefined) return 'standstill';

@@ -8,7 +8,7 @@ import { judgeFix } from './fixes/judge-fix.ts';
 import { nextKernelVersion } from './fixes/judge-kernel.ts';
 
 /** A reason why the next boot of a host must not happen. */
-export type Shortfall =
+export type NextBootProblem =
   | { readonly kind: 'installing' }
   | { readonly kind: 'unfinished'; readonly packages: readonly string[]; readonly repair: string }
   | {
@@ -29,7 +29,7 @@ interface BootGoal {
 export function findShortfall(
   host: JudgedHost,
   { fixes = {}, intended = [], newKernel }: BootGoal,
-): Shortfall | undefined {
+): NextBootProblem | undefined {
   if (host.isInstalling) return { kind: 'installing' };
   if (host.unfinished.length > 0)
     return { kind: 'unfinished', packages: host.unfinished, repair: PACKAGE_MANAGERS[host.manager].repair };
@@ -73,7 +73,7 @@ export function mayBeProtected(finding: FixFinding): boolean {
   return isProtected(stateOfFinding(finding)) || finding.kind === 'unlisted-series';
 }
 
-export function describeShortfall(shortfall: Shortfall): string {
+export function describeShortfall(shortfall: NextBootProblem): string {
   switch (shortfall.kind) {
     case 'installing':
       return 'the package manager is running on the host, and a reboot would interrupt it. Let it finish, or end it if it is stuck';

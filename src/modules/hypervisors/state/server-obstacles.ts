@@ -80,6 +80,20 @@ function confirmResizeCommand(id: string): string {
   return `${describeServerCause({ code: 'unconfirmed-resize' }).command} ${id}`;
 }
 
+/** Undefined unless the owner has a request to remove the cause. */
+function adviseOnRemovableCause(
+  server: BlockingServer,
+  { wait, requests }: ObstacleFacts,
+): Advice | undefined {
+  const request = requests?.get(server.id);
+  const cause = wait === undefined ? findRemovableCause(server) : undefined;
+  if (cause === undefined || request?.entry.kind !== 'request' || request.entry.cause !== cause)
+    return undefined;
+  const advice = adviseOnRequest(request, server.cause.code);
+  const [command = ''] = describeRequest(cause, server.id)?.commands ?? [];
+  return advice && { ...advice, actions: [{ label: `The owner of ${server.name} can run`, command }] };
+}
+
 function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
   const { wait, plan, notices } = facts;
   const { bar } = server;
@@ -87,16 +101,8 @@ function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
   const label = who === 'owner' ? `The owner of ${server.name} can run` : `For ${server.name}`;
   const actions = command === undefined ? [] : [{ label, command: `${command} ${server.id}` }];
 
-  const request = facts.requests?.get(server.id);
-  const cause = wait === undefined ? findRemovableCause(server) : undefined;
-  const asked =
-    request?.entry.kind === 'request' &&
-    request.entry.cause === cause &&
-    adviseOnRequest(request, server.cause.code);
-  if (cause !== undefined && asked) {
-    const [ownerCommand = ''] = describeRequest(cause, server.id)?.commands ?? [];
-    return { ...asked, actions: [{ label: `The owner of ${server.name} can run`, command: ownerCommand }] };
-  }
+  const adviceOnRequest = adviseOnRemovableCause(server, facts);
+  if (adviceOnRequest !== undefined) return adviceOnRequest;
 
   // `bar` says why Nightshift must not restart the server without consent, which leaves the server to an operator.
   // If the server is protected and its cause already has a step for operators, that step is kept.

@@ -16,7 +16,7 @@ import { type RequiredFixes, RequiredFixesSchema } from '../options/required-fix
 import { configuredRules, readSiteRules, type SiteRules } from '../options/site-rules.ts';
 import type { UpdateRules } from './fixes/update-rules.ts';
 
-export interface Site {
+export interface SiteSettings {
   readonly zone: string;
   readonly fixes: RequiredFixes;
   readonly patchWithinMs: number | undefined;
@@ -64,7 +64,7 @@ const RELEVANT_OPTIONS: Readonly<Record<Judgement, readonly string[]>> = {
 };
 
 /** `source` is usually the `ctx` of a run. */
-export function readConfiguredSite(source: SiteSource): Site {
+export function readConfiguredSite(source: SiteSource): SiteSettings {
   const { zone = 'UTC', fixes = {}, patchWithin, optionsOf, scheduleOf } = source;
   return {
     zone,
@@ -155,7 +155,7 @@ const OptionsSchema = z.object(campaignSettings);
  * `config` is the validated configuration, or the raw file for a command that must also work with a faulty one. With a
  * fault in these sections, the configuration counts as unknown, and nothing is said about fixes or deadlines.
  */
-export function parseSite(config: unknown, zone: string): Site {
+export function parseSite(config: unknown, zone: string): SiteSettings {
   const { data } = ConfigSchema.safeParse(config);
   if (data === undefined || !OptionsSchema.safeParse(data.jobs[CAMPAIGN_JOB].options).success)
     return readConfiguredSite({ zone });

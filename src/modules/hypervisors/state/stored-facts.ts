@@ -28,7 +28,7 @@ import { isDownAfterCrash } from './crashes.ts';
 import { convertEarlierPlan } from './earlier-plans.ts';
 import { type NoticeRecords, readNoticeRecords } from './notice-records.ts';
 import { breakerRule, openBreakers } from './reboot-breakers.ts';
-import type { Site } from './site.ts';
+import type { SiteSettings } from './site.ts';
 import { judgeValidity } from './validity.ts';
 
 /** The facts from which the age and the next step of an obstacle follow. A controller has only `seen`. */
@@ -42,7 +42,7 @@ export interface ObstacleFacts extends Partial<NoticeRecords> {
 }
 
 export interface StoredFacts extends ObstacleFacts {
-  readonly site: Site;
+  readonly site: SiteSettings;
   readonly seen: SeenHypervisor;
   readonly reboot?: RebootRecord;
   /** The servers are counted again at the end of a night, so this can be newer than `seen`. */
@@ -80,7 +80,7 @@ export interface FactSource {
 /** Returns the facts by the name of the hypervisor. */
 export async function readStoredFacts(
   source: FactSource,
-  site: Site,
+  site: SiteSettings,
   now: EpochMs,
 ): Promise<Map<string, StoredFacts>> {
   const [lastSeen, reboots, loads, lastMoves] = await Promise.all([

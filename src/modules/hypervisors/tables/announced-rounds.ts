@@ -9,12 +9,12 @@ import { defineTable } from '../../../core/engine/table-name.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 
 /** The round that is in progress, by the name of the campaign's job. */
-export const ANNOUNCED_ROUNDS = defineTable<Round>('announced-rounds');
+export const ANNOUNCED_ROUNDS = defineTable<AnnouncedRound>('announced-rounds');
 
 /** The key of the latest round under a standing rule. Its addresses are the owners who know that rounds recur. */
 export const ROUTINE_READERS = 'standing rule';
 
-export type Round = {
+export type AnnouncedRound = {
   readonly from: EpochMs;
   readonly until: EpochMs;
   readonly addresses: readonly string[];
@@ -25,7 +25,7 @@ export type Round = {
 };
 
 /** Returns the round for which customers are still expecting a closing mail. */
-export async function readOpenRound({ table, hasEnded }: StepScope): Promise<Round | undefined> {
+export async function readOpenRound({ table, hasEnded }: StepScope): Promise<AnnouncedRound | undefined> {
   const round = await table(ANNOUNCED_ROUNDS).get(CAMPAIGN_JOB);
   const isClosed = round?.endsWithRun !== undefined && (await hasEnded(round.endsWithRun));
   return isClosed ? undefined : round;
@@ -38,7 +38,11 @@ const FORGOTTEN_MS = 7 * DAY_MS;
  * Returns when reboots may begin for a run at the time `runAt`. That is the start of the known round if it still
  * applies, and otherwise the end of the notice period for a new one.
  */
-export function findRoundStart(known: Round | undefined, runAt: EpochMs, noticeHours: number): EpochMs {
+export function findRoundStart(
+  known: AnnouncedRound | undefined,
+  runAt: EpochMs,
+  noticeHours: number,
+): EpochMs {
   if (known !== undefined && runAt < known.until + FORGOTTEN_MS) return known.from;
   // The time is rounded down, so that a nightly run is not a few seconds too early.
   return Math.floor(runAt / HOUR_MS + noticeHours) * HOUR_MS;

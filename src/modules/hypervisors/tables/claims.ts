@@ -54,12 +54,16 @@ export function describeClaim({
 }
 
 /** Says who has claimed the hypervisor, until when and why. Undefined while nobody claims it. */
-export function whyClaimed(claims: Claims, hypervisor: string, { now, zone }: When): string | undefined {
+export function whyClaimed(
+  claims: Claims,
+  hypervisor: string,
+  { now, zone }: NowAndZone,
+): string | undefined {
   const claim = currentClaim(claims, hypervisor, now);
   return claim && formatText(describeClaim(claim), zone);
 }
 
-export interface When {
+export interface NowAndZone {
   readonly now: EpochMs;
   /** Time zone for times shown to people. */
   readonly zone: string;

@@ -60,7 +60,7 @@ export type StoredForecast = ForecastRecord & {
   /** How many of them fit into the first run that reboots any. */
   readonly firstRun?: number;
   /** The settings that it suggests for a deadline that is at risk. */
-  readonly advice?: Advice;
+  readonly advice?: AdvisedSettings;
   /** The names of the servers that will be shut down or migrated cold, for each hypervisor that has any. */
   readonly restarts?: Readonly<Record<string, readonly string[]>>;
   /** The end of the schedule's pause that it has taken into account. */
@@ -72,4 +72,4 @@ export type StoredForecast = ForecastRecord & {
 };
 
 /** New values by their paths in the configuration, such as `engine.concurrency`. */
-export type Advice = Readonly<Record<string, Json>>;
+export type AdvisedSettings = Readonly<Record<string, Json>>;

@@ -5,9 +5,9 @@ import type { Fleet } from '../../openstack/fleet/cloud.ts';
 import { earlierReservedReason } from '../names/earlier-releases.ts';
 
 /** Hypervisors that were emptied or are being emptied, by name. */
-export const RESERVED = defineTable<Reserved>('reserved');
+export const RESERVED = defineTable<Reservation>('reserved');
 
-export type Reserved = {
+export type Reservation = {
   /** The run that has disabled it. */
   readonly run: string;
   /** ISO 8601 in UTC. The hypervisor is then enabled again, unless a campaign has taken it over. */
@@ -16,14 +16,14 @@ export type Reserved = {
   readonly forRestarts?: boolean;
 };
 
-export type Reservations = Readonly<Record<string, Reserved>>;
+export type Reservations = Readonly<Record<string, Reservation>>;
 
 /**
  * Returns the reason with which a reserved hypervisor is disabled in Nova, which allows 255 characters. A run that
  * finds exactly this reason may reboot or enable the hypervisor. The reason must not contain the word "reserved",
  * because Red Hat's Instance HA would take the hypervisor for a spare and enable it.
  */
-export function reservedReason({ run, until, forRestarts }: Reserved): string {
+export function reservedReason({ run, until, forRestarts }: Reservation): string {
   const purpose = forRestarts
     ? `closed to new servers for reboot-hypervisors until ${until.slice(0, 10)}`
     : 'kept empty for reboot-hypervisors until';
@@ -31,7 +31,7 @@ export function reservedReason({ run, until, forRestarts }: Reserved): string {
 }
 
 /** Whether a hypervisor is disabled because of this reservation, by this release or an earlier one. */
-export function isReasonOf(reserved: Reserved, disabled: string | undefined): boolean {
+export function isReasonOf(reserved: Reservation, disabled: string | undefined): boolean {
   return disabled === reservedReason(reserved) || disabled === earlierReservedReason(reserved);
 }
 

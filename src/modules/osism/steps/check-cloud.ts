@@ -5,11 +5,8 @@ import type { Context } from '../../../core/context.ts';
 import { withFailureHeadline } from '../../../core/steps/failure-headline.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
 import { type Baseline } from '../../hypervisors/health/health-check.ts';
-import {
-  type GateSettings,
-  takeBaseline,
-  whyUnhealthy,
-} from '../../hypervisors/health/steps/await-health.ts';
+import { takeBaseline, whyUnhealthy } from '../../hypervisors/health/steps/await-health.ts';
+import type { GateSettings } from '../../hypervisors/health/steps/take-readings.ts';
 import { readSiteRules } from '../../hypervisors/options/site-rules.ts';
 
 const UNHEALTHY = 'the update is installed, but the cloud is not healthy';

@@ -9,13 +9,13 @@ import { refreshFailed } from '../../hypervisors/state/fixes/missing-fix.ts';
 import { buildPackageQuestion } from '../../hypervisors/state/fixes/plan-updates.ts';
 import { selectUpdates } from '../../hypervisors/state/fixes/update-rules.ts';
 import { describeShortfall, findShortfall } from '../../hypervisors/state/next-boot.ts';
-import { type Installation, installCommand } from '../../hypervisors/update/steps/install-updates.ts';
+import { installCommand, type PlannedInstall } from '../../hypervisors/update/steps/install-updates.ts';
 import { type ClusteredServices, listClusterMembers } from '../rolling.ts';
 
 type Ctx = Context<NeedSettings & { readonly clusters: ClusteredServices }>;
 
 type MachineUpdates =
-  | ({ readonly kind: 'known' } & Installation)
+  | ({ readonly kind: 'known' } & PlannedInstall)
   | { readonly kind: 'unknown'; readonly why: string };
 
 export async function askUpdates(
@@ -69,7 +69,7 @@ export async function updateCommand(
   );
 }
 
-function requireKnown(name: string, found: MachineUpdates): Installation {
+function requireKnown(name: string, found: MachineUpdates): PlannedInstall {
   if (found.kind === 'known') return { manager: found.manager, updates: found.updates };
   throw new PermanentError(joinClauses(`the updates of ${name} are unknown`, found.why));
 }

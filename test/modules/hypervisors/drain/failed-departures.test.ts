@@ -5,9 +5,9 @@ import { z } from 'zod';
 import type { DrainPolicy } from '../../../../src/modules/hypervisors/drain/drain-policy.ts';
 import {
   type FailedDeparture,
+  findRepeatedFailure,
   findServiceOutage,
-  listStubbornServers,
-  whyStubborn,
+  listServersThatKeepFailing,
   withFailedDeparture,
 } from '../../../../src/modules/hypervisors/drain/failed-departures.ts';
 import type { Guest } from '../../../../src/modules/hypervisors/drain/steps/guest.ts';
@@ -43,9 +43,11 @@ it.each<[Record<number, string>, string | undefined]>([
     web = withFailedDeparture(web ? { web } : {}, 'web', { from: 'hv1', at, targets: [], ...FAILURES[how] });
   }
 
-  expect(whyStubborn(web!)).toBe(code);
-  expect(listStubbornServers([{ id: 'web', hypervisor: 'hv1' }], { web: web! })).toEqual(code ? ['web'] : []);
-  expect(listStubbornServers([{ id: 'web', hypervisor: 'hv7' }], { web: web! })).toEqual([]);
+  expect(findRepeatedFailure(web!)).toBe(code);
+  expect(listServersThatKeepFailing([{ id: 'web', hypervisor: 'hv1' }], { web: web! })).toEqual(
+    code ? ['web'] : [],
+  );
+  expect(listServersThatKeepFailing([{ id: 'web', hypervisor: 'hv7' }], { web: web! })).toEqual([]);
 });
 
 it.each([

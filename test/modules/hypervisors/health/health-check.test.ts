@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import {
   type Bounds,
+  describeFailedHealthChecks,
   evaluateGate,
-  formatFailedSignal,
   NOTHING_WRONG,
   type Readings,
   toBaseline,
@@ -16,7 +16,7 @@ const openStack = (health: Partial<CloudHealth>, tookMs = 300): Readings => ({
   cloud: { health: { errors: [], down: [], ...health }, tookMs },
 });
 const red = (readings: Readings, more = {}, baseline = NOTHING_WRONG) =>
-  formatFailedSignal(evaluateGate(readings, { ...limits, ...more }, baseline));
+  describeFailedHealthChecks(evaluateGate(readings, { ...limits, ...more }, baseline));
 
 describe('the health check before each hypervisor', () => {
   it('the health check before a reboot passes if no checks are configured', () => {

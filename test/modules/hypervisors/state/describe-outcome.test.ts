@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { PermanentError } from '../../../../src/common/errors.ts';
 import { CHECKS_FAILED } from '../../../../src/modules/hypervisors/names/reason.ts';
 import { describeOutcome } from '../../../../src/modules/hypervisors/reboot/outcome-report.ts';
-import { failed } from '../../../../src/modules/hypervisors/reboot/steps/return-to-service.ts';
+import { failedResult } from '../../../../src/modules/hypervisors/reboot/steps/return-to-service.ts';
 import { explainOutcome } from '../../../../src/modules/hypervisors/state/describe-outcome.ts';
 
 it('words a stored outcome from its facts, with one sentence for each', () => {
@@ -28,7 +28,7 @@ it.each([
   [CHECKS_FAILED, 'hv04 failed its checks', 'hv04 failed its checks. It is still disabled.'],
   [undefined, 'hv04-db did not start', 'hv04-db did not start. hv04 is still disabled.'],
 ])('names the hypervisor that stays disabled after an error with the code %s', (code, message, headline) => {
-  const result = failed('hv04', new PermanentError(message, { code }));
+  const result = failedResult('hv04', new PermanentError(message, { code }));
 
   expect(result.reason?.code).toBe(code ?? 'step-failed');
   expect(describeOutcome({ ...result, run: 'r1' }).headline).toBe(headline);

@@ -1,6 +1,6 @@
 /** How far a notice still counts after its owner has been told an outcome. */
 import { expect, it } from 'vitest';
-import type { Outcome } from '../../../../src/modules/hypervisors/names/list-entry.ts';
+import type { OutcomeEntry } from '../../../../src/modules/hypervisors/names/list-entry.ts';
 import { afterOutcome } from '../../../../src/modules/hypervisors/state/notice-records.ts';
 import type { MaintenanceNotice } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 
@@ -9,7 +9,7 @@ const ORDINARY: MaintenanceNotice = { email: 'alice@alpha.example', by: 'user', 
 const RESTART = { hypervisor: 'hv1', from: day(13), until: day(16), receipt: 'r' };
 const DATED = { ...ORDINARY, restart: RESTART };
 
-it.each<[string, MaintenanceNotice, Outcome, string, MaintenanceNotice | undefined]>([
+it.each<[string, MaintenanceNotice, OutcomeEntry, string, MaintenanceNotice | undefined]>([
   ['ends when it is called off', DATED, { kind: 'called-off' }, day(11), undefined],
   ['ends when it is postponed', ORDINARY, { kind: 'postponed' }, day(11), undefined],
   [

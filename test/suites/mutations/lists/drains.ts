@@ -159,7 +159,11 @@ export const DRAINS = [
         'if (notOurs !== undefined)',
         'if (false)',
       ],
-      ['servers are moved off a host that cannot become empty', 'if (whyInVain !== undefined)', 'if (false)'],
+      [
+        'servers are moved off a host that cannot become empty',
+        'if (whyStillOccupied !== undefined)',
+        'if (false)',
+      ],
       [
         'a server that cannot move is overlooked',
         'if (blocked.length > 0)',

@@ -39,7 +39,11 @@ export const HARM_GUARDS = [
     [['a controller is not watched', 'beginWatch(scope, name, {', 'void ({']],
   ),
   ...mutantsOf('src/modules/hypervisors/reboot/steps/wait-for-ring.ts', ROLLOUT, [
-    ['a run that has waited ignores the rings', 'ringGate(rules, world).whyNot({ name })', 'undefined'],
+    [
+      'a run that has waited ignores the rings',
+      'admitByRings(rules, ringInput).whyNot({ name })',
+      'undefined',
+    ],
     ['a run that has waited takes the place of a running campaign', 'return isRunning ?', 'return false ?'],
   ]),
   ...mutantsOf('src/modules/hypervisors/state/reboot-breakers.ts', ROLLOUT, [
@@ -55,7 +59,7 @@ export const HARM_GUARDS = [
   ]),
   ...mutantsOf('src/modules/hypervisors/reboot/plan/rings.ts', RINGS, [
     ['the reboots of other runs take no place', 'const name of underWay', 'const name of []'],
-    ['the first ring stays empty', 'guests.prefersAnotherTo(world.name)', 'false'],
+    ['the first ring stays empty', 'guests.prefersAnotherTo(name)', 'false'],
     ['the day of a ring begins without guests', '(guests.since ?? 0)', '0'],
   ]),
   ...mutantsOf(

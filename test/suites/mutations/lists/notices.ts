@@ -170,8 +170,8 @@ export const NOTICES = [
     [
       [
         'an owner whose mail is postponed counts as notified',
-        'if (notBefore !== undefined) {',
-        'if (notBefore !== undefined) { for (const one of ofOwner) await record(ctx, scope, one);',
+        'if (notBefore !== undefined) return',
+        'if (notBefore !== undefined) for (const one of news) await record(ctx, scope, one); if (notBefore !== undefined) return',
       ],
     ],
   ),

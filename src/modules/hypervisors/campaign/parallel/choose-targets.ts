@@ -4,14 +4,14 @@ import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { findRoom, type Room } from '../../../openstack/fleet/find-room.ts';
 import { hasNewerCpu } from '../../../openstack/fleet/migration-compatibility.ts';
 import { linksBetween } from '../../drain/parallel-limits.ts';
-import { mustMoveOnce, type Planning } from './commitments.ts';
+import { mustMoveOnce, type SchedulerInput } from './commitments.ts';
 import type { ParallelRules } from './parallel-state.ts';
 
 /** The links between two hypervisors, with the number of further migrations that each can carry. */
 export function listSpareLinks(
   from: Hypervisor,
   to: Hypervisor,
-  { limits, migrationsByLink }: Planning,
+  { limits, migrationsByLink }: SchedulerInput,
 ): [string, number][] {
   return [...linksBetween(from, to, limits)].map(([link, limit]) => [
     link,
@@ -20,7 +20,7 @@ export function listSpareLinks(
 }
 
 /** Ranks the targets whose network links can carry another migration. A lower rank is better. */
-function rankParallelTargets(from: Hypervisor, targets: readonly Hypervisor[], planning: Planning) {
+function rankParallelTargets(from: Hypervisor, targets: readonly Hypervisor[], planning: SchedulerInput) {
   const { pending, lastChoices = [], reach, limits } = planning;
   const kind = hypervisorKindOf(from, planning);
   // A migration that needs more links than one within the same rack crosses an uplink.
@@ -47,7 +47,7 @@ function rankParallelTargets(from: Hypervisor, targets: readonly Hypervisor[], p
 export function chooseParallelTargets(
   from: Hypervisor,
   { live, cold }: Record<'live' | 'cold', readonly Server[]>,
-  planning: Planning,
+  planning: SchedulerInput,
 ): Room {
   const { futureFleet, pending, reach } = planning;
   const guests = [...live, ...cold];

@@ -16,7 +16,9 @@ interface Commitments {
   readonly migrationsByLink: ReadonlyMap<string, number>;
 }
 
-export type Planning = Commitments & ParallelRules & ParallelState & { readonly queue: readonly string[] };
+export type SchedulerInput = Commitments &
+  ParallelRules &
+  ParallelState & { readonly queue: readonly string[] };
 
 export function findCommitments({ fleet, underWay }: ParallelState, rules: ParallelRules): Commitments {
   const drains = new Map(underWay.map((drain) => [drain.name, drain]));
@@ -66,6 +68,6 @@ export function listMemberships(server: Server, { groups }: Fleet, { clusterOf }
  * With the option `parallel.moveOnce`, servers go only to hypervisors that need no reboot. That rule is lifted while no
  * other drain is under way, because no such hypervisor may have room yet.
  */
-export function mustMoveOnce({ limits, underWay }: Planning): boolean {
+export function mustMoveOnce({ limits, underWay }: SchedulerInput): boolean {
   return limits.moveOnce === true && underWay.length > 0;
 }

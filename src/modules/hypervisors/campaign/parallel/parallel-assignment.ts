@@ -11,7 +11,7 @@ import {
   findCommitments,
   listMemberships,
   mustMoveOnce,
-  type Planning,
+  type SchedulerInput,
   withArrivals,
 } from './commitments.ts';
 import type { AssignedDrain, ParallelRules, ParallelState } from './parallel-state.ts';
@@ -22,14 +22,14 @@ export function drainPlanner(
   state: ParallelState,
   rules: ParallelRules,
 ): (name: string) => AssignedDrain | string {
-  let planning: Planning | undefined;
+  let planning: SchedulerInput | undefined;
   return (name) => {
     planning ??= { ...findCommitments(state, rules), ...rules, ...state, queue };
     return propose(name, planning);
   };
 }
 
-function propose(name: string, planning: Planning): AssignedDrain | string {
+function propose(name: string, planning: SchedulerInput): AssignedDrain | string {
   const { futureFleet, policy, headroom } = planning;
   const from = futureFleet.hypervisors.find((host) => host.name === name);
   if (from === undefined) return 'it is no longer a hypervisor of this cloud';
@@ -73,7 +73,7 @@ function propose(name: string, planning: Planning): AssignedDrain | string {
 function whyRoomIsNeeded(
   from: Hypervisor,
   { servers, places }: { readonly servers: readonly Server[]; readonly places: ReadonlyMap<string, string> },
-  planning: Planning,
+  planning: SchedulerInput,
 ): string | undefined {
   const { futureFleet, pending, policy, reach } = planning;
   const arriving = servers.map((server) => ({ ...server, hypervisor: places.get(server.id) ?? from.name }));
@@ -99,7 +99,7 @@ function whyRoomIsNeeded(
  * the zone is about to free some room, waiting costs little, so all enabled hypervisors of the zone are added, the
  * fullest first. Room on a newer CPU is lost for good, because a server never migrates back to an older one.
  */
-function listLaterDrains(from: Hypervisor, { futureFleet, queue, underWay }: Planning): Hypervisor[] {
+function listLaterDrains(from: Hypervisor, { futureFleet, queue, underWay }: SchedulerInput): Hypervisor[] {
   const hosts = new Map(futureFleet.hypervisors.map((host) => [host.name, host]));
   const tonight = queue.flatMap((name) => hosts.get(name) ?? []);
   const isRoomComing = underWay.some(({ name }) => hosts.get(name)?.zone === from.zone);
@@ -110,7 +110,7 @@ function listLaterDrains(from: Hypervisor, { futureFleet, queue, underWay }: Pla
   return [...tonight, ...serving.toSorted((a, b) => b.used.ramMb - a.used.ramMb)];
 }
 
-function whyServerCannotLeaveNow(server: Server, planning: Planning): string | undefined {
+function whyServerCannotLeaveNow(server: Server, planning: SchedulerInput): string | undefined {
   const { futureFleet, policy, drainsByGroup } = planning;
   const decision = decideDrain(server, policy);
   if (decision.does === 'stays') return undefined;

@@ -4,7 +4,7 @@ import { formatCount } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf, type FailureDomain, isOfKind } from '../../../openstack/fleet/failure-domains.ts';
-import { budgetGate } from '../../reboot/plan/budgets.ts';
+import { admitByBudgets } from '../../reboot/plan/budgets.ts';
 import { drainPlanner } from './parallel-assignment.ts';
 import { checkDrain } from './parallel-check.ts';
 import type { AssignedDrain, ParallelRules, ParallelState } from './parallel-state.ts';
@@ -42,7 +42,7 @@ export function nextDrain(
   const countedInBudgets = [...new Set([...state.attempted, ...busy])].map((name) => ({
     domains: domains(name),
   }));
-  const budget = budgetGate(rules.budgets, countedInBudgets);
+  const budget = admitByBudgets(rules.budgets, countedInBudgets);
   const propose = drainPlanner(queue, state, rules);
   const refusals: string[] = [];
   let proposals = 0;

@@ -5,7 +5,7 @@ import { toIso } from '../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { asksForException, type OwnerReply } from '../../../openstack/owners/replies.ts';
-import { listServer, type News } from '../../drain/owners/steps/write-to-owners.ts';
+import { type EntryToMail, listServer } from '../../drain/owners/steps/write-to-owners.ts';
 import { SAME_RUN_MS } from '../../drain/restart-nights.ts';
 import { restartStatus } from '../../drain/restart-notices.ts';
 import { readRestartFacts } from '../../drain/steps/read-restarts.ts';
@@ -66,7 +66,11 @@ export async function awaitImminentRestarts(ctx: Campaign): Promise<void> {
 }
 
 /** For use inside a step. */
-export async function findRestarts(ctx: Campaign, scope: StepScope, pending: Pending): Promise<News[]> {
+export async function findRestarts(
+  ctx: Campaign,
+  scope: StepScope,
+  pending: Pending,
+): Promise<EntryToMail[]> {
   const restarts = await chooseRestarts(ctx, scope, pending);
   const { bootSeconds } = averagePace(Object.fromEntries(await scope.table(REBOOTS).all()), 0);
   const minutes =

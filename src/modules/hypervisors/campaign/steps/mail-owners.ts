@@ -5,7 +5,11 @@ import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { mailAcceptedExceptions } from '../../../openstack/owners/steps/mail-replies.ts';
 import { findOutcomes } from '../../drain/owners/steps/find-outcomes.ts';
 import { forgetOldNews, sendOwnerNews } from '../../drain/owners/steps/send-outcomes.ts';
-import { type News, type Written, writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
+import {
+  type EntryReceipt,
+  type EntryToMail,
+  writeToOwners,
+} from '../../drain/owners/steps/write-to-owners.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { noteNotices, notifyOfPlan, type OpenRound } from '../../reboot/steps/notify-of-plan.ts';
 import { readComingNights } from '../../reboot/steps/read-last-resort.ts';
@@ -25,7 +29,7 @@ export async function mailPlan(ctx: Campaign, plan: CampaignPlan, openRound?: Op
       ),
     );
   const hasDates = plan.stopped === null && (plan.announcements?.length ?? 0) > 0;
-  const more = async (scope: StepScope): Promise<News[]> => {
+  const more = async (scope: StepScope): Promise<EntryToMail[]> => {
     await forgetOldNews(ctx, scope);
     if (owners === undefined) return [];
     // Outcomes come first, because a new notice replaces the one that they follow.
@@ -60,7 +64,7 @@ export async function mailFurtherRestarts(ctx: Campaign, night: CampaignNight): 
       });
       // The other owners hear of their outcomes when the night is over.
       const readers = new Set(restarts.map(({ owner }) => mailKey(owner?.email ?? '')));
-      const isReader = ({ owner }: News): boolean => readers.has(mailKey(owner?.email ?? ''));
+      const isReader = ({ owner }: EntryToMail): boolean => readers.has(mailKey(owner?.email ?? ''));
       const renewed = new Set(restarts.map(({ entry }) => entry.server.id));
       const early = outcomes.filter((news) => isReader(news) || renewed.has(news.entry.server.id));
       return writeToOwners(ctx, scope, withRestarts(early, restarts));
@@ -83,7 +87,7 @@ export async function findNightOutcomes(
   scope: StepScope,
   { needs = {} }: CampaignNight['plan'],
   { isLastNight = false } = {},
-): Promise<News[]> {
+): Promise<EntryToMail[]> {
   if (ctx.options.owners === undefined) return [];
   const nights = isLastNight ? [] : (await readComingNights(ctx, scope)).nights;
   const noticeHours = ctx.options.owners.noticeHours;
@@ -91,13 +95,13 @@ export async function findNightOutcomes(
 }
 
 /** A new date says by itself that the old one is off. */
-function withRestarts(outcomes: readonly News[], restarts: readonly News[]): News[] {
+function withRestarts(outcomes: readonly EntryToMail[], restarts: readonly EntryToMail[]): EntryToMail[] {
   const renewed = new Set(restarts.map(({ entry }) => entry.server.id));
-  const isReplaced = ({ entry }: News): boolean =>
+  const isReplaced = ({ entry }: EntryToMail): boolean =>
     renewed.has(entry.server.id) && ['postponed', 'delayed', 'called-off'].includes(entry.kind);
   return [...outcomes.filter((outcome) => !isReplaced(outcome)), ...restarts];
 }
 
-function listAnnounced(written: readonly Written[]): string[] {
+function listAnnounced(written: readonly EntryReceipt[]): string[] {
   return written.flatMap(({ kind, name }) => (kind === 'restart' ? [name] : []));
 }

@@ -3,14 +3,14 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
-import type { Admission } from '../../reboot/plan/admission-rules.ts';
+import type { AdmissionSettings } from '../../reboot/plan/admission-rules.ts';
 import { admissionOf } from '../campaign-rules.ts';
 
 export async function readAdmission(
   ctx: Context<unknown>,
   scope: StepScope,
   site: CampaignSite,
-): Promise<Admission> {
+): Promise<AdmissionSettings> {
   const admission = admissionOf(site);
   if (admission.window === undefined) return admission;
   // `startsWithin` looks ahead, so a clock that is set back by a day gives the starts of the last 24 hours.

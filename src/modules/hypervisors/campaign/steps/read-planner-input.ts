@@ -7,7 +7,7 @@ import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { rebootReason } from '../../compute-service/disable-reason.ts';
 import { endedRuns } from '../../compute-service/steps/ended-runs.ts';
 import { readReservations } from '../../compute-service/steps/reserve.ts';
-import { listStubbornServers } from '../../drain/failed-departures.ts';
+import { listServersThatKeepFailing } from '../../drain/failed-departures.ts';
 import { devicesFor } from '../../drain/steps/cold-places.ts';
 import { findOccupied } from '../../drain/steps/find-occupied.ts';
 import { findAboveCapacity, findResizedAway } from '../../drain/steps/find-undrainable.ts';
@@ -112,7 +112,7 @@ async function readDrainPolicy(
 ) {
   const { projects, classes, allow, movable, owners, self } = site.options;
   const failures = await readFailedDepartures(scope);
-  const stubborn = listStubbornServers(fleet.servers, failures);
+  const stubborn = listServersThatKeepFailing(fleet.servers, failures);
   return { projects, classes, allow, movable, owners, self, ownServer, stubborn, failures };
 }
 

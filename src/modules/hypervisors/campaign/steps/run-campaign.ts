@@ -30,10 +30,10 @@ import { awaitEndOfNotice, endsOfNotices, lookForRoom } from './look-for-room.ts
 import { mailFurtherRestarts } from './mail-owners.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
 import { retryDrains, retryRemaining } from './retry-drains.ts';
-import { retryStubborn } from './retry-stubborn.ts';
+import { retryFailedMigrations } from './retry-failed-migrations.ts';
 import { ParallelCampaign } from './run-parallel.ts';
 import { listStartedWaits, noteUnstartedWaits, startWaits, type WaitTurns } from './start-waits.ts';
-import { waitForStubborn } from './wait-for-stubborn.ts';
+import { waitAfterFailedMigrations } from './wait-after-failed-migrations.ts';
 
 /** The result of a campaign that has ended. `error` is the cancellation of its run. */
 export type FinishedCampaign = CampaignResult & { readonly error?: Error };
@@ -118,7 +118,7 @@ async function runNight(
         isUnhealthy: true,
       };
     night.baseline = baseline.value;
-    const retried = await retryStubborn(ctx, night);
+    const retried = await retryFailedMigrations(ctx, night);
     if (retried.stop !== undefined) return retried.stop;
     for (const name of retried.unblocked)
       turns.set(name, { kind: 'not-started', why: 'a server that blocked it has now been migrated' });
@@ -130,7 +130,7 @@ async function runNight(
       (await startWaits(ctx, night, { waits: earlyWaits, turns })) ??
       (await rebootHypervisors(ctx, night)) ??
       (await startWaits(ctx, night, { waits: lateWaits, turns }));
-    await waitForStubborn(ctx, night, stop);
+    await waitAfterFailedMigrations(ctx, night, stop);
     if (plan.announcements !== undefined) await prepareRestarts(ctx, night, stop);
     return stop ?? {};
   } catch (error) {

@@ -6,11 +6,11 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { pollUntil } from '../../../../core/steps/pause.ts';
 import type { Cloud, Server } from '../../../openstack/fleet/cloud.ts';
 import { isFinal } from '../../../openstack/fleet/is-final.ts';
-import type { Moved } from '../../names/moved-server.ts';
+import type { MovedServer } from '../../names/moved-server.ts';
 import { LOST_SERVERS } from '../../tables/watched-servers.ts';
 
 export interface MovedServers {
-  readonly moved: readonly Moved[];
+  readonly moved: readonly MovedServer[];
   readonly pollMs: number;
 }
 
@@ -44,7 +44,7 @@ export async function assertServersUnharmed(
 async function findFault(
   cloud: Cloud,
   { resumed, table }: StepScope,
-  { id, name, by, lost, wasInError }: Moved,
+  { id, name, by, lost, wasInError }: MovedServer,
 ): Promise<{ readonly text: string; readonly isCertain: boolean } | undefined> {
   const server = await cloud.server(id);
   const loss = await table(LOST_SERVERS).get(id);
@@ -62,7 +62,7 @@ async function isMoving(cloud: Cloud, id: string): Promise<boolean> {
   return (await cloud.server(id))?.task === 'migrating';
 }
 
-function isHarmed({ status }: Server, by: Moved['by']): boolean {
+function isHarmed({ status }: Server, by: MovedServer['by']): boolean {
   if (by === 'cold' && (status === 'RESIZE' || status === 'VERIFY_RESIZE')) return true;
   return status === 'ERROR' || status === 'UNKNOWN';
 }

@@ -3,7 +3,7 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { CLEANUP } from '../../../../core/steps/try-step.ts';
-import type { Moved } from '../../names/moved-server.ts';
+import type { MovedServer } from '../../names/moved-server.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../names/reason.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
@@ -109,7 +109,7 @@ export async function enableInNova(
 export async function putInService(
   ctx: Context<{ readonly pollMs: number }>,
   name: string,
-  moved: readonly Moved[] = [],
+  moved: readonly MovedServer[] = [],
 ): Promise<void> {
   const result = await enableInNova(ctx, name, { moved, reason: ownReason(ctx), pollMs: ctx.options.pollMs });
   if (result.to === ReleasedTo.service) return;

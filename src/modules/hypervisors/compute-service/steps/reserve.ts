@@ -4,13 +4,13 @@ import { isPermanent, messageOf } from '../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { defineTable } from '../../../../core/engine/table-name.ts';
 import { CLEANUP } from '../../../../core/steps/try-step.ts';
-import type { Moved } from '../../names/moved-server.ts';
+import type { MovedServer } from '../../names/moved-server.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
 import {
   isReasonOf,
   RESERVED,
+  type Reservation,
   type Reservations,
-  type Reserved,
   reservedReason,
 } from '../../tables/reservations.ts';
 import { recordChange } from '../../tables/steps/record-seen.ts';
@@ -70,9 +70,9 @@ export async function reserve(
   ctx: Context<unknown>,
   name: string,
   until: string,
-  { forRestarts }: Pick<Reserved, 'forRestarts'> = {},
+  { forRestarts }: Pick<Reservation, 'forRestarts'> = {},
 ): Promise<DisableResult> {
-  const row: Reserved = { run: ctx.runId, until, forRestarts };
+  const row: Reservation = { run: ctx.runId, until, forRestarts };
   const reason = reservedReason(row);
   const options = { effect: 'idempotent', disruptive: true, label: `Disable and reserve ${name}` } as const;
   return ctx.step<DisableResult>(`reserve ${name}`, options, async (scope) => {
@@ -98,7 +98,7 @@ export async function reserve(
 export async function endReservation(
   ctx: Context<{ readonly pollMs: number }>,
   name: string,
-  { run, moved = [] }: { readonly run: string; readonly moved?: readonly Moved[] },
+  { run, moved = [] }: { readonly run: string; readonly moved?: readonly MovedServer[] },
 ): Promise<ReservationEnd> {
   const options = { ...CLEANUP, timeoutMs: 20 * 60_000, label: `End the reservation of ${name}` };
   return ctx.step<ReservationEnd>(`give back ${name}`, options, async (scope) => {
@@ -124,7 +124,7 @@ export async function endReservation(
 
 async function whyServersAreHarmed(
   ctx: Context<{ readonly pollMs: number }>,
-  moved: readonly Moved[],
+  moved: readonly MovedServer[],
   scope: StepScope,
 ): Promise<string | undefined> {
   try {

@@ -1,6 +1,6 @@
 /** What has become of a notice whose server has not been interrupted. Mails and the owner's page both ask here. */
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { Outcome } from '../../names/list-entry.ts';
+import type { OutcomeEntry } from '../../names/list-entry.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Claim } from '../../tables/claims.ts';
 import type { SeenHypervisor } from '../../tables/last-seen.ts';
@@ -9,7 +9,7 @@ import type { RebootRecord } from '../../tables/reboots.ts';
 import type { ServerMove } from '../../tables/servers.ts';
 import { hasExpired } from '../owner-notices.ts';
 
-export type Work = NonNullable<MaintenanceNotice['work']>;
+export type AnnouncedWork = NonNullable<MaintenanceNotice['work']>;
 
 /** The state of the hypervisor that a notice is about. */
 export interface WorkFacts {
@@ -24,7 +24,7 @@ export interface WorkFacts {
 }
 
 /** Undefined for some notices of earlier releases. */
-export function workOf({ work, restart }: MaintenanceNotice): Work | undefined {
+export function workOf({ work, restart }: MaintenanceNotice): AnnouncedWork | undefined {
   return work ?? (restart && { kind: 'reboot', hypervisor: restart.hypervisor });
 }
 
@@ -40,10 +40,10 @@ export function isRebootedSince({ reboot }: Pick<WorkFacts, 'reboot'>, at: strin
 /** Returns undefined while the notice stands. */
 export function judgeUnusedNotice(
   notice: MaintenanceNotice,
-  { kind }: Work,
+  { kind }: AnnouncedWork,
   facts: WorkFacts,
   now: EpochMs,
-): Extract<Outcome['kind'], 'postponed' | 'called-off'> | undefined {
+): Extract<OutcomeEntry['kind'], 'postponed' | 'called-off'> | undefined {
   if (kind === 'wait' && !facts.isRunOver) return undefined;
   const answer = facts.seen?.answer;
   const isUpToDate = kind !== 'maintenance' && answer?.need === 'no' && answer.at > Date.parse(notice.at);

@@ -1,45 +1,46 @@
 /** An owner's list as it stands now, from stored notices and observations. It asks neither cloud nor hosts. */
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RepliesOf } from '../../../openstack/owners/replies.ts';
-import type { ListEntry, ListedServer, Outcome } from '../../names/list-entry.ts';
+import type { ListEntry, ListedServer, OutcomeEntry } from '../../names/list-entry.ts';
 import type { MaintenanceNotice, OwnerNews } from '../../tables/owner-notices.ts';
 import type { ServerMove } from '../../tables/servers.ts';
-import { judgeUnusedNotice, lastInterruption, type Work, type WorkFacts } from './judge-outcome.ts';
+import { type AnnouncedWork, judgeUnusedNotice, lastInterruption, type WorkFacts } from './judge-outcome.ts';
 
 export interface NoticeFacts extends WorkFacts {
   readonly notice: MaintenanceNotice;
-  readonly work: Work;
+  readonly work: AnnouncedWork;
   /** What the notice has announced. */
   readonly planned: ListEntry;
   /** The latest outcome that was recorded for the server. */
-  readonly told?: OwnerNews;
+  readonly lastMailed?: OwnerNews;
   readonly moves?: readonly ServerMove[];
 }
 
-/** Returns the entry that the notice has turned into. `isUntold`: no mail has said so yet. */
+/** Returns the entry that the notice has turned into. `isUnmailed`: no mail has said so yet. */
 export function presentEntry(
   facts: NoticeFacts,
   now: EpochMs,
-): { readonly entry: ListEntry; readonly isUntold: boolean } {
+): { readonly entry: ListEntry; readonly isUnmailed: boolean } {
   const { notice, work, planned } = facts;
-  const told = facts.told?.noticeAt === notice.at ? facts.told : undefined;
-  const untold = (outcome: Outcome, server: ListedServer = planned.server) => ({
+  const lastMailed = facts.lastMailed?.noticeAt === notice.at ? facts.lastMailed : undefined;
+  const unmailed = (outcome: OutcomeEntry, server: ListedServer = planned.server) => ({
     entry: { ...outcome, server },
-    isUntold: true,
+    isUnmailed: true,
   });
   const move = lastInterruption(facts.moves);
   if (move !== undefined && move.endedAt > notice.at) {
     const downUntil = move.how === 'cold' ? move.endedAt : move.runningAt;
-    if (told !== undefined && told.at >= (downUntil ?? move.endedAt))
-      return { entry: told.entry, isUntold: false };
+    if (lastMailed !== undefined && lastMailed.at >= (downUntil ?? move.endedAt))
+      return { entry: lastMailed.entry, isUnmailed: false };
     const downFrom = move.startedAt;
-    return untold(
+    return unmailed(
       downUntil === undefined ? { kind: 'down', downFrom } : { kind: 'running-again', downFrom, downUntil },
     );
   }
-  if (told !== undefined && told.entry.kind !== 'delayed') return { entry: told.entry, isUntold: false };
+  if (lastMailed !== undefined && lastMailed.entry.kind !== 'delayed')
+    return { entry: lastMailed.entry, isUnmailed: false };
   const kind = judgeUnusedNotice(notice, work, facts, now);
-  return kind === undefined ? { entry: told?.entry ?? planned, isUntold: false } : untold({ kind });
+  return kind === undefined ? { entry: lastMailed?.entry ?? planned, isUnmailed: false } : unmailed({ kind });
 }
 
 /** Moves an announced restart to the time that its owner has chosen. A time after the announced nights needs a new notice. */

@@ -4,7 +4,7 @@ import { isRetryable, PermanentError } from '../../../../common/errors.ts';
 import type { Context } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import type { Migration } from '../../../openstack/fleet/cloud.ts';
-import type { GuestMove, Migrated, MoveScope } from './guest.ts';
+import type { GuestMove, MigrationOutcome, MoveScope } from './guest.ts';
 import { readMoveStatus } from './move-status.ts';
 
 export const ABORT_MS = 3 * 60_000;
@@ -14,7 +14,7 @@ export type AbortResult =
   /** The server is still on its source. `migration` is undefined if none was running. */
   | { readonly kind: 'stayed'; readonly migration: Migration | undefined }
   /** The migration has completed meanwhile, or the server was deleted or stopped. */
-  | { readonly kind: 'over'; readonly value: Migrated };
+  | { readonly kind: 'over'; readonly value: MigrationOutcome };
 
 /** Returns once no migration of the guest is running. Throws a permanent error if Nova does not abort it in time. */
 export async function abortMigration(

@@ -7,7 +7,13 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import type { Migration, Server } from '../../../openstack/fleet/cloud.ts';
 import { claimTarget, longestTrialMs, renewClaim } from '../harm/steps/first-guest.ts';
-import { type GuestMove, haltedByHarm, logArrival, type Migrated, tooLateToMigrate } from './guest.ts';
+import {
+  type GuestMove,
+  haltedByHarm,
+  logArrival,
+  type MigrationOutcome,
+  tooLateToMigrate,
+} from './guest.ts';
 import { guardInterruption, type InterruptionGuard } from './interruption-guards.ts';
 import { timeLimitMs } from './live-migrate.ts';
 import { avoidStoppedKernels } from './migration-target.ts';
@@ -23,10 +29,10 @@ const NOT_STARTED = 'Nova accepted the request, but no migration started';
  * earlier worker of this run started. Nova cannot abort it, so a run that is cancelled meanwhile still completes it.
  * It throws a permanent error when the server stays, or when somebody else must confirm the migration.
  */
-export async function migrateCold(ctx: Context<unknown>, move: GuestMove): Promise<Migrated> {
+export async function migrateCold(ctx: Context<unknown>, move: GuestMove): Promise<MigrationOutcome> {
   const { guest } = move;
   const withinMs = timeLimitMs(guest, move.settings) + longestTrialMs(move.settings);
-  return moveStep<Migrated>(
+  return moveStep<MigrationOutcome>(
     ctx,
     move,
     {
@@ -63,7 +69,7 @@ class ColdMigration {
     this.#guard = guardInterruption(ctx, move, scope);
   }
 
-  async run(withinMs: number): Promise<Migrated> {
+  async run(withinMs: number): Promise<MigrationOutcome> {
     const { guest, settings } = this.#move;
     const { signal, timers } = this.#scope;
     const ended = await poll(() => this.#advance(), { everyMs: settings.pollMs, withinMs, signal, timers });
@@ -77,7 +83,7 @@ class ColdMigration {
   }
 
   /** Returns undefined to be called again. */
-  async #advance(): Promise<Migrated | undefined> {
+  async #advance(): Promise<MigrationOutcome | undefined> {
     const status = await readMoveStatus(this.#ctx, this.#move);
     switch (status.kind) {
       case 'not-started':
@@ -100,7 +106,7 @@ class ColdMigration {
   }
 
   /** Requests the migration, unless it must wait. Returns a result only if it is no longer permitted. */
-  async #request(server: Server): Promise<Migrated | undefined> {
+  async #request(server: Server): Promise<MigrationOutcome | undefined> {
     const [ctx, move, scope] = [this.#ctx, this.#move, this.#scope];
     const { id, name, isStopped } = move.guest;
     const planned = move.guest.target ?? undefined;

@@ -5,7 +5,7 @@ import { compareText } from '../../../../common/text/compare-text.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import type { Moved } from '../../names/moved-server.ts';
+import type { MovedServer } from '../../names/moved-server.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../names/reason.ts';
 import { containHarm } from '../harm/steps/contain-harm.ts';
@@ -20,7 +20,7 @@ import { withoutWaiting } from './without-waiting.ts';
 
 interface DrainOptions {
   readonly settings: DrainStepSettings;
-  readonly touched: Map<string, Moved>;
+  readonly touched: Map<string, MovedServer>;
   /** Why no guest may be disturbed at that time; undefined if one may. */
   readonly whyLate: GuestMove['whyLate'];
   /** The run calls `reviewServers` later, so the drain need not wait to see that its last server stays well. */
@@ -174,6 +174,6 @@ export async function drain(
 const MOVE_FUNCTIONS = { live: moveServer, cold: moveServer, stop: stopGuest } as const;
 const STEP_VERBS = { live: 'migrate', cold: 'migrate cold', stop: 'stop' } as const;
 
-function asMoved({ id, name, by, action, status }: Guest): Moved {
+function asMoved({ id, name, by, action, status }: Guest): MovedServer {
   return { id, name, by, action, wasInError: status === 'ERROR' ? true : undefined };
 }

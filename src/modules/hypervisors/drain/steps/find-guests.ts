@@ -69,8 +69,8 @@ export async function findGuests(
     if (blocked.length > 0) return { running: [], stuck: describeBlockingServers(blocked) };
     // Later checks skip this, because the host may still show guests that have just left.
     if (checkNumber === 1 && leaving.length > 0) {
-      const whyInVain = await whyDrainIsInVain(ctx, scope, { name, leaving, listDomains });
-      if (whyInVain !== undefined) return { running: [], stuck: whyInVain };
+      const whyStillOccupied = await whyDrainWouldNotEmpty(ctx, scope, { name, leaving, listDomains });
+      if (whyStillOccupied !== undefined) return { running: [], stuck: whyStillOccupied };
     }
     const unassigned = whyUnassigned(settings, leaving);
     if (unassigned !== undefined) return { running: [], stuck: unassigned };
@@ -125,7 +125,7 @@ async function withLastTry(
 }
 
 /** Why the hypervisor would not be empty even after the servers in `leaving` have left. For use inside a step. */
-export async function whyDrainIsInVain(
+export async function whyDrainWouldNotEmpty(
   ctx: Context<unknown>,
   { signal, table }: StepScope,
   {

@@ -63,7 +63,7 @@ export interface GuestMove {
 export type TooLate = { readonly how: 'late'; readonly why: string };
 
 /** How the server left the hypervisor, or why it stayed. */
-export type Migrated =
+export type MigrationOutcome =
   /** `needsWatch`: it is the first guest of a rebooted hypervisor, or has arrived paused. */
   | { readonly how: 'moved'; readonly to: string; readonly inError?: true; readonly needsWatch?: true }
   /** This server or another one was lost, so that no further server may move. */
@@ -96,7 +96,7 @@ export async function haltedByHarm(
   ctx: Context<unknown>,
   { settings }: GuestMove,
   scope: MoveScope,
-): Promise<Migrated | undefined> {
+): Promise<MigrationOutcome | undefined> {
   const why = await whyHarmStopsRun(ctx, scope, settings);
   return why === undefined ? undefined : { how: 'halted', why };
 }

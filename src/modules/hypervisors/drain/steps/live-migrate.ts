@@ -27,7 +27,7 @@ import {
   type GuestMove,
   haltedByHarm,
   logArrival,
-  type Migrated,
+  type MigrationOutcome,
   type MoveScope,
   tooLate,
   tooLateToMigrate,
@@ -49,7 +49,7 @@ const LONGEST_STEP_MS = 24 * DAY_MS;
  * this run. Aborts it after the last escalation, or when the run is cancelled or halted. Permanent error when the
  * server stays, unless its only target refused it. A server deleted or stopped in the meantime counts as moved.
  */
-export async function liveMigrate(ctx: Context<unknown>, move: GuestMove): Promise<Migrated> {
+export async function liveMigrate(ctx: Context<unknown>, move: GuestMove): Promise<MigrationOutcome> {
   const migrated = await tryStep(() => migrationStep(ctx, move));
   if (migrated.ok) return migrated.value;
   const label = `Record the failed migration of ${move.guest.name}`;
@@ -66,11 +66,11 @@ export async function liveMigrate(ctx: Context<unknown>, move: GuestMove): Promi
   throw migrated.error;
 }
 
-function migrationStep(ctx: Context<unknown>, move: GuestMove): Promise<Migrated> {
+function migrationStep(ctx: Context<unknown>, move: GuestMove): Promise<MigrationOutcome> {
   const { guest } = move;
   const phaseMs = Math.max(timeLimitMs(guest, move.settings), move.settings.migrateAtMostSeconds * 1000);
   const longestMs = Math.min(MAX_PHASES * (phaseMs + (guest.queuedMs ?? 0)) + ABORT_MS, LONGEST_STEP_MS);
-  return moveStep<Migrated>(
+  return moveStep<MigrationOutcome>(
     ctx,
     move,
     {
@@ -146,7 +146,7 @@ class LiveMigration {
     this.#phaseSince = scope.now().getTime();
   }
 
-  async run(withinMs: number): Promise<Migrated> {
+  async run(withinMs: number): Promise<MigrationOutcome> {
     const { pollMs: everyMs } = this.#move.settings;
     const { timers } = this.#scope;
     const polling = poll(() => this.#check(), { everyMs, withinMs, signal: this.#signal, timers });
@@ -160,9 +160,9 @@ class LiveMigration {
   }
 
   /** Returns undefined to be called again, as do the methods whose result it passes on. */
-  async #check(): Promise<Migrated | undefined> {
+  async #check(): Promise<MigrationOutcome | undefined> {
     const status = await this.#readStatus();
-    let result: Migrated | undefined;
+    let result: MigrationOutcome | undefined;
     switch (status.kind) {
       case 'over':
         await this.#recordThroughput(status.value);
@@ -194,7 +194,7 @@ class LiveMigration {
     return this.#escalate(trouble, status.kind === 'running' ? status.migration : undefined);
   }
 
-  async #abortIfUnsafe(): Promise<Migrated | undefined> {
+  async #abortIfUnsafe(): Promise<MigrationOutcome | undefined> {
     // Nova may start a queued migration at any time, so it is aborted as soon as it would no longer be permitted.
     if (this.#phase === 'queued') {
       const refusal = (await this.#checkForHalt()) ?? tooLate(this.#move, this.#scope);
@@ -218,7 +218,7 @@ class LiveMigration {
   }
 
   /** Requests the migration, unless it must wait or is no longer permitted. */
-  async #request(): Promise<Migrated | undefined> {
+  async #request(): Promise<MigrationOutcome | undefined> {
     const { guest } = this.#move;
     const halted = await this.#checkForHalt();
     if (halted !== undefined) return halted;
@@ -254,7 +254,7 @@ class LiveMigration {
     return why;
   }
 
-  #checkForHalt(): Promise<Migrated | undefined> {
+  #checkForHalt(): Promise<MigrationOutcome | undefined> {
     return haltedByHarm(this.#ctx, this.#move, this.#scope);
   }
 
@@ -273,7 +273,7 @@ class LiveMigration {
   }: {
     why: string;
     migration?: Migration;
-  }): Promise<Migrated | undefined> {
+  }): Promise<MigrationOutcome | undefined> {
     const { guest, from, onlyThere } = this.#move;
     const { log, timers } = this.#scope;
     // A failure in Nova's conductor looks like a refusal, but leaves the server in ERROR.
@@ -326,7 +326,7 @@ class LiveMigration {
     );
   }
 
-  async #escalate(trouble: string, migration: Migration | undefined): Promise<Migrated | undefined> {
+  async #escalate(trouble: string, migration: Migration | undefined): Promise<MigrationOutcome | undefined> {
     const { guest } = this.#move;
     if (migration === undefined || tooLate(this.#move, this.#scope)) return this.#giveUp(trouble);
     const action = nextActionForStuckMigration({
@@ -355,7 +355,7 @@ class LiveMigration {
   }
 
   /** Aborts the migration. It may still complete. */
-  async #giveUp(trouble: string, code?: ObstacleCode): Promise<Migrated> {
+  async #giveUp(trouble: string, code?: ObstacleCode): Promise<MigrationOutcome> {
     const { guest, from } = this.#move;
     const abort = await this.#abort();
     if (abort.kind === 'over') return abort.value;
@@ -372,7 +372,7 @@ class LiveMigration {
   }
 
   /** Records the throughput by the bytes that were sent. A flavor's disk may be thin, or on shared storage. */
-  async #recordThroughput(ended: Migrated): Promise<void> {
+  async #recordThroughput(ended: MigrationOutcome): Promise<void> {
     const { from } = this.#move;
     const sent = amountSent(this.#progress);
     if (ended.how !== 'moved' || sent === undefined) return;

@@ -7,7 +7,7 @@ import { findServiceOutage } from '../failed-departures.ts';
 import { containHarm } from '../harm/steps/contain-harm.ts';
 import { checkMovedServer } from './check-moved-server.ts';
 import { migrateCold } from './cold-migrate.ts';
-import type { GuestMove, Migrated } from './guest.ts';
+import type { GuestMove, MigrationOutcome } from './guest.ts';
 import { liveMigrate } from './live-migrate.ts';
 import { findProbe, type Probe, silenceTimer } from './probe-server.ts';
 
@@ -17,7 +17,7 @@ type Ctx = Context<unknown>;
  * `lost`: this server was lost on its source. `halted`: a server was lost elsewhere, so no further one may move. That
  * includes the loss of this server on its target, for which the source is not to blame.
  */
-export type MoveResult = Migrated | { readonly how: 'lost'; readonly why: string };
+export type MoveResult = MigrationOutcome | { readonly how: 'lost'; readonly why: string };
 
 /** Throws a permanent error if the server stays and is intact, or if the probe of the option `monitor` cannot run. */
 export async function moveServer(ctx: Ctx, move: GuestMove): Promise<MoveResult> {

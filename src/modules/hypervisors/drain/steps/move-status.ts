@@ -7,7 +7,7 @@ import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { withAbortsMarked } from '../aborted-migrations.ts';
 import { type DrainDecision, decideDrain } from '../drain-policy.ts';
 import { failedOnTheWay } from '../failing-targets.ts';
-import type { Guest, GuestMove, Migrated, MoveScope } from './guest.ts';
+import type { Guest, GuestMove, MigrationOutcome, MoveScope } from './guest.ts';
 
 type MoveStatus =
   | { readonly kind: 'not-started'; readonly server: Server }
@@ -15,7 +15,7 @@ type MoveStatus =
   | { readonly kind: 'pending'; readonly why: string; readonly hasLeft?: true }
   | { readonly kind: 'running'; readonly migration: Migration }
   | { readonly kind: 'failed'; readonly why: string; readonly migration?: Migration }
-  | { readonly kind: 'over'; readonly value: Migrated };
+  | { readonly kind: 'over'; readonly value: MigrationOutcome };
 
 /** Reads the server before its migrations, so that a migration that started in between is not missed. */
 export async function readMoveStatus({ cloud }: Context<unknown>, move: GuestMove): Promise<MoveStatus> {

@@ -10,7 +10,7 @@ import { ownPreferenceOf } from '../drain-preference.ts';
 import type { TargetSettings } from '../migrate-settings.ts';
 import { readColdTargets } from './cold-places.ts';
 
-export interface Pinned {
+export interface PinnedServer {
   readonly server: Server;
   readonly decision: DrainDecision;
   /** Why it cannot be live-migrated. */
@@ -42,7 +42,7 @@ export function pollPinnedServers(
   ctx: Context<TargetSettings & { readonly waitPollSeconds: number }>,
   name: string,
   { now }: Pick<StepScope, 'now'>,
-): Promise<readonly Pinned[] | undefined> {
+): Promise<readonly PinnedServer[] | undefined> {
   return pinnedServers(ctx, name, { now, maxAgeMs: CHECKS_PER_READING * ctx.options.waitPollSeconds * 1000 });
 }
 
@@ -51,7 +51,7 @@ export async function pinnedServers(
   ctx: Context<TargetSettings>,
   name: string,
   { now, maxAgeMs = 0 }: Pick<StepScope, 'now'> & { readonly maxAgeMs?: number },
-): Promise<readonly Pinned[] | undefined> {
+): Promise<readonly PinnedServer[] | undefined> {
   const servers: Server[] = [];
   for (const { id, status } of (await ctx.cloud.occupancy(name)).servers) {
     if (status === 'UNKNOWN') return undefined;

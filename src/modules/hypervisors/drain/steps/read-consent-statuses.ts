@@ -15,7 +15,7 @@ import { type Answer, type ConsentStatus, findDueMails, judgeConsent, mayBeDue }
 import { type Agreements, isCoveredByConsent } from '../drain-policy.ts';
 import { standingRefusal } from '../owner-notices.ts';
 import type { CheckWaitSettings } from './check-wait.ts';
-import type { Pinned } from './pinned-servers.ts';
+import type { PinnedServer } from './pinned-servers.ts';
 import { readConsent } from './read-consent.ts';
 import { type ConsentSettings, readMailHistory, readOpenQuestions } from './request-consent.ts';
 
@@ -35,16 +35,16 @@ export interface ServerConsent {
 
 const CHANGED_SINCE_ASKED = 'its status or its lock has changed since its owner was asked';
 
-const NEEDS_NO_CONSENT = new Set<Pinned['decision']['does']>(['stays', 'live', 'cold']);
+const NEEDS_NO_CONSENT = new Set<PinnedServer['decision']['does']>(['stays', 'live', 'cold']);
 
-export function isInTheWay({ decision }: Pinned): boolean {
+export function isInTheWay({ decision }: PinnedServer): boolean {
   return !NEEDS_NO_CONSENT.has(decision.does);
 }
 
 export async function readConsentStatuses(
   ctx: ConsentContext,
   scope: StepScope,
-  { pinned, rules }: { readonly pinned: readonly Pinned[]; readonly rules: OwnerRules },
+  { pinned, rules }: { readonly pinned: readonly PinnedServer[]; readonly rules: OwnerRules },
 ): Promise<ServerConsent[]> {
   const { table, now } = scope;
   const findConsent = await readConsent(ctx, scope);

@@ -5,15 +5,15 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { defineConvertedTable } from '../../../../core/engine/table-name.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { isSourceClaimRefused } from '../../../openstack/fleet/above-capacity.ts';
-import { isMigrationFailure, type ObstacleCode, type StubbornCode } from '../../names/obstacle.ts';
+import { isMigrationFailure, type ObstacleCode, type RepeatedFailureCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import {
   type FailedDeparture,
   type FailedDepartures,
+  findRepeatedFailure,
   findServiceOutage,
   isRecent,
   outageObstacle,
-  whyStubborn,
   withFailedDeparture,
 } from '../failed-departures.ts';
 import type { Guest, GuestMove } from './guest.ts';
@@ -34,7 +34,7 @@ export async function readFailedDepartures({ table, now }: Scope): Promise<Faile
 /** The cause of a failed migration, as journals store it. */
 type Cause =
   /** It has failed on an earlier night too. */
-  | StubbornCode
+  | RepeatedFailureCode
   /** This service was down. */
   | NonNullable<FailedDeparture['outage']>
   /** Only earlier releases have stored this. */
@@ -65,7 +65,7 @@ export async function recordFailedDeparture(
         targets: (await migrationsSince(ctx, guest)).flatMap(({ to }) => to ?? []),
       });
       scope.table(FAILED_DEPARTURES).set(guest.id, failed);
-      return failed.outage ?? whyStubborn(failed) ?? null;
+      return failed.outage ?? findRepeatedFailure(failed) ?? null;
     }),
   );
   const cause = recorded.ok ? recorded.value : null;

@@ -20,7 +20,7 @@ export interface InTheWay extends Pick<AwaitedServer, 'agreed' | 'delay'> {
   readonly isOpen?: boolean;
 }
 
-export interface Term {
+export interface WaitPeriod {
   readonly since: Date;
   readonly until: Date;
 }
@@ -29,7 +29,7 @@ export interface Term {
 export async function recordWait(
   ctx: Context<unknown>,
   scope: StepScope,
-  { name, servers, ...term }: Term & { readonly name: string; readonly servers: readonly InTheWay[] },
+  { name, servers, ...term }: WaitPeriod & { readonly name: string; readonly servers: readonly InTheWay[] },
 ): Promise<void> {
   const lifetimes = Object.fromEntries(await scope.table(LIVES).all());
   const { disabled } = await ctx.cloud.service(name);

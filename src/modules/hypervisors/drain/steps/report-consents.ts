@@ -12,11 +12,11 @@ import { type MaintenanceNotice, OWNER_MAILS } from '../../tables/owner-notices.
 import { formatAnswer } from '../consent.ts';
 import { describeLateMail, describeMail, nextMailAt } from '../owner-notices.ts';
 import { type ConsentContext, earliestRestartOf, type ServerConsent } from './read-consent-statuses.ts';
-import { type InTheWay, recordWait, type Term } from './record-wait.ts';
+import { type InTheWay, recordWait, type WaitPeriod } from './record-wait.ts';
 
 interface OpenWait {
   readonly name: string;
-  readonly term: Term;
+  readonly term: WaitPeriod;
   readonly rules: OwnerRules;
   readonly blockers: readonly ServerConsent[];
   readonly onSeen: (servers: readonly InTheWay[]) => void;

@@ -15,11 +15,16 @@ import type { OwnerRules, OwnerSettings } from '../../options/owner-options.ts';
 import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { OWNER_MAILS, OWNER_NOTICES, OWNER_REFUSALS } from '../../tables/owner-notices.ts';
 import { LIVES } from '../../tables/servers.ts';
-import { type Digest, findDueMails, findEarliestStop, type OpenQuestion } from '../consent.ts';
+import { findDueMails, findEarliestStop, type OpenQuestion, type OwnerDigest } from '../consent.ts';
 import { type DrainPolicy, decideDrain, isAwaited } from '../drain-policy.ts';
 import type { TargetSettings } from '../migrate-settings.ts';
 import { standingRefusal } from '../owner-notices.ts';
-import { listServer, type News, tryMailingOwners, writeToOwners } from '../owners/steps/write-to-owners.ts';
+import {
+  type EntryToMail,
+  listServer,
+  tryMailingOwners,
+  writeToOwners,
+} from '../owners/steps/write-to-owners.ts';
 import { pinnedServers } from './pinned-servers.ts';
 import { readConsent } from './read-consent.ts';
 
@@ -86,8 +91,8 @@ async function storeAndSendQuestions(
 export async function findDueQuestions(
   ctx: Context<Omit<DrainPolicy, 'owners'>>,
   scope: StepScope,
-  news: readonly News[],
-): Promise<News[]> {
+  news: readonly EntryToMail[],
+): Promise<EntryToMail[]> {
   const now = scope.now().getTime();
   const open = await readOtherQuestions(
     ctx,
@@ -230,9 +235,9 @@ export async function readMailHistory({ gatherMinutes }: OwnerRules, { table, no
 }
 
 /** An owner who has already agreed is only notified. */
-function toNews(digest: Digest, now: EpochMs): News[] {
+function toNews(digest: OwnerDigest, now: EpochMs): EntryToMail[] {
   const from = toIso(findEarliestStop(digest, now));
-  return [...digest.asked, ...digest.reminded].map((open): News => {
+  return [...digest.asked, ...digest.reminded].map((open): EntryToMail => {
     const { run, hypervisor, deadline, need, why, outlook, askedIn, instead } = open.question;
     const isReminder = digest.reminded.includes(open);
     const planned = { server: listServer(open.server), from, status: askedIn?.status ?? 'ACTIVE' };

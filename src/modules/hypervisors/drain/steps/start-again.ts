@@ -8,7 +8,7 @@ import { poll } from '../../../../core/steps/pause.ts';
 import { CLEANUP, tryStep } from '../../../../core/steps/try-step.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { describeCordon, ownReason, runOf } from '../../compute-service/disable-reason.ts';
-import type { Moved } from '../../names/moved-server.ts';
+import type { MovedServer } from '../../names/moved-server.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { watchServer } from '../harm/steps/find-harm.ts';
 import { type EndOfStop, recordEndOfStop } from './record-move.ts';
@@ -16,7 +16,7 @@ import { type EndOfStop, recordEndOfStop } from './record-move.ts';
 type Ctx = Context<{ readonly pollMs: number }>;
 
 /** A server that the run `stoppedBy` has stopped, or may have. */
-interface ToStart extends Moved {
+interface ToStart extends MovedServer {
   readonly hypervisor: string;
   readonly stoppedBy: string;
 }
@@ -32,7 +32,7 @@ const START_MS = 10 * 60_000;
 export async function startAllAgain(
   ctx: Ctx,
   hypervisor: string,
-  touched: readonly Moved[],
+  touched: readonly MovedServer[],
   stoppedBy = ctx.runId,
 ): Promise<Error | undefined> {
   const guests = touched
@@ -186,7 +186,7 @@ function startKey({ id, hypervisor }: ToStart): string {
 }
 
 /** `1 server is stopped because of the drain: db-1 3f2a…`; undefined if none is. */
-export function formatStopped(touched: ReadonlyMap<string, Moved>): string | undefined {
+export function formatStopped(touched: ReadonlyMap<string, MovedServer>): string | undefined {
   const names = [...touched.values()].filter(({ by }) => by === 'stop').map(({ name }) => name);
   if (names.length === 0) return undefined;
   const are = names.length === 1 ? 'is' : 'are';

@@ -28,7 +28,7 @@ import {
   readConsentStatuses,
   type ServerConsent,
 } from './read-consent-statuses.ts';
-import { type InTheWay, ignoringFailure, type Term } from './record-wait.ts';
+import { type InTheWay, ignoringFailure, type WaitPeriod } from './record-wait.ts';
 import { recordWaitProgress } from './record-wait-progress.ts';
 import { reportConsents } from './report-consents.ts';
 import { type ConsentTerms, requestConsent } from './request-consent.ts';
@@ -60,7 +60,7 @@ export async function waitForConsent(
   ctx: ConsentContext,
   name: string,
   { need, rules, dueAt }: { readonly need: string; readonly rules: OwnerRules; readonly dueAt?: EpochMs },
-): Promise<Waited> {
+): Promise<WaitResult> {
   const since = ctx.now();
   const afterDays = (days: number): Date => new Date(since.getTime() + days * DAY_MS);
   const terms = termsForAnswer(rules, { since: since.getTime(), dueAt });
@@ -126,7 +126,7 @@ export async function dropQuestions(ctx: Context<unknown>, { table }: StepScope)
     if (run === ctx.runId) table(OWNER_QUESTIONS).delete(id);
 }
 
-function noteAgreed(ctx: ConsentContext, agreed: readonly Agreed[]): Waited {
+function noteAgreed(ctx: ConsentContext, agreed: readonly Agreed[]): WaitResult {
   for (const { name, why } of agreed) ctx.note({ subject: `server ${name}`, verdict: 'agreed', why });
   return {
     kind: 'over',
@@ -155,7 +155,7 @@ interface ConsentCheckContext {
   readonly scope: StepScope;
   readonly request: ConsentTerms;
   readonly mailNotBefore: Date;
-  readonly term: Term;
+  readonly term: WaitPeriod;
   readonly onSeen: (servers: readonly InTheWay[]) => void;
 }
 
@@ -224,6 +224,6 @@ function withoutConsent(blockers: readonly ServerConsent[]) {
 }
 
 /** How a wait has ended. `agreed` has the remaining servers, which may all be stopped. */
-export type Waited =
+export type WaitResult =
   | { readonly kind: 'over'; readonly agreed: Agreements }
   | { readonly kind: 'gave-up'; readonly obstacle: Reason<ObstacleCode> };

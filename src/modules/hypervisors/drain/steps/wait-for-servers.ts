@@ -18,10 +18,10 @@ import { WAITS } from '../../tables/waits.ts';
 import { waitTermsOf } from '../wait-report.ts';
 import { type CheckWaitSettings, whyWaitIsPointless } from './check-wait.ts';
 import { pollPinnedServers } from './pinned-servers.ts';
-import { ignoringFailure, recordWait, type Term } from './record-wait.ts';
+import { ignoringFailure, recordWait, type WaitPeriod } from './record-wait.ts';
 import { recordWaitProgress } from './record-wait-progress.ts';
 import type { ConsentSettings } from './request-consent.ts';
-import { dropQuestions, type Waited, waitForConsent } from './wait-for-consent.ts';
+import { dropQuestions, type WaitResult, waitForConsent } from './wait-for-consent.ts';
 
 type WaitSettings = ConsentSettings & CheckWaitSettings & { readonly waitDays: number };
 
@@ -42,7 +42,7 @@ export async function waitForServers(
   ctx: Context<WaitSettings>,
   name: string,
   { why, need }: { readonly why: string; readonly need: string },
-): Promise<Waited> {
+): Promise<WaitResult> {
   const { owners } = ctx.options;
   const options = { effect: 'idempotent', label: `Record that ${name} is blocked` } as const;
   const dueAt = await ctx.step(`begin to wait for ${name}`, options, async (scope) => {
@@ -70,7 +70,11 @@ export function storeWait(ctx: Context<WaitSettings>, { table, since }: StepScop
   table(WAITS).set(name, { run: ctx.runId, since: since.toISOString(), until: until.toISOString() });
 }
 
-async function waitUntilServersEnd(ctx: Context<WaitSettings>, name: string, why: string): Promise<Waited> {
+async function waitUntilServersEnd(
+  ctx: Context<WaitSettings>,
+  name: string,
+  why: string,
+): Promise<WaitResult> {
   const { waitDays, waitPollSeconds } = ctx.options;
   const since = ctx.now();
   const term = { since, until: new Date(since.getTime() + waitDays * DAY_MS) };
@@ -108,7 +112,7 @@ function loadRound(stored: StoredRound): RoundResult {
 async function checkRemainingServers(
   ctx: Context<WaitSettings>,
   name: string,
-  { scope, term }: { readonly scope: StepScope; readonly term: Term },
+  { scope, term }: { readonly scope: StepScope; readonly term: WaitPeriod },
 ): Promise<StoredRound | undefined> {
   const reasonToGiveUp = await whyWaitIsPointless(ctx, name, scope);
   if (reasonToGiveUp !== undefined) return storeReason(reasonToGiveUp);

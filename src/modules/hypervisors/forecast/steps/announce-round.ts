@@ -32,9 +32,9 @@ import type { Campaign } from '../../options/campaign-options.ts';
 import type { OpenRound } from '../../reboot/steps/notify-of-plan.ts';
 import {
   ANNOUNCED_ROUNDS,
+  type AnnouncedRound,
   findRoundStart,
   ROUTINE_READERS,
-  type Round,
   readOpenRound,
 } from '../../tables/announced-rounds.ts';
 import { makeForecast } from './make-forecast.ts';
@@ -81,7 +81,7 @@ async function openRound(
   const readers = isRoutine(ctx) ? customers.to : everybody;
   // The same mail may announce a restart, which the round must not end before.
   const restarts = (plan.announcements ?? []).map((restart) => restart.from);
-  const round: Round = {
+  const round: AnnouncedRound = {
     from,
     until: Math.max(finishAt === null ? Math.max(now, from) : Date.parse(finishAt), ...restarts),
     addresses: [...new Set([...readers, ...(known?.addresses.filter(isAddress) ?? [])])],
@@ -172,7 +172,7 @@ export async function closeRound(ctx: Campaign, plan: CampaignPlan, night: Campa
 }
 
 /** A run on other hosts than those of the round says nothing about its end. */
-function coversRound({ options: { hosts } }: Campaign, round: Round): boolean {
+function coversRound({ options: { hosts } }: Campaign, round: AnnouncedRound): boolean {
   return hosts.length === 0 || String(hosts) === String(round.hosts);
 }
 
@@ -210,7 +210,7 @@ function chooseCustomers({ options, trigger }: Campaign): Customers | undefined 
   return trigger.kind === 'run' ? undefined : options.customers;
 }
 
-function toNotice({ from, addresses }: Round, { message }: Customers): Notice {
+function toNotice({ from, addresses }: AnnouncedRound, { message }: Customers): Notice {
   // An address may have been erased since.
   return {
     key: 'round',
@@ -223,7 +223,7 @@ function toNotice({ from, addresses }: Round, { message }: Customers): Notice {
 
 function describeRound(
   { zone = 'UTC', window, options }: Campaign,
-  round: Round,
+  round: AnnouncedRound,
   { isExtended, lastSentence }: { readonly isExtended: boolean; readonly lastSentence: string },
 ): PlainMail {
   const [firstDay, lastDay] = [round.from, round.until].map((at) => formatDay(new Date(at), zone));

@@ -5,7 +5,7 @@ import { serverName } from '../../../../common/names.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { Drain } from '../../drain/steps/drain.ts';
-import type { Moved } from '../../names/moved-server.ts';
+import type { MovedServer } from '../../names/moved-server.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
 import { recordStateBeforeReboot, type StateBeforeReboot } from '../../probe/steps/ask-state.ts';
 import type { ExpectedHost } from '../../reboot/boot-checks/post-reboot-checks.ts';
@@ -17,7 +17,7 @@ import { moveStopped } from './move-stopped.ts';
 
 /** What has to be undone at the end. */
 export interface MaintenanceChanges {
-  readonly touched: Map<string, Moved>;
+  readonly touched: Map<string, MovedServer>;
   /** The roles, silences and `holdOff` commands that are in effect. */
   readonly held: HeldOff;
 }

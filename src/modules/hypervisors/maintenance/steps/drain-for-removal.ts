@@ -16,7 +16,7 @@ import { describeCordon, removalReason } from '../../compute-service/disable-rea
 import { disableInNova, enableInNova } from '../../compute-service/steps/cordon.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { drain } from '../../drain/steps/drain.ts';
-import type { Moved } from '../../names/moved-server.ts';
+import type { MovedServer } from '../../names/moved-server.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
 import { cloudForRules } from '../../options/rule-references.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
@@ -62,7 +62,7 @@ export async function drainForRemoval(ctx: Ctx, name: string): Promise<void> {
     });
 
   const settings = readLiveOnlyRules(ctx);
-  const touched = new Map<string, Moved>();
+  const touched = new Map<string, MovedServer>();
   const enable = () =>
     enableInNova(ctx, name, { moved: [...touched.values()], reason, pollMs: settings.pollMs });
   const whyLate = (now: Date, takesMs = 0) => whyTooLate(ctx, now, takesMs);

@@ -9,7 +9,7 @@ import { Verdict } from '../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
 import { releaseHolds } from '../../reboot/steps/hold-off.ts';
 import {
-  failed,
+  failedResult,
   type HypervisorResult,
   restartServers,
   returnToService,
@@ -27,13 +27,14 @@ export async function endMaintenance(
   const moved = [...touched.values()];
   const releaseError = await releaseHolds(ctx, name, held);
   if (end.kind === 'failed')
-    return failed(name, end.error, joinClauses(formatStopped(touched), releaseError?.message));
+    return failedResult(name, end.error, joinClauses(formatStopped(touched), releaseError?.message));
   if (end.kind === 'taken-over') {
     const why = joinClauses('the checks were skipped', end.why);
     const ended = await leaveToOthers(ctx, name, { why, touched });
-    return releaseError === undefined ? ended : failed(name, releaseError, ended.why);
+    return releaseError === undefined ? ended : failedResult(name, releaseError, ended.why);
   }
-  if (releaseError !== undefined) return restartServers(ctx, failed(name, releaseError, end.why), moved);
+  if (releaseError !== undefined)
+    return restartServers(ctx, failedResult(name, releaseError, end.why), moved);
   return returnToService(ctx, name, { why: end.why, moved });
 }
 
@@ -59,5 +60,5 @@ async function leaveToOthers(
     if (error !== undefined) throw error;
     await putInService(ctx, name);
   });
-  return ended.ok ? { name, verdict: Verdict.maintained, why } : failed(name, ended.error, why);
+  return ended.ok ? { name, verdict: Verdict.maintained, why } : failedResult(name, ended.error, why);
 }

@@ -5,14 +5,14 @@ import { whyStoppedStays } from '../../drain/drain-policy.ts';
 import type { Guest, GuestMove } from '../../drain/steps/guest.ts';
 import { moveServer } from '../../drain/steps/move-server.ts';
 import { asGuest } from '../../drain/steps/read-guests.ts';
-import type { Moved } from '../../names/moved-server.ts';
+import type { MovedServer } from '../../names/moved-server.ts';
 import type { MaintenanceContext } from '../../options/maintenance-options.ts';
 
 /** Returns why a server has stayed; undefined when all have left. Each is added to `touched` before it is moved. */
 export async function moveStopped(
   ctx: MaintenanceContext,
   from: string,
-  { touched, whyLate }: { readonly touched: Map<string, Moved> } & Pick<GuestMove, 'whyLate'>,
+  { touched, whyLate }: { readonly touched: Map<string, MovedServer> } & Pick<GuestMove, 'whyLate'>,
 ): Promise<string | undefined> {
   const label = `List the stopped servers on ${from}`;
   const guestsOrRefusal = await ctx.step(`stopped servers of ${from}`, { effect: 'read', label }, () =>

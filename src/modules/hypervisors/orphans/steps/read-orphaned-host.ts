@@ -7,7 +7,7 @@ import { ORPHANS } from '../../../../core/engine/runs/orphan.ts';
 import { noneWithoutCloud } from '../../../openstack/fleet/no-cloud.ts';
 import { describeCordon, runOf } from '../../compute-service/disable-reason.ts';
 import { ROLL_JOB } from '../../names/jobs.ts';
-import type { Moved } from '../../names/moved-server.ts';
+import type { MovedServer } from '../../names/moved-server.ts';
 import { configuredRules } from '../../options/site-rules.ts';
 import { listOrphanedHolds, type OrphanedHold } from '../../tables/hand-back.ts';
 
@@ -21,7 +21,7 @@ export type OrphanedHost = {
   readonly serviceId: string | null;
   readonly agents: readonly string[];
   /** Servers that the lost run may still be migrating. */
-  readonly moving: readonly Moved[];
+  readonly moving: readonly MovedServer[];
 };
 
 export function readOrphanedHost(ctx: Context<unknown>, name: string): Promise<OrphanedHost> {

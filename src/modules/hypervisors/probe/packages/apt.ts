@@ -5,7 +5,7 @@ import { KERNEL_METAPACKAGE, parseKernelRelease, readOffers } from './apt-offers
 import type { InstalledPackage, PendingUpdate, Repositories } from './host-packages.ts';
 import {
   addSourcesToWanted,
-  capture,
+  captureInShell,
   dateRepositories,
   type ManagerAnswer,
   type PackageManager,
@@ -42,15 +42,15 @@ echo "kernel_signature=$(cat /proc/version_signature 2>/dev/null)"
 stat -c 'lists:%Z' /var/lib/apt/lists/*Release 2>/dev/null
 cat /var/lib/apt/lists/*Release 2>/dev/null | sed -n 's/^Date: /published:/p'
 if [ -n "$1" ]; then
-  ${capture('sources', 'apt-cache show --no-all-versions $1', `grep -E '^(Package|Source): '`)}
+  ${captureInShell('sources', 'apt-cache show --no-all-versions $1', `grep -E '^(Package|Source): '`)}
   ${addSourcesToWanted('s/^Source: \\([^ ]*\\).*/\\1/p')}
 fi
-${capture('installed', `dpkg-query -W -f '${FORMAT}\\n'`, `grep -E "${UNFINISHED}| ($wanted)"`)}
+${captureInShell('installed', `dpkg-query -W -f '${FORMAT}\\n'`, `grep -E "${UNFINISHED}| ($wanted)"`)}
 binaries=$(printf '%s\\n' "$answer" | grep -E " ($wanted)" | sed 's/^... \\([^ ]*\\) .*/\\1/')
 flavour=$(uname -r | sed 's/^[^-]*[-0-9]*-//')
 images=$(apt-cache pkgnames linux-image- | grep -E "^linux-image-[0-9][^-]*[-0-9]*-$flavour\\$")
-${capture('offered', 'apt-cache policy $1 $binaries $images')}
-${capture('pending', 'apt-get --simulate upgrade --with-new-pkgs --no-install-recommends', `grep -v '^Conf '`)}`;
+${captureInShell('offered', 'apt-cache policy $1 $binaries $images')}
+${captureInShell('pending', 'apt-get --simulate upgrade --with-new-pkgs --no-install-recommends', `grep -v '^Conf '`)}`;
 
 /** These settings make apt wait for another installation to end, and keep the site's configuration files. */
 const SETTINGS = [

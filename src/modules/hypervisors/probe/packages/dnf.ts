@@ -5,8 +5,8 @@ import { linesAfter, parseLines } from '../host-boot.ts';
 import type { InstalledPackage, PendingUpdate, Repositories } from './host-packages.ts';
 import {
   addSourcesToWanted,
-  type Captured,
-  capture,
+  type CapturedOutput,
+  captureInShell,
   dateRepositories,
   groupVersions,
   type ManagerAnswer,
@@ -64,24 +64,24 @@ if { sudo -n -l dnf && sudo -n dnf --version; } >/dev/null 2>&1; then dnf='sudo 
 if [ -n "$refresh_exit" ] && [ "$refresh_exit" != 0 ]; then $dnf makecache --refresh >/dev/null 2>&1; fi
 stat -c 'lists:%Y' /var/cache/*dnf*/*/repodata/*primary* 2>/dev/null || stat -c 'lists:%Y' /var/cache/*dnf*/*-*/ 2>/dev/null
 strict='${STRICT}'
-${capture('readable', `${ASK_UNLOCKED} repoquery kernel`, `grep -E '^Error|[Cc]ache' | head -n 1`)}
+${captureInShell('readable', `${ASK_UNLOCKED} repoquery kernel`, `grep -E '^Error|[Cc]ache' | head -n 1`)}
 if [ "$readable_exit" != 0 ]; then strict=; fi
 if ! cat /var/cache/*dnf*/*/repodata/repomd.xml 2>/dev/null | sed -n 's/.*<timestamp>\\([0-9]*\\).*/published:\\1/p' | grep .; then
-  ${capture('updated', `${ASK} repoinfo`, `sed -n 's/^[ a-zA-Z-]*[Uu]pdated *: //p'`)}
+  ${captureInShell('updated', `${ASK} repoinfo`, `sed -n 's/^[ a-zA-Z-]*[Uu]pdated *: //p'`)}
 fi
 if [ -n "$1" ] && [ "$1" != kernel ]; then
-  ${capture('sources', `${ASK_UNLOCKED} repoquery --qf '%{name} %{source_name}\\n' $1`)}
+  ${captureInShell('sources', `${ASK_UNLOCKED} repoquery --qf '%{name} %{source_name}\\n' $1`)}
   ${addSourcesToWanted('s/^[^ ]* \\([^ ]*\\)$/\\1/p')}
 fi
-${capture('installed', `rpm -qa --qf ' %{NAME} %{EVR} %{ARCH} %{SOURCERPM} %{INSTALLTIME}\\n'`, 'grep -E " ($wanted)"')}
+${captureInShell('installed', `rpm -qa --qf ' %{NAME} %{EVR} %{ARCH} %{SOURCERPM} %{INSTALLTIME}\\n'`, 'grep -E " ($wanted)"')}
 binaries=$(printf '%s\\n' "$answer" | grep -E " ($wanted)" | sed 's/^ \\([^ ]*\\) .*/\\1/')
 if [ -n "$1$binaries" ]; then
-  ${capture('offered', `${ASK_UNLOCKED} repoquery --qf '%{name} %{evr}\\n' $1 $binaries`)}
+  ${captureInShell('offered', `${ASK_UNLOCKED} repoquery --qf '%{name} %{evr}\\n' $1 $binaries`)}
 fi
-${capture('unlocked', `${ASK_UNLOCKED} check-update`)}
+${captureInShell('unlocked', `${ASK_UNLOCKED} check-update`)}
 if [ "$unlocked_exit" = ${HAS_UPDATES} ]; then
-  ${capture('pending', `${ASK} check-update`)}
-  ${capture('security', `${ASK_UNLOCKED} check-update --security`)}
+  ${captureInShell('pending', `${ASK} check-update`)}
+  ${captureInShell('security', `${ASK_UNLOCKED} check-update --security`)}
 fi`;
 
 export const dnf: PackageManager = {
@@ -220,12 +220,12 @@ function findNewRelease(updates: readonly PendingUpdate[], system: string): stri
 
 const OBSOLETES = /^Obsoleting packages/im;
 
-function hasObsoletes({ lines }: Captured): boolean {
+function hasObsoletes({ lines }: CapturedOutput): boolean {
   return OBSOLETES.test(lines.join('\n'));
 }
 
 /** `kernel-core.x86_64  5.14.0-687.24.1.el9_8  baseos`. dnf may break such a line after a long name. */
-function parseUpdates({ lines }: Captured, flavour: string): PendingUpdate[] {
+function parseUpdates({ lines }: CapturedOutput, flavour: string): PendingUpdate[] {
   const [updates = ''] = lines.join('\n').split(OBSOLETES);
   return [...updates.matchAll(/^(\S+)\.(\w+)\s+(\S+-\S+)\s+\S+ *$/gm)]
     .filter(([, , arch]) => arch !== 'src')

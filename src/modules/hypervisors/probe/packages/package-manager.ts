@@ -46,18 +46,18 @@ export interface PackageManager {
 }
 
 /** Shell code that runs a command, and prints its exit code and its output for `readCaptured`. It sets `$answer` and `$KEY_exit`. */
-export function capture(key: string, command: string, filter = ''): string {
+export function captureInShell(key: string, command: string, filter = ''): string {
   return `answer=$(LC_ALL=C ${command} 2>&1); ${key}_exit=$?; echo "${key}_exit=$${key}_exit"
 printf '%s\\n' "$answer" | ${filter && `${filter} | `}sed 's/^/${key}:/'`;
 }
 
-export interface Captured {
+export interface CapturedOutput {
   /** Undefined if the command was not run. */
   readonly exit: number | undefined;
   readonly lines: readonly string[];
 }
 
-export function readCaptured(key: string, stdout: string): Captured {
+export function readCaptured(key: string, stdout: string): CapturedOutput {
   const exit = parseLines(stdout).get(`${key}_exit`);
   return {
     exit: exit === undefined ? undefined : Number(exit),

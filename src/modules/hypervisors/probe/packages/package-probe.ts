@@ -4,7 +4,7 @@ import { BOOT_PROBE } from '../host-boot.ts';
 import { LIBVIRT_PLACES } from '../libvirt-places.ts';
 import { CONTAINER_PROBE } from './libvirt-container.ts';
 import { lockProbe } from './package-lock.ts';
-import { capture } from './package-manager.ts';
+import { captureInShell } from './package-manager.ts';
 import { PACKAGE_MANAGERS, packageCommandAsRoot, virtualisationRole } from './package-managers.ts';
 
 export interface PackageQuestion {
@@ -24,7 +24,7 @@ const { host: _, ...CONTAINER_PLACES } = LIBVIRT_PLACES;
 
 /** One branch of a shell `if` for each package manager, without the leading `if` or `elif`. */
 const MANAGER_BRANCHES = Object.entries(PACKAGE_MANAGERS).map(([name, manager]) => {
-  const refresh = capture(
+  const refresh = captureInShell(
     'refresh',
     packageCommandAsRoot(manager, manager.refresh).map(shellQuote).join(' '),
   );

@@ -6,7 +6,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Clients, Context, StepScope } from '../../../../core/context.ts';
 import { shellCommand } from '../../options/site-command.ts';
 import type { verificationSettings } from '../../options/verification-options.ts';
-import type { Check } from '../check.ts';
+import type { HostCheck } from '../check.ts';
 import { type HostState, parseState, stateProbe } from '../host-state.ts';
 import { forgetAccepted } from './accepted-differences.ts';
 import { runSiteCommand } from './run-site-command.ts';
@@ -69,8 +69,8 @@ export async function askChecks(
   ctx: Context<StateSettings>,
   host: string,
   signal: AbortSignal,
-): Promise<readonly Check[]> {
-  const results: Check[] = [];
+): Promise<readonly HostCheck[]> {
+  const results: HostCheck[] = [];
   for (const [check, command] of Object.entries(ctx.options.checks ?? {})) {
     const name = `check ${check}`;
     try {

@@ -3,7 +3,7 @@
 import { formatList } from '../../../../common/format.ts';
 import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import type { ComputeService, NetworkAgent } from '../../../openstack/fleet/cloud.ts';
-import type { Check } from '../../probe/check.ts';
+import type { HostCheck } from '../../probe/check.ts';
 import type { HostBoot } from '../../probe/host-boot.ts';
 import type { HostState } from '../../probe/host-state.ts';
 
@@ -53,7 +53,7 @@ const REQUIRED_HEARTBEATS = 2;
  * read in the new boot: Nova reports a dead service as up for a while, and its last heartbeat before the reboot may
  * be newer than any that was read.
  */
-export function evaluateChecks(expected: ExpectedHost, seen: BootObservation): readonly Check[] {
+export function evaluateChecks(expected: ExpectedHost, seen: BootObservation): readonly HostCheck[] {
   const { boot, service, heard } = seen;
   return [
     ...checkBoot(expected, boot),
@@ -90,7 +90,7 @@ export function whyWontRecover(
 export function whyCloudCannotConfirm(
   expected: ExpectedHost,
   { boot, service, agents }: BootObservation,
-  hostChecks: readonly Check[],
+  hostChecks: readonly HostCheck[],
 ): string | undefined {
   if (![...checkBoot(expected, boot), ...hostChecks].every(({ ok }) => ok)) return undefined;
   return [service, agents].find((answer) => 'away' in answer)?.away;
@@ -123,7 +123,7 @@ export function hasRebooted({ bootId }: ExpectedBoot, boot: BootReply): boolean 
   return !('away' in boot) && boot.bootId !== bootId;
 }
 
-export function checkBoot({ bootId, next }: ExpectedBoot, boot: BootReply): Check[] {
+export function checkBoot({ bootId, next }: ExpectedBoot, boot: BootReply): HostCheck[] {
   if ('away' in boot) {
     const saw = `the host is not responding: ${boot.away}`;
     return ['answers', 'new boot', 'kernel'].map((name) => ({ name, ok: false, saw }));
@@ -150,7 +150,7 @@ function checkService(
   { bootId, serviceId, hypervisorId }: ExpectedHost,
   service: BootObservation['service'],
   heard: readonly string[],
-): Check[] {
+): HostCheck[] {
   if ('away' in service) {
     const saw = joinClauses('its compute service cannot be read', service.away);
     return ['same service', 'heartbeat', 'service up'].map((name) => ({ name, ok: false, saw }));
@@ -195,7 +195,7 @@ function checkService(
 function checkAgents(
   { bootId, agents: expected = [] }: ExpectedHost,
   { agents, agentsHeard }: BootObservation,
-): Check[] {
+): HostCheck[] {
   const name = 'network agents';
   if (expected.length === 0) return [];
   if ('away' in agents)

@@ -9,12 +9,12 @@ import { ANYWHERE } from '../../../openstack/fleet/migration-compatibility.ts';
 import { SAME_RUN_MS } from '../../drain/restart-nights.ts';
 import { type Exclusions } from '../../state/exclusions.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
-import type { Gate } from './admission.ts';
-import { type Budget, budgetGate } from './budgets.ts';
-import { type RingRule, type RingWorld, ringGate } from './rings.ts';
+import type { AdmissionRule } from './admission.ts';
+import { admitByBudgets, type Budget } from './budgets.ts';
+import { admitByRings, type RingInput, type RingRule } from './rings.ts';
 
 /** The site's rules. By default every hypervisor that can be rebooted is. */
-export interface Admission extends RingRule {
+export interface AdmissionSettings extends RingRule {
   readonly budgets: readonly Budget[];
   readonly rackPrefixes: readonly string[];
   /** The longest that a reboot may take. */
@@ -28,7 +28,13 @@ interface CampaignWindow extends SiteWindow {
   readonly starts?: readonly EpochMs[];
 }
 
-export const ADMIT_ALL: Admission = { rings: [], ringDays: 1, budgets: [], rackPrefixes: [], backSeconds: 0 };
+export const ADMIT_ALL: AdmissionSettings = {
+  rings: [],
+  ringDays: 1,
+  budgets: [],
+  rackPrefixes: [],
+  backSeconds: 0,
+};
 
 const NO_OTHER_WORK = { sources: [], reach: ANYWHERE, underWay: [] };
 
@@ -37,7 +43,7 @@ interface AdmissionInput {
   readonly needs: Readonly<Record<string, RebootNeed>>;
   readonly lost: readonly string[];
   readonly exclusions: Exclusions;
-  readonly admission: Admission;
+  readonly admission: AdmissionSettings;
 }
 
 interface AdmissionCandidate {
@@ -48,29 +54,29 @@ interface AdmissionCandidate {
 }
 
 /**
- * Returns the gates that a hypervisor must pass (`all`), and two of them by name for callers that need only one.
+ * Returns the rules that a hypervisor must pass (`all`), and two of them by name for callers that need only one.
  * `ready` names the hypervisors that have no other obstacle. With `tonight`, rings choose members that bring guests,
  * and keep places for the reboots of other runs.
  */
 export function admissionRules(
   { fleet, needs, lost, exclusions, admission }: AdmissionInput,
   ready: readonly string[],
-  tonight: Pick<RingWorld, 'sources' | 'reach' | 'underWay'> = NO_OTHER_WORK,
+  tonight: Pick<RingInput, 'sources' | 'reach' | 'underWay'> = NO_OTHER_WORK,
 ): {
-  readonly rings: Gate<{ readonly name: string }>;
-  readonly budget: Gate<AdmissionCandidate>;
-  readonly all: readonly Gate<AdmissionCandidate>[];
+  readonly rings: AdmissionRule<{ readonly name: string }>;
+  readonly budget: AdmissionRule<AdmissionCandidate>;
+  readonly all: readonly AdmissionRule<AdmissionCandidate>[];
 } {
   const { now, records } = exclusions;
-  const rings = ringGate(admission, { ...exclusions, ...tonight, fleet, needs, lost, ready });
+  const rings = admitByRings(admission, { ...exclusions, ...tonight, fleet, needs, lost, ready });
   const since = budgetStart(admission.window, now);
   const spent = fleet.hypervisors.flatMap((hypervisor) => {
     const record = records[hypervisor.name];
     const wasAttemptedInPeriod = record !== undefined && record.at >= since;
     return wasAttemptedInPeriod ? [{ domains: domainsOf(hypervisor, admission.rackPrefixes) }] : [];
   });
-  const budget = budgetGate(admission.budgets, spent);
-  return { rings, budget, all: [rings, windowGate(admission.window, now), budget] };
+  const budget = admitByBudgets(admission.budgets, spent);
+  return { rings, budget, all: [rings, admitByWindow(admission.window, now), budget] };
 }
 
 /** Start of the period that a budget covers: when the window opened, or a day ago if there is no window. */
@@ -111,7 +117,7 @@ export function whyNotInWindow(
 }
 
 /** While the window is open, holds hypervisors that could not be back before it closes. */
-function windowGate(window: CampaignWindow | undefined, now: EpochMs): Gate<AdmissionCandidate> {
+function admitByWindow(window: CampaignWindow | undefined, now: EpochMs): AdmissionRule<AdmissionCandidate> {
   const isOpen = window !== undefined && windowAt(window.times, window.zone, now).mayStart;
   return {
     code: 'window',

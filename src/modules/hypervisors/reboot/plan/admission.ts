@@ -1,8 +1,8 @@
-/** Admission of hypervisors to tonight's campaign: asks each gate in turn and keeps the reason for every refusal. */
+/** Admission of hypervisors to tonight's campaign: asks each rule in turn and keeps the reason for every refusal. */
 import type { FindingCode } from '../../names/reason.ts';
 
 /** One rule for admission. It is notified of every candidate that is admitted. */
-export interface Gate<Candidate> {
+export interface AdmissionRule<Candidate> {
   /** The kind of reason that it gives. */
   readonly code: FindingCode;
   /** Why this candidate is held; undefined when it may go. */
@@ -24,25 +24,25 @@ export interface Admitted<Candidate> {
   readonly later: readonly Candidate[];
 }
 
-/** Asks every gate about each candidate, in order. The first gate that objects gives the reason. */
+/** Asks every rule about each candidate, in order. The first rule that objects gives the reason. */
 export function admit<Candidate extends { readonly name: string }>(
   queue: readonly Candidate[],
-  gates: readonly Gate<NoInfer<Candidate>>[],
+  rules: readonly AdmissionRule<NoInfer<Candidate>>[],
   limit: number,
 ): Admitted<Candidate> {
   const order: Candidate[] = [];
   const later: Candidate[] = [];
   const held: Refusal[] = [];
   for (const candidate of queue) {
-    const [refusal] = gates.flatMap((gate) => {
-      const why = gate.whyNot(candidate);
-      return why === undefined ? [] : [{ name: candidate.name, code: gate.code, why }];
+    const [refusal] = rules.flatMap((rule) => {
+      const why = rule.whyNot(candidate);
+      return why === undefined ? [] : [{ name: candidate.name, code: rule.code, why }];
     });
     if (refusal !== undefined) held.push(refusal);
     else if (order.length >= limit) later.push(candidate);
     else {
       order.push(candidate);
-      for (const gate of gates) gate.take(candidate);
+      for (const rule of rules) rule.take(candidate);
     }
   }
   return { order, held, later };

@@ -4,7 +4,7 @@ import {
   type FailureDomainKind,
   isOfKind,
 } from '../../../openstack/fleet/failure-domains.ts';
-import type { Gate } from './admission.ts';
+import type { AdmissionRule } from './admission.ts';
 
 export interface Budget {
   readonly per: 'window' | FailureDomainKind;
@@ -20,10 +20,10 @@ interface BudgetCandidate {
 const WHOLE_CLOUD = '';
 
 /** `spent` lists the hypervisors that were already attempted in this window. */
-export function budgetGate(
+export function admitByBudgets(
   budgets: readonly Budget[],
   spent: readonly BudgetCandidate[],
-): Gate<BudgetCandidate> {
+): AdmissionRule<BudgetCandidate> {
   const triedByScope = new Map<string, number>();
   const plannedByScope = new Map<string, number>();
   for (const candidate of spent) countIn(triedByScope, candidate);

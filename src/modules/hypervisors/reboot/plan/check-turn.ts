@@ -4,7 +4,9 @@
  */
 import { formatList } from '../../../../common/format.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
-import { applyRoom, classify, prepareInput, withRestarts } from './reboot-order.ts';
+import { applyRoom, withRestarts } from './apply-room.ts';
+import { classifyHypervisors } from './classify-hypervisors.ts';
+import { prepareInput } from './prepare-input.ts';
 import type { HeldHypervisor, PlannedReboot, RebootPlanInput } from './reboot-plan.ts';
 import { RoomOrder } from './room-order.ts';
 
@@ -17,7 +19,7 @@ export type Turn =
 /** `needs` has only that hypervisor. */
 export function checkTurn(rawInput: RebootPlanInput): Turn {
   const { input, serversByHost } = prepareInput(rawInput);
-  const classified = classify(input, serversByHost);
+  const classified = classifyHypervisors(input, serversByHost);
   const roomOrder = new RoomOrder(input, classified.ready);
   const { drainable, waits, heldByObstacles } = applyRoom(input, roomOrder, classified);
   const [[ready], [wait], [held]] = [drainable, waits, heldByObstacles];

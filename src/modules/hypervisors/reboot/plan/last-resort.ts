@@ -33,7 +33,7 @@ export function whyBarred(
 }
 
 /** The running servers that do not leave, however much room there is. */
-export function unmovable({ policy }: RestartInput, servers: readonly Server[]): Server[] {
+export function listUnmovable({ policy }: RestartInput, servers: readonly Server[]): Server[] {
   return servers.filter((server) => ['blocks', 'stop'].includes(decideDrain(server, policy).does));
 }
 
@@ -55,7 +55,7 @@ export function withBlockersRestarted(
 /** Returns the servers to restart on a blocked hypervisor: all that cannot leave, except those that are barred. */
 function chooseBlockers(input: RebootPlanInput, hypervisor: string, servers: readonly Server[]): Server[] {
   const refused = listRefusedByPlacement(input, hypervisor, servers);
-  const staying = [...unmovable(input, servers), ...refused];
+  const staying = [...listUnmovable(input, servers), ...refused];
   const isBlocked =
     refused.length > 0 || staying.some((server) => decideDrain(server, input.policy).does === 'blocks');
   return isBlocked ? staying.filter((server) => whyBarred(input, server, staying) === undefined) : [];
@@ -126,7 +126,7 @@ export function candidatesForRoom(input: RestartInput, hypervisor: string): Serv
   const preferred = servers
     .filter((server) => decideDrain(server, policy).does === 'live')
     .toSorted((a, b) => daysToWait(a) - daysToWait(b) || b.size.ramMb - a.size.ramMb);
-  const stopping = unmovable(input, servers);
+  const stopping = listUnmovable(input, servers);
   const candidates: Server[] = [];
   for (const server of preferred)
     if (whyBarred(input, server, [...stopping, ...candidates]) === undefined) candidates.push(server);

@@ -5,7 +5,7 @@
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
-import type { Night } from '../../drain/restart-nights.ts';
+import type { RestartNight } from '../../drain/restart-nights.ts';
 import type { Urgency } from '../../state/urgency.ts';
 import type { MaintenanceNotice } from '../../tables/owner-notices.ts';
 import type { LastResort, RebootPlanInput } from './reboot-plan.ts';
@@ -18,7 +18,7 @@ type Reserve = Pick<RingRule, 'rings' | 'ringDays'> & Pick<LastResort, 'noticeHo
  * new kernel may begin its rings, or a new server may need its notice. After either, one more night may go wrong.
  */
 export function lastSafeNight(
-  nights: readonly Night[],
+  nights: readonly RestartNight[],
   dueAt: EpochMs,
   { rings, ringDays, noticeHours }: Reserve,
 ): EpochMs | undefined {

@@ -10,7 +10,7 @@ import type { DraftMove } from '../../../openstack/fleet/fleet-draft.ts';
 import type { Lives } from '../../../openstack/fleet/server-lifetimes.ts';
 import type { DrainPolicy } from '../../drain/drain-policy.ts';
 import type { MaintenanceNotices, Refusals } from '../../drain/owner-notices.ts';
-import type { Night } from '../../drain/restart-nights.ts';
+import type { RestartNight } from '../../drain/restart-nights.ts';
 import type { RestartStatus } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
 import type { ServerCause } from '../../names/server-cause.ts';
@@ -19,7 +19,7 @@ import type { Urgencies, Urgency } from '../../state/urgency.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { Reservations } from '../../tables/reservations.ts';
 import type { KnownWait } from '../../tables/waits.ts';
-import type { Admission } from './admission-rules.ts';
+import type { AdmissionSettings } from './admission-rules.ts';
 
 export type PlannedReboot = Urgency & {
   readonly name: string;
@@ -61,7 +61,7 @@ export interface LastResort {
   readonly noticeHours: number;
   /** When missing notices will be sent. */
   readonly notifiesAt: EpochMs;
-  readonly nights: readonly Night[];
+  readonly nights: readonly RestartNight[];
   /** How many hypervisors the campaign drains at the same time. Default: one. */
   readonly atOnce?: number;
   /** The state of each restart notice, by server id. A server is absent if no plan has chosen it for a restart yet. */
@@ -206,7 +206,7 @@ export interface RebootPlanInput {
   /** Claims, breakers and past results. */
   readonly exclusions: Exclusions;
   /** The site's rings, budgets and window. */
-  readonly admission: Admission;
+  readonly admission: AdmissionSettings;
   /** Requirements on the hypervisors that take the guests. */
   readonly room: RoomRules;
   /** Observed lifetimes of servers that cannot be moved. */
@@ -229,3 +229,6 @@ interface KnownNotices {
   /** Refusals of owners to have a server stopped. Such servers are not waited for. */
   readonly refusals?: Refusals;
 }
+
+/** The input of a plan that may restart servers as a last resort. */
+export type LastResortInput = RebootPlanInput & { readonly lastResort: LastResort };

@@ -1,7 +1,7 @@
 /** Spreads the hypervisors that need restarts over the coming nights, so that owners get dates that can be kept. */
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { type Night, periodFrom } from '../../drain/restart-nights.ts';
+import { periodFrom, type RestartNight } from '../../drain/restart-nights.ts';
 
 interface Capacity {
   /** The option `limit`. */
@@ -9,13 +9,13 @@ interface Capacity {
   readonly hasWindow: boolean;
 }
 
-type BookedNight = Night & { hypervisors: number; workMs: number };
+type BookedNight = RestartNight & { hypervisors: number; workMs: number };
 
 export class RestartCalendar {
   readonly #nights: BookedNight[];
   readonly #capacity: Capacity;
 
-  constructor(nights: readonly Night[], capacity: Capacity) {
+  constructor(nights: readonly RestartNight[], capacity: Capacity) {
     this.#nights = nights.map((night) => ({ ...night, hypervisors: 0, workMs: 0 }));
     this.#capacity = capacity;
   }

@@ -15,7 +15,7 @@ export interface GuestSource {
   readonly keepsGuests: boolean;
 }
 
-export interface GuestWorld {
+export interface GuestInput {
   readonly fleet: Fleet;
   readonly records: RebootRecords;
   readonly machines: WatchedMachines;
@@ -25,14 +25,14 @@ export interface GuestWorld {
 export class KernelGuests {
   /** Since when guests have been running on the kernel without a crash. Undefined if none are. */
   readonly since: EpochMs | undefined;
-  readonly #world: GuestWorld;
+  readonly #input: GuestInput;
   /** The hypervisors that have the kernel or get it tonight, and can take guests. */
   readonly #targets: Hypervisor[];
   readonly #sources: Map<string, GuestSource>;
   #areComing = false;
 
-  constructor(world: GuestWorld, verified: readonly Hypervisor[], sources: readonly GuestSource[]) {
-    const { fleet, records, machines } = world;
+  constructor(input: GuestInput, verified: readonly Hypervisor[], sources: readonly GuestSource[]) {
+    const { fleet, records, machines } = input;
     const occupied = new Set(
       fleet.servers.flatMap(({ status, hypervisor }) => (status === 'ACTIVE' ? [hypervisor] : [])),
     );
@@ -43,7 +43,7 @@ export class KernelGuests {
         return Math.max(guestsSince, ...crashes.map(({ noticedAt }) => noticedAt));
       });
     this.since = times.length === 0 ? undefined : Math.min(...times);
-    this.#world = world;
+    this.#input = input;
     this.#targets = verified.filter(({ up, disabled }) => up && disabled === undefined);
     this.#sources = new Map(sources.map((source) => [source.name, source]));
   }
@@ -63,14 +63,14 @@ export class KernelGuests {
     if (this.since !== undefined || this.#areComing) return;
     this.#areComing = this.#bringsGuests(name);
     this.#sources.delete(name);
-    this.#targets.push(...this.#world.fleet.hypervisors.filter((hypervisor) => hypervisor.name === name));
+    this.#targets.push(...this.#input.fleet.hypervisors.filter((hypervisor) => hypervisor.name === name));
   }
 
   /** Drains prefer the hypervisors that are already rebooted, but keep servers in their zone. */
   #bringsGuests(name: string): boolean {
     const source = this.#sources.get(name);
     if (source === undefined || source.keepsGuests) return source !== undefined;
-    const { fleet, reach } = this.#world;
+    const { fleet, reach } = this.#input;
     const from = fleet.hypervisors.find((hypervisor) => hypervisor.name === name)!;
     return this.#targets.some((to) => to.zone === from.zone && canMigrateTo(from, to, reach));
   }

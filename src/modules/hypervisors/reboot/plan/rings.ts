@@ -15,8 +15,8 @@ import { type Claims, currentClaim } from '../../tables/claims.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import { findAbandonedReboot, type RebootRecord } from '../../tables/reboots.ts';
 import type { KnownWait } from '../../tables/waits.ts';
-import type { Gate } from './admission.ts';
-import { type GuestSource, type GuestWorld, KernelGuests } from './ring-guests.ts';
+import type { AdmissionRule } from './admission.ts';
+import { type GuestInput, type GuestSource, KernelGuests } from './ring-guests.ts';
 
 /** A number of hypervisors, an aggregate, or all. Each ring takes what earlier rings have left. */
 export type Ring = { readonly hypervisors: number } | { readonly aggregate: string } | 'all';
@@ -27,7 +27,7 @@ export interface RingRule {
   readonly ringDays: number;
 }
 
-export interface RingWorld extends GuestWorld {
+export interface RingInput extends GuestInput {
   readonly needs: Readonly<Record<string, RebootNeed>>;
   readonly claims: Claims;
   /** Ids of the servers that were recently lost after a move or a restart. */
@@ -67,13 +67,13 @@ interface Rollout {
 const LEAST_FOR_GUESTS = 2;
 
 /** Holds the hypervisors of later rings. Without rings it holds none. */
-export function ringGate(rule: RingRule, world: RingWorld): Gate<{ readonly name: string }> {
+export function admitByRings(rule: RingRule, input: RingInput): AdmissionRule<{ readonly name: string }> {
   const rollouts = new Map<string, Rollout>();
   const findRollout = (name: string): Rollout | undefined => {
-    const need = world.needs[name];
+    const need = input.needs[name];
     if (rule.rings.length === 0 || need === undefined || need.need === 'unclear') return undefined;
     const kernel = kernelToBoot(need);
-    const rollout = rollouts.get(kernel) ?? traceRollout(kernel, rule.rings, world);
+    const rollout = rollouts.get(kernel) ?? traceRollout(kernel, rule.rings, input);
     rollouts.set(kernel, rollout);
     return rollout;
   };
@@ -81,7 +81,7 @@ export function ringGate(rule: RingRule, world: RingWorld): Gate<{ readonly name
     code: 'ring',
     whyNot({ name }) {
       const rollout = findRollout(name);
-      return rollout === undefined ? undefined : whyHeldByRing(rollout, rule, { ...world, name });
+      return rollout === undefined ? undefined : whyHeldByRing(rollout, rule, input, name);
     },
     take({ name }) {
       const rollout = findRollout(name);
@@ -91,9 +91,9 @@ export function ringGate(rule: RingRule, world: RingWorld): Gate<{ readonly name
 }
 
 /** Whether the hypervisor would take one of a limited number of places. */
-export function competesForPlace({ rings }: RingRule, world: RingWorld, name: string): boolean {
-  const kernel = pendingKernel(world.needs[name]);
-  return kernel !== undefined && Number.isFinite(traceRollout(kernel, rings, world).freePlaces);
+export function competesForPlace({ rings }: RingRule, input: RingInput, name: string): boolean {
+  const kernel = pendingKernel(input.needs[name]);
+  return kernel !== undefined && Number.isFinite(traceRollout(kernel, rings, input).freePlaces);
 }
 
 /** The hypervisors that a run has disabled for a reboot, unless that run has ended or is waiting for servers. */
@@ -117,22 +117,22 @@ function takePlace(rollout: Rollout, name: string): void {
 }
 
 /** The latest answer of such a hypervisor may be older than its next kernel, so it counts for every kernel. */
-function withUnderWay(rollout: Rollout, verified: readonly Verified[], { underWay }: RingWorld): Rollout {
+function withUnderWay(rollout: Rollout, verified: readonly Verified[], { underWay }: RingInput): Rollout {
   for (const name of underWay)
     if (verified.every(({ hypervisor }) => hypervisor.name !== name)) takePlace(rollout, name);
   return rollout;
 }
 
-function traceRollout(kernel: string, rings: readonly Ring[], world: RingWorld): Rollout {
-  const verified = verifiedWith(kernel, world);
+function traceRollout(kernel: string, rings: readonly Ring[], input: RingInput): Rollout {
+  const verified = verifiedWith(kernel, input);
   const hypervisors = verified.map(({ hypervisor }) => hypervisor);
-  const sources = world.sources.filter(({ name }) => pendingKernel(world.needs[name]) === kernel);
-  const machines = Object.fromEntries(hypervisors.map(({ name }) => [name, world.machines[name] ?? {}]));
+  const sources = input.sources.filter(({ name }) => pendingKernel(input.needs[name]) === kernel);
+  const machines = Object.fromEntries(hypervisors.map(({ name }) => [name, input.machines[name] ?? {}]));
   const progress = {
     kernel,
     size: verified.length,
-    guests: new KernelGuests(world, hypervisors, sources),
-    isProven: isProven(kernel, machines, world.now),
+    guests: new KernelGuests(input, hypervisors, sources),
+    isProven: isProven(kernel, machines, input.now),
   };
   let inNoRing = verified;
   const completed: (readonly Verified[])[] = [];
@@ -140,11 +140,11 @@ function traceRollout(kernel: string, rings: readonly Ring[], world: RingWorld):
     const members = listMembers(ring, inNoRing);
     const isLast = ring === rings.at(-1);
     // A hypervisor whose drain failed does not keep the next ring from starting.
-    const ready = world.ready.filter(
-      (name) => isLast || findAbandonedReboot(world.records[name], world.needs[name]) === undefined,
+    const ready = input.ready.filter(
+      (name) => isLast || findAbandonedReboot(input.records[name], input.needs[name]) === undefined,
     );
-    const freePlaces = countFreePlaces(ring, kernel, { ...world, ready, members });
-    if (freePlaces > 0) return withUnderWay({ ...progress, completed, ring, freePlaces }, verified, world);
+    const freePlaces = countFreePlaces(ring, kernel, { ...input, ready, members });
+    if (freePlaces > 0) return withUnderWay({ ...progress, completed, ring, freePlaces }, verified, input);
     completed.push(members);
     inNoRing = inNoRing.filter((candidate) => !members.includes(candidate));
   }
@@ -155,7 +155,7 @@ function traceRollout(kernel: string, rings: readonly Ring[], world: RingWorld):
  * Hypervisors whose latest reboot was into this kernel and succeeded, the earliest first. One that is waiting for
  * another update has not tried that update yet.
  */
-function verifiedWith(kernel: string, { fleet, records, needs }: RingWorld): Verified[] {
+function verifiedWith(kernel: string, { fleet, records, needs }: RingInput): Verified[] {
   return fleet.hypervisors
     .flatMap((hypervisor) => {
       const record = records[hypervisor.name];
@@ -179,7 +179,7 @@ function listMembers(ring: Ring, verified: readonly Verified[]): readonly Verifi
 function countFreePlaces(
   ring: Ring,
   kernel: string,
-  { fleet, needs, ready, members, records }: RingWorld & { readonly members: readonly Verified[] },
+  { fleet, needs, ready, members, records }: RingInput & { readonly members: readonly Verified[] },
 ): number {
   if (ring === 'all') return Number.POSITIVE_INFINITY;
   if ('hypervisors' in ring) return ring.hypervisors - members.length;
@@ -197,42 +197,60 @@ function pendingKernel(need: RebootNeed | undefined): string | undefined {
   return need?.need === 'yes' ? kernelToBoot(need) : undefined;
 }
 
-function whyHeldByRing(
-  rollout: Rollout,
-  { rings, ringDays }: RingRule,
-  world: RingWorld & { readonly name: string },
-): string | undefined {
-  const { kernel, completed, ring, freePlaces, guests } = rollout;
-  const ringNumber = completed.length + 1;
+function whyHeldByRing(rollout: Rollout, rule: RingRule, input: RingInput, name: string): string | undefined {
+  const { kernel, completed, ring, freePlaces } = rollout;
   if (ring === undefined)
-    return `it is not in any rollout ring of kernel ${kernel}; the last is ring ${rings.length}`;
-  for (const [index, members] of rollout.isProven ? [] : completed.entries()) {
+    return `it is not in any rollout ring of kernel ${kernel}; the last is ring ${rule.rings.length}`;
+  const whyClosed = whyRingIsPaused(rollout, input) ?? whyRingStartsLater(rollout, rule, input);
+  if (whyClosed !== undefined) return whyClosed;
+  if (freePlaces <= 0 || !belongsToRing(ring, input.fleet, name))
+    return `it is in a later rollout ring of kernel ${kernel}, and ring ${completed.length + 1} (${formatRing(ring)}) comes first`;
+  return rule.ringDays > 0 ? whyGuestsComeFirst(rollout, ring, name) : undefined;
+}
+
+function whyRingIsPaused({ kernel, completed, isProven }: Rollout, input: RingInput): string | undefined {
+  if (isProven) return undefined;
+  for (const [index, members] of completed.entries()) {
     const fault = members
-      .map((member) => whyUnhealthy(member, kernel, world))
+      .map((member) => whyMemberFailed(member, kernel, input))
       .find((why) => why !== undefined);
     if (fault !== undefined)
-      return `ring ${ringNumber} of kernel ${kernel} is paused, because ${fault} (ring ${index + 1})`;
+      return `ring ${completed.length + 1} of kernel ${kernel} is paused, because ${fault} (ring ${index + 1})`;
   }
-  const expectsGuests = completed.flat().length >= LEAST_FOR_GUESTS;
+  return undefined;
+}
+
+function whyRingStartsLater(
+  rollout: Rollout,
+  { ringDays }: RingRule,
+  { now, zone }: RingInput,
+): string | undefined {
+  const { kernel, completed, guests } = rollout;
   const rebootTimes = completed.flat().map(({ record }) => record.at);
-  const startsAtMs = Math.max(expectsGuests ? (guests.since ?? 0) : 0, ...rebootTimes) + ringDays * DAY_MS;
-  if (completed.length > 0 && world.now < startsAtMs) {
-    const days = formatDuration(ringDays * DAY_MS);
-    return `ring ${ringNumber} of kernel ${kernel} starts on ${formatDay(startsAtMs, world.zone)}, after ring ${ringNumber - 1} has run that kernel for ${ringDays === 1 ? '1 day' : days}`;
-  }
-  if (freePlaces <= 0 || !belongsToRing(ring, world))
-    return `it is in a later rollout ring of kernel ${kernel}, and ring ${ringNumber} (${formatRing(ring)}) comes first`;
+  const testedSince = Math.max(expectsGuests(rollout) ? (guests.since ?? 0) : 0, ...rebootTimes);
+  const startsAt = testedSince + ringDays * DAY_MS;
+  if (completed.length === 0 || now >= startsAt) return undefined;
+  const days = ringDays === 1 ? '1 day' : formatDuration(ringDays * DAY_MS);
+  return `ring ${completed.length + 1} of kernel ${kernel} starts on ${formatDay(startsAt, zone)}, after ring ${completed.length} has run that kernel for ${days}`;
+}
+
+function whyGuestsComeFirst(rollout: Rollout, ring: Ring, name: string): string | undefined {
+  const { kernel, completed, freePlaces, guests, size } = rollout;
   // After rings that have stayed empty, one more hypervisor goes ahead to bring them guests.
-  if (expectsGuests && guests.areComing && ringDays > 0)
-    return `kernel ${kernel} has had no guests yet, so ring ${ringNumber} begins with one hypervisor that brings some`;
-  const isLastChance = expectsGuests || (freePlaces === 1 && rollout.size + 1 >= LEAST_FOR_GUESTS);
+  if (expectsGuests(rollout) && guests.areComing)
+    return `kernel ${kernel} has had no guests yet, so ring ${completed.length + 1} begins with one hypervisor that brings some`;
+  const isLastChance = expectsGuests(rollout) || (freePlaces === 1 && size + 1 >= LEAST_FOR_GUESTS);
   const mayChoose = ring === 'all' || 'hypervisors' in ring;
-  if (isLastChance && mayChoose && ringDays > 0 && guests.prefersAnotherTo(world.name))
+  if (isLastChance && mayChoose && guests.prefersAnotherTo(name))
     return `kernel ${kernel} has had no guests yet, so a hypervisor whose servers can move to it goes first`;
   return undefined;
 }
 
-function belongsToRing(ring: Ring, { fleet, name }: RingWorld & { readonly name: string }): boolean {
+function expectsGuests({ completed }: Rollout): boolean {
+  return completed.flat().length >= LEAST_FOR_GUESTS;
+}
+
+function belongsToRing(ring: Ring, fleet: Fleet, name: string): boolean {
   if (ring === 'all' || 'hypervisors' in ring) return true;
   const hypervisor = fleet.hypervisors.find((host) => host.name === name);
   return hypervisor?.aggregates.includes(ring.aggregate) === true;
@@ -242,10 +260,10 @@ function belongsToRing(ring: Ring, { fleet, name }: RingWorld & { readonly name:
  * Returns the first thing that has got worse since the hypervisor was verified. What an operator does with it does not
  * count, and after a crash the breaker of the kernel decides.
  */
-function whyUnhealthy(
+function whyMemberFailed(
   { hypervisor }: Verified,
   kernel: string,
-  { fleet, needs, lost, machines, claims, now }: RingWorld,
+  { fleet, needs, lost, machines, claims, now }: RingInput,
 ): string | undefined {
   const { name, up, disabled } = hypervisor;
   const isWithOperator =

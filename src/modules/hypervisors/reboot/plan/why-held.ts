@@ -21,7 +21,7 @@ import { currentClaim } from '../../tables/claims.ts';
 import { whyFutile } from '../../tables/futile-reboots.ts';
 import { kernelToBoot } from '../../tables/reboot-need.ts';
 import { isReserved } from '../../tables/reservations.ts';
-import { hasLastResort, unmovable, whyBarred, whyUndrainable } from './last-resort.ts';
+import { hasLastResort, listUnmovable, whyBarred, whyUndrainable } from './last-resort.ts';
 import type { RebootPlanInput } from './reboot-plan.ts';
 
 /** Returns the first reason against rebooting the hypervisor, apart from a lack of room. */
@@ -77,7 +77,7 @@ export function whyServersBlock(
     // campaign neither asks its owner nor waits for it.
     const isLastResort = hasLastResort(input, server.hypervisor) && !(server.hypervisor in input.waiting);
     if (decision.does === 'blocks' && isLastResort) {
-      const bar = whyBarred(input, server, unmovable(input, servers));
+      const bar = whyBarred(input, server, listUnmovable(input, servers));
       return [{ id, name, projectId, cause, canAsk: false, isAwaited: false, bar, ...expectedEnd }];
     }
     // An owner is not asked to agree to a shutdown that the server's cluster would prevent.

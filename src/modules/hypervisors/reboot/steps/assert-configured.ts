@@ -2,7 +2,7 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import type { Context } from '../../../../core/context.ts';
-import type { GateSettings } from '../../health/steps/await-health.ts';
+import type { GateSettings } from '../../health/steps/take-readings.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { selectedSnapshot } from '../../probe/package-snapshot.ts';
 

@@ -27,7 +27,7 @@ import { checkReadiness } from './readiness.ts';
 import type { RebootWork } from './reboot-work.ts';
 
 /** State of a hypervisor before its reboot, needed to verify the reboot afterwards. */
-export type Before = {
+export type RebootBaseline = {
   readonly bootId: string;
   /** The kernel that will boot. */
   readonly next: string;
@@ -57,7 +57,7 @@ export type Before = {
 export interface ReadyToDrain {
   readonly kind: 'ready';
   readonly checkedAt: Date;
-  readonly before: Before;
+  readonly before: RebootBaseline;
   readonly agreed: Agreements | undefined;
   /** The hypervisors that are still to be drained. */
   readonly avoid: readonly string[];
@@ -84,7 +84,7 @@ type WaitFacts = {
   /** Why the hypervisor needs a reboot. */
   readonly need: string;
   /** Absent in journals of older versions. */
-  readonly before?: Pick<Before, 'bootId' | 'next' | 'errors'>;
+  readonly before?: Pick<RebootBaseline, 'bootId' | 'next' | 'errors'>;
 };
 
 /**
@@ -94,7 +94,7 @@ type WaitFacts = {
 type StoredCheck =
   | {
       readonly go: true;
-      readonly before: Before;
+      readonly before: RebootBaseline;
       readonly agreed?: Agreements;
       readonly avoid?: readonly string[];
     }
@@ -217,7 +217,7 @@ async function examineHypervisor(
   const { drainSeconds, guests } = planned;
   const bootOnly = { name, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
   const backSeconds = predictSeconds(exclusions.records, bootOnly);
-  const before: Before = {
+  const before: RebootBaseline = {
     bootId,
     next,
     why,
@@ -262,7 +262,10 @@ function withoutMovable(agreed: Agreements, fleet: Fleet, settings: RebootSettin
 }
 
 /** The compute service and the network agents that have to be back after the reboot. */
-async function readServices({ ctx, name }: RebootWork): Promise<Pick<Before, 'serviceId' | 'agents'>> {
+async function readServices({
+  ctx,
+  name,
+}: RebootWork): Promise<Pick<RebootBaseline, 'serviceId' | 'agents'>> {
   const service = await ctx.cloud.service(name);
   const agents = await ctx.cloud.agents(name);
   return { serviceId: service.id, agents: agents.filter(({ alive }) => alive).map(({ binary }) => binary) };

@@ -3,22 +3,22 @@
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { expectBackInWindow } from '../../compute-service/steps/due-back.ts';
 import { Drain } from '../../drain/steps/drain.ts';
-import type { Moved } from '../../names/moved-server.ts';
+import type { MovedServer } from '../../names/moved-server.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import { RoleHolds } from '../../roles/steps/hold-roles.ts';
-import type { Before, ReadyToDrain } from './check-hypervisor.ts';
+import type { ReadyToDrain, RebootBaseline } from './check-hypervisor.ts';
 import type { HeldOff } from './hold-off.ts';
 import type { RebootWork } from './reboot-work.ts';
 
 /** The time from the start of the drain until the hypervisor is back in service. */
 export interface Downtime extends RebootWork {
-  readonly before: Before;
+  readonly before: RebootBaseline;
   /** The servers whose owners have agreed to a stop. */
   readonly agreed: ReadyToDrain['agreed'];
   readonly avoid: ReadyToDrain['avoid'];
   readonly drain: Drain;
   /** The servers that the drain has tried to move or stop, by id. */
-  readonly touched: Map<string, Moved>;
+  readonly touched: Map<string, MovedServer>;
   /** The names of the servers of other hypervisors that have moved to make room. */
   readonly movedForRoom: string[];
   /** The roles, alerts and other systems that have been paused. */
@@ -33,7 +33,7 @@ export interface Downtime extends RebootWork {
 export function beginDowntime({ ctx, name }: RebootWork, { before, agreed, avoid }: ReadyToDrain): Downtime {
   expectBackInWindow(ctx, name);
   const held = { roles: new RoleHolds(ctx, name, before), silenced: false, commands: [] };
-  const touched = new Map<string, Moved>();
+  const touched = new Map<string, MovedServer>();
   const drain = new Drain(ctx, name, {
     touched,
     settings: { ...ctx.options, agreed, avoid: [...avoid] },

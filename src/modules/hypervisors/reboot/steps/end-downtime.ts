@@ -13,7 +13,7 @@ import { releaseHolds } from './hold-off.ts';
 import { recordFutileReboot } from './record-futile-reboot.ts';
 import {
   abandonDrain,
-  failed,
+  failedResult,
   type HypervisorResult,
   restartServers,
   returnToService,
@@ -50,10 +50,11 @@ export async function returnAfterReboot(
   if (recoveryError !== undefined)
     return restartServers(
       ctx,
-      failed(name, recoveryError, joinClauses(VERIFIED, releaseError?.message)),
+      failedResult(name, recoveryError, joinClauses(VERIFIED, releaseError?.message)),
       moved,
     );
-  if (releaseError !== undefined) return restartServers(ctx, failed(name, releaseError, VERIFIED), moved);
+  if (releaseError !== undefined)
+    return restartServers(ctx, failedResult(name, releaseError, VERIFIED), moved);
 
   const reason = summariseReboot(reboot);
   const why = withRoles({ why: describeOutcomeReason(reason), roles: before.roles });

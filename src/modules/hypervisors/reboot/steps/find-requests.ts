@@ -4,7 +4,7 @@ import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
-import { listServer, type News } from '../../drain/owners/steps/write-to-owners.ts';
+import { type EntryToMail, listServer } from '../../drain/owners/steps/write-to-owners.ts';
 import type { ServerCause } from '../../names/server-cause.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
 import { findRemovableCause, needsShutdown } from '../../state/owner-requests.ts';
@@ -52,7 +52,7 @@ export async function findRequests(
   ctx: Context<OwnerSettings>,
   scope: StepScope,
   plan: RebootPlan,
-): Promise<News[]> {
+): Promise<EntryToMail[]> {
   const blockers = listBlockers(plan);
   const now = scope.now().getTime();
   const due: (Blocker & { readonly server: Server; readonly isUnsent: boolean })[] = [];

@@ -8,7 +8,7 @@ import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import type { Downtime } from './downtime.ts';
 import { releaseHolds } from './hold-off.ts';
-import { abortAndEnable, failed, type HypervisorResult, withRemarks } from './return-to-service.ts';
+import { abortAndEnable, failedResult, type HypervisorResult, withRemarks } from './return-to-service.ts';
 import type { FailedReboot } from './update-and-shut-down.ts';
 
 /** Stopped servers are started again, unless the host has gone down: then it cannot be trusted to run them. */
@@ -20,12 +20,12 @@ export async function keepDisabled(downtime: Downtime, failure: FailedReboot): P
   const mayStart = stopped !== undefined && (during === 'update' || (await hasStayedUp(downtime)));
   if (!mayStart) {
     const reset = wasReset ? 'the host hung and was reset through its BMC' : undefined;
-    return failed(name, error, joinClauses(reset, stopped, releaseError?.message));
+    return failedResult(name, error, joinClauses(reset, stopped, releaseError?.message));
   }
 
   const startError = await startAllAgain(ctx, name, [...touched.values()]);
   const started = startError?.message ?? 'the servers that were shut down for the reboot were started again';
-  const result = withRemarks(failed(name, error), started, releaseError?.message);
+  const result = withRemarks(failedResult(name, error), started, releaseError?.message);
   const isResumable = error instanceof StepFailed;
   if (during === 'reboot' || !isResumable) return result;
   const cleanupError = startError ?? releaseError;

@@ -6,7 +6,7 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
-import { whyDrainIsInVain } from '../../drain/steps/find-guests.ts';
+import { whyDrainWouldNotEmpty } from '../../drain/steps/find-guests.ts';
 import { readLastChoiceTargets } from '../../drain/steps/record-arrivals.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
@@ -77,7 +77,7 @@ async function planRoom(
     const leaving = fleet.servers.filter(
       (server) => server.hypervisor === name && decideDrain(server, policy).does !== 'stays',
     );
-    const why = await whyDrainIsInVain(ctx, scope, { name, leaving, listDomains: options.listDomains });
+    const why = await whyDrainWouldNotEmpty(ctx, scope, { name, leaving, listDomains: options.listDomains });
     if (why !== undefined) return { kind: 'obstructed', obstacle: { why } };
   }
   const exclusions = await readExclusions(ctx, scope);

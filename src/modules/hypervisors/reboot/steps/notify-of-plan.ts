@@ -8,13 +8,13 @@ import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { type DrainPolicy, decideDrain } from '../../drain/drain-policy.ts';
 import { describeLateMail, describeMail, standingNotice } from '../../drain/owner-notices.ts';
-import type { Work } from '../../drain/owners/judge-outcome.ts';
+import type { AnnouncedWork } from '../../drain/owners/judge-outcome.ts';
 import type { RoundNews } from '../../drain/owners/list-mail.ts';
 import {
+  type EntryReceipt,
+  type EntryToMail,
   listServer,
-  type News,
   tryMailingOwners,
-  type Written,
   writeToOwners,
 } from '../../drain/owners/steps/write-to-owners.ts';
 import { readUnusedNotices } from '../../drain/steps/read-notices.ts';
@@ -39,9 +39,9 @@ export type OpenRound = (
 ) => Promise<{ readonly from: EpochMs; readonly news: readonly RoundNews[] }>;
 
 interface PlanNews {
-  readonly work: Work['kind'];
+  readonly work: AnnouncedWork['kind'];
   /** Further entries for the same mails. */
-  readonly more?: (scope: StepScope) => Promise<readonly News[]>;
+  readonly more?: (scope: StepScope) => Promise<readonly EntryToMail[]>;
   /** Set if the site announces rounds to its customers. */
   readonly openRound?: OpenRound;
   /** The mails name dates, so a frozen or cancelled run must not send them. */
@@ -53,7 +53,7 @@ export async function notifyOfPlan(
   ctx: Ctx,
   plan: RebootPlan,
   { work, more, openRound, hasDates }: PlanNews,
-): Promise<readonly Written[]> {
+): Promise<readonly EntryReceipt[]> {
   const { owners } = ctx.options;
   if (owners === undefined && listBlockers(plan).length === 0) return [];
   const policy = { ...ctx.options, stubborn: plan.stubborn };
@@ -103,8 +103,8 @@ export async function announceMoves(ctx: Ctx, willMove: (server: Server) => bool
 async function notify(
   ctx: Ctx,
   { disruptive }: { readonly disruptive?: boolean },
-  write: (scope: StepScope) => Promise<Written[]>,
-): Promise<readonly Written[]> {
+  write: (scope: StepScope) => Promise<EntryReceipt[]>,
+): Promise<readonly EntryReceipt[]> {
   if (!ctx.acting) return [];
   const options = {
     effect: 'idempotent',
@@ -121,7 +121,7 @@ async function notify(
   return written.value;
 }
 
-export function noteNotices(ctx: Context<unknown>, written: readonly Written[]): void {
+export function noteNotices(ctx: Context<unknown>, written: readonly EntryReceipt[]): void {
   for (const { name, kind, email, from, notBefore } of written) {
     if (kind !== 'restart' && kind !== 'stop' && kind !== 'cold-move') continue;
     const note =
@@ -132,7 +132,7 @@ export function noteNotices(ctx: Context<unknown>, written: readonly Written[]):
   }
 }
 
-function noteMoves(ctx: Ctx, written: readonly Written[]): void {
+function noteMoves(ctx: Ctx, written: readonly EntryReceipt[]): void {
   const moves = written.filter(({ kind }) => kind === 'live-move');
   const addresses = new Set(
     moves.flatMap(({ email, notBefore }) => (email === null || notBefore ? [] : [mailKey(email)])),
@@ -153,8 +153,8 @@ async function findInterruptions(
     ids,
     policy,
     work,
-  }: { readonly ids: readonly string[]; readonly policy: DrainPolicy; readonly work: Work['kind'] },
-): Promise<News[]> {
+  }: { readonly ids: readonly string[]; readonly policy: DrainPolicy; readonly work: AnnouncedWork['kind'] },
+): Promise<EntryToMail[]> {
   const now = scope.now().getTime();
   const notices = await readUnusedNotices(scope, ids);
   const unnotified = new Set(
@@ -166,7 +166,7 @@ async function findInterruptions(
   const servers = (await ctx.cloud.trackedFleet()).servers.filter(({ id }) => unnotified.has(id));
   const owners = await responsibleOwners(ctx, scope, servers);
   const from = toIso(now + (ctx.options.owners?.noticeHours ?? 0) * HOUR_MS);
-  return servers.flatMap((server): News[] => {
+  return servers.flatMap((server): EntryToMail[] => {
     const { does } = decideDrain(server, policy);
     if (does !== 'stop' && does !== 'cold') return [];
     const entry = { kind: does === 'stop' ? 'stop' : 'cold-move', server: listServer(server), from } as const;
@@ -174,7 +174,11 @@ async function findInterruptions(
   });
 }
 
-async function findMoves(ctx: Ctx, scope: StepScope, willMove: (server: Server) => boolean): Promise<News[]> {
+async function findMoves(
+  ctx: Ctx,
+  scope: StepScope,
+  willMove: (server: Server) => boolean,
+): Promise<EntryToMail[]> {
   const { servers } = await ctx.cloud.trackedFleet();
   const moving = servers.filter(
     (server) => willMove(server) && decideDrain(server, ctx.options).does === 'live',

@@ -8,7 +8,7 @@ import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { lastInterruption } from '../../drain/owners/judge-outcome.ts';
-import { comingNights, NIGHTS_AHEAD, type Night, periodFrom } from '../../drain/restart-nights.ts';
+import { comingNights, NIGHTS_AHEAD, periodFrom, type RestartNight } from '../../drain/restart-nights.ts';
 import { restartStatus } from '../../drain/restart-notices.ts';
 import { readRestartFacts, readRestartNotice } from '../../drain/steps/read-restarts.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
@@ -87,7 +87,7 @@ async function readRecentlyRestarted(
 export async function readComingNights(
   ctx: Context<unknown>,
   scope: StepScope,
-): Promise<{ starts: readonly number[]; nights: Night[] }> {
+): Promise<{ starts: readonly number[]; nights: RestartNight[] }> {
   const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
   const starts = (await schedule?.startsWithin?.(NIGHTS_AHEAD * DAY_MS, scope)) ?? [];
   const nights = comingNights(starts, schedule?.window ?? ctx.window, scope.now().getTime());

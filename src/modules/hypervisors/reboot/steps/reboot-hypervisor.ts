@@ -5,7 +5,7 @@ import { sendOutcomesOn } from '../../drain/owners/steps/send-outcomes.ts';
 import { asReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { assertConfigured } from './assert-configured.ts';
-import { type Before, checkHypervisor } from './check-hypervisor.ts';
+import { checkHypervisor, type RebootBaseline } from './check-hypervisor.ts';
 import { beginDowntime, type Downtime } from './downtime.ts';
 import { returnAfterReboot, returnWithoutReboot } from './end-downtime.ts';
 import { keepDisabled } from './keep-disabled.ts';
@@ -83,7 +83,7 @@ async function drainAndReboot(downtime: Downtime): Promise<HypervisorResult> {
 async function recordResult(
   { ctx, name }: RebootWork,
   result: HypervisorResult,
-  before: Before,
+  before: RebootBaseline,
 ): Promise<void> {
   await recordOutcome(ctx, name, result, { ...before, next: result.kernel ?? before.next });
   await requestDecision(ctx, name, { why: result.why, code: result.code, bootId: before.bootId });

@@ -9,11 +9,12 @@ import { nextRebootRecord, REBOOTS, type RebootDurations } from '../../tables/re
 import { addEntry } from '../../tables/steps/add-night-entry.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
 import { rebootEntry, rebootStory } from '../reboot-story.ts';
-import type { Before } from './check-hypervisor.ts';
+import type { RebootBaseline } from './check-hypervisor.ts';
 import type { HypervisorResult } from './return-to-service.ts';
 
 type Ended = Omit<HypervisorResult, 'name'>;
-type Start = Pick<Before, 'bootId' | 'next' | 'errors'> & Partial<Pick<Before, 'drainSeconds'>>;
+type Start = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &
+  Partial<Pick<RebootBaseline, 'drainSeconds'>>;
 
 /** Runs once per run. A resumed run overwrites its earlier record. */
 export async function recordOutcome(

@@ -5,7 +5,7 @@ import { pollUntil } from '../../../../core/steps/pause.ts';
 import { isCancelled } from '../../../../core/steps/try-step.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
-import type { Before } from './check-hypervisor.ts';
+import type { RebootBaseline } from './check-hypervisor.ts';
 import type { CurrentBoot } from './reboot.ts';
 import { resetHost, waitTimeoutOf } from './reset-host.ts';
 
@@ -13,7 +13,7 @@ import { resetHost, waitTimeoutOf } from './reset-host.ts';
 export async function recoverIfHung(
   ctx: Context<RebootSettings>,
   name: string,
-  boot: CurrentBoot & Pick<Before, 'firmware'>,
+  boot: CurrentBoot & Pick<RebootBaseline, 'firmware'>,
   whyNot: (scope: StepScope) => Promise<string | undefined>,
 ): Promise<boolean> {
   if (!ctx.options.resetIfHung || !(await isHung(ctx, name, boot))) return false;

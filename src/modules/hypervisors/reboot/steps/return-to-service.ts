@@ -9,7 +9,7 @@ import { CLOUD_UNAVAILABLE } from '../../../openstack/fleet/no-cloud.ts';
 import { putInService } from '../../compute-service/steps/cordon.ts';
 import { startAllAgain } from '../../drain/steps/start-again.ts';
 import type { HypervisorWork } from '../../names/hypervisor-work.ts';
-import type { Moved } from '../../names/moved-server.ts';
+import type { MovedServer } from '../../names/moved-server.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { CHECKS_FAILED, type OutcomeCode, type Reason, storeReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -38,7 +38,7 @@ export interface HypervisorResult extends Omit<RebootOutcome, 'run'> {
 /** What has happened so far, and the servers that the drain has touched. */
 interface Work {
   readonly why: string;
-  readonly moved: readonly Moved[];
+  readonly moved: readonly MovedServer[];
 }
 
 /**
@@ -52,12 +52,12 @@ export async function returnToService(
   observe?: () => Promise<string | undefined>,
 ): Promise<HypervisorResult> {
   const startError = await startAllAgain(ctx, name, moved);
-  if (startError !== undefined) return failed(name, startError, why);
+  if (startError !== undefined) return failedResult(name, startError, why);
   const enabled = await tryStep(() => putInService(ctx, name));
-  if (!enabled.ok) return failed(name, enabled.error, why);
+  if (!enabled.ok) return failedResult(name, enabled.error, why);
   const observed = await observe?.();
   const tested = await tryStep(() => testInService(ctx, name));
-  if (!tested.ok) return failed(name, tested.error, why);
+  if (!tested.ok) return failedResult(name, tested.error, why);
   return withRemarks({ name, verdict: Verdict.rebooted, why, reason }, tested.value, observed);
 }
 
@@ -82,14 +82,14 @@ export async function abandonDrain(
 ): Promise<HypervisorResult> {
   await stopCampaignsIfLost(ctx, name, moved);
   const releaseError = await releaseHolds(ctx, name, held);
-  if (releaseError !== undefined) return restartServers(ctx, failed(name, releaseError, why), moved);
+  if (releaseError !== undefined) return restartServers(ctx, failedResult(name, releaseError, why), moved);
   const sameBoot = await tryStep(() => assertNotRebooted(ctx, name, bootId));
-  if (!sameBoot.ok) return restartServers(ctx, failed(name, sameBoot.error, why), moved);
+  if (!sameBoot.ok) return restartServers(ctx, failedResult(name, sameBoot.error, why), moved);
   return abortAndEnable(ctx, name, { why, moved });
 }
 
 /** One lost server is too many, whatever `maxFailed` allows. */
-async function stopCampaignsIfLost(ctx: Ctx, name: string, moved: readonly Moved[]): Promise<void> {
+async function stopCampaignsIfLost(ctx: Ctx, name: string, moved: readonly MovedServer[]): Promise<void> {
   const losses = moved.flatMap(({ lost }) => lost ?? []);
   if (losses.length === 0) return;
   await ctx.step(
@@ -106,7 +106,7 @@ async function stopCampaignsIfLost(ctx: Ctx, name: string, moved: readonly Moved
 export async function restartServers(
   ctx: Ctx,
   ended: HypervisorResult,
-  moved: readonly Moved[],
+  moved: readonly MovedServer[],
 ): Promise<HypervisorResult> {
   const startError = await startAllAgain(ctx, ended.name, moved);
   return withRemarks(ended, startError?.message);
@@ -132,14 +132,14 @@ export async function abortAndEnable(
   { why, moved }: Work,
 ): Promise<HypervisorResult> {
   const startError = await startAllAgain(ctx, name, moved);
-  if (startError !== undefined) return failed(name, startError, why);
+  if (startError !== undefined) return failedResult(name, startError, why);
   const enabled = await tryStep(() => putInService(ctx, name, moved));
-  if (!enabled.ok) return failed(name, enabled.error, why);
+  if (!enabled.ok) return failedResult(name, enabled.error, why);
   return { name, verdict: Verdict.returnedToService, why };
 }
 
 /** `before` is what had happened until the error. */
-export function failed(name: string, error: Error, before?: string): HypervisorResult {
+export function failedResult(name: string, error: Error, before?: string): HypervisorResult {
   const code = codeOf(error);
   const reason: Reason<OutcomeCode> = {
     code: code === CHECKS_FAILED || code === CLOUD_UNAVAILABLE ? code : 'step-failed',

@@ -5,9 +5,10 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { PackageChange } from '../../names/package-changes.ts';
 import { asReason, loadReason } from '../../names/reason.ts';
 import { bootTimeoutOf } from '../../options/boot-timeout.ts';
-import type { Check } from '../../probe/check.ts';
+import type { HostCheck } from '../../probe/check.ts';
 import { verifyFixes } from '../../update/steps/meet-fixes.ts';
 import { verifyHost } from '../boot-checks/steps/verify-host.ts';
+import type { RebootBaseline } from './check-hypervisor.ts';
 import { type Downtime, hasStoppedServers, whyTooLateToReboot } from './downtime.ts';
 import { renewHoldOff } from './hold-off.ts';
 import { whyNotReadyNow } from './readiness.ts';
@@ -24,7 +25,7 @@ import {
 
 export interface VerifiedReboot {
   readonly kind: 'verified';
-  readonly checks: readonly Check[];
+  readonly checks: readonly HostCheck[];
   readonly kernel: string;
   /** The packages that were updated before the reboot. */
   readonly changes: readonly PackageChange[];

@@ -5,7 +5,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { beginWatch, endWatch } from '../../drain/harm/steps/watch-machine.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
-import type { Check } from '../../probe/check.ts';
+import type { HostCheck } from '../../probe/check.ts';
 import { checkState, type HostState } from '../../probe/host-state.ts';
 import { acceptCommand, forgetAccepted, readAccepted } from '../../probe/steps/accepted-differences.ts';
 import { askState } from '../../probe/steps/ask-state.ts';
@@ -94,7 +94,7 @@ export async function whyStillFailing(
   return undefined;
 }
 
-function describeFailure(name: string, failed: readonly Check[]): string {
+function describeFailure(name: string, failed: readonly HostCheck[]): string {
   const ids = failed.flatMap(({ acceptable = [] }) => acceptable);
   return joinClauses(
     `${name} has failed the checks after its reboot`,
@@ -107,7 +107,7 @@ async function checkAgents(
   ctx: Context<unknown>,
   name: string,
   expected: readonly string[],
-): Promise<Check[]> {
+): Promise<HostCheck[]> {
   if (expected.length === 0) return [];
   const fault = await workingAgents(ctx, name).then((working) => {
     const down = expected.find((id) => !working.includes(id));
@@ -125,7 +125,7 @@ async function compareState(
   scope: StepScope,
   name: string,
   before: HostState,
-): Promise<Check[]> {
+): Promise<HostCheck[]> {
   const after = await askState({ ...ctx, options: {} }, name, scope.signal);
   const accepted = [...readSiteRules(ctx).acceptDifferences, ...(await readAccepted(scope, name))];
   // The only difference that cannot be accepted is the loss of KVM, which a controller does not need.

@@ -21,7 +21,7 @@ import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
 import { WAITS } from '../../tables/waits.ts';
 import { LOST_SERVERS } from '../../tables/watched-servers.ts';
-import { competesForPlace, listUnderWay, type RingWorld, ringGate } from '../plan/rings.ts';
+import { admitByRings, competesForPlace, listUnderWay, type RingInput } from '../plan/rings.ts';
 import type { RebootWork } from './reboot-work.ts';
 
 const LEASE = 'rollout rings';
@@ -112,7 +112,7 @@ async function whyNoPlace({ ctx, name }: RebootWork, scope: StepScope): Promise<
   const fleet = await ctx.cloud.trackedFleet();
   const waiting = Object.fromEntries(await scope.table(WAITS).all());
   const underWay = listUnderWay(fleet, { ended: await endedRuns(scope, fleet), waiting });
-  const world: RingWorld = {
+  const ringInput: RingInput = {
     ...(await readExclusions(ctx, scope)),
     fleet,
     needs: { ...(await readOpenNeeds(scope, [])), [name]: need },
@@ -122,8 +122,8 @@ async function whyNoPlace({ ctx, name }: RebootWork, scope: StepScope): Promise<
     sources: [],
     reach: ANYWHERE,
   };
-  const why = ringGate(rules, world).whyNot({ name });
-  if (why !== undefined || !competesForPlace(rules, world, name)) return why;
+  const why = admitByRings(rules, ringInput).whyNot({ name });
+  if (why !== undefined || !competesForPlace(rules, ringInput, name)) return why;
   const { isRunning } = await scope.activityOf(CAMPAIGN_JOB);
   return isRunning ? 'a campaign is running, and may have given away the places of the ring' : undefined;
 }

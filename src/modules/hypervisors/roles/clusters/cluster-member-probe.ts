@@ -4,7 +4,7 @@ import type { CommandResult } from '../../../../core/hosts/host.ts';
 import { KINDS, type MemberHealth } from './cluster-kinds.ts';
 import type { ClusteredService } from './cluster-schema.ts';
 
-export type Unit = {
+export type SystemdUnit = {
   readonly name: string;
   /** systemd invocation ID, which changes with every start. */
   readonly invocation: string;
@@ -17,7 +17,7 @@ export type Unit = {
 };
 
 export interface MemberState extends MemberHealth {
-  readonly units: readonly Unit[];
+  readonly units: readonly SystemdUnit[];
 }
 
 /**
@@ -110,9 +110,12 @@ function readCheck({ check }: ClusteredService, stdout: string): MemberHealth {
   return { sick: `the health check failed: ${formatFault(section)}` };
 }
 
-function readUnits(stdout: string): { readonly units: readonly Unit[]; readonly health?: MemberHealth } {
+function readUnits(stdout: string): {
+  readonly units: readonly SystemdUnit[];
+  readonly health?: MemberHealth;
+} {
   const parts = stdout.split(/^unit=/m).slice(1);
-  const units = parts.map((part): Unit => {
+  const units = parts.map((part): SystemdUnit => {
     const [name = '', state = '', invocation = ''] = part.split('\n')[0]!.split(' ');
     const off = state === 'active' ? undefined : state;
     return { name, invocation, ...restartReason(name, part), off };
@@ -124,7 +127,7 @@ function readUnits(stdout: string): { readonly units: readonly Unit[]; readonly 
   return { units, health: inactive.off === 'failed' ? { sick } : { sick, stays: sick } };
 }
 
-function restartReason(name: string, output: string): Pick<Unit, 'why' | 'sign'> {
+function restartReason(name: string, output: string): Pick<SystemdUnit, 'why' | 'sign'> {
   if (/^updated=$/m.test(output)) return { why: `${name} was updated`, sign: `updated:${name}` };
   const file = /^replaced=(.*)$/m.exec(output)?.[1];
   return file

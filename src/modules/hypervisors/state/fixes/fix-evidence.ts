@@ -7,7 +7,7 @@ import type { StoredVerdict } from '../../tables/fix-evidence.ts';
 import { type FixFinding, isProtected, type Remedy } from '../../tables/fix-verdict.ts';
 import type { DueMachine, Prospect } from '../deadline-outlook.ts';
 import type { Machine } from '../machines.ts';
-import type { Site } from '../site.ts';
+import type { SiteSettings } from '../site.ts';
 import { requirementKey } from './kept-evidence.ts';
 import { chooseRemedy } from './update-rules.ts';
 
@@ -45,7 +45,7 @@ export interface FixStatus {
 /** The fix with the earliest deadline comes first. */
 export function fixStatuses(
   machines: readonly Machine[],
-  { fixes, rules, zone }: Site,
+  { fixes, rules, zone }: SiteSettings,
   now: EpochMs,
 ): FixStatus[] {
   const statuses = Object.entries(fixes).map(([id, fix]): FixStatus => {

@@ -11,7 +11,7 @@ import { isStale } from '../fixes/compare-with-offer.ts';
 import { MAX_EVIDENCE_AGE_MS } from '../fixes/fix-evidence.ts';
 import { isKernelAllowed, mayUpgradeRelease } from '../fixes/update-rules.ts';
 import type { Machine } from '../machines.ts';
-import type { Site } from '../site.ts';
+import type { SiteSettings } from '../site.ts';
 
 /** The worst state comes first. */
 export const RULE_STATES = ['overdue', 'unknown', 'due', 'out-of-service', 'up-to-date'] as const;
@@ -44,7 +44,11 @@ export function dueDate({ firstSeen }: Pick<OpenUpdate, 'firstSeen'>, periodMs: 
 }
 
 /** Returns undefined if the site has no standing rule. */
-export function ruleStatus(fleet: readonly Machine[], site: Site, now: EpochMs): RuleStatus | undefined {
+export function ruleStatus(
+  fleet: readonly Machine[],
+  site: SiteSettings,
+  now: EpochMs,
+): RuleStatus | undefined {
   const { patchWithinMs: periodMs } = site;
   if (periodMs === undefined) return undefined;
   const machines = fleet.map((machine) => judgeMachine(machine, { periodMs, rules: site.rules }, now));

@@ -18,7 +18,7 @@ import { checkPackages } from '../../state/steps/check-packages.ts';
 
 export type InstallSettings = NeedSettings & PackageSettings;
 
-export type Installation = {
+export type PlannedInstall = {
   readonly manager: PackageManagerName;
   readonly updates: readonly PendingUpdate[];
 };
@@ -85,7 +85,7 @@ function whyNoRoomForKernel({ bootSpace }: JudgedHost, reserveMb: number): strin
 }
 
 /** The command that installs these updates. It continues on the host if the daemon dies. */
-export function installCommand({ manager, updates }: Installation): Pick<RemoteCommand, 'argv' | 'called'> {
+export function installCommand({ manager, updates }: PlannedInstall): Pick<RemoteCommand, 'argv' | 'called'> {
   // Without names, dnf would install every update.
   if (updates.length === 0) return { argv: ['true'] };
   const packageManager = PACKAGE_MANAGERS[manager];
@@ -98,7 +98,7 @@ export function installCommand({ manager, updates }: Installation): Pick<RemoteC
 export async function installUpdates(
   ctx: Context<InstallSettings>,
   name: string,
-  installation: Installation,
+  installation: PlannedInstall,
 ): Promise<void> {
   const { updateWithinMinutes: withinMinutes = 60 } = ctx.options;
   const command = { host: name, ...installCommand(installation), withinMinutes, pollMs: POLL_MS };
@@ -109,7 +109,7 @@ export async function installUpdates(
 /** Throws a permanent error unless the host has these versions now, whatever the package manager has claimed. */
 export function assertInstalled(
   name: string,
-  { updates }: Installation,
+  { updates }: PlannedInstall,
   { manager, installed }: JudgedHost,
 ): void {
   const { compare } = PACKAGE_MANAGERS[manager];

@@ -9,7 +9,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { runRemotely } from '../../../../core/steps/remote-command.ts';
 import type { PackageChange } from '../../names/package-changes.ts';
-import type { Check } from '../../probe/check.ts';
+import type { HostCheck } from '../../probe/check.ts';
 import type { JudgedHost } from '../../probe/packages/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../../probe/packages/package-managers.ts';
 import { PACKAGE_PROBE_MS } from '../../probe/steps/ask-host.ts';
@@ -20,7 +20,7 @@ import { checkIdlePackages } from '../../state/steps/check-next-boot.ts';
 import { isProtected } from '../../tables/fix-verdict.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
 import { needsEmptyHost } from '../install-order.ts';
-import { assertInstalled, type Installation, type InstallSettings, POLL_MS } from './install-updates.ts';
+import { assertInstalled, type InstallSettings, type PlannedInstall, POLL_MS } from './install-updates.ts';
 
 type Ctx = Context<InstallSettings & { readonly devices?: string }>;
 
@@ -31,7 +31,7 @@ export interface DrainedHost {
   readonly next: string;
 }
 
-export type UpdateGoal = Installation & {
+export type UpdateGoal = PlannedInstall & {
   /** The newest installed version of each package that is of interest. */
   readonly versions: Readonly<Record<string, string>>;
   /** The required fixes that this reboot is meant to meet. */
@@ -191,7 +191,7 @@ export async function verifyFixes(
   ctx: Ctx,
   { name, next }: Omit<DrainedHost, 'bootId'>,
   fixes: readonly string[],
-): Promise<readonly Check[]> {
+): Promise<readonly HostCheck[]> {
   if (fixes.length === 0) return [];
   const label = `Check the required fixes on ${name}`;
   return ctx.step(`verify the fixes of ${name}`, { ...READ, label, phase: 'fixes' }, async (scope) => {

@@ -11,7 +11,7 @@ import {
   updateLosses,
   whyHarmStopsRun,
 } from '../../../../../src/modules/hypervisors/drain/harm/steps/find-harm.ts';
-import type { Depth } from '../../../../../src/modules/hypervisors/drain/harm/steps/inspect.ts';
+import type { InspectionDepth } from '../../../../../src/modules/hypervisors/drain/harm/steps/inspect.ts';
 import {
   endWatch,
   resumeWatch,
@@ -149,7 +149,7 @@ function openSite(given: Case) {
   const optionsOf = () => ({ clusters: { db: { members: ['hv1', 'ctl2'] } } });
   const ctx = { cloud, host, optionsOf, runId: 'r' } as unknown as Context<unknown>;
 
-  async function look(depth: Depth = 'thorough') {
+  async function look(depth: InspectionDepth = 'thorough') {
     await updateLosses(ctx, scope, SETTINGS, depth);
     const after = (await scope.table(WATCHED_MACHINES).get('hv1'))?.boot;
     const loss = await scope.table(LOST_SERVERS).get('web');

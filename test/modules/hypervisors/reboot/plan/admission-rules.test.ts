@@ -4,7 +4,7 @@ import type { SiteWindow } from '../../../../../src/common/time/window.ts';
 import { admit } from '../../../../../src/modules/hypervisors/reboot/plan/admission.ts';
 import {
   ADMIT_ALL,
-  type Admission,
+  type AdmissionSettings,
   admissionRules,
 } from '../../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
 import type { RebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
@@ -33,7 +33,7 @@ function tried(at: string): RebootRecord {
 }
 
 /** Which of hv1 (takes an hour) and hv2 (five hours) may go at `now`, and why not. */
-function tonight(now: string, more: Partial<Admission>, records: Record<string, RebootRecord> = {}) {
+function tonight(now: string, more: Partial<AdmissionSettings>, records: Record<string, RebootRecord> = {}) {
   const hypervisors = ['hv1', 'hv2', 'hv9'].map((name) => hypervisor(name));
   const fleet = { takenAt: now, hypervisors, servers: [], groups: [] };
   const needs = { hv1: needsReboot(), hv2: needsReboot() };

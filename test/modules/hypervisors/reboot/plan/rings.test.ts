@@ -4,9 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { toIso } from '../../../../../src/common/time/instant.ts';
 import { admit } from '../../../../../src/modules/hypervisors/reboot/plan/admission.ts';
 import {
+  admitByRings,
   type Ring,
-  type RingWorld,
-  ringGate,
+  type RingInput,
 } from '../../../../../src/modules/hypervisors/reboot/plan/rings.ts';
 import type { RebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import type { Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
@@ -28,7 +28,7 @@ interface Case {
   readonly records?: Readonly<Record<string, Partial<RebootRecord>>>;
   readonly rings?: readonly Ring[];
   readonly runs?: Readonly<Record<string, string>>;
-  readonly more?: Partial<RingWorld>;
+  readonly more?: Partial<RingInput>;
 }
 
 function record(daysAgo: number, more: Partial<RebootRecord> = {}): RebootRecord {
@@ -64,7 +64,7 @@ function tonight({
     .filter((name) => servers.some((one) => one.hypervisor === name))
     .map((name) => ({ name, keepsGuests: false }));
   const world = { fleet, needs, records: known, lost: ['moved'], ready, now: NOW, zone: 'UTC' };
-  const gate = ringGate(
+  const gate = admitByRings(
     { rings, ringDays: 1 },
     { ...world, claims: {}, machines: {}, reach: ANYWHERE, sources, underWay: [], ...more },
   );

@@ -4,7 +4,7 @@ import type { Campaign } from '../../../options/campaign-options.ts';
 import type { CampaignNight } from '../campaign-night.ts';
 
 /** A hypervisor that is about to be started. */
-export interface Candidate {
+export interface StartCandidate {
   readonly name: string;
   /** Why it needs a reboot. */
   readonly why: string;
@@ -14,12 +14,12 @@ export interface Candidate {
   readonly label?: string;
 }
 
-export function isDrainedNow({ drainSeconds }: Candidate): boolean {
+export function isDrainedNow({ drainSeconds }: StartCandidate): boolean {
   return drainSeconds !== undefined;
 }
 
 /** A refusal that may concern other hypervisors too. */
-export type Refusal =
+export type StartRefusal =
   /** The campaign ends. `isUnhealthy`: because the cloud is not healthy. */
   | { readonly kind: 'stopped'; readonly why: string; readonly isUnhealthy?: true }
   /** There is not enough time left for this hypervisor. A quicker one may still fit. */
@@ -30,10 +30,10 @@ export type CheckResult =
   | { readonly kind: 'passed'; readonly waited?: boolean }
   /** This hypervisor is left out, and the campaign continues. */
   | { readonly kind: 'held'; readonly why: string; readonly waited?: boolean }
-  | Refusal;
+  | StartRefusal;
 
 interface CheckInput {
-  readonly candidate: Candidate;
+  readonly candidate: StartCandidate;
   readonly night: CampaignNight;
   /** The key for the first step of the check. */
   readonly key: string;
@@ -41,7 +41,7 @@ interface CheckInput {
 
 export interface StartCheck {
   /** The key of its first step. Never change it, because waiting runs find their journal by it. */
-  key(label: string, candidate: Candidate): string;
+  key(label: string, candidate: StartCandidate): string;
   /** Default: it applies to every candidate. */
   applies?(ctx: Campaign, input: Omit<CheckInput, 'key'>): boolean;
   /** It is made once more at the end if any check has waited. */

@@ -6,7 +6,7 @@ import type { CampaignStop } from '../../night-tally.ts';
 import type { CampaignNight } from '../campaign-night.ts';
 import { approvalCheck } from './approval.ts';
 import { healthCheck } from './health.ts';
-import type { Candidate, CheckResult, Refusal, StartCheck } from './start-check.ts';
+import type { CheckResult, StartCandidate, StartCheck, StartRefusal } from './start-check.ts';
 import { stopRequestCheck } from './stop-request.ts';
 import { windowCheck } from './window.ts';
 
@@ -26,10 +26,10 @@ const SEQUENCE = [
   })),
 ];
 
-export interface Checked {
+export interface StartCheckResult {
   /** The names of the candidates that may start. Empty if there is a refusal. */
   readonly admitted: readonly string[];
-  readonly refusal?: Refusal;
+  readonly refusal?: StartRefusal;
 }
 
 /**
@@ -39,9 +39,9 @@ export interface Checked {
 export async function checkBeforeStart(
   ctx: Campaign,
   night: CampaignNight,
-  candidates: readonly Candidate[],
+  candidates: readonly StartCandidate[],
   onHeld: (name: string, why: string) => unknown,
-): Promise<Checked> {
+): Promise<StartCheckResult> {
   const remaining = new Set(candidates);
   let hasWaited = false;
   for (const [position, { isRepeat }] of SEQUENCE.entries()) {
@@ -59,14 +59,14 @@ export async function checkBeforeStart(
 }
 
 /** Ends the campaign for this refusal. */
-export function toCampaignStop(refusal: Refusal): CampaignStop {
+export function toCampaignStop(refusal: StartRefusal): CampaignStop {
   return { stopped: refusal.why, isUnhealthy: refusal.kind === 'stopped' ? refusal.isUnhealthy : undefined };
 }
 
 async function runCheck(
   ctx: Campaign,
   night: CampaignNight,
-  candidate: Candidate,
+  candidate: StartCandidate,
   position: number,
 ): Promise<CheckResult> {
   const { name, label = name } = candidate;

@@ -16,7 +16,7 @@ import { isWatched, listCrashes } from '../../../state/crashes.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { LOST_SERVERS, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
 import { isHostFailure, judgeLosses, WATCHED_FOR_MS } from '../judge-servers.ts';
-import { type Depth, inspect, WatchMemory } from '../steps/inspect.ts';
+import { type InspectionDepth, inspectForHarm, WatchMemory } from '../steps/inspect.ts';
 
 const EVERY_MS = 5 * MINUTE_MS;
 /** A bad kernel may kill its guests one after another, and each alarm is a mail. */
@@ -35,10 +35,10 @@ export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTas
   const memory = new WatchMemory();
   const quietUntil = new Map<string, EpochMs>();
 
-  async function findNews(now: EpochMs, depth: Depth): Promise<News[]> {
+  async function findNews(now: EpochMs, depth: InspectionDepth): Promise<News[]> {
     const { control } = engine();
     const clients = clientsOf(CHECK_JOB);
-    const { changes, losses, watchedCount } = await inspect(clients, {
+    const { changes, losses, watchedCount } = await inspectForHarm(clients, {
       rows: (table) => control.rows(table),
       signal: new AbortController().signal,
       // The run asks again.

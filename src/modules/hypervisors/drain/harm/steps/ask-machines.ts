@@ -5,7 +5,7 @@ import type { Clients } from '../../../../../core/context.ts';
 import { readBoot } from '../../../probe/steps/ask-host.ts';
 import type { BootAnswer } from '../judge-machines.ts';
 
-export interface Asking {
+export interface MachineAskOptions {
   readonly signal: AbortSignal;
   /** Waits before a silent controller is asked again. */
   readonly pause: (ms: number) => Promise<void>;
@@ -39,7 +39,7 @@ export async function askMachines(
 export async function askControllers(
   clients: Clients,
   { names, others }: { readonly names: readonly string[]; readonly others: readonly string[] },
-  { signal, pause }: Asking,
+  { signal, pause }: MachineAskOptions,
 ): Promise<Map<string, BootAnswer>> {
   const answers = await askMachines(clients, names, signal);
   const silent = names.filter((name) => answers.get(name) === 'silent');

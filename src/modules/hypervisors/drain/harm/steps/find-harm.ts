@@ -31,10 +31,10 @@ import {
   watchMs,
 } from '../judge-servers.ts';
 import {
-  type Depth,
   type Findings,
   type Inspection,
-  inspect,
+  type InspectionDepth,
+  inspectForHarm,
   inspectHostOf,
   NO_FINDINGS,
   WatchMemory,
@@ -65,7 +65,7 @@ export async function whyHarmStopsRun(
   ctx: Ctx,
   scope: Scope,
   settings: WatchSettings,
-  depth: Depth = 'servers',
+  depth: InspectionDepth = 'servers',
 ): Promise<string | undefined> {
   const now = scope.now().getTime();
   const ageMs = now - (lastCheckWithoutLoss.get(ctx.cloud) ?? 0);
@@ -107,10 +107,10 @@ export async function updateLosses(
   ctx: Ctx,
   scope: Scope,
   settings: WatchSettings,
-  depth: Depth = 'servers',
+  depth: InspectionDepth = 'servers',
 ): Promise<void> {
   const inspection = prepareInspection(ctx, scope, { settings, depth });
-  const findings = await inspect(ctx, inspection);
+  const findings = await inspectForHarm(ctx, inspection);
   await recordFindings(scope, findings);
   const hasSeenServers = depth !== 'controllers' && findings.watchedCount > 0;
   if (hasSeenServers && findings.losses.length === 0) lastCheckWithoutLoss.set(ctx.cloud, inspection.now);

@@ -20,7 +20,7 @@ import {
   type MachineSighting,
 } from '../judge-machines.ts';
 import { type NoticedLoss, timeOfLoss } from '../judge-servers.ts';
-import { type Asking, askControllers, askMachines } from './ask-machines.ts';
+import { askControllers, askMachines, type MachineAskOptions } from './ask-machines.ts';
 
 /** `ended`: somebody has taken it down or removed it. `answer` is its present boot, if it answers. */
 export type MachineChange = {
@@ -43,7 +43,7 @@ interface Sample {
   readonly askedAt: Map<string, EpochMs>;
 }
 
-export interface Surroundings extends Asking {
+export interface MachineInspection extends MachineAskOptions {
   readonly now: EpochMs;
   /** The machines that are being watched, by name. */
   readonly boots: ReadonlyMap<string, WatchedBoot>;
@@ -52,7 +52,7 @@ export interface Surroundings extends Asking {
   readonly sample: Sample;
 }
 
-export interface Guests {
+export interface InspectedServers {
   readonly servers: readonly ListedServer[];
   readonly watchList: ReadonlyMap<string, WatchedServer>;
   /** What the inspection of the servers has found. */
@@ -61,7 +61,7 @@ export interface Guests {
 
 export async function inspectControllers(
   clients: Clients,
-  surroundings: Surroundings,
+  surroundings: MachineInspection,
 ): Promise<MachineChange[]> {
   const names = chooseSample('controller', surroundings);
   if (names.length === 0) return [];
@@ -74,8 +74,8 @@ export async function inspectControllers(
 
 export async function inspectHypervisors(
   clients: Clients,
-  surroundings: Surroundings,
-  guests: Guests,
+  surroundings: MachineInspection,
+  guests: InspectedServers,
 ): Promise<MachineFindings> {
   const { boots, now } = surroundings;
   const watched = [...boots].flatMap(([name, { kind }]) => (kind === 'hypervisor' ? [name] : []));
@@ -112,14 +112,14 @@ export async function inspectHypervisors(
   return { changes, losses: [...losses.values()] };
 }
 
-function listHostsOfWatchedServers({ servers, watchList }: Guests): string[] {
+function listHostsOfWatchedServers({ servers, watchList }: InspectedServers): string[] {
   return servers
     .filter((server) => isRunning(server) && watchList.get(server.id)?.hypervisor === server.hypervisor)
     .map(({ hypervisor }) => hypervisor);
 }
 
 /** Those that were asked longest ago go first, and among them those that have had guests longest. */
-function chooseSample(kind: WatchedBoot['kind'], { boots, sample, now }: Surroundings): string[] {
+function chooseSample(kind: WatchedBoot['kind'], { boots, sample, now }: MachineInspection): string[] {
   const lastAsked = (name: string) => sample.askedAt.get(name) ?? 0;
   const guestsSince = (name: string) => boots.get(name)?.guestsSince ?? now;
   return [...boots.keys()]
@@ -132,7 +132,7 @@ function chooseSample(kind: WatchedBoot['kind'], { boots, sample, now }: Surroun
 function judgeMachine(
   name: string,
   sighting: MachineSighting,
-  { boots, claims, inMaintenance, sample, now }: Surroundings,
+  { boots, claims, inMaintenance, sample, now }: MachineInspection,
   hasLostServers = false,
 ): MachineChange | undefined {
   const boot = boots.get(name);
@@ -167,7 +167,7 @@ interface FailedHost {
 async function listVictims(
   { cloud }: Clients,
   host: FailedHost,
-  { servers, watchList, losses }: Guests,
+  { servers, watchList, losses }: InspectedServers,
 ): Promise<NoticedLoss[]> {
   const { name, outage, now } = host;
   const symptom = { kind: 'host-crashed', at: outage.at } as const;

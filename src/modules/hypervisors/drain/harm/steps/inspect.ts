@@ -11,13 +11,13 @@ import { WATCHED_MACHINES, type WatchedBoot } from '../../../tables/watched-mach
 import { WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
 import { isRunning } from '../judge-machines.ts';
 import type { NoticedLoss, WatchSettings } from '../judge-servers.ts';
-import type { Asking } from './ask-machines.ts';
+import type { MachineAskOptions } from './ask-machines.ts';
 import {
-  type Guests,
+  type InspectedServers,
   inspectControllers,
   inspectHypervisors,
   type MachineFindings,
-  type Surroundings,
+  type MachineInspection,
 } from './inspect-machines.ts';
 import { inspectServers, type KnownHistories, type ServerFindings } from './inspect-servers.ts';
 
@@ -33,7 +33,7 @@ const SAMPLES = {
   thorough: { afterMs: 0, atMost: Infinity },
 } as const;
 
-export type Depth = keyof typeof SAMPLES;
+export type InspectionDepth = keyof typeof SAMPLES;
 
 /** What one look leaves to the next. */
 export class WatchMemory {
@@ -41,12 +41,12 @@ export class WatchMemory {
   readonly askedAt = new Map<string, EpochMs>();
 }
 
-export interface Inspection extends Asking {
+export interface Inspection extends MachineAskOptions {
   readonly rows: <Row extends Json>(table: DeclaredTable<Row>) => Promise<ReadonlyMap<string, Row>>;
   readonly memory: WatchMemory;
   readonly now: EpochMs;
   readonly settings: WatchSettings;
-  readonly depth: Depth;
+  readonly depth: InspectionDepth;
 }
 
 export interface Findings extends ServerFindings, MachineFindings {
@@ -65,7 +65,7 @@ export const NO_FINDINGS: Findings = {
   firstGuests: new Map(),
 };
 
-export async function inspect(clients: Clients, inspection: Inspection): Promise<Findings> {
+export async function inspectForHarm(clients: Clients, inspection: Inspection): Promise<Findings> {
   const { rows, memory, now, settings, depth } = inspection;
   const around = depth === 'servers' ? undefined : await readSurroundings(inspection);
   const ofControllers = around === undefined ? [] : await inspectControllers(clients, around);
@@ -115,7 +115,7 @@ async function readSurroundings({
   depth,
   signal,
   pause,
-}: Inspection): Promise<Surroundings> {
+}: Inspection): Promise<MachineInspection> {
   const boots = new Map<string, WatchedBoot>();
   for (const [name, { boot }] of await rows(WATCHED_MACHINES))
     if (isWatched(boot, now)) boots.set(name, boot);
@@ -131,7 +131,10 @@ async function readSurroundings({
 }
 
 /** A guest that Nightshift has not brought has come at its creation, or else at some time until now. */
-function findFirstGuests({ boots, now }: Surroundings, { servers, watchList }: Guests): Map<string, EpochMs> {
+function findFirstGuests(
+  { boots, now }: MachineInspection,
+  { servers, watchList }: InspectedServers,
+): Map<string, EpochMs> {
   const firstGuests = new Map<string, EpochMs>();
   for (const server of servers) {
     const { id, hypervisor, createdAt } = server;

@@ -16,7 +16,7 @@ import { describeStoppingHarm, type ServerReview } from '../describe-harm.ts';
 import { WATCHED_FOR_MS, type WatchSettings, watchMs } from '../judge-servers.ts';
 import { containHarm } from './contain-harm.ts';
 import { readCrashesOfRun, readLossesOfRun, updateLosses } from './find-harm.ts';
-import type { Depth } from './inspect.ts';
+import type { InspectionDepth } from './inspect.ts';
 import { readMachines } from './watch-machine.ts';
 
 type Ctx = Context<WatchSettings>;
@@ -40,7 +40,7 @@ export async function reviewServers(
   {
     key = 'check the moved servers',
     depth = 'thorough',
-  }: { readonly key?: string; readonly depth?: Depth } = {},
+  }: { readonly key?: string; readonly depth?: InspectionDepth } = {},
 ): Promise<ServerReview> {
   const label = 'Check the servers that were moved';
   const options = { effect: 'read', timeoutMs: watchMs(ctx.options) + 30 * MINUTE_MS, label } as const;
@@ -56,7 +56,7 @@ export async function reviewServers(
   return review;
 }
 
-async function makeReview(ctx: Ctx, scope: StepScope, depth: Depth): Promise<ServerReview> {
+async function makeReview(ctx: Ctx, scope: StepScope, depth: InspectionDepth): Promise<ServerReview> {
   await watchToEnd(ctx, scope, ctx.options, depth);
   const watched = await readWatchedByRun(ctx, scope);
   const unharmed = watched.filter(({ isDeleted }) => !isDeleted);
@@ -79,7 +79,7 @@ async function makeReview(ctx: Ctx, scope: StepScope, depth: Depth): Promise<Ser
  * Looks for harm, and reports every crash of which operators have not heard yet. If Nova cannot be asked, the run goes on
  * to its own checks.
  */
-export async function reviewMachines(ctx: Ctx, key: string, depth: Depth): Promise<void> {
+export async function reviewMachines(ctx: Ctx, key: string, depth: InspectionDepth): Promise<void> {
   const options = {
     effect: 'read',
     added: true,
@@ -107,7 +107,7 @@ export async function watchToEnd(
   ctx: Context<unknown>,
   scope: StepScope,
   settings: WatchSettings,
-  depth: Depth = 'servers',
+  depth: InspectionDepth = 'servers',
 ): Promise<void> {
   const watched = await readWatchedByRun(ctx, scope);
   const latestMs = watched.reduce((latest, { since }) => Math.max(latest, since), 0);

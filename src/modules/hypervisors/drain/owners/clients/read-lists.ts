@@ -18,7 +18,7 @@ type Store = Pick<Engine, 'control'> & { readonly runs: Pick<Engine['runs'], 'st
 export interface PresentEntry {
   readonly entry: ListEntry;
   /** No mail has said so yet. */
-  readonly isUntold: boolean;
+  readonly isUnmailed: boolean;
   /** The notice that it has come from, if any. */
   readonly notice?: MaintenanceNotice;
   /** The announced time of a restart that its owner can still reply to. */
@@ -44,14 +44,14 @@ export async function readLists(
     const planned =
       work !== undefined && isRead(notice, id) ? await readPlanned(store, id, notice) : undefined;
     if (work === undefined || planned === undefined) continue;
-    const told = news.get(newsKey('outcome', id));
-    if (told?.noticeAt === notice.at) shown.add(newsKey('outcome', id));
+    const lastMailed = news.get(newsKey('outcome', id));
+    if (lastMailed?.noticeAt === notice.at) shown.add(newsKey('outcome', id));
     const runState = work.kind === 'wait' ? await runs.state(notice.run) : undefined;
     const facts = {
       notice,
       work,
       planned,
-      told,
+      lastMailed,
       moves: await control.row(SERVER_MOVES, id),
       reboot: await control.row(REBOOTS, work.hypervisor),
       seen: await control.row(LAST_SEEN, work.hypervisor),
@@ -62,16 +62,16 @@ export async function readLists(
     const isHarmedSince =
       'downFrom' in present.entry && (news.get(newsKey('harm', id))?.at ?? '') >= present.entry.downFrom;
     if (isHarmedSince) continue;
-    const { entry, isUntold } = present;
+    const { entry, isUnmailed } = present;
     const openRestart =
       entry.kind === 'restart' || entry.kind === 'delayed' ? notice.restart?.from : undefined;
-    entries.push({ entry: afterReply(entry, notice.email, repliesOf), isUntold, notice, openRestart });
+    entries.push({ entry: afterReply(entry, notice.email, repliesOf), isUnmailed, notice, openRestart });
   }
   for (const [key, row] of news) {
     // A newer notice has made it out of date that an earlier one was postponed.
     const isOutdated = row.noticeAt !== undefined && !('downFrom' in row.entry);
     if (isRead(row, row.entry.server.id) && !row.isUnsent && !isOutdated && !shown.has(key))
-      entries.push({ entry: row.entry, isUntold: false });
+      entries.push({ entry: row.entry, isUnmailed: false });
   }
   return entries;
 }

@@ -7,7 +7,7 @@ import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
 import { isDisowned } from '../../../../openstack/owners/replies.ts';
 import { readReplies } from '../../../../openstack/owners/steps/read-replies.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
-import type { Outcome } from '../../../names/list-entry.ts';
+import type { OutcomeEntry } from '../../../names/list-entry.ts';
 import { needsShutdown } from '../../../state/owner-requests.ts';
 import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
@@ -24,13 +24,19 @@ import { SERVER_MOVES, type ServerMove } from '../../../tables/servers.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
 import { isHostFailure } from '../../harm/judge-servers.ts';
 import { standingRefusal } from '../../owner-notices.ts';
-import type { Night } from '../../restart-nights.ts';
+import type { RestartNight } from '../../restart-nights.ts';
 import { mayRestartNow, restartStatus } from '../../restart-notices.ts';
 import { trackNotice } from '../../steps/read-notices.ts';
 import { readRestartFacts } from '../../steps/read-restarts.ts';
-import { isRebootedSince, judgeUnusedNotice, lastInterruption, type Work, workOf } from '../judge-outcome.ts';
+import {
+  type AnnouncedWork,
+  isRebootedSince,
+  judgeUnusedNotice,
+  lastInterruption,
+  workOf,
+} from '../judge-outcome.ts';
 import { judgeServer, listShutdowns, type Shutdown } from '../shutdowns.ts';
-import { listServer, type News } from './write-to-owners.ts';
+import { type EntryToMail, listServer } from './write-to-owners.ts';
 
 type Ctx = Context<unknown>;
 
@@ -42,7 +48,7 @@ export interface Occasion {
   /** A campaign has finished its night. */
   readonly campaign?: {
     readonly hypervisors: readonly string[];
-    readonly nights: readonly Night[];
+    readonly nights: readonly RestartNight[];
     readonly noticeHours: number;
   };
 }
@@ -51,9 +57,9 @@ export interface Occasion {
 interface Records {
   readonly id: string;
   readonly notice?: MaintenanceNotice;
-  readonly work: Work;
+  readonly work: AnnouncedWork;
   /** The latest outcome and harm that its owner was told of. */
-  readonly told?: OwnerNews;
+  readonly lastMailed?: OwnerNews;
   readonly harm?: OwnerNews;
   readonly move?: ServerMove;
   /** By this run. A request that has failed is in no table, but may have worked. */
@@ -63,14 +69,18 @@ interface Records {
 /** A server that another run has stopped this long ago is reported as down, even if that run is still working. */
 const LONGEST_REBOOT_MS = 3 * HOUR_MS;
 
-export async function findOutcomes(ctx: Ctx, scope: StepScope, occasion: Occasion = {}): Promise<News[]> {
+export async function findOutcomes(
+  ctx: Ctx,
+  scope: StepScope,
+  occasion: Occasion = {},
+): Promise<EntryToMail[]> {
   const open = await readOpenRecords(ctx, scope, occasion);
   const servers = await readServers(
     ctx,
     open.map(({ id }) => id),
     occasion,
   );
-  const news: News[] = [];
+  const news: EntryToMail[] = [];
   for (const records of open) {
     const server = servers.get(records.id);
     if (server === undefined) continue;
@@ -90,20 +100,20 @@ export async function findOutcomes(ctx: Ctx, scope: StepScope, occasion: Occasio
 }
 
 /** The owners of servers that were lost through Nightshift's work. */
-export async function findHarm(ctx: Ctx, scope: StepScope): Promise<News[]> {
-  const untold: { loss: LostServer; server: Server }[] = [];
+export async function findHarm(ctx: Ctx, scope: StepScope): Promise<EntryToMail[]> {
+  const unmailed: { loss: LostServer; server: Server }[] = [];
   for (const loss of (await scope.table(LOST_SERVERS).all()).values()) {
-    const told = await scope.table(OWNER_NEWS).get(newsKey('harm', loss.id));
-    const isNew = isOurHarm(loss) && (told?.at ?? '') < toIso(loss.noticedAt);
+    const lastMailed = await scope.table(OWNER_NEWS).get(newsKey('harm', loss.id));
+    const isNew = isOurHarm(loss) && (lastMailed?.at ?? '') < toIso(loss.noticedAt);
     const server = isNew ? await ctx.cloud.server(loss.id) : undefined;
-    if (server !== undefined) untold.push({ loss, server });
+    if (server !== undefined) unmailed.push({ loss, server });
   }
   const owners = await responsibleOwners(
     ctx,
     scope,
-    untold.map(({ server }) => server),
+    unmailed.map(({ server }) => server),
   );
-  return untold.map(({ loss: { noticedAt, hypervisor }, server }) => ({
+  return unmailed.map(({ loss: { noticedAt, hypervisor }, server }) => ({
     entry: { kind: 'harmed', server: listServer(server), noticedAt: toIso(noticedAt) },
     owner: owners[server.id],
     work: { kind: 'reboot', hypervisor },
@@ -116,8 +126,8 @@ export function isOurHarm(loss: LostServer): boolean {
 }
 
 /** An owner who has shut a server down on request hears when she can start it again. */
-async function findEndedShutdowns({ cloud }: Ctx, { table }: StepScope): Promise<News[]> {
-  const news: News[] = [];
+async function findEndedShutdowns({ cloud }: Ctx, { table }: StepScope): Promise<EntryToMail[]> {
+  const news: EntryToMail[] = [];
   for (const [key, { entry, email, at, hypervisor, isUnsent }] of await table(OWNER_NEWS).all()) {
     if (entry.kind !== 'request' || !isRebootedSince({ reboot: await table(REBOOTS).get(hypervisor) }, at))
       continue;
@@ -147,7 +157,11 @@ async function readOpenRecords({ runId }: Ctx, scope: StepScope, occasion: Occas
   const all = [...new Set([...notices.keys(), ...shutdowns.keys(), ...stillDown])]
     .toSorted()
     .map(async (id): Promise<Records[]> => {
-      const [stored, told, shutdown] = [notices.get(id), news.get(newsKey('outcome', id)), shutdowns.get(id)];
+      const [stored, lastMailed, shutdown] = [
+        notices.get(id),
+        news.get(newsKey('outcome', id)),
+        shutdowns.get(id),
+      ];
       const move = lastInterruption(await scope.table(SERVER_MOVES).get(id));
       // Earlier releases left their notices behind without an outcome, so only those that are still in use count.
       const isInUse =
@@ -156,10 +170,18 @@ async function readOpenRecords({ runId }: Ctx, scope: StepScope, occasion: Occas
       const notice = stored?.entry !== undefined || isInUse ? stored : undefined;
       const ownWork = {
         kind: notice?.run === runId ? 'wait' : 'reboot',
-        hypervisor: occasion.hypervisor ?? told?.hypervisor ?? '',
+        hypervisor: occasion.hypervisor ?? lastMailed?.hypervisor ?? '',
       } as const;
       const work = (notice && workOf(notice)) ?? ownWork;
-      const records = { id, notice, work, told, harm: news.get(newsKey('harm', id)), move, shutdown };
+      const records = {
+        id,
+        notice,
+        work,
+        lastMailed,
+        harm: news.get(newsKey('harm', id)),
+        move,
+        shutdown,
+      };
       const isElsewhere =
         occasion.hypervisor !== undefined &&
         occasion.hypervisor !== work.hypervisor &&
@@ -171,18 +193,18 @@ async function readOpenRecords({ runId }: Ctx, scope: StepScope, occasion: Occas
 }
 
 /** Whether the server was taken down, and its owner has not heard the end of that. */
-function isInterrupted({ notice, told, harm, move, shutdown }: Records): boolean {
-  if (told?.entry.kind === 'still-down') return true;
+function isInterrupted({ notice, lastMailed, harm, move, shutdown }: Records): boolean {
+  if (lastMailed?.entry.kind === 'still-down') return true;
   const isAfterNotice = move !== undefined && notice !== undefined && move.endedAt > notice.at;
   const at = shutdown?.at ?? (isAfterNotice ? move.startedAt : undefined);
   if (at === undefined) return false;
-  const isEnd = told?.entry.kind === 'running-again' || told?.entry.kind === 'left-down';
-  return !(isEnd && told.at >= at) && (harm?.at ?? '') < at;
+  const isEnd = lastMailed?.entry.kind === 'running-again' || lastMailed?.entry.kind === 'left-down';
+  return !(isEnd && lastMailed.at >= at) && (harm?.at ?? '') < at;
 }
 
-function isNoticeOpen({ notice, told, move }: Records): boolean {
+function isNoticeOpen({ notice, lastMailed, move }: Records): boolean {
   if (notice === undefined || notice.email === null || (move?.endedAt ?? '') > notice.at) return false;
-  return told?.noticeAt !== notice.at || told.entry.kind === 'delayed';
+  return lastMailed?.noticeAt !== notice.at || lastMailed.entry.kind === 'delayed';
 }
 
 /** One run asks about its few servers, and a campaign only about what has changed in the cloud. */
@@ -204,11 +226,11 @@ async function readServers(
 async function judgeInterruption(
   { cloud, runId }: Ctx,
   { table, now, hasEnded }: StepScope,
-  { id, notice, work, told, move, shutdown }: Records,
+  { id, notice, work, lastMailed, move, shutdown }: Records,
   { status }: Server,
-): Promise<Outcome | undefined> {
-  const toldFrom = told?.entry.kind === 'still-down' ? told.entry.downFrom : undefined;
-  const downFrom = toldFrom ?? shutdown?.at ?? move!.startedAt;
+): Promise<OutcomeEntry | undefined> {
+  const mailedDownFrom = lastMailed?.entry.kind === 'still-down' ? lastMailed.entry.downFrom : undefined;
+  const downFrom = mailedDownFrom ?? shutdown?.at ?? move!.startedAt;
   const thisMove = move !== undefined && move.endedAt >= downFrom ? move : undefined;
   // Servers are meant to stay down until a maintenance ends.
   const isExpected =
@@ -225,7 +247,7 @@ async function judgeInterruption(
   );
   if (fate === 'still-down' || fate === 'left-down') return { kind: fate, downFrom };
   // A site without a notice period announces nothing, so its owners hear only of failures and of their end.
-  if (fate !== 'restarted' || (notice === undefined && toldFrom === undefined)) return undefined;
+  if (fate !== 'restarted' || (notice === undefined && mailedDownFrom === undefined)) return undefined;
   return {
     kind: 'running-again',
     downFrom,
@@ -241,7 +263,7 @@ async function judgeNotice(
     server,
     occasion,
   }: { readonly records: Records; readonly server: Server; readonly occasion: Occasion },
-): Promise<Outcome | undefined> {
+): Promise<OutcomeEntry | undefined> {
   const { table } = scope;
   const [notice, work, now] = [records.notice!, records.work, scope.now().getTime()];
   const { hypervisor } = work;
@@ -270,11 +292,15 @@ async function judgeNotice(
     : { kind: 'delayed', from: toIso(next.start), until: restart.until };
 }
 
-function isKnown(outcome: Outcome, { told, notice }: Records): boolean {
-  if (outcome.kind === 'still-down') return told?.entry.kind === 'still-down';
-  if (outcome.kind !== 'delayed' || told?.entry.kind !== 'delayed' || told.noticeAt !== notice?.at)
+function isKnown(outcome: OutcomeEntry, { lastMailed, notice }: Records): boolean {
+  if (outcome.kind === 'still-down') return lastMailed?.entry.kind === 'still-down';
+  if (
+    outcome.kind !== 'delayed' ||
+    lastMailed?.entry.kind !== 'delayed' ||
+    lastMailed.noticeAt !== notice?.at
+  )
     return false;
-  return Date.parse(outcome.from) - Date.parse(told.entry.from) < DAY_MS / 2;
+  return Date.parse(outcome.from) - Date.parse(lastMailed.entry.from) < DAY_MS / 2;
 }
 
 /** The outcome goes to whoever has read the notice. An interruption is also reported if nobody has. */
@@ -285,7 +311,7 @@ async function findRecipient(
     records,
     server,
     outcome,
-  }: { readonly records: Records; readonly server: Server; readonly outcome: Outcome },
+  }: { readonly records: Records; readonly server: Server; readonly outcome: OutcomeEntry },
 ): Promise<{ owner: Owner | undefined; isUnsent?: boolean }> {
   const { id, notice } = records;
   const reader = notice?.email ? { email: notice.email, by: notice.by ?? 'user' } : undefined;

@@ -8,7 +8,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import { type MaintenanceNotice, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { type KnownWait, WAITS } from '../../../tables/waits.ts';
-import type { News } from './write-to-owners.ts';
+import type { EntryToMail } from './write-to-owners.ts';
 
 const SAME_NIGHT_MS = 6 * HOUR_MS;
 
@@ -23,8 +23,8 @@ interface OtherWait {
 export async function gatherOutcomes(
   ctx: Context<unknown>,
   { table, now, hasEnded }: StepScope,
-  outcomes: readonly News[],
-): Promise<readonly News[]> {
+  outcomes: readonly EntryToMail[],
+): Promise<readonly EntryToMail[]> {
   const isWatchedByDaemon = readSiteRules(ctx).owners !== undefined;
   if (!isWatchedByDaemon || !outcomes.some(({ work }) => work.kind === 'wait')) return outcomes;
   const others: OtherWait[] = [];
@@ -32,13 +32,18 @@ export async function gatherOutcomes(
     if (notice.work?.kind === 'wait' && notice.run !== ctx.runId && !(await hasEnded(notice.run)))
       others.push({ id, notice, wait: await table(WAITS).get(notice.work.hypervisor) });
 
-  const canWait = (news: News): boolean => others.some((other) => joinsSoon(news, other, now().getTime()));
+  const canWait = (news: EntryToMail): boolean =>
+    others.some((other) => joinsSoon(news, other, now().getTime()));
   const byOwner = Map.groupBy(outcomes, ({ owner }) => owner?.email);
   return [...byOwner.values()].filter((ofOwner) => !ofOwner.every(canWait)).flat();
 }
 
 /** Whether the other wait is about to have an outcome of the same kind for the same owner. */
-function joinsSoon({ entry, work, follows }: News, { id, notice, wait }: OtherWait, now: EpochMs): boolean {
+function joinsSoon(
+  { entry, work, follows }: EntryToMail,
+  { id, notice, wait }: OtherWait,
+  now: EpochMs,
+): boolean {
   if (work.kind !== 'wait' || follows?.email !== notice.email) return false;
   const isNear = (time: string): boolean => Math.abs(Date.parse(time) - now) < SAME_NIGHT_MS;
   if (entry.kind === 'postponed') return notice.entry?.kind === 'question' && isNear(notice.entry.deadline);

@@ -9,17 +9,17 @@ import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../../../ta
 import { hasExpired } from '../../owner-notices.ts';
 import { findHarm, findOutcomes } from './find-outcomes.ts';
 import { gatherOutcomes } from './gather-outcomes.ts';
-import { type News, writeToOwners } from './write-to-owners.ts';
+import { type EntryToMail, writeToOwners } from './write-to-owners.ts';
 
 /** Sites without the option `owners` send nothing. */
 export async function sendOwnerNews(
   ctx: Context<OwnerSettings>,
   key: string,
-  findNews: (scope: StepScope) => Promise<readonly News[]>,
+  findNews: (scope: StepScope) => Promise<readonly EntryToMail[]>,
 ): Promise<void> {
   if (!ctx.acting || ctx.options.owners === undefined) return;
   const options = { effect: 'idempotent', added: true, label: 'Tell owners what has happened' } as const;
-  const told = await tryStep(() =>
+  const sent = await tryStep(() =>
     ctx.step(key, options, async (scope) => {
       const written = await writeToOwners(
         ctx,
@@ -29,7 +29,7 @@ export async function sendOwnerNews(
       if (written.length === 0) scope.skipped('there is nothing to tell');
     }),
   );
-  if (!told.ok) ctx.note({ subject: 'owners', verdict: 'not told', why: told.error.message });
+  if (!sent.ok) ctx.note({ subject: 'owners', verdict: 'not told', why: sent.error.message });
 }
 
 /** A campaign tells each owner about its whole night, so its runs write only about servers that stay down. */

@@ -22,7 +22,7 @@ import {
 } from '../../../tables/owner-notices.ts';
 import { nextMailAt } from '../../owner-notices.ts';
 import { sortList } from '../describe-list.ts';
-import type { Work } from '../judge-outcome.ts';
+import type { AnnouncedWork } from '../judge-outcome.ts';
 import { type RoundNews, toListMail, toServiceNotice } from '../list-mail.ts';
 import {
   type ReleasedTemplate,
@@ -35,11 +35,11 @@ type Ctx = Context<unknown>;
 type Template = ReleasedTemplate | 'server-list';
 
 /** An entry for an owner's list. */
-export interface News {
+export interface EntryToMail {
   readonly entry: ListEntry;
   /** Undefined if nobody is responsible. */
   readonly owner: Owner | undefined;
-  readonly work: Work;
+  readonly work: AnnouncedWork;
   /** The run that waits for the owner, if it is another one. */
   readonly run?: string;
   /** For an outcome or a reminder: the notice that it follows. */
@@ -49,7 +49,7 @@ export interface News {
 }
 
 /** What has become of an entry. `notBefore`: its owner has had a mail within a day, so a later run has to try again. */
-export type Written = {
+export type EntryReceipt = {
   readonly id: string;
   readonly name: string;
   readonly kind: ListEntry['kind'];
@@ -95,10 +95,10 @@ export async function tryMailingOwners<Result>(
 export async function writeToOwners(
   ctx: Ctx,
   scope: StepScope,
-  news: readonly News[],
+  news: readonly EntryToMail[],
   rounds: readonly RoundNews[] = [],
-): Promise<Written[]> {
-  const written: Written[] = [];
+): Promise<EntryReceipt[]> {
+  const written: EntryReceipt[] = [];
   const mails = new Map<string, OwnerMail>();
   for (const round of rounds)
     for (const to of round.addresses) mails.set(mailKey(to), { to, news: [], round });
@@ -120,11 +120,11 @@ export async function writeToOwners(
 /** All that one reader is to hear now. */
 interface OwnerMail {
   readonly to: string;
-  readonly news: readonly News[];
+  readonly news: readonly EntryToMail[];
   readonly round?: RoundNews;
 }
 
-async function writeToOwner(ctx: Ctx, scope: StepScope, mail: OwnerMail): Promise<Written[]> {
+async function writeToOwner(ctx: Ctx, scope: StepScope, mail: OwnerMail): Promise<EntryReceipt[]> {
   const { to, news, round } = mail;
   const lastMails = scope.table(OWNER_MAILS);
   const canWait = news.map(({ entry }) => CAN_WAIT.has(entry.kind));
@@ -143,7 +143,7 @@ async function writeToOwner(ctx: Ctx, scope: StepScope, mail: OwnerMail): Promis
   return news.map(toWritten);
 }
 
-function toWritten({ entry, owner }: News): Written {
+function toWritten({ entry, owner }: EntryToMail): EntryReceipt {
   const { id, name } = entry.server;
   return {
     id,
@@ -155,7 +155,7 @@ function toWritten({ entry, owner }: News): Written {
 }
 
 /** The names are a courtesy, so the mails go out even if Keystone does not answer. */
-async function withProjects({ cloud }: Ctx, news: readonly News[]): Promise<readonly News[]> {
+async function withProjects({ cloud }: Ctx, news: readonly EntryToMail[]): Promise<readonly EntryToMail[]> {
   const ids = [
     ...new Set(news.flatMap(({ entry, isUnsent }) => (isUnsent ? [] : (entry.server.projectId ?? [])))),
   ];
@@ -227,7 +227,7 @@ async function send(
 }
 
 /** Returns the server if its owner can reply to this entry. */
-function toAskedServer({ runId }: Ctx, { entry, follows, run = runId }: News): AskedServer[] {
+function toAskedServer({ runId }: Ctx, { entry, follows, run = runId }: EntryToMail): AskedServer[] {
   const { id, name } = entry.server;
   if (entry.kind === 'question') return [{ id, name, deadline: entry.deadline, run }];
   const announced = entry.kind === 'delayed' ? follows?.entry : entry;
@@ -238,7 +238,7 @@ function toAskedServer({ runId }: Ctx, { entry, follows, run = runId }: News): A
 async function record(
   { runId }: Ctx,
   { table, now }: StepScope,
-  news: News,
+  news: EntryToMail,
   receipt?: string,
 ): Promise<void> {
   const { entry, owner, work, run = runId, follows } = news;

@@ -8,7 +8,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import { CHECKS_FAILED } from '../../../names/reason.ts';
-import type { Check } from '../../../probe/check.ts';
+import type { HostCheck } from '../../../probe/check.ts';
 import type { HostBoot } from '../../../probe/host-boot.ts';
 import { acceptCommand } from '../../../probe/steps/accepted-differences.ts';
 import { askBoot } from '../../../probe/steps/ask-host.ts';
@@ -25,7 +25,7 @@ import {
 type Ctx = Context<{ readonly pollMs: number; readonly stopWithinSeconds?: number }>;
 
 export interface Inspection {
-  readonly checks: readonly Check[];
+  readonly checks: readonly HostCheck[];
   /** The error of the cloud, if nothing else keeps the machine from passing. */
   readonly outage?: string | undefined;
 }
@@ -49,7 +49,7 @@ const NEVER_WENT_DOWN =
   'the host is responding but has not rebooted; a program such as molly-guard may have blocked the request, or the host needs longer than stopWithinSeconds to shut down';
 
 /** Returns the checks once all have passed. Throws a permanent error with the failed ones once waiting cannot help. */
-export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readonly Check[]> {
+export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readonly HostCheck[]> {
   const { name, expected, backWithinMinutes, key = `prove ${name}`, onPassed } = verification;
   const label = `Wait for ${name} and run its checks`;
   const timeoutMs = backWithinMinutes * MINUTE_MS + (MOST_EXTENSIONS + 1) * EXTENSION_MS;
@@ -139,7 +139,7 @@ function toFailure({ name, expected }: Verification, { last, boots, whyHopeless 
 }
 
 /** Says how to accept the differences that the checks have found. Returns '' unless that would make all checks pass. */
-function howToAccept(name: string, { bootId }: ExpectedBoot, failed: readonly Check[]): string {
+function howToAccept(name: string, { bootId }: ExpectedBoot, failed: readonly HostCheck[]): string {
   const ids = failed.flatMap(({ acceptable = [] }) => acceptable);
   // A maintenance expects no new boot, and its report has its own advice.
   const isMaintenance = bootId === undefined;

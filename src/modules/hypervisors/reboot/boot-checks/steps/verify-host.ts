@@ -6,7 +6,7 @@ import type { Json } from '../../../../../core/engine/job.ts';
 import { handBackDisabled, ownReason } from '../../../compute-service/disable-reason.ts';
 import { beginWatch, resumeWatch } from '../../../drain/harm/steps/watch-machine.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
-import type { Check } from '../../../probe/check.ts';
+import type { HostCheck } from '../../../probe/check.ts';
 import type { HostBoot } from '../../../probe/host-boot.ts';
 import { checkLibvirt } from '../../../probe/host-capacity.ts';
 import { checkState } from '../../../probe/host-state.ts';
@@ -34,7 +34,7 @@ export function verifyHost(
   name: string,
   expected: ExpectedHost,
   { key, backWithinMinutes = ctx.options.backWithinMinutes }: { key?: string; backWithinMinutes?: number },
-): Promise<readonly Check[]> {
+): Promise<readonly HostCheck[]> {
   return verifyBoot(ctx, {
     name,
     expected,
@@ -138,7 +138,7 @@ async function checkHost(
   ctx: Context<RebootSettings>,
   { name, expected: { state, accepted = [] } }: { name: string; expected: ExpectedHost },
   scope: Pick<StepScope, 'signal' | 'table'>,
-): Promise<readonly Check[]> {
+): Promise<readonly HostCheck[]> {
   const { signal } = scope;
   const after = state && (await askState(ctx, name, signal));
   const patterns = [...ctx.options.acceptDifferences, ...accepted, ...(await readAccepted(scope, name))];

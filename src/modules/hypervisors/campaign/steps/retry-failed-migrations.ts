@@ -37,7 +37,7 @@ interface Retried {
   readonly stop?: CampaignStop;
 }
 
-export async function retryStubborn(ctx: Campaign, night: CampaignNight): Promise<Retried> {
+export async function retryFailedMigrations(ctx: Campaign, night: CampaignNight): Promise<Retried> {
   const unblocked: string[] = [];
   const blocked = findHypervisorsToRetry(ctx, night);
   const isFromEarlierRelease = !ctx.hasBegun(REVIEW_BEFORE_PLAN);

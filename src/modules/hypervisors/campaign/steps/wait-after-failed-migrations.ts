@@ -1,6 +1,6 @@
 /** Starts waiting for the servers whose migration has failed again tonight, so that their owners are asked a day sooner. */
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { isStubbornCode } from '../../names/obstacle.ts';
+import { isRepeatedFailure } from '../../names/obstacle.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import { listPendingReboots } from '../campaign-progress.ts';
@@ -12,16 +12,18 @@ import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 import { listStartedWaits, startWaits, type WaitTurns } from './start-waits.ts';
 
 /**
- * A server is "stubborn" if its live migration keeps failing. Call this at the end of a run. If the run has ended
+ * Starts the waits for servers whose live migration keeps failing, at the end of a run. If the run has ended
  * early (`stop`), a wait starts only if the remaining drains do not need its room. The next run plans the other waits.
  */
-export async function waitForStubborn(
+export async function waitAfterFailedMigrations(
   ctx: Campaign,
   night: CampaignNight & { readonly plan: CampaignPlan },
   stop: CampaignStop | undefined,
 ): Promise<void> {
   const { plan, outcomes } = night;
-  const blockedTonight = new Set(outcomes.flatMap(({ name, code }) => (isStubbornCode(code) ? [name] : [])));
+  const blockedTonight = new Set(
+    outcomes.flatMap(({ name, code }) => (isRepeatedFailure(code) ? [name] : [])),
+  );
   const freeWaitSlots = ctx.options.maxWaiting - plan.waits.length;
   if (blockedTonight.size === 0 || freeWaitSlots <= 0) return;
   // After a failed health check, an open breaker or many failed drains, the cloud is a likelier cause than the servers.

@@ -1,0 +1,60 @@
+/** Completes the planner's input with what follows from the whole fleet. */
+
+import type { Server } from '../../../openstack/fleet/cloud.ts';
+import { type ColdTargets, findColdTargets } from '../../../openstack/fleet/free-devices.ts';
+import { needsDeviceElsewhere, withGroupTies } from '../../drain/drain-policy.ts';
+import { findAbandonedReboot } from '../../tables/reboots.ts';
+import { isReserved, type Reservations, withoutReservations } from '../../tables/reservations.ts';
+import { withBlockersRestarted } from './last-resort.ts';
+import type { RebootPlanInput } from './reboot-plan.ts';
+
+/** Counts reserved hypervisors as enabled, and completes the drain policy with what follows from the whole fleet. */
+export function prepareInput(rawInput: RebootPlanInput) {
+  const reserved = findUsableReservations(rawInput);
+  // Reserved hypervisors are rebooted first, so the servers of later ones find room on them.
+  const fleet = withoutReservations(rawInput.fleet, reserved);
+  const reservedNames = new Set(
+    rawInput.fleet.hypervisors.filter((host) => isReserved(reserved, host)).map(({ name }) => name),
+  );
+  const serversByHost = Map.groupBy(fleet.servers, (server) => server.hypervisor);
+  const policy = withGroupTies(rawInput.policy, fleet, rawInput.room.reach);
+  const input = withBlockersRestarted(
+    withColdTargets({ ...rawInput, fleet, policy }, serversByHost),
+    serversByHost,
+  );
+  return { input, serversByHost, reservedNames };
+}
+
+/**
+ * Returns the reservations of hypervisors that were emptied for this campaign. A reserved hypervisor that is not empty,
+ * or whose drain has failed, does not go first and does not count as room.
+ */
+function findUsableReservations({ reserved, needs, exclusions }: RebootPlanInput): Reservations {
+  const usable = Object.entries(reserved).filter(
+    ([name, { forRestarts }]) =>
+      !forRestarts && findAbandonedReboot(exclusions.records[name], needs[name]) === undefined,
+  );
+  return Object.fromEntries(usable);
+}
+
+/** Adds a target for each server that is to be migrated cold with its device. Hypervisors are drained one at a time. */
+function withColdTargets(
+  input: RebootPlanInput,
+  serversByHost: ReadonlyMap<string, readonly Server[]>,
+): RebootPlanInput {
+  const {
+    fleet,
+    needs,
+    policy,
+    devices,
+    room: { reach },
+  } = input;
+  if (policy === undefined || devices === undefined) return input;
+  const places = fleet.hypervisors.map((from) => {
+    const withDevices = (needs[from.name] === undefined ? [] : (serversByHost.get(from.name) ?? [])).filter(
+      (server) => needsDeviceElsewhere(server, policy),
+    );
+    return findColdTargets({ fleet, devices, from, reach }, withDevices);
+  });
+  return { ...input, policy: { ...policy, coldPlaces: Object.assign({}, ...places) as ColdTargets } };
+}

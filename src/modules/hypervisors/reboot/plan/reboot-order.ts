@@ -83,10 +83,12 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
     neededAsTargets: heldAsTargets,
   } = chooseWaits(input, [...runningWaits, ...admittedWaits.order]);
 
-  const heldByRules = [...admitted.held, ...admittedWaits.held].map(({ name, code, why }) => ({
-    name,
-    ...withWhy([{ code, facts: { finding: why } }], zone),
-  }));
+  const heldByRules = [...admitted.held, ...admittedWaits.held].map(({ name, code, why }) => {
+    const held = withWhy([{ code, facts: { finding: why } }], zone);
+    // The servers that block a hypervisor will still be there when its ring begins.
+    const blocking = newWaits.find((wait) => wait.name === name)?.reasons ?? [];
+    return { name, ...held, reasons: [...held.reasons, ...blocking] };
+  });
   const leftDisabled = input.fleet.hypervisors.flatMap((hypervisor) =>
     needs[hypervisor.name] === undefined ? [] : findLeftDisabled(input, hypervisor),
   );

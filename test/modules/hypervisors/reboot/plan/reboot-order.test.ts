@@ -308,6 +308,7 @@ describe('planReboots', () => {
       {
         name: 'hv2',
         why: 'it is in a later rollout ring of kernel 6.1.0-28, and ring 1 (1 hypervisor) comes first',
+        reasons: [{ code: 'ring' }, { code: 'servers-block' }],
       },
     ]);
   });

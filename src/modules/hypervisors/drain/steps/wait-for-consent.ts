@@ -185,7 +185,10 @@ async function checkAnswers(
   const refused = blockers.flatMap(asRefused);
   const newRefusals = refused.filter((refusal) => !refusal.isStored);
   if (newRefusals.length > 0)
-    return { is: RoundEnd.ownersRefused, refused: newRefusals.map(({ isStored: _, ...refusal }) => refusal) };
+    return {
+      is: RoundEnd.ownersRefused,
+      refused: newRefusals.map(({ isStored: _isStored, ...refusal }) => refusal),
+    };
   if (refused.length > 0 && rules.otherwise !== 'wait')
     return {
       is: RoundEnd.givenUp,

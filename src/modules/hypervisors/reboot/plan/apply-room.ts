@@ -14,7 +14,7 @@ import {
   type RebootPlan,
   type RebootPlanInput,
 } from './reboot-plan.ts';
-import { ROOM_LATER, RoomOrder } from './room-order.ts';
+import { ROOM_LATER, type RoomOrder } from './room-order.ts';
 import { whyNoRestartForRoom } from './why-held.ts';
 
 /** Adds the servers that are restarted for lack of room to those that block the hypervisor. */

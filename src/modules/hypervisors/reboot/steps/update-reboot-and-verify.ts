@@ -8,7 +8,6 @@ import { bootTimeoutOf } from '../../options/boot-timeout.ts';
 import type { HostCheck } from '../../probe/check.ts';
 import { verifyFixes } from '../../update/steps/meet-fixes.ts';
 import { verifyHost } from '../boot-checks/steps/verify-host.ts';
-import type { RebootBaseline } from './check-hypervisor.ts';
 import { type Downtime, hasStoppedServers, whyTooLateToReboot } from './downtime.ts';
 import { renewHoldOff } from './hold-off.ts';
 import { whyNotReadyNow } from './readiness.ts';

@@ -9,6 +9,7 @@ import type { StepScope } from '../../../core/context.ts';
 import { admissionOf } from '../../hypervisors/campaign/campaign-rules.ts';
 import { survey } from '../../hypervisors/campaign/steps/survey.ts';
 import { clusterOf } from '../../hypervisors/drain/cluster-members.ts';
+import { CAMPAIGN_JOB } from '../../hypervisors/names/jobs.ts';
 import { Verdict } from '../../hypervisors/names/verdict.ts';
 import { readSiteRules } from '../../hypervisors/options/site-rules.ts';
 import { whyAllStopped } from '../../hypervisors/state/exclusions.ts';
@@ -136,9 +137,25 @@ async function planStep(
           ? [{ name: hold.hypervisor, why: hold.why }]
           : [],
       ),
-      stopped: whyAllStopped(snapshot.exclusions) ?? null,
+      stopped: whyAllStopped(snapshot.exclusions) ?? (await whyNoCampaignFollows(ctx, scope, until)) ?? null,
     };
   });
+}
+
+/** A run that an operator has started goes ahead, because the operator may start the campaign too. */
+async function whyNoCampaignFollows(
+  ctx: DefragmentContext,
+  scope: StepScope,
+  until: string,
+): Promise<string | undefined> {
+  if (ctx.options.wanted !== 'campaign' || ctx.trigger.kind !== 'cron') return undefined;
+  const { standstills } = await scope.activityOf(CAMPAIGN_JOB);
+  const isPaused = standstills.some(
+    (each) => each.kind === 'pause' && Date.parse(each.until ?? until) >= Date.parse(until),
+  );
+  return isPaused
+    ? `the schedule of ${CAMPAIGN_JOB} is paused, so the emptied hypervisors would not be rebooted`
+    : undefined;
 }
 
 function clustersOf(

@@ -2,7 +2,8 @@
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
-import type { Json } from '../../../../src/core/engine/job.ts';
+import type { Json, Trigger } from '../../../../src/core/engine/job.ts';
+import { PAUSED_SCHEDULES } from '../../../../src/core/engine/schedule-pauses.ts';
 import { group, hypervisor, server, size } from '../../../support/builders.ts';
 import { DEFRAGMENT_JOBS } from '../../../support/defragment-jobs.ts';
 import { eventually, openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
@@ -44,13 +45,17 @@ async function open(): Promise<TestEngine<Clients>> {
 async function start(
   process: TestEngine<Clients>,
   options: Record<string, Json> = {},
-  { id = ID, acting = true }: { readonly id?: string; readonly acting?: boolean } = {},
+  {
+    id = ID,
+    acting = true,
+    trigger = { kind: 'cli', by: 'kim' },
+  }: { id?: string; acting?: boolean; trigger?: Trigger } = {},
 ) {
   return process.engine.create({
     job: 'defragment-hypervisors',
     id,
     options: { ...QUICK, ...options },
-    trigger: { kind: 'cli', by: 'kim' },
+    trigger,
     acting,
   });
 }
@@ -224,6 +229,33 @@ describe('defragment-hypervisors', () => {
       '1 hypervisor was emptied, and 3 servers with 24 GiB of memory were live-migrated.',
     );
   });
+
+  it.each([
+    ['has no end', undefined, false],
+    ['outlasts the night', '2100-01-01T00:00:00Z', false],
+    ['is over', '2020-01-01T00:00:00Z', true],
+  ])(
+    'moves servers on schedule only if a campaign follows, when its pause %s',
+    async (_, until, doesMove) => {
+      const process = await open();
+      const job = 'reboot-hypervisors';
+      const value = {
+        job,
+        by: 'kim',
+        why: 'holiday',
+        since: '2019-01-01T00:00:00Z',
+        ...(until && { until }),
+      };
+      await process.engine.control.setRow({ table: PAUSED_SCHEDULES, key: job, value }, value);
+
+      await work(
+        process,
+        await start(process, {}, { trigger: { kind: 'cron', instant: '2026-11-24T22:00:00Z' } }),
+      );
+
+      expect(emptyOnes().length > 0).toBe(doesMove);
+    },
+  );
 
   it('empties nothing if no hypervisor needs a reboot', async () => {
     for (const { name } of cloud.hosts.values()) cloud.hosts.get(name)!.kernel = '6.1.0-28';

@@ -60,7 +60,9 @@ export function describeCampaignForecast(
   const stuck = facts.obstructed.filter(({ obstacles }) =>
     needsSomebody({ obstacles: obstacles.filter(({ code }) => code !== OUT_OF_REACH) }),
   );
-  const outOfReach = groupOutOfReach(blocked, stuck);
+  const explained = new Set(namesIn(stuck));
+  const unexplained = blocked.filter(({ name }) => !explained.has(name));
+  const outOfReach = groupByReason(unexplained);
   const allSections = [
     ...obstructedSections(stuck, now),
     {
@@ -86,18 +88,16 @@ export function describeCampaignForecast(
     restarts: forecast.restarts,
     advice: forecast.suggestion?.settings,
     outOfReach: outOfReach.length === 0 ? undefined : outOfReach,
+    laterReasons: Object.fromEntries(
+      unexplained.flatMap(({ name, reasons }) => (reasons?.length ? [[name, reasons]] : [])),
+    ),
     sections,
     lines: renderSections(sections, facts),
   };
 }
 
-/** The hypervisors without a date that have no obstacle which needs somebody. Those with the same reason share a group. */
-function groupOutOfReach(stalled: readonly StalledHypervisor[], stuck: readonly Obstructed[]) {
-  const explained = new Set(namesIn(stuck));
-  const byReason = Map.groupBy(
-    stalled.filter(({ name }) => !explained.has(name)),
-    ({ why }) => why,
-  );
+function groupByReason(stalled: readonly StalledHypervisor[]) {
+  const byReason = Map.groupBy(stalled, ({ why }) => why);
   return [...byReason].map(([why, group]) => ({ names: group.map(({ name }) => name), why }));
 }
 

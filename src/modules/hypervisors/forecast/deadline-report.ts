@@ -60,9 +60,7 @@ export function describeCampaignForecast(
   const stuck = facts.obstructed.filter(({ obstacles }) =>
     needsSomebody({ obstacles: obstacles.filter(({ code }) => code !== OUT_OF_REACH) }),
   );
-  const explained = new Set(namesIn(stuck));
-  const unexplained = blocked.filter(({ name }) => !explained.has(name));
-  const outOfReach = groupByReason(unexplained);
+  const outOfReach = groupOutOfReach(blocked, stuck);
   const allSections = [
     ...obstructedSections(stuck, now),
     {
@@ -88,16 +86,18 @@ export function describeCampaignForecast(
     restarts: forecast.restarts,
     advice: forecast.suggestion?.settings,
     outOfReach: outOfReach.length === 0 ? undefined : outOfReach,
-    laterReasons: Object.fromEntries(
-      unexplained.flatMap(({ name, reasons }) => (reasons?.length ? [[name, reasons]] : [])),
-    ),
     sections,
     lines: renderSections(sections, facts),
   };
 }
 
-function groupByReason(stalled: readonly StalledHypervisor[]) {
-  const byReason = Map.groupBy(stalled, ({ why }) => why);
+/** The hypervisors without a date that have no obstacle which needs somebody. Those with the same reason share a group. */
+function groupOutOfReach(stalled: readonly StalledHypervisor[], stuck: readonly Obstructed[]) {
+  const explained = new Set(namesIn(stuck));
+  const byReason = Map.groupBy(
+    stalled.filter(({ name }) => !explained.has(name)),
+    ({ why }) => why,
+  );
   return [...byReason].map(([why, group]) => ({ names: group.map(({ name }) => name), why }));
 }
 

@@ -49,11 +49,6 @@ function expandReason(name: string, reason: Reason, facts: ObstacleFacts): Undat
   if (reason.code === 'servers-block') return serverObstacles(reason.facts.servers, facts);
   if (reason.code === 'resized-away')
     return reason.facts.servers.map((server) => resizeObstacle(server, facts));
-  if (reason.code === 'out-of-reach') {
-    const later = facts.laterReasons?.flatMap((each) => expandReason(name, each, facts)) ?? [];
-    if (later.some(({ who }) => who !== 'nobody'))
-      return later.map((each) => ({ ...each, code: reason.code }));
-  }
   // A refusal is part of the obstacle of its server.
   if (reason.code === 'stop-refused') return [];
 

@@ -8,7 +8,6 @@ import type { JobActivity } from '../../../core/engine/job-activity.ts';
 import type { DeclaredTable } from '../../../core/engine/table-name.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
-import type { Reason } from '../names/reason.ts';
 import { CLAIMS, type Claim, currentClaim } from '../tables/claims.ts';
 import { FORECASTS, type StoredForecast } from '../tables/forecasts.ts';
 import type { SeenMachine } from '../tables/last-seen.ts';
@@ -38,8 +37,6 @@ export interface ObstacleFacts extends Partial<NoticeRecords> {
   /** What the latest plan has found. It is outdated if the settings have changed since. */
   readonly plan?: PlanVerdict & { readonly isOutdated?: boolean };
   readonly ages?: ObstacleAges;
-  /** What the forecast has found in the way once the hypervisor's turn has come. */
-  readonly laterReasons?: readonly Reason[];
   /** This is set while a run is waiting for the hypervisor's servers. */
   readonly wait?: KnownWait;
 }
@@ -133,7 +130,6 @@ export async function readStoredFacts(
       wait: wait?.run === holder ? wait : undefined,
       plan: judgePlan(plans.get(name), { site, seen, holder }),
       outOfReach: whyOutOfReach(name, forecasts.get(CAMPAIGN_JOB), { site, seen }),
-      laterReasons: forecasts.get(CAMPAIGN_JOB)?.laterReasons?.[name],
       ages: ages.get(name),
       notices,
       restartNotices,

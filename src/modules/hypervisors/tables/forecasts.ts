@@ -6,7 +6,6 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { SectionSchema } from '../../../core/reports/report.ts';
-import type { Reason } from '../names/reason.ts';
 
 /** Forecasts, by name of the campaign's job. */
 export const FORECASTS = defineTable<StoredForecast>('forecasts');
@@ -64,8 +63,6 @@ export type StoredForecast = ForecastRecord & {
   readonly advice?: AdvisedSettings;
   /** The names of the servers that will be shut down or migrated cold, for each hypervisor that has any. */
   readonly restarts?: Readonly<Record<string, readonly string[]>>;
-  /** What will keep each hypervisor that is out of reach from its reboot once its turn has come. */
-  readonly laterReasons?: Readonly<Record<string, readonly Reason[]>>;
   /** The end of the schedule's pause that it has taken into account. */
   readonly pausedUntil?: EpochMs;
   /** The ends of the claims and maintenances that it has taken into account, by hypervisor. */

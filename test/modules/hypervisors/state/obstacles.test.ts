@@ -349,17 +349,6 @@ it('names the servers that have the same device in one sentence, and says what e
   expect(actions?.map(({ command }) => command)).toEqual(['nightshift approve w gpu-a --answer yes']);
 });
 
-it('gives the advice for the server that will block a hypervisor in a later ring', () => {
-  const [now] = statusOf({ obstacle: planned(LOCKED) }).obstacles;
-
-  const { obstacles } = statusOf({ obstacle: planned(RING), outOfReach: 'locked', laterReasons: [LOCKED] });
-
-  expect(obstacles).toMatchObject([
-    { code: 'out-of-reach', nextStep: now!.nextStep, actions: now!.actions },
-    { code: 'ring' },
-  ]);
-});
-
 it('says only once that the owners of servers with the same device have all agreed', () => {
   const cause = { code: 'device', devices: ['PCI device'] } as const;
   const outlook = { endings: 0, medianDays: undefined, ninetyDays: undefined };

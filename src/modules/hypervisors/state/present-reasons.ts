@@ -12,6 +12,7 @@ import type { PlannedRestarts } from './describe-restarts.ts';
 import { whyBreakerIsOpen } from './exclusions.ts';
 import { whenNotified } from './notice-records.ts';
 import { findHostReasons } from './obstacle-kinds/host-obstacles.ts';
+import { findOpenNeed } from './present-need.ts';
 import { ALL_REBOOTS, kernelBreaker } from './reboot-breakers.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
@@ -99,8 +100,8 @@ export function findComingRestarts(
   facts: StoredFacts,
   now: EpochMs,
 ): PlannedRestarts | undefined {
-  const { seen, reboot, restartNotices } = facts;
-  if (seen.answer?.need !== 'yes') return undefined;
+  const { reboot, restartNotices } = facts;
+  if (findOpenNeed(facts)?.need !== 'yes') return undefined;
   const reasons = listReasons(facts);
   const planned = reasons.find((reason) => reason.code === 'restart-planned');
   if (planned !== undefined || !reasons.every(isLaterTurn)) return planned?.facts;

@@ -10,6 +10,7 @@ import { fixEvidence } from '../../../../src/modules/hypervisors/state/fixes/evi
 import { countPatched } from '../../../../src/modules/hypervisors/state/fixes/fix-report.ts';
 import { parseSite } from '../../../../src/modules/hypervisors/state/site.ts';
 import { PLAN_OBSTACLES } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
+import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { OWNER_REPLIES } from '../../../../src/modules/openstack/owners/tables.ts';
 import { type Edit, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
 import { CVE, FIXED_KERNEL, OLD_KERNEL } from '../../../support/campaigns/fix-site.ts';
@@ -189,3 +190,21 @@ it.each([
     expect([restarts.length, Number(forecast?.finishAt !== null)]).toEqual([promises, promises]);
   },
 );
+
+it('promises no restart once the hypervisor has been rebooted later in the night of its plan', async () => {
+  await using site = await openWithNewKernel();
+  const { observed, now } = await site.view();
+  const at = toIso(now);
+  const reasons = [{ code: 'restart-planned', facts: { from: at, servers: [{ id: 's1', name: 'gpu-a' }] } }];
+  const countRestartsWith = async (table: string, value: Json) => {
+    await site.engine.control.setRow({ table, key: 'hv1', value }, { by: 'kim', why: 'a test' });
+    return (await site.view()).restarts.length;
+  };
+
+  expect(await countRestartsWith(PLAN_OBSTACLES, { ...observed.get('hv1')?.seen.answer, at, reasons })).toBe(
+    1,
+  );
+  expect(await countRestartsWith(REBOOTS.name, { at, verdict: 'done', why: '', run: 'r', errors: 0 })).toBe(
+    0,
+  );
+});

@@ -122,7 +122,7 @@ export function describeDeadline(machines: readonly DueMachine[], { now, zone }:
     sentences.push(`There is no forecast yet for the earlier deadline of ${day(earliestUndated)}.`);
   const next = judgeNextDeadline(machines, { now, zone });
   if (next !== undefined) sentences.push(describeOutlook(next, day(next.deadline)));
-  const dated = machines.filter(({ prospect }) => typeof prospect === 'number');
+  const dated = withoutDuplicates(machines.filter(({ prospect }) => typeof prospect === 'number'));
   if (outlook.finish !== undefined)
     sentences.push(`${countMachines(dated)} should be done by ${day(outlook.finish)}.`);
   return sentences.join(' ');

@@ -18,6 +18,12 @@ it('names the machines that miss a deadline, apart from those with a later one',
   );
 });
 
+it('counts a machine with two deadlines once', () => {
+  expect(describeDeadline([LATE, { ...LATE, due: 9 * DAY_MS }], NOW)).toContain(
+    '1 hypervisor should be done',
+  );
+});
+
 it('advises an earlier run for controllers that only wait for their schedule', () => {
   expect(adviceSections([{ ...LATE, name: 'ctl1', isController: true }], NOW)).toMatchObject([
     {

@@ -1,9 +1,11 @@
 /** Campaigns and drains for maintenance check again before each change: the tests change the world in between. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { PLAN_OBSTACLES } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
+import { WAITS } from '../../../../src/modules/hypervisors/tables/waits.ts';
 import { server, size } from '../../../support/builders.ts';
 import { UPDATE } from '../../../support/fake-host.ts';
-import { StagedRun, verdictOf } from '../support/staged-run.ts';
+import { KIM, StagedRun, verdictOf } from '../support/staged-run.ts';
 import { type Change, claim, GIVEN_BACK, openBreaker, refuse } from '../support/world-changes.ts';
 
 let run: StagedRun;
@@ -18,6 +20,24 @@ describe('a campaign', () => {
     await run.start('reboot-hypervisors', {});
 
     expect(run.cloud.calls).toEqual([]);
+  });
+
+  it.each([
+    ['while', 'servers-block'],
+    ['before', 'enabled-during-wait'],
+  ])('sees an enabled hypervisor whose wait began %s the cloud was read as %s', async (when, code) => {
+    run.cloud.add(server('a', 'hv1', { pinned: 'PCI device of class gpu' }));
+    const value = () => ({ run: run.id, since: run.now.toISOString() });
+    const beginWait = () => run.control.setRow({ table: WAITS, key: 'hv1', value: value() }, KIM);
+    const readFleet = run.cloud.trackedFleet.bind(run.cloud);
+    run.before('plan', async ({ cloud }) => {
+      if (when === 'before') await beginWait();
+      cloud.trackedFleet = () => readFleet().finally(beginWait);
+    });
+
+    await run.start('reboot-hypervisors', { hosts: ['hv1'] });
+
+    expect((await run.control.row(PLAN_OBSTACLES, 'hv1'))?.reasons?.[0]?.code).toBe(code);
   });
 
   it.each([1, 2])(

@@ -59,11 +59,12 @@ export async function readPlannerInput(
   const isWanted = (name: string) =>
     needs[name]?.need === 'yes' && (only === undefined || only.includes(name));
   const cloud = cloudForRules(ctx.cloud, site.options);
+  const earlierWaits = await table(WAITS).all();
   const trackedFleet = await withCandidates(cloud, await cloud.trackedFleet(), ({ hypervisor }) =>
     isWanted(hypervisor),
   );
   const ended = await endedRuns(scope, trackedFleet);
-  const { fleet, waiting } = await readWaits(scope, trackedFleet, waitRuns);
+  const { fleet, waiting } = await readWaits(scope, trackedFleet, { earlierWaits, waitRuns });
   const lives = Object.fromEntries(await table(LIVES).all());
   const policy = await readDrainPolicy(ctx, scope, { site, fleet });
   const measured = Object.fromEntries(await table(BANDWIDTH).all());
@@ -142,17 +143,24 @@ async function findUndrainable(
 
 /**
  * Reads the runs that are waiting for servers. A run that has only just started counts as if it had already disabled its
- * hypervisor, so that no plan relies on the room there.
+ * hypervisor, so that no plan relies on the room there. That includes a wait that has begun while `fleet` was read.
  */
 async function readWaits(
   { table, hasEnded, now }: StepScope,
   fleet: Fleet,
-  started: PlannerInputSubject['waitRuns'] = new Map(),
+  {
+    earlierWaits,
+    waitRuns = new Map(),
+  }: Pick<PlannerInputSubject, 'waitRuns'> & { readonly earlierWaits: ReadonlyMap<string, KnownWait> },
 ) {
   const waiting: Record<string, KnownWait> = {};
-  for (const [name, wait] of await table(WAITS).all()) if (!(await hasEnded(wait.run))) waiting[name] = wait;
   const comingDisableReasons = new Map<string, string>();
-  for (const [name, run] of started) {
+  for (const [name, wait] of await table(WAITS).all()) {
+    if (await hasEnded(wait.run)) continue;
+    waiting[name] = wait;
+    if (earlierWaits.get(name)?.run !== wait.run) comingDisableReasons.set(name, rebootReason(wait.run));
+  }
+  for (const [name, run] of waitRuns) {
     if (name in waiting || (await hasEnded(run))) continue;
     waiting[name] = { run, since: now().toISOString() };
     comingDisableReasons.set(name, rebootReason(run));

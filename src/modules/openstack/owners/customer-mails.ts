@@ -12,7 +12,7 @@ export const customerSettings = {
         .boolean()
         .default(false)
         .describe(
-          'Also notify the owner of every server in the cloud. Of the rounds for `patchWithin`, a campaign with the option `owners` tells each only once',
+          'Also notify the owner of every server in the cloud. A campaign with `patchWithin` and the option `owners` tells an owner only of the first round',
         ),
       message: z
         .string()

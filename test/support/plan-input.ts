@@ -1,8 +1,8 @@
 /** The planner's input at a site that has no history and no rules, for tests to add to. */
 
 import { LIVE_ONLY } from '../../src/modules/hypervisors/drain/drain-policy.ts';
-import { ADMIT_ALL } from '../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
 import type { RebootPlanInput } from '../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
+import { NO_START_LIMITS } from '../../src/modules/hypervisors/reboot/plan/start-limits.ts';
 import type { Exclusions } from '../../src/modules/hypervisors/state/exclusions.ts';
 import { ANY_ROOM } from '../../src/modules/openstack/fleet/capacity-rules.ts';
 
@@ -24,7 +24,7 @@ export const PLAIN_SITE = {
   reserved: {},
   measured: {},
   exclusions: NO_EXCLUSIONS,
-  admission: ADMIT_ALL,
+  startLimits: NO_START_LIMITS,
   room: ANY_ROOM,
   lives: {},
   undrainable: {},

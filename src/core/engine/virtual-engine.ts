@@ -87,7 +87,7 @@ export async function openVirtualEngine<Clients extends object>(
   const active = new Map<string, Promise<unknown>>();
   const ended = new Set<string>();
   /** A script has run that may have made another run due. */
-  let mayBeDue = true;
+  let mayNeedMail = true;
   /** The next scheduled instant. */
   let nextInstant = Number.POSITIVE_INFINITY;
   let failure: { readonly error: unknown } | undefined;
@@ -114,7 +114,7 @@ export async function openVirtualEngine<Clients extends object>(
 
   function trackDue(call: CallScript): CallScript {
     return (name, args, blob) => {
-      if (!STEP_SCRIPTS.has(name)) mayBeDue = true;
+      if (!STEP_SCRIPTS.has(name)) mayNeedMail = true;
       return call(name, args, blob);
     };
   }
@@ -134,8 +134,8 @@ export async function openVirtualEngine<Clients extends object>(
 
   /** Starts all due runs; false if there are none. */
   async function startDue(): Promise<boolean> {
-    if (!mayBeDue) return false;
-    mayBeDue = false;
+    if (!mayNeedMail) return false;
+    mayNeedMail = false;
     const due = (await engine.control.due()).filter((id) => !active.has(id)).toSorted();
     for (const id of due) active.set(id, work(id));
     return due.length > 0;

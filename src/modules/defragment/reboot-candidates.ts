@@ -1,6 +1,6 @@
 /** Finds the hypervisors that the next campaign could reboot if they were empty. */
 
-import { type AdmissionSettings, admissionRules } from '../hypervisors/reboot/plan/admission-rules.ts';
+import { createStartRules, type StartLimits } from '../hypervisors/reboot/plan/start-limits.ts';
 import { type Exclusions, whyExcluded } from '../hypervisors/state/exclusions.ts';
 import { byUrgency, type Urgencies } from '../hypervisors/state/urgency.ts';
 import type { RebootNeed } from '../hypervisors/tables/reboot-need.ts';
@@ -11,28 +11,27 @@ export interface RebootCandidatesInput {
   readonly fleet: Fleet;
   readonly needs: Readonly<Record<string, RebootNeed>>;
   readonly exclusions: Exclusions;
-  /** Admission rules of the campaign. */
-  readonly admission: AdmissionSettings;
+  readonly startLimits: StartLimits;
 }
 
 /**
- * Checks each hypervisor against the admission rules as if it were the only one. That is enough, because the campaign
+ * Checks each hypervisor against the start limits as if it were the only one. That is enough, because the campaign
  * prefers empty hypervisors when a rule admits only some.
  */
-export function rebootCandidates({ fleet, needs, exclusions, admission }: RebootCandidatesInput): string[] {
+export function rebootCandidates({ fleet, needs, exclusions, startLimits }: RebootCandidatesInput): string[] {
   const ready = fleet.hypervisors.filter(({ name, up, disabled }) => {
     const need = needs[name];
     if (!up || disabled !== undefined || need?.need !== 'yes') return false;
     return whyExcluded(exclusions, { name, kernel: need.next }) === undefined;
   });
-  const gates = admissionRules(
-    { fleet, needs, lost: [], exclusions, admission },
+  const gates = createStartRules(
+    { fleet, needs, lost: [], exclusions, startLimits },
     ready.map(({ name }) => name),
   ).all;
   return ready.flatMap((hypervisor) => {
     const candidate = {
       name: hypervisor.name,
-      domains: domainsOf(hypervisor, admission.rackPrefixes),
+      domains: domainsOf(hypervisor, startLimits.rackPrefixes),
       needSeconds: 0,
     };
     return gates.every((gate) => gate.whyNot(candidate) === undefined) ? [hypervisor.name] : [];

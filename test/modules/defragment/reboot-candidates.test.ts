@@ -4,7 +4,7 @@ import {
   type RebootCandidatesInput,
   rebootCandidates,
 } from '../../../src/modules/defragment/reboot-candidates.ts';
-import { ADMIT_ALL } from '../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
+import { NO_START_LIMITS } from '../../../src/modules/hypervisors/reboot/plan/start-limits.ts';
 import type { Hypervisor } from '../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, needsNone, needsReboot } from '../../support/builders.ts';
 import { NO_EXCLUSIONS } from '../../support/plan-input.ts';
@@ -12,7 +12,7 @@ import { NO_EXCLUSIONS } from '../../support/plan-input.ts';
 function worth(hypervisors: readonly Hypervisor[], more: Partial<RebootCandidatesInput> = {}): string[] {
   const fleet = { takenAt: '2026-11-24T22:00:00Z', hypervisors, servers: [], groups: [] };
   const needs = Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()]));
-  return rebootCandidates({ fleet, needs, exclusions: NO_EXCLUSIONS, admission: ADMIT_ALL, ...more });
+  return rebootCandidates({ fleet, needs, exclusions: NO_EXCLUSIONS, startLimits: NO_START_LIMITS, ...more });
 }
 
 const TWO = [hypervisor('hv1'), hypervisor('hv2')];
@@ -54,18 +54,18 @@ it.each<{ what: string; hypervisors?: Hypervisor[]; more?: Partial<RebootCandida
     },
     {
       what: 'includes every hypervisor that its ring would admit on its own',
-      more: { admission: { ...ADMIT_ALL, rings: [{ hypervisors: 1 }, 'all'] } },
+      more: { startLimits: { ...NO_START_LIMITS, rings: [{ hypervisors: 1 }, 'all'] } },
       names: ['hv1', 'hv2'],
     },
     {
       what: 'includes only hypervisors of the current ring',
       hypervisors: [hypervisor('hv1', { aggregates: ['canary'] }), hypervisor('hv2')],
-      more: { admission: { ...ADMIT_ALL, rings: [{ aggregate: 'canary' }, 'all'] } },
+      more: { startLimits: { ...NO_START_LIMITS, rings: [{ aggregate: 'canary' }, 'all'] } },
       names: ['hv1'],
     },
     {
       what: 'is empty if the reboot budget is used up',
-      more: { admission: { ...ADMIT_ALL, budgets: [{ per: 'window', atMost: 0 }] } },
+      more: { startLimits: { ...NO_START_LIMITS, budgets: [{ per: 'window', atMost: 0 }] } },
       names: [],
     },
   ],

@@ -66,7 +66,10 @@ describe('the story', () => {
     ['hv10', 'given back', [], 'hv10 was not rebooted. The disk is gone.'],
     ['hv10', 'done', [], 'hv10 was rebooted, but is not known to be patched.'],
   ] as const)('claims only what was recorded: %s, %s, %j', (name, verdict, failedChecks, text) => {
-    const entry = rebootEntry({ run: ID, name, verdict, why: 'the disk is gone' }, rebootStory([], true));
+    const entry = rebootEntry(
+      { run: ID, name, verdict, why: 'the disk is gone' },
+      rebootStory([], { hasRunEnded: true }),
+    );
 
     const events = tellNight({ ...FACTS, reboots: [{ ...entry, failedChecks }] }, staging);
 

@@ -15,7 +15,7 @@ import type {
 import { migrationQueues } from '../../../src/modules/hypervisors/drain/migration-queues.ts';
 import { mayDivert, migrationsAlone } from '../../../src/modules/hypervisors/drain/parallel-limits.ts';
 import { campaignSettings } from '../../../src/modules/hypervisors/options/campaign-options.ts';
-import { USUAL_CLASSES } from '../../../src/modules/hypervisors/options/drain-options.ts';
+import { DEFAULT_CLASSES } from '../../../src/modules/hypervisors/options/drain-options.ts';
 import { type AuditedHost, type AuditedServer, CampaignAudit } from './audit.ts';
 import { between, optionsFor, randomLimits } from './limits.ts';
 import { ModelCloud } from './model-cloud.ts';
@@ -55,7 +55,7 @@ export class ModelCampaign {
     this.#cloud = new ModelCloud(this.#random);
     const limits = randomLimits(this.#random);
     const headroom = { hypervisors: Number(this.#random() < 0.15) };
-    const options = Options.parse({ ...optionsFor(limits), headroom, classes: USUAL_CLASSES.slice(0, 1) });
+    const options = Options.parse({ ...optionsFor(limits), headroom, classes: DEFAULT_CLASSES.slice(0, 1) });
     this.#rules = parallelRulesOf({ options });
     this.audit = new CampaignAudit(this.#cloud.hosts, [...this.#cloud.servers.values()], limits);
     this.#queue = new Set(this.#cloud.hosts.filter(() => this.#random() < 0.85).map(({ name }) => name));

@@ -1,14 +1,14 @@
 /** Options of the job that empties hypervisors. */
 import { z } from 'zod';
 import type { Context } from '../../../core/context.ts';
-import { admissionSettings } from '../../hypervisors/options/admission-options.ts';
 import { roomSettings } from '../../hypervisors/options/capacity-options.ts';
 import { drainSettings } from '../../hypervisors/options/drain-options.ts';
-import { gateSettings } from '../../hypervisors/options/health-options.ts';
+import { healthCheckSettings } from '../../hypervisors/options/health-options.ts';
 import { ownerSettings } from '../../hypervisors/options/owner-options.ts';
+import { startLimitSettings } from '../../hypervisors/options/start-limit-options.ts';
 
 const { cpuDirection, cellPrefixes, crossAzAttach, isolatedAggregates } = roomSettings;
-const { rackPrefixes } = admissionSettings;
+const { rackPrefixes } = startLimitSettings;
 
 export const defragmentSettings = {
   wanted: z
@@ -106,7 +106,7 @@ export const defragmentSettings = {
     .describe(
       'How many hours the emptied hypervisors stay reserved for the job reboot-hypervisors if no maintenance window is configured',
     ),
-  gate: gateSettings,
+  gate: healthCheckSettings,
   ...drainSettings,
   ...ownerSettings,
   cpuDirection,

@@ -6,7 +6,7 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { windowAt } from '../../../common/time/window.ts';
 import type { StepScope } from '../../../core/context.ts';
-import { admissionOf } from '../../hypervisors/campaign/campaign-rules.ts';
+import { startLimitsOf } from '../../hypervisors/campaign/campaign-rules.ts';
 import { survey } from '../../hypervisors/campaign/steps/survey.ts';
 import { clusterOf } from '../../hypervisors/drain/cluster-members.ts';
 import { CAMPAIGN_JOB } from '../../hypervisors/names/jobs.ts';
@@ -243,7 +243,7 @@ function aimOf(
     fleet,
     needs: campaignNeeds,
     exclusions,
-    admission: admissionOf({ options }),
+    startLimits: startLimitsOf({ options }),
   });
   const worth = mostUrgent(
     candidates.filter((name) => !excluded.has(name)),

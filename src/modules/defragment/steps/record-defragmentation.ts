@@ -1,9 +1,9 @@
 /** Writes the record of a night's defragmentation. */
 import type { Context } from '../../../core/context.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
-import { hasMoved, movesIn, type StoryMove, spansOf } from '../../hypervisors/drain/story-moves.ts';
+import { hasMoved, movesIn, type StoryMove, toMoveSpans } from '../../hypervisors/drain/story-moves.ts';
 import { type MemoryChange, nightOf } from '../../hypervisors/tables/nights.ts';
-import { addEntry, BEST_EFFORT } from '../../hypervisors/tables/steps/add-night-entry.ts';
+import { addEntry, NIGHT_RECORD_STEP } from '../../hypervisors/tables/steps/add-night-entry.ts';
 import { refreshServers } from '../../hypervisors/tables/steps/record-servers.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
 
@@ -12,18 +12,22 @@ export async function recordDefragmentation(
   emptied: readonly string[],
 ): Promise<void> {
   await tryStep(() =>
-    ctx.step('save the night', { ...BEST_EFFORT, label: 'Save the record of the night' }, async (scope) => {
-      const moves = movesIn(scope.journal(), true);
-      if (moves[0]?.from === undefined) return;
-      const fleet = await refreshServers(ctx, scope);
-      await addEntry(scope, nightOf(moves[0].from, ctx.zone), {
-        kind: 'defragment',
-        run: ctx.runId,
-        emptied,
-        moves: spansOf(moves),
-        memory: fleet === undefined ? [] : memoryChanges(fleet, moves),
-      });
-    }),
+    ctx.step(
+      'save the night',
+      { ...NIGHT_RECORD_STEP, label: 'Save the record of the night' },
+      async (scope) => {
+        const moves = movesIn(scope.journal(), { isDrainOver: true });
+        if (moves[0]?.from === undefined) return;
+        const fleet = await refreshServers(ctx, scope);
+        await addEntry(scope, nightOf(moves[0].from, ctx.zone), {
+          kind: 'defragment',
+          run: ctx.runId,
+          emptied,
+          moves: toMoveSpans(moves),
+          memory: fleet === undefined ? [] : memoryChanges(fleet, moves),
+        });
+      },
+    ),
   );
 }
 

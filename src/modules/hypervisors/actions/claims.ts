@@ -24,7 +24,7 @@ import {
   type Claim,
   ClaimSchema,
   hasClaimEnded,
-  idleClaims,
+  listClaimsOnUnknownHosts,
 } from '../tables/claims.ts';
 import nameEndangeredDeadline from './endangered.ts';
 
@@ -130,7 +130,7 @@ async function whyUnmatched(
   try {
     const hypervisors = await (await openReadOnlyCloud(config, undefined)).hypervisors();
     const names = hypervisors.map(({ name }) => name);
-    if (idleClaims({ [hypervisor]: claim }, names, claim.since).length === 0) return undefined;
+    if (listClaimsOnUnknownHosts({ [hypervisor]: claim }, names, claim.since).length === 0) return undefined;
     const suggestion = didYouMean(hypervisor, [...names, ...names.map(shortName)]);
     return `This claim has no effect, because there is no hypervisor named ${hypervisor}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`;
   } catch {

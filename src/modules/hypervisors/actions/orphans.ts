@@ -8,7 +8,7 @@ import { recordedOrphans, syncOrphans } from '../../../core/orphans/find-orphans
 import { followAction } from '../../../core/reports/run-actions.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { RETURN_JOB } from '../names/jobs.ts';
-import { listOrphanedHolds } from '../tables/hand-back.ts';
+import { listOrphanedChanges } from '../tables/hand-back.ts';
 
 export const RETURN_ORPHAN = defineAction({
   id: 'returnOrphan',
@@ -24,7 +24,7 @@ export const RETURN_ORPHAN = defineAction({
   async run({ hypervisor: typed, why }, { engine, config, by, via }) {
     await syncOrphans(engine, config.stateDir);
     const names = [
-      ...new Set(listOrphanedHolds(await recordedOrphans(engine)).map((orphan) => orphan.hypervisor)),
+      ...new Set(listOrphanedChanges(await recordedOrphans(engine)).map((orphan) => orphan.hypervisor)),
     ];
     const hypervisor = findHypervisor(typed, names);
     if (typeof hypervisor !== 'string')

@@ -3,9 +3,14 @@
 import { codeOfEarlierObstacle } from '../names/earlier-releases.ts';
 import { isMigrationFailure, isRepeatedFailure } from '../names/obstacle.ts';
 import { Verdict } from '../names/verdict.ts';
-import type { PlannedReboot, RebootPlan, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
+import {
+  hasFailedDrain,
+  type PlannedReboot,
+  type RebootPlan,
+  type RebootPlanInput,
+} from '../reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
-import { listUnprotectedNeeds } from '../tables/reboot-need.ts';
+import { listHostsLackingFixes } from '../tables/reboot-need.ts';
 
 export interface CampaignProgress {
   readonly plan: RebootPlan & {
@@ -50,25 +55,24 @@ export function nextRunKey({ plan, retried, newTurns }: CampaignProgress, name: 
 }
 
 /** The hypervisors that were not started because their servers fitted nowhere when their turn came. */
-export function putOffForRoom(outcomes: CampaignProgress['outcomes']): string[] {
+export function listPostponedForRoom(outcomes: CampaignProgress['outcomes']): string[] {
   return outcomes
     .filter(({ verdict, code }) => verdict === Verdict.notStarted && code === 'no-room')
     .map(({ name }) => name);
 }
 
-interface FailedDrain {
+interface FirstFailure {
   readonly planned: PlannedReboot;
   /** A live migration failed or leaked an allocation, which another try may overcome. */
   readonly isMigrationFault: boolean;
 }
 
 /** Lists the drains that have failed for the first time, counting earlier runs too, and that no operator has ended. */
-export function listFirstFailures({ plan, outcomes, retried }: CampaignProgress): FailedDrain[] {
+export function listFirstFailures({ plan, outcomes, retried }: CampaignProgress): FirstFailure[] {
   return outcomes.flatMap(({ name, verdict, cancelled, why, code }) => {
     if (verdict !== Verdict.returnedToService || cancelled || retried.has(name)) return [];
     const planned = plan.order.find((entry) => entry.name === name);
-    const hasFailedInEarlierRun = planned?.givenBackAt !== undefined;
-    if (planned === undefined || hasFailedInEarlierRun) return [];
+    if (planned === undefined || hasFailedDrain(planned)) return [];
     const wasEnabledByOperator = (code ?? codeOfEarlierObstacle(why)) === 'enabled-by-others';
     const isMigrationFault = isMigrationFailure(code) || code === 'allocation-left';
     return wasEnabledByOperator || isRepeatedFailure(code) ? [] : [{ planned, isMigrationFault }];
@@ -79,7 +83,7 @@ export function listFirstFailures({ plan, outcomes, retried }: CampaignProgress)
  * Lists the failed drains to repeat now. They are due as soon as another hypervisor has been rebooted, which shows
  * that the cloud as a whole works. If they waited for the end of the night, the window might have closed.
  */
-export function dueForSecondTry(progress: CampaignProgress): PlannedReboot[] {
+export function listSecondTries(progress: CampaignProgress): PlannedReboot[] {
   if (progress.outcomes.at(-1)?.verdict !== Verdict.rebooted) return [];
   return listFirstFailures(progress).flatMap(({ planned, isMigrationFault }) =>
     isMigrationFault ? [planned] : [],
@@ -87,9 +91,9 @@ export function dueForSecondTry(progress: CampaignProgress): PlannedReboot[] {
 }
 
 /** The hypervisors that the survey found unprotected against a required fix, and that have not been rebooted since. */
-export function listUnprotected({ plan: { needs = {} }, outcomes }: CampaignProgress): string[] {
+export function listStillLackingFixes({ plan: { needs = {} }, outcomes }: CampaignProgress): string[] {
   const done = new Set(
     outcomes.filter(({ verdict }) => verdict === Verdict.rebooted).map(({ name }) => name),
   );
-  return listUnprotectedNeeds(needs).filter((name) => !done.has(name));
+  return listHostsLackingFixes(needs).filter((name) => !done.has(name));
 }

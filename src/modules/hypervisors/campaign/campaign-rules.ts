@@ -5,16 +5,16 @@ import type { Agreements } from '../drain/drain-policy.ts';
 import { longestBootTimeout } from '../options/boot-timeout.ts';
 import type { Campaign } from '../options/campaign-options.ts';
 import { roomRules } from '../options/capacity-options.ts';
-import type { AdmissionSettings } from '../reboot/plan/admission-rules.ts';
+import type { StartLimits } from '../reboot/plan/start-limits.ts';
 import type { ParallelRules } from './parallel/parallel-state.ts';
 
 /**
- * The site's rules for drains that run side by side. `stubborn` has the ids of the servers whose live migration keeps
+ * The site's rules for drains that run side by side. `serversThatKeepFailing` has the ids of the servers whose live migration keeps
  * failing, and `agreed` has the servers that may be stopped.
  */
 export function parallelRulesOf(
   { options }: Pick<Campaign, 'options'>,
-  stubborn?: readonly string[],
+  serversThatKeepFailing?: readonly string[],
   agreed?: Agreements,
 ): ParallelRules {
   const { parallel: limits, budgets, rackPrefixes } = options;
@@ -24,13 +24,13 @@ export function parallelRulesOf(
     rackPrefixes,
     // The scheduler counts every hypervisor that is out of service itself, so no extra headroom is kept for batches.
     ...roomRules({ ...options, parallelEmpty: { atOnce: 1 } }),
-    policy: { ...options, stubborn, agreed },
+    policy: { ...options, serversThatKeepFailing, agreed },
     clusterOf: (server) => clusterOf(server, options.classes),
   };
 }
 
-/** The site's rules for admission: rings, budgets and window. */
-export function admissionOf({ options, window }: Pick<Campaign, 'options' | 'window'>): AdmissionSettings {
+/** The site's limits on which hypervisors may start: rings, budgets and window. */
+export function startLimitsOf({ options, window }: Pick<Campaign, 'options' | 'window'>): StartLimits {
   const { rings, ringDays, budgets, rackPrefixes, outsideWindow } = options;
   return {
     rings,

@@ -1,28 +1,27 @@
 /** Stops a campaign after too many failed drains in a row: the cause is then likely the site, not one hypervisor. */
 import { formatCount } from '../../../common/format.ts';
 import { Verdict } from '../names/verdict.ts';
+import { hasFailedDrain } from '../reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 
-interface CampaignProgress {
+interface DrainsSoFar {
   /** In the order in which they ended. */
   readonly outcomes: readonly Pick<RebootOutcome, 'name' | 'verdict' | 'cancelled'>[];
   readonly order: readonly { readonly name: string; readonly givenBackAt?: string }[];
 }
 
 /**
- * Returns why no further hypervisor is started, or null. A hypervisor is "given back" when its drain has failed. It
- * does not count if it also failed on an earlier night, or if its run was cancelled. Any success resets the count.
+ * Returns why no further hypervisor is started, or null. A failed drain does not count if it also failed on an earlier
+ * night, or if its run was cancelled. Any success resets the count.
  */
-export function whyNoMoreDrains({ outcomes, order }: CampaignProgress, maxGivenBack: number): string | null {
-  const failedBefore = new Set(
-    order.filter(({ givenBackAt }) => givenBackAt !== undefined).map(({ name }) => name),
-  );
+export function whyNoMoreDrains({ outcomes, order }: DrainsSoFar, maxFailedDrains: number): string | null {
+  const failedBefore = new Set(order.filter(hasFailedDrain).map(({ name }) => name));
   let failuresInARow = 0;
   for (const { name, verdict, cancelled } of outcomes) {
     if (verdict === Verdict.rebooted) failuresInARow = 0;
     else if (verdict === Verdict.returnedToService && !cancelled && !failedBefore.has(name))
       failuresInARow += 1;
   }
-  if (failuresInARow <= maxGivenBack) return null;
-  return `${formatCount(failuresInARow, 'drain')} failed in a row, and the option maxGivenBack allows ${maxGivenBack}`;
+  if (failuresInARow <= maxFailedDrains) return null;
+  return `${formatCount(failuresInARow, 'drain')} failed in a row, and the option maxGivenBack allows ${maxFailedDrains}`;
 }

@@ -154,7 +154,10 @@ function convertEarlierPlan(plan: RebootPlan, now: EpochMs): Obstructed[] {
 }
 
 /** Returns the survey's answers without the hypervisors that were rebooted or needed no reboot. */
-export function needsLeft({ plan: { needs = {} }, outcomes }: CampaignResult): RebootPlanInput['needs'] {
+export function listRemainingNeeds({
+  plan: { needs = {} },
+  outcomes,
+}: CampaignResult): RebootPlanInput['needs'] {
   const met = outcomes.filter(({ verdict }) => verdict === Verdict.rebooted || verdict === Verdict.notNeeded);
   const upToDate = new Set(met.map(({ name }) => name));
   return Object.fromEntries(Object.entries(needs).filter(([name]) => !upToDate.has(name)));

@@ -101,7 +101,7 @@ function shortReason(need: RebootNeed | undefined): string | undefined {
 
 /** The result of the night. Every hypervisor of the plan is counted once. */
 export function describeNight(night: CampaignResult): StructuredReport {
-  const { plan, limit, stopped, openBreaker: broken, unstartedWaits = [], at } = night;
+  const { plan, limit, stopped, openBreaker: openBreaker, unstartedWaits = [], at } = night;
   const tally = tallyNight(night);
   const { unreached, byOthers } = tally;
   const isUnderWay = stopped === undefined && unreached.length > 0;
@@ -121,7 +121,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
     campaignSection('attention', [
       ...tally.failed.map(failureItem),
       ...(earlierFailures?.items ?? []),
-      ...(broken === undefined ? [] : [{ code: 'breaker-open', text: asSentence(broken) }]),
+      ...(openBreaker === undefined ? [] : [{ code: 'breaker-open', text: asSentence(openBreaker) }]),
     ]),
     ...reviewSections(night.servers),
     campaignSection('rebooted', [

@@ -6,7 +6,7 @@ import type { Connection } from '../../../core/connections/check.ts';
 import type { Clients } from '../../../core/context.ts';
 import { REAL_TIMERS } from '../../../core/engine/clock.ts';
 import { whyOccupied } from '../drain/steps/find-occupied.ts';
-import { previewGate } from '../health/steps/await-health.ts';
+import { previewHealthChecks } from '../health/steps/await-health.ts';
 import type { CheckScope } from '../names/check-scope.ts';
 import { readSiteRules } from '../options/site-rules.ts';
 import { checkReadiness, whyNotReady } from '../reboot/steps/readiness.ts';
@@ -26,7 +26,7 @@ export async function tryReadiness(clients: Clients, name: string): Promise<Conn
     const search = { fleet: { servers: [] }, listDomains: settings.listDomains, signal: scope.signal };
     const why = whyNotReady(need) ?? (await whyOccupied(clients, name, search));
     if (why !== undefined) return notReady(name, why);
-    const [warning] = await previewGate({ ...clients, options: settings }, name, scope.signal);
+    const [warning] = await previewHealthChecks({ ...clients, options: settings }, name, scope.signal);
     if (warning !== undefined) return { name: 'readiness', result: 'failed', detail: warning };
     const detail = withRoles({ ...need, why: `${name} can be rebooted once it is drained` });
     return { name: 'readiness', result: 'ok', detail };

@@ -91,7 +91,7 @@ export interface NoticeAndAnswer {
  * An owner who has answered by link or through an operator knows of the question, whatever has become of its mail.
  * Otherwise, a mail that was not delivered is written again after a day, to whoever is responsible by then.
  */
-export function effectiveNotice(
+export function noticeAsKnownToOwner(
   notice: TrackedNotice | undefined,
   answer: Answer | undefined,
   now: EpochMs,
@@ -119,7 +119,7 @@ export interface OwnerDigest {
   readonly reminded: readonly OpenQuestion[];
 }
 
-export interface DueMails {
+export interface MailsToSend {
   readonly digests: readonly OwnerDigest[];
   /** Questions without a known owner. */
   readonly unowned: readonly OpenQuestion[];
@@ -138,10 +138,10 @@ export interface DigestContext {
  * to that owner go with it. Nobody gets two mails within a day. Owners who have already agreed are still notified,
  * because nothing is done without notice. Owners who refused get no mail, and owners who answered get no reminder.
  */
-export function findDueMails(
+export function findMailsToSend(
   open: readonly OpenQuestion[],
   { now, mails, gatherMs }: DigestContext,
-): DueMails {
+): MailsToSend {
   const withOwner = open.filter((openQuestion) => openQuestion.owner !== undefined);
   const digests = [...Map.groupBy(withOwner, ({ owner }) => mailKey(owner!.email))].flatMap(
     ([address, ownersQuestions]): OwnerDigest[] => {
@@ -193,7 +193,7 @@ export function remindAt(
 }
 
 /** Whether a mail about the question may be due, regardless of its owner. */
-export function mayBeDue(
+export function mayNeedMail(
   question: ConsentRequest,
   { now, ...known }: NoticeAndAnswer & { readonly now: EpochMs },
 ): boolean {

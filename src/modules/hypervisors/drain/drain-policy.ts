@@ -28,7 +28,7 @@ export interface DrainPolicy extends OwnServers {
   /** With `ask`, owners of servers that cannot be moved are asked to agree to a stop. Such servers are then waited for. */
   readonly owners?: { readonly ask: boolean; readonly noticeHours?: number } | undefined;
   /** Ids of the servers whose live migration keeps failing. They count as ones that cannot be moved. */
-  readonly stubborn?: readonly string[] | undefined;
+  readonly serversThatKeepFailing?: readonly string[] | undefined;
   /** The latest failed migrations, so that operators can be shown Nova's message. */
   readonly failures?: FailedDepartures;
   /** The servers that their group allows on no other hypervisor. */
@@ -255,13 +255,13 @@ function whyNotCold(
  * group, or a live migration that keeps failing.
  */
 export function findTie(server: PolicySubject, policy: DrainPolicy): ServerCause | undefined {
-  const { stubborn = [], tied = {} } = policy;
+  const { serversThatKeepFailing = [], tied = {} } = policy;
   const { id = '' } = server;
   const devices = listMigrationObstacles(server).filter((obstacle) => appliesAtSite(obstacle, policy));
   if (devices.length > 0) return { code: 'device', devices };
   const tie = tied[id];
   if (tie !== undefined) return { code: 'group', ...tie };
-  const keepsFailing = stubborn.includes(id) && appliesAtSite(KEEPS_FAILING, policy);
+  const keepsFailing = serversThatKeepFailing.includes(id) && appliesAtSite(KEEPS_FAILING, policy);
   return keepsFailing ? { code: 'keeps-failing', message: policy.failures?.[id]?.message } : undefined;
 }
 

@@ -14,7 +14,7 @@ import { describeServerCause } from '../state/describe-server-cause.ts';
 import { decideDrain } from './drain-policy.ts';
 
 /** Evidence is only valid if all of it was read within this time. */
-export const ONE_MOMENT_MS = 30_000;
+export const MAX_EVIDENCE_MS = 30_000;
 
 /** A migration whose record has not changed for this long will not end during a drain. */
 const STUCK_MS = HOUR_MS;
@@ -48,7 +48,7 @@ export function checkEmpty({
     ...reasonsByHost(host, toStop.length),
     ...reasonsByRecords(withoutServers(occupancy, toStop), stale),
   ];
-  if (tookMs > ONE_MOMENT_MS) {
+  if (tookMs > MAX_EVIDENCE_MS) {
     reasons.push(`the check took ${Math.round(tookMs / 1000)} s, too long for a consistent result (30 s)`);
   }
   return reasons.length === 0 ? { empty: true } : { empty: false, reasons };
@@ -75,7 +75,7 @@ export function whyCannotBeEmptied(
   const guestCount = leaving.length;
   const lasting = occupancy.migrations
     .filter(({ serverId }) => !leaving.some(({ id }) => id === serverId))
-    .filter((migration) => isLasting(migration, occupancy.from));
+    .filter((migration) => outlastsDrain(migration, occupancy.from));
   const reasons = reasonsByMigrations({ ...occupancy, migrations: lasting }, stale);
   if (!host.known) {
     reasons.push(host.why);
@@ -93,7 +93,7 @@ export function whyCannotBeEmptied(
 }
 
 /** Whether an open migration will still be open after a drain that begins at `at`. A `finished` one awaits confirmation. */
-export function isLasting({ status, updatedAt }: Migration, at: string): boolean {
+export function outlastsDrain({ status, updatedAt }: Migration, at: string): boolean {
   return status === 'finished' || Date.parse(at) - Date.parse(updatedAt) > STUCK_MS;
 }
 

@@ -8,13 +8,13 @@ import type { Server } from '../../openstack/fleet/cloud.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { Reason } from '../names/reason.ts';
 import { describeDelivery, endOfNotice, type TrackedNotice } from '../state/notice-delivery.ts';
-import type { LastMail, MaintenanceNotice, OwnerRefusal } from '../tables/owner-notices.ts';
+import type { LastMail, OwnerRefusal, ServerNotice } from '../tables/owner-notices.ts';
 
 /** By server id. */
 export type Refusals = Readonly<Record<string, OwnerRefusal>>;
 
 /** By server id. */
-export type MaintenanceNotices = Readonly<Record<string, TrackedNotice>>;
+export type NoticesByServer = Readonly<Record<string, TrackedNotice>>;
 
 /** Older notices do not count: they were about something else. */
 const KEPT_MS = 30 * DAY_MS;
@@ -27,7 +27,7 @@ export function nextMailAt(last: LastMail | undefined, now: EpochMs): EpochMs | 
 }
 
 /** The notice that still counts. With `run`, only one by that run does, because a question ends with its run. */
-export function standingNotice<Notice extends MaintenanceNotice>(
+export function unexpiredNotice<Notice extends ServerNotice>(
   notices: Readonly<Record<string, Notice>>,
   id: string,
   { now, run }: { readonly now: EpochMs; readonly run?: string | undefined },
@@ -37,12 +37,12 @@ export function standingNotice<Notice extends MaintenanceNotice>(
   return hasExpired(notice, now) ? undefined : notice;
 }
 
-export function hasExpired({ at }: Pick<MaintenanceNotice, 'at'>, now: EpochMs): boolean {
+export function hasExpired({ at }: Pick<ServerNotice, 'at'>, now: EpochMs): boolean {
   return now - Date.parse(at) >= KEPT_MS;
 }
 
 /** The refusal that still counts. The owner is not asked again before it ends. */
-export function standingRefusal(refusals: Refusals, id: string, now: EpochMs): OwnerRefusal | undefined {
+export function unexpiredRefusal(refusals: Refusals, id: string, now: EpochMs): OwnerRefusal | undefined {
   const refusal = refusals[id];
   return refusal !== undefined && askedAgainAt(refusal) > now ? refusal : undefined;
 }
@@ -74,11 +74,11 @@ export interface TooEarly {
  */
 export function whyTooEarly(
   servers: readonly Server[],
-  { notices, noticeHours, now }: { notices: MaintenanceNotices; noticeHours: number; now: EpochMs },
+  { notices, noticeHours, now }: { notices: NoticesByServer; noticeHours: number; now: EpochMs },
 ): TooEarly | undefined {
   if (noticeHours === 0) return undefined;
   const early = servers.flatMap((server): { server: Server; why: string; from?: EpochMs }[] => {
-    const notice = standingNotice(notices, server.id, { now });
+    const notice = unexpiredNotice(notices, server.id, { now });
     if (notice === undefined) return [{ server, why: 'its owner must be notified first' }];
     const from = endOfNotice(notice.delivery, noticeHours, now);
     return from <= now ? [] : [{ server, why: describeDelivery(notice), from }];

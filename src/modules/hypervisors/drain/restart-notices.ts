@@ -5,7 +5,7 @@ import { mailKey } from '../../openstack/fleet/owners.ts';
 import { asksForException, type OwnerReply } from '../../openstack/owners/replies.ts';
 import type { RestartBar } from '../names/restart-bar.ts';
 import { type DeliveryFacts, endOfNotice, judgeDelivery } from '../state/notice-delivery.ts';
-import type { MaintenanceNotice, OwnerRefusal } from '../tables/owner-notices.ts';
+import type { OwnerRefusal, ServerNotice } from '../tables/owner-notices.ts';
 import { clusterOf, membersToWaitFor } from './cluster-members.ts';
 import { type DrainPolicy, isExemptFromLastResort, whyMightStayOff } from './drain-policy.ts';
 import { askedAgainAt } from './owner-notices.ts';
@@ -27,7 +27,7 @@ export interface RestartFacts extends DeliveryFacts {
   readonly owner?: string;
   readonly needsSecret?: boolean;
   /** An unused notice about the next reboot of the hypervisor that it is on. */
-  readonly notice?: MaintenanceNotice;
+  readonly notice?: ServerNotice;
   /** The latest reply in which its owner has named a time. */
   readonly reply?: OwnerReply;
   readonly refusal?: OwnerRefusal;

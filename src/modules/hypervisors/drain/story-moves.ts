@@ -40,7 +40,10 @@ export function findListings(drainSteps: readonly JournalEntry[]): Listing[] {
 }
 
 /** Returns the moves in the order in which they began, followed by those that have not begun. */
-export function movesIn(journal: readonly JournalEntry[], isDrainOver: boolean): StoryMove[] {
+export function movesIn(
+  journal: readonly JournalEntry[],
+  { isDrainOver }: { readonly isDrainOver: boolean },
+): StoryMove[] {
   const steps = journal.map(upgradeEarlierStep).filter(({ phase }) => phase === 'drain');
   const guests = findListings(steps).flatMap(({ running }) => running);
   const listed = new Map(guests.map(({ id, name, ramMb }) => [id, { id, name, ramMb }]));
@@ -99,7 +102,7 @@ export function hasMoved(outcome: MoveOutcome): boolean {
   return outcome === 'migrated' || outcome === 'retried' || outcome === 'cold';
 }
 
-export function spansOf(moves: readonly StoryMove[]): MoveSpan[] {
+export function toMoveSpans(moves: readonly StoryMove[]): MoveSpan[] {
   return moves.flatMap(({ from, to, outcome }): MoveSpan[] =>
     from === undefined ? [] : [[Date.parse(from), to === undefined ? null : Date.parse(to), outcome]],
   );

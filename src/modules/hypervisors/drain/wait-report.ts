@@ -10,7 +10,7 @@ import { describeCordon, rebootRunOf } from '../compute-service/disable-reason.t
 import { consentCommand } from '../names/consent-command.ts';
 
 /** A server that prevents the reboot of its hypervisor. */
-export interface AwaitedServer {
+export interface WaitNoteRow {
   readonly server: Pick<Server, 'id' | 'name' | 'projectId'>;
   /** Why it cannot be moved: `PCI device of class gpu`. */
   readonly why: string;
@@ -32,11 +32,11 @@ export interface AwaitedServer {
   readonly delay?: string | undefined;
 }
 
-export interface WaitQuestion {
+export interface WaitNoteFacts {
   readonly run: string;
   readonly since: Date;
   readonly until: Date;
-  readonly servers: readonly AwaitedServer[];
+  readonly servers: readonly WaitNoteRow[];
   /** Reason under which the hypervisor is disabled; undefined while it is enabled. */
   readonly disabled: string | undefined;
 }
@@ -61,7 +61,7 @@ export function waitTermsOf({ waitDays, owners }: WaitOptions): WaitTerms {
 }
 
 /** The content of the note about the wait. */
-export function describeWait({ run, since, until, servers, disabled }: WaitQuestion) {
+export function describeWait({ run, since, until, servers, disabled }: WaitNoteFacts) {
   const causes = [...new Set(servers.map(({ why }) => nameDevice(why)))];
   const areOwnersAsked = servers.some(({ answer }) => answer !== undefined);
   const [theyHave, owners] =
@@ -83,10 +83,7 @@ export function describeWait({ run, since, until, servers, disabled }: WaitQuest
   };
 }
 
-function tabulateServers(
-  servers: readonly AwaitedServer[],
-  { showsCause }: { readonly showsCause: boolean },
-) {
+function tabulateServers(servers: readonly WaitNoteRow[], { showsCause }: { readonly showsCause: boolean }) {
   const titles = {
     server: 'server',
     project: 'project',
@@ -112,25 +109,25 @@ function tabulateServers(
  * Returns undefined unless all owners have agreed. The text is shown until the next check, by when the notice
  * period may be over, so it does not say that the period is still running.
  */
-export function formatNoticePeriod(servers: readonly Pick<AwaitedServer, 'agreed'>[]): string | undefined {
+export function formatNoticePeriod(servers: readonly Pick<WaitNoteRow, 'agreed'>[]): string | undefined {
   if (servers.length === 0 || servers.some(({ agreed }) => agreed === undefined)) return undefined;
   return servers.some(({ agreed }) => agreed?.from === undefined)
     ? 'the notice period starts when the notice is sent'
     : 'the reboot follows the notice period';
 }
 
-function formatAllAgreed(servers: readonly AwaitedServer[]): string | undefined {
+function formatAllAgreed(servers: readonly WaitNoteRow[]): string | undefined {
   const period = formatNoticePeriod(servers);
   return period && `${ownersHave(servers)} agreed to a restart, and ${period}`;
 }
 
-function formatDelays(servers: readonly AwaitedServer[]): string[] {
+function formatDelays(servers: readonly WaitNoteRow[]): string[] {
   return [...Map.groupBy(servers, ({ delay }) => delay)].flatMap(([delay, alike]) =>
     delay === undefined ? [] : [`${ownersHave(alike)} not been notified yet, because ${delay}.`],
   );
 }
 
-function ownersHave(servers: readonly AwaitedServer[]): string {
+function ownersHave(servers: readonly WaitNoteRow[]): string {
   const names = formatList(
     servers.map(({ server }) => server.name),
     3,
@@ -141,7 +138,7 @@ function ownersHave(servers: readonly AwaitedServer[]): string {
 }
 
 /** Servers with the same statistics share a sentence. */
-function formatLifetimes(servers: readonly AwaitedServer[]): string[] {
+function formatLifetimes(servers: readonly WaitNoteRow[]): string[] {
   return [...Map.groupBy(servers, ({ lifetime }) => formatLifetime(lifetime))].flatMap(
     ([lifetime, alike]) => {
       const names = alike.map(({ server }) => server.name);
@@ -164,6 +161,6 @@ function formatDisabled(disabled: string | undefined, run: string): string {
   return `The hypervisor is ${state}, so no new servers are placed on it.`;
 }
 
-function recordCommand(run: string, { server }: AwaitedServer): string {
+function recordCommand(run: string, { server }: WaitNoteRow): string {
   return `To record that the owner of ${server.name} agrees to a restart: ${consentCommand(run, server)}`;
 }

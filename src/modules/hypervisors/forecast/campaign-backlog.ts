@@ -6,7 +6,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import { rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
 import { decideDrain } from '../drain/drain-policy.ts';
-import { standingNotice } from '../drain/owner-notices.ts';
+import { unexpiredNotice } from '../drain/owner-notices.ts';
 import type { Reason } from '../names/reason.ts';
 import { planReboots } from '../reboot/plan/reboot-order.ts';
 import type { PlannedReboot, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
@@ -111,7 +111,7 @@ export function withSecondNotice(backlog: Backlog, { lastResort }: RebootPlanInp
 
 /** Plans the whole round without the limits of a single night. Missing notices are sent at the time `nextRun`. */
 export function planBacklog(input: RebootPlanInput, nextRun: EpochMs): Backlog {
-  const { exclusions, admission, fleet } = input;
+  const { exclusions, startLimits, fleet } = input;
   // Notice periods, claims and the limits of a night only delay a reboot, so the projection applies them later.
   const { order, waits, held } = planReboots({
     ...input,
@@ -122,7 +122,7 @@ export function planBacklog(input: RebootPlanInput, nextRun: EpochMs): Backlog {
     notice: input.notice && { ...input.notice, noticeHours: 0 },
     lastResort: input.lastResort && { ...input.lastResort, notifiesAt: nextRun, looksAhead: true },
     exclusions: { ...exclusions, claims: {} },
-    admission: { ...admission, rings: [], budgets: [], window: undefined },
+    startLimits: { ...startLimits, rings: [], budgets: [], window: undefined },
   });
   const blocked = [...waits, ...held].map(({ name, why, reasons }) => ({ name, why, reasons }));
   const waiting = waits.map(({ name }) => name);
@@ -157,7 +157,7 @@ function earliestInterruption(input: RebootPlanInput, server: Server, nextRun: E
   if (!notice?.noticeHours) return 0;
   const isInterrupted = ['stop', 'cold'].includes(decideDrain(server, policy).does);
   if (!isInterrupted) return 0;
-  const sentNotice = standingNotice(notice.notices, server.id, exclusions);
+  const sentNotice = unexpiredNotice(notice.notices, server.id, exclusions);
   const end =
     sentNotice === undefined
       ? Infinity

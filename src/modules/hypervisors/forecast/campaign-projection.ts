@@ -6,12 +6,12 @@ import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import { SAME_RUN_MS } from '../drain/restart-nights.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { ParallelEmpty } from '../options/reboot-options.ts';
-import { admissionRules, endOfEarlyNight } from '../reboot/plan/admission-rules.ts';
 import type { Budget } from '../reboot/plan/budgets.ts';
 import { ENOUGH_OF_FLEET, predictorFor } from '../reboot/plan/prediction.ts';
 import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { sortForReboot } from '../reboot/plan/reboot-sort-order.ts';
+import { createStartRules, endOfEarlyNight } from '../reboot/plan/start-limits.ts';
 import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
 import { nextRebootRecord, type RebootRecord } from '../tables/reboots.ts';
 import type { Backlog, QueuedReboot, StalledHypervisor } from './campaign-backlog.ts';
@@ -116,7 +116,7 @@ class ProjectedCampaign {
 
   #playRun(times: RunTimes): void {
     const { plannerInput, window } = this.#conditions;
-    const { backSeconds } = plannerInput.admission;
+    const { backSeconds } = plannerInput.startLimits;
     let predict = predictorFor(this.#records);
     const predictSeconds = (planned: PlannedReboot) => predict({ ...planned, backSeconds });
     // A run waits for a notice period that ends within its window. Without a window, it waits only briefly.
@@ -128,7 +128,7 @@ class ProjectedCampaign {
     const queue = inRoomOrder(sortForReboot(ready, { reserved: new Set(), own: new Set() }));
 
     let { start } = times;
-    for (const [from, hypervisors] of groupByEndOfNotice(this.#admit(queue, times), times.start)) {
+    for (const [from, hypervisors] of groupByEndOfNotice(this.#applyStartRules(queue, times), times.start)) {
       start = Math.max(start, from);
       const pending = new Set([...this.#remaining.keys(), ...this.#blocked.map(({ name }) => name)]);
       const run = { ...this.#conditions, ...times, start, load: this.#load, pending, predictSeconds };
@@ -142,7 +142,7 @@ class ProjectedCampaign {
   }
 
   /** Returns the hypervisors that the limit, the window, the budgets and the rings allow in this run. */
-  #admit(queue: readonly PlannedReboot[], times: RunTimes): PlannedReboot[] {
+  #applyStartRules(queue: readonly PlannedReboot[], times: RunTimes): PlannedReboot[] {
     const { plannerInput, limit, window, budgets, ringDays } = this.#conditions;
     const admitted = new Map<string, PlannedReboot>();
     // `after` names the hypervisor whose reboot makes the room. It stays in `#needs` until it has been rebooted.
@@ -152,11 +152,11 @@ class ProjectedCampaign {
       fleet: this.#fleetSoFar(),
       needs: this.#needs,
       lost: [],
-      admission: { ...plannerInput.admission, window, budgets, ringDays },
+      startLimits: { ...plannerInput.startLimits, window, budgets, ringDays },
       exclusions: { ...plannerInput.exclusions, records: this.#records, now: times.start },
     };
     const withRoom = queue.filter((planned) => !waitsForRoom(planned)).map(({ name }) => name);
-    const { rings, budget } = admissionRules(input, withRoom);
+    const { rings, budget } = createStartRules(input, withRoom);
     const whyRefused = (planned: PlannedReboot): string | undefined => {
       if (waitsForRoom(planned)) return `its servers fit elsewhere only after the reboot of ${planned.after}`;
       if (!fitsWindow(planned.needSeconds, times.start, times))

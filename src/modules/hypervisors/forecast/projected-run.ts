@@ -2,7 +2,7 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { batchesOf } from '../campaign/parallel/parallel-batches.ts';
-import { MOST_PROPOSALS, whyTooManyOut } from '../campaign/parallel/parallel-scheduler.ts';
+import { MAX_PROPOSALS, whyTooManyOutOfService } from '../campaign/parallel/parallel-scheduler.ts';
 import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import type { ParallelEmpty } from '../options/reboot-options.ts';
 import type { AveragePace } from '../reboot/plan/prediction.ts';
@@ -126,10 +126,10 @@ function chooseNext(
     (planned.guests === 0 || !isCloudBusy) &&
     hasRoom(planned) &&
     moving.every(({ targets }) => !targets.has(planned.name)) &&
-    whyTooManyOut(planned.domains, domains, { limits }) === undefined;
+    whyTooManyOutOfService(planned.domains, domains, { limits }) === undefined;
   // With moveOnce, an additional drain may send servers only to hypervisors that need no reboot any more.
   const mustMoveOnce = limits.moveOnce && out.size > 0;
-  const candidates = queue.values().filter(mayStart).take(MOST_PROPOSALS);
+  const candidates = queue.values().filter(mayStart).take(MAX_PROPOSALS);
   return candidates.find(({ name }) => !mustMoveOnce || run.load.fitsOn(name, isRebooted));
 }
 

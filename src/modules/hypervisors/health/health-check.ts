@@ -71,7 +71,7 @@ export function parseService(service: string): { readonly binary: string; readon
 }
 
 /** One result for each reading. */
-export function evaluateGate(
+export function evaluateHealthChecks(
   { cloud, queries = [], commands = [], alerts }: Readings,
   limits: CloudLimits,
   baseline: Baseline,

@@ -108,7 +108,7 @@ const LABELS = labelsByPattern({
 
 const stepLabels: StepLabels = (job, journal) => {
   if (!JOBS.has(job)) return () => undefined;
-  const names = new Map(movesIn(journal, true).map(({ id, name }) => [id, name]));
+  const names = new Map(movesIn(journal, { isDrainOver: true }).map(({ id, name }) => [id, name]));
   return (key) => LABELS(key, names) ?? (job === CAMPAIGN_JOB ? CAMPAIGN_LABELS(key) : undefined);
 };
 

@@ -4,11 +4,11 @@ import { z } from 'zod';
 import type { Settings } from '../../../common/record-type.ts';
 import type { Context } from '../../../core/context.ts';
 import { customerSettings } from '../../openstack/owners/customer-mails.ts';
-import { admissionSettings } from './admission-options.ts';
 import { approvalSettings } from './approval-options.ts';
 import { DeadlineOption } from './deadline-option.ts';
 import { TextList } from './need-options.ts';
 import { rebootSettings } from './reboot-options.ts';
+import { startLimitSettings } from './start-limit-options.ts';
 
 export const campaignSettings = {
   limit: z.int().positive().default(5).describe('The maximum number of hypervisors to reboot in one run'),
@@ -39,7 +39,7 @@ export const campaignSettings = {
     .optional()
     .describe('How many days the records of past nights are kept. By default, they are never deleted'),
   ...customerSettings,
-  ...admissionSettings,
+  ...startLimitSettings,
   ...approvalSettings,
   breaker: z
     .strictObject({

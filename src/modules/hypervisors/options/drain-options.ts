@@ -10,7 +10,7 @@ export type ClusterRule = RecordOf<typeof ServerClassSchema>;
  * Default rules. Anybody can use the metadata key. Octavia and Trove do not record which of their servers belong
  * together. Magnum and Cluster API nodes are recognised by name.
  */
-export const USUAL_CLASSES: readonly ClusterRule[] = [
+export const DEFAULT_CLASSES: readonly ClusterRule[] = [
   { class: 'cluster', metadata: { 'nightshift:cluster': '*' }, oneAtATime: 'nightshift:cluster' },
   { class: 'amphora', name: 'amphora-*', oneAtATime: true },
   { class: 'trove', metadata: { trove_instance_id: '*' }, oneAtATime: true },
@@ -57,7 +57,7 @@ const ServerClassSchema = z.strictObject({
 });
 
 /** The default limits for aborting a migration. Unlike other values, they spare a migration that Nova will finish itself. */
-export const USUAL_PATIENCE = { stalledAfterSeconds: 150, mostRewrites: 3 };
+export const DEFAULT_ABORT_LIMITS = { stalledAfterSeconds: 150, mostRewrites: 3 };
 
 export const drainSettings = {
   allow: z
@@ -97,7 +97,7 @@ export const drainSettings = {
     ),
   classes: z
     .array(ServerClassSchema)
-    .default(() => structuredClone(USUAL_CLASSES) as z.output<typeof ServerClassSchema>[])
+    .default(() => structuredClone(DEFAULT_CLASSES) as z.output<typeof ServerClassSchema>[])
     .describe(
       'Rules that assign a drain policy to servers, or identify clusters of servers that have no server group. Your rules replace the default rules',
     ),
@@ -133,12 +133,12 @@ export const drainSettings = {
   stalledAfterSeconds: z
     .number()
     .positive()
-    .default(USUAL_PATIENCE.stalledAfterSeconds)
+    .default(DEFAULT_ABORT_LIMITS.stalledAfterSeconds)
     .describe('Abort a live migration that has made no progress for this many seconds'),
   mostRewrites: z
     .number()
     .positive()
-    .default(USUAL_PATIENCE.mostRewrites)
+    .default(DEFAULT_ABORT_LIMITS.mostRewrites)
     .describe("Abort a live migration that has copied the server's memory this many times"),
   monitor: Monitor.optional(),
   watchSeconds: z

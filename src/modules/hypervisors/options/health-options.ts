@@ -32,7 +32,7 @@ const Command = siteCommand().extend({
     .describe('How long the health check command may take, in seconds'),
 });
 
-export const gateSettings = z
+export const healthCheckSettings = z
   .strictObject({
     errorServers: Count.default(0).describe(
       'How many more servers may be in the ERROR state than at the start of the run. `false` turns the check off',

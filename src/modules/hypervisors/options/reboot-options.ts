@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { Settings } from '../../../common/record-type.ts';
 import { roomSettings } from './capacity-options.ts';
 import { drainSettings } from './drain-options.ts';
-import { gateSettings } from './health-options.ts';
+import { healthCheckSettings } from './health-options.ts';
 import { holdOffSettings } from './hold-off-options.ts';
 import { needSettings } from './need-options.ts';
 import { ownerSettings } from './owner-options.ts';
@@ -27,7 +27,7 @@ export const rebootSettings = {
       'Shell command that runs on the host and prints the active libvirt domains. By default, Nightshift looks for libvirt on the host, in containers, in a snap and in a Kubernetes pod',
     ),
   reboot: z.string().default(REBOOT).describe('Shell command that runs on the host and reboots it'),
-  gate: gateSettings,
+  gate: healthCheckSettings,
   ...drainSettings,
   ...ownerSettings,
   ...roomSettings,

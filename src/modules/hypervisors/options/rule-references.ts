@@ -7,7 +7,7 @@ import type { Reference } from '../../openstack/fleet/unmatched-settings.ts';
 import type { DrainPreference } from './drain-options.ts';
 import type { SiteRules } from './site-rules.ts';
 
-export type NamingRules = Partial<
+export type RulesWithCloudNames = Partial<
   Pick<SiteRules, 'projects' | 'classes' | 'avoid' | 'hosts' | 'isolatedAggregates' | 'rings'>
 > & { readonly pools?: readonly string[] };
 
@@ -16,7 +16,7 @@ export function effectOf(preference: DrainPreference | undefined): RuleEffect {
   return preference === undefined || preference === 'never' || preference === 'ask' ? 'protects' : 'permits';
 }
 
-export function referencesOfRules(rules: NamingRules): Reference[] {
+export function referencesOfRules(rules: RulesWithCloudNames): Reference[] {
   const { avoid = [], hosts = [], isolatedAggregates = [], rings = [], pools = [] } = rules;
   const aggregate = (option: string) => (name: string) =>
     ({ setting: `options.${option}`, kind: 'aggregate', name }) as const;
@@ -35,7 +35,7 @@ export function referencesOfRules(rules: NamingRules): Reference[] {
   ];
 }
 
-function projectReferences({ projects = {}, classes = [] }: NamingRules): Reference[] {
+function projectReferences({ projects = {}, classes = [] }: RulesWithCloudNames): Reference[] {
   const project = (option: string, name: string, preference?: DrainPreference): Reference => ({
     setting: `options.${option}`,
     kind: 'project',
@@ -51,7 +51,7 @@ function projectReferences({ projects = {}, classes = [] }: NamingRules): Refere
 }
 
 /** The cloud from which to read the servers that these rules judge. It asks Keystone only if a rule names a project. */
-export function cloudForRules(cloud: Cloud, rules: NamingRules): Cloud {
+export function cloudForRules(cloud: Cloud, rules: RulesWithCloudNames): Cloud {
   return projectReferences(rules).length === 0 ? cloud : withProjectNames(cloud);
 }
 

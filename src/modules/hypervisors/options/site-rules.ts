@@ -5,9 +5,9 @@
 import { z } from 'zod';
 import type { Clients, Context } from '../../../core/context.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
-import { admissionSettings } from './admission-options.ts';
 import { type CampaignSite, campaignSettings } from './campaign-options.ts';
 import { rebootSettings } from './reboot-options.ts';
+import { startLimitSettings } from './start-limit-options.ts';
 
 type Site = Pick<Clients, 'optionsOf'>;
 
@@ -15,7 +15,7 @@ const SiteRulesSchema = z.object(campaignSettings);
 export type SiteRules = z.output<typeof SiteRulesSchema>;
 
 /** The rules that apply to work on a single hypervisor. The options that only steer a campaign are dropped. */
-const HypervisorRulesSchema = z.object({ ...rebootSettings, ...admissionSettings });
+const HypervisorRulesSchema = z.object({ ...rebootSettings, ...startLimitSettings });
 export type HypervisorRules = z.output<typeof HypervisorRulesSchema>;
 
 /** The rules as they are configured now, with their defaults. */

@@ -2,7 +2,7 @@
 
 import type { Orphan } from '../../../core/engine/runs/orphan.ts';
 import { runOf } from '../compute-service/disable-reason.ts';
-import { type Hold, recoveryOf } from '../tables/hand-back.ts';
+import { recoveryOf, type UndoableChange } from '../tables/hand-back.ts';
 
 const DISABLED = /^# (\S+) is disabled: (.*)$/;
 const STOPPED = /^# (.*) on \S+ was stopped for a reboot.*\nopenstack server start (\S+)$/;
@@ -33,7 +33,7 @@ export default function completeOldFiles(files: readonly Orphan[]): Orphan[] {
   });
 }
 
-function recognize(lines: readonly string[]): { subject: string; hold: Hold } | undefined {
+function recognize(lines: readonly string[]): { subject: string; hold: UndoableChange } | undefined {
   const [, hypervisor, reason] = DISABLED.exec(lines[0] ?? '') ?? [];
   if (reason !== undefined)
     return { subject: `hypervisor ${hypervisor}`, hold: { kind: 'disabled', reason } };

@@ -17,7 +17,7 @@ import { CLAIM_HYPERVISOR, listClaims, UNCLAIM_HYPERVISOR } from '../actions/cla
 import nameEndangeredDeadline from '../actions/endangered.ts';
 import { listMaintenances, UNDRAIN_HYPERVISOR } from '../actions/maintenance.ts';
 import { RETURN_ORPHAN } from '../actions/orphans.ts';
-import { listOrphanedHolds } from '../tables/hand-back.ts';
+import { listOrphanedChanges } from '../tables/hand-back.ts';
 import { CAMPAIGN_FORMS } from './campaign-forms.ts';
 
 const forms: ConsoleForms = {
@@ -93,7 +93,7 @@ const forms: ConsoleForms = {
     scope: 'job',
     async open(visit) {
       const hypervisor = subjectOf(visit, 'hypervisor');
-      const orphans = listOrphanedHolds(await recordedOrphans(visit.engine)).filter(
+      const orphans = listOrphanedChanges(await recordedOrphans(visit.engine)).filter(
         (orphan) => orphan.hypervisor === hypervisor,
       );
       if (orphans.length === 0)

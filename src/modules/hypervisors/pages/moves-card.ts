@@ -44,7 +44,7 @@ export function formatMemoryInGib(mb: number): string {
 /** The page of a run that moves servers without rebooting a hypervisor. */
 export const MOVES_VIEW: RunView = {
   sections: async (visit, { state }, journal) => ({
-    wide: movesCard(visit, movesIn(journal, isOver(state))),
+    wide: movesCard(visit, movesIn(journal, { isDrainOver: isOver(state) })),
   }),
 };
 
@@ -101,7 +101,7 @@ function timelineBar(move: StoryMove, [start, end]: Span, now: EpochMs): HtmlCon
 
 export async function movesCsv(visit: Visit): Promise<ConsoleDownload> {
   const { id, state } = await findRunDetails(visit, visit.params.id ?? '');
-  const rows = movesIn(await visit.engine.runs.journal(id), isOver(state)).map((move) => {
+  const rows = movesIn(await visit.engine.runs.journal(id), { isDrainOver: isOver(state) }).map((move) => {
     const { name, source, destination, ramMb, from, to, outcome } = move;
     const cells = [
       name,

@@ -32,7 +32,7 @@ import {
   obstructedItem,
 } from '../state/obstructed.ts';
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
-import { listOrphanedHolds } from '../tables/hand-back.ts';
+import { listOrphanedChanges } from '../tables/hand-back.ts';
 import { crashNeeds } from './crash-needs.ts';
 import { deadlineNeeds } from './deadline-needs.ts';
 import { fixNeeds } from './fix.ts';
@@ -146,7 +146,7 @@ function controllerNeeds({ controllers, due, now }: FleetView): OperatorNeed[] {
 
 async function orphanNeeds(engine: Engine): Promise<OperatorNeed[]> {
   const byHypervisor = Map.groupBy(
-    listOrphanedHolds(await recordedOrphans(engine)),
+    listOrphanedChanges(await recordedOrphans(engine)),
     ({ hypervisor }) => hypervisor,
   );
   return [...byHypervisor].map(([hypervisor, orphans]) => ({

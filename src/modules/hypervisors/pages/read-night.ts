@@ -70,7 +70,7 @@ async function openReboots({ engine, overview, zone }: Visit, date: string): Pro
     return job === REBOOT_JOB && (state !== 'waiting' || disabled !== undefined || Boolean(drainedSince));
   };
   const entries = overview.hypervisors.filter(mayBeDraining).map(async ({ name, run = '' }) => {
-    const story = rebootStory(await engine.runs.journal(run), false);
+    const story = rebootStory(await engine.runs.journal(run), { hasRunEnded: false });
     const { from } = story.phases.drain;
     const isTonight = from !== undefined && nightOf(from, zone) === date;
     return isTonight ? [rebootEntry({ run, name, verdict: 'running', why: '' }, story)] : [];

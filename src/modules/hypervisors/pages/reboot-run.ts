@@ -58,7 +58,7 @@ export async function rebootSections(
   run: RunDetails,
   journal: readonly JournalEntry[],
 ): Promise<RunSections> {
-  const story = rebootStory(journal, isOver(run.state));
+  const story = rebootStory(journal, { hasRunEnded: isOver(run.state) });
   const { disable, drain } = story.phases;
   if (disable.from === undefined) return {};
   return {

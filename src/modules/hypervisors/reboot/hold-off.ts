@@ -1,12 +1,12 @@
-/** Holding off other systems while a hypervisor reboots: site commands and silences, with instructions to undo them by hand. */
+/** Pausing other systems while a hypervisor reboots: site commands and silences, with instructions to undo them by hand. */
 
 import { formatInstant } from '../../../common/format.ts';
 import { asTyped, shellQuote } from '../../../common/text/shell-quote.ts';
 import { type CommandResult, lastWords } from '../../../core/hosts/host.ts';
 import { fillFor, namesHypervisor } from '../names/placeholders.ts';
-import type { FilledCommand, HoldOffCommand } from '../tables/hand-back.ts';
+import type { FilledHoldOffCommand, HoldOffCommand } from '../tables/hand-back.ts';
 
-export function commandFor(command: HoldOffCommand, hypervisor: string): FilledCommand {
+export function fillHoldOffCommand(command: HoldOffCommand, hypervisor: string): FilledHoldOffCommand {
   const fill = (text: string) => fillFor(text, hypervisor);
   const { name, on, before, after, unless, undo } = command;
   return {

@@ -1,6 +1,6 @@
 /** Reads from the journal of a run, open or ended, what its reboot did: its phases, its moves and its checks. */
 import type { JournalEntry } from '../../../core/engine/job.ts';
-import { findListings, movesIn, type StoryMove, spansOf } from '../drain/story-moves.ts';
+import { findListings, movesIn, type StoryMove, toMoveSpans } from '../drain/story-moves.ts';
 import { upgradeEarlierStep } from '../names/earlier-releases.ts';
 import type { HostCheck } from '../probe/check.ts';
 import type { Phase, PhaseName, RebootEntry } from '../tables/nights.ts';
@@ -21,7 +21,10 @@ export interface RebootStory {
 
 const SKIPPED: Phase = { state: 'skipped' };
 
-export function rebootStory(journal: readonly JournalEntry[], hasRunEnded: boolean): RebootStory {
+export function rebootStory(
+  journal: readonly JournalEntry[],
+  { hasRunEnded }: { readonly hasRunEnded: boolean },
+): RebootStory {
   const steps = journal.map(upgradeEarlierStep);
   const inPhase = (name: PhaseName | 'preparation' | 'fixes') => steps.filter(({ phase }) => phase === name);
   // Once the hypervisor is being enabled, none of the earlier phases can start or continue.
@@ -40,14 +43,14 @@ export function rebootStory(journal: readonly JournalEntry[], hasRunEnded: boole
         fixes === undefined ? boot.checks : { ...summarisePhase([fixes], isFinal), from: boot.checks.from },
       enable: switchPhase(inPhase('enable'), hasRunEnded),
     },
-    moves: movesIn(journal, isFinal),
+    moves: movesIn(journal, { isDrainOver: isFinal }),
     checks: checks.toSorted((a, b) => Number(a.ok) - Number(b.ok)),
   };
 }
 
 /** The names of the checks that the hypervisor failed after its reboot. */
 export function failedChecks(journal: readonly JournalEntry[]): string[] {
-  return rebootStory(journal, true).checks.flatMap(({ ok, name }) => (ok ? [] : [name]));
+  return rebootStory(journal, { hasRunEnded: true }).checks.flatMap(({ ok, name }) => (ok ? [] : [name]));
 }
 
 /** `isFinal` means that the phase can no longer start or continue, so an unfinished phase has failed. */
@@ -141,5 +144,5 @@ export function rebootEntry(
   { phases, moves }: RebootStory,
 ): RebootEntry {
   const { run, name, verdict, why } = outcome;
-  return { kind: 'reboot', run, name, verdict, why, phases, moves: spansOf(moves) };
+  return { kind: 'reboot', run, name, verdict, why, phases, moves: toMoveSpans(moves) };
 }

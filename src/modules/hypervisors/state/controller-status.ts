@@ -8,7 +8,7 @@ import {
   controllersOf,
   ROLL_FORECASTS,
   type RollForecast,
-  UNVERIFIED,
+  UNVERIFIED_CONTROLLERS,
 } from '../tables/controllers.ts';
 import type { SeenMachine } from '../tables/last-seen.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
@@ -50,7 +50,7 @@ export async function readControllers(
   const seen = await source.rows(CONTROLLERS);
   const forecast = (await source.rows(ROLL_FORECASTS)).get(ROLL_JOB);
   const failures = new Map<string, Reason>();
-  for (const [name, { run, at }] of await source.rows(UNVERIFIED))
+  for (const [name, { run, at }] of await source.rows(UNVERIFIED_CONTROLLERS))
     if (names.includes(name) && !(await source.isOpen(run)))
       failures.set(name, { code: 'unverified', facts: { run, at } });
   return names.map((name) => judgeController(name, { site, now, seen: seen.get(name), forecast, failures }));

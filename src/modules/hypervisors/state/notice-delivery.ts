@@ -3,7 +3,7 @@ import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { MailReceipt } from '../../../core/engine/job.ts';
 import type { DeliveryProblem } from '../../openstack/owners/delivery-problems.ts';
-import type { MaintenanceNotice } from '../tables/owner-notices.ts';
+import type { ServerNotice } from '../tables/owner-notices.ts';
 
 export type Delivery =
   | { readonly kind: 'no-owner' }
@@ -13,14 +13,14 @@ export type Delivery =
   | { readonly kind: 'undelivered' }
   | { readonly kind: 'delivered'; readonly at: EpochMs };
 
-export type TrackedNotice = MaintenanceNotice & { readonly delivery: Delivery };
+export type TrackedNotice = ServerNotice & { readonly delivery: Delivery };
 
 export interface DeliveryFacts {
   readonly receipt?: MailReceipt;
   readonly deliveryProblem?: Pick<DeliveryProblem, 'state' | 'since'>;
 }
 
-type Posted = Pick<MaintenanceNotice, 'email' | 'at' | 'receipt' | 'restart'>;
+type Posted = Pick<ServerNotice, 'email' | 'at' | 'receipt' | 'restart'>;
 
 /** Returns the key in `NOTICE_RECEIPTS`. Earlier releases kept receipts only for the last resort. */
 export function receiptKey({ receipt, restart }: Posted): string | undefined {

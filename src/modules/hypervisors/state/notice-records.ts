@@ -5,12 +5,12 @@ import type { DeclaredTable } from '../../../core/engine/table-name.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { ADDRESSES } from '../../openstack/owners/delivery-problems.ts';
 import {
-  type MaintenanceNotice,
   NOTICE_RECEIPTS,
   newsKey,
   OWNER_NEWS,
   OWNER_NOTICES,
   type OwnerNews,
+  type ServerNotice,
 } from '../tables/owner-notices.ts';
 import { type Delivery, judgeDelivery, receiptKey, type TrackedNotice } from './notice-delivery.ts';
 
@@ -25,10 +25,7 @@ export interface NoticeRecords {
 }
 
 /** Returns the notice as far as it still counts. An owner who has read "postponed" or "called off" needs a new one. */
-export function afterOutcome(
-  notice: MaintenanceNotice,
-  outcome: OwnerNews | undefined,
-): MaintenanceNotice | undefined {
+export function afterOutcome(notice: ServerNotice, outcome: OwnerNews | undefined): ServerNotice | undefined {
   if (outcome?.noticeAt !== notice.at) return notice;
   if (outcome.entry.kind === 'called-off') return undefined;
   if (outcome.entry.kind !== 'postponed') return notice;
@@ -49,7 +46,7 @@ export async function readNoticeRecords(
   if (notices.size + news.size === 0)
     return { notices: new Map(), requests: new Map(), restartNotices: new Map() };
   const [receipts, problems] = await Promise.all([rows(NOTICE_RECEIPTS), rows(ADDRESSES)]);
-  const track = <Row extends MaintenanceNotice | OwnerNews>(row: Row) => ({
+  const track = <Row extends ServerNotice | OwnerNews>(row: Row) => ({
     ...row,
     delivery: judgeDelivery(row, {
       receipt: receipts.get(receiptKey(row) ?? ''),

@@ -7,7 +7,7 @@ import { type EpochMs, formatInstants, toIso } from '../../../common/time/instan
 import type { Reason } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
 import { kernelToBoot } from '../tables/reboot-need.ts';
-import { findAbandonedReboot, hasFailedOnSeveralNights } from '../tables/reboots.ts';
+import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../tables/reboots.ts';
 import type { PlannedRestarts } from './describe-restarts.ts';
 import { whyBreakerIsOpen } from './exclusions.ts';
 import { whenNotified } from './notice-records.ts';
@@ -154,7 +154,7 @@ function findOpenBreaker({ seen: { answer }, breakers = {} }: StoredFacts): Reas
 }
 
 function findFailedDrain({ seen, reboot }: StoredFacts): Reason[] {
-  const failure = findAbandonedReboot(reboot, seen.answer);
+  const failure = failedDrainSinceBoot(reboot, seen.answer);
   if (failure === undefined) return [];
   const { at, why, firstAt: since = at } = formatInstants(failure, { at: true, firstAt: true });
   return [{ code: 'drain-failed', facts: { at, why, since, isRepeated: hasFailedOnSeveralNights(failure) } }];

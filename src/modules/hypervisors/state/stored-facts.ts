@@ -22,7 +22,7 @@ import {
 import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
 import { isReserved, RESERVED } from '../tables/reservations.ts';
 import { LAST_MOVES, LOADS } from '../tables/servers.ts';
-import { type KnownWait, WAITS } from '../tables/waits.ts';
+import { type RunningWait, WAITS } from '../tables/waits.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
 import { isDownAfterCrash } from './crashes.ts';
 import { convertEarlierPlan } from './earlier-plans.ts';
@@ -38,7 +38,7 @@ export interface ObstacleFacts extends Partial<NoticeRecords> {
   readonly plan?: PlanVerdict & { readonly isOutdated?: boolean };
   readonly ages?: ObstacleAges;
   /** This is set while a run is waiting for the hypervisor's servers. */
-  readonly wait?: KnownWait;
+  readonly wait?: RunningWait;
 }
 
 export interface StoredFacts extends ObstacleFacts {

@@ -12,7 +12,7 @@ import { CAMPAIGN_JOB } from '../names/jobs.ts';
 export const ANNOUNCED_ROUNDS = defineTable<AnnouncedRound>('announced-rounds');
 
 /** The key of the latest round under a standing rule. Its addresses are the owners who know that rounds recur. */
-export const ROUTINE_READERS = 'standing rule';
+export const RECURRING_ROUNDS_KEY = 'standing rule';
 
 export type AnnouncedRound = {
   readonly from: EpochMs;
@@ -32,7 +32,7 @@ export async function readOpenRound({ table, hasEnded }: StepScope): Promise<Ann
 }
 
 /** This long after the announced end, the work needs a new notice period. */
-const FORGOTTEN_MS = 7 * DAY_MS;
+const NOTICE_VALID_AFTER_END_MS = 7 * DAY_MS;
 
 /**
  * Returns when reboots may begin for a run at the time `runAt`. That is the start of the known round if it still
@@ -43,7 +43,7 @@ export function findRoundStart(
   runAt: EpochMs,
   noticeHours: number,
 ): EpochMs {
-  if (known !== undefined && runAt < known.until + FORGOTTEN_MS) return known.from;
+  if (known !== undefined && runAt < known.until + NOTICE_VALID_AFTER_END_MS) return known.from;
   // The time is rounded down, so that a nightly run is not a few seconds too early.
   return Math.floor(runAt / HOUR_MS + noticeHours) * HOUR_MS;
 }

@@ -70,7 +70,11 @@ export interface NowAndZone {
 }
 
 /** Claims without effect, because no hypervisor has that name. */
-export function idleClaims(claims: Claims, hypervisors: readonly string[], now: EpochMs): string[] {
+export function listClaimsOnUnknownHosts(
+  claims: Claims,
+  hypervisors: readonly string[],
+  now: EpochMs,
+): string[] {
   const known = new Set([...hypervisors, ...hypervisors.map(shortName)]);
   return Object.entries(claims).flatMap(([name, claim]) =>
     known.has(name) || hasClaimEnded(claim, now) ? [] : [name],

@@ -11,7 +11,7 @@ import { SEEN_INSTANTS, type SeenMachine } from './last-seen.ts';
 export const CONTROLLERS = defineConvertedTable<SeenMachine>('controllers', { instants: SEEN_INSTANTS });
 
 /** The controllers that have been rebooted and have not passed their checks yet, by name. */
-export const UNVERIFIED = defineTable<UnverifiedReboot>('unverified-controllers');
+export const UNVERIFIED_CONTROLLERS = defineTable<UnverifiedReboot>('unverified-controllers');
 
 type UnverifiedReboot = {
   readonly run: string;

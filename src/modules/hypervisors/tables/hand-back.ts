@@ -9,7 +9,7 @@ import type { Orphan } from '../../../core/engine/runs/orphan.ts';
 import type { RoleName } from '../names/roles.ts';
 
 /** One change that a run has made for a hypervisor. Hand-back files store it, so its fields must not be renamed. */
-export type Hold =
+export type UndoableChange =
   | {
       readonly kind: 'disabled';
       readonly reason: string;
@@ -25,24 +25,24 @@ export type Hold =
     }
   | { readonly kind: 'silences' }
   | { readonly kind: 'role'; readonly role: RoleName; readonly state: Json }
-  | { readonly kind: 'site command'; readonly command: FilledCommand };
+  | { readonly kind: 'site command'; readonly command: FilledHoldOffCommand };
 
-export type OrphanedHold = Orphan & { readonly hypervisor: string; readonly hold: Hold };
+export type OrphanedChange = Orphan & { readonly hypervisor: string; readonly hold: UndoableChange };
 
 export function returnCommand(hypervisor: string): string {
   return `nightshift orphan return ${asTyped([hypervisor])}`;
 }
 
 /** Returns what the hand-back file says about one change. */
-export function recoveryOf(hypervisor: string, hold: Hold): Required<Omit<Recovery, 'caution'>> {
+export function recoveryOf(hypervisor: string, hold: UndoableChange): Required<Omit<Recovery, 'caution'>> {
   return {
     command: returnCommand(hypervisor),
-    summary: describeHold(hypervisor, hold),
+    summary: describeUndoableChange(hypervisor, hold),
     undo: { hypervisor, hold: hold as Json },
   };
 }
 
-function describeHold(hypervisor: string, hold: Hold): string {
+function describeUndoableChange(hypervisor: string, hold: UndoableChange): string {
   switch (hold.kind) {
     case 'disabled':
       return `${hypervisor} is disabled in Nova with the reason "${hold.reason}".`;
@@ -65,9 +65,9 @@ function describePreparedRole(hypervisor: string, role: RoleName): string {
 }
 
 /** Picks the changes to hypervisors out of everything that lost or killed runs have left behind. */
-export function listOrphanedHolds(orphans: Iterable<Orphan>): OrphanedHold[] {
+export function listOrphanedChanges(orphans: Iterable<Orphan>): OrphanedChange[] {
   return [...orphans].flatMap((orphan) => {
-    const undo = JSON.parse(orphan.undo ?? 'null') as Partial<OrphanedHold> | null;
+    const undo = JSON.parse(orphan.undo ?? 'null') as Partial<OrphanedChange> | null;
     if (orphan.undone || undo?.hypervisor === undefined || undo.hold === undefined) return [];
     return [{ ...orphan, hypervisor: undo.hypervisor, hold: undo.hold }];
   });
@@ -87,7 +87,7 @@ export interface HoldOffCommand {
 }
 
 /** The command with its templates filled in for one hypervisor. */
-export interface FilledCommand extends HoldOffCommand {
+export interface FilledHoldOffCommand extends HoldOffCommand {
   /** True when it does not depend on the hypervisor, such as Ceph's `noout`, so that one command serves all. */
   readonly shared: boolean;
 }

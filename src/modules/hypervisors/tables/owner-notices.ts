@@ -7,7 +7,7 @@ import type { Owner } from '../../openstack/fleet/cloud.ts';
 import type { ListEntry } from '../names/list-entry.ts';
 
 /** The latest notice to the owner of each server, by server id. */
-export const OWNER_NOTICES = defineTable<MaintenanceNotice>('owner-notices');
+export const OWNER_NOTICES = defineTable<ServerNotice>('owner-notices');
 
 /** Whether the relay has accepted each mail with notices. */
 export const NOTICE_RECEIPTS = defineTable<MailReceipt>('restart-receipts');
@@ -28,7 +28,7 @@ export function newsKey(topic: NewsTopic, serverId: string): string {
   return `${topic} ${serverId}`;
 }
 
-export type OwnerNews = Pick<MaintenanceNotice, 'email' | 'at' | 'receipt'> & {
+export type OwnerNews = Pick<ServerNotice, 'email' | 'at' | 'receipt'> & {
   readonly entry: ListEntry;
   readonly hypervisor: string;
   /** For an outcome: the time of the notice that it follows. */
@@ -38,7 +38,7 @@ export type OwnerNews = Pick<MaintenanceNotice, 'email' | 'at' | 'receipt'> & {
 };
 
 /** Record that an owner was notified, or that none is known. */
-export type MaintenanceNotice = {
+export type ServerNotice = {
   /** Null if no owner is known. */
   readonly email: string | null;
   readonly by: Owner['by'] | null;

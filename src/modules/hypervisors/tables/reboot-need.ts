@@ -58,7 +58,7 @@ export function expectsNewKernel(need: KnownNeed): boolean {
 }
 
 /** The hypervisors that are known to be unprotected against a required fix. */
-export function listUnprotectedNeeds(needs: Readonly<Record<string, RebootNeed>>): string[] {
+export function listHostsLackingFixes(needs: Readonly<Record<string, RebootNeed>>): string[] {
   return Object.entries(needs).flatMap(([name, need]) =>
     need.need !== 'unclear' && need.updates?.kind === 'pending' && need.updates.fixes ? [name] : [],
   );

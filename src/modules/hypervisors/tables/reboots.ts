@@ -27,11 +27,11 @@ export type RebootRecord = {
   /** Durations of past successful reboots, the latest last. */
   readonly took: readonly RebootDurations[];
   /** The latest time it was given back since its last successful reboot. Cancelled runs do not count. */
-  readonly givenBack?: GivenBack;
+  readonly givenBack?: FailedDrain;
 };
 
 /** A return to service without a reboot. */
-export type GivenBack = {
+export type FailedDrain = {
   readonly at: EpochMs;
   readonly why: string;
   /** When it was first given back since it booted. Absent in records of earlier releases. */
@@ -57,24 +57,24 @@ const KEPT_DURATIONS = 10;
 type FinishedReboot = Omit<RebootRecord, 'took' | 'givenBack'> & {
   readonly took?: RebootDurations;
   /** Boot id when it was given back, unless that was because its run was cancelled. */
-  readonly givenBackIn?: string;
+  readonly drainFailedInBoot?: string;
 };
 
 /** Returns the record after this outcome. A resumed run replaces its earlier outcome. */
 export function nextRebootRecord(before: RebootRecord | undefined, ended: FinishedReboot): RebootRecord {
-  const { took, givenBackIn: _, ...outcome } = ended;
+  const { took, drainFailedInBoot: _, ...outcome } = ended;
   const earlierDurations = before?.took ?? [];
   return {
     ...outcome,
     took: took === undefined ? earlierDurations : [...earlierDurations, took].slice(-KEPT_DURATIONS),
-    givenBack: updateGivenBack(before?.givenBack, ended),
+    givenBack: updateFailedDrain(before?.givenBack, ended),
   };
 }
 
-function updateGivenBack(
-  earlier: GivenBack | undefined,
-  { at, why, verdict, givenBackIn: bootId }: FinishedReboot,
-): GivenBack | undefined {
+function updateFailedDrain(
+  earlier: FailedDrain | undefined,
+  { at, why, verdict, drainFailedInBoot: bootId }: FinishedReboot,
+): FailedDrain | undefined {
   if (verdict === Verdict.rebooted) return undefined;
   if (bootId === undefined) return earlier;
   const firstAt = earlier?.bootId === bootId ? (earlier.firstAt ?? earlier.at) : undefined;
@@ -82,10 +82,10 @@ function updateGivenBack(
 }
 
 /** Returns the last return to service without a reboot, unless the host has booted since. */
-export function findAbandonedReboot(
+export function failedDrainSinceBoot(
   record: RebootRecord | undefined,
   need: RebootNeed | undefined,
-): GivenBack | undefined {
+): FailedDrain | undefined {
   if (need === undefined || need.need === 'unclear') return undefined;
   const lastReturn = record?.givenBack;
   return lastReturn?.bootId === need.bootId ? lastReturn : undefined;
@@ -94,6 +94,6 @@ export function findAbandonedReboot(
 /** A second try in the same night is not a repetition. */
 const SAME_NIGHT_MS = 12 * HOUR_MS;
 
-export function hasFailedOnSeveralNights({ at, firstAt = at }: GivenBack): boolean {
+export function hasFailedOnSeveralNights({ at, firstAt = at }: FailedDrain): boolean {
   return at - firstAt > SAME_NIGHT_MS;
 }

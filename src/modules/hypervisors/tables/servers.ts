@@ -79,4 +79,4 @@ export function describeMove({ how, isStopped, from, to }: ServerMove): string {
 }
 
 /** The lifetime of each server by its id, from which waits are estimated. */
-export const LIVES = defineTable<Life>('lives');
+export const SERVER_LIFETIMES = defineTable<Life>('lives');

@@ -2,10 +2,10 @@
 import { defineTable } from '../../../core/engine/table-name.ts';
 
 /** Waits under way, by hypervisor name. */
-export const WAITS = defineTable<KnownWait>('waits');
+export const WAITS = defineTable<RunningWait>('waits');
 
 /** A wait that is in progress, as its run has recorded it. */
-export type KnownWait = {
+export type RunningWait = {
   readonly run: string;
   readonly since: string;
   readonly until?: string;

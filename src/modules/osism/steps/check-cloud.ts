@@ -6,7 +6,7 @@ import { withFailureHeadline } from '../../../core/steps/failure-headline.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
 import { type Baseline } from '../../hypervisors/health/health-check.ts';
 import { takeBaseline, whyUnhealthy } from '../../hypervisors/health/steps/await-health.ts';
-import type { GateSettings } from '../../hypervisors/health/steps/take-readings.ts';
+import type { HealthCheckSettings } from '../../hypervisors/health/steps/take-readings.ts';
 import { readSiteRules } from '../../hypervisors/options/site-rules.ts';
 
 const UNHEALTHY = 'the update is installed, but the cloud is not healthy';
@@ -37,7 +37,7 @@ export async function withHealthCheck<T>(ctx: Context<unknown>, update: () => Pr
  * A resumed run gets the result of the first check from the journal. The failure is therefore a step of its own, which
  * passes once an operator has resumed the run, and is followed by a second check.
  */
-async function assertHealthy(ctx: Context<GateSettings>, baseline: Baseline): Promise<void> {
+async function assertHealthy(ctx: Context<HealthCheckSettings>, baseline: Baseline): Promise<void> {
   const first = await whyUnhealthy(ctx, 'the cloud', baseline, 'health after the update');
   // `red` is the reason why the health check failed, or null if it passed.
   if (first.why === null) return;

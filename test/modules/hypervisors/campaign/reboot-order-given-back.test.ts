@@ -3,12 +3,12 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { whyNoMoreDrains } from '../../../../src/modules/hypervisors/campaign/failed-drains.ts';
 import { batchesOf } from '../../../../src/modules/hypervisors/campaign/parallel/parallel-batches.ts';
-import { ADMIT_ALL } from '../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
 import { planReboots } from '../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type {
   RebootPlan,
   RebootPlanInput,
 } from '../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
+import { NO_START_LIMITS } from '../../../../src/modules/hypervisors/reboot/plan/start-limits.ts';
 import type { RebootOutcome } from '../../../../src/modules/hypervisors/reboot/reboot-outcome.ts';
 import type { RebootNeed } from '../../../../src/modules/hypervisors/tables/reboot-need.ts';
 import {
@@ -49,7 +49,7 @@ function ended(end: End, at: number, bootId = 'boot-1') {
     kernel: '6.1.0-28',
     run: 'r',
     errors: 0,
-    ...(end === 'back' && { givenBackIn: bootId }),
+    ...(end === 'back' && { drainFailedInBoot: bootId }),
   };
 }
 
@@ -192,18 +192,18 @@ describe('a hypervisor that was returned to service without a reboot', () => {
   it('a failed drain does not delay later rollout stages once another hypervisor in the same stage has been rebooted', () => {
     const canary = { aggregates: ['canary'] };
     const hypervisors = [hypervisor('hv1', canary), hypervisor('hv2', canary), hypervisor('hv3')];
-    const ofCanary = { ...ADMIT_ALL, rings: [{ aggregate: 'canary' }, 'all' as const], ringDays: 1 };
+    const ofCanary = { ...NO_START_LIMITS, rings: [{ aggregate: 'canary' }, 'all' as const], ringDays: 1 };
     const records = { hv1: historyOf(['done']), hv2: historyOf(['back']) } as RebootRecords;
     const done: RebootNeed = { ...needIn('boot-2'), need: 'no', running: '6.1.0-28' } as RebootNeed;
     const needs = { hv1: done, hv2: needIn('boot-1'), hv3: needIn('boot-1') };
     const exclusions = { ...NO_EXCLUSIONS, now: TUESDAY + 2 * DAY_MS, records };
 
-    expect(names(plan({ hypervisors, needs, exclusions, admission: ofCanary }).order)).toEqual([
+    expect(names(plan({ hypervisors, needs, exclusions, startLimits: ofCanary }).order)).toEqual([
       'hv3',
       'hv2',
     ]);
     const last = { ...ofCanary, rings: ofCanary.rings.slice(0, 1) };
-    expect(names(plan({ hypervisors, needs, exclusions, admission: last }).order)).toEqual(['hv2']);
+    expect(names(plan({ hypervisors, needs, exclusions, startLimits: last }).order)).toEqual(['hv2']);
   });
 
   it('never schedules a hypervisor whose drain failed ahead of an eligible hypervisor that has had no failed drain', () => {

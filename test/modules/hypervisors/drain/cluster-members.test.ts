@@ -1,7 +1,7 @@
 /** Recognition of servers that belong to one cluster, and when a member has to wait for its turn. */
 import { describe, expect, it } from 'vitest';
 import { clusterOf, whyMustWait } from '../../../../src/modules/hypervisors/drain/cluster-members.ts';
-import { USUAL_CLASSES } from '../../../../src/modules/hypervisors/options/drain-options.ts';
+import { DEFAULT_CLASSES } from '../../../../src/modules/hypervisors/options/drain-options.ts';
 import { server } from '../../../support/builders.ts';
 
 const K8S = { 'nightshift:cluster': 'prod' };
@@ -39,7 +39,7 @@ describe('clusterOf', () => {
     ['an ordinary server', server('web-1', 'hv1'), undefined],
     ['a server whose name only contains a pattern', server('my-amphora-1', 'hv1'), undefined],
   ])('identifies the cluster, if any, of %s', (_, member, cluster) => {
-    expect(clusterOf(member, USUAL_CLASSES)).toBe(cluster);
+    expect(clusterOf(member, DEFAULT_CLASSES)).toBe(cluster);
   });
 
   it.each([
@@ -51,7 +51,7 @@ describe('clusterOf', () => {
   ])('puts the Cluster API nodes %s and %s into one cluster, apart from other clusters', (one, other) => {
     const foreign = one.replace('7kjbp', 'z2m9c').replace('prod', 'test');
     const [first, second, third] = [one, other, foreign].map((name) =>
-      clusterOf(server(name, 'hv1'), USUAL_CLASSES),
+      clusterOf(server(name, 'hv1'), DEFAULT_CLASSES),
     );
 
     expect(first).toMatch(/^cluster-api /);
@@ -97,7 +97,7 @@ describe('whyNotItsTurn', () => {
   ])('decides whether a cluster node can be migrated when %s', (_, is, why) => {
     const servers = [node('n1'), node('n2', is), server('web-1', 'hv1', { status: 'ERROR' })];
 
-    expect(whyMustWait(servers[0]!, servers, USUAL_CLASSES)).toBe(
+    expect(whyMustWait(servers[0]!, servers, DEFAULT_CLASSES)).toBe(
       why && `it must wait for the other members of cluster prod of project alpha: ${why}`,
     );
   });
@@ -109,6 +109,6 @@ describe('whyNotItsTurn', () => {
   ])('decides whether an amphora can be migrated while another amphora %s', (_, is, itsTurn) => {
     const servers = [server('amphora-1', 'hv1'), server('amphora-2', 'hv2', is)];
 
-    expect(whyMustWait(servers[0]!, servers, USUAL_CLASSES) === undefined).toBe(itsTurn);
+    expect(whyMustWait(servers[0]!, servers, DEFAULT_CLASSES) === undefined).toBe(itsTurn);
   });
 });

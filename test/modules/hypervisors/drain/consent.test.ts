@@ -5,8 +5,8 @@ import {
   type Answer,
   type ConsentStatus,
   findAnswer,
-  findDueMails,
   findEarliestStop,
+  findMailsToSend,
   judgeConsent,
   type OpenQuestion,
   remindAt,
@@ -64,7 +64,7 @@ function asking(
   { mails = {}, gatherMinutes = 10 }: { mails?: Record<string, LastMail>; gatherMinutes?: number } = {},
 ) {
   const now = new Date(at);
-  const { digests, unowned } = findDueMails(questions, {
+  const { digests, unowned } = findMailsToSend(questions, {
     now: now.getTime(),
     mails,
     gatherMs: gatherMinutes * 60_000,

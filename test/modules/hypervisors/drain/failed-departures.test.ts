@@ -84,7 +84,7 @@ it.each<[string, Partial<DrainPolicy>, string]>([
       projects: {},
       classes: [],
       allow: { cold: false, stop: false },
-      stubborn: ['web'],
+      serversThatKeepFailing: ['web'],
       ...site,
     };
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import {
   nextMailAt,
-  standingNotice,
+  unexpiredNotice,
   whyTooEarly,
 } from '../../../../src/modules/hypervisors/drain/owner-notices.ts';
 import type { TrackedNotice } from '../../../../src/modules/hypervisors/state/notice-delivery.ts';
@@ -52,10 +52,10 @@ it('does not block a drain because the owner of a server is unknown', () => {
 
 it("an owner's notice expires after a month, and an answer applies only to the run that asked for it", () => {
   const now = Date.parse('2026-11-25T00:00:00Z');
-  expect(standingNotice(TOLD, 'db', { now, run: 'r1' })).toBe(NOTICE);
-  expect(standingNotice(TOLD, 'db', { now, run: 'r2' })).toBeUndefined();
-  expect(standingNotice(TOLD, 'db', { now: Date.parse('2026-12-24T22:59:59Z') })).toBe(NOTICE);
-  expect(standingNotice(TOLD, 'db', { now: Date.parse('2026-12-24T23:00:00Z') })).toBeUndefined();
+  expect(unexpiredNotice(TOLD, 'db', { now, run: 'r1' })).toBe(NOTICE);
+  expect(unexpiredNotice(TOLD, 'db', { now, run: 'r2' })).toBeUndefined();
+  expect(unexpiredNotice(TOLD, 'db', { now: Date.parse('2026-12-24T22:59:59Z') })).toBe(NOTICE);
+  expect(unexpiredNotice(TOLD, 'db', { now: Date.parse('2026-12-24T23:00:00Z') })).toBeUndefined();
 });
 
 it('sends an owner at most one email per day, even if the address is written in different ways', () => {

@@ -11,5 +11,5 @@ it.each([
 ])('shows the result "%s" as "%s"', (how, outcome) => {
   const step = { key: 'migrate a off hv1', state: 'done', value: { how } } as unknown as JournalEntry;
 
-  expect(movesIn([step], true)).toMatchObject([{ id: 'a', outcome }]);
+  expect(movesIn([step], { isDrainOver: true })).toMatchObject([{ id: 'a', outcome }]);
 });

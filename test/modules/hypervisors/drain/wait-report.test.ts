@@ -2,9 +2,9 @@
 
 import { expect, it } from 'vitest';
 import { readColumn } from '../../../../src/core/reports/sheet.ts';
-import { type AwaitedServer, describeWait } from '../../../../src/modules/hypervisors/drain/wait-report.ts';
+import { describeWait, type WaitNoteRow } from '../../../../src/modules/hypervisors/drain/wait-report.ts';
 
-const GPU_A: AwaitedServer = {
+const GPU_A: WaitNoteRow = {
   server: { id: '3f2a0000-aaaa', name: 'gpu-a', projectId: 'p1' },
   why: 'PCI device of class gpu',
   project: 'alpha',
@@ -14,7 +14,7 @@ const GPU_A: AwaitedServer = {
   answer: 'no answer yet',
   isOpen: true,
 };
-const GPU_B: AwaitedServer = {
+const GPU_B: WaitNoteRow = {
   server: { id: '91cc0000-bbbb', name: 'gpu-b', projectId: 'p2' },
   why: 'PCI device of class gpu',
   project: undefined,

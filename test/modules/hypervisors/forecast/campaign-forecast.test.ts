@@ -3,7 +3,10 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { WEEKDAYS } from '../../../../src/common/time/window.ts';
-import { admissionOf, parallelRulesOf } from '../../../../src/modules/hypervisors/campaign/campaign-rules.ts';
+import {
+  parallelRulesOf,
+  startLimitsOf,
+} from '../../../../src/modules/hypervisors/campaign/campaign-rules.ts';
 import { rebootReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
 import { findDeadlines } from '../../../../src/modules/hypervisors/forecast/advisory-deadline.ts';
 import { forecastCampaign } from '../../../../src/modules/hypervisors/forecast/campaign-forecast.ts';
@@ -104,7 +107,7 @@ function forecast({
       policy: options,
       notice: { noticeHours, notices: {} },
       exclusions: { ...NO_EXCLUSIONS, now: new Date(now).getTime(), ...exclusions },
-      admission: admissionOf({ options, window }),
+      startLimits: startLimitsOf({ options, window }),
     },
     scenario: {
       ...options,

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import {
   type Bounds,
   describeFailedHealthChecks,
-  evaluateGate,
+  evaluateHealthChecks,
   NOTHING_WRONG,
   type Readings,
   toBaseline,
@@ -16,17 +16,17 @@ const openStack = (health: Partial<CloudHealth>, tookMs = 300): Readings => ({
   cloud: { health: { errors: [], down: [], ...health }, tookMs },
 });
 const red = (readings: Readings, more = {}, baseline = NOTHING_WRONG) =>
-  describeFailedHealthChecks(evaluateGate(readings, { ...limits, ...more }, baseline));
+  describeFailedHealthChecks(evaluateHealthChecks(readings, { ...limits, ...more }, baseline));
 
 describe('the health check before each hypervisor', () => {
   it('the health check before a reboot passes if no checks are configured', () => {
-    expect(evaluateGate({}, limits, NOTHING_WRONG)).toEqual([]);
+    expect(evaluateHealthChecks({}, limits, NOTHING_WRONG)).toEqual([]);
     expect(red({})).toBeUndefined();
   });
 
   it('reports the observed value of every health check', () => {
     expect(
-      evaluateGate(
+      evaluateHealthChecks(
         {
           ...openStack({}),
           queries: [{ name: 'ceph', bounds: { below: 1 }, answer: [{ labels: {}, value: 0 }] }],

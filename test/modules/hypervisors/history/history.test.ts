@@ -100,7 +100,7 @@ describe('the summary of a reboot', () => {
       'done failed skipped skipped skipped',
     ],
   ])('shows the right reboot phases if the run %s', (_, steps, isOver, states) => {
-    const { phases } = rebootStory(journalOf(...steps), isOver);
+    const { phases } = rebootStory(journalOf(...steps), { hasRunEnded: isOver });
     expect(
       Object.values(phases)
         .map(({ state }) => state)
@@ -109,10 +109,9 @@ describe('the summary of a reboot', () => {
   });
 
   it('lists the checks of a run from an earlier release, without guessing when they started', () => {
-    const { phases, checks } = rebootStory(
-      journalOf(...REBOOTING, { key: 'prove hv1', value: [CHECK] }),
-      true,
-    );
+    const { phases, checks } = rebootStory(journalOf(...REBOOTING, { key: 'prove hv1', value: [CHECK] }), {
+      hasRunEnded: true,
+    });
 
     expect(checks).toEqual([CHECK]);
     expect([phases.reboot, phases.checks]).toEqual([
@@ -134,7 +133,9 @@ describe('the summary of a reboot', () => {
   ])(
     'given the migration step %j, the reboot summary shows its server as %s and the next server as pending',
     (step, outcome) => {
-      expect(rebootStory(journalOf(CORDON, look(1, 'a', 'b'), step), false).moves).toMatchObject([
+      expect(
+        rebootStory(journalOf(CORDON, look(1, 'a', 'b'), step), { hasRunEnded: false }).moves,
+      ).toMatchObject([
         { name: 'web-a', outcome },
         { name: 'web-b', outcome: 'pending' },
       ]);
@@ -213,7 +214,10 @@ describe('a night', () => {
       notRebooted: [{ names, state: 'postponed', why: 'the limit' }],
     });
     const outcome = { run: 'r', name: 'hv1', verdict: 'done', why: '' } as const;
-    const reboot = rebootEntry(outcome, rebootStory(journalOf(CORDON, look(1, 'a'), MOVED), true));
+    const reboot = rebootEntry(
+      outcome,
+      rebootStory(journalOf(CORDON, look(1, 'a'), MOVED), { hasRunEnded: true }),
+    );
 
     const summary = summariseNight([
       campaign(at('22:00'), ['hv1', 'hv2']),

@@ -34,7 +34,7 @@ async function reboot(
   return {
     order: acts.join(' '),
     running: servers.filter(({ vmState }) => vmState === 'active').length,
-    story: rebootStory(journal, true),
+    story: rebootStory(journal, { hasRunEnded: true }),
     run: (await runs.get(id))!,
   };
 }

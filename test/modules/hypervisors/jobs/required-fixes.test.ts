@@ -22,7 +22,7 @@ const SITE_UPDATE = {
 /** What the console shows about the site's only reboot. */
 async function readStory({ engine: { runs } }: Awaited<ReturnType<typeof openFixSite>>) {
   const [reboot] = await runs.list({ job: 'reboot-hypervisor' });
-  return rebootStory(await runs.journal(reboot!.id), true);
+  return rebootStory(await runs.journal(reboot!.id), { hasRunEnded: true });
 }
 
 describe('pending updates', () => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { LIVE_ONLY, preferenceOf } from '../../../../src/modules/hypervisors/drain/drain-policy.ts';
 import {
   cloudForRules,
-  type NamingRules,
+  type RulesWithCloudNames,
   referencesOfRules,
 } from '../../../../src/modules/hypervisors/options/rule-references.ts';
 import { findMismatches } from '../../../../src/modules/openstack/fleet/unmatched-settings.ts';
@@ -13,7 +13,7 @@ import { FakeCloud } from '../../../support/fake-cloud.ts';
 /** Two domains have a project named web, and p4 is named like the id of another. */
 const NAMES = { p1: 'genomics', p2: 'web', p3: 'web', p4: 'p1' };
 
-it.each<[string, NamingRules, Record<string, string>]>([
+it.each<[string, RulesWithCloudNames, Record<string, string>]>([
   ['a unique name permits', { projects: { genomics: 'stop' } }, { p1: 'stop' }],
   ['a shared name protects all', { projects: { web: 'never' } }, { p2: 'never', p3: 'never' }],
   ['a shared name permits nothing', { projects: { web: 'stop' } }, {}],
@@ -46,7 +46,7 @@ it('shows the name of a project that a rule gives by its id', () => {
 });
 
 describe('a setting', () => {
-  const check = (rules: NamingRules, isComplete = true) =>
+  const check = (rules: RulesWithCloudNames, isComplete = true) =>
     findMismatches(referencesOfRules(rules), {
       hypervisors: [hypervisor('hv1.example.org', { aggregates: ['gpu'] })],
       projects: { names: NAMES, isComplete },
@@ -58,7 +58,7 @@ describe('a setting', () => {
     expect(check({ projects, hosts: ['hv1'], avoid: ['hv1.example.org'], pools: ['gpu'] })).toEqual([]);
   });
 
-  it.each<[NamingRules, boolean, string]>([
+  it.each<[RulesWithCloudNames, boolean, string]>([
     [{ classes: [{ class: 'c', project: 'vision' }] }, true, '"vision", but no project has that name or ID.'],
     [{ projects: { web: 'never' } }, false, 'applies to all of them. To choose one, give its ID: p2 and p3.'],
     [

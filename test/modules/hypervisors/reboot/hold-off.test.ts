@@ -7,7 +7,7 @@ import {
   unknownNames,
 } from '../../../../src/modules/hypervisors/names/placeholders.ts';
 import {
-  commandFor,
+  fillHoldOffCommand,
   formatSiteCommand,
   silenceLines,
   undoLines,
@@ -48,7 +48,7 @@ describe('the contents of the recovery file', () => {
   };
 
   it('the recovery file contains the ssh command that undoes a pre-reboot (holdOff) command', () => {
-    expect(undoLines(commandFor(command, HV), HV)).toEqual([
+    expect(undoLines(fillHoldOffCommand(command, HV), HV)).toEqual([
       '# noout: this command was run on ceph1 for the reboot of hv01.example.org. To undo it:',
       "ssh ceph1 -- 'ceph osd rm-noout hv01'",
     ]);
@@ -57,7 +57,7 @@ describe('the contents of the recovery file', () => {
   it('quotes the undo command for both the local and the remote shell', () => {
     const after = ['sh', '-c', "echo 'a b'"];
 
-    expect(undoLines(commandFor({ ...command, after }, HV), HV)[1]).toBe(
+    expect(undoLines(fillHoldOffCommand({ ...command, after }, HV), HV)[1]).toBe(
       String.raw`ssh ceph1 -- 'sh -c '\''echo '\''\'\'''\''a b'\''\'\'''\'''\'''`,
     );
   });
@@ -65,7 +65,7 @@ describe('the contents of the recovery file', () => {
   it('the recovery file contains the configured undo instructions if there are any', () => {
     const undo = 'ssh root@ceph1 ceph osd rm-noout {{ shortname }}';
 
-    expect(undoLines(commandFor({ ...command, undo }, HV), HV)[1]).toBe(
+    expect(undoLines(fillHoldOffCommand({ ...command, undo }, HV), HV)[1]).toBe(
       'ssh root@ceph1 ceph osd rm-noout hv01',
     );
   });

@@ -14,5 +14,5 @@ it('shows a failed installation as a failed reboot phase', async () => {
   await installUpdates(ctx, 'hv1', { manager: 'apt', updates: [] });
 
   expect(journal[0]?.label).toBe('Install the updates on hv1');
-  expect(rebootStory(journal, true).phases.reboot.state).toBe('failed');
+  expect(rebootStory(journal, { hasRunEnded: true }).phases.reboot.state).toBe('failed');
 });

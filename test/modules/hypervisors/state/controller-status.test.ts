@@ -9,7 +9,7 @@ import type { FactSource } from '../../../../src/modules/hypervisors/state/store
 import {
   CONTROLLERS,
   ROLL_FORECASTS,
-  UNVERIFIED,
+  UNVERIFIED_CONTROLLERS,
 } from '../../../../src/modules/hypervisors/tables/controllers.ts';
 import { NEEDS_REBOOT, SEEN_AT } from '../support/stored-facts.ts';
 
@@ -41,7 +41,7 @@ async function readController(changes: Changes) {
     [CONTROLLERS.name]: {
       ctl1: { at: SEEN_AT, unpatched: { since: SEEN_AT }, answer: { ...NEEDS_REBOOT, ...changes.answer } },
     },
-    [UNVERIFIED]: changes.unverified,
+    [UNVERIFIED_CONTROLLERS]: changes.unverified,
     [ROLL_FORECASTS]: { 'roll-services': { ...forecast, ...changes.forecast } },
   };
   const source: FactSource = {

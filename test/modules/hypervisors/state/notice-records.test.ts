@@ -2,14 +2,14 @@
 import { expect, it } from 'vitest';
 import type { OutcomeEntry } from '../../../../src/modules/hypervisors/names/list-entry.ts';
 import { afterOutcome } from '../../../../src/modules/hypervisors/state/notice-records.ts';
-import type { MaintenanceNotice } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
+import type { ServerNotice } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 
 const day = (n: number): string => `2027-01-${n}T22:30:00.000Z`;
-const ORDINARY: MaintenanceNotice = { email: 'alice@alpha.example', by: 'user', at: day(11), run: 'r' };
+const ORDINARY: ServerNotice = { email: 'alice@alpha.example', by: 'user', at: day(11), run: 'r' };
 const RESTART = { hypervisor: 'hv1', from: day(13), until: day(16), receipt: 'r' };
 const DATED = { ...ORDINARY, restart: RESTART };
 
-it.each<[string, MaintenanceNotice, OutcomeEntry, string, MaintenanceNotice | undefined]>([
+it.each<[string, ServerNotice, OutcomeEntry, string, ServerNotice | undefined]>([
   ['ends when it is called off', DATED, { kind: 'called-off' }, day(11), undefined],
   ['ends when it is postponed', ORDINARY, { kind: 'postponed' }, day(11), undefined],
   [

@@ -64,7 +64,7 @@ function givenBackOn(...days: number[]) {
     kernel: 'new',
     run: 'r',
     errors: 0,
-    givenBackIn: 'a',
+    drainFailedInBoot: 'a',
   } as const;
   const [first = 0, ...rest] = days;
   return rest.reduce(

@@ -1,6 +1,10 @@
 /** Jobs skip a claimed hypervisor until the claim expires, and claims that match no hypervisor are reported. */
 import { describe, expect, it } from 'vitest';
-import { type Claim, idleClaims, whyClaimed } from '../../../../src/modules/hypervisors/tables/claims.ts';
+import {
+  type Claim,
+  listClaimsOnUnknownHosts,
+  whyClaimed,
+} from '../../../../src/modules/hypervisors/tables/claims.ts';
 
 const WHEN = { now: Date.parse('2026-11-24T22:41:00Z'), zone: 'Europe/London' };
 
@@ -47,5 +51,5 @@ it('lists claims that match no hypervisor, except expired claims', () => {
     hv8: claim('2026-11-01T00:00:00Z'),
   };
 
-  expect(idleClaims(claims, ['hv1.example.org', 'hv2'], WHEN.now)).toEqual(['hv9']);
+  expect(listClaimsOnUnknownHosts(claims, ['hv1.example.org', 'hv2'], WHEN.now)).toEqual(['hv9']);
 });

@@ -62,7 +62,7 @@ export const DRAINS = [
       ['a host whose guests are unknown counts as empty', 'return [host.why];', 'return [];'],
       ['a cell that is down hides servers', 'unseen.length > 0', 'false'],
       ['an open migration is overlooked', '...reasonsByMigrations(occupancy, stale),', ''],
-      ['evidence from different moments is combined', 'tookMs > ONE_MOMENT_MS', 'false'],
+      ['evidence from different moments is combined', 'tookMs > MAX_EVIDENCE_MS', 'false'],
     ],
   ),
   ...mutantsOf(
@@ -144,7 +144,7 @@ export const DRAINS = [
       ['a server is stopped although another guest remains', 'occupied !== undefined', 'false'],
       [
         'a server is stopped although the host is no longer ready',
-        '(await whyNotReadyNow({ ...ctx, options }, scope, { ...before, ...updated, name, roles: held.roles })) ??',
+        '(await whyNotReadyNow({ ...ctx, options }, scope, { ...before, ...updated, name, roles: paused.roles })) ??',
         '',
       ],
       ['the window leaves no time for the shutdowns', 'drain.toStop.length * SHUTDOWN_MS', '0'],

@@ -41,7 +41,7 @@ export const HARM_GUARDS = [
   ...mutantsOf('src/modules/hypervisors/reboot/steps/wait-for-ring.ts', ROLLOUT, [
     [
       'a run that has waited ignores the rings',
-      'admitByRings(rules, ringInput).whyNot({ name })',
+      'limitByRings(rules, ringInput).whyNot({ name })',
       'undefined',
     ],
     ['a run that has waited takes the place of a running campaign', 'return isRunning ?', 'return false ?'],
@@ -131,7 +131,7 @@ export const HARM_GUARDS = [
     `${DRAIN}/harm/steps/first-guest.ts`,
     ['test/modules/hypervisors/drain/steps/first-guest.test.ts'],
     [
-      ['a rebooted host gets several first guests at once', 'claim.target === name', 'false'],
+      ['a rebooted host gets several first guests at once', 'booking.target === name', 'false'],
       [
         "Nova's scheduler may add a second guest",
         'target === undefined || name === target',
@@ -163,7 +163,7 @@ export const HARM_GUARDS = [
     ['a server is interrupted during an outage', " && obstacle.code !== 'outage'", ''],
   ]),
   ...mutantsOf(`${DRAIN}/steps/find-guests.ts`, HEALTHY, [
-    ['a stubborn server is interrupted without a last try', 'return mayMove ?', 'return false ?'],
+    ['a server that keeps failing is interrupted without a last try', 'return mayMove ?', 'return false ?'],
   ]),
   ...mutantsOf(
     'src/modules/hypervisors/probe/host-state.ts',

@@ -51,7 +51,7 @@ export const REBOOTS = [
       ['a host that is no longer ready is rebooted', 'if (notReady !== undefined)', 'if (false)'],
       [
         'silences and holdOff commands are not renewed before the reboot',
-        'tooLate ?? renewHoldOff(ctx, name, { held, scope })',
+        'tooLate ?? renewPauses(ctx, name, { paused, scope })',
         'tooLate',
       ],
     ],

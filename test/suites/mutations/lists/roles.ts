@@ -157,7 +157,7 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/steps/hold-roles.ts',
+    'src/modules/hypervisors/roles/steps/role-precautions.ts',
     [AFTERMATH, SECOND_LOOKS],
     [
       [

@@ -72,7 +72,7 @@ export const WINDOWS = [
     [
       [
         'a campaign starts a hypervisor after the last start time',
-        'admissionOf(ctx).window === undefined || drainSeconds === undefined',
+        'startLimitsOf(ctx).window === undefined || drainSeconds === undefined',
         'true',
       ],
     ],
@@ -100,8 +100,8 @@ export const WINDOWS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/plan/admission-rules.ts',
-    ['test/modules/hypervisors/reboot/plan/admission-rules.test.ts'],
+    'src/modules/hypervisors/reboot/plan/start-limits.ts',
+    ['test/modules/hypervisors/reboot/plan/start-limits.test.ts'],
     [['a late schedule lets an estimate exclude a hypervisor', '(current, window.starts)', '(current)']],
   ),
   ...mutantsOf(

@@ -9,14 +9,14 @@ import {
   possibleOrphans,
 } from '../../../openstack/fleet/orphaned-allocations.ts';
 import { reviewHypervisors } from '../../campaign/steps/review-hypervisors.ts';
-import { endedRuns } from '../../compute-service/steps/ended-runs.ts';
+import { readEndedRuns } from '../../compute-service/steps/ended-runs.ts';
 import { cloudForRules } from '../../options/rule-references.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
 import { describeMismatches } from '../../options/steps/warn-of-mismatches.ts';
 import { needsSomebody } from '../../state/obstacles.ts';
 import { groupObstructed, type Obstructed } from '../../state/obstructed.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
-import { listOrphanedHolds } from '../../tables/hand-back.ts';
+import { listOrphanedChanges } from '../../tables/hand-back.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { RESERVED } from '../../tables/reservations.ts';
@@ -73,8 +73,10 @@ export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Pro
       moves: await readMigrationTimes(cloud, fleet),
       policy: { projects, classes, allow, movable, owners, self, ownServer: ctx.ownServer },
       reboots: Object.fromEntries(await table(REBOOTS).all()),
-      ended: await endedRuns(scope, fleet),
-      orphaned: listOrphanedHolds((await table(ORPHANS).all()).values()).map(({ hypervisor }) => hypervisor),
+      ended: await readEndedRuns(scope, fleet),
+      orphaned: listOrphanedChanges((await table(ORPHANS).all()).values()).map(
+        ({ hypervisor }) => hypervisor,
+      ),
       reserved: Object.fromEntries(await table(RESERVED).all()),
     };
     // As in a dry run, a campaign that is not armed at all shows what it would do.

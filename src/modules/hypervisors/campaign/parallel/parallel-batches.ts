@@ -5,6 +5,7 @@ import {
   isOfKind,
 } from '../../../openstack/fleet/failure-domains.ts';
 import type { ParallelEmpty } from '../../options/reboot-options.ts';
+import { hasFailedDrain } from '../../reboot/plan/reboot-plan.ts';
 
 interface QueuedHypervisor {
   readonly name: string;
@@ -24,7 +25,7 @@ export function batchesOf<T extends QueuedHypervisor>(
   limits: ParallelEmpty,
 ): readonly T[][] {
   const batches: T[][] = [];
-  const allEmpty = order.filter(({ guests, givenBackAt }) => guests === 0 && givenBackAt === undefined);
+  const allEmpty = order.filter((queued) => queued.guests === 0 && !hasFailedDrain(queued));
   let remaining = allEmpty;
   while (remaining.length > 0) {
     const batch = fillBatch(remaining, limits);

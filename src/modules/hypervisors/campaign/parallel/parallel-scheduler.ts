@@ -4,7 +4,7 @@ import { formatCount } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf, type FailureDomain, isOfKind } from '../../../openstack/fleet/failure-domains.ts';
-import { admitByBudgets } from '../../reboot/plan/budgets.ts';
+import { limitByBudgets } from '../../reboot/plan/budgets.ts';
 import { drainPlanner } from './parallel-assignment.ts';
 import { checkDrain } from './parallel-check.ts';
 import type { AssignedDrain, ParallelRules, ParallelState } from './parallel-state.ts';
@@ -27,7 +27,7 @@ export type NextDrain =
   | { readonly is: typeof Next.wait; readonly why: string };
 
 /** Limits the work of one decision on a large, full cloud. */
-export const MOST_PROPOSALS = 25;
+export const MAX_PROPOSALS = 25;
 
 /** Chooses the first hypervisor of `queue` that may start now. It waits only if a drain is under way. */
 export function nextDrain(
@@ -42,7 +42,7 @@ export function nextDrain(
   const countedInBudgets = [...new Set([...state.attempted, ...busy])].map((name) => ({
     domains: domains(name),
   }));
-  const budget = admitByBudgets(rules.budgets, countedInBudgets);
+  const budget = limitByBudgets(rules.budgets, countedInBudgets);
   const propose = drainPlanner(queue, state, rules);
   const refusals: string[] = [];
   let proposals = 0;
@@ -50,9 +50,9 @@ export function nextDrain(
   for (const name of queue) {
     const overBudget = budget.whyNot({ domains: domains(name) });
     if (overBudget !== undefined) return { is: Next.skipOverBudget, name, why: overBudget };
-    const whyOverLimit = whyTooManyOut(domains(name), outOfService, rules);
+    const whyOverLimit = whyTooManyOutOfService(domains(name), outOfService, rules);
     if (whyOverLimit === undefined) proposals += 1;
-    if (proposals > MOST_PROPOSALS) break;
+    if (proposals > MAX_PROPOSALS) break;
     // A string in place of a drain says why the hypervisor cannot start now.
     const drain = whyOverLimit ?? propose(name);
     if (typeof drain === 'string') {
@@ -78,7 +78,7 @@ function listDomains(host: Hypervisor | undefined, { rackPrefixes }: ParallelRul
  * Returns why one more hypervisor may not go out of service, or undefined if it may. `domainsOfOutages` has the
  * failure domains of each hypervisor that is out of service already.
  */
-export function whyTooManyOut(
+export function whyTooManyOutOfService(
   ownDomains: readonly FailureDomain[],
   domainsOfOutages: readonly (readonly FailureDomain[])[],
   { limits }: Pick<ParallelRules, 'limits'>,

@@ -6,7 +6,7 @@ import { rebootSettings } from '../../options/reboot-options.ts';
 import {
   type CampaignProgress,
   listPendingReboots,
-  listUnprotected,
+  listStillLackingFixes,
   nextRunKey,
 } from '../campaign-progress.ts';
 import type { AssignedDrain } from '../parallel/parallel-state.ts';
@@ -21,7 +21,7 @@ export function describeChildRun(
   const settings = Object.fromEntries(Object.entries(options).filter(([key]) => key in rebootSettings));
   // A wait ends days later, so its run finds out for itself which hypervisors still need a reboot.
   const pending = wait ? [] : listPendingReboots(night).filter((name) => name !== hypervisor);
-  const avoid = [...new Set([...options.avoid, ...pending, ...listUnprotected(night)])];
+  const avoid = [...new Set([...options.avoid, ...pending, ...listStillLackingFixes(night)])];
   const assigned = drain && {
     moves: drain.moves,
     stops: drain.stops,

@@ -10,20 +10,20 @@ import { readLastChoiceTargets } from '../../drain/steps/record-arrivals.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { findOwnHypervisors } from '../../options/own-servers.ts';
-import { budgetStart, whyNotInWindow } from '../../reboot/plan/admission-rules.ts';
 import { predictorFor } from '../../reboot/plan/prediction.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
+import { budgetStart, whyNotInWindow } from '../../reboot/plan/start-limits.ts';
 import { listMigratingServers } from '../../reboot/plan/why-held.ts';
 import { whyAllStopped } from '../../state/exclusions.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
 import { WAITS } from '../../tables/waits.ts';
-import { listPendingReboots, listUnprotected } from '../campaign-progress.ts';
+import { listPendingReboots, listStillLackingFixes } from '../campaign-progress.ts';
 import { parallelRulesOf } from '../campaign-rules.ts';
-import { Next, type NextDrain, nextDrain, whyTooManyOut } from '../parallel/parallel-scheduler.ts';
+import { Next, type NextDrain, nextDrain, whyTooManyOutOfService } from '../parallel/parallel-scheduler.ts';
 import type { AssignedDrain, ParallelRules } from '../parallel/parallel-state.ts';
 import { type CampaignNight, readStopRequest } from './campaign-night.ts';
-import { readAdmission } from './read-admission.ts';
+import { readStartLimits } from './read-start-limits.ts';
 
 export interface RunningHypervisor {
   /** Id of its run. */
@@ -67,7 +67,7 @@ export async function chooseNext(
   scope: StepScope,
   { night, running, queue }: Choice,
 ): Promise<CampaignDecision> {
-  const { window, backSeconds } = await readAdmission(ctx, scope, ctx);
+  const { window, backSeconds } = await readStartLimits(ctx, scope, ctx);
   const exclusions = await readExclusions(ctx, scope);
   const predict = predictorFor(exclusions.records);
   const whyLate = (planned: PlannedReboot | undefined) =>
@@ -91,7 +91,7 @@ export async function chooseNext(
   if ('why' in parallel) return drainAloneOrWait(parallel.why);
 
   const budgetsSince = budgetStart(window, scope.now().getTime());
-  const pending = [...listPendingReboots(night), ...listUnprotected(night), ...ctx.options.avoid];
+  const pending = [...listPendingReboots(night), ...listStillLackingFixes(night), ...ctx.options.avoid];
   const state = {
     underWay: running.flatMap(({ drain }) => drain ?? []),
     failed: night.outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.failed ? [name] : [])),
@@ -138,7 +138,7 @@ function whyAllDomainsFull(
   const domains = new Map(night.plan.order.map((planned) => [planned.name, planned.domains]));
   const domainsOfOutages = running.map(({ name }) => domains.get(name) ?? []);
   const refusals = candidates.map(({ name }) =>
-    whyTooManyOut(domains.get(name) ?? [], domainsOfOutages, rules),
+    whyTooManyOutOfService(domains.get(name) ?? [], domainsOfOutages, rules),
   );
   return refusals.every((why) => why !== undefined) ? refusals[0] : undefined;
 }

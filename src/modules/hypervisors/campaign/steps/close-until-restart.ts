@@ -31,11 +31,11 @@ export async function closeUntilRestart(ctx: Campaign, night: CampaignNight): Pr
   const { names, until } = chosen.value;
   const why = 'it accepts no new servers until its announced restart';
   const candidates = names.map((name) => ({ name, why, label: `closing ${name}` }));
-  const { admitted } = await checkBeforeStart(ctx, night, candidates, () => {});
-  if (admitted.length === 0) return;
+  const { passed } = await checkBeforeStart(ctx, night, candidates, () => {});
+  if (passed.length === 0) return;
 
   await beginReserving(ctx, until, { pollMs: HOUR_MS });
-  for (const name of admitted) {
+  for (const name of passed) {
     const closed = await tryStep(() => reserve(ctx, name, until, { forRestarts: true }));
     if (closed.ok && closed.value.ours)
       ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.notStarted, code: 'blocked', why, until });

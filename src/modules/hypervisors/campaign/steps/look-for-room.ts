@@ -6,7 +6,7 @@ import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
-import { nextRunKey, pendingNeeds, putOffForRoom } from '../campaign-progress.ts';
+import { listPostponedForRoom, nextRunKey, pendingNeeds } from '../campaign-progress.ts';
 import { type CampaignNight, readStopRequest } from './campaign-night.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 
@@ -28,7 +28,7 @@ export async function lookForRoom(
   if (lastRebootIndex < 0) return [];
   const leftOut = atEnd ? plan.held.filter(({ lacksRoom }) => lacksRoom).map(({ name }) => name) : [];
   // A hypervisor that was refused after the last reboot cannot have gained room since.
-  const candidates = [...putOffForRoom(outcomes.slice(0, lastRebootIndex)), ...leftOut];
+  const candidates = [...listPostponedForRoom(outcomes.slice(0, lastRebootIndex)), ...leftOut];
   // The step key also marks this check as done, so it is made only once after each reboot.
   const key = `look for room after ${outcomes[lastRebootIndex]!.name}${atEnd ? ', at the end' : ''}`;
   if (candidates.length === 0 || turnsLeft(ctx, night) <= 0 || roomChecks.has(key)) return [];
@@ -39,7 +39,7 @@ export async function lookForRoom(
 }
 
 /** The times at which notice periods end tonight, the earliest first. */
-export function endsOfNotices({ plan }: CampaignNight): string[] {
+export function listNoticeEnds({ plan }: CampaignNight): string[] {
   return [...new Set(plan.held.flatMap(({ laterTonight }) => laterTonight ?? []))].toSorted();
 }
 
@@ -70,7 +70,7 @@ export async function awaitEndOfNotice(
 
 /** How many more hypervisors the option `limit` allows tonight. */
 function turnsLeft({ options }: Campaign, { plan, outcomes }: CampaignNight): number {
-  return options.limit - plan.order.length + putOffForRoom(outcomes).length;
+  return options.limit - plan.order.length + listPostponedForRoom(outcomes).length;
 }
 
 async function planAgain(

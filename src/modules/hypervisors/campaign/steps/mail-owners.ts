@@ -6,8 +6,8 @@ import { mailAcceptedExceptions } from '../../../openstack/owners/steps/mail-rep
 import { findOutcomes } from '../../drain/owners/steps/find-outcomes.ts';
 import { forgetOldNews, sendOwnerNews } from '../../drain/owners/steps/send-outcomes.ts';
 import {
-  type EntryReceipt,
   type EntryToMail,
+  type WrittenEntry,
   writeToOwners,
 } from '../../drain/owners/steps/write-to-owners.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
@@ -102,6 +102,6 @@ function withRestarts(outcomes: readonly EntryToMail[], restarts: readonly Entry
   return [...outcomes.filter((outcome) => !isReplaced(outcome)), ...restarts];
 }
 
-function listAnnounced(written: readonly EntryReceipt[]): string[] {
+function listAnnounced(written: readonly WrittenEntry[]): string[] {
   return written.flatMap(({ kind, name }) => (kind === 'restart' ? [name] : []));
 }

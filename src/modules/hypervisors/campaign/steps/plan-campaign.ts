@@ -2,7 +2,7 @@
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { addSections, type ReportSection } from '../../../../core/reports/report.ts';
-import { previewGate } from '../../health/steps/await-health.ts';
+import { previewHealthChecks } from '../../health/steps/await-health.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
@@ -15,7 +15,7 @@ import { fixSection } from '../../state/fixes/fix-report.ts';
 import { ALL_REBOOTS } from '../../state/reboot-breakers.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { notesOnUnchecked } from '../../state/unchecked.ts';
-import { idleClaims } from '../../tables/claims.ts';
+import { listClaimsOnUnknownHosts } from '../../tables/claims.ts';
 import type { ReportedPlan } from '../night-tally.ts';
 import { batchesOf } from '../parallel/parallel-batches.ts';
 import { splitHeldHypervisors } from '../plan-obstacles.ts';
@@ -49,7 +49,7 @@ export async function planCampaign(ctx: Campaign, deadline?: EpochMs): Promise<C
     const plannerInput = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline });
     const { fleet, exclusions } = plannerInput;
     const names = fleet.hypervisors.map(({ name }) => name);
-    const idle = idleClaims(exclusions.claims, names, exclusions.now);
+    const idle = listClaimsOnUnknownHosts(exclusions.claims, names, exclusions.now);
     const warnings = await describeMismatches(ctx, fleet);
     const planned = await scope.compute(PLANNER, planReboots, plannerInput);
     const obstructed = await recordObstacles(ctx, scope, {
@@ -61,7 +61,7 @@ export async function planCampaign(ctx: Campaign, deadline?: EpochMs): Promise<C
     const order = batchesOf(planned.order, ctx.options.parallelEmpty).flat();
     const [first] = order;
     if (!ctx.acting && first !== undefined)
-      warnings.push(...(await previewGate(ctx, first.name, scope.signal)));
+      warnings.push(...(await previewHealthChecks(ctx, first.name, scope.signal)));
     return {
       ...planned,
       order,

@@ -5,13 +5,13 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { rebootReason } from '../../compute-service/disable-reason.ts';
-import { endedRuns } from '../../compute-service/steps/ended-runs.ts';
+import { readEndedRuns } from '../../compute-service/steps/ended-runs.ts';
 import { readReservations } from '../../compute-service/steps/reserve.ts';
 import { listServersThatKeepFailing } from '../../drain/failed-departures.ts';
-import { devicesFor } from '../../drain/steps/cold-places.ts';
+import { readDevicesIfNeeded } from '../../drain/steps/cold-places.ts';
 import { findOccupied } from '../../drain/steps/find-occupied.ts';
 import { findAboveCapacity, findResizedAway } from '../../drain/steps/find-undrainable.ts';
-import { noticesOf } from '../../drain/steps/read-notices.ts';
+import { readNoticesSoFar } from '../../drain/steps/read-notices.ts';
 import { readFailedDepartures } from '../../drain/steps/record-departures.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
 import { roomRules } from '../../options/capacity-options.ts';
@@ -23,11 +23,11 @@ import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { readPendingReboots } from '../../state/steps/read-needs.ts';
 import { readUrgencies } from '../../state/steps/read-urgencies.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
-import { findAbandonedReboot } from '../../tables/reboots.ts';
-import { LIVES } from '../../tables/servers.ts';
-import { type KnownWait, WAITS } from '../../tables/waits.ts';
+import { failedDrainSinceBoot } from '../../tables/reboots.ts';
+import { SERVER_LIFETIMES } from '../../tables/servers.ts';
+import { type RunningWait, WAITS } from '../../tables/waits.ts';
 import { LOST_SERVERS } from '../../tables/watched-servers.ts';
-import { readAdmission } from './read-admission.ts';
+import { readStartLimits } from './read-start-limits.ts';
 
 /** The module that `scope.compute` loads to make a plan in another thread. */
 export const PLANNER = import.meta.resolve('../../reboot/plan/reboot-order.ts');
@@ -63,12 +63,12 @@ export async function readPlannerInput(
   const trackedFleet = await withCandidates(cloud, await cloud.trackedFleet(), ({ hypervisor }) =>
     isWanted(hypervisor),
   );
-  const ended = await endedRuns(scope, trackedFleet);
+  const ended = await readEndedRuns(scope, trackedFleet);
   const { fleet, waiting } = await readWaits(scope, trackedFleet, { earlierWaits, waitRuns });
-  const lives = Object.fromEntries(await table(LIVES).all());
+  const lives = Object.fromEntries(await table(SERVER_LIFETIMES).all());
   const policy = await readDrainPolicy(ctx, scope, { site, fleet });
   const measured = Object.fromEntries(await table(BANDWIDTH).all());
-  const admission = await readAdmission(ctx, scope, site);
+  const startLimits = await readStartLimits(ctx, scope, site);
   const search = { fleet, isWanted, policy };
   const undrainable = await findUndrainable(ctx, scope, { ...search, needs, exclusions, listDomains });
   const urgencies = await readUrgencies(ctx, scope, deadline);
@@ -96,11 +96,11 @@ export async function readPlannerInput(
     lives,
     policy,
     exclusions,
-    admission,
+    startLimits,
     undrainable,
     lost: [...(await table(LOST_SERVERS).all()).keys()],
-    notice: await noticesOf(site.options, scope),
-    devices: await devicesFor(ctx.cloud, fleet.servers, policy),
+    notice: await readNoticesSoFar(site.options, scope),
+    devices: await readDevicesIfNeeded(ctx.cloud, fleet.servers, policy),
     room: roomRules(site.options),
   };
 }
@@ -113,8 +113,8 @@ async function readDrainPolicy(
 ) {
   const { projects, classes, allow, movable, owners, self } = site.options;
   const failures = await readFailedDepartures(scope);
-  const stubborn = listServersThatKeepFailing(fleet.servers, failures);
-  return { projects, classes, allow, movable, owners, self, ownServer, stubborn, failures };
+  const serversThatKeepFailing = listServersThatKeepFailing(fleet.servers, failures);
+  return { projects, classes, allow, movable, owners, self, ownServer, serversThatKeepFailing, failures };
 }
 
 type UndrainableSearch = Parameters<typeof findResizedAway>[1] &
@@ -129,8 +129,8 @@ async function findUndrainable(
   const { fleet, isWanted } = search;
   // These hypervisors may have guests that Nova does not list.
   const suspects = Object.entries(needs).flatMap(([name, need]) => {
-    const hasFailedDrain = findAbandonedReboot(exclusions.records[name], need) !== undefined;
-    return isWanted(name) && (hasFailedDrain || (need.need === 'yes' && need.wasOccupied)) ? [name] : [];
+    const hasDrainFailed = failedDrainSinceBoot(exclusions.records[name], need) !== undefined;
+    return isWanted(name) && (hasDrainFailed || (need.need === 'yes' && need.wasOccupied)) ? [name] : [];
   });
   // If a hypervisor has several of these reasons, a later one overwrites an earlier one. Being above capacity comes
   // first, because it is the only reason that restarting servers (the last resort) overcomes.
@@ -151,9 +151,9 @@ async function readWaits(
   {
     earlierWaits,
     waitRuns = new Map(),
-  }: Pick<PlannerInputSubject, 'waitRuns'> & { readonly earlierWaits: ReadonlyMap<string, KnownWait> },
+  }: Pick<PlannerInputSubject, 'waitRuns'> & { readonly earlierWaits: ReadonlyMap<string, RunningWait> },
 ) {
-  const waiting: Record<string, KnownWait> = {};
+  const waiting: Record<string, RunningWait> = {};
   const comingDisableReasons = new Map<string, string>();
   for (const [name, wait] of await table(WAITS).all()) {
     if (await hasEnded(wait.run)) continue;

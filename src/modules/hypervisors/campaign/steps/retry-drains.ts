@@ -28,11 +28,11 @@ export async function retryRemaining(ctx: Campaign, night: CampaignNight): Promi
   const watchedDeadlines = hasOtherFailures
     ? await ctx.step('read open deadlines', { effect: 'read', label }, openDeadlines)
     : [];
-  const due = failed.flatMap(({ planned, isMigrationFault }) => {
+  const toRetry = failed.flatMap(({ planned, isMigrationFault }) => {
     const isUnderDeadline = watchedDeadlines.length > 0 || planned.dueAt !== undefined;
     return isMigrationFault || isUnderDeadline ? [planned] : [];
   });
-  return retryDrains(ctx, night, due);
+  return retryDrains(ctx, night, toRetry);
 }
 
 /** Records nothing for a hypervisor that a check holds back, so it keeps the outcome of its first try. */
@@ -42,18 +42,18 @@ function keepFirstOutcome(): void {}
 export async function retryDrains(
   ctx: Campaign,
   night: CampaignNight,
-  due: readonly PlannedReboot[],
+  toRetry: readonly PlannedReboot[],
 ): Promise<CampaignStop | undefined> {
-  for (const planned of due) {
+  for (const planned of toRetry) {
     const { name } = planned;
     if (whyNoMoreDrains({ ...night, order: night.plan.order }, ctx.options.maxGivenBack) !== null) break;
     night.retried.add(name);
     const key = nextRunKey(night, name);
     // The label goes into the step keys of the checks, so this try is not answered from the journal of the first.
     const secondTry = { ...planned, label: key };
-    const { admitted, refusal } = await checkBeforeStart(ctx, night, [secondTry], keepFirstOutcome);
+    const { passed, refusal } = await checkBeforeStart(ctx, night, [secondTry], keepFirstOutcome);
     if (refusal?.kind === 'stopped') return toCampaignStop(refusal);
-    if (admitted.length === 0) continue;
+    if (passed.length === 0) continue;
     const outcome = await readOutcome(ctx, name, await ctx.call(...describeChildRun(ctx, night, name)));
     const whyMustStop = await addOutcomeToNight(ctx, night, outcome);
     night.report();

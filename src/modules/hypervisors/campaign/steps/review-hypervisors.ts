@@ -23,7 +23,7 @@ import { readStoredFacts, type StoredFacts } from '../../state/stored-facts.ts';
 import { withAnswer } from '../../tables/last-seen.ts';
 import { OBSTACLE_AGES, type ObstacleAges, PLAN_OBSTACLES } from '../../tables/plan-obstacles.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
-import { type CampaignResult, needsLeft, type TakenByOthers } from '../night-tally.ts';
+import { type CampaignResult, listRemainingNeeds, type TakenByOthers } from '../night-tally.ts';
 import { listPlanVerdicts } from '../plan-obstacles.ts';
 import { PLANNER, type PlannerInputSubject, readPlannerInput } from './read-planner-input.ts';
 
@@ -40,7 +40,7 @@ export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, n
     ctx.step('review the night', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
       // The answers to a trial are not stored, so only its own run knows them.
       const needs = isTrial(ctx, ctx.options, 'need')
-        ? needsLeft(night)
+        ? listRemainingNeeds(night)
         : await readOpenNeeds(scope, ctx.options.hosts);
       const obstructed = await reviewHypervisors(ctx, scope, {
         site: ctx,
@@ -66,7 +66,7 @@ async function readTakenByOthers(
   const explained = new Set([...failed, ...namesIn(obstructed)]);
   const rebooted: string[] = [];
   const inProgress: string[] = [];
-  for (const [name, { need }] of Object.entries(needsLeft(night))) {
+  for (const [name, { need }] of Object.entries(listRemainingNeeds(night))) {
     const facts = stored.get(name);
     if (need !== 'yes' || facts === undefined || explained.has(name)) continue;
     if (facts.reboot?.verdict === Verdict.rebooted && facts.reboot.at >= runStartedAt) rebooted.push(name);

@@ -11,7 +11,7 @@ import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { updateBreakers } from '../../reboot/steps/update-breakers.ts';
 import { breakerRule } from '../../state/reboot-breakers.ts';
-import { dueForSecondTry, listPendingReboots } from '../campaign-progress.ts';
+import { listPendingReboots, listSecondTries } from '../campaign-progress.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { CampaignResult, CampaignStop } from '../night-tally.ts';
 import { batchesOf } from '../parallel/parallel-batches.ts';
@@ -26,13 +26,13 @@ import {
 } from './campaign-night.ts';
 import { describeChildRun } from './child-run.ts';
 import { closeUntilRestart } from './close-until-restart.ts';
-import { awaitEndOfNotice, endsOfNotices, lookForRoom } from './look-for-room.ts';
+import { awaitEndOfNotice, listNoticeEnds, lookForRoom } from './look-for-room.ts';
 import { mailFurtherRestarts } from './mail-owners.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
 import { retryDrains, retryRemaining } from './retry-drains.ts';
 import { retryFailedMigrations } from './retry-failed-migrations.ts';
 import { ParallelCampaign } from './run-parallel.ts';
-import { listStartedWaits, noteUnstartedWaits, startWaits, type WaitTurns } from './start-waits.ts';
+import { listStartedWaits, noteUnstartedWaits, startWaits, type WaitStarts } from './start-waits.ts';
 import { waitAfterFailedMigrations } from './wait-after-failed-migrations.ts';
 
 /** The result of a campaign that has ended. `error` is the cancellation of its run. */
@@ -58,25 +58,25 @@ export async function runCampaign(
     outcomes: [],
     report: () => publishResult(ctx, getResultSoFar()),
   };
-  const turns: WaitTurns = new Map();
+  const waitStarts: WaitStarts = new Map();
   const getResultSoFar = (): CampaignResult => ({
     plan: night.plan,
     limit: ctx.options.limit,
     zone: ctx.zone ?? 'UTC',
-    startedWaits: listStartedWaits(turns),
+    startedWaits: listStartedWaits(waitStarts),
     waitRuns: night.waitRuns,
     announcedServers: night.announcedServers,
     outcomes: night.outcomes,
     at: ctx.now(),
   });
-  const stop = await runNight(ctx, night, turns);
+  const stop = await runNight(ctx, night, waitStarts);
   const result = getResultSoFar();
   const servers = await reviewServers(ctx);
   return {
     ...result,
     ...stop,
     servers,
-    unstartedWaits: noteUnstartedWaits(ctx, plan, { turns, stopped: stop.stopped }),
+    unstartedWaits: noteUnstartedWaits(ctx, plan, { waitStarts, stopped: stop.stopped }),
   };
 }
 
@@ -100,7 +100,7 @@ export function assertSucceeded({ error, outcomes, servers }: FinishedCampaign):
 async function runNight(
   ctx: Campaign,
   night: Night,
-  turns: WaitTurns,
+  waitStarts: WaitStarts,
 ): Promise<CampaignStop & { readonly error?: Error }> {
   const { plan } = night;
   try {
@@ -121,15 +121,15 @@ async function runNight(
     const retried = await retryFailedMigrations(ctx, night);
     if (retried.stop !== undefined) return retried.stop;
     for (const name of retried.unblocked)
-      turns.set(name, { kind: 'not-started', why: 'a server that blocked it has now been migrated' });
+      waitStarts.set(name, { kind: 'not-started', why: 'a server that blocked it has now been migrated' });
 
     const waits = plan.waits.filter(({ name }) => !retried.unblocked.includes(name));
     const earlyWaits = waits.filter(({ startsFirst }) => startsFirst);
     const lateWaits = waits.filter(({ startsFirst }) => !startsFirst);
     const stop =
-      (await startWaits(ctx, night, { waits: earlyWaits, turns })) ??
+      (await startWaits(ctx, night, { waits: earlyWaits, waitStarts })) ??
       (await rebootHypervisors(ctx, night)) ??
-      (await startWaits(ctx, night, { waits: lateWaits, turns }));
+      (await startWaits(ctx, night, { waits: lateWaits, waitStarts }));
     await waitAfterFailedMigrations(ctx, night, stop);
     if (plan.announcements !== undefined) await prepareRestarts(ctx, night, stop);
     return stop ?? {};
@@ -179,7 +179,7 @@ async function runInTurn(
   const queue = [...batches];
   for (let batch = queue.shift(); batch !== undefined; batch = queue.shift()) {
     const stop =
-      (await admitAndRun(ctx, night, batch)) ?? (await retryDrains(ctx, night, dueForSecondTry(night)));
+      (await checkAndRunBatch(ctx, night, batch)) ?? (await retryDrains(ctx, night, listSecondTries(night)));
     if (stop !== undefined) return stop;
     queue.unshift(...(await lookForRoom(ctx, night, { atEnd: false })).map((turn) => [turn]));
   }
@@ -192,7 +192,7 @@ async function runAfterNotices(
   night: CampaignNight,
   parallel: ParallelCampaign | undefined,
 ): Promise<CampaignStop | undefined> {
-  for (const at of endsOfNotices(night)) {
+  for (const at of listNoticeEnds(night)) {
     const ready = await awaitEndOfNotice(ctx, night, at);
     const batches = ready.map((turn) => [turn]);
     const stop = await (parallel === undefined ? runInTurn(ctx, night, batches) : parallel.run(ready));
@@ -216,7 +216,7 @@ async function runThoseWithRoom(ctx: Campaign, night: CampaignNight): Promise<Ca
 }
 
 /** Runs the hypervisors of a batch that pass the checks. Returns what stops the campaign, if anything. */
-async function admitAndRun(
+async function checkAndRunBatch(
   ctx: Campaign,
   night: CampaignNight,
   batch: CampaignPlan['order'],
@@ -224,14 +224,14 @@ async function admitAndRun(
   const { plan, outcomes } = night;
   const stopped = whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack);
   if (stopped !== null) return { stopped };
-  const { admitted, refusal } = await checkBeforeStart(ctx, night, batch, (name, why) =>
+  const { passed, refusal } = await checkBeforeStart(ctx, night, batch, (name, why) =>
     recordSkipped(ctx, night, name, why),
   );
   if (refusal !== undefined) return toCampaignStop(refusal);
   return runBatch(
     ctx,
     night,
-    batch.filter(({ name }) => admitted.includes(name)),
+    batch.filter(({ name }) => passed.includes(name)),
   );
 }
 

@@ -12,7 +12,7 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
-import { dueForSecondTry } from '../campaign-progress.ts';
+import { listSecondTries } from '../campaign-progress.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { CampaignStop } from '../night-tally.ts';
 import { Next, type NextDrain } from '../parallel/parallel-scheduler.ts';
@@ -161,11 +161,11 @@ export class ParallelCampaign {
   async #passesChecks(name: string): Promise<boolean> {
     const planned = this.#queue.find((entry) => entry.name === name)!;
     const candidate = { ...planned, label: `${name}, round ${this.#round}` };
-    const { admitted, refusal } = await checkBeforeStart(this.#ctx, this.#night, [candidate], (_, why) =>
+    const { passed, refusal } = await checkBeforeStart(this.#ctx, this.#night, [candidate], (_, why) =>
       this.#skip(name, why),
     );
     if (refusal?.kind === 'stopped') this.#stop = toCampaignStop(refusal);
-    return admitted.length > 0;
+    return passed.length > 0;
   }
 
   /** The step is disruptive so that a freeze holds the campaign before this last check, and not after it. */
@@ -212,7 +212,7 @@ export class ParallelCampaign {
     const stopped = whyNoMoreDrains({ ...night, order: night.plan.order }, ctx.options.maxGivenBack);
     if (stopped !== null && this.#queue.length > 0) this.#stop ??= { stopped };
     // Once the queue is empty, second tries follow after the last hypervisor.
-    const secondTries = this.#queue.length === 0 ? [] : dueForSecondTry(night);
+    const secondTries = this.#queue.length === 0 ? [] : listSecondTries(night);
     for (const planned of secondTries) night.retried.add(planned.name);
     const withRoom = this.#stop === undefined ? await lookForRoom(ctx, night, { atEnd: false }) : [];
     this.#queue = [...secondTries, ...withRoom, ...this.#queue];

@@ -16,30 +16,30 @@ import type { CampaignNight } from './campaign-night.ts';
 import { describeChildRun } from './child-run.ts';
 
 /** What became of each new wait, by hypervisor. A wait is absent until the campaign has got to it. */
-export type WaitTurns = Map<
+export type WaitStarts = Map<
   string,
   { readonly kind: 'started' } | { readonly kind: 'not-started'; readonly why: string }
 >;
 
-export function listStartedWaits(turns: WaitTurns): string[] {
-  return [...turns].filter(([, { kind }]) => kind === 'started').map(([name]) => name);
+export function listStartedWaits(waitStarts: WaitStarts): string[] {
+  return [...waitStarts].filter(([, { kind }]) => kind === 'started').map(([name]) => name);
 }
 
-/** Starts the new waits among `waits`, and records them in `turns`. Returns what stops the campaign, if anything. */
+/** Starts the new waits among `waits`, and records them in `waitStarts`. Returns what stops the campaign, if anything. */
 export async function startWaits(
   ctx: Campaign,
   night: CampaignNight,
-  { waits, turns }: { readonly waits: readonly PlannedWait[]; readonly turns: WaitTurns },
+  { waits, waitStarts }: { readonly waits: readonly PlannedWait[]; readonly waitStarts: WaitStarts },
 ): Promise<CampaignStop | undefined> {
   for (const { name, why } of waits.filter((wait) => !isUnderWay(wait))) {
     const candidate = { name, why, label: nextRunKey(night, name) };
-    const { admitted, refusal } = await checkBeforeStart(ctx, night, [candidate], (_, whyNot) =>
-      turns.set(name, { kind: 'not-started', why: whyNot }),
+    const { passed, refusal } = await checkBeforeStart(ctx, night, [candidate], (_, whyNot) =>
+      waitStarts.set(name, { kind: 'not-started', why: whyNot }),
     );
     if (refusal !== undefined) return toCampaignStop(refusal);
-    if (admitted.length === 0) continue;
+    if (passed.length === 0) continue;
     night.waitRuns.set(name, await ctx.start(...describeChildRun(ctx, night, name, { wait: true })));
-    turns.set(name, { kind: 'started' });
+    waitStarts.set(name, { kind: 'started' });
   }
   return undefined;
 }
@@ -48,11 +48,11 @@ export async function startWaits(
 export function noteUnstartedWaits(
   ctx: Campaign,
   { waits }: RebootPlan,
-  { turns, stopped }: { readonly turns: WaitTurns; readonly stopped: string | undefined },
+  { waitStarts, stopped }: { readonly waitStarts: WaitStarts; readonly stopped: string | undefined },
 ): HeldHypervisor[] {
   const newWaits = waits.filter((wait) => !isUnderWay(wait));
   const unstarted = newWaits.flatMap(({ name }) => {
-    const turn = turns.get(name);
+    const turn = waitStarts.get(name);
     if (turn === undefined) return [{ name, why: joinClauses('the campaign stopped first', stopped) }];
     return turn.kind === 'started' ? [] : [{ name, why: turn.why }];
   });

@@ -9,7 +9,7 @@ import type { CampaignStop } from '../night-tally.ts';
 import type { CampaignNight } from './campaign-night.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
-import { listStartedWaits, startWaits, type WaitTurns } from './start-waits.ts';
+import { listStartedWaits, startWaits, type WaitStarts } from './start-waits.ts';
 
 /**
  * Starts the waits for servers whose live migration keeps failing, at the end of a run. If the run has ended
@@ -34,13 +34,13 @@ export async function waitAfterFailedMigrations(
     planWaits(ctx, night, { blockedTonight, freeWaitSlots, hasEndedEarly: stop !== undefined }),
   );
   if (!planned.ok) return;
-  const turns: WaitTurns = new Map();
+  const waitStarts: WaitStarts = new Map();
   await startWaits(
     ctx,
     { ...night, plan: { ...plan, ...planned.value } },
-    { waits: planned.value.waits, turns },
+    { waits: planned.value.waits, waitStarts },
   );
-  const started = listStartedWaits(turns);
+  const started = listStartedWaits(waitStarts);
   for (const [index, outcome] of outcomes.entries()) {
     if (!started.includes(outcome.name)) continue;
     outcomes[index] = { ...outcome, isWaiting: true };

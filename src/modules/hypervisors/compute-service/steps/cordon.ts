@@ -124,7 +124,7 @@ export async function putInService(
 }
 
 /** Why it is not safe to drain or reboot it; undefined while it is disabled under this run's reason. */
-export async function whyNotOurs(
+export async function whyNotDisabledByUs(
   ctx: Context<unknown>,
   name: string,
   reason = ownReason(ctx),

@@ -3,7 +3,7 @@ import type { StepScope } from '../../../../core/context.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { runOf } from '../disable-reason.ts';
 
-export async function endedRuns({ hasEnded }: StepScope, { hypervisors }: Fleet): Promise<string[]> {
+export async function readEndedRuns({ hasEnded }: StepScope, { hypervisors }: Fleet): Promise<string[]> {
   const runs = hypervisors.flatMap(({ disabled = '' }) => runOf(disabled) ?? []);
   const over = await Promise.all(runs.map(hasEnded));
   return runs.filter((_, index) => over[index]);

@@ -4,12 +4,12 @@ import type { OutcomeEntry } from '../../names/list-entry.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Claim } from '../../tables/claims.ts';
 import type { SeenHypervisor } from '../../tables/last-seen.ts';
-import type { MaintenanceNotice } from '../../tables/owner-notices.ts';
+import type { ServerNotice } from '../../tables/owner-notices.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import type { ServerMove } from '../../tables/servers.ts';
 import { hasExpired } from '../owner-notices.ts';
 
-export type AnnouncedWork = NonNullable<MaintenanceNotice['work']>;
+export type AnnouncedWork = NonNullable<ServerNotice['work']>;
 
 /** The state of the hypervisor that a notice is about. */
 export interface WorkFacts {
@@ -24,7 +24,7 @@ export interface WorkFacts {
 }
 
 /** Undefined for some notices of earlier releases. */
-export function workOf({ work, restart }: MaintenanceNotice): AnnouncedWork | undefined {
+export function workOf({ work, restart }: ServerNotice): AnnouncedWork | undefined {
   return work ?? (restart && { kind: 'reboot', hypervisor: restart.hypervisor });
 }
 
@@ -39,7 +39,7 @@ export function isRebootedSince({ reboot }: Pick<WorkFacts, 'reboot'>, at: strin
 
 /** Returns undefined while the notice stands. */
 export function judgeUnusedNotice(
-  notice: MaintenanceNotice,
+  notice: ServerNotice,
   { kind }: AnnouncedWork,
   facts: WorkFacts,
   now: EpochMs,

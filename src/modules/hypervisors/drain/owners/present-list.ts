@@ -2,12 +2,12 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RepliesOf } from '../../../openstack/owners/replies.ts';
 import type { ListEntry, ListedServer, OutcomeEntry } from '../../names/list-entry.ts';
-import type { MaintenanceNotice, OwnerNews } from '../../tables/owner-notices.ts';
+import type { OwnerNews, ServerNotice } from '../../tables/owner-notices.ts';
 import type { ServerMove } from '../../tables/servers.ts';
 import { type AnnouncedWork, judgeUnusedNotice, lastInterruption, type WorkFacts } from './judge-outcome.ts';
 
 export interface NoticeFacts extends WorkFacts {
-  readonly notice: MaintenanceNotice;
+  readonly notice: ServerNotice;
   readonly work: AnnouncedWork;
   /** What the notice has announced. */
   readonly planned: ListEntry;

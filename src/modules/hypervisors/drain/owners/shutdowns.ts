@@ -28,7 +28,7 @@ export function listShutdowns(journal: readonly JournalEntry[]): Map<string, Shu
   const findStep = (action: 'stop' | 'start', id: string) =>
     steps.find(({ details }) => isMapping(details) && details['by'] === action && details['id'] === id);
   const shutdowns = new Map<string, Shutdown>();
-  for (const { id, outcome } of movesIn(journal, true)) {
+  for (const { id, outcome } of movesIn(journal, { isDrainOver: true })) {
     const at = findStep('stop', id)?.startedAt;
     if (at === undefined || (outcome !== 'stopped' && outcome !== 'failed')) continue;
     const isStarted = findStep('start', id)?.state === 'done';

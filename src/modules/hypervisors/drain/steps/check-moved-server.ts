@@ -7,7 +7,7 @@ import { type Symptom, WATCHED_SERVERS, type WatchedServer } from '../../tables/
 import { describeLosses, describeSymptom } from '../harm/describe-harm.ts';
 import { findSymptom, type WatchSettings, watchMs } from '../harm/judge-servers.ts';
 import { recordLoss } from '../harm/steps/find-harm.ts';
-import { endTrial, isUntried } from '../harm/steps/first-guest.ts';
+import { isUntried, markHostTried } from '../harm/steps/first-guest.ts';
 import { judgeHistory, readServerHistory } from '../harm/steps/inspect-servers.ts';
 import type { GuestMove } from './guest.ts';
 import { type Probe, respondsInTime } from './probe-server.ts';
@@ -68,7 +68,7 @@ export async function checkMovedServer(
     const present = health.kind === 'harmed' ? health.symptom : undefined;
     const symptom = judgeHistory(watched, present, await readServerHistory(ctx.cloud, watched));
     if (symptom === undefined && health.kind === 'well' && hasLeft) {
-      await endTrial(scope, hypervisor);
+      await markHostTried(scope, hypervisor);
       const watchList = scope.table(WATCHED_SERVERS);
       watchList.set(id, { ...(await watchList.get(id)), ...watched, hasResponded: probe ? true : undefined });
     }

@@ -2,7 +2,7 @@
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
@@ -21,8 +21,8 @@ export async function whyWaitIsPointless(
   name: string,
   scope: StepScope,
 ): Promise<Reason<ObstacleCode> | undefined> {
-  const notOurs = await whyNotOurs(ctx, name);
-  if (notOurs !== undefined) return notOurs;
+  const lostControl = await whyNotDisabledByUs(ctx, name);
+  if (lostControl !== undefined) return lostControl;
   const msIntoHour = scope.now().getTime() % HOUR_MS;
   const isFirstCheckOfHour = msIntoHour < ctx.options.waitPollSeconds * 1000;
   if (!isFirstCheckOfHour) return undefined;

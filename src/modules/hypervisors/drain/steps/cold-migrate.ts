@@ -6,7 +6,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import type { Migration, Server } from '../../../openstack/fleet/cloud.ts';
-import { claimTarget, longestTrialMs, renewClaim } from '../harm/steps/first-guest.ts';
+import { bookTarget, firstGuestTimeoutMs, renewBooking } from '../harm/steps/first-guest.ts';
 import {
   type GuestMove,
   haltedByHarm,
@@ -19,7 +19,7 @@ import { timeLimitMs } from './live-migrate.ts';
 import { avoidStoppedKernels } from './migration-target.ts';
 import { explainFailure, readMoveStatus } from './move-status.ts';
 import { moveStep } from './record-move.ts';
-import { watchCluster } from './watch-cluster.ts';
+import { createClusterCheck } from './watch-cluster.ts';
 
 const SETTLE_MS = 10 * 60_000;
 const NOT_STARTED = 'Nova accepted the request, but no migration started';
@@ -31,7 +31,7 @@ const NOT_STARTED = 'Nova accepted the request, but no migration started';
  */
 export async function migrateCold(ctx: Context<unknown>, move: GuestMove): Promise<MigrationOutcome> {
   const { guest } = move;
-  const withinMs = timeLimitMs(guest, move.settings) + longestTrialMs(move.settings);
+  const withinMs = timeLimitMs(guest, move.settings) + firstGuestTimeoutMs(move.settings);
   return moveStep<MigrationOutcome>(
     ctx,
     move,
@@ -54,7 +54,7 @@ class ColdMigration {
   readonly #ctx: Context<unknown>;
   readonly #move: GuestMove;
   readonly #scope: StepScope;
-  readonly #whyClusterNotReady: ReturnType<typeof watchCluster>;
+  readonly #whyClusterNotReady: ReturnType<typeof createClusterCheck>;
   readonly #guard: InterruptionGuard;
   #isRequested = false;
   #isConfirmed = false;
@@ -65,7 +65,7 @@ class ColdMigration {
     this.#ctx = ctx;
     this.#move = move;
     this.#scope = scope;
-    this.#whyClusterNotReady = watchCluster(ctx, move, scope);
+    this.#whyClusterNotReady = createClusterCheck(ctx, move, scope);
     this.#guard = guardInterruption(ctx, move, scope);
   }
 
@@ -115,7 +115,7 @@ class ColdMigration {
     // A server that is already off is not interrupted.
     let whyWaiting = await (isStopped ? this.#whyClusterNotReady() : this.#guard(server));
     if (!isStopped)
-      whyWaiting ??= await claimTarget(ctx, scope, { id, target: planned, settings: move.settings });
+      whyWaiting ??= await bookTarget(ctx, scope, { id, target: planned, settings: move.settings });
     this.#whyPending = whyWaiting ?? NOT_STARTED;
     const refusal = (await haltedByHarm(ctx, move, scope)) ?? tooLateToMigrate(move, scope);
     if (refusal !== undefined) return refusal;
@@ -132,7 +132,7 @@ class ColdMigration {
   }
 
   async #follow(migration: Migration): Promise<void> {
-    if (!this.#move.guest.isStopped) await renewClaim(this.#ctx, this.#scope, migration);
+    if (!this.#move.guest.isStopped) await renewBooking(this.#ctx, this.#scope, migration);
     this.#whyPending = `its ${migration.kind} ${migration.id} is ${migration.status}`;
     const awaitsConfirmation = migration.status === 'finished' && !this.#isConfirmed;
     if (awaitsConfirmation) await this.#confirm(migration);

@@ -22,7 +22,7 @@ export async function readColdTargets(
 }
 
 /** Returns all devices of the cloud, or undefined if none of the servers needs a device on another hypervisor. */
-export async function devicesFor(
+export async function readDevicesIfNeeded(
   cloud: Cloud,
   servers: readonly Server[],
   policy: DrainPolicy,

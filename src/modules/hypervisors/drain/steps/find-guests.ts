@@ -2,7 +2,7 @@
 
 import { formatCount } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { askGuests } from '../../probe/steps/ask-host.ts';
 import { describeBlockingServers } from '../../state/describe-servers.ts';
@@ -62,8 +62,9 @@ export async function findGuests(
     if (wasEmpty && !isReviewedLater) await watchToEnd(ctx, scope, settings);
     const harm = await whyHarmStopsRun(ctx, scope, settings, checkNumber === 1 ? 'quick' : 'servers');
     if (harm !== undefined) return { running: [], stuck: harm, code: 'server-lost' };
-    const notOurs = await whyNotOurs(ctx, name);
-    if (notOurs !== undefined) return { running: [], stuck: notOurs.facts.finding, code: notOurs.code };
+    const lostControl = await whyNotDisabledByUs(ctx, name);
+    if (lostControl !== undefined)
+      return { running: [], stuck: lostControl.facts.finding, code: lostControl.code };
 
     const { leaving, blocked } = await awaitIdleGuests(ctx, scope, name, settings);
     if (blocked.length > 0) return { running: [], stuck: describeBlockingServers(blocked) };
@@ -109,7 +110,7 @@ async function chooseNextGuests(
 
 /** The last try of a server whose migration keeps failing is made as if it had never failed, and nobody had allowed its restart. */
 export function forLastTry(settings: DrainStepSettings): DrainStepSettings {
-  return { ...settings, stubborn: [], agreed: undefined };
+  return { ...settings, serversThatKeepFailing: [], agreed: undefined };
 }
 
 /** A server that would be interrupted only because its migration has failed before is live-migrated once more. */
@@ -118,7 +119,7 @@ async function withLastTry(
   guest: Guest,
   settings: DrainStepSettings,
 ): Promise<Guest> {
-  if (guest.by === 'live' || !settings.stubborn?.includes(guest.id)) return guest;
+  if (guest.by === 'live' || !settings.serversThatKeepFailing?.includes(guest.id)) return guest;
   const server = await cloud.server(guest.id);
   const mayMove = server !== undefined && decideDrain(server, forLastTry(settings)).does === 'live';
   return mayMove ? { ...guest, by: 'live', isLastTry: true } : guest;

@@ -8,7 +8,7 @@ import type { Fleet, Migration } from '../../../openstack/fleet/cloud.ts';
 import type { Reason } from '../../names/reason.ts';
 import { askGuests } from '../../probe/steps/ask-host.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
-import { isAtRest, isLasting, whyCannotBeEmptied } from '../is-empty.ts';
+import { isAtRest, outlastsDrain, whyCannotBeEmptied } from '../is-empty.ts';
 import { readStaleRecords } from './check-stale-records.ts';
 
 type Needs = Readonly<Record<string, RebootNeed>>;
@@ -30,7 +30,7 @@ export async function markOccupied(
   // An error is ignored here, because the drain repeats this check and reports it.
   const open = await ctx.cloud.openMigrations().catch(() => []);
   const stuck = withoutResizes(open, fleet).filter((migration) =>
-    isLasting(migration, scope.now().toISOString()),
+    outlastsDrain(migration, scope.now().toISOString()),
   );
   const withStuckMigration = new Set(stuck.flatMap(({ from, to }) => [from, to]));
   const running = Map.groupBy(

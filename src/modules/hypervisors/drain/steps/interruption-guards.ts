@@ -6,7 +6,7 @@ import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { decideDrain } from '../drain-policy.ts';
 import type { GuestMove } from './guest.ts';
 import { whyNoticeForbids } from './notice-guard.ts';
-import { watchCluster } from './watch-cluster.ts';
+import { createClusterCheck } from './watch-cluster.ts';
 
 /** Returns why the server has to wait, or undefined if it may go down now. Throws a permanent error if it must keep running. */
 export type InterruptionGuard = (server: Server) => Promise<string | undefined>;
@@ -18,7 +18,7 @@ export function guardInterruption(
   scope: StepScope,
 ): InterruptionGuard {
   const { guest, settings } = move;
-  const whyClusterNotReady = watchCluster(ctx, move, scope);
+  const whyClusterNotReady = createClusterCheck(ctx, move, scope);
   return async (server) => {
     const decision = decideDrain(server, settings);
     const problem =

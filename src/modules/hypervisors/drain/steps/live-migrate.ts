@@ -14,10 +14,10 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { allowedMs, measure } from '../../../openstack/fleet/bandwidth.ts';
 import type { Migration } from '../../../openstack/fleet/cloud.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
-import { USUAL_PATIENCE } from '../../options/drain-options.ts';
+import { DEFAULT_ABORT_LIMITS } from '../../options/drain-options.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
 import { findServiceOutage } from '../failed-departures.ts';
-import { claimTarget, renewClaim } from '../harm/steps/first-guest.ts';
+import { bookTarget, renewBooking } from '../harm/steps/first-guest.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
 import { amountSent, NO_REPORTS, withProgressReport } from '../migration-progress.ts';
 import { type MigrationState, nextActionForStuckMigration, whyStuck } from '../stuck-migration.ts';
@@ -33,10 +33,10 @@ import {
   tooLateToMigrate,
 } from './guest.ts';
 import { isRefusal, MigrationAttempts } from './migration-attempts.ts';
-import { explainFailure, migrationsSince, readMoveStatus } from './move-status.ts';
+import { explainFailure, readMigrationsOfDrain, readMoveStatus } from './move-status.ts';
 import { recordArrival, recordFailedArrivals } from './record-arrivals.ts';
 import { moveDetails, moveStep, recordMove } from './record-move.ts';
-import { watchCluster } from './watch-cluster.ts';
+import { createClusterCheck } from './watch-cluster.ts';
 
 const NOT_STARTED = 'Nova accepted the request, but no migration started';
 /** Two attempts have three phases each (`queued`, `waits`, `runs`). The phases `forced` and `post-copy` may follow. */
@@ -56,7 +56,7 @@ export async function liveMigrate(ctx: Context<unknown>, move: GuestMove): Promi
   // The failure is recorded in a step of its own, because a step that fails writes to no table.
   await tryStep(() =>
     ctx.step(`record targets after ${move.key}`, { effect: 'read', label }, async (scope) => {
-      const migrations = await migrationsSince(ctx, move.guest);
+      const migrations = await readMigrationsOfDrain(ctx, move.guest);
       const outage = findServiceOutage(await ctx.cloud.whyMigrationFailed(move.guest.id));
       if (outage === undefined)
         await recordFailedArrivals(ctx, { guest: move.guest, migrations, hasLeft: false }, scope);
@@ -125,7 +125,7 @@ class LiveMigration {
   #isRequested = false;
   /** Made once for each attempt, and kept while its request has to wait. Without a `target`, Nova's scheduler chooses. */
   #choice: { readonly target: string | undefined } | undefined;
-  readonly #whyClusterNotReady: ReturnType<typeof watchCluster>;
+  readonly #whyClusterNotReady: ReturnType<typeof createClusterCheck>;
   /** Why the server has not left, for a failure at a time when no migration is running. */
   #whyPending = NOT_STARTED;
   #phase: MigrationState['phase'] = 'waits';
@@ -140,7 +140,7 @@ class LiveMigration {
     this.#ctx = ctx;
     this.#move = move;
     this.#scope = scope;
-    this.#whyClusterNotReady = watchCluster(ctx, move, scope);
+    this.#whyClusterNotReady = createClusterCheck(ctx, move, scope);
     this.#attempts = attempts;
     this.#signal = AbortSignal.any([scope.signal, scope.revoked]);
     this.#phaseSince = scope.now().getTime();
@@ -179,7 +179,7 @@ class LiveMigration {
         if (!this.#isRequested) result = await this.#request();
         break;
       case 'running':
-        await renewClaim(this.#ctx, this.#scope, status.migration);
+        await renewBooking(this.#ctx, this.#scope, status.migration);
         await this.#follow(status.migration);
         result = await this.#abortIfUnsafe();
         break;
@@ -245,7 +245,7 @@ class LiveMigration {
   async #chooseTarget(): Promise<string | undefined> {
     const { guest, settings } = this.#move;
     this.#choice ??= { target: await this.#attempts.nextTarget() };
-    const why = await claimTarget(this.#ctx, this.#scope, {
+    const why = await bookTarget(this.#ctx, this.#scope, {
       id: guest.id,
       target: this.#choice.target,
       settings,
@@ -406,8 +406,8 @@ class LiveMigration {
     const { stalledAfterSeconds, mostRewrites } = this.#move.settings;
     const hasTime = tooLate(this.#move, this.#scope) === undefined;
     const waived = {
-      stall: hasTime && stalledAfterSeconds === USUAL_PATIENCE.stalledAfterSeconds,
-      rewrites: hasTime && mostRewrites === USUAL_PATIENCE.mostRewrites,
+      stall: hasTime && stalledAfterSeconds === DEFAULT_ABORT_LIMITS.stalledAfterSeconds,
+      rewrites: hasTime && mostRewrites === DEFAULT_ABORT_LIMITS.mostRewrites,
     };
     return { stalledAfterMs: stalledAfterSeconds * 1000, mostRewrites, waived };
   }

@@ -5,7 +5,7 @@ import type { Migration } from '../../../openstack/fleet/cloud.ts';
 import { failedOnTheWay } from '../failing-targets.ts';
 import { type Guest, type GuestMove, type MoveScope } from './guest.ts';
 import { avoidStoppedKernels, chooseAnother, fallbackTarget } from './migration-target.ts';
-import { migrationsSince } from './move-status.ts';
+import { readMigrationsOfDrain } from './move-status.ts';
 import { readLastChoiceTargets } from './record-arrivals.ts';
 
 /**
@@ -23,7 +23,7 @@ export class MigrationAttempts {
 
   static async read(ctx: Context<unknown>, move: GuestMove, scope: MoveScope): Promise<MigrationAttempts> {
     const attempts = new MigrationAttempts(ctx, move, scope);
-    const ours = await migrationsSince(ctx, move.guest);
+    const ours = await readMigrationsOfDrain(ctx, move.guest);
     // The caller still has to handle the result of the latest migration, unless that was aborted.
     const isLatestAborted = ours.at(-1)?.status === 'cancelled';
     attempts.#ended.push(...(isLatestAborted ? ours : ours.slice(0, -1)));

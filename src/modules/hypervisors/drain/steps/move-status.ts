@@ -119,7 +119,7 @@ export async function explainFailure(
 }
 
 /** The guest's migrations since its drain began, oldest first. */
-export async function migrationsSince(
+export async function readMigrationsOfDrain(
   { cloud }: Pick<Context<unknown>, 'cloud'>,
   { id, newest }: Pick<Guest, 'id' | 'newest'>,
 ): Promise<Migration[]> {

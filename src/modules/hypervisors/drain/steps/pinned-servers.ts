@@ -19,7 +19,7 @@ export interface PinnedServer {
    * Whether a run waits for the server to end or for its owner to agree to a restart. This is also true if its drain
    * policy is `stop`, because the owner must be notified first.
    */
-  readonly isAskable: boolean;
+  readonly needsConsent: boolean;
 }
 
 /** Free devices and the members of server groups, which take lists of the whole cloud to find. */
@@ -66,7 +66,7 @@ export async function pinnedServers(
     const cause = findCause(server, policy);
     if (cause === undefined) return [];
     const decision = decideDrain(server, policy);
-    return [{ server, decision, cause, isAskable: decision.does === 'stop' || isAwaited(server, policy) }];
+    return [{ server, decision, cause, needsConsent: decision.does === 'stop' || isAwaited(server, policy) }];
   });
 }
 

@@ -10,19 +10,19 @@ import type { OwnerRules } from '../../options/owner-options.ts';
 import { describeServerCause } from '../../state/describe-server-cause.ts';
 import type { TrackedNotice } from '../../state/notice-delivery.ts';
 import { OWNER_REFUSALS } from '../../tables/owner-notices.ts';
-import type { KnownWait } from '../../tables/waits.ts';
-import { type Answer, type ConsentStatus, findDueMails, judgeConsent, mayBeDue } from '../consent.ts';
+import type { RunningWait } from '../../tables/waits.ts';
+import { type Answer, type ConsentStatus, findMailsToSend, judgeConsent, mayNeedMail } from '../consent.ts';
 import { type Agreements, isCoveredByConsent } from '../drain-policy.ts';
-import { standingRefusal } from '../owner-notices.ts';
+import { unexpiredRefusal } from '../owner-notices.ts';
 import type { CheckWaitSettings } from './check-wait.ts';
 import type { PinnedServer } from './pinned-servers.ts';
-import { readConsent } from './read-consent.ts';
+import { loadConsentLookup } from './read-consent.ts';
 import { type ConsentSettings, readMailHistory, readOpenQuestions } from './request-consent.ts';
 
 export type ConsentContext = Context<ConsentSettings & CheckWaitSettings & { readonly waitDays: number }>;
 
 /** A server that prevents the reboot, and the status of its question. */
-export interface ServerConsent {
+export interface AwaitedServer {
   readonly server: Server;
   readonly why: string;
   /** No answer of the owner would allow the restart. */
@@ -37,7 +37,7 @@ const CHANGED_SINCE_ASKED = 'its status or its lock has changed since its owner 
 
 const NEEDS_NO_CONSENT = new Set<PinnedServer['decision']['does']>(['stays', 'live', 'cold']);
 
-export function isInTheWay({ decision }: PinnedServer): boolean {
+export function blocksReboot({ decision }: PinnedServer): boolean {
   return !NEEDS_NO_CONSENT.has(decision.does);
 }
 
@@ -45,48 +45,50 @@ export async function readConsentStatuses(
   ctx: ConsentContext,
   scope: StepScope,
   { pinned, rules }: { readonly pinned: readonly PinnedServer[]; readonly rules: OwnerRules },
-): Promise<ServerConsent[]> {
+): Promise<AwaitedServer[]> {
   const { table, now } = scope;
-  const findConsent = await readConsent(ctx, scope);
+  const findConsent = await loadConsentLookup(ctx, scope);
   const refusals = Object.fromEntries(await table(OWNER_REFUSALS).all());
   const questions = await table(OWNER_QUESTIONS).all();
-  const blockers = pinned.map(async ({ server, decision, cause, isAskable }): Promise<ServerConsent> => {
-    const { notice, answer } = await findConsent(server, ctx.runId);
-    const why = describeServerCause(cause).label;
-    const question = questions.get(server.id);
-    const askedIn = question?.askedIn;
-    const hasChangedSinceAsked = question?.run === ctx.runId && !isCoveredByConsent(server, askedIn);
-    if (!isAskable || hasChangedSinceAsked) {
-      const { problem } = describeServerCause('cause' in decision ? decision.cause : cause);
-      const consent = {
-        kind: 'open',
-        why: hasChangedSinceAsked ? CHANGED_SINCE_ASKED : `it ${problem}`,
-      } as const;
-      return { server, why, isUnanswerable: true, notice, answer: undefined, consent };
-    }
-    const refusal = standingRefusal(refusals, server.id, now().getTime());
-    const consent = judgeConsent(
-      { answer, notice, refusal },
-      { now: now().getTime(), noticeHours: rules.noticeHours },
-    );
-    return { server, why, isUnanswerable: false, askedIn, notice, answer, consent };
-  });
-  return Promise.all(blockers);
+  const awaitedServers = pinned.map(
+    async ({ server, decision, cause, needsConsent }): Promise<AwaitedServer> => {
+      const { notice, answer } = await findConsent(server, ctx.runId);
+      const why = describeServerCause(cause).label;
+      const question = questions.get(server.id);
+      const askedIn = question?.askedIn;
+      const hasChangedSinceAsked = question?.run === ctx.runId && !isCoveredByConsent(server, askedIn);
+      if (!needsConsent || hasChangedSinceAsked) {
+        const { problem } = describeServerCause('cause' in decision ? decision.cause : cause);
+        const consent = {
+          kind: 'open',
+          why: hasChangedSinceAsked ? CHANGED_SINCE_ASKED : `it ${problem}`,
+        } as const;
+        return { server, why, isUnanswerable: true, notice, answer: undefined, consent };
+      }
+      const refusal = unexpiredRefusal(refusals, server.id, now().getTime());
+      const consent = judgeConsent(
+        { answer, notice, refusal },
+        { now: now().getTime(), noticeHours: rules.noticeHours },
+      );
+      return { server, why, isUnanswerable: false, askedIn, notice, answer, consent };
+    },
+  );
+  return Promise.all(awaitedServers);
 }
 
 export function listConsents(
-  blockers: readonly ServerConsent[],
+  awaitedServers: readonly AwaitedServer[],
   { noticeHours }: OwnerRules,
-): NonNullable<KnownWait['agreed']> {
-  const consents = blockers
+): NonNullable<RunningWait['agreed']> {
+  const consents = awaitedServers
     .filter(({ answer }) => answer?.kind === 'yes')
-    .map((blocker) => [blocker.server.id, { from: earliestRestartOf(blocker, noticeHours) }] as const);
+    .map((awaited) => [awaited.server.id, { from: earliestRestartOf(awaited, noticeHours) }] as const);
   return Object.fromEntries(consents.toSorted(([a], [b]) => compareText(a, b)));
 }
 
 /** The time that the owner has chosen or the end of the notice period, whichever is later. */
 export function earliestRestartOf(
-  { answer, notice }: ServerConsent,
+  { answer, notice }: AwaitedServer,
   noticeHours: number,
 ): string | undefined {
   const noticeEnds =
@@ -101,25 +103,28 @@ export function earliestRestartOf(
 export async function isSomebodyToBeAsked(
   ctx: ConsentContext,
   scope: StepScope,
-  { blockers, rules }: { readonly blockers: readonly ServerConsent[]; readonly rules: OwnerRules },
+  {
+    awaitedServers,
+    rules,
+  }: { readonly awaitedServers: readonly AwaitedServer[]; readonly rules: OwnerRules },
 ): Promise<boolean> {
   const storedQuestions = await scope.table(OWNER_QUESTIONS).all();
-  const askable = blockers.filter(
+  const askable = awaitedServers.filter(
     ({ isUnanswerable, consent }) => !isUnanswerable && consent.kind !== 'refused',
   );
-  const withQuestions = askable.map((blocker) => ({
-    ...blocker,
-    question: storedQuestions.get(blocker.server.id),
+  const withQuestions = askable.map((awaited) => ({
+    ...awaited,
+    question: storedQuestions.get(awaited.server.id),
   }));
   const isQuestionMissing = withQuestions.some(({ question }) => question?.run !== ctx.runId);
   if (isQuestionMissing) return true;
   const pending = withQuestions.flatMap(({ server, question, notice, answer }) =>
-    question !== undefined && mayBeDue(question, { notice, answer, now: scope.now().getTime() })
+    question !== undefined && mayNeedMail(question, { notice, answer, now: scope.now().getTime() })
       ? [{ server, question }]
       : [],
   );
   if (pending.length === 0) return false;
-  const { digests, unowned } = findDueMails(
+  const { digests, unowned } = findMailsToSend(
     await readOpenQuestions(ctx, scope, pending),
     await readMailHistory(rules, scope),
   );

@@ -6,8 +6,8 @@ import { indexReplies, isDisowned } from '../../../openstack/owners/replies.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { OWNER_NOTICES } from '../../tables/owner-notices.ts';
-import { effectiveNotice, findAnswer, type NoticeAndAnswer, replyToQuestion } from '../consent.ts';
-import { standingNotice } from '../owner-notices.ts';
+import { findAnswer, type NoticeAndAnswer, noticeAsKnownToOwner, replyToQuestion } from '../consent.ts';
+import { unexpiredNotice } from '../owner-notices.ts';
 import { trackNotice } from './read-notices.ts';
 
 type ConsentLookup = (server: Server, run: string) => Promise<NoticeAndAnswer>;
@@ -16,7 +16,7 @@ type ConsentLookup = (server: Server, run: string) => Promise<NoticeAndAnswer>;
  * A reply counts only if it is from the server's current owner. A notice to somebody who replied "not my server" does
  * not count, so the project's contact is asked next. Keystone is queried only for servers with replies.
  */
-export async function readConsent(
+export async function loadConsentLookup(
   ctx: Context<unknown>,
   { table, answer, now }: StepScope,
 ): Promise<ConsentLookup> {
@@ -30,11 +30,11 @@ export async function readConsent(
     const reply = replyToQuestion(repliesOf(id, owners[id]), { run, now: now().getTime() });
     const stored = notices.get(id);
     const tracked = stored === undefined ? {} : { [id]: await trackNotice({ table }, stored) };
-    const notice = standingNotice(tracked, id, { now: now().getTime(), run });
+    const notice = unexpiredNotice(tracked, id, { now: now().getTime(), run });
     const found = findAnswer(server, await answer(`stop ${id}`, run), reply);
     const isWrongPerson = isDisowned(repliesOf(id, { email: notice?.email ?? '' }));
     return {
-      notice: isWrongPerson ? undefined : effectiveNotice(notice, found, now().getTime()),
+      notice: isWrongPerson ? undefined : noticeAsKnownToOwner(notice, found, now().getTime()),
       answer: found,
     };
   };

@@ -7,19 +7,19 @@ import type { OwnerSettings } from '../../options/owner-options.ts';
 import { judgeDelivery, receiptKey, type TrackedNotice } from '../../state/notice-delivery.ts';
 import { afterOutcome } from '../../state/notice-records.ts';
 import {
-  type MaintenanceNotice,
   NOTICE_RECEIPTS,
   newsKey,
   OWNER_NEWS,
   OWNER_NOTICES,
   OWNER_REFUSALS,
+  type ServerNotice,
 } from '../../tables/owner-notices.ts';
 import { SERVER_MOVES } from '../../tables/servers.ts';
-import type { MaintenanceNotices, Refusals } from '../owner-notices.ts';
+import type { NoticesByServer, Refusals } from '../owner-notices.ts';
 
 type Tables = Pick<StepScope, 'table'>;
 
-export async function trackNotice({ table }: Tables, notice: MaintenanceNotice): Promise<TrackedNotice> {
+export async function trackNotice({ table }: Tables, notice: ServerNotice): Promise<TrackedNotice> {
   const key = receiptKey(notice);
   const delivery = judgeDelivery(notice, {
     receipt: key === undefined ? undefined : await table(NOTICE_RECEIPTS).get(key),
@@ -29,10 +29,10 @@ export async function trackNotice({ table }: Tables, notice: MaintenanceNotice):
 }
 
 /** Returns the notices and refusals so far, or undefined if the site does not notify owners. */
-export async function noticesOf(
+export async function readNoticesSoFar(
   { owners }: OwnerSettings,
   { table }: Tables,
-): Promise<{ noticeHours: number; notices: MaintenanceNotices; refusals: Refusals } | undefined> {
+): Promise<{ noticeHours: number; notices: NoticesByServer; refusals: Refusals } | undefined> {
   if (owners === undefined) return undefined;
   const notices = await readUnusedNotices({ table });
   const refusals =
@@ -41,10 +41,7 @@ export async function noticesOf(
 }
 
 /** One notice allows one interruption, so it is used up once the server has been stopped or migrated cold. */
-export async function readUnusedNotice(
-  { table }: Tables,
-  id: string,
-): Promise<MaintenanceNotice | undefined> {
+export async function readUnusedNotice({ table }: Tables, id: string): Promise<ServerNotice | undefined> {
   const notice = await table(OWNER_NOTICES).get(id);
   if (notice === undefined) return undefined;
   const moves = (await table(SERVER_MOVES).get(id)) ?? [];
@@ -53,7 +50,7 @@ export async function readUnusedNotice(
 }
 
 /** Leaves out the notices of the last resort, which `restartStatus` judges by its own rules. */
-export async function readUnusedNotices(scope: Tables, ids?: readonly string[]): Promise<MaintenanceNotices> {
+export async function readUnusedNotices(scope: Tables, ids?: readonly string[]): Promise<NoticesByServer> {
   const entries = (ids ?? [...(await scope.table(OWNER_NOTICES).all()).keys()]).map(async (id) => {
     const notice = await readUnusedNotice(scope, id);
     const isOrdinary = notice !== undefined && notice.restart === undefined;

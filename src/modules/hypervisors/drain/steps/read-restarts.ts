@@ -10,7 +10,7 @@ import { responsibleOwners } from '../../../openstack/owners/steps/responsible-o
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { describeRestartBar } from '../../state/describe-restarts.ts';
-import { type MaintenanceNotice, NOTICE_RECEIPTS, OWNER_REFUSALS } from '../../tables/owner-notices.ts';
+import { NOTICE_RECEIPTS, OWNER_REFUSALS, type ServerNotice } from '../../tables/owner-notices.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import type { DrainPolicy } from '../drain-policy.ts';
 import { mayRestartNow, type RestartFacts, restartStatus, whyUnsafeToRestart } from '../restart-notices.ts';
@@ -58,7 +58,7 @@ export async function readRestartFacts(
 export async function readRestartNotice(
   scope: StepScope,
   { id, hypervisor }: Server,
-): Promise<MaintenanceNotice | undefined> {
+): Promise<ServerNotice | undefined> {
   const notice = await readUnusedNotice(scope, id);
   if (notice?.restart?.hypervisor !== hypervisor) return undefined;
   const reboot = await scope.table(REBOOTS).get(hypervisor);

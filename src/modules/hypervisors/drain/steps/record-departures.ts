@@ -17,7 +17,7 @@ import {
   withFailedDeparture,
 } from '../failed-departures.ts';
 import type { Guest, GuestMove } from './guest.ts';
-import { migrationsSince } from './move-status.ts';
+import { readMigrationsOfDrain } from './move-status.ts';
 
 /** By server id. */
 export const FAILED_DEPARTURES = defineConvertedTable<FailedDeparture>('failed-departures', {
@@ -62,7 +62,7 @@ export async function recordFailedDeparture(
         message,
         isSourceAtFault: isSourceClaimRefused(message) || undefined,
         outage: findServiceOutage(message),
-        targets: (await migrationsSince(ctx, guest)).flatMap(({ to }) => to ?? []),
+        targets: (await readMigrationsOfDrain(ctx, guest)).flatMap(({ to }) => to ?? []),
       });
       scope.table(FAILED_DEPARTURES).set(guest.id, failed);
       return failed.outage ?? findRepeatedFailure(failed) ?? null;

@@ -2,7 +2,7 @@
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context } from '../../../../core/context.ts';
 import { type Lives, noteLives } from '../../../openstack/fleet/server-lifetimes.ts';
-import { LIVES } from '../../tables/servers.ts';
+import { SERVER_LIFETIMES } from '../../tables/servers.ts';
 
 const KEPT_MS = 400 * DAY_MS;
 
@@ -10,7 +10,7 @@ const KEPT_MS = 400 * DAY_MS;
 export async function recordLifetimes(ctx: Context<unknown>): Promise<void> {
   const label = 'Record the lifetimes of servers';
   await ctx.step('remember lives', { effect: 'idempotent', label }, async ({ table, now }) => {
-    const rows = table(LIVES);
+    const rows = table(SERVER_LIFETIMES);
     const before: Lives = Object.fromEntries(await rows.all());
     const { servers } = await ctx.cloud.trackedFleet();
     // While a cell is down, its servers are invisible but have not ended.

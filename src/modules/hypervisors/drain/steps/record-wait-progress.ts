@@ -3,13 +3,13 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Reason } from '../../names/reason.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { PLAN_OBSTACLES } from '../../tables/plan-obstacles.ts';
-import { type KnownWait, WAITS } from '../../tables/waits.ts';
+import { type RunningWait, WAITS } from '../../tables/waits.ts';
 
 interface WaitProgress {
   readonly name: string;
   /** The servers that can still not leave, whether or not their owners have agreed to a restart. */
   readonly remaining: readonly { readonly id: string }[];
-  readonly agreed?: NonNullable<KnownWait['agreed']>;
+  readonly agreed?: NonNullable<RunningWait['agreed']>;
 }
 
 /** Returns whether anything has changed. The caller must then end its step, because a wait that continues writes nothing. */

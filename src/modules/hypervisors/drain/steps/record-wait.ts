@@ -7,11 +7,11 @@ import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { expectedLifetimeOf } from '../../../openstack/fleet/server-lifetimes.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import type { TrackedNotice } from '../../state/notice-delivery.ts';
-import { LIVES } from '../../tables/servers.ts';
-import { type AwaitedServer, describeWait } from '../wait-report.ts';
+import { SERVER_LIFETIMES } from '../../tables/servers.ts';
+import { describeWait, type WaitNoteRow } from '../wait-report.ts';
 
 /** A server that is waited for. */
-export interface InTheWay extends Pick<AwaitedServer, 'agreed' | 'delay'> {
+export interface WaitNoteEntry extends Pick<WaitNoteRow, 'agreed' | 'delay'> {
   readonly server: Server;
   readonly why: string;
   readonly notice?: TrackedNotice | undefined;
@@ -29,9 +29,13 @@ export interface WaitPeriod {
 export async function recordWait(
   ctx: Context<unknown>,
   scope: StepScope,
-  { name, servers, ...term }: WaitPeriod & { readonly name: string; readonly servers: readonly InTheWay[] },
+  {
+    name,
+    servers,
+    ...period
+  }: WaitPeriod & { readonly name: string; readonly servers: readonly WaitNoteEntry[] },
 ): Promise<void> {
-  const lifetimes = Object.fromEntries(await scope.table(LIVES).all());
+  const lifetimes = Object.fromEntries(await scope.table(SERVER_LIFETIMES).all());
   const { disabled } = await ctx.cloud.service(name);
   const projects = await ctx.cloud.projectNames(servers.map(({ server }) => server.projectId));
   const unnotified = servers.filter(({ notice }) => notice === undefined).map(({ server }) => server);
@@ -48,7 +52,7 @@ export async function recordWait(
     agreed,
     delay,
   }));
-  const description = describeWait({ run: ctx.runId, servers: rows, disabled, ...term });
+  const description = describeWait({ run: ctx.runId, servers: rows, disabled, ...period });
   ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', ...description });
 }
 

@@ -8,49 +8,49 @@ import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { consentCommand } from '../../names/consent-command.ts';
 import type { OwnerRules } from '../../options/owner-options.ts';
-import { type MaintenanceNotice, OWNER_MAILS } from '../../tables/owner-notices.ts';
+import { OWNER_MAILS, type ServerNotice } from '../../tables/owner-notices.ts';
 import { formatAnswer } from '../consent.ts';
 import { describeLateMail, describeMail, nextMailAt } from '../owner-notices.ts';
-import { type ConsentContext, earliestRestartOf, type ServerConsent } from './read-consent-statuses.ts';
-import { type InTheWay, recordWait, type WaitPeriod } from './record-wait.ts';
+import { type AwaitedServer, type ConsentContext, earliestRestartOf } from './read-consent-statuses.ts';
+import { recordWait, type WaitNoteEntry, type WaitPeriod } from './record-wait.ts';
 
 interface OpenWait {
   readonly name: string;
-  readonly term: WaitPeriod;
+  readonly period: WaitPeriod;
   readonly rules: OwnerRules;
-  readonly blockers: readonly ServerConsent[];
-  readonly onSeen: (servers: readonly InTheWay[]) => void;
+  readonly awaitedServers: readonly AwaitedServer[];
+  readonly onSeen: (servers: readonly WaitNoteEntry[]) => void;
 }
 
 /** Publishes the state of the wait and of each question.  */
 export async function reportConsents(
   ctx: ConsentContext,
   scope: StepScope,
-  { name, term, rules, blockers, onSeen }: OpenWait,
+  { name, period, rules, awaitedServers, onSeen }: OpenWait,
 ): Promise<void> {
-  const delayedMails = await readDelayedMails(ctx, scope, blockers);
-  const servers = blockers.map((blocker) =>
-    asInTheWay(blocker, rules, delayedMails.get(blocker.server.id)?.why),
+  const delayedMails = await readDelayedMails(ctx, scope, awaitedServers);
+  const servers = awaitedServers.map((awaited) =>
+    toWaitNoteEntry(awaited, rules, delayedMails.get(awaited.server.id)?.why),
   );
   onSeen(servers);
-  await recordWait(ctx, scope, { name, ...term, servers });
-  noteServers(ctx, blockers, delayedMails);
+  await recordWait(ctx, scope, { name, ...period, servers });
+  noteServers(ctx, awaitedServers, delayedMails);
 }
 
 /** Describes the server for the note about the wait. `whyLater` says why its owner cannot get another mail yet. */
-function asInTheWay(
-  blocker: ServerConsent,
+function toWaitNoteEntry(
+  awaited: AwaitedServer,
   { noticeHours, gatherMinutes }: OwnerRules,
   whyLater: string | undefined,
-): InTheWay {
-  const { server, why, isUnanswerable, notice, answer, consent } = blocker;
+): WaitNoteEntry {
+  const { server, why, isUnanswerable, notice, answer, consent } = awaited;
   const answerText =
     isUnanswerable && consent.kind === 'open' ? consent.why : formatAnswer(consent, { answer, notice });
-  const isGathering = awaitsNotice(blocker) && gatherMinutes > 0;
+  const isGathering = awaitsNotice(awaited) && gatherMinutes > 0;
   const gathering = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
   // The time of the restart is unknown until the owner has been notified.
   const isNotified = notice?.delivery.kind === 'delivered' || notice?.delivery.kind === 'no-owner';
-  const restartAt = isNotified ? (earliestRestartOf(blocker, noticeHours) ?? notice.at) : undefined;
+  const restartAt = isNotified ? (earliestRestartOf(awaited, noticeHours) ?? notice.at) : undefined;
   return {
     server,
     why,
@@ -62,7 +62,7 @@ function asInTheWay(
   };
 }
 
-function awaitsNotice({ isUnanswerable, notice, consent }: ServerConsent): boolean {
+function awaitsNotice({ isUnanswerable, notice, consent }: AwaitedServer): boolean {
   return !isUnanswerable && !notice && consent.kind === 'open';
 }
 
@@ -72,9 +72,9 @@ type DelayedMails = ReadonlyMap<string, ReturnType<typeof describeLateMail>>;
 async function readDelayedMails(
   ctx: ConsentContext,
   scope: StepScope,
-  blockers: readonly ServerConsent[],
+  awaitedServers: readonly AwaitedServer[],
 ): Promise<DelayedMails> {
-  const unnotified = blockers.filter(awaitsNotice).map(({ server }) => server);
+  const unnotified = awaitedServers.filter(awaitsNotice).map(({ server }) => server);
   if (unnotified.length === 0) return new Map();
   const owners = await responsibleOwners(ctx, scope, unnotified);
   const mails = await scope.table(OWNER_MAILS).all();
@@ -91,10 +91,10 @@ async function readDelayedMails(
 /** Notes for each server whether its owner was notified, will be later, or is unknown. */
 function noteServers(
   ctx: ConsentContext,
-  blockers: readonly ServerConsent[],
+  awaitedServers: readonly AwaitedServer[],
   delayedMails: DelayedMails,
 ): void {
-  for (const { server, notice, isUnanswerable, consent } of blockers) {
+  for (const { server, notice, isUnanswerable, consent } of awaitedServers) {
     if (isUnanswerable || consent.kind === 'refused') continue;
     const note =
       notice === undefined
@@ -104,7 +104,7 @@ function noteServers(
   }
 }
 
-function formatAsked(notice: MaintenanceNotice, command: string): Omit<Note, 'subject'> {
+function formatAsked(notice: ServerNotice, command: string): Omit<Note, 'subject'> {
   const note = { ...describeMail(notice.email), since: notice.at };
   const howToAgree = `. To agree to a restart on behalf of the owner: ${command}`;
   const asked = notice.hadAgreed

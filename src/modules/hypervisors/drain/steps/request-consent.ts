@@ -14,11 +14,11 @@ import type { ServerCause } from '../../names/server-cause.ts';
 import type { OwnerRules, OwnerSettings } from '../../options/owner-options.ts';
 import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { OWNER_MAILS, OWNER_NOTICES, OWNER_REFUSALS } from '../../tables/owner-notices.ts';
-import { LIVES } from '../../tables/servers.ts';
-import { findDueMails, findEarliestStop, type OpenQuestion, type OwnerDigest } from '../consent.ts';
+import { SERVER_LIFETIMES } from '../../tables/servers.ts';
+import { findEarliestStop, findMailsToSend, type OpenQuestion, type OwnerDigest } from '../consent.ts';
 import { type DrainPolicy, decideDrain, isAwaited } from '../drain-policy.ts';
 import type { TargetSettings } from '../migrate-settings.ts';
-import { standingRefusal } from '../owner-notices.ts';
+import { unexpiredRefusal } from '../owner-notices.ts';
 import {
   type EntryToMail,
   listServer,
@@ -26,7 +26,7 @@ import {
   writeToOwners,
 } from '../owners/steps/write-to-owners.ts';
 import { pinnedServers } from './pinned-servers.ts';
-import { readConsent } from './read-consent.ts';
+import { loadConsentLookup } from './read-consent.ts';
 
 export type ConsentSettings = Omit<TargetSettings, 'owners'> &
   OwnerSettings & { readonly waitPollSeconds: number };
@@ -44,7 +44,7 @@ type RequestResult = 'asked' | 'nothing' | 'failed';
 
 /**
  * Stores the questions about a hypervisor, and sends its owners all mail that is due, including questions about other
- * hypervisors: see `findDueMails`. A failure is noted and stops nothing, because nothing is done to a server without
+ * hypervisors: see `findMailsToSend`. A failure is noted and stops nothing, because nothing is done to a server without
  * notice.
  */
 export async function requestConsent(
@@ -75,7 +75,10 @@ async function storeAndSendQuestions(
   const others = await readOtherQuestions(ctx, scope, own);
 
   const at = scope.now().toISOString();
-  const { digests, unowned } = findDueMails([...own, ...others], await readMailHistory(terms.rules, scope));
+  const { digests, unowned } = findMailsToSend(
+    [...own, ...others],
+    await readMailHistory(terms.rules, scope),
+  );
   await writeToOwners(
     ctx,
     scope,
@@ -88,7 +91,7 @@ async function storeAndSendQuestions(
 }
 
 /** The questions and reminders of waiting runs that can go out with these news, instead of in a mail of their own. */
-export async function findDueQuestions(
+export async function findQuestionsToSend(
   ctx: Context<Omit<DrainPolicy, 'owners'>>,
   scope: StepScope,
   news: readonly EntryToMail[],
@@ -99,7 +102,9 @@ export async function findDueQuestions(
     scope,
     news.filter(({ isUnsent }) => !isUnsent),
   );
-  return findDueMails(open, { now, mails: {}, gatherMs: 0 }).digests.flatMap((digest) => toNews(digest, now));
+  return findMailsToSend(open, { now, mails: {}, gatherMs: 0 }).digests.flatMap((digest) =>
+    toNews(digest, now),
+  );
 }
 
 /** Creates missing questions. Owners who have refused and not changed their mind since are not asked. */
@@ -113,12 +118,12 @@ async function storeOwnQuestions(
 ): Promise<ServerQuestion[]> {
   const pinned = (await pinnedServers(ctx, terms.hypervisor, scope)) ?? [];
   const refusals = Object.fromEntries(await scope.table(OWNER_REFUSALS).all());
-  const lives = Object.fromEntries(await scope.table(LIVES).all());
-  const findConsent = await readConsent(ctx, scope);
+  const lives = Object.fromEntries(await scope.table(SERVER_LIFETIMES).all());
+  const findConsent = await loadConsentLookup(ctx, scope);
   const ownQuestions: ServerQuestion[] = [];
-  for (const { server, cause } of pinned.filter(({ isAskable }) => isAskable)) {
+  for (const { server, cause } of pinned.filter(({ needsConsent }) => needsConsent)) {
     const { answer } = await findConsent(server, ctx.runId);
-    const refusal = standingRefusal(refusals, server.id, scope.now().getTime());
+    const refusal = unexpiredRefusal(refusals, server.id, scope.now().getTime());
     if (refusal !== undefined && answer?.kind !== 'yes') continue;
     const stored = storedQuestions.get(server.id);
     const outlook = formatExpectedEnd(expectedEndOf(lives, server, scope.now().getTime())) ?? null;
@@ -214,7 +219,7 @@ export async function readOpenQuestions(
   questions: readonly ServerQuestion[],
 ): Promise<OpenQuestion[]> {
   if (questions.length === 0) return [];
-  const findConsent = await readConsent(ctx, scope);
+  const findConsent = await loadConsentLookup(ctx, scope);
   const owners = await responsibleOwners(
     ctx,
     scope,

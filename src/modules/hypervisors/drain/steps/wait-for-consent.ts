@@ -21,14 +21,14 @@ import { formatNoticePeriod, waitTermsOf } from '../wait-report.ts';
 import { whyWaitIsPointless } from './check-wait.ts';
 import { pollPinnedServers } from './pinned-servers.ts';
 import {
+  type AwaitedServer,
+  blocksReboot,
   type ConsentContext,
-  isInTheWay,
   isSomebodyToBeAsked,
   listConsents,
   readConsentStatuses,
-  type ServerConsent,
 } from './read-consent-statuses.ts';
-import { type InTheWay, ignoringFailure, type WaitPeriod } from './record-wait.ts';
+import { ignoringFailure, type WaitNoteEntry, type WaitPeriod } from './record-wait.ts';
 import { recordWaitProgress } from './record-wait-progress.ts';
 import { reportConsents } from './report-consents.ts';
 import { type ConsentTerms, requestConsent } from './request-consent.ts';
@@ -73,8 +73,8 @@ export async function waitForConsent(
     remindAt: remindAt(deadline.getTime(), terms),
     rules,
   };
-  let lastSeen: readonly InTheWay[] = [];
-  const onSeen = (servers: readonly InTheWay[]): void => {
+  let lastSeen: readonly WaitNoteEntry[] = [];
+  const onSeen = (servers: readonly WaitNoteEntry[]): void => {
     lastSeen = servers;
   };
   const wait = {
@@ -98,7 +98,7 @@ export async function waitForConsent(
           request,
           mailNotBefore,
           onSeen,
-          term: { since, until: afterDays(maxWaitDays) },
+          period: { since, until: afterDays(maxWaitDays) },
         }),
       ),
     );
@@ -113,7 +113,7 @@ export async function waitForConsent(
 }
 
 /** Continues the words "waiting for". */
-function formatAwaited(name: string, servers: readonly InTheWay[]): string {
+function formatAwaited(name: string, servers: readonly WaitNoteEntry[]): string {
   const period = formatNoticePeriod(servers);
   return period === undefined
     ? `the servers that block ${name} to be deleted or shut down, or for their owners to agree to a restart`
@@ -155,15 +155,15 @@ interface ConsentCheckContext {
   readonly scope: StepScope;
   readonly request: ConsentTerms;
   readonly mailNotBefore: Date;
-  readonly term: WaitPeriod;
-  readonly onSeen: (servers: readonly InTheWay[]) => void;
+  readonly period: WaitPeriod;
+  readonly onSeen: (servers: readonly WaitNoteEntry[]) => void;
 }
 
 /** Returns undefined while the wait goes on and there is nothing to store or to send. */
 async function checkAnswers(
   ctx: ConsentContext,
   name: string,
-  { scope, request, mailNotBefore, term, onSeen }: ConsentCheckContext,
+  { scope, request, mailNotBefore, period, onSeen }: ConsentCheckContext,
 ): Promise<RoundResult | undefined> {
   const { rules } = request;
   const reasonToGiveUp = await whyWaitIsPointless(ctx, name, scope);
@@ -171,18 +171,21 @@ async function checkAnswers(
   const pinned = await pollPinnedServers(ctx, name, scope);
   const isCellDown = pinned === undefined;
   if (isCellDown) return undefined;
-  const blockers = await readConsentStatuses(ctx, scope, { pinned: pinned.filter(isInTheWay), rules });
+  const awaitedServers = await readConsentStatuses(ctx, scope, {
+    pinned: pinned.filter(blocksReboot),
+    rules,
+  });
 
-  const remaining = blockers.map(({ server }) => server);
+  const remaining = awaitedServers.map(({ server }) => server);
   const hasChanged = await recordWaitProgress(ctx, scope, {
     name,
     remaining,
-    agreed: listConsents(blockers, rules),
+    agreed: listConsents(awaitedServers, rules),
   });
-  const haveAllAgreed = blockers.every(({ consent }) => consent.kind === 'agreed');
-  if (haveAllAgreed) return { is: RoundEnd.allAgreed, agreed: blockers.flatMap(asAgreed) };
+  const haveAllAgreed = awaitedServers.every(({ consent }) => consent.kind === 'agreed');
+  if (haveAllAgreed) return { is: RoundEnd.allAgreed, agreed: awaitedServers.flatMap(asAgreed) };
   // New refusals are stored first. The next round then decides whether they end the wait.
-  const refused = blockers.flatMap(asRefused);
+  const refused = awaitedServers.flatMap(asRefused);
   const newRefusals = refused.filter((refusal) => !refusal.isStored);
   if (newRefusals.length > 0)
     return {
@@ -194,34 +197,36 @@ async function checkAnswers(
       is: RoundEnd.givenUp,
       why: reasonsByName((names) => `${names} must not be stopped`, refused),
     };
-  if (scope.now() >= term.until) {
+  if (scope.now() >= period.until) {
     const why = reasonsByName(
       (names) => `the wait ended with ${names} still running and no consent to a restart`,
-      withoutConsent(blockers),
+      withoutConsent(awaitedServers),
     );
     return { is: RoundEnd.givenUp, why, code: 'waited-in-vain' };
   }
-  if (scope.now() >= mailNotBefore && (await isSomebodyToBeAsked(ctx, scope, { blockers, rules })))
+  if (scope.now() >= mailNotBefore && (await isSomebodyToBeAsked(ctx, scope, { awaitedServers, rules })))
     return { is: RoundEnd.mailIsDue };
   if (hasChanged) return { is: RoundEnd.serversOrAnswersChanged };
-  await ignoringFailure(scope, () => reportConsents(ctx, scope, { name, term, rules, blockers, onSeen }));
+  await ignoringFailure(scope, () =>
+    reportConsents(ctx, scope, { name, period, rules, awaitedServers, onSeen }),
+  );
   return undefined;
 }
 
-function asAgreed({ server: { id, name }, consent, askedIn }: ServerConsent): Agreed[] {
+function asAgreed({ server: { id, name }, consent, askedIn }: AwaitedServer): Agreed[] {
   if (consent.kind !== 'agreed') return [];
   return [{ id, name, by: consent.answer.by, why: consent.answer.why, askedIn }];
 }
 
-function asRefused({ server: { id, name }, consent, answer }: ServerConsent) {
+function asRefused({ server: { id, name }, consent, answer }: AwaitedServer) {
   const until = answer?.kind === 'no' ? answer.until : undefined;
   return consent.kind === 'refused'
     ? [{ id, name, why: consent.why, isStored: consent.isStored, until }]
     : [];
 }
 
-function withoutConsent(blockers: readonly ServerConsent[]) {
-  return blockers.flatMap(({ server, consent }) =>
+function withoutConsent(awaitedServers: readonly AwaitedServer[]) {
+  return awaitedServers.flatMap(({ server, consent }) =>
     consent.kind === 'agreed' ? [] : [{ name: server.name, why: consent.why }],
   );
 }

@@ -77,20 +77,20 @@ async function waitUntilServersEnd(
 ): Promise<WaitResult> {
   const { waitDays, waitPollSeconds } = ctx.options;
   const since = ctx.now();
-  const term = { since, until: new Date(since.getTime() + waitDays * DAY_MS) };
+  const period = { since, until: new Date(since.getTime() + waitDays * DAY_MS) };
   for (let round = 1; ; round += 1) {
     const key = `end of the servers pinned to ${name}${round === 1 ? '' : `, round ${round}`}`;
     const wait = {
       label: `Wait for the servers that cannot leave ${name}`,
       why: joinClauses('servers to be deleted or shut down', why),
-      withinMs: term.until.getTime() - ctx.now().getTime(),
+      withinMs: period.until.getTime() - ctx.now().getTime(),
       everyMs: waitPollSeconds * 1000,
     };
     const waited = await tryStep(() =>
-      ctx.waitUntil(key, wait, (scope) => checkRemainingServers(ctx, name, { scope, term })),
+      ctx.waitUntil(key, wait, (scope) => checkRemainingServers(ctx, name, { scope, period })),
     );
     if (!waited.ok) {
-      const hasTimedOut = ctx.now() >= term.until;
+      const hasTimedOut = ctx.now() >= period.until;
       return {
         kind: 'gave-up',
         obstacle: asReason(hasTimedOut ? 'waited-in-vain' : 'step-failed', waited.error.message),
@@ -112,7 +112,7 @@ function loadRound(stored: StoredRound): RoundResult {
 async function checkRemainingServers(
   ctx: Context<WaitSettings>,
   name: string,
-  { scope, term }: { readonly scope: StepScope; readonly term: WaitPeriod },
+  { scope, period }: { readonly scope: StepScope; readonly period: WaitPeriod },
 ): Promise<StoredRound | undefined> {
   const reasonToGiveUp = await whyWaitIsPointless(ctx, name, scope);
   if (reasonToGiveUp !== undefined) return storeReason(reasonToGiveUp);
@@ -129,7 +129,7 @@ async function checkRemainingServers(
     remaining: servers.map(({ server }) => server),
   });
   if (servers.length === 0) return true;
-  if (scope.now() >= term.until) {
+  if (scope.now() >= period.until) {
     const why = joinClauses(
       `the wait ended with ${formatCount(servers.length, 'server')} still running`,
       describeBlockingServers(servers.map(({ server, cause }) => ({ name: server.name, cause }))),
@@ -137,6 +137,6 @@ async function checkRemainingServers(
     return { why, code: 'waited-in-vain' };
   }
   if (hasChanged) return 'changed';
-  await ignoringFailure(scope, () => recordWait(ctx, scope, { name, ...term, servers }));
+  await ignoringFailure(scope, () => recordWait(ctx, scope, { name, ...period, servers }));
   return undefined;
 }

@@ -18,7 +18,7 @@ const POLLS_PER_CHECK = 15;
  * Returns a function that says why the guest must wait for other members of its cluster, or undefined when it may go.
  * During a wait, it reads only the members that caused the wait. It looks for others again once those are running.
  */
-export function watchCluster(
+export function createClusterCheck(
   { cloud }: Context<unknown>,
   { guest: { id, cluster, by }, settings: { classes, pollMs } }: GuestMove,
   scope: Pick<MoveScope, 'now'>,

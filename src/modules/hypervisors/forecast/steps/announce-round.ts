@@ -34,7 +34,7 @@ import {
   ANNOUNCED_ROUNDS,
   type AnnouncedRound,
   findRoundStart,
-  ROUTINE_READERS,
+  RECURRING_ROUNDS_KEY,
   readOpenRound,
 } from '../../tables/announced-rounds.ts';
 import { makeForecast } from './make-forecast.ts';
@@ -97,9 +97,9 @@ async function openRound(
   const news = [announce(round.addresses, 'We will write again when the work has ended.')];
   if (!isRoutine(ctx)) return { from, news };
 
-  const informed = new Set((await rounds.get(ROUTINE_READERS))?.addresses);
+  const informed = new Set((await rounds.get(RECURRING_ROUNDS_KEY))?.addresses);
   const others = everybody.filter((address) => !round.addresses.includes(address));
-  rounds.set(ROUTINE_READERS, { ...round, addresses: others });
+  rounds.set(RECURRING_ROUNDS_KEY, { ...round, addresses: others });
   const newcomers = others.filter((address) => !informed.has(address));
   return { from, news: [...news, announce(newcomers, ONLY_ONCE)] };
 }

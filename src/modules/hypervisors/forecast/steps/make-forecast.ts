@@ -11,7 +11,7 @@ import { type PlannerInputSubject, readPlannerInput } from '../../campaign/steps
 import { reviewHypervisors } from '../../campaign/steps/review-hypervisors.ts';
 import { rebootRunOf } from '../../compute-service/disable-reason.ts';
 import { type Agreements, hasAgreedInAdvance } from '../../drain/drain-policy.ts';
-import { readConsent } from '../../drain/steps/read-consent.ts';
+import { loadConsentLookup } from '../../drain/steps/read-consent.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
 import { type RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
@@ -65,7 +65,7 @@ export async function makeForecast(
   const scheduledStarts = await schedule?.startsWithin?.(HORIZON_DAYS * DAY_MS, scope);
   const now = scope.now().getTime();
   const zone = ctx.zone ?? site.window?.zone ?? 'UTC';
-  const laterStarts = scheduledStarts ?? listManualStarts(plannerInput.admission.window, scope.now(), zone);
+  const laterStarts = scheduledStarts ?? listManualStarts(plannerInput.startLimits.window, scope.now(), zone);
   const isRunning = listRebooting(plannerInput).length > 0 || (await isChildOfOpenCampaign(ctx, scope));
   // A campaign that is under way counts as a run that starts now.
   const starts = isRunning ? [now, ...laterStarts] : laterStarts;
@@ -166,8 +166,8 @@ export function computeForecast(
 ) {
   const { plannerInput, due, runs, pace } = request;
   const { limit, makeRoom, budgets, ringDays, parallel, parallelEmpty } = options;
-  const { window } = plannerInput.admission;
-  const { clusterOf: _, ...rules } = parallelRulesOf({ options }, plannerInput.policy.stubborn);
+  const { window } = plannerInput.startLimits;
+  const { clusterOf: _, ...rules } = parallelRulesOf({ options }, plannerInput.policy.serversThatKeepFailing);
   return compute(FORECASTER, forecastCampaign, {
     plannerInput,
     due,
@@ -211,7 +211,7 @@ async function readAgreements(
     inAdvance.map(({ id, status, locked }) => [id, { by: 'owner', askedIn: { status, locked } }]),
   );
   if (asked.length === 0) return agreed;
-  const consentOf = await readConsent(ctx, scope);
+  const consentOf = await loadConsentLookup(ctx, scope);
   for (const server of asked) {
     const { answer } = await consentOf(server, waiting[server.hypervisor]!.run);
     if (answer?.kind === 'yes')

@@ -9,7 +9,7 @@ import {
   type Baseline,
   collectFaults,
   describeFailedHealthChecks,
-  evaluateGate,
+  evaluateHealthChecks,
   type HealthResult,
   NOTHING_WRONG,
   type Readings,
@@ -18,8 +18,8 @@ import {
 import { findDamage, listExcusedHosts, withoutDamage } from '../rebooted-hosts.ts';
 import {
   askCloud,
-  type GateContext,
-  type GateSettings,
+  type HealthCheckContext,
+  type HealthCheckSettings,
   hasCloudChecks,
   takeReadings,
 } from './take-readings.ts';
@@ -32,7 +32,7 @@ const LONGEST_PAUSE_MS = 8 * 60_000;
  * out, unless the check is only to show what this run has changed.
  */
 export async function takeBaseline(
-  ctx: Context<GateSettings>,
+  ctx: Context<HealthCheckSettings>,
   key: string,
   { includesDamage = false } = {},
 ): Promise<Baseline> {
@@ -56,15 +56,15 @@ async function readMachines({ table, now }: Scope) {
 
 /** A host may be claimed, or its crash may be judged, while the health check is waiting. */
 async function judgeReadings(
-  { options }: GateContext,
+  { options }: HealthCheckContext,
   scope: Scope,
   readings: Readings,
   baseline: Baseline,
 ): Promise<readonly HealthResult[]> {
   const down = readings.cloud !== undefined && 'health' in readings.cloud ? readings.cloud.health.down : [];
-  if (down.length === 0) return evaluateGate(readings, options.gate, baseline);
+  if (down.length === 0) return evaluateHealthChecks(readings, options.gate, baseline);
   const machines = await readMachines(scope);
-  return evaluateGate(readings, options.gate, {
+  return evaluateHealthChecks(readings, options.gate, {
     ...baseline,
     damage: findDamage(down, machines),
     excusedHosts: listExcusedHosts(machines),
@@ -76,7 +76,7 @@ async function judgeReadings(
  * `why` describes the checks that are still failing then, and is null if all have passed.
  */
 export async function whyUnhealthy(
-  ctx: Context<GateSettings>,
+  ctx: Context<HealthCheckSettings>,
   name: string,
   baseline: Baseline,
   key = `gate before ${name}`,
@@ -112,15 +112,19 @@ export async function whyUnhealthy(
  * Tries the site's own checks once, for a dry run or `check-config --connect`, and returns a warning if they fail. The
  * built-in checks are left out, because they compare the cloud with the start of a real run.
  */
-export async function previewGate(ctx: GateContext, name: string, signal: AbortSignal): Promise<string[]> {
-  const gate: GateSettings['gate'] = {
+export async function previewHealthChecks(
+  ctx: HealthCheckContext,
+  name: string,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const gate: HealthCheckSettings['gate'] = {
     ...ctx.options.gate,
     errorServers: false,
     services: false,
     apiSeconds: false,
   };
   const readings = await takeReadings({ ...ctx, options: { gate } }, name, { signal });
-  const failure = describeFailedHealthChecks(evaluateGate(readings, gate, NOTHING_WRONG));
+  const failure = describeFailedHealthChecks(evaluateHealthChecks(readings, gate, NOTHING_WRONG));
   return failure === undefined ? [] : [asSentence(`A real run would not start now, because ${failure}`)];
 }
 
@@ -133,7 +137,7 @@ type FailedRound = { readonly signals: readonly HealthResult[]; readonly untilMs
  * each round pauses longer than the one before.
  */
 async function waitUntilHealthy(
-  ctx: Context<GateSettings>,
+  ctx: Context<HealthCheckSettings>,
   name: string,
   { baseline, results, key }: { baseline: Baseline; results: readonly HealthResult[]; key: string },
 ): Promise<readonly HealthResult[]> {
@@ -179,7 +183,7 @@ function haveAllPassed(results: readonly HealthResult[]): boolean {
   return results.every(({ green }) => green);
 }
 
-function hasAnyCheck(ctx: GateContext): boolean {
+function hasAnyCheck(ctx: HealthCheckContext): boolean {
   const { prometheus, commands, alerts } = ctx.options.gate;
   return hasCloudChecks(ctx) || prometheus.length > 0 || commands.length > 0 || alerts !== undefined;
 }

@@ -6,16 +6,16 @@ import type { Clients } from '../../../../core/context.ts';
 import { within } from '../../../../core/engine/within.ts';
 import type { CloudHealth } from '../../../openstack/fleet/cloud.ts';
 import { placeholdersFor } from '../../names/placeholders.ts';
-import type { gateSettings } from '../../options/health-options.ts';
+import type { healthCheckSettings } from '../../options/health-options.ts';
 import { fillCommand } from '../../options/site-command.ts';
 import { runSiteCommand } from '../../probe/steps/run-site-command.ts';
 import type { Readings, Unanswered } from '../health-check.ts';
 
-export interface GateSettings {
-  readonly gate: z.output<typeof gateSettings>;
+export interface HealthCheckSettings {
+  readonly gate: z.output<typeof healthCheckSettings>;
 }
 
-export type GateContext = Clients & { readonly options: GateSettings };
+export type HealthCheckContext = Clients & { readonly options: HealthCheckSettings };
 
 /** Nova waits 60 s for a cell that does not respond. */
 const NOVA_MS = 90_000;
@@ -26,7 +26,11 @@ interface ReadOptions {
   readonly knownFaults?: CloudHealth;
 }
 
-export async function takeReadings(ctx: GateContext, name: string, options: ReadOptions): Promise<Readings> {
+export async function takeReadings(
+  ctx: HealthCheckContext,
+  name: string,
+  options: ReadOptions,
+): Promise<Readings> {
   const { gate } = ctx.options;
   const [cloud, queries, commands, alerts] = await Promise.all([
     askCloud(ctx, options),
@@ -53,7 +57,7 @@ export async function takeReadings(ctx: GateContext, name: string, options: Read
 }
 
 export async function askCloud(
-  ctx: GateContext,
+  ctx: HealthCheckContext,
   { signal, knownFaults }: ReadOptions,
 ): Promise<Pick<Readings, 'cloud'>> {
   if (!hasCloudChecks(ctx)) return {};
@@ -65,7 +69,7 @@ export async function askCloud(
   return { cloud };
 }
 
-async function askAlerts({ options, alertmanager }: GateContext, signal: AbortSignal) {
+async function askAlerts({ options, alertmanager }: HealthCheckContext, signal: AbortSignal) {
   const { alerts } = options.gate;
   if (alerts === undefined) return undefined;
   return askWithin(MONITORING_MS, signal, () =>
@@ -92,6 +96,6 @@ function configured<T>(client: T | undefined, key: string): T {
   return client;
 }
 
-export function hasCloudChecks({ options: { gate } }: GateContext): boolean {
+export function hasCloudChecks({ options: { gate } }: HealthCheckContext): boolean {
   return gate.errorServers !== false || gate.services !== false || gate.apiSeconds !== false;
 }

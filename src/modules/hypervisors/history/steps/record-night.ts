@@ -10,7 +10,7 @@ import type { Campaign } from '../../options/campaign-options.ts';
 import { countNight } from '../../state/steps/count-night.ts';
 import { FORECASTS } from '../../tables/forecasts.ts';
 import { type CampaignEntry, NIGHTS, nightOf, nightTable } from '../../tables/nights.ts';
-import { addEntry, BEST_EFFORT } from '../../tables/steps/add-night-entry.ts';
+import { addEntry, NIGHT_RECORD_STEP } from '../../tables/steps/add-night-entry.ts';
 import { refreshServers } from '../../tables/steps/record-servers.ts';
 import { type NightSummary, summariseNight } from '../night-summary.ts';
 import { listNotRebooted } from '../not-rebooted.ts';
@@ -25,31 +25,35 @@ export async function recordCampaign(
   const notRebooted = listNotRebooted(result);
   if (result.outcomes.length === 0 && notRebooted.length === 0) return undefined;
   const saved = await tryStep(() =>
-    ctx.step('save the night', { ...BEST_EFFORT, label: 'Save the record of the night' }, async (scope) => {
-      const plannedAt = scope.journal().find(({ key }) => key === 'plan')?.startedAt;
-      const start = plannedAt === undefined ? scope.now() : new Date(plannedAt);
-      const date = nightOf(start, ctx.zone);
-      const forecast = await scope.table(FORECASTS).get(CAMPAIGN_JOB);
-      await addEntry(scope, date, {
-        kind: 'campaign',
-        run: ctx.runId,
-        endedAt: scope.now().toISOString(),
-        window: findOpenWindow(ctx, start),
-        notRebooted,
-        forecast: forecast?.run === ctx.runId ? forecast : undefined,
-      });
-      const entries = [...(await scope.table(nightTable(date)).all()).values()];
-      await countNight(scope, date);
-      await deleteOldNights(ctx, scope);
-      if (result.outcomes.length > 0) await refreshServers(ctx, scope);
-      const takenByOtherRuns = Object.values(result.byOthers ?? {}).flat();
-      const reported = entries.filter(
-        (entry) =>
-          isInTree(entry.run, ctx.runId) ||
-          (entry.kind === 'reboot' && takenByOtherRuns.includes(entry.name)),
-      );
-      return { date, ...summariseNight(reported) };
-    }),
+    ctx.step(
+      'save the night',
+      { ...NIGHT_RECORD_STEP, label: 'Save the record of the night' },
+      async (scope) => {
+        const plannedAt = scope.journal().find(({ key }) => key === 'plan')?.startedAt;
+        const start = plannedAt === undefined ? scope.now() : new Date(plannedAt);
+        const date = nightOf(start, ctx.zone);
+        const forecast = await scope.table(FORECASTS).get(CAMPAIGN_JOB);
+        await addEntry(scope, date, {
+          kind: 'campaign',
+          run: ctx.runId,
+          endedAt: scope.now().toISOString(),
+          window: findOpenWindow(ctx, start),
+          notRebooted,
+          forecast: forecast?.run === ctx.runId ? forecast : undefined,
+        });
+        const entries = [...(await scope.table(nightTable(date)).all()).values()];
+        await countNight(scope, date);
+        await deleteOldNights(ctx, scope);
+        if (result.outcomes.length > 0) await refreshServers(ctx, scope);
+        const takenByOtherRuns = Object.values(result.byOthers ?? {}).flat();
+        const reported = entries.filter(
+          (entry) =>
+            isInTree(entry.run, ctx.runId) ||
+            (entry.kind === 'reboot' && takenByOtherRuns.includes(entry.name)),
+        );
+        return { date, ...summariseNight(reported) };
+      },
+    ),
   );
   return saved.ok ? saved.value : undefined;
 }

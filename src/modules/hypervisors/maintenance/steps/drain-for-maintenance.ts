@@ -11,7 +11,7 @@ import { recordStateBeforeReboot, type StateBeforeReboot } from '../../probe/ste
 import type { ExpectedHost } from '../../reboot/boot-checks/post-reboot-checks.ts';
 import { handBackExpected } from '../../reboot/boot-checks/steps/verify-host.ts';
 import { whyNotEmpty } from '../../reboot/steps/confirm-empty.ts';
-import { type HeldOff, holdOff } from '../../reboot/steps/hold-off.ts';
+import { type PausedSystems, pauseOtherSystems } from '../../reboot/steps/pause-other-systems.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { moveStopped } from './move-stopped.ts';
 
@@ -19,7 +19,7 @@ import { moveStopped } from './move-stopped.ts';
 export interface MaintenanceChanges {
   readonly touched: Map<string, MovedServer>;
   /** The roles, silences and `holdOff` commands that are in effect. */
-  readonly held: HeldOff;
+  readonly paused: PausedSystems;
 }
 
 export type DrainedState = ExpectedHost & Pick<Maintenance, 'staying'>;
@@ -38,7 +38,7 @@ function obstructed(why: string): DrainResult {
 export async function drainForMaintenance(
   ctx: Ctx,
   maintenance: Maintenance,
-  { touched, held }: MaintenanceChanges,
+  { touched, paused }: MaintenanceChanges,
 ): Promise<DrainResult> {
   const { hypervisor: name } = maintenance;
   const { options } = ctx;
@@ -55,7 +55,7 @@ export async function drainForMaintenance(
   // No server is shut down for a maintenance that a role of the host refuses.
   const mustStop = drain.toStop.length > 0;
   if (mustStop) {
-    const stopObstacle = (await holdOff(ctx, name, held)) ?? (await drain.stopRemainingServers());
+    const stopObstacle = (await pauseOtherSystems(ctx, name, paused)) ?? (await drain.stopRemainingServers());
     if (stopObstacle !== undefined) return obstructed(stopObstacle.facts.finding);
   }
   const whyServerStayed = options.moveStopped
@@ -64,10 +64,10 @@ export async function drainForMaintenance(
   if (whyServerStayed !== undefined) return obstructed(whyServerStayed);
   const state = await recordStateBeforeReboot(ctx, name);
   // If servers had to be stopped, the other systems were already paused above.
-  const holdOffObstacle = mustStop ? undefined : await holdOff(ctx, name, held);
-  if (holdOffObstacle !== undefined) return obstructed(holdOffObstacle.facts.finding);
+  const pauseObstacle = mustStop ? undefined : await pauseOtherSystems(ctx, name, paused);
+  if (pauseObstacle !== undefined) return obstructed(pauseObstacle.facts.finding);
   const services = await ctx.step(CHECK_EMPTY, { effect: 'read' }, (scope) =>
-    confirmEmpty(ctx, scope, { maintenance, state, held }),
+    confirmEmpty(ctx, scope, { maintenance, state, paused }),
   );
   if (typeof services === 'string') return obstructed(services);
   return { kind: 'drained', expected: { ...state, ...services } };
@@ -77,10 +77,14 @@ export async function drainForMaintenance(
 async function confirmEmpty(
   ctx: Ctx,
   scope: StepScope,
-  { maintenance, state, held }: { maintenance: Maintenance; state: StateBeforeReboot; held: HeldOff },
+  {
+    maintenance,
+    state,
+    paused,
+  }: { maintenance: Maintenance; state: StateBeforeReboot; paused: PausedSystems },
 ) {
   const { hypervisor: name } = maintenance;
-  const refusal = await held.roles.whyNotNow(scope);
+  const refusal = await paused.roles.whyNotNow(scope);
   if (refusal !== undefined) return refusal;
   const agents = (await ctx.cloud.agents(name)).flatMap(({ alive, binary }) => (alive ? [binary] : []));
   const { id: serviceId } = await ctx.cloud.service(name);

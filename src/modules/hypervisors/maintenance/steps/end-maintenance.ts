@@ -7,7 +7,7 @@ import { putInService } from '../../compute-service/steps/cordon.ts';
 import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
-import { releaseHolds } from '../../reboot/steps/hold-off.ts';
+import { resumeOtherSystems } from '../../reboot/steps/pause-other-systems.ts';
 import {
   failedResult,
   type HypervisorResult,
@@ -22,10 +22,10 @@ export async function endMaintenance(
   ctx: Ctx,
   name: string,
   end: MaintenanceEnd,
-  { touched, held }: MaintenanceChanges,
+  { touched, paused }: MaintenanceChanges,
 ): Promise<HypervisorResult> {
   const moved = [...touched.values()];
-  const releaseError = await releaseHolds(ctx, name, held);
+  const releaseError = await resumeOtherSystems(ctx, name, paused);
   if (end.kind === 'failed')
     return failedResult(name, end.error, joinClauses(formatStopped(touched), releaseError?.message));
   if (end.kind === 'taken-over') {

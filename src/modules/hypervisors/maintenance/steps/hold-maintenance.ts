@@ -9,12 +9,12 @@ import { serverName } from '../../../../common/names.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { enableCommand } from '../../compute-service/disable-reason.ts';
-import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
 import type { ExpectedHost } from '../../reboot/boot-checks/post-reboot-checks.ts';
 import { verifyHost } from '../../reboot/boot-checks/steps/verify-host.ts';
-import { extendHoldOff, type HeldOff } from '../../reboot/steps/hold-off.ts';
+import { extendPauses, type PausedSystems } from '../../reboot/steps/pause-other-systems.ts';
 import { MAINTENANCE_CHANGES, type Maintenance, type MaintenanceChange } from '../../tables/maintenances.ts';
 import { listMaintenanceEvents, type MaintenanceEvent } from '../maintenance-events.ts';
 import { describeMaintenance, describeReminder } from '../maintenance-report.ts';
@@ -40,7 +40,7 @@ type Wakeup =
 
 interface Emptied {
   readonly expected: ExpectedHost;
-  readonly held: HeldOff;
+  readonly paused: PausedSystems;
   /** Why the maintenance commands did not succeed. */
   readonly problem: string | null;
 }
@@ -129,7 +129,7 @@ class OpenMaintenance {
       ctx.waitUntil<Wakeup>(this.#key('wait'), wait, async ({ table, now, cancelled }) => {
         if (cancelled !== undefined) return { cancelledBy: cancelled };
         // If Nova cannot be asked, the checks at the end say so.
-        const takenOver = await whyNotOurs(ctx, this.#name).catch(() => undefined);
+        const takenOver = await whyNotDisabledByUs(ctx, this.#name).catch(() => undefined);
         if (takenOver !== undefined) return { takenOver: takenOver.facts.finding };
         const change = await table(MAINTENANCE_CHANGES).get(this.#name);
         if (change?.run === ctx.runId && change.id !== this.#lastChange?.id) return { change };
@@ -174,7 +174,7 @@ class OpenMaintenance {
     );
     if (!checks.ok) return { kind: 'failed', error: checks.error };
     const stepKeySuffix = ` (${this.#steps})`;
-    const error = await this.#emptied.held.roles.awaitRecovery(stepKeySuffix);
+    const error = await this.#emptied.paused.roles.awaitRecovery(stepKeySuffix);
     if (error !== undefined) return { kind: 'failed', error };
     return { kind: 'passed', why: `${cause}, all ${checks.value.length} checks passed` };
   }
@@ -194,8 +194,8 @@ class OpenMaintenance {
     await ctx.step(this.#key(`status: ${status.state}`), { effect: 'idempotent' }, async (scope) => {
       publishMaintenanceStatus(ctx, this.#maintenance, scope);
       if (!status.until) return;
-      const held = { ...this.#emptied.held, until: status.until };
-      const why = await extendHoldOff(ctx, this.#name, { held, scope });
+      const paused = { ...this.#emptied.paused, until: status.until };
+      const why = await extendPauses(ctx, this.#name, { paused, scope });
       if (why !== undefined) scope.log.warn(why);
     });
   }

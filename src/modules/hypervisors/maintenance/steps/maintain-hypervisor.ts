@@ -21,7 +21,7 @@ import {
   skipHypervisor,
 } from '../../reboot/steps/return-to-service.ts';
 import { takeTurn } from '../../reboot/steps/take-turn.ts';
-import { RoleHolds } from '../../roles/steps/hold-roles.ts';
+import { RolePrecautions } from '../../roles/steps/role-precautions.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { describePreview, describeRefusedDrain } from '../maintenance-report.ts';
 import {
@@ -129,10 +129,10 @@ async function drainAndHold(
   { bootId, campaign, roles }: Exclude<MaintenancePlan, { held: string }>,
 ): Promise<HypervisorResult> {
   const { hypervisor: name } = maintenance;
-  const { touched, held }: MaintenanceChanges = {
+  const { touched, paused }: MaintenanceChanges = {
     touched: new Map(),
-    held: {
-      roles: new RoleHolds(ctx, name, { roles, inMaintenance: true }),
+    paused: {
+      roles: new RolePrecautions(ctx, name, { roles, inMaintenance: true }),
       silenced: false,
       commands: [],
       until: maintenance.until ?? undefined,
@@ -140,12 +140,12 @@ async function drainAndHold(
   };
   const abandon = async (why: string) => {
     await restoreReason(ctx, name);
-    return abandonDrain(ctx, name, { why, moved: [...touched.values()], held, bootId });
+    return abandonDrain(ctx, name, { why, moved: [...touched.values()], paused, bootId });
   };
   let expected: DrainedState;
   try {
     await notifyOfPlan(ctx, campaign, { work: 'maintenance' }).catch(ignoreCancellation);
-    const emptied = await tryStep(() => drainForMaintenance(ctx, maintenance, { touched, held }));
+    const emptied = await tryStep(() => drainForMaintenance(ctx, maintenance, { touched, paused }));
     if (!emptied.ok) return await abandon(emptied.error.message);
     if (emptied.value.kind === 'obstructed') return await abandon(emptied.value.why);
     expected = emptied.value.expected;
@@ -157,9 +157,9 @@ async function drainAndHold(
   await ctx.release(`hypervisor ${name}`);
   const drained = { ...maintenance, staying: expected.staying };
   const failure = await runCommands(ctx, drained);
-  const end = await holdMaintenance(ctx, drained, { expected, held, problem: failure?.message ?? null });
+  const end = await holdMaintenance(ctx, drained, { expected, paused, problem: failure?.message ?? null });
 
-  const result = await endMaintenance(ctx, name, end, { touched, held });
+  const result = await endMaintenance(ctx, name, end, { touched, paused });
   // This is a new error, because resuming the run at the failed step would repeat a command on an enabled hypervisor.
   const commandError = failure && new PermanentError(failure.message);
   return { ...result, error: result.error ?? commandError };

@@ -25,9 +25,9 @@ import type { MaintenanceContext, MaintenanceOrder } from '../../options/mainten
 import { cloudForRules } from '../../options/rule-references.ts';
 import { configuredRules, parseStoredRules } from '../../options/site-rules.ts';
 import { askNeed } from '../../probe/steps/ask-host.ts';
-import { ADMIT_ALL, admissionRules } from '../../reboot/plan/admission-rules.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { RebootPlan } from '../../reboot/plan/reboot-plan.ts';
+import { createStartRules, NO_START_LIMITS } from '../../reboot/plan/start-limits.ts';
 import { readInputForOne } from '../../reboot/steps/read-input-for-one.ts';
 import { checkReadiness } from '../../reboot/steps/readiness.ts';
 import { type Exclusions, whyAllStopped } from '../../state/exclusions.ts';
@@ -189,8 +189,8 @@ function whyLimited(
   { fleet, exclusions }: { readonly fleet: Fleet; readonly exclusions: Exclusions },
 ): string | undefined {
   if (ignoreLimits) return undefined;
-  const admission = { ...ADMIT_ALL, budgets, rackPrefixes, window };
-  const { budget } = admissionRules({ fleet, needs: {}, lost: [], exclusions, admission }, []);
+  const startLimits = { ...NO_START_LIMITS, budgets, rackPrefixes, window };
+  const { budget } = createStartRules({ fleet, needs: {}, lost: [], exclusions, startLimits }, []);
   const domains = fleet.hypervisors.flatMap((host) =>
     host.name === name ? domainsOf(host, rackPrefixes) : [],
   );

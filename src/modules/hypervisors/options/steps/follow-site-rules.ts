@@ -1,7 +1,7 @@
 /** Gives a run the site's rules for the options that it has not set itself. */
 import type { Context } from '../../../../core/context.ts';
 import { inheritedRules } from '../inherited-rules.ts';
-import { cloudForRules, type NamingRules } from '../rule-references.ts';
+import { cloudForRules, type RulesWithCloudNames } from '../rule-references.ts';
 import { configuredRules, parseSomeRules } from '../site-rules.ts';
 
 interface InheritingJob {
@@ -11,7 +11,7 @@ interface InheritingJob {
   readonly planningStep: string;
 }
 
-export async function followSiteRules<Options extends NamingRules>(
+export async function followSiteRules<Options extends RulesWithCloudNames>(
   requested: Context<Options>,
   job: InheritingJob,
 ): Promise<Context<Options>> {

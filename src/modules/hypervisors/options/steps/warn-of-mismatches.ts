@@ -3,9 +3,9 @@
 import type { Context } from '../../../../core/context.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { readMismatches, referencesOfArmed } from '../../../openstack/fleet/unmatched-settings.ts';
-import { mismatchSection, type NamingRules, referencesOfRules } from '../rule-references.ts';
+import { mismatchSection, type RulesWithCloudNames, referencesOfRules } from '../rule-references.ts';
 
-type RulesInCloud = Pick<Context<NamingRules>, 'cloud' | 'armed' | 'options'>;
+type RulesInCloud = Pick<Context<RulesWithCloudNames>, 'cloud' | 'armed' | 'options'>;
 
 const STEP = 'check the names in the settings';
 
@@ -20,7 +20,7 @@ function referencesOf({ armed, options }: RulesInCloud) {
 }
 
 /** Returns a context whose reports end with the mismatches. A child run leaves that to its parent. */
-export async function warnOfMismatches<Ctx extends Context<NamingRules>>(ctx: Ctx): Promise<Ctx> {
+export async function warnOfMismatches<Ctx extends Context<RulesWithCloudNames>>(ctx: Ctx): Promise<Ctx> {
   const isNeeded = ctx.trigger.kind !== 'run' && referencesOf(ctx).length > 0;
   if (!isNeeded && !ctx.hasBegun(STEP)) return ctx;
   const options = { effect: 'read', added: true, label: 'Check the names in the settings' } as const;

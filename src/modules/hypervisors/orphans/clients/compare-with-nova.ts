@@ -14,7 +14,7 @@ import { handbackDir, handbackIn, readHandback } from '../../../../core/installa
 import type { Cloud } from '../../../openstack/fleet/cloud.ts';
 import { handBackDisabled, isLossReason, runOf } from '../../compute-service/disable-reason.ts';
 import { RETURN_JOB } from '../../names/jobs.ts';
-import { listOrphanedHolds } from '../../tables/hand-back.ts';
+import { listOrphanedChanges } from '../../tables/hand-back.ts';
 
 const EVERY_MS = 10_000;
 /** A turn is one call of the periodic task. So many turns pass between two requests to Nova, and after a failed one. */
@@ -49,7 +49,7 @@ export function orphanWatch({ config, clientsOf, engine }: BackgroundContext): P
 /** Writes the missing hand-back files, and deletes those of orphans that somebody has enabled or taken over. */
 async function compareWithNova(engine: Pick<Engine, 'runs'>, cloud: Cloud, dir: string): Promise<void> {
   // The files are read first. Otherwise a hypervisor that is returned meanwhile would seem to have lost its file.
-  const existingFiles = listOrphanedHolds(await readHandback(dir)).filter(
+  const existingFiles = listOrphanedChanges(await readHandback(dir)).filter(
     ({ hold }) => hold.kind === 'disabled',
   );
   const reasons = await cloud.disableReasons();
@@ -69,7 +69,7 @@ async function compareWithNova(engine: Pick<Engine, 'runs'>, cloud: Cloud, dir: 
  * and left the hypervisor to an operator because a server was lost.
  */
 async function orphanedHypervisors({ runs }: Pick<Engine, 'runs'>, dir: string) {
-  const files = listOrphanedHolds(await readHandback(dir)).filter(({ hold }) => hold.kind === 'disabled');
+  const files = listOrphanedChanges(await readHandback(dir)).filter(({ hold }) => hold.kind === 'disabled');
   const abandoned = await Promise.all(
     files.map(async ({ run, hold }) => {
       const isAfterLoss = hold.kind === 'disabled' && isLossReason(hold.reason);

@@ -9,7 +9,7 @@ import { describeCordon, runOf } from '../../compute-service/disable-reason.ts';
 import { ROLL_JOB } from '../../names/jobs.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import { configuredRules } from '../../options/site-rules.ts';
-import { listOrphanedHolds, type OrphanedHold } from '../../tables/hand-back.ts';
+import { listOrphanedChanges, type OrphanedChange } from '../../tables/hand-back.ts';
 
 export type OrphanedHost = {
   /** As JSON: the orphans, and the configured options of campaigns, which say how a host is checked. */
@@ -27,7 +27,7 @@ export type OrphanedHost = {
 export function readOrphanedHost(ctx: Context<unknown>, name: string): Promise<OrphanedHost> {
   return ctx.step<OrphanedHost>('find the orphans', { effect: 'read' }, async ({ table }) => {
     const rows = await table(ORPHANS).all();
-    const orphans = listOrphanedHolds(rows.values()).filter(({ hypervisor }) => hypervisor === name);
+    const orphans = listOrphanedChanges(rows.values()).filter(({ hypervisor }) => hypervisor === name);
     if (orphans.length === 0)
       throw new PermanentError(
         `no lost or killed run has left changes on ${name}. To list the orphaned hypervisors, run: nightshift orphan list`,
@@ -65,7 +65,7 @@ export function readOrphanedHost(ctx: Context<unknown>, name: string): Promise<O
 async function wasNeverDrained(
   { cloud }: Context<unknown>,
   name: string,
-  orphans: readonly OrphanedHold[],
+  orphans: readonly OrphanedChange[],
 ): Promise<boolean> {
   if (orphans.some(({ hold }) => hold.kind !== 'role')) return false;
   if (orphans.every(({ run }) => rootJobOf(run) === ROLL_JOB)) return true;
@@ -78,8 +78,8 @@ async function wasNeverDrained(
  */
 async function withActionBeforeStop(
   { cloud }: Context<unknown>,
-  orphan: OrphanedHold,
-): Promise<OrphanedHold> {
+  orphan: OrphanedChange,
+): Promise<OrphanedChange> {
   const { hold } = orphan;
   if (hold.kind !== 'stopped server' || hold.action !== undefined) return orphan;
   if ((await cloud.server(hold.id)) === undefined) return orphan;

@@ -18,10 +18,10 @@ import { type HypervisorRules, parseStoredRules } from '../../options/site-rules
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import type { ExpectedHost } from '../../reboot/boot-checks/post-reboot-checks.ts';
 import { verifyHost } from '../../reboot/boot-checks/steps/verify-host.ts';
-import { undoSiteCommand } from '../../reboot/steps/hold-off-commands.ts';
+import { undoHoldOffCommand } from '../../reboot/steps/hold-off-commands.ts';
 import { endSilences } from '../../reboot/steps/silences.ts';
-import { RoleHolds } from '../../roles/steps/hold-roles.ts';
-import type { OrphanedHold } from '../../tables/hand-back.ts';
+import { RolePrecautions } from '../../roles/steps/role-precautions.ts';
+import type { OrphanedChange } from '../../tables/hand-back.ts';
 import { type OrphanedHost, readOrphanedHost } from './read-orphaned-host.ts';
 
 type Ctx = Context<HypervisorRules> & { readonly disableReason: string };
@@ -29,7 +29,7 @@ type Ctx = Context<HypervisorRules> & { readonly disableReason: string };
 export async function returnOrphan(jobCtx: Context<unknown>, name: string): Promise<void> {
   if (jobCtx.acting) await jobCtx.lease(`hypervisor ${name}`, 'it is returning the hypervisor to service');
   const { reason, serviceId, agents, moving, ...found } = await readOrphanedHost(jobCtx, name);
-  const orphans = JSON.parse(found.orphans) as OrphanedHold[];
+  const orphans = JSON.parse(found.orphans) as OrphanedChange[];
   const writtenBy = orphans.map(({ run }) => run);
   // From here on, this run stands in for the lost ones.
   const ctx: Ctx = {
@@ -59,7 +59,7 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
 }
 
 interface OrphanedHypervisor extends Pick<OrphanedHost, 'agents' | 'moving'> {
-  readonly orphans: readonly OrphanedHold[];
+  readonly orphans: readonly OrphanedChange[];
   readonly serviceId: string;
 }
 
@@ -89,7 +89,7 @@ async function checkAndEnable(
   return `all ${checks.length} checks passed`;
 }
 
-async function closeOrphans(ctx: Ctx, orphans: readonly OrphanedHold[]): Promise<void> {
+async function closeOrphans(ctx: Ctx, orphans: readonly OrphanedChange[]): Promise<void> {
   await ctx.step('close the orphans', { effect: 'idempotent' }, async ({ table }) => {
     for (const { id } of orphans) {
       const row = await table(ORPHANS).get(id);
@@ -102,7 +102,7 @@ async function closeOrphans(ctx: Ctx, orphans: readonly OrphanedHold[]): Promise
 async function expectedByLostRun(
   ctx: Ctx,
   name: string,
-  orphans: readonly OrphanedHold[],
+  orphans: readonly OrphanedChange[],
 ): Promise<ExpectedHost | undefined> {
   const [recorded] = orphans.flatMap(({ hold }) => (hold.kind === 'disabled' ? [hold.expected] : []));
   const expected = recorded as ExpectedHost | undefined;
@@ -115,16 +115,16 @@ async function expectedByLostRun(
   return isSameBoot ? withoutReboot : expected;
 }
 
-async function restoreRoles(ctx: Ctx, name: string, orphans: readonly OrphanedHold[]): Promise<void> {
+async function restoreRoles(ctx: Ctx, name: string, orphans: readonly OrphanedChange[]): Promise<void> {
   const prepared = orphans.flatMap(({ hold }) =>
     hold.kind === 'role' ? [[hold.role, hold.state] as const] : [],
   );
-  const roles = RoleHolds.adopt(ctx, name, new Map(prepared));
+  const roles = RolePrecautions.adopt(ctx, name, new Map(prepared));
   const error = (await roles.awaitRecovery()) ?? (await roles.release())[0];
   if (error !== undefined) throw error;
 }
 
-async function undoOrphan(ctx: Ctx, { hypervisor, hold, run }: OrphanedHold): Promise<void> {
+async function undoOrphan(ctx: Ctx, { hypervisor, hold, run }: OrphanedChange): Promise<void> {
   switch (hold.kind) {
     // Roles are restored first, and the hypervisor is enabled last.
     case 'role':
@@ -133,7 +133,7 @@ async function undoOrphan(ctx: Ctx, { hypervisor, hold, run }: OrphanedHold): Pr
     case 'silences':
       return endSilences(ctx, hypervisor, run);
     case 'site command':
-      return undoSiteCommand(ctx, hypervisor, hold.command);
+      return undoHoldOffCommand(ctx, hypervisor, hold.command);
     case 'stopped server': {
       const error = await startAllAgain(ctx, hypervisor, [{ action: null, ...hold, by: 'stop' }], run);
       if (error !== undefined) throw error;

@@ -13,6 +13,7 @@ import {
   type PlannedReboot,
   type RebootPlan,
   type RebootPlanInput,
+  serversToNotify,
 } from './reboot-plan.ts';
 import { ROOM_LATER, type RoomOrder } from './room-order.ts';
 import { whyNoRestartForRoom } from './why-held.ts';
@@ -48,9 +49,9 @@ export function applyRoom(
     return lacking ? [{ ...lacking, reasons: [...lacking.reasons, ...reasons] }] : [];
   });
   const alreadyHeld = held.map((hypervisor) => {
-    const hasOwnersToNotify = hypervisor.tell !== undefined;
+    const hasOwnersToNotify = serversToNotify(hypervisor) !== undefined;
     if (!hasOwnersToNotify) return hypervisor;
-    // If there will never be room, an entry without `tell` replaces this one, so that nobody is notified in vain.
+    // If there will never be room, this entry is replaced, so that nobody is notified in vain.
     return heldFor(hypervisor.name, roomOrder.whyNever(hypervisor.name)) ?? hypervisor;
   });
   return {
@@ -68,7 +69,7 @@ export function withRoom(
 ): PlannedReboot {
   const {
     exclusions,
-    admission: { backSeconds },
+    startLimits: { backSeconds },
   } = input;
   const { name } = planned;
   const after = roomOrder.findPredecessor(name);

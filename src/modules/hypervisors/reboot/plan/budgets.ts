@@ -4,7 +4,7 @@ import {
   type FailureDomainKind,
   isOfKind,
 } from '../../../openstack/fleet/failure-domains.ts';
-import type { AdmissionRule } from './admission.ts';
+import type { StartRule } from './start-rules.ts';
 
 export interface Budget {
   readonly per: 'window' | FailureDomainKind;
@@ -20,10 +20,10 @@ interface BudgetCandidate {
 const WHOLE_CLOUD = '';
 
 /** `spent` lists the hypervisors that were already attempted in this window. */
-export function admitByBudgets(
+export function limitByBudgets(
   budgets: readonly Budget[],
   spent: readonly BudgetCandidate[],
-): AdmissionRule<BudgetCandidate> {
+): StartRule<BudgetCandidate> {
   const triedByScope = new Map<string, number>();
   const plannedByScope = new Map<string, number>();
   for (const candidate of spent) countIn(triedByScope, candidate);

@@ -9,8 +9,8 @@ import { cpuOf } from '../../../openstack/fleet/migration-compatibility.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import { withWhy } from '../../state/describe-reason.ts';
-import { findAbandonedReboot, hasFailedOnSeveralNights } from '../../tables/reboots.ts';
-import { restartedBlockers } from './last-resort.ts';
+import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../../tables/reboots.ts';
+import { listRestartedBlockingServers } from './last-resort.ts';
 import { predictSeconds } from './prediction.ts';
 import type { PlannedReboot, RebootPlanInput, RoomMove } from './reboot-plan.ts';
 import { drainFailedReason } from './reboot-sort-order.ts';
@@ -36,20 +36,23 @@ export function estimateReboot(
   input: RebootPlanInput,
   { hypervisor, why, servers }: { hypervisor: Hypervisor; why: string; servers: readonly Server[] },
 ): PlannedReboot {
-  const { needs, urgencies, mbPerSecond, measured, policy, exclusions, admission, room } = input;
+  const { needs, urgencies, mbPerSecond, measured, policy, exclusions, startLimits, room } = input;
   const { name } = hypervisor;
   const guests = listMigratingServers(servers, policy);
   const { ramMb, diskGb, drainSeconds } = estimateDrain({ mbPerSecond, measured }, name, guests);
   const needSeconds = predictSeconds(exclusions.records, {
     name,
     drainSeconds,
-    backSeconds: admission.backSeconds,
+    backSeconds: startLimits.backSeconds,
   });
-  const domains = domainsOf(hypervisor, admission.rackPrefixes);
+  const domains = domainsOf(hypervisor, startLimits.rackPrefixes);
   const cpuFeatures = room.reach.cpuDirection && guests.length > 0 ? cpuOf(hypervisor).size : 0;
   const stopped = servers.filter((server) => decideDrain(server, policy).does === 'stop').length;
-  const failedDrain = findAbandonedReboot(exclusions.records[name], needs[name]);
-  const restarts = restartedBlockers(input, servers).map((server) => ({ id: server.id, name: server.name }));
+  const failedDrain = failedDrainSinceBoot(exclusions.records[name], needs[name]);
+  const restarts = listRestartedBlockingServers(input, servers).map((server) => ({
+    id: server.id,
+    name: server.name,
+  }));
   const isAnnounced = restarts.every(({ id }) =>
     mayRestartNow(input.lastResort?.statuses[id], exclusions.now),
   );

@@ -38,14 +38,14 @@ export function listUnmovable({ policy }: RestartInput, servers: readonly Server
 }
 
 /** Returns the planner's input with a drain policy that stops every blocking server for which the last resort is possible. */
-export function withBlockersRestarted(
+export function withBlockingServersRestarted(
   input: RebootPlanInput,
   serversByHost: ReadonlyMap<string, readonly Server[]>,
 ): RebootPlanInput {
   const { needs, waiting, policy } = input;
   const restarted = Object.keys(needs)
     .filter((name) => hasLastResort(input, name) && !(name in waiting))
-    .flatMap((name) => chooseBlockers(input, name, serversByHost.get(name) ?? []));
+    .flatMap((name) => chooseServersToRestart(input, name, serversByHost.get(name) ?? []));
   if (restarted.length === 0) return input;
   // `agreed` lists the servers that a drain may stop. A notice stands in for consent, but never replaces a real one.
   const agreed = { ...byNotice(restarted), ...policy.agreed };
@@ -53,7 +53,11 @@ export function withBlockersRestarted(
 }
 
 /** Returns the servers to restart on a blocked hypervisor: all that cannot leave, except those that are barred. */
-function chooseBlockers(input: RebootPlanInput, hypervisor: string, servers: readonly Server[]): Server[] {
+function chooseServersToRestart(
+  input: RebootPlanInput,
+  hypervisor: string,
+  servers: readonly Server[],
+): Server[] {
   const refused = listRefusedByPlacement(input, hypervisor, servers);
   const staying = [...listUnmovable(input, servers), ...refused];
   const isBlocked =
@@ -76,7 +80,7 @@ function listRefusedByPlacement(
 
 /**
  * Returns why a drain would be futile. Excess usage is no obstacle if every server that it holds back is restarted.
- * `input` must come from `withBlockersRestarted`, whose policy stops those servers instead of migrating them.
+ * `input` must come from `withBlockingServersRestarted`, whose policy stops those servers instead of migrating them.
  */
 export function whyUndrainable(
   input: RebootPlanInput,
@@ -88,8 +92,8 @@ export function whyUndrainable(
   return listRefusedByPlacement(input, hypervisor, servers).length > 0 ? reason : undefined;
 }
 
-/** Those of the servers that `withBlockersRestarted` has chosen. */
-export function restartedBlockers({ policy }: RestartInput, servers: readonly Server[]): Server[] {
+/** Those of the servers that `withBlockingServersRestarted` has chosen. */
+export function listRestartedBlockingServers({ policy }: RestartInput, servers: readonly Server[]): Server[] {
   return servers.filter(({ id }) => policy.agreed?.[id]?.by === 'notice');
 }
 

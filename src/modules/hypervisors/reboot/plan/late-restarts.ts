@@ -7,11 +7,11 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import type { RestartNight } from '../../drain/restart-nights.ts';
 import type { Urgency } from '../../state/urgency.ts';
-import type { MaintenanceNotice } from '../../tables/owner-notices.ts';
+import type { ServerNotice } from '../../tables/owner-notices.ts';
 import type { LastResort, RebootPlanInput } from './reboot-plan.ts';
-import type { RingRule } from './rings.ts';
+import type { RingSettings } from './rings.ts';
 
-type Reserve = Pick<RingRule, 'rings' | 'ringDays'> & Pick<LastResort, 'noticeHours'>;
+type Reserve = Pick<RingSettings, 'rings' | 'ringDays'> & Pick<LastResort, 'noticeHours'>;
 
 /**
  * The start of the last night for which a restart can be announced, or undefined if none is safe. On that very night, a
@@ -34,7 +34,7 @@ export function lastSafeNight(
 
 /** Returns the night until which the restart of these servers should wait, if it should. */
 export function findLateNight(
-  { lastResort, urgencies, admission, fleet }: RebootPlanInput & { readonly lastResort: LastResort },
+  { lastResort, urgencies, startLimits, fleet }: RebootPlanInput & { readonly lastResort: LastResort },
   hypervisor: string,
   servers: readonly Server[],
 ): EpochMs | undefined {
@@ -43,10 +43,12 @@ export function findLateNight(
   if (!servers.some(({ id }) => lastResort.recentlyRestarted?.includes(id))) return undefined;
   // Later rings wait for the members of an aggregate's ring.
   const { aggregates } = fleet.hypervisors.find(({ name }) => name === hypervisor)!;
-  const holdsUpOthers = admission.rings
+  const holdsUpOthers = startLimits.rings
     .slice(0, -1)
     .some((ring) => ring !== 'all' && 'aggregate' in ring && aggregates.includes(ring.aggregate));
-  return holdsUpOthers ? undefined : lastSafeNight(lastResort.nights, dueAt, { ...admission, ...lastResort });
+  return holdsUpOthers
+    ? undefined
+    : lastSafeNight(lastResort.nights, dueAt, { ...startLimits, ...lastResort });
 }
 
 /**
@@ -54,7 +56,7 @@ export function findLateNight(
  * `soonest` is the date that a new notice would name.
  */
 export function isNoLongerSafe(
-  { isLate, from, until }: NonNullable<MaintenanceNotice['restart']>,
+  { isLate, from, until }: NonNullable<ServerNotice['restart']>,
   urgency: Urgency | undefined,
   soonest: EpochMs,
 ): boolean {

@@ -3,9 +3,9 @@
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { type ColdTargets, findColdTargets } from '../../../openstack/fleet/free-devices.ts';
 import { needsDeviceElsewhere, withGroupTies } from '../../drain/drain-policy.ts';
-import { findAbandonedReboot } from '../../tables/reboots.ts';
+import { failedDrainSinceBoot } from '../../tables/reboots.ts';
 import { isReserved, type Reservations, withoutReservations } from '../../tables/reservations.ts';
-import { withBlockersRestarted } from './last-resort.ts';
+import { withBlockingServersRestarted } from './last-resort.ts';
 import type { RebootPlanInput } from './reboot-plan.ts';
 
 /** Counts reserved hypervisors as enabled, and completes the drain policy with what follows from the whole fleet. */
@@ -18,7 +18,7 @@ export function prepareInput(rawInput: RebootPlanInput) {
   );
   const serversByHost = Map.groupBy(fleet.servers, (server) => server.hypervisor);
   const policy = withGroupTies(rawInput.policy, fleet, rawInput.room.reach);
-  const input = withBlockersRestarted(
+  const input = withBlockingServersRestarted(
     withColdTargets({ ...rawInput, fleet, policy }, serversByHost),
     serversByHost,
   );
@@ -32,7 +32,7 @@ export function prepareInput(rawInput: RebootPlanInput) {
 function findUsableReservations({ reserved, needs, exclusions }: RebootPlanInput): Reservations {
   const usable = Object.entries(reserved).filter(
     ([name, { forRestarts }]) =>
-      !forRestarts && findAbandonedReboot(exclusions.records[name], needs[name]) === undefined,
+      !forRestarts && failedDrainSinceBoot(exclusions.records[name], needs[name]) === undefined,
   );
   return Object.fromEntries(usable);
 }

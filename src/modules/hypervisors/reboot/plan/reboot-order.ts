@@ -15,8 +15,6 @@ import { rebootRunOf } from '../../compute-service/disable-reason.ts';
 import type { Reason } from '../../names/reason.ts';
 import { findOwnHypervisors } from '../../options/own-servers.ts';
 import { withWhy } from '../../state/describe-reason.ts';
-import { admit } from './admission.ts';
-import { admissionRules, isTonight } from './admission-rules.ts';
 import { afterWaits, markConsents, withLaterObstacles } from './after-the-wait.ts';
 import { applyRoom, withRestarts, withRoom } from './apply-room.ts';
 import { classifyHypervisors } from './classify-hypervisors.ts';
@@ -25,7 +23,7 @@ import { prepareInput } from './prepare-input.ts';
 import {
   type HeldHypervisor,
   isUnderWay,
-  type LeftOut,
+  type LeftDisabled,
   type PlannedReboot,
   type PlannedWait,
   type RebootPlan,
@@ -36,12 +34,14 @@ import { chooseWaits, withEarlyStarts } from './reboot-waits.ts';
 import { type Postponement, postponeForRestarts } from './restart-dates.ts';
 import { listUnderWay } from './rings.ts';
 import { RoomOrder } from './room-order.ts';
+import { createStartRules, isTonight } from './start-limits.ts';
+import { applyStartRules } from './start-rules.ts';
 
 /** The hypervisors pass through several stages. Each stage holds some back, with a reason, and passes on the rest. */
 export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const { needs, limit } = rawInput;
   const { zone } = rawInput.exclusions;
-  const keepFailing = rawInput.policy.stubborn ?? [];
+  const keepFailing = rawInput.policy.serversThatKeepFailing ?? [];
   const { input, serversByHost, reservedNames } = prepareInput(rawInput);
 
   // 1. Look at each hypervisor by itself.
@@ -63,8 +63,8 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
     .filter(({ guests, restarts, givenBackAt }) => (guests > 0 || restarts) && givenBackAt === undefined)
     .map(({ name, restarts }) => ({ name, keepsGuests: restarts !== undefined }));
   const underWay = listUnderWay(input.fleet, input).filter((name) => !ringCandidates.includes(name));
-  const rules = admissionRules(input, ringCandidates, { sources, reach: input.room.reach, underWay });
-  const admitted = admit(queue, [...rules.all, roomOrder.admitByRoom(limit)], limit);
+  const rules = createStartRules(input, ringCandidates, { sources, reach: input.room.reach, underWay });
+  const admitted = applyStartRules(queue, [...rules.all, roomOrder.limitByRoom(limit)], limit);
   const order = admitted.order.map(({ name }) => {
     // The rule has stored tonight's drains in `roomOrder`. The entries of `queue` still count the moves of stage 2, so
     // each reboot is completed anew from its bare estimate.
@@ -76,14 +76,14 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   // 5. Choose the blocked hypervisors to wait for.
   const runningWaits = waits.filter(isUnderWay);
   const newWaits = waits.filter((wait) => !isUnderWay(wait));
-  const admittedWaits = admit(newWaits, [rules.rings], waits.length);
+  const allowedWaits = applyStartRules(newWaits, [rules.rings], waits.length);
   const {
     chosen,
     tooMany: heldByMaxWaiting,
     neededAsTargets: heldAsTargets,
-  } = chooseWaits(input, [...runningWaits, ...admittedWaits.order]);
+  } = chooseWaits(input, [...runningWaits, ...allowedWaits.order]);
 
-  const heldByRules = [...admitted.held, ...admittedWaits.held].map(({ name, code, why }) => {
+  const heldByRules = [...admitted.held, ...allowedWaits.held].map(({ name, code, why }) => {
     const held = withWhy([{ code, facts: { finding: why } }], zone);
     // The servers that block a hypervisor will still be there when its ring begins.
     const blocking = newWaits.find((wait) => wait.name === name)?.reasons ?? [];
@@ -136,10 +136,13 @@ function endOfNotices(reason: Reason | undefined): string | undefined {
 }
 
 /** Marks a hypervisor whose only obstacle is a notice period that ends tonight. */
-function markLaterTonight({ admission, exclusions }: RebootPlanInput, held: HeldHypervisor): HeldHypervisor {
+function markLaterTonight(
+  { startLimits, exclusions }: RebootPlanInput,
+  held: HeldHypervisor,
+): HeldHypervisor {
   const [reason, ...others] = held.reasons ?? [];
   const until = others.length === 0 ? endOfNotices(reason) : undefined;
-  const endsTonight = until !== undefined && isTonight(Date.parse(until), admission.window, exclusions.now);
+  const endsTonight = until !== undefined && isTonight(Date.parse(until), startLimits.window, exclusions.now);
   return endsTonight ? { ...held, laterTonight: until } : held;
 }
 
@@ -157,7 +160,7 @@ function withObstaclesAfterWaits(input: RebootPlanInput, waits: readonly Planned
 function findLeftDisabled(
   { exclusions, ended }: RebootPlanInput,
   { name, disabled = '' }: Hypervisor,
-): LeftOut[] {
+): LeftDisabled[] {
   const run = rebootRunOf(disabled);
   if (run === undefined || !ended.includes(run)) return [];
   const record = exclusions.records[name];

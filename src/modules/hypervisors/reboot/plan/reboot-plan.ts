@@ -9,7 +9,7 @@ import type { FailureDomain } from '../../../openstack/fleet/failure-domains.ts'
 import type { DraftMove } from '../../../openstack/fleet/fleet-draft.ts';
 import type { Lives } from '../../../openstack/fleet/server-lifetimes.ts';
 import type { DrainPolicy } from '../../drain/drain-policy.ts';
-import type { MaintenanceNotices, Refusals } from '../../drain/owner-notices.ts';
+import type { NoticesByServer, Refusals } from '../../drain/owner-notices.ts';
 import type { RestartNight } from '../../drain/restart-nights.ts';
 import type { RestartStatus } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
@@ -18,8 +18,8 @@ import type { Exclusions } from '../../state/exclusions.ts';
 import type { Urgencies, Urgency } from '../../state/urgency.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { Reservations } from '../../tables/reservations.ts';
-import type { KnownWait } from '../../tables/waits.ts';
-import type { AdmissionSettings } from './admission-rules.ts';
+import type { RunningWait } from '../../tables/waits.ts';
+import type { StartLimits } from './start-limits.ts';
 
 export type PlannedReboot = Urgency & {
   readonly name: string;
@@ -145,7 +145,7 @@ export function isUnderWay({ run }: PlannedWait): boolean {
 }
 
 /** A hypervisor that an ended run has left disabled for an operator, and that still is. */
-export type LeftOut = {
+export type LeftDisabled = {
   readonly name: string;
   readonly why: string;
   readonly run: string;
@@ -161,7 +161,7 @@ export type RebootPlan = {
   /** Beyond the limit, in the order in which they would go. */
   readonly later: readonly string[];
   /** Hypervisors that were left disabled. Those that need a reboot are in `held` as well. Absent in journals of older versions. */
-  readonly left?: readonly LeftOut[];
+  readonly left?: readonly LeftDisabled[];
   /** The number of hypervisors that are held only because of `maxWaiting`. */
   readonly unwaited?: number;
   /** Ids of the servers that count as ones that cannot be moved, because their live migration keeps failing. */
@@ -171,6 +171,24 @@ export type RebootPlan = {
   /** Present if the last resort applies to any hypervisor. */
   readonly announcements?: readonly Announcement[];
 };
+
+/** The drain policy with which the plan was made. */
+export function policyOfPlan<Options extends DrainPolicy>(
+  options: Options,
+  { stubborn: serversThatKeepFailing }: Pick<RebootPlan, 'stubborn'>,
+): Options {
+  return { ...options, serversThatKeepFailing };
+}
+
+/** The ids of the servers whose owners must be notified before the hypervisor can be drained. */
+export function serversToNotify({ tell }: Pick<HeldHypervisor, 'tell'>): readonly string[] | undefined {
+  return tell;
+}
+
+/** Whether a drain of the hypervisor has failed since it last booted. */
+export function hasFailedDrain({ givenBackAt }: Pick<PlannedReboot, 'givenBackAt'>): boolean {
+  return givenBackAt !== undefined;
+}
 
 /** The input of the planner. */
 export interface RebootPlanInput {
@@ -190,7 +208,7 @@ export interface RebootPlanInput {
   readonly armed: Armed;
   readonly limit: number;
   /** Waits under way, by hypervisor name. */
-  readonly waiting: Readonly<Record<string, KnownWait>>;
+  readonly waiting: Readonly<Record<string, RunningWait>>;
   /** Maximum number of hypervisors that may be out of service for a wait. */
   readonly maxWaiting: number;
   /** The ids of the runs that have ended and left a hypervisor disabled. */
@@ -206,7 +224,7 @@ export interface RebootPlanInput {
   /** Claims, breakers and past results. */
   readonly exclusions: Exclusions;
   /** The site's rings, budgets and window. */
-  readonly admission: AdmissionSettings;
+  readonly startLimits: StartLimits;
   /** Requirements on the hypervisors that take the guests. */
   readonly room: RoomRules;
   /** Observed lifetimes of servers that cannot be moved. */
@@ -225,7 +243,7 @@ export interface RebootPlanInput {
 
 interface KnownNotices {
   readonly noticeHours: number;
-  readonly notices: MaintenanceNotices;
+  readonly notices: NoticesByServer;
   /** Refusals of owners to have a server stopped. Such servers are not waited for. */
   readonly refusals?: Refusals;
 }

@@ -4,7 +4,7 @@ import { byName } from '../../../../common/names.ts';
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Reason } from '../../names/reason.ts';
 import { byDueDate, byUrgency, type Urgency } from '../../state/urgency.ts';
-import type { GivenBack } from '../../tables/reboots.ts';
+import type { FailedDrain } from '../../tables/reboots.ts';
 
 interface Ready extends Urgency {
   readonly name: string;
@@ -60,6 +60,6 @@ export function timeOfLastFailure({ givenBackAt }: Pick<Ready, 'givenBackAt'>): 
 }
 
 /** Why a hypervisor goes last. */
-export function drainFailedReason({ at, why }: GivenBack): Reason {
+export function drainFailedReason({ at, why }: FailedDrain): Reason {
   return { code: 'drain-failed', facts: { at: toIso(at), why } };
 }

@@ -12,8 +12,8 @@ import { isAwaited } from '../../drain/drain-policy.ts';
 import type { Reason } from '../../names/reason.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { byUrgency } from '../../state/urgency.ts';
-import { findAbandonedReboot } from '../../tables/reboots.ts';
-import type { KnownWait } from '../../tables/waits.ts';
+import { failedDrainSinceBoot } from '../../tables/reboots.ts';
+import type { RunningWait } from '../../tables/waits.ts';
 import { PlannedFleet } from './planned-fleet.ts';
 import { isUnderWay, type PlannedReboot, type PlannedWait, type RebootPlanInput } from './reboot-plan.ts';
 import { drainFailedReason, timeOfLastFailure } from './reboot-sort-order.ts';
@@ -22,7 +22,7 @@ import { drainFailedReason, timeOfLastFailure } from './reboot-sort-order.ts';
 export function findRunningWait(
   { waiting }: RebootPlanInput,
   { name, disabled }: Hypervisor,
-): KnownWait | undefined {
+): RunningWait | undefined {
   const known = waiting[name];
   return known !== undefined && disabled === rebootReason(known.run) ? known : undefined;
 }
@@ -56,7 +56,7 @@ export function plannedWait(
 ): PlannedWait {
   const { name } = hypervisor;
   const { exclusions, needs } = input;
-  const failedDrain = findAbandonedReboot(exclusions.records[name], needs[name]);
+  const failedDrain = failedDrainSinceBoot(exclusions.records[name], needs[name]);
   const reasons = failedDrain === undefined ? [whyBlocked] : [whyBlocked, drainFailedReason(failedDrain)];
   return {
     name,

@@ -11,9 +11,13 @@ import { findTie } from '../../drain/drain-policy.ts';
 import { lastNightBefore, periodFrom } from '../../drain/restart-nights.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
-import { isTonight } from './admission-rules.ts';
 import { KeptRoom } from './kept-room.ts';
-import { candidatesForRoom, earliestRestart, endOfNewNotice, restartedBlockers } from './last-resort.ts';
+import {
+  candidatesForRoom,
+  earliestRestart,
+  endOfNewNotice,
+  listRestartedBlockingServers,
+} from './last-resort.ts';
 import { findLateNight, isAnnouncedLate } from './late-restarts.ts';
 import { averagePace } from './prediction.ts';
 import type {
@@ -26,6 +30,7 @@ import type {
 import { RestartCalendar } from './restart-calendar.ts';
 import type { RoomOrder } from './room-order.ts';
 import { chooseSpares, countFurtherNotices } from './spare-servers.ts';
+import { isTonight } from './start-limits.ts';
 import { listMigratingServers } from './why-held.ts';
 
 export interface Postponement {
@@ -47,7 +52,7 @@ export function postponeForRestarts(
     lastResort,
     fleet,
     limit,
-    admission,
+    startLimits,
     exclusions: { now, records },
   } = plannerInput;
   if (lastResort === undefined) return postponed;
@@ -56,7 +61,7 @@ export function postponeForRestarts(
   const keptRoom = new KeptRoom(input);
   const calendar = new RestartCalendar(lastResort.nights, {
     limit,
-    hasWindow: admission.window !== undefined,
+    hasWindow: startLimits.window !== undefined,
   });
   const settleSeconds = 0; // Nothing is deducted from the measured drains.
   const pace = averagePace(records, settleSeconds);
@@ -65,7 +70,7 @@ export function postponeForRestarts(
 
   for (const [index, { name, drainSeconds }] of queue.entries()) {
     const forRoom = roomOrder.restartsFor(name);
-    const servers = [...restartedBlockers(input, serversByHost.get(name) ?? []), ...forRoom];
+    const servers = [...listRestartedBlockingServers(input, serversByHost.get(name) ?? []), ...forRoom];
     const roomConflict = keptRoom.findConflict(name, roomOrder);
     const mayRestartAll = servers.every(({ id }) => mayRestartNow(lastResort.statuses[id], now));
     if (roomConflict === undefined && mayRestartAll) continue;
@@ -227,12 +232,12 @@ function measureMissingRoom({ fleet, policy }: LastResortInput, name: string): A
 
 /** All servers of a hypervisor stop together. A notice that lapses before the last of them may stop has to be renewed. */
 function firstCommonTime(
-  { lastResort, admission, urgencies, exclusions }: LastResortInput,
+  { lastResort, startLimits, urgencies, exclusions }: LastResortInput,
   { name, servers, notBefore, calendar }: Restarts,
 ): number {
   const { nights } = lastResort;
   const earliest = Math.max(notBefore, ...servers.map((server) => earliestRestart(lastResort, server)));
-  const restartAt = isTonight(earliest, admission.window, exclusions.now)
+  const restartAt = isTonight(earliest, startLimits.window, exclusions.now)
     ? earliest
     : periodFrom(nights, earliest).from;
   if (servers.every((server) => notifiedAt(lastResort, server, restartAt) !== undefined)) return restartAt;

@@ -48,7 +48,7 @@ export class KernelGuests {
     this.#sources = new Map(sources.map((source) => [source.name, source]));
   }
 
-  /** A hypervisor that was admitted tonight brings the first guests. */
+  /** A hypervisor that starts tonight brings the first guests. */
   get areComing(): boolean {
     return this.#areComing;
   }

@@ -13,15 +13,15 @@ import { Verdict } from '../../names/verdict.ts';
 import { isProven } from '../../state/crashes.ts';
 import { type Claims, currentClaim } from '../../tables/claims.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
-import { findAbandonedReboot, type RebootRecord } from '../../tables/reboots.ts';
-import type { KnownWait } from '../../tables/waits.ts';
-import type { AdmissionRule } from './admission.ts';
+import { failedDrainSinceBoot, type RebootRecord } from '../../tables/reboots.ts';
+import type { RunningWait } from '../../tables/waits.ts';
 import { type GuestInput, type GuestSource, KernelGuests } from './ring-guests.ts';
+import type { StartRule } from './start-rules.ts';
 
 /** A number of hypervisors, an aggregate, or all. Each ring takes what earlier rings have left. */
 export type Ring = { readonly hypervisors: number } | { readonly aggregate: string } | 'all';
 
-export interface RingRule {
+export interface RingSettings {
   readonly rings: readonly Ring[];
   /** Days for which a ring must have run the kernel in good health before the next one begins. */
   readonly ringDays: number;
@@ -67,7 +67,7 @@ interface Rollout {
 const LEAST_FOR_GUESTS = 2;
 
 /** Holds the hypervisors of later rings. Without rings it holds none. */
-export function admitByRings(rule: RingRule, input: RingInput): AdmissionRule<{ readonly name: string }> {
+export function limitByRings(rule: RingSettings, input: RingInput): StartRule<{ readonly name: string }> {
   const rollouts = new Map<string, Rollout>();
   const findRollout = (name: string): Rollout | undefined => {
     const need = input.needs[name];
@@ -91,7 +91,7 @@ export function admitByRings(rule: RingRule, input: RingInput): AdmissionRule<{ 
 }
 
 /** Whether the hypervisor would take one of a limited number of places. */
-export function competesForPlace({ rings }: RingRule, input: RingInput, name: string): boolean {
+export function competesForPlace({ rings }: RingSettings, input: RingInput, name: string): boolean {
   const kernel = pendingKernel(input.needs[name]);
   return kernel !== undefined && Number.isFinite(traceRollout(kernel, rings, input).freePlaces);
 }
@@ -102,7 +102,7 @@ export function listUnderWay(
   {
     ended,
     waiting,
-  }: { readonly ended: readonly string[]; readonly waiting: Readonly<Record<string, KnownWait>> },
+  }: { readonly ended: readonly string[]; readonly waiting: Readonly<Record<string, RunningWait>> },
 ): string[] {
   return hypervisors.flatMap(({ name, disabled = '' }) => {
     const run = rebootRunOf(disabled);
@@ -141,7 +141,7 @@ function traceRollout(kernel: string, rings: readonly Ring[], input: RingInput):
     const isLast = ring === rings.at(-1);
     // A hypervisor whose drain failed does not keep the next ring from starting.
     const ready = input.ready.filter(
-      (name) => isLast || findAbandonedReboot(input.records[name], input.needs[name]) === undefined,
+      (name) => isLast || failedDrainSinceBoot(input.records[name], input.needs[name]) === undefined,
     );
     const freePlaces = countFreePlaces(ring, kernel, { ...input, ready, members });
     if (freePlaces > 0) return withUnderWay({ ...progress, completed, ring, freePlaces }, verified, input);
@@ -197,7 +197,12 @@ function pendingKernel(need: RebootNeed | undefined): string | undefined {
   return need?.need === 'yes' ? kernelToBoot(need) : undefined;
 }
 
-function whyHeldByRing(rollout: Rollout, rule: RingRule, input: RingInput, name: string): string | undefined {
+function whyHeldByRing(
+  rollout: Rollout,
+  rule: RingSettings,
+  input: RingInput,
+  name: string,
+): string | undefined {
   const { kernel, completed, ring, freePlaces } = rollout;
   if (ring === undefined)
     return `it is not in any rollout ring of kernel ${kernel}; the last is ring ${rule.rings.length}`;
@@ -222,7 +227,7 @@ function whyRingIsPaused({ kernel, completed, isProven }: Rollout, input: RingIn
 
 function whyRingStartsLater(
   rollout: Rollout,
-  { ringDays }: RingRule,
+  { ringDays }: RingSettings,
   { now, zone }: RingInput,
 ): string | undefined {
   const { kernel, completed, guests } = rollout;

@@ -10,10 +10,10 @@ import { canMigrateTo } from '../../../openstack/fleet/migration-compatibility.t
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
-import type { AdmissionRule } from './admission.ts';
 import { candidatesForRoom, hasLastResort } from './last-resort.ts';
 import { listMovesForRoom, type PlannedDrain, PlannedFleet, type RoomInput } from './planned-fleet.ts';
 import type { PlannedReboot } from './reboot-plan.ts';
+import type { StartRule } from './start-rules.ts';
 
 type Candidate = Pick<PlannedReboot, 'name' | 'cpuFeatures' | 'givenBackAt' | 'dueAt'>;
 
@@ -121,9 +121,9 @@ export class RoomOrder {
 
   /**
    * Returns a rule that holds back hypervisors whose room depends on a reboot which another rule has put off. It stores
-   * the drain of each hypervisor that it admits, so `movesFor` and `restartsFor` may answer differently afterwards.
+   * the drain of each hypervisor that it allows, so `movesFor` and `restartsFor` may answer differently afterwards.
    */
-  admitByRoom(limit: number): AdmissionRule<Candidate> {
+  limitByRoom(limit: number): StartRule<Candidate> {
     const { code, facts } = ROOM_LATER;
     if (this.#hasAmpleRoom) return { code, whyNot: () => undefined, take: () => {} };
     const tonight = new PlannedFleet(this.#input);

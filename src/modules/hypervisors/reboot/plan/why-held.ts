@@ -12,7 +12,7 @@ import {
   isAwaited,
 } from '../../drain/drain-policy.ts';
 import { ownPreferenceOf } from '../../drain/drain-preference.ts';
-import { askedAgainAt, standingRefusal, whyTooEarly } from '../../drain/owner-notices.ts';
+import { askedAgainAt, unexpiredRefusal, whyTooEarly } from '../../drain/owner-notices.ts';
 import type { BlockingServer, Reason } from '../../names/reason.ts';
 import { whyExcluded } from '../../state/exclusions.ts';
 import { findHostReasons } from '../../state/obstacle-kinds/host-obstacles.ts';
@@ -124,7 +124,7 @@ function blockedByCluster(
 ): BlockingServer[] {
   const { id, name, projectId } = server;
   // A server whose migration keeps failing is live-migrated once more, so it may not be interrupted at all.
-  if (policy === undefined || policy.stubborn?.includes(id)) return [];
+  if (policy === undefined || policy.serversThatKeepFailing?.includes(id)) return [];
   const isStopped = (neighbour: Server) =>
     decideDrain(neighbour, policy).does === 'stop' || isAskedToStop(neighbour, policy);
   const stoppedWith = isStopped(server) ? neighbours.filter(isStopped) : [];
@@ -140,7 +140,7 @@ export function whyRefused(
   servers: readonly Server[],
 ): Reason | undefined {
   const refused = servers.flatMap((server) => {
-    const refusal = standingRefusal(notice?.refusals ?? {}, server.id, exclusions.now);
+    const refusal = unexpiredRefusal(notice?.refusals ?? {}, server.id, exclusions.now);
     if (refusal === undefined || !isAwaited(server, policy)) return [];
     const allowsStopNow = ownPreferenceOf(server)?.preference === 'stop';
     if (allowsStopNow) return [];

@@ -2,7 +2,7 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import type { Context } from '../../../../core/context.ts';
-import type { GateSettings } from '../../health/steps/take-readings.ts';
+import type { HealthCheckSettings } from '../../health/steps/take-readings.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { selectedSnapshot } from '../../probe/package-snapshot.ts';
 
@@ -14,7 +14,7 @@ type SharedSettings = Omit<RebootSettings, 'parallel'>;
  * configuration does not end a run that is under way. Without such options there is no step.
  */
 export async function assertConfigured(
-  ctx: Context<GateSettings & Partial<SharedSettings>>,
+  ctx: Context<HealthCheckSettings & Partial<SharedSettings>>,
   key: string,
 ): Promise<void> {
   const { gate, silences = [], resetIfHung, before = [], snapshot, snapshotProbe, updateProbe } = ctx.options;

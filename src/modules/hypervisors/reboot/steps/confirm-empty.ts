@@ -3,8 +3,8 @@
 import { messageOf } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
-import { checkEmpty, ONE_MOMENT_MS, reasonsByAllocations } from '../../drain/is-empty.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
+import { checkEmpty, MAX_EVIDENCE_MS, reasonsByAllocations } from '../../drain/is-empty.ts';
 import { findStaleRecords, noteStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
@@ -39,12 +39,12 @@ export async function whyNotEmpty(
     }
     // Evidence that took too long to collect is not valid, but one slow answer should not waste a drain. It is often
     // the first, for which systemd has to start libvirt.
-    const wasTooSlow = evidence.tookMs > ONE_MOMENT_MS;
+    const wasTooSlow = evidence.tookMs > MAX_EVIDENCE_MS;
     if (mayHaveLeaked || wasTooSlow) evidence = await readEvidence(ctx, name, signal);
     const verdict = checkEmpty({ ...evidence, known: staleKeys, toStop });
     if (!verdict.empty) return asReason('not-empty', joinClauses(...verdict.reasons));
     // The hypervisor stays empty only as long as it is disabled under this run's reason.
-    return evidence.notOurs;
+    return evidence.lostControl;
   } catch (error) {
     signal.throwIfAborted();
     return unreadableRecords(error);
@@ -56,6 +56,6 @@ async function readEvidence(ctx: Context<RebootSettings>, name: string, signal: 
   const occupancy = await ctx.cloud.occupancy(name);
   const host = await askGuests(ctx, name, ctx.options.listDomains, signal);
   // Last, because an enabled hypervisor may have received a server after the checks above.
-  const notOurs = await whyNotOurs(ctx, name);
-  return { occupancy, host, notOurs, tookMs: performance.now() - began };
+  const lostControl = await whyNotDisabledByUs(ctx, name);
+  return { occupancy, host, lostControl, tookMs: performance.now() - began };
 }

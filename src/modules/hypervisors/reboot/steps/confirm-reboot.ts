@@ -48,12 +48,17 @@ async function findObstacle(
   scope: StepScope,
   updated: ReadyToBoot | undefined,
 ): Promise<Reason<ObstacleCode> | undefined> {
-  const { ctx, name, before, held, drain } = downtime;
+  const { ctx, name, before, paused, drain } = downtime;
   const occupied = await whyOthersRemain(downtime, scope);
   if (occupied !== undefined) return occupied;
   const options = { ...ctx.options, expectsNewKernel: updated === undefined && before.expectsNewKernel };
   const why =
-    (await whyNotReadyNow({ ...ctx, options }, scope, { ...before, ...updated, name, roles: held.roles })) ??
+    (await whyNotReadyNow({ ...ctx, options }, scope, {
+      ...before,
+      ...updated,
+      name,
+      roles: paused.roles,
+    })) ??
     (await whyAnyNoticeForbids(downtime, scope)) ??
     whyTooLateToReboot(downtime, scope.now(), drain.toStop.length * SHUTDOWN_MS);
   return asReason('not-ready', why);

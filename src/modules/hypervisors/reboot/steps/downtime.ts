@@ -5,9 +5,9 @@ import { expectBackInWindow } from '../../compute-service/steps/due-back.ts';
 import { Drain } from '../../drain/steps/drain.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
-import { RoleHolds } from '../../roles/steps/hold-roles.ts';
+import { RolePrecautions } from '../../roles/steps/role-precautions.ts';
 import type { ReadyToDrain, RebootBaseline } from './check-hypervisor.ts';
-import type { HeldOff } from './hold-off.ts';
+import type { PausedSystems } from './pause-other-systems.ts';
 import type { RebootWork } from './reboot-work.ts';
 
 /** The time from the start of the drain until the hypervisor is back in service. */
@@ -22,7 +22,7 @@ export interface Downtime extends RebootWork {
   /** The names of the servers of other hypervisors that have moved to make room. */
   readonly movedForRoom: string[];
   /** The roles, alerts and other systems that have been paused. */
-  readonly held: HeldOff;
+  readonly paused: PausedSystems;
   readonly startedAt: Date;
   /** Equal to `startedAt` until the drain has ended. */
   drainedAt: Date;
@@ -32,7 +32,7 @@ export interface Downtime extends RebootWork {
 
 export function beginDowntime({ ctx, name }: RebootWork, { before, agreed, avoid }: ReadyToDrain): Downtime {
   expectBackInWindow(ctx, name);
-  const held = { roles: new RoleHolds(ctx, name, before), silenced: false, commands: [] };
+  const paused = { roles: new RolePrecautions(ctx, name, before), silenced: false, commands: [] };
   const touched = new Map<string, MovedServer>();
   const drain = new Drain(ctx, name, {
     touched,
@@ -51,7 +51,7 @@ export function beginDowntime({ ctx, name }: RebootWork, { before, agreed, avoid
     drain,
     touched,
     movedForRoom: [],
-    held,
+    paused,
     startedAt,
     drainedAt: startedAt,
     updateMs: 0,

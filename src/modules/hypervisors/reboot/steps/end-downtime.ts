@@ -9,7 +9,7 @@ import { Verdict } from '../../names/verdict.ts';
 import { withRoles } from '../../roles/host-roles.ts';
 import { describeOutcomeReason } from '../../state/describe-outcome.ts';
 import type { Downtime } from './downtime.ts';
-import { releaseHolds } from './hold-off.ts';
+import { resumeOtherSystems } from './pause-other-systems.ts';
 import { recordFutileReboot } from './record-futile-reboot.ts';
 import {
   abandonDrain,
@@ -21,7 +21,7 @@ import {
 import type { VerifiedReboot } from './update-reboot-and-verify.ts';
 
 export async function returnWithoutReboot(
-  { ctx, name, before, touched, held }: Downtime,
+  { ctx, name, before, touched, paused }: Downtime,
   obstacle: Reason<ObstacleCode>,
   error?: Error,
 ): Promise<HypervisorResult> {
@@ -29,7 +29,7 @@ export async function returnWithoutReboot(
   const result = await abandonDrain(ctx, name, {
     why,
     moved: [...touched.values()],
-    held,
+    paused,
     bootId: before.bootId,
   });
   // If the cleanup has failed too, the run is resumed at the step that failed first.
@@ -42,11 +42,11 @@ export async function returnAfterReboot(
   downtime: Downtime,
   reboot: VerifiedReboot,
 ): Promise<HypervisorResult> {
-  const { ctx, name, before, touched, held, startedAt, drainedAt, updateMs } = downtime;
+  const { ctx, name, before, touched, paused, startedAt, drainedAt, updateMs } = downtime;
   const moved = [...touched.values()];
-  const recoveryError = await held.roles.awaitRecovery();
+  const recoveryError = await paused.roles.awaitRecovery();
   const bootMs = ctx.now().getTime() - drainedAt.getTime() + updateMs;
-  const releaseError = await releaseHolds(ctx, name, held);
+  const releaseError = await resumeOtherSystems(ctx, name, paused);
   if (recoveryError !== undefined)
     return restartServers(
       ctx,

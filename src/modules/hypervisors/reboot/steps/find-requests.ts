@@ -12,7 +12,7 @@ import { readUrgencies } from '../../state/steps/read-urgencies.ts';
 import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS } from '../../tables/owner-notices.ts';
 import type { RebootPlan } from '../plan/reboot-plan.ts';
 
-interface Blocker {
+interface RemovableObstacle {
   readonly id: string;
   readonly hypervisor: string;
   readonly cause: ServerCause['code'];
@@ -26,9 +26,12 @@ const REMIND_AFTER_MS = 7 * DAY_MS - 6 * HOUR_MS;
 const RESERVE_MS = 7 * DAY_MS;
 
 /** The servers of waiting hypervisors are left out, because the wait puts the same request to their owners. */
-export function listBlockers({ held, waits }: Pick<RebootPlan, 'held' | 'waits'>): Blocker[] {
+export function listRemovableObstacles({
+  held,
+  waits,
+}: Pick<RebootPlan, 'held' | 'waits'>): RemovableObstacle[] {
   return held.flatMap(({ name: hypervisor, reasons = [] }) =>
-    reasons.flatMap(({ code, facts }): Blocker[] => {
+    reasons.flatMap(({ code, facts }): RemovableObstacle[] => {
       if (code === 'resized-away')
         return facts.servers
           .filter(({ to }) => waits.every(({ name }) => name !== to))
@@ -53,24 +56,24 @@ export async function findRequests(
   scope: StepScope,
   plan: RebootPlan,
 ): Promise<EntryToMail[]> {
-  const blockers = listBlockers(plan);
+  const obstacles = listRemovableObstacles(plan);
   const now = scope.now().getTime();
-  const due: (Blocker & { readonly server: Server; readonly isUnsent: boolean })[] = [];
-  for (const blocker of new Map(blockers.map((one) => [one.id, one])).values()) {
-    const isUnsent = ctx.options.owners?.ask !== true || blocker.hasVeto === true;
-    if (await isRequestStanding(scope, blocker, { isUnsent })) continue;
-    const server = await ctx.cloud.server(blocker.id);
-    if (server !== undefined) due.push({ ...blocker, server, isUnsent });
+  const toAsk: (RemovableObstacle & { readonly server: Server; readonly isUnsent: boolean })[] = [];
+  for (const obstacle of new Map(obstacles.map((one) => [one.id, one])).values()) {
+    const isUnsent = ctx.options.owners?.ask !== true || obstacle.hasVeto === true;
+    if (await wasAskedRecently(scope, obstacle, { isUnsent })) continue;
+    const server = await ctx.cloud.server(obstacle.id);
+    if (server !== undefined) toAsk.push({ ...obstacle, server, isUnsent });
   }
-  if (due.length === 0) return [];
+  if (toAsk.length === 0) return [];
 
   const owners = await responsibleOwners(
     ctx,
     scope,
-    due.map(({ server }) => server),
+    toAsk.map(({ server }) => server),
   );
   const urgencies = await readUrgencies(ctx, scope, plan.deadline);
-  return due.map(({ server, hypervisor, cause, isUnsent }) => {
+  return toAsk.map(({ server, hypervisor, cause, isUnsent }) => {
     const dueAt = urgencies[hypervisor]?.dueAt;
     const by = dueAt === undefined ? undefined : toIso(Math.max(now + DAY_MS, dueAt - RESERVE_MS));
     return {
@@ -83,14 +86,14 @@ export async function findRequests(
 }
 
 /** Whether the same request has reached the owner so recently that no reminder is due. */
-async function isRequestStanding(
+async function wasAskedRecently(
   { table, now }: StepScope,
-  blocker: Blocker,
+  obstacle: RemovableObstacle,
   { isUnsent }: { readonly isUnsent: boolean },
 ): Promise<boolean> {
-  const last = await table(OWNER_NEWS).get(newsKey('request', blocker.id));
+  const last = await table(OWNER_NEWS).get(newsKey('request', obstacle.id));
   const isSame =
-    last?.entry.kind === 'request' && last.entry.cause === blocker.cause && (isUnsent || !last.isUnsent);
+    last?.entry.kind === 'request' && last.entry.cause === obstacle.cause && (isUnsent || !last.isUnsent);
   const receipt = last?.receipt === undefined ? undefined : await table(NOTICE_RECEIPTS).get(last.receipt);
   const hasArrived = last?.email !== null && receipt?.state !== 'refused';
   return isSame && hasArrived && now().getTime() - Date.parse(last.at) < REMIND_AFTER_MS;
@@ -98,7 +101,7 @@ async function isRequestStanding(
 
 /** Deletes the requests that were met. A request for a shutdown stays until the reboot, after which its owner is told. */
 export async function forgetMetRequests({ table }: StepScope, plan: RebootPlan): Promise<void> {
-  const blocking = new Set(listBlockers(plan).map(({ id }) => id));
+  const blocking = new Set(listRemovableObstacles(plan).map(({ id }) => id));
   const considered = new Set([
     ...plan.later,
     ...[...plan.order, ...plan.waits, ...plan.held].map(({ name }) => name),

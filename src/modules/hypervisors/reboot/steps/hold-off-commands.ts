@@ -9,19 +9,19 @@ import { CLEANUP } from '../../../../core/steps/try-step.ts';
 import { precautionDetails } from '../../names/precaution.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { runSiteCommand } from '../../probe/steps/run-site-command.ts';
-import { type FilledCommand, recoveryOf } from '../../tables/hand-back.ts';
 import {
-  createHoldOffRow,
-  HELD_OFF,
-  holdOffKey,
+  APPLIED_COMMANDS,
+  appliedCommandKey,
+  createAppliedRow,
   isAbandoned,
   listOtherUsers,
-  sharedHoldOffKey,
-} from '../../tables/held-off.ts';
+  sharedCommandKey,
+} from '../../tables/applied-commands.ts';
+import { type FilledHoldOffCommand, recoveryOf } from '../../tables/hand-back.ts';
 import { undoLines, whySiteCommandFailed } from '../hold-off.ts';
 
-export interface HeldCommands {
-  commands: FilledCommand[];
+export interface AppliedCommands {
+  commands: FilledHoldOffCommand[];
   /** The end of a maintenance, ISO 8601. Time limits count from then. */
   readonly until?: string | undefined;
 }
@@ -35,11 +35,11 @@ const CONNECT_PAUSE_MS = 2000;
 export async function reapplyCommands(
   ctx: Context<RebootSettings>,
   name: string,
-  { held, scope }: { held: HeldCommands; scope: StepScope },
+  { paused, scope }: { paused: AppliedCommands; scope: StepScope },
 ): Promise<string | undefined> {
-  for (const command of held.commands) {
-    if ((await scope.table(HELD_OFF).get(holdOffKey(name, command))) !== undefined) continue;
-    const why = await runBefore(ctx, name, { command, held, scope });
+  for (const command of paused.commands) {
+    if ((await scope.table(APPLIED_COMMANDS).get(appliedCommandKey(name, command))) !== undefined) continue;
+    const why = await runBefore(ctx, name, { command, paused, scope });
     if (why !== undefined) return joinClauses(`the holdOff command "${command.name}" failed`, why);
   }
   return undefined;
@@ -47,18 +47,18 @@ export async function reapplyCommands(
 
 export function registerSharedUse(
   name: string,
-  { command, held, scope }: { command: FilledCommand; held: HeldCommands; scope: StepScope },
+  { command, paused, scope }: { command: FilledHoldOffCommand; paused: AppliedCommands; scope: StepScope },
 ): void {
-  const row = createHoldOffRow(command, scope.now().getTime(), held.until);
-  scope.table(HELD_OFF).set(holdOffKey(name, command), row);
-  scope.table(HELD_OFF).set(sharedHoldOffKey(command), { ...row, words: '' });
+  const row = createAppliedRow(command, scope.now().getTime(), paused.until);
+  scope.table(APPLIED_COMMANDS).set(appliedCommandKey(name, command), row);
+  scope.table(APPLIED_COMMANDS).set(sharedCommandKey(command), { ...row, words: '' });
 }
 
 /** Runs one command unless somebody else has done it already. Returns why that failed, or undefined. */
-export async function beginHoldOffCommand(
+export async function applyHoldOffCommand(
   ctx: Context<RebootSettings>,
   name: string,
-  { command, held }: { command: FilledCommand; held: HeldCommands },
+  { command, paused }: { command: FilledHoldOffCommand; paused: AppliedCommands },
 ): Promise<string | undefined> {
   if (command.unless !== undefined && (await isDoneAlready(ctx, name, { command, unless: command.unless }))) {
     ctx.note({
@@ -68,7 +68,7 @@ export async function beginHoldOffCommand(
     });
     return undefined;
   }
-  held.commands.push(command);
+  paused.commands.push(command);
   const key = `hold off ${command.name} for ${name}`;
   const label = `Start the hold-off ${command.name}`;
   const details = precautionDetails('take', 'hold-off', command.name);
@@ -84,19 +84,19 @@ export async function beginHoldOffCommand(
     await ctx.step(
       `count ${name} in for ${command.name}`,
       { effect: 'idempotent', disruptive: true, label: `Register ${name} for the hold-off ${command.name}` },
-      async (scope) => registerSharedUse(name, { command, held, scope }),
+      async (scope) => registerSharedUse(name, { command, paused, scope }),
     );
   const refused = await ctx.step(key, options, async (scope) => {
-    const why = await runBefore(ctx, name, { command, held, scope });
+    const why = await runBefore(ctx, name, { command, paused, scope });
     if (why === undefined) return null;
     scope.skipped(why);
     // If this is not the first attempt, an earlier one may have taken effect.
     const hasNothingToUndo = scope.attempt === 1;
-    if (hasNothingToUndo) scope.table(HELD_OFF).delete(holdOffKey(name, command));
+    if (hasNothingToUndo) scope.table(APPLIED_COMMANDS).delete(appliedCommandKey(name, command));
     return { why, undone: hasNothingToUndo };
   });
   if (refused === null) return undefined;
-  if (refused.undone) held.commands.pop();
+  if (refused.undone) paused.commands.pop();
   return refused.why;
 }
 
@@ -104,13 +104,13 @@ export async function beginHoldOffCommand(
 async function isDoneAlready(
   ctx: Context<RebootSettings>,
   name: string,
-  { command, unless }: { command: FilledCommand; unless: readonly string[] },
+  { command, unless }: { command: FilledHoldOffCommand; unless: readonly string[] },
 ): Promise<boolean> {
   const key = `look whether ${command.name} is done before ${name}`;
   const label = `Check whether the hold-off ${command.name} is already in place`;
   return ctx.step(key, { effect: 'read', label }, async ({ signal, table, now }) => {
-    const rows = await table(HELD_OFF).all();
-    const sharedRow = command.shared ? rows.get(sharedHoldOffKey(command)) : undefined;
+    const rows = await table(APPLIED_COMMANDS).all();
+    const sharedRow = command.shared ? rows.get(sharedCommandKey(command)) : undefined;
     const isInUse = listOtherUsers(rows, { name, command, now: now().getTime() }).length > 0;
     const isAppliedByNightshift =
       sharedRow !== undefined && (isInUse || !isAbandoned(sharedRow, now().getTime()));
@@ -128,15 +128,15 @@ async function isDoneAlready(
 async function runBefore(
   ctx: Context<RebootSettings>,
   name: string,
-  { command, held, scope }: { command: FilledCommand; held: HeldCommands; scope: StepScope },
+  { command, paused, scope }: { command: FilledHoldOffCommand; paused: AppliedCommands; scope: StepScope },
 ): Promise<string | undefined> {
   const recovery = recoveryOf(name, { kind: 'site command', command });
   await ctx.handback.write(commandSubject(name, command), undoLines(command, name), recovery);
   const why = await sendCommand(ctx, command, scope);
   if (why === undefined)
     scope
-      .table(HELD_OFF)
-      .set(holdOffKey(name, command), createHoldOffRow(command, scope.now().getTime(), held.until));
+      .table(APPLIED_COMMANDS)
+      .set(appliedCommandKey(name, command), createAppliedRow(command, scope.now().getTime(), paused.until));
   else if (scope.attempt === 1) await ctx.handback.clear(commandSubject(name, command));
   return why;
 }
@@ -144,7 +144,7 @@ async function runBefore(
 /** Returns why `before` did nothing, or undefined on success. Throws if the outcome is unknown. */
 async function sendCommand(
   ctx: Context<RebootSettings>,
-  { on, before }: FilledCommand,
+  { on, before }: FilledHoldOffCommand,
   scope: StepScope,
 ): Promise<string | undefined> {
   for (let tries = 1; ; tries += 1) {
@@ -165,18 +165,18 @@ async function sendCommand(
 }
 
 /** A shared command is undone by the last hypervisor that needed it. */
-export async function undoSiteCommand(
+export async function undoHoldOffCommand(
   ctx: Context<RebootSettings>,
   name: string,
-  command: FilledCommand,
+  command: FilledHoldOffCommand,
 ): Promise<void> {
-  const ownRowKey = holdOffKey(name, command);
+  const ownRowKey = appliedCommandKey(name, command);
   if (command.shared) {
     const label = `Unregister ${name} from the hold-off ${command.name}`;
     await ctx.step(
       `count ${name} out for ${command.name}`,
       { effect: 'idempotent', label },
-      async ({ table }) => table(HELD_OFF).delete(ownRowKey),
+      async ({ table }) => table(APPLIED_COMMANDS).delete(ownRowKey),
     );
   }
   const label = `End the hold-off ${command.name}`;
@@ -185,7 +185,7 @@ export async function undoSiteCommand(
   await ctx.step(`let go ${command.name} for ${name}`, options, async (scope) => {
     const { isInEffect, otherUsers } = await undoUnlessNeeded(ctx, scope, { name, command });
     if (isInEffect) scope.skipped(`not undone yet, because it is still needed for ${formatList(otherUsers)}`);
-    else for (const key of [ownRowKey, sharedHoldOffKey(command)]) scope.table(HELD_OFF).delete(key);
+    else for (const key of [ownRowKey, sharedCommandKey(command)]) scope.table(APPLIED_COMMANDS).delete(key);
     await ctx.handback.clear(commandSubject(name, command));
   });
 }
@@ -194,10 +194,10 @@ export async function undoSiteCommand(
 async function undoUnlessNeeded(
   ctx: Context<RebootSettings>,
   { table, now, signal }: StepScope,
-  { name, command }: { name: string; command: FilledCommand },
+  { name, command }: { name: string; command: FilledHoldOffCommand },
 ): Promise<{ readonly isInEffect: boolean; readonly otherUsers: readonly string[] }> {
   const readOtherUsers = async () =>
-    listOtherUsers(await table(HELD_OFF).all(), { name, command, now: now().getTime() });
+    listOtherUsers(await table(APPLIED_COMMANDS).all(), { name, command, now: now().getTime() });
   let isInEffect = true;
   let otherUsers = await readOtherUsers();
   for (let round = 1; round <= MAX_UNDO_ROUNDS; round += 1) {
@@ -212,7 +212,7 @@ async function undoUnlessNeeded(
 
 async function applyOrUndo(
   ctx: Context<RebootSettings>,
-  { command, shouldApply }: { command: FilledCommand; shouldApply: boolean },
+  { command, shouldApply }: { command: FilledHoldOffCommand; shouldApply: boolean },
   signal: AbortSignal,
 ): Promise<void> {
   const argv = shouldApply ? command.before : command.after;
@@ -227,6 +227,6 @@ async function applyOrUndo(
   throw new PermanentError(joinClauses(`the holdOff command "${command.name}" could not be ${action}`, why));
 }
 
-function commandSubject(name: string, command: FilledCommand): string {
+function commandSubject(name: string, command: FilledHoldOffCommand): string {
   return `${command.name} for ${name}`;
 }

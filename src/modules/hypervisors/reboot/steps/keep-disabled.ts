@@ -7,15 +7,15 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import type { Downtime } from './downtime.ts';
-import { releaseHolds } from './hold-off.ts';
+import { resumeOtherSystems } from './pause-other-systems.ts';
 import { abortAndEnable, failedResult, type HypervisorResult, withRemarks } from './return-to-service.ts';
 import type { FailedReboot } from './update-and-shut-down.ts';
 
 /** Stopped servers are started again, unless the host has gone down: then it cannot be trusted to run them. */
 export async function keepDisabled(downtime: Downtime, failure: FailedReboot): Promise<HypervisorResult> {
-  const { ctx, name, touched, held } = downtime;
+  const { ctx, name, touched, paused } = downtime;
   const { during, error, wasReset } = failure;
-  const releaseError = await releaseHolds(ctx, name, held);
+  const releaseError = await resumeOtherSystems(ctx, name, paused);
   const stopped = formatStopped(touched);
   const mayStart = stopped !== undefined && (during === 'update' || (await hasStayedUp(downtime)));
   if (!mayStart) {

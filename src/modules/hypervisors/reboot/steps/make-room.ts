@@ -4,7 +4,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
-import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { whyDrainWouldNotEmpty } from '../../drain/steps/find-guests.ts';
 import { readLastChoiceTargets } from '../../drain/steps/record-arrivals.ts';
@@ -64,8 +64,8 @@ async function planRoom(
 ): Promise<RoomPlan> {
   const { ctx, name, agreed, avoid, movedForRoom } = downtime;
   const { options, cloud } = ctx;
-  const notOurs = await whyNotOurs(ctx, name);
-  if (notOurs !== undefined) return { kind: 'obstructed', obstacle: storeReason(notOurs) };
+  const lostControl = await whyNotDisabledByUs(ctx, name);
+  if (lostControl !== undefined) return { kind: 'obstructed', obstacle: storeReason(lostControl) };
 
   const policy = { ...options, agreed };
   const fleet = await withCandidates(

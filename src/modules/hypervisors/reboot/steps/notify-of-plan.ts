@@ -7,21 +7,21 @@ import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { type DrainPolicy, decideDrain } from '../../drain/drain-policy.ts';
-import { describeLateMail, describeMail, standingNotice } from '../../drain/owner-notices.ts';
+import { describeLateMail, describeMail, unexpiredNotice } from '../../drain/owner-notices.ts';
 import type { AnnouncedWork } from '../../drain/owners/judge-outcome.ts';
 import type { RoundNews } from '../../drain/owners/list-mail.ts';
 import {
-  type EntryReceipt,
   type EntryToMail,
   listServer,
   tryMailingOwners,
+  type WrittenEntry,
   writeToOwners,
 } from '../../drain/owners/steps/write-to-owners.ts';
 import { readUnusedNotices } from '../../drain/steps/read-notices.ts';
-import { findDueQuestions } from '../../drain/steps/request-consent.ts';
+import { findQuestionsToSend } from '../../drain/steps/request-consent.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
-import type { RebootPlan } from '../plan/reboot-plan.ts';
-import { findRequests, forgetMetRequests, listBlockers } from './find-requests.ts';
+import { policyOfPlan, type RebootPlan, serversToNotify } from '../plan/reboot-plan.ts';
+import { findRequests, forgetMetRequests, listRemovableObstacles } from './find-requests.ts';
 
 type Ctx = Context<OwnerSettings & Omit<DrainPolicy, 'owners'>>;
 
@@ -53,11 +53,11 @@ export async function notifyOfPlan(
   ctx: Ctx,
   plan: RebootPlan,
   { work, more, openRound, hasDates }: PlanNews,
-): Promise<readonly EntryReceipt[]> {
+): Promise<readonly WrittenEntry[]> {
   const { owners } = ctx.options;
-  if (owners === undefined && listBlockers(plan).length === 0) return [];
-  const policy = { ...ctx.options, stubborn: plan.stubborn };
-  const unnotified = plan.held.flatMap(({ tell = [] }) => tell);
+  if (owners === undefined && listRemovableObstacles(plan).length === 0) return [];
+  const policy = policyOfPlan(ctx.options, plan);
+  const unnotified = plan.held.flatMap((held) => serversToNotify(held) ?? []);
   const drained = new Set(plan.order.map(({ name }) => name));
   const makingRoom = new Set(plan.order.flatMap(({ makesRoom = [] }) => makesRoom.map(({ id }) => id)));
   const willMove = (server: Server): boolean =>
@@ -75,7 +75,12 @@ export async function notifyOfPlan(
       ...(await findRequests(ctx, scope, plan)),
       ...(movesTonight ? await findMoves(ctx, scope, willMove) : []),
     ];
-    return writeToOwners(ctx, scope, [...news, ...(await findDueQuestions(ctx, scope, news))], round?.news);
+    return writeToOwners(
+      ctx,
+      scope,
+      [...news, ...(await findQuestionsToSend(ctx, scope, news))],
+      round?.news,
+    );
   });
   if (announcesMoves) noteMoves(ctx, written);
   return written;
@@ -103,8 +108,8 @@ export async function announceMoves(ctx: Ctx, willMove: (server: Server) => bool
 async function notify(
   ctx: Ctx,
   { disruptive }: { readonly disruptive?: boolean },
-  write: (scope: StepScope) => Promise<EntryReceipt[]>,
-): Promise<readonly EntryReceipt[]> {
+  write: (scope: StepScope) => Promise<WrittenEntry[]>,
+): Promise<readonly WrittenEntry[]> {
   if (!ctx.acting) return [];
   const options = {
     effect: 'idempotent',
@@ -121,7 +126,7 @@ async function notify(
   return written.value;
 }
 
-export function noteNotices(ctx: Context<unknown>, written: readonly EntryReceipt[]): void {
+export function noteNotices(ctx: Context<unknown>, written: readonly WrittenEntry[]): void {
   for (const { name, kind, email, from, notBefore } of written) {
     if (kind !== 'restart' && kind !== 'stop' && kind !== 'cold-move') continue;
     const note =
@@ -132,7 +137,7 @@ export function noteNotices(ctx: Context<unknown>, written: readonly EntryReceip
   }
 }
 
-function noteMoves(ctx: Ctx, written: readonly EntryReceipt[]): void {
+function noteMoves(ctx: Ctx, written: readonly WrittenEntry[]): void {
   const moves = written.filter(({ kind }) => kind === 'live-move');
   const addresses = new Set(
     moves.flatMap(({ email, notBefore }) => (email === null || notBefore ? [] : [mailKey(email)])),
@@ -159,7 +164,7 @@ async function findInterruptions(
   const notices = await readUnusedNotices(scope, ids);
   const unnotified = new Set(
     ids.filter(
-      (id) => (standingNotice(notices, id, { now })?.delivery.kind ?? 'undelivered') === 'undelivered',
+      (id) => (unexpiredNotice(notices, id, { now })?.delivery.kind ?? 'undelivered') === 'undelivered',
     ),
   );
   if (unnotified.size === 0) return [];

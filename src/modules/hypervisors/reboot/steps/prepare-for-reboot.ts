@@ -4,8 +4,8 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import { confirmRebootIsPossible } from './confirm-reboot.ts';
 import { type Downtime, whyTooLateToReboot } from './downtime.ts';
-import { holdOff } from './hold-off.ts';
 import { makeRoomForDrain } from './make-room.ts';
+import { pauseOtherSystems } from './pause-other-systems.ts';
 
 type Preparation = (downtime: Downtime) => Promise<Reason<ObstacleCode> | undefined>;
 
@@ -13,7 +13,7 @@ type Preparation = (downtime: Downtime) => Promise<Reason<ObstacleCode> | undefi
 const PREPARATIONS: readonly Preparation[] = [
   makeRoomForDrain,
   migrateServers,
-  pauseOtherSystems,
+  pauseSystems,
   confirmRebootIsPossible,
 ];
 
@@ -45,6 +45,6 @@ function endStage(
 }
 
 /** Prepares the host's roles, silences its alerts and runs the site's `holdOff` commands. */
-function pauseOtherSystems({ ctx, name, held }: Downtime): Promise<Reason<ObstacleCode> | undefined> {
-  return holdOff(ctx, name, held);
+function pauseSystems({ ctx, name, paused }: Downtime): Promise<Reason<ObstacleCode> | undefined> {
+  return pauseOtherSystems(ctx, name, paused);
 }

@@ -6,17 +6,17 @@ import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { rebootReason } from '../../compute-service/disable-reason.ts';
 import { readReservations } from '../../compute-service/steps/reserve.ts';
 import type { Agreements } from '../../drain/drain-policy.ts';
-import { devicesFor } from '../../drain/steps/cold-places.ts';
+import { readDevicesIfNeeded } from '../../drain/steps/cold-places.ts';
 import { findAboveCapacity } from '../../drain/steps/find-undrainable.ts';
-import { noticesOf } from '../../drain/steps/read-notices.ts';
+import { readNoticesSoFar } from '../../drain/steps/read-notices.ts';
 import { roomRules } from '../../options/capacity-options.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import type { Exclusions } from '../../state/exclusions.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { Reservations } from '../../tables/reservations.ts';
-import { ADMIT_ALL } from '../plan/admission-rules.ts';
 import type { RebootPlanInput } from '../plan/reboot-plan.ts';
+import { NO_START_LIMITS } from '../plan/start-limits.ts';
 
 interface SingleReboot extends Partial<Pick<RebootPlanInput, 'makeRoom' | 'avoid' | 'lastResort'>> {
   readonly name: string;
@@ -42,7 +42,7 @@ export async function readInputForOne(
     avoid: [],
     ...rest,
     // Rings, budgets and the expected ends of servers matter only when a campaign chooses among hypervisors.
-    admission: ADMIT_ALL,
+    startLimits: NO_START_LIMITS,
     lost: [],
     lives: {},
     ended: [],
@@ -61,8 +61,8 @@ export async function readInputForOne(
     room: roomRules(ctx.options),
     policy,
     undrainable: await findAboveCapacity(ctx, scope, { fleet, policy, isWanted: (host) => host === name }),
-    notice: await noticesOf(ctx.options, scope),
-    devices: await devicesFor(ctx.cloud, servers, policy),
+    notice: await readNoticesSoFar(ctx.options, scope),
+    devices: await readDevicesIfNeeded(ctx.cloud, servers, policy),
   };
 }
 

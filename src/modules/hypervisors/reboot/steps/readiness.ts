@@ -18,7 +18,7 @@ import { askGuests, whyOf } from '../../probe/steps/ask-host.ts';
 import { askRightToInstall, askRightToReboot } from '../../probe/steps/ask-rights.ts';
 import { askState, type StateSettings } from '../../probe/steps/ask-state.ts';
 import { assessRoles, type RoleOptions, whyNewRole } from '../../roles/steps/assess-roles.ts';
-import type { RoleHolds } from '../../roles/steps/hold-roles.ts';
+import type { RolePrecautions } from '../../roles/steps/role-precautions.ts';
 import { type PlannedBoot, whyBootFallsShort } from '../../state/steps/check-next-boot.ts';
 import { findNeed } from '../../state/steps/find-need.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
@@ -71,7 +71,7 @@ export function whyNotReady(need: RebootNeed): string | undefined {
 }
 
 interface ComingBoot extends PlannedBoot {
-  readonly roles: RoleHolds;
+  readonly roles: RolePrecautions;
 }
 
 /**

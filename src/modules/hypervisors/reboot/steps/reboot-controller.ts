@@ -14,7 +14,7 @@ import { reviewMachines } from '../../drain/harm/steps/review-servers.ts';
 import { rebootKey } from '../../names/reboot-key.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
-import { RoleHolds } from '../../roles/steps/hold-roles.ts';
+import { RolePrecautions } from '../../roles/steps/role-precautions.ts';
 import { whyKernelIsStopped } from '../../state/steps/stopped-kernels.ts';
 import type { KnownNeed, RebootNeed } from '../../tables/reboot-need.ts';
 import { finishUpdate, setUpdateGoal, verifyFixes } from '../../update/steps/meet-fixes.ts';
@@ -46,7 +46,7 @@ export async function rebootController(ctx: Ctx, reboot: ControllerReboot): Prom
   const before = await checkController(ctx, reboot);
   const isAlreadyRebooted = before === null;
   if (isAlreadyRebooted) return reboot.awaitBack();
-  const roles = new RoleHolds(ctx, reboot.name, before);
+  const roles = new RolePrecautions(ctx, reboot.name, before);
   let failure: Error | undefined;
   try {
     const attempt = await tryStep(() => takeDown(ctx, reboot, before, roles));
@@ -102,7 +102,7 @@ async function takeDown(
   ctx: Ctx,
   reboot: ControllerReboot,
   before: ControllerBefore,
-  roles: RoleHolds,
+  roles: RolePrecautions,
 ): Promise<Error | undefined> {
   const { name, bootId } = reboot;
   const refusal = await roles.prepare();

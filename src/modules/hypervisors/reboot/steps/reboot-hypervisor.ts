@@ -11,7 +11,7 @@ import { returnAfterReboot, returnWithoutReboot } from './end-downtime.ts';
 import { keepDisabled } from './keep-disabled.ts';
 import { notifyOfShutdowns } from './notify-of-plan.ts';
 import { prepareForReboot } from './prepare-for-reboot.ts';
-import type { RebootWork } from './reboot-work.ts';
+import { type RebootWork, type RequestedReboot, toRebootWork } from './reboot-work.ts';
 import { recordOutcome } from './record-outcome.ts';
 import { renewEvidence } from './renew-evidence.ts';
 import { requestDecision } from './request-decision.ts';
@@ -25,10 +25,11 @@ import { waitUntilDrainable } from './wait-until-drainable.ts';
  * From the update on, a failure leaves it disabled for an operator. If the run is cancelled, the hypervisor is enabled
  * as long as its servers are intact, and the result holds the error.
  */
-export async function rebootHypervisor(work: RebootWork): Promise<HypervisorResult> {
+export async function rebootHypervisor(requested: RequestedReboot): Promise<HypervisorResult> {
+  const work = toRebootWork(requested);
   const { ctx, name } = work;
   try {
-    if (!ctx.options.gated) await assertConfigured(ctx, `settings for ${name}`);
+    if (!ctx.options.isCheckedByCampaign) await assertConfigured(ctx, `settings for ${name}`);
     await ctx.lease(`hypervisor ${name}`, 'the hypervisor is reserved for its reboot');
     return await rebootIfNeeded(work);
   } catch (error) {

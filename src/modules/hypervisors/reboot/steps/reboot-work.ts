@@ -8,10 +8,25 @@ import type { RebootSettings } from '../../options/reboot-options.ts';
 interface RebootRunSettings extends RebootSettings, OwnServers {
   /** The run waits for servers that cannot be moved, with the hypervisor out of service. */
   readonly wait: boolean;
-  /** The campaign has just run the health check. */
-  readonly gated?: boolean;
+  /** A campaign has just checked the settings and the health of the cloud, and waits for this run to report on it. */
+  readonly isCheckedByCampaign?: boolean;
+  /** The ids of the servers whose live migration keeps failing. */
+  readonly serversThatKeepFailing?: readonly string[];
   /** The migrations that the campaign has planned, if it drains other hypervisors at the same time. */
   readonly assigned?: AssignedSettings['assigned'];
 }
 
 export type RebootWork = HypervisorWork<RebootRunSettings>;
+
+/** The options as the job `reboot-hypervisor` names them. */
+export type RequestedReboot = HypervisorWork<
+  Omit<RebootRunSettings, 'isCheckedByCampaign' | 'serversThatKeepFailing'> & {
+    readonly gated?: boolean;
+    readonly stubborn?: readonly string[];
+  }
+>;
+
+export function toRebootWork({ ctx, name }: RequestedReboot): RebootWork {
+  const { gated: isCheckedByCampaign, stubborn: serversThatKeepFailing, ...options } = ctx.options;
+  return { name, ctx: { ...ctx, options: { ...options, isCheckedByCampaign, serversThatKeepFailing } } };
+}

@@ -27,7 +27,7 @@ export interface CurrentBoot {
   readonly backWithinMinutes: number;
 }
 
-interface RebootOrder extends CurrentBoot {
+interface RebootTerms extends CurrentBoot {
   readonly expected?: ExpectedHost;
   /** Servers were shut down for this reboot. */
   readonly hasStoppedServers?: boolean;
@@ -66,7 +66,7 @@ export function rebootRequest(bootId: string, reboot: string): readonly string[]
 export async function rebootEmptyHost(
   ctx: Context<RebootSettings>,
   name: string,
-  { bootId, backWithinMinutes, expected, hasStoppedServers }: RebootOrder,
+  { bootId, backWithinMinutes, expected, hasStoppedServers }: RebootTerms,
   whyNotReady: (scope: StepScope) => Promise<string | undefined> = async () => undefined,
 ): Promise<RebootRequestResult> {
   // Undefined when a person has confirmed that the step took effect.
@@ -160,7 +160,7 @@ export async function requestReboot(
 /** Never returns "no": a host that still answers from its old boot may be about to go down. */
 async function didReboot(
   ctx: Context<RebootSettings & AssignedSettings>,
-  { name, bootId, backWithinMinutes, hasStoppedServers }: RebootOrder & { name: string },
+  { name, bootId, backWithinMinutes, hasStoppedServers }: RebootTerms & { name: string },
   { signal, timers }: Pick<StepScope, 'signal' | 'timers'>,
 ): Promise<Verdict<RebootRequestResult>> {
   const { stopWithinSeconds, pollMs } = ctx.options;

@@ -29,7 +29,7 @@ export async function recordOutcome(
       ? ended.verdict
       : Verdict.failed;
   // A cancellation says nothing against the hypervisor.
-  const hasFailedDrain = verdict === Verdict.returnedToService && ended.error === undefined;
+  const hasDrainFailed = verdict === Verdict.returnedToService && ended.error === undefined;
   const label = `Save the result for ${name}`;
   await ctx.step(`remember ${name}`, { effect: 'idempotent', label }, async (scope) => {
     const { table, now } = scope;
@@ -44,7 +44,7 @@ export async function recordOutcome(
       errors: start.errors,
       // The times of a resumed run include the wait for the operator.
       took: scope.resumed ? undefined : measure(ended, start),
-      givenBackIn: hasFailedDrain ? start.bootId : undefined,
+      drainFailedInBoot: hasDrainFailed ? start.bootId : undefined,
       at: now().getTime(),
       run: ctx.runId,
     } as const;
@@ -71,7 +71,7 @@ async function addToNight(
   scope: StepScope,
   outcome: Pick<RebootEntry, 'name' | 'verdict' | 'why'>,
 ): Promise<void> {
-  const story = rebootStory(scope.journal(), true);
+  const story = rebootStory(scope.journal(), { hasRunEnded: true });
   if (story.phases.drain.from === undefined) return;
   const date = nightOf(story.phases.drain.from, zone);
   const isRecorded = (await scope.table(nightTable(date)).get(run)) !== undefined;

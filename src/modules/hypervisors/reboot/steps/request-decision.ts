@@ -12,7 +12,7 @@ import { recordDecisionRequest } from '../../tables/decision-requests.ts';
  * waits sends its own report instead, and so does a campaign for the runs that it has started.
  */
 export async function requestDecision(
-  ctx: Context<OwnerSettings & { readonly wait: boolean; readonly gated?: boolean }>,
+  ctx: Context<OwnerSettings & { readonly wait: boolean; readonly isCheckedByCampaign?: boolean }>,
   name: string,
   { why, code, bootId }: StoredReason & { readonly bootId: string },
 ): Promise<void> {
@@ -21,7 +21,8 @@ export async function requestDecision(
   const options = { effect: 'idempotent', added: true, label } as const;
   await tryStep(() =>
     ctx.step(`tell operators about the drains of ${name}`, options, async (scope) => {
-      if (ctx.options.gated) return scope.skipped("the campaign's report asks for the decision");
+      if (ctx.options.isCheckedByCampaign)
+        return scope.skipped("the campaign's report asks for the decision");
       if (ctx.operators.length === 0) return scope.skipped('no operators are configured');
       if (!(await recordDecisionRequest(scope, name, bootId)))
         return scope.skipped('the operators have already been notified');

@@ -8,7 +8,7 @@ import { defineTable } from '../../../../core/engine/table-name.ts';
 import { pollUntil } from '../../../../core/steps/pause.ts';
 import { type Bmc, type BmcStatus, isSameMachine, UUID_PROBE, whyWrongBmc } from '../../bmc/bmc.ts';
 import { ownReason, rebootReason } from '../../compute-service/disable-reason.ts';
-import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
 import { reasonsByRecords } from '../../drain/is-empty.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
@@ -146,7 +146,7 @@ async function whyUnsafe(
   const occupied = reasonsByRecords(await ctx.cloud.occupancy(name), staleKeys);
   return occupied.length > 0
     ? joinClauses(...occupied)
-    : (await whyNotOurs(ctx, name, reason))?.facts.finding;
+    : (await whyNotDisabledByUs(ctx, name, reason))?.facts.finding;
 }
 
 export async function isAnswering(ctx: Ctx, name: string, { signal }: StepScope): Promise<boolean> {

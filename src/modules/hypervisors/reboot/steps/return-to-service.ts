@@ -20,7 +20,7 @@ import { ALL_REBOOTS } from '../../state/reboot-breakers.ts';
 import { runCanary } from '../boot-checks/steps/canary.ts';
 import { soak } from '../boot-checks/steps/soak.ts';
 import type { RebootOutcome } from '../reboot-outcome.ts';
-import { type HeldOff, releaseHolds } from './hold-off.ts';
+import { type PausedSystems, resumeOtherSystems } from './pause-other-systems.ts';
 
 type Ctx = Context<RebootSettings>;
 
@@ -78,10 +78,10 @@ export function withRemarks(
 export async function abandonDrain(
   ctx: Ctx,
   name: string,
-  { why, moved, held, bootId }: Work & { readonly held: HeldOff; readonly bootId: string },
+  { why, moved, paused, bootId }: Work & { readonly paused: PausedSystems; readonly bootId: string },
 ): Promise<HypervisorResult> {
   await stopCampaignsIfLost(ctx, name, moved);
-  const releaseError = await releaseHolds(ctx, name, held);
+  const releaseError = await resumeOtherSystems(ctx, name, paused);
   if (releaseError !== undefined) return restartServers(ctx, failedResult(name, releaseError, why), moved);
   const sameBoot = await tryStep(() => assertNotRebooted(ctx, name, bootId));
   if (!sameBoot.ok) return restartServers(ctx, failedResult(name, sameBoot.error, why), moved);

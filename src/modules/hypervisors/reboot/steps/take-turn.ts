@@ -11,8 +11,7 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 
-/** `gated` means that the calling campaign has just run the health check. */
-type TurnSettings = RebootSettings & AssignedSettings & { readonly gated?: boolean };
+type TurnSettings = RebootSettings & AssignedSettings & { readonly isCheckedByCampaign?: boolean };
 
 /**
  * Waits until no other run is draining or rebooting a hypervisor. The obstacle is a health check of the cloud that has
@@ -22,7 +21,7 @@ export async function takeTurn(
   { ctx, name }: HypervisorWork<TurnSettings>,
   guests = 1,
 ): Promise<Reason<ObstacleCode> | undefined> {
-  if (ctx.options.gated) {
+  if (ctx.options.isCheckedByCampaign) {
     await queueFor(ctx, guests);
     return undefined;
   }

@@ -9,7 +9,7 @@ import type { HostCheck } from '../../probe/check.ts';
 import { verifyFixes } from '../../update/steps/meet-fixes.ts';
 import { verifyHost } from '../boot-checks/steps/verify-host.ts';
 import { type Downtime, hasStoppedServers, whyTooLateToReboot } from './downtime.ts';
-import { renewHoldOff } from './hold-off.ts';
+import { renewPauses } from './pause-other-systems.ts';
 import { whyNotReadyNow } from './readiness.ts';
 import { type CurrentBoot, rebootEmptyHost, wasUnreadable } from './reboot.ts';
 import { recoverIfHung } from './recover-host.ts';
@@ -81,17 +81,17 @@ async function whyNotNow(
   { update, expected }: EmptyAndUpdated,
   scope: StepScope,
 ): Promise<string | undefined> {
-  const { ctx, name, held } = downtime;
+  const { ctx, name, paused } = downtime;
   const notReady = await whyNotReadyNow(ctx, scope, {
     ...update,
     bootId: expected.bootId,
     name,
-    roles: held.roles,
+    roles: paused.roles,
   });
   if (notReady !== undefined) return notReady;
   // A person who resumes the run decides on the time.
   const tooLate = scope.resumed ? undefined : whyTooLateToReboot(downtime, scope.now());
-  return tooLate ?? renewHoldOff(ctx, name, { held, scope });
+  return tooLate ?? renewPauses(ctx, name, { paused, scope });
 }
 
 /** Waits for the host, resets it if it hangs and the site allows that, and runs the checks. */
@@ -99,13 +99,13 @@ async function verifyReboot(
   downtime: Downtime,
   prepared: EmptyAndUpdated,
 ): Promise<FailedReboot | VerifiedReboot> {
-  const { ctx, name, held, before } = downtime;
+  const { ctx, name, paused, before } = downtime;
   const { next, fixes = [], changes = [], firmware = before.firmware } = prepared.update;
   const boot = { ...currentBoot(downtime, prepared), firmware };
   const requestedAt = ctx.now();
   await recordEmptyReboot(ctx, name);
   const recovered = await tryStep(() =>
-    recoverIfHung(ctx, name, boot, (scope) => renewHoldOff(ctx, name, { held, scope })),
+    recoverIfHung(ctx, name, boot, (scope) => renewPauses(ctx, name, { paused, scope })),
   );
   if (!recovered.ok) return { kind: 'failed', during: 'reboot', error: recovered.error };
   const wasReset = recovered.value;

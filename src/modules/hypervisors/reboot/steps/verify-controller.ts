@@ -9,7 +9,7 @@ import type { HostCheck } from '../../probe/check.ts';
 import { checkState, type HostState } from '../../probe/host-state.ts';
 import { acceptCommand, forgetAccepted, readAccepted } from '../../probe/steps/accepted-differences.ts';
 import { askState } from '../../probe/steps/ask-state.ts';
-import { UNVERIFIED } from '../../tables/controllers.ts';
+import { UNVERIFIED_CONTROLLERS } from '../../tables/controllers.ts';
 import type { KnownNeed } from '../../tables/reboot-need.ts';
 import { checkBoot } from '../boot-checks/post-reboot-checks.ts';
 import { verifyBoot } from '../boot-checks/steps/verify-boot.ts';
@@ -44,7 +44,7 @@ export function markUnverified(
 ): Promise<void> {
   const label = `Record the reboot of ${name}`;
   return ctx.step(`record the reboot of ${name}`, { effect: 'read', label }, async ({ table, now }) =>
-    table(UNVERIFIED).set(name, { run: ctx.runId, at: now().toISOString(), state }),
+    table(UNVERIFIED_CONTROLLERS).set(name, { run: ctx.runId, at: now().toISOString(), state }),
   );
 }
 
@@ -67,7 +67,7 @@ export async function verifyController(
       ],
     }),
     onPassed(scope, boot) {
-      scope.table(UNVERIFIED).delete(name);
+      scope.table(UNVERIFIED_CONTROLLERS).delete(name);
       beginWatch(scope, name, {
         kind: 'controller',
         kernel: next,
@@ -85,11 +85,11 @@ export async function whyStillFailing(
   scope: StepScope,
   names: readonly string[],
 ): Promise<string | undefined> {
-  for (const [name, { state }] of await scope.table(UNVERIFIED).all()) {
+  for (const [name, { state }] of await scope.table(UNVERIFIED_CONTROLLERS).all()) {
     if (!names.includes(name)) continue;
     const failed = (await compareState(ctx, scope, name, state as HostState)).filter(({ ok }) => !ok);
     if (failed.length > 0) return describeFailure(name, failed);
-    scope.table(UNVERIFIED).delete(name);
+    scope.table(UNVERIFIED_CONTROLLERS).delete(name);
   }
   return undefined;
 }

@@ -1,5 +1,5 @@
 /**
- * Applies the rollout rings to a hypervisor whose wait for its servers has ended. Its campaign admitted it days ago,
+ * Applies the rollout rings to a hypervisor whose wait for its servers has ended. Its campaign chose it days ago,
  * perhaps for an older kernel, and other hypervisors may have filled the ring since.
  */
 
@@ -8,8 +8,8 @@ import { whyNotNow } from '../../../../common/time/window.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { ANYWHERE } from '../../../openstack/fleet/migration-compatibility.ts';
-import { whyNotOurs } from '../../compute-service/steps/cordon.ts';
-import { endedRuns } from '../../compute-service/steps/ended-runs.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
+import { readEndedRuns } from '../../compute-service/steps/ended-runs.ts';
 import type { Agreements } from '../../drain/drain-policy.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
@@ -21,7 +21,7 @@ import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
 import { WAITS } from '../../tables/waits.ts';
 import { LOST_SERVERS } from '../../tables/watched-servers.ts';
-import { admitByRings, competesForPlace, listUnderWay, type RingInput } from '../plan/rings.ts';
+import { competesForPlace, limitByRings, listUnderWay, type RingInput } from '../plan/rings.ts';
 import type { RebootWork } from './reboot-work.ts';
 
 const LEASE = 'rollout rings';
@@ -105,13 +105,13 @@ async function takePlace(
 /** If the hypervisor is not going to be rebooted anyway, the check after the wait says why. */
 async function whyNoPlace({ ctx, name }: RebootWork, scope: StepScope): Promise<string | undefined> {
   const rules = readSiteRules(ctx);
-  if (rules.rings.length === 0 || (await whyNotOurs(ctx, name)) !== undefined) return undefined;
+  if (rules.rings.length === 0 || (await whyNotDisabledByUs(ctx, name)) !== undefined) return undefined;
   const need = await findNeedAgain(ctx, name, scope);
   if (need.need !== 'yes') return undefined;
 
   const fleet = await ctx.cloud.trackedFleet();
   const waiting = Object.fromEntries(await scope.table(WAITS).all());
-  const underWay = listUnderWay(fleet, { ended: await endedRuns(scope, fleet), waiting });
+  const underWay = listUnderWay(fleet, { ended: await readEndedRuns(scope, fleet), waiting });
   const ringInput: RingInput = {
     ...(await readExclusions(ctx, scope)),
     fleet,
@@ -122,7 +122,7 @@ async function whyNoPlace({ ctx, name }: RebootWork, scope: StepScope): Promise<
     sources: [],
     reach: ANYWHERE,
   };
-  const why = admitByRings(rules, ringInput).whyNot({ name });
+  const why = limitByRings(rules, ringInput).whyNot({ name });
   if (why !== undefined || !competesForPlace(rules, ringInput, name)) return why;
   const { isRunning } = await scope.activityOf(CAMPAIGN_JOB);
   return isRunning ? 'a campaign is running, and may have given away the places of the ring' : undefined;

@@ -8,4 +8,4 @@ export async function addEntry({ table }: StepScope, date: string, entry: NightE
 }
 
 /** The record is for people, so a run neither fails nor waits for it. */
-export const BEST_EFFORT = { effect: 'read', retry: { tries: 1 } } as const;
+export const NIGHT_RECORD_STEP = { effect: 'read', retry: { tries: 1 } } as const;

@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import type { Context, StepScope } from '../../../../../src/core/context.ts';
 import {
-  claimTarget,
-  renewClaim,
+  bookTarget,
+  renewBooking,
 } from '../../../../../src/modules/hypervisors/drain/harm/steps/first-guest.ts';
 import { hypervisor, server } from '../../../../support/builders.ts';
 import { FakeCloud } from '../../../../support/fake-cloud.ts';
@@ -19,7 +19,7 @@ function openCloud() {
   const table = () => ({ all: async () => untried, get: async (name: string) => untried.get(name) });
   const scope = { table, now: () => new Date(clock.ms) } as unknown as StepScope;
   const mayGo = async (id: string, target?: string) =>
-    (await claimTarget(ctx, scope, { id, target, settings: { pollMs: 2000 } })) === undefined;
+    (await bookTarget(ctx, scope, { id, target, settings: { pollMs: 2000 } })) === undefined;
   return { cloud, ctx, scope, untried, clock, mayGo };
 }
 
@@ -47,7 +47,7 @@ it('waits for a first guest whose target Nova has chosen, until its claim expire
   const { cloud, ctx, scope, clock, mayGo } = openCloud();
   await cloud.liveMigrate('a');
   const [migration] = await cloud.migrations('a');
-  await renewClaim(ctx, scope, { ...migration!, to: 'hv2' });
+  await renewBooking(ctx, scope, { ...migration!, to: 'hv2' });
   expect(await mayGo('b')).toBe(false);
 
   clock.ms += 600_000;

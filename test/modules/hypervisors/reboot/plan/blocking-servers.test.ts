@@ -43,7 +43,9 @@ it("keeps Nova's message about a migration that keeps failing", () => {
   const message = 'Binding failed for port 3f2a.';
   const failures = { a: { from: 'hv1', at: Date.parse('2026-11-24T22:00:00Z'), targets: [], message } };
 
-  const { waits } = planReboots(question(LOAD, { policy: { ...POLICY, stubborn: ['a'], failures } }));
+  const { waits } = planReboots(
+    question(LOAD, { policy: { ...POLICY, serversThatKeepFailing: ['a'], failures } }),
+  );
 
   expect(waits[0]?.reasons).toMatchObject([
     { facts: { servers: [{ cause: { code: 'keeps-failing', message } }] } },

@@ -1,7 +1,7 @@
 /** Reboot budgets limit each window, and are spent only by hypervisors that are admitted. */
 import { expect, it } from 'vitest';
-import { admit } from '../../../../../src/modules/hypervisors/reboot/plan/admission.ts';
-import { admitByBudgets } from '../../../../../src/modules/hypervisors/reboot/plan/budgets.ts';
+import { limitByBudgets } from '../../../../../src/modules/hypervisors/reboot/plan/budgets.ts';
+import { applyStartRules } from '../../../../../src/modules/hypervisors/reboot/plan/start-rules.ts';
 import type { FailureDomain } from '../../../../../src/modules/openstack/fleet/failure-domains.ts';
 
 function one(name: string, ...domains: FailureDomain[]) {
@@ -52,14 +52,18 @@ it.each([
     held: Array(4).fill('the budget of 0 per window is used up'),
   },
 ])('enforces a limit on reboots ($what)', ({ budgets, spent = [], order, held }) => {
-  const admitted = admit(queue, [admitByBudgets(budgets, spent)], 9);
+  const admitted = applyStartRules(queue, [limitByBudgets(budgets, spent)], 9);
 
   expect(admitted.order.map(({ name }) => name)).toEqual(order);
   expect(admitted.held.map(({ why }) => why)).toEqual(held);
 });
 
 it("does not count a hypervisor against the reboot budget if the campaign's own limit already excludes it", () => {
-  const { order, held, later } = admit(queue, [admitByBudgets([{ per: 'zone', atMost: 1 }], [])], 1);
+  const { order, held, later } = applyStartRules(
+    queue,
+    [limitByBudgets([{ per: 'zone', atMost: 1 }], [])],
+    1,
+  );
 
   expect(order.map(({ name }) => name)).toEqual(['hv1']);
   expect(held.map(({ name }) => name)).toEqual(['hv2']);

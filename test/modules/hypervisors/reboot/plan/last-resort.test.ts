@@ -7,12 +7,12 @@ import { WEEKDAYS } from '../../../../../src/common/time/window.ts';
 import { missingRoomSection } from '../../../../../src/modules/hypervisors/campaign/missing-room.ts';
 import { comingNights } from '../../../../../src/modules/hypervisors/drain/restart-nights.ts';
 import type { RestartStatus } from '../../../../../src/modules/hypervisors/drain/restart-notices.ts';
-import { ADMIT_ALL } from '../../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
 import { checkTurn } from '../../../../../src/modules/hypervisors/reboot/plan/check-turn.ts';
 import { chooseClosures } from '../../../../../src/modules/hypervisors/reboot/plan/closures.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type { RebootPlan } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
-import { listBlockers } from '../../../../../src/modules/hypervisors/reboot/steps/find-requests.ts';
+import { NO_START_LIMITS } from '../../../../../src/modules/hypervisors/reboot/plan/start-limits.ts';
+import { listRemovableObstacles } from '../../../../../src/modules/hypervisors/reboot/steps/find-requests.ts';
 import { size } from '../../../../support/builders.ts';
 import { NEW, OLD, POLICY, question, type Site } from '../../support/plan-question.ts';
 import { NEEDS_REBOOT, SEEN_AT, statusFromRows } from '../../support/stored-facts.ts';
@@ -71,7 +71,7 @@ describe('a server that cannot be migrated', () => {
   });
 
   it('is announced if its migration keeps failing', () => {
-    expect(plan(load, { policy: { ...POLICY, stubborn: ['b'] } }).announcements).toMatchObject([
+    expect(plan(load, { policy: { ...POLICY, serversThatKeepFailing: ['b'] } }).announcements).toMatchObject([
       { id: 'b', cause: 'keeps-failing' },
     ]);
   });
@@ -155,7 +155,7 @@ it.each([
       {
         servers: byName(() => GPU),
         urgencies: byName(() => ({ dueAt: dueDay * DAY_MS })),
-        admission: { ...ADMIT_ALL, window },
+        startLimits: { ...NO_START_LIMITS, window },
         lastResort: {
           noticeHours: 48,
           notifiesAt: 0,
@@ -262,7 +262,7 @@ describe('a lack of room', () => {
   it('asks the owner to unlock a server that fits nowhere, even if other drains will use its hypervisor', () => {
     const site = { hosts: { hv1: NEW, hv2: OLD }, servers: { a: { locked: true } }, policy: MOVES_LOCKED };
     const planned = plan({ hv1: { a: 64, b: 32 }, hv2: { c: 32, d: 16, e: 16, f: 16, g: 8 } }, site);
-    expect(listBlockers(planned)).toEqual([{ id: 'a', hypervisor: 'hv1', cause: 'locked' }]);
+    expect(listRemovableObstacles(planned)).toEqual([{ id: 'a', hypervisor: 'hv1', cause: 'locked' }]);
   });
 
   it('reports no missing capacity if a server that an earlier drain brings can be restarted too', () => {

@@ -2,9 +2,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { rebootReason } from '../../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
-import { ADMIT_ALL } from '../../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type { RebootPlanInput } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
+import { NO_START_LIMITS } from '../../../../../src/modules/hypervisors/reboot/plan/start-limits.ts';
 import type { RebootNeed } from '../../../../../src/modules/hypervisors/tables/reboot-need.ts';
 import { reservedReason } from '../../../../../src/modules/hypervisors/tables/reservations.ts';
 import type { Fleet, Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
@@ -296,11 +296,11 @@ describe('planReboots', () => {
   });
 
   it("starts waiting for a hypervisor's unmovable servers only when the rollout reaches its stage", () => {
-    const rings = { ...ADMIT_ALL, rings: [{ hypervisors: 1 }, 'all' as const] };
+    const rings = { ...NO_START_LIMITS, rings: [{ hypervisors: 1 }, 'all' as const] };
     const gpu = server('gpu', 'hv2', { pinned: 'PCI device' });
 
     const { order, waits, held } = planReboots(
-      question([hypervisor('hv1'), hypervisor('hv2')], [gpu], { admission: { ...rings, ringDays: 1 } }),
+      question([hypervisor('hv1'), hypervisor('hv2')], [gpu], { startLimits: { ...rings, ringDays: 1 } }),
     );
 
     expect([order.map(({ name }) => name), waits.map(({ name }) => name)]).toEqual([['hv1'], []]);

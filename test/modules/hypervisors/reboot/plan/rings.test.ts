@@ -2,12 +2,12 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toIso } from '../../../../../src/common/time/instant.ts';
-import { admit } from '../../../../../src/modules/hypervisors/reboot/plan/admission.ts';
 import {
-  admitByRings,
+  limitByRings,
   type Ring,
   type RingInput,
 } from '../../../../../src/modules/hypervisors/reboot/plan/rings.ts';
+import { applyStartRules } from '../../../../../src/modules/hypervisors/reboot/plan/start-rules.ts';
 import type { RebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import type { Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { ANYWHERE } from '../../../../../src/modules/openstack/fleet/migration-compatibility.ts';
@@ -64,11 +64,11 @@ function tonight({
     .filter((name) => servers.some((one) => one.hypervisor === name))
     .map((name) => ({ name, keepsGuests: false }));
   const world = { fleet, needs, records: known, lost: ['moved'], ready, now: NOW, zone: 'UTC' };
-  const gate = admitByRings(
+  const gate = limitByRings(
     { rings, ringDays: 1 },
     { ...world, claims: {}, machines: {}, reach: ANYWHERE, sources, underWay: [], ...more },
   );
-  const { order, held } = admit(
+  const { order, held } = applyStartRules(
     ready.map((name) => ({ name })),
     [gate],
     99,

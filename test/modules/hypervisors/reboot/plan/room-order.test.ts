@@ -2,10 +2,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { rebootReason } from '../../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
-import { ADMIT_ALL } from '../../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
 import { PlannedFleet } from '../../../../../src/modules/hypervisors/reboot/plan/planned-fleet.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type { RebootPlanInput } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
+import { NO_START_LIMITS } from '../../../../../src/modules/hypervisors/reboot/plan/start-limits.ts';
 import type { Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { group, needsReboot, size } from '../../../../support/builders.ts';
 import { NO_EXCLUSIONS } from '../../../../support/plan-input.ts';
@@ -60,8 +60,8 @@ describe('a hypervisor whose servers fit nowhere yet', () => {
   });
 
   it('is not started if a rollout ring holds back the hypervisor that it depends on', () => {
-    const admission = { ...ADMIT_ALL, rings: [{ aggregate: 'canary' }, 'all' as const] };
-    const asked = question(LOAD, { needs, admission, hosts: { hv2: { aggregates: ['canary'] } } });
+    const startLimits = { ...NO_START_LIMITS, rings: [{ aggregate: 'canary' }, 'all' as const] };
+    const asked = question(LOAD, { needs, startLimits, hosts: { hv2: { aggregates: ['canary'] } } });
 
     expect(reasonsIn(asked)).toMatchObject({ hv1: { code: 'ring' }, hv2: { code: 'room-later' } });
   });
@@ -94,7 +94,7 @@ describe('making room', () => {
     ['is paused', { servers: { x: { status: 'PAUSED' } } }],
     ['has a device', { servers: { x: { pinned: 'GPU' } }, policy: { ...POLICY, movable: ['GPU'] } }],
     ['is only to be migrated cold', { servers: { x: { metadata: { 'nightshift:drain': 'cold' } } } }],
-    ['keeps failing to migrate', { policy: { ...POLICY, stubborn: ['x'] } }],
+    ['keeps failing to migrate', { policy: { ...POLICY, serversThatKeepFailing: ['x'] } }],
     ['runs Nightshift', { policy: { ...POLICY, self: 'x' } }],
     ['must stay apart from a server on the target', { groups: [group('apart', ['x', 'y'])] }],
     ['has an affinity group', { groups: [group('together', ['x', 'y'], { policy: 'affinity' })] }],

@@ -7,6 +7,7 @@ import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { effectsOn } from '../../../drain/drain-effects.ts';
 import type { DrainPolicy } from '../../../drain/drain-policy.ts';
 import type { Campaign } from '../../../options/campaign-options.ts';
+import { policyOfPlan } from '../../../reboot/plan/reboot-plan.ts';
 import type { StartCheck } from './start-check.ts';
 
 const LISTED_SERVERS = 30;
@@ -17,7 +18,7 @@ export const approvalCheck: StartCheck = {
   applies: (ctx, { candidate, night }) => ctx.options.approveEach && !night.approved.has(candidate.name),
   async run(ctx, { candidate: { name, why }, night, key }) {
     const affected = await tryStep(() =>
-      describeServers(ctx, name, { key, policy: { ...ctx.options, stubborn: night.plan.stubborn } }),
+      describeServers(ctx, name, { key, policy: policyOfPlan(ctx.options, night.plan) }),
     );
     if (!affected.ok)
       return {

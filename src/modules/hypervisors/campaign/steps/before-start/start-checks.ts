@@ -28,7 +28,7 @@ const SEQUENCE = [
 
 export interface StartCheckResult {
   /** The names of the candidates that may start. Empty if there is a refusal. */
-  readonly admitted: readonly string[];
+  readonly passed: readonly string[];
   readonly refusal?: StartRefusal;
 }
 
@@ -48,14 +48,14 @@ export async function checkBeforeStart(
     if (isRepeat && !hasWaited) break;
     for (const candidate of remaining) {
       const result = await runCheck(ctx, night, candidate, position);
-      if (result.kind === 'stopped' || result.kind === 'late') return { admitted: [], refusal: result };
+      if (result.kind === 'stopped' || result.kind === 'late') return { passed: [], refusal: result };
       hasWaited ||= result.waited === true;
       if (result.kind === 'passed') continue;
       remaining.delete(candidate);
       await onHeld(candidate.name, result.why);
     }
   }
-  return { admitted: Array.from(remaining, ({ name }) => name) };
+  return { passed: Array.from(remaining, ({ name }) => name) };
 }
 
 /** Ends the campaign for this refusal. */

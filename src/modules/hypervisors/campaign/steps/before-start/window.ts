@@ -1,10 +1,10 @@
 /** Check before a hypervisor: it will be back before the maintenance window closes, judging by the latest reboots. */
 
-import { whyNotInWindow } from '../../../reboot/plan/admission-rules.ts';
 import { predictSeconds } from '../../../reboot/plan/prediction.ts';
+import { whyNotInWindow } from '../../../reboot/plan/start-limits.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
-import { admissionOf } from '../../campaign-rules.ts';
-import { readAdmission } from '../read-admission.ts';
+import { startLimitsOf } from '../../campaign-rules.ts';
+import { readStartLimits } from '../read-start-limits.ts';
 import type { StartCheck } from './start-check.ts';
 
 export const windowCheck: StartCheck = {
@@ -12,10 +12,10 @@ export const windowCheck: StartCheck = {
   repeatAfterWait: true,
   async run(ctx, { candidate: { name, drainSeconds }, key }) {
     // The run of a wait checks the window itself when the wait is over.
-    if (admissionOf(ctx).window === undefined || drainSeconds === undefined) return { kind: 'passed' };
+    if (startLimitsOf(ctx).window === undefined || drainSeconds === undefined) return { kind: 'passed' };
     const label = `Check the maintenance window before ${name}`;
     const why = await ctx.step(key, { effect: 'read', label }, async (scope) => {
-      const { window, backSeconds } = await readAdmission(ctx, scope, ctx);
+      const { window, backSeconds } = await readStartLimits(ctx, scope, ctx);
       const records = Object.fromEntries(await scope.table(REBOOTS).all());
       const needSeconds = predictSeconds(records, { name, drainSeconds, backSeconds });
       return whyNotInWindow(window!, scope.now().getTime(), needSeconds) ?? null;

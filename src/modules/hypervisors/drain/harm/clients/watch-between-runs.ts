@@ -25,7 +25,7 @@ const QUIET_AFTER_LOSS_MS = HOUR_MS;
 const QUIET_AFTER_CHANGE_MS = 15 * MINUTE_MS;
 
 /** A reason to start a run. The same `key` starts none for `quietMs`. `run` is the run whose work it concerns. */
-interface News {
+interface RunTrigger {
   readonly key: string;
   readonly quietMs: number;
   readonly run: string;
@@ -35,7 +35,7 @@ export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTas
   const memory = new WatchMemory();
   const quietUntil = new Map<string, EpochMs>();
 
-  async function findNews(now: EpochMs, depth: InspectionDepth): Promise<News[]> {
+  async function findTriggers(now: EpochMs, depth: InspectionDepth): Promise<RunTrigger[]> {
     const { control } = engine();
     const clients = clientsOf(CHECK_JOB);
     const { changes, losses, watchedCount } = await inspectForHarm(clients, {
@@ -58,23 +58,23 @@ export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTas
     ];
     const blamed = judgeLosses(losses, { earlier, watchedCount }).filter(({ isBlamed }) => isBlamed);
     return [
-      ...ofMachines.map((news) => ({ ...news, quietMs: QUIET_AFTER_CHANGE_MS })),
+      ...ofMachines.map((trigger) => ({ ...trigger, quietMs: QUIET_AFTER_CHANGE_MS })),
       ...blamed.map(({ run }) => ({ key: 'loss', quietMs: QUIET_AFTER_LOSS_MS, run })),
     ];
   }
 
   /** Returns whether it has started a run. */
-  async function report(all: readonly News[], now: EpochMs): Promise<boolean> {
-    const news = all.filter(({ key }) => now >= (quietUntil.get(key) ?? 0));
-    if (news[0] === undefined) return false;
+  async function startRunFor(all: readonly RunTrigger[], now: EpochMs): Promise<boolean> {
+    const triggers = all.filter(({ key }) => now >= (quietUntil.get(key) ?? 0));
+    if (triggers[0] === undefined) return false;
     // This completes the work of an earlier run, so it needs no arming of its own.
     await engine().create({
       job: CHECK_JOB,
       options: {},
       acting: true,
-      trigger: { kind: 'run', by: news[0].run },
+      trigger: { kind: 'run', by: triggers[0].run },
     });
-    for (const { key, quietMs } of news) quietUntil.set(key, now + quietMs);
+    for (const { key, quietMs } of triggers) quietUntil.set(key, now + quietMs);
     return true;
   }
 
@@ -86,12 +86,12 @@ export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTas
     const unreported = listCrashes(machines)
       .filter(({ isReported }) => !isReported)
       .map(({ name, run }) => ({ key: `unreported ${name}`, quietMs: QUIET_AFTER_CHANGE_MS, run }));
-    if (await report(unreported, now)) return;
+    if (await startRunFor(unreported, now)) return;
     const isAnythingWatched =
       Object.values(machines).some(({ boot }) => isWatched(boot, now)) ||
       (await control.rows(WATCHED_SERVERS)).values().some(({ since }) => now - since < WATCHED_FOR_MS);
-    if (!isAnythingWatched || (await report(await findNews(now, 'controllers'), now))) return;
-    await report(await findNews(now, 'routine'), now);
+    if (!isAnythingWatched || (await startRunFor(await findTriggers(now, 'controllers'), now))) return;
+    await startRunFor(await findTriggers(now, 'routine'), now);
   }
 
   return {

@@ -7,7 +7,7 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Cloud, Migration } from '../../../../openstack/fleet/cloud.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
-import { isLasting } from '../../is-empty.ts';
+import { outlastsDrain } from '../../is-empty.ts';
 import { type WatchSettings, watchMs } from '../judge-servers.ts';
 import { changeMachine } from './watch-machine.ts';
 
@@ -20,71 +20,71 @@ interface Arrival {
   readonly settings: WatchSettings;
 }
 
-type TargetClaim = { readonly target: string; readonly at: EpochMs };
+type TargetBooking = { readonly target: string; readonly at: EpochMs };
 
 /**
  * The first guests that are on their way, by server id. A step's writes to a table are visible only once it has ended,
  * so the migrations of one process agree here. A claim expires unless its migration renews it.
  */
-const claimsByCloud = new WeakMap<Cloud, Map<string, TargetClaim>>();
+const bookingsByCloud = new WeakMap<Cloud, Map<string, TargetBooking>>();
 
 /** A trial expires after this time. It outlasts the watch, but must end even if the run that watches was killed. */
-export function longestTrialMs(settings: WatchSettings): number {
+export function firstGuestTimeoutMs(settings: WatchSettings): number {
   return 3 * watchMs(settings);
 }
 
 /** Why the server must wait for the first guest of a hypervisor. If it is the first guest itself, it claims its target. */
-export async function claimTarget(
+export async function bookTarget(
   { cloud }: Context<unknown>,
   scope: Scope,
   { id, target, settings }: Arrival,
 ): Promise<string | undefined> {
   const machines = await scope.table(WATCHED_MACHINES).all();
   const untried = new Map(machines.entries().filter(([, { isTried }]) => !isTried));
-  const claims = getClaims(cloud);
+  const bookings = getBookings(cloud);
   const now = scope.now().getTime();
-  const isCurrent = (at: EpochMs) => Math.abs(now - at) < longestTrialMs(settings);
+  const isCurrent = (at: EpochMs) => Math.abs(now - at) < firstGuestTimeoutMs(settings);
   // The server must not wait for its own earlier claim.
-  claims.delete(id);
-  for (const [server, { at }] of claims) if (!isCurrent(at)) claims.delete(server);
+  bookings.delete(id);
+  for (const [server, { at }] of bookings) if (!isCurrent(at)) bookings.delete(server);
 
   const hasFirstGuest = (name: string) => {
     const arrivedAt = untried.get(name)?.firstGuestAt;
     const isWatched = arrivedAt !== undefined && isCurrent(arrivedAt);
-    return isWatched || claims.values().some((claim) => claim.target === name);
+    return isWatched || bookings.values().some((booking) => booking.target === name);
   };
   const possibleTargets = untried.keys().filter((name) => target === undefined || name === target);
-  const hostOnTrial = possibleTargets.find(hasFirstGuest);
-  if (hostOnTrial !== undefined) return describeWait(hostOnTrial);
+  const hostWithFirstGuest = possibleTargets.find(hasFirstGuest);
+  if (hostWithFirstGuest !== undefined) return describeWait(hostWithFirstGuest);
   const isFirstGuest = target !== undefined && untried.has(target);
   if (!isFirstGuest) return undefined;
 
-  claims.set(id, { target, at: now });
+  bookings.set(id, { target, at: now });
   // Only Nova knows the migrations that other daemons have started.
   const { migrations } = await cloud.occupancy(target);
   const incoming = migrations.find(
-    (migration) => migration.to === target && !isLasting(migration, scope.now().toISOString()),
+    (migration) => migration.to === target && !outlastsDrain(migration, scope.now().toISOString()),
   );
   if (incoming === undefined) return undefined;
-  claims.delete(id);
-  claims.set(incoming.serverId, { target, at: now });
+  bookings.delete(id);
+  bookings.set(incoming.serverId, { target, at: now });
   return describeWait(target);
 }
 
 /** Claims the target of a running migration, whoever has chosen it. */
-export async function renewClaim(
+export async function renewBooking(
   { cloud }: Context<unknown>,
   { table, now }: Scope,
   { serverId, to }: Migration,
 ): Promise<void> {
   if (to !== undefined && (await isUntried({ table }, to)))
-    getClaims(cloud).set(serverId, { target: to, at: now().getTime() });
+    getBookings(cloud).set(serverId, { target: to, at: now().getTime() });
 }
 
-function getClaims(cloud: Cloud): Map<string, TargetClaim> {
-  const claims = claimsByCloud.get(cloud) ?? new Map<string, TargetClaim>();
-  claimsByCloud.set(cloud, claims);
-  return claims;
+function getBookings(cloud: Cloud): Map<string, TargetBooking> {
+  const bookings = bookingsByCloud.get(cloud) ?? new Map<string, TargetBooking>();
+  bookingsByCloud.set(cloud, bookings);
+  return bookings;
 }
 
 function describeWait(hypervisor: string): string {
@@ -104,6 +104,6 @@ export async function isUntried({ table }: Pick<Scope, 'table'>, hypervisor: str
 }
 
 /** The hypervisor has shown that it can run guests, so it may get more of them. */
-export async function endTrial(scope: Scope, hypervisor: string): Promise<void> {
+export async function markHostTried(scope: Scope, hypervisor: string): Promise<void> {
   if (await isUntried(scope, hypervisor)) await changeMachine(scope, hypervisor, { isTried: true });
 }

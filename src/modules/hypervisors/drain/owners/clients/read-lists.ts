@@ -7,7 +7,7 @@ import { OWNER_REPLIES } from '../../../../openstack/owners/tables.ts';
 import type { ListEntry } from '../../../names/list-entry.ts';
 import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
-import { type MaintenanceNotice, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
+import { newsKey, OWNER_NEWS, OWNER_NOTICES, type ServerNotice } from '../../../tables/owner-notices.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { SERVER_LISTS, SERVER_MOVES } from '../../../tables/servers.ts';
 import { workOf } from '../judge-outcome.ts';
@@ -20,7 +20,7 @@ export interface PresentEntry {
   /** No mail has said so yet. */
   readonly isUnmailed: boolean;
   /** The notice that it has come from, if any. */
-  readonly notice?: MaintenanceNotice;
+  readonly notice?: ServerNotice;
   /** The announced time of a restart that its owner can still reply to. */
   readonly openRestart?: string;
 }
@@ -32,7 +32,7 @@ export async function readLists(
   now: EpochMs,
 ): Promise<PresentEntry[]> {
   const { control, runs } = store;
-  const isRead = ({ email }: Pick<MaintenanceNotice, 'email'>, id: string): boolean =>
+  const isRead = ({ email }: Pick<ServerNotice, 'email'>, id: string): boolean =>
     email !== null && isWanted(email, id);
   const news = await control.rows(OWNER_NEWS);
   const claims = Object.fromEntries(await control.rows(CLAIMS));
@@ -80,7 +80,7 @@ export async function readLists(
 async function readPlanned(
   { control }: Store,
   id: string,
-  { entry, restart }: MaintenanceNotice,
+  { entry, restart }: ServerNotice,
 ): Promise<ListEntry | undefined> {
   if (entry !== undefined || restart === undefined) return entry;
   const listed = (await control.row(SERVER_LISTS, restart.hypervisor))?.find((server) => server.id === id);

@@ -12,18 +12,18 @@ import { needsShutdown } from '../../../state/owner-requests.ts';
 import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import {
-  type MaintenanceNotice,
   newsKey,
   OWNER_NEWS,
   OWNER_NOTICES,
   OWNER_REFUSALS,
   type OwnerNews,
+  type ServerNotice,
 } from '../../../tables/owner-notices.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { SERVER_MOVES, type ServerMove } from '../../../tables/servers.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
 import { isHostFailure } from '../../harm/judge-servers.ts';
-import { standingRefusal } from '../../owner-notices.ts';
+import { unexpiredRefusal } from '../../owner-notices.ts';
 import type { RestartNight } from '../../restart-nights.ts';
 import { mayRestartNow, restartStatus } from '../../restart-notices.ts';
 import { trackNotice } from '../../steps/read-notices.ts';
@@ -56,7 +56,7 @@ export interface Occasion {
 /** What is stored about one server. */
 interface Records {
   readonly id: string;
-  readonly notice?: MaintenanceNotice;
+  readonly notice?: ServerNotice;
   readonly work: AnnouncedWork;
   /** The latest outcome and harm that its owner was told of. */
   readonly lastMailed?: OwnerNews;
@@ -323,6 +323,6 @@ async function findRecipient(
   // An owner who has refused expects nothing to happen.
   const refusals = Object.fromEntries(await scope.table(OWNER_REFUSALS).all());
   const hasRefused =
-    server.status !== 'SHUTOFF' && standingRefusal(refusals, id, scope.now().getTime()) !== undefined;
+    server.status !== 'SHUTOFF' && unexpiredRefusal(refusals, id, scope.now().getTime()) !== undefined;
   return { owner: reader, isUnsent: !isReader || hasRefused };
 }

@@ -6,8 +6,8 @@ import { HOUR_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
-import { type MaintenanceNotice, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
-import { type KnownWait, WAITS } from '../../../tables/waits.ts';
+import { OWNER_NOTICES, type ServerNotice } from '../../../tables/owner-notices.ts';
+import { type RunningWait, WAITS } from '../../../tables/waits.ts';
 import type { EntryToMail } from './write-to-owners.ts';
 
 const SAME_NIGHT_MS = 6 * HOUR_MS;
@@ -15,8 +15,8 @@ const SAME_NIGHT_MS = 6 * HOUR_MS;
 /** A run that is waiting for a server, or is rebooting its hypervisor, in which case it has no `wait`. */
 interface OtherWait {
   readonly id: string;
-  readonly notice: MaintenanceNotice;
-  readonly wait?: KnownWait;
+  readonly notice: ServerNotice;
+  readonly wait?: RunningWait;
 }
 
 /** Returns the outcomes to tell now. */

@@ -12,13 +12,13 @@ import { withLinks } from '../../../../openstack/owners/steps/owner-mail.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { isPlan, type ListEntry, type ListedServer } from '../../../names/list-entry.ts';
 import {
-  type MaintenanceNotice,
   type NewsTopic,
   NOTICE_RECEIPTS,
   newsKey,
   OWNER_MAILS,
   OWNER_NEWS,
   OWNER_NOTICES,
+  type ServerNotice,
 } from '../../../tables/owner-notices.ts';
 import { nextMailAt } from '../../owner-notices.ts';
 import { sortList } from '../describe-list.ts';
@@ -43,13 +43,13 @@ export interface EntryToMail {
   /** The run that waits for the owner, if it is another one. */
   readonly run?: string;
   /** For an outcome or a reminder: the notice that it follows. */
-  readonly follows?: MaintenanceNotice;
+  readonly follows?: ServerNotice;
   /** It is only recorded. */
   readonly isUnsent?: boolean;
 }
 
 /** What has become of an entry. `notBefore`: its owner has had a mail within a day, so a later run has to try again. */
-export type EntryReceipt = {
+export type WrittenEntry = {
   readonly id: string;
   readonly name: string;
   readonly kind: ListEntry['kind'];
@@ -97,8 +97,8 @@ export async function writeToOwners(
   scope: StepScope,
   news: readonly EntryToMail[],
   rounds: readonly RoundNews[] = [],
-): Promise<EntryReceipt[]> {
-  const written: EntryReceipt[] = [];
+): Promise<WrittenEntry[]> {
+  const written: WrittenEntry[] = [];
   const mails = new Map<string, OwnerMail>();
   for (const round of rounds)
     for (const to of round.addresses) mails.set(mailKey(to), { to, news: [], round });
@@ -124,7 +124,7 @@ interface OwnerMail {
   readonly round?: RoundNews;
 }
 
-async function writeToOwner(ctx: Ctx, scope: StepScope, mail: OwnerMail): Promise<EntryReceipt[]> {
+async function writeToOwner(ctx: Ctx, scope: StepScope, mail: OwnerMail): Promise<WrittenEntry[]> {
   const { to, news, round } = mail;
   const lastMails = scope.table(OWNER_MAILS);
   const canWait = news.map(({ entry }) => CAN_WAIT.has(entry.kind));
@@ -143,7 +143,7 @@ async function writeToOwner(ctx: Ctx, scope: StepScope, mail: OwnerMail): Promis
   return news.map(toWritten);
 }
 
-function toWritten({ entry, owner }: EntryToMail): EntryReceipt {
+function toWritten({ entry, owner }: EntryToMail): WrittenEntry {
   const { id, name } = entry.server;
   return {
     id,

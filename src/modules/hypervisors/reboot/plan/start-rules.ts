@@ -1,13 +1,13 @@
-/** Admission of hypervisors to tonight's campaign: asks each rule in turn and keeps the reason for every refusal. */
+/** Decides which hypervisors may start tonight: asks each rule in turn and keeps the reason for every refusal. */
 import type { FindingCode } from '../../names/reason.ts';
 
-/** One rule for admission. It is notified of every candidate that is admitted. */
-export interface AdmissionRule<Candidate> {
+/** One rule for which hypervisors may start. It is notified of every candidate that all rules allow. */
+export interface StartRule<Candidate> {
   /** The kind of reason that it gives. */
   readonly code: FindingCode;
   /** Why this candidate is held; undefined when it may go. */
   whyNot(candidate: Candidate): string | undefined;
-  /** Records that this candidate was admitted. */
+  /** Records that this candidate starts tonight. */
   take(candidate: Candidate): void;
 }
 
@@ -17,19 +17,19 @@ interface Refusal {
   readonly why: string;
 }
 
-export interface Admitted<Candidate> {
+export interface StartDecisions<Candidate> {
   readonly order: readonly Candidate[];
   readonly held: readonly Refusal[];
-  /** Admissible, but beyond the limit. */
+  /** Allowed by the rules, but beyond the limit. */
   readonly later: readonly Candidate[];
 }
 
 /** Asks every rule about each candidate, in order. The first rule that objects gives the reason. */
-export function admit<Candidate extends { readonly name: string }>(
+export function applyStartRules<Candidate extends { readonly name: string }>(
   queue: readonly Candidate[],
-  rules: readonly AdmissionRule<NoInfer<Candidate>>[],
+  rules: readonly StartRule<NoInfer<Candidate>>[],
   limit: number,
-): Admitted<Candidate> {
+): StartDecisions<Candidate> {
   const order: Candidate[] = [];
   const later: Candidate[] = [];
   const held: Refusal[] = [];

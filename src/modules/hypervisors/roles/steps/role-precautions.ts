@@ -28,7 +28,7 @@ const POLLS_BEFORE_REFUSAL = 15;
 const POLLS_DURING_REBOOT = 150;
 const STEP_MARGIN_MS = 15 * MINUTE_MS;
 
-interface Downtime {
+interface HostToTakeDown {
   readonly roles?: readonly DetectedRole[];
   readonly inMaintenance?: boolean;
 }
@@ -38,7 +38,7 @@ interface Downtime {
  * `whyNotNow` at the last moment, `awaitRecovery` once the host is back, and `release` in any case. A host without
  * roles gets no steps. Neither does one in a run of an earlier release, which detected none.
  */
-export class RoleHolds {
+export class RolePrecautions {
   /** The roles that the host had when it was checked, including those that are left to the site. */
   readonly known: readonly RoleName[];
   readonly #ctx: Ctx;
@@ -50,7 +50,7 @@ export class RoleHolds {
   /** The row has been written, so `release` must delete it. */
   #isAway = false;
 
-  constructor(ctx: Ctx, name: string, { roles = [], inMaintenance = false }: Downtime) {
+  constructor(ctx: Ctx, name: string, { roles = [], inMaintenance = false }: HostToTakeDown) {
     this.#ctx = ctx;
     this.#name = name;
     this.known = roles.map((role) => role.name);
@@ -59,12 +59,12 @@ export class RoleHolds {
   }
 
   /** Takes over the preparations of a lost run, with the state of each role before them. */
-  static adopt(ctx: Ctx, name: string, prepared: ReadonlyMap<RoleName, Json>): RoleHolds {
-    const holds = new RoleHolds(ctx, name, {
+  static adopt(ctx: Ctx, name: string, prepared: ReadonlyMap<RoleName, Json>): RolePrecautions {
+    const precautions = new RolePrecautions(ctx, name, {
       roles: [...prepared.keys()].map((role) => ({ name: role, label: role })),
     });
-    for (const [role, state] of prepared) holds.#prepared.set(role, state);
-    return holds;
+    for (const [role, state] of prepared) precautions.#prepared.set(role, state);
+    return precautions;
   }
 
   /** Waits until the roles let the host go down, and prepares them. Returns why the host must stay up instead. */

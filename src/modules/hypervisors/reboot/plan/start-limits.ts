@@ -9,12 +9,12 @@ import { ANYWHERE } from '../../../openstack/fleet/migration-compatibility.ts';
 import { SAME_RUN_MS } from '../../drain/restart-nights.ts';
 import { type Exclusions } from '../../state/exclusions.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
-import type { AdmissionRule } from './admission.ts';
-import { admitByBudgets, type Budget } from './budgets.ts';
-import { admitByRings, type RingInput, type RingRule } from './rings.ts';
+import { type Budget, limitByBudgets } from './budgets.ts';
+import { limitByRings, type RingInput, type RingSettings } from './rings.ts';
+import type { StartRule } from './start-rules.ts';
 
 /** The site's rules. By default every hypervisor that can be rebooted is. */
-export interface AdmissionSettings extends RingRule {
+export interface StartLimits extends RingSettings {
   readonly budgets: readonly Budget[];
   readonly rackPrefixes: readonly string[];
   /** The longest that a reboot may take. */
@@ -28,7 +28,7 @@ interface CampaignWindow extends SiteWindow {
   readonly starts?: readonly EpochMs[];
 }
 
-export const ADMIT_ALL: AdmissionSettings = {
+export const NO_START_LIMITS: StartLimits = {
   rings: [],
   ringDays: 1,
   budgets: [],
@@ -38,15 +38,15 @@ export const ADMIT_ALL: AdmissionSettings = {
 
 const NO_OTHER_WORK = { sources: [], reach: ANYWHERE, underWay: [] };
 
-interface AdmissionInput {
+interface StartRuleInput {
   readonly fleet: Fleet;
   readonly needs: Readonly<Record<string, RebootNeed>>;
   readonly lost: readonly string[];
   readonly exclusions: Exclusions;
-  readonly admission: AdmissionSettings;
+  readonly startLimits: StartLimits;
 }
 
-interface AdmissionCandidate {
+interface RuleCandidate {
   readonly name: string;
   readonly domains: readonly FailureDomain[];
   /** Drain and reboot together, 90th percentile. */
@@ -58,25 +58,25 @@ interface AdmissionCandidate {
  * `ready` names the hypervisors that have no other obstacle. With `tonight`, rings choose members that bring guests,
  * and keep places for the reboots of other runs.
  */
-export function admissionRules(
-  { fleet, needs, lost, exclusions, admission }: AdmissionInput,
+export function createStartRules(
+  { fleet, needs, lost, exclusions, startLimits }: StartRuleInput,
   ready: readonly string[],
   tonight: Pick<RingInput, 'sources' | 'reach' | 'underWay'> = NO_OTHER_WORK,
 ): {
-  readonly rings: AdmissionRule<{ readonly name: string }>;
-  readonly budget: AdmissionRule<AdmissionCandidate>;
-  readonly all: readonly AdmissionRule<AdmissionCandidate>[];
+  readonly rings: StartRule<{ readonly name: string }>;
+  readonly budget: StartRule<RuleCandidate>;
+  readonly all: readonly StartRule<RuleCandidate>[];
 } {
   const { now, records } = exclusions;
-  const rings = admitByRings(admission, { ...exclusions, ...tonight, fleet, needs, lost, ready });
-  const since = budgetStart(admission.window, now);
+  const rings = limitByRings(startLimits, { ...exclusions, ...tonight, fleet, needs, lost, ready });
+  const since = budgetStart(startLimits.window, now);
   const spent = fleet.hypervisors.flatMap((hypervisor) => {
     const record = records[hypervisor.name];
     const wasAttemptedInPeriod = record !== undefined && record.at >= since;
-    return wasAttemptedInPeriod ? [{ domains: domainsOf(hypervisor, admission.rackPrefixes) }] : [];
+    return wasAttemptedInPeriod ? [{ domains: domainsOf(hypervisor, startLimits.rackPrefixes) }] : [];
   });
-  const budget = admitByBudgets(admission.budgets, spent);
-  return { rings, budget, all: [rings, admitByWindow(admission.window, now), budget] };
+  const budget = limitByBudgets(startLimits.budgets, spent);
+  return { rings, budget, all: [rings, limitByWindow(startLimits.window, now), budget] };
 }
 
 /** Start of the period that a budget covers: when the window opened, or a day ago if there is no window. */
@@ -117,7 +117,7 @@ export function whyNotInWindow(
 }
 
 /** While the window is open, holds hypervisors that could not be back before it closes. */
-function admitByWindow(window: CampaignWindow | undefined, now: EpochMs): AdmissionRule<AdmissionCandidate> {
+function limitByWindow(window: CampaignWindow | undefined, now: EpochMs): StartRule<RuleCandidate> {
   const isOpen = window !== undefined && windowAt(window.times, window.zone, now).mayStart;
   return {
     code: 'window',

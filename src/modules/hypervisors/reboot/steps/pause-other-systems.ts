@@ -1,5 +1,5 @@
 /**
- * Holds off other systems while a hypervisor is rebooted: with silences in Alertmanager, which expire even if
+ * Pauses other systems while a hypervisor is rebooted: with silences in Alertmanager, which expire even if
  * Nightshift dies, and with site commands, for which the hand-back file has instructions to undo them.
  */
 
@@ -11,20 +11,20 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { precautionDetails } from '../../names/precaution.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
-import type { RoleHolds } from '../../roles/steps/hold-roles.ts';
-import { commandFor } from '../hold-off.ts';
+import type { RolePrecautions } from '../../roles/steps/role-precautions.ts';
+import { fillHoldOffCommand } from '../hold-off.ts';
 import {
-  beginHoldOffCommand,
-  type HeldCommands,
+  type AppliedCommands,
+  applyHoldOffCommand,
   reapplyCommands,
   registerSharedUse,
-  undoSiteCommand,
+  undoHoldOffCommand,
 } from './hold-off-commands.ts';
 import { endSilences, silenceAlerts } from './silences.ts';
 
-/** What a run is holding off. Starts out empty and is filled by `holdOff`. */
-export interface HeldOff extends HeldCommands {
-  readonly roles: RoleHolds;
+/** What a run has paused. Starts out empty and is filled by `pauseOtherSystems`. */
+export interface PausedSystems extends AppliedCommands {
+  readonly roles: RolePrecautions;
   silenced: boolean;
 }
 
@@ -33,24 +33,24 @@ const MARGIN_MINUTES = 30;
 const LEAST_MARGIN_MINUTES = 10;
 /**
  * Prepares the host's roles, silences its alerts and runs the site's `holdOff` commands. Returns an obstacle unless all
- * of that succeeds. Everything is added to `held` before it is started, so that `releaseHolds` can undo it even if this
+ * of that succeeds. Everything is added to `paused` before it is started, so that `resumeOtherSystems` can undo it even if this
  * throws.
  */
-export async function holdOff(
+export async function pauseOtherSystems(
   ctx: Context<RebootSettings>,
   name: string,
-  held: HeldOff,
+  paused: PausedSystems,
 ): Promise<Reason<ObstacleCode> | undefined> {
-  const refusal = await held.roles.prepare();
+  const refusal = await paused.roles.prepare();
   if (refusal !== undefined) return asReason('not-ready', refusal);
   if (ctx.options.silences.length > 0) {
-    held.silenced = true;
+    paused.silenced = true;
     const label = `Silence the alerts of ${name}`;
     const details = precautionDetails('take', 'silence');
     const options = { effect: 'idempotent', disruptive: true, label, details } as const;
     const silenced = await tryStep(() =>
       ctx.step(`silence ${name}`, options, async (scope) =>
-        silenceAlerts(ctx, name, { scope, maintenanceEnd: held.until, marginMinutes: MARGIN_MINUTES }),
+        silenceAlerts(ctx, name, { scope, maintenanceEnd: paused.until, marginMinutes: MARGIN_MINUTES }),
       ),
     );
     if (!silenced.ok)
@@ -59,8 +59,8 @@ export async function holdOff(
         joinClauses('its alerts cannot be silenced', messageOf(silenced.error)),
       );
   }
-  for (const command of ctx.options.holdOff.map((template) => commandFor(template, name))) {
-    const begun = await tryStep(() => beginHoldOffCommand(ctx, name, { command, held }));
+  for (const command of ctx.options.holdOff.map((template) => fillHoldOffCommand(template, name))) {
+    const begun = await tryStep(() => applyHoldOffCommand(ctx, name, { command, paused }));
     const why = begun.ok ? begun.value : messageOf(begun.error);
     if (why !== undefined)
       return asReason('hold-off-failed', joinClauses(`the holdOff command "${command.name}" failed`, why));
@@ -70,49 +70,50 @@ export async function holdOff(
 
 /**
  * For the step that reboots: extends the silences and repeats commands that were undone since, as in a resumed run.
- * Returns why that failed, or undefined when everything is held off.
+ * Returns why that failed, or undefined when everything is paused.
  */
-export async function renewHoldOff(
+export async function renewPauses(
   ctx: Context<RebootSettings>,
   name: string,
-  { held, scope }: { held: HeldOff; scope: StepScope },
+  { paused, scope }: { paused: PausedSystems; scope: StepScope },
 ): Promise<string | undefined> {
   try {
-    if (held.silenced)
+    if (paused.silenced)
       await silenceAlerts(ctx, name, {
         scope,
-        maintenanceEnd: held.until,
+        maintenanceEnd: paused.until,
         marginMinutes: LEAST_MARGIN_MINUTES,
       });
-    return await reapplyCommands(ctx, name, { held, scope });
+    return await reapplyCommands(ctx, name, { paused, scope });
   } catch (error) {
     scope.signal.throwIfAborted();
     return joinClauses('the alert silences or holdOff commands could not be renewed', messageOf(error));
   }
 }
 
-/** Keeps everything held off until a new `held.until`. For use inside a step; returns why that failed, if it did. */
-export async function extendHoldOff(
+/** Keeps everything paused until a new `paused.until`. For use inside a step; returns why that failed, if it did. */
+export async function extendPauses(
   ctx: Context<RebootSettings>,
   name: string,
-  { held, scope }: { held: HeldOff; scope: StepScope },
+  { paused, scope }: { paused: PausedSystems; scope: StepScope },
 ): Promise<string | undefined> {
-  for (const command of held.commands) if (command.shared) registerSharedUse(name, { command, held, scope });
-  return renewHoldOff(ctx, name, { held, scope });
+  for (const command of paused.commands)
+    if (command.shared) registerSharedUse(name, { command, paused, scope });
+  return renewPauses(ctx, name, { paused, scope });
 }
 
 /** Undoes everything in reverse order, even if some of it fails. Returns the first failure, which a person must fix. */
-export async function releaseHolds(
+export async function resumeOtherSystems(
   ctx: Context<RebootSettings>,
   name: string,
-  held: HeldOff,
+  paused: PausedSystems,
 ): Promise<Error | undefined> {
   const failures: Error[] = [];
-  const { commands, silenced } = held;
+  const { commands, silenced } = paused;
   // A second call has nothing left to do.
-  Object.assign(held, { commands: [], silenced: false });
+  Object.assign(paused, { commands: [], silenced: false });
   for (const command of commands.toReversed()) {
-    const undone = await tryStep(() => undoSiteCommand(ctx, name, command));
+    const undone = await tryStep(() => undoHoldOffCommand(ctx, name, command));
     if (!undone.ok) failures.push(undone.error);
   }
   if (silenced) {
@@ -128,6 +129,6 @@ export async function releaseHolds(
         ),
       });
   }
-  failures.push(...(await held.roles.release()));
+  failures.push(...(await paused.roles.release()));
   return failures[0];
 }

@@ -1,12 +1,12 @@
 /** Reboots are admitted only if they end within the window and fit its budget. */
 import { describe, expect, it } from 'vitest';
 import type { SiteWindow } from '../../../../../src/common/time/window.ts';
-import { admit } from '../../../../../src/modules/hypervisors/reboot/plan/admission.ts';
 import {
-  ADMIT_ALL,
-  type AdmissionSettings,
-  admissionRules,
-} from '../../../../../src/modules/hypervisors/reboot/plan/admission-rules.ts';
+  createStartRules,
+  NO_START_LIMITS,
+  type StartLimits,
+} from '../../../../../src/modules/hypervisors/reboot/plan/start-limits.ts';
+import { applyStartRules } from '../../../../../src/modules/hypervisors/reboot/plan/start-rules.ts';
 import type { RebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import { hypervisor, needsReboot } from '../../../../support/builders.ts';
 import { NO_EXCLUSIONS } from '../../../../support/plan-input.ts';
@@ -33,20 +33,20 @@ function tried(at: string): RebootRecord {
 }
 
 /** Which of hv1 (takes an hour) and hv2 (five hours) may go at `now`, and why not. */
-function tonight(now: string, more: Partial<AdmissionSettings>, records: Record<string, RebootRecord> = {}) {
+function tonight(now: string, more: Partial<StartLimits>, records: Record<string, RebootRecord> = {}) {
   const hypervisors = ['hv1', 'hv2', 'hv9'].map((name) => hypervisor(name));
   const fleet = { takenAt: now, hypervisors, servers: [], groups: [] };
   const needs = { hv1: needsReboot(), hv2: needsReboot() };
   const exclusions = { ...NO_EXCLUSIONS, now: Date.parse(now), records };
-  const { all } = admissionRules(
-    { fleet, needs, lost: [], exclusions, admission: { ...ADMIT_ALL, ...more } },
+  const { all } = createStartRules(
+    { fleet, needs, lost: [], exclusions, startLimits: { ...NO_START_LIMITS, ...more } },
     ['hv1', 'hv2'],
   );
   const queue = [
     { name: 'hv1', domains: [], needSeconds: 3600 },
     { name: 'hv2', domains: [], needSeconds: 5 * 3600 },
   ];
-  return admit(queue, all, 9).held.map(({ name, why }) => `${name}: ${why}`);
+  return applyStartRules(queue, all, 9).held.map(({ name, why }) => `${name}: ${why}`);
 }
 
 describe('the maintenance window', () => {

@@ -18,7 +18,7 @@ const Budget = z.strictObject({
   atMost: z.int().nonnegative().describe('The maximum number of reboots'),
 });
 
-export const admissionSettings = {
+export const startLimitSettings = {
   rings: z
     .array(Ring)
     .default([])

@@ -3,10 +3,10 @@
 export interface JobActivity {
   /** A run that makes changes has not ended. */
   readonly isRunning: boolean;
-  readonly standstills: readonly Standstill[];
+  readonly stops: readonly JobStop[];
 }
 
-export type Standstill = { readonly since: string } & (
+export type JobStop = { readonly since: string } & (
   | { readonly kind: 'freeze'; readonly why: string }
   | { readonly kind: 'pause'; readonly by: string; readonly why: string; readonly until?: string }
   /** The latest run, or a child that it awaits, is waiting for a person. Scheduled runs are skipped until it has ended. */

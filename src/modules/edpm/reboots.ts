@@ -43,10 +43,10 @@ const REBOOT_OTHERS: ReportItem = {
 export function parseRebootNeed(answer: CommandResult): RebootAnswer {
   const boot = parseBoot(answer);
   if (boot === undefined) return { need: 'unknown', why: describeUnexpectedOutput(answer) };
-  const { signs, doubt, hasAskedDnf } = parseSigns(answer.stdout);
+  const { signs, whyIncomplete, hasAskedDnf } = parseSigns(answer.stdout);
   const evidence = [...signsOfNext(boot.running, parseNextKernel(answer)), ...signs];
   if (evidence.length > 0) return { need: 'yes', why: evidence.map(({ why }) => why).join('; ') };
-  if (doubt !== undefined) return { need: 'unknown', why: doubt };
+  if (whyIncomplete !== undefined) return { need: 'unknown', why: whyIncomplete };
   return hasAskedDnf
     ? { need: 'no', why: '' }
     : { need: 'unknown', why: 'needs-restarting is not installed' };

@@ -5,7 +5,7 @@ import { formatDay, formatDuration, formatList } from '../../common/format.ts';
 import { HOUR_MS } from '../../common/time/duration.ts';
 import type { Config } from '../../core/config/read-config.ts';
 import { nextInstants } from '../../core/engine/schedule.ts';
-import { CAMPAIGN_JOB, ROLL_JOB } from './names/jobs.ts';
+import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from './names/jobs.ts';
 import { fixDeadline } from './options/required-fixes.ts';
 import { installsUpdates } from './state/rule/rule-status.ts';
 import { parseSite } from './state/site.ts';
@@ -20,13 +20,13 @@ export default function checkDeadlines(config: Settings): string[] {
 }
 
 function checkRule(config: Settings): string[] {
-  const { patchWithinMs, rules, roll } = parseSite(config, config.timezone);
+  const { patchWithinMs, rules, controllerJob } = parseSite(config, config.timezone);
   if (patchWithinMs === undefined) return [];
   const gaps = [
     config.dryRun && 'the configuration says dryRun: true',
     findGap(config, CAMPAIGN_JOB, patchWithinMs),
     !installsUpdates(rules) && `${CAMPAIGN_JOB} installs no updates without the option install`,
-    controllersOf(roll.options, []).length > 0 && findGap(config, ROLL_JOB, patchWithinMs),
+    controllersOf(controllerJob.options, []).length > 0 && findGap(config, ROLL_SERVICES_JOB, patchWithinMs),
   ].filter((gap) => typeof gap === 'string');
   return gaps.length === 0
     ? []

@@ -2,11 +2,11 @@
 
 import { formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
-import type { LockedSnapshot } from '../hypervisors/probe/package-snapshot.ts';
+import type { HostSnapshot } from '../hypervisors/probe/package-snapshot.ts';
 import type { ClusteredServices } from './rolling.ts';
 
 /** By machine. */
-export type LockedSnapshots = Readonly<Record<string, LockedSnapshot>>;
+export type LockedSnapshots = Readonly<Record<string, HostSnapshot>>;
 
 /** Report lines: the machines on each snapshot, and the clusters whose members differ. */
 export function describeSnapshots(

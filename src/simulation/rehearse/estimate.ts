@@ -13,7 +13,7 @@ import { dueInstants } from '../../core/engine/schedule.ts';
 import { renderSections } from '../../core/reports/render-text.ts';
 import { readPlannerInput } from '../../modules/hypervisors/campaign/steps/read-planner-input.ts';
 import { survey } from '../../modules/hypervisors/campaign/steps/survey.ts';
-import type { StalledHypervisor } from '../../modules/hypervisors/forecast/campaign-backlog.ts';
+import type { BlockedHypervisor } from '../../modules/hypervisors/forecast/campaign-backlog.ts';
 import type { Suggestion } from '../../modules/hypervisors/forecast/campaign-forecast.ts';
 import { HORIZON_DAYS } from '../../modules/hypervisors/forecast/campaign-projection.ts';
 import { describeAdvice } from '../../modules/hypervisors/forecast/deadline-report.ts';
@@ -41,7 +41,7 @@ export interface Estimate {
   /** ISO 8601 in UTC; null if no hypervisor can be rebooted. */
   readonly finished: string | null;
   /** The hypervisors that the planner leaves out. They include those that wait for servers which cannot be moved. */
-  readonly left: readonly StalledHypervisor[];
+  readonly left: readonly BlockedHypervisor[];
 }
 
 interface Assessment {
@@ -180,12 +180,12 @@ async function projectCampaign(
   const beforeFirstNight = noonAfter(scheduled[0] ?? from, campaign.zone) - DAY_MS;
   // The search for advice is made only for hypervisors with a due date.
   const dueNames = input.wantsAdvice ? Object.keys(needs) : [];
-  const due = Object.fromEntries(dueNames.map((name) => [name, deadline ?? beforeFirstNight]));
+  const dueDates = Object.fromEntries(dueNames.map((name) => [name, deadline ?? beforeFirstNight]));
   const { maxFailed, customers, noticeHours } = options;
   const notBefore = customers && findRoundStart(undefined, starts[0] ?? from, noticeHours);
   const forecast = await computeForecast(scope, options, {
     plannerInput: planInput,
-    due,
+    dueDates,
     runs: { starts, notBefore, cron: campaign.cron, concurrency, keepsCalendar: deadline === undefined },
     pace: simulatedPace(world, planInput),
   });
@@ -208,7 +208,7 @@ async function projectCampaign(
   const sections =
     deadline === undefined
       ? []
-      : describeAdvice(forecast, { due, deadline, zone: campaign.zone }).slice(0, 1);
+      : describeAdvice(forecast, { dueDates, deadline, zone: campaign.zone }).slice(0, 1);
   return { estimate, suggestion: forecast.suggestion, advice: renderSections(sections, campaign) };
 }
 

@@ -5,7 +5,7 @@ import { DAY_MS } from '../../../src/common/time/duration.ts';
 import { PACKAGE_MANAGERS } from '../../../src/modules/hypervisors/probe/packages/package-managers.ts';
 import { packageProbe } from '../../../src/modules/hypervisors/probe/packages/package-probe.ts';
 import { parsePackages } from '../../../src/modules/hypervisors/probe/packages/parse-packages.ts';
-import { askSnapshotStanding } from '../../../src/modules/hypervisors/probe/steps/ask-snapshot.ts';
+import { askSnapshotStatus } from '../../../src/modules/hypervisors/probe/steps/ask-snapshot.ts';
 import { checkedHost } from '../../../src/modules/hypervisors/state/fixes/kept-evidence.ts';
 import {
   buildPackageQuestion,
@@ -24,7 +24,7 @@ async function judge(root: AptRoot | DnfRoot, { options = {}, before = [] as rea
   if (answer.kind === 'unknown') throw new Error(answer.why);
   const { kernels, manager } = answer.packages;
   const newest = kernels.toSorted((a, b) => PACKAGE_MANAGERS[manager].compare(a.version, b.version)).at(-1);
-  const snapshot = await askSnapshotStanding(root, options, new AbortController().signal);
+  const snapshot = await askSnapshotStatus(root, options, new AbortController().signal);
   const host = { ...answer.packages, nextKernel: newest?.release ?? '', snapshot };
   const now = Date.now();
   const { clocks, stopped } = advanceClocks(before, host, now);
@@ -34,7 +34,7 @@ async function judge(root: AptRoot | DnfRoot, { options = {}, before = [] as rea
     isController: false,
     isOutOfService: false,
     obstacles: [],
-    prospect: undefined,
+    estimate: undefined,
   };
   const evidence = { answer: { ...checked, updates: clocks } };
   const { state, doubt } = ruleStatus(

@@ -1,7 +1,7 @@
 /** Reads the activity of a job from the freeze, the pause of its schedule and its latest runs. */
 
 import { HOUR_MS } from '../../../common/time/duration.ts';
-import type { JobActivity, Standstill } from '../job-activity.ts';
+import type { JobActivity, JobStop } from '../job-activity.ts';
 import { PAUSED_SCHEDULES } from '../schedule-pauses.ts';
 import type { RunControl } from './run-control.ts';
 import { isOver, type RunBrief, type Runs } from './runs.ts';
@@ -23,18 +23,17 @@ export async function readActivity(
   ]);
   const acting = latest.filter((run) => run.acting);
   const open = acting.filter(({ state, outdated }) => !isOver(state) && !outdated);
-  const standstills: Standstill[] = [];
-  if (mode.mode !== '')
-    standstills.push({ kind: 'freeze', why: mode.why, since: mode.since ?? now.toISOString() });
+  const stops: JobStop[] = [];
+  if (mode.mode !== '') stops.push({ kind: 'freeze', why: mode.why, since: mode.since ?? now.toISOString() });
   if (pause !== undefined && (pause.until === undefined || now < new Date(pause.until)))
-    standstills.push({ kind: 'pause', ...pause });
+    stops.push({ kind: 'pause', ...pause });
   const awaited = await Promise.all(open.map(({ id }) => runs.openAttachedChildren(id)));
   const children = await runs.briefs(awaited.flat());
-  standstills.push(...findQuestion([...open, ...children], now), ...findFailures(acting));
-  return { isRunning: open.length > 0, standstills };
+  stops.push(...findQuestion([...open, ...children], now), ...findFailures(acting));
+  return { isRunning: open.length > 0, stops };
 }
 
-function findQuestion(open: readonly RunBrief[], now: Date): Standstill[] {
+function findQuestion(open: readonly RunBrief[], now: Date): JobStop[] {
   const run = open.find(({ state, questions }) => state === 'needs-decision' || questions?.length);
   if (run === undefined) return [];
   const since = run.waiting?.since ?? run.createdAt;
@@ -42,7 +41,7 @@ function findQuestion(open: readonly RunBrief[], now: Date): Standstill[] {
 }
 
 /** One failure may be an accident that the next run gets past. */
-function findFailures([last, previous]: readonly RunBrief[]): Standstill[] {
+function findFailures([last, previous]: readonly RunBrief[]): JobStop[] {
   const hasFailed = ({ state }: RunBrief): boolean => state === 'failed' || state === 'quarantined';
   if (last === undefined || previous === undefined || !hasFailed(last) || !hasFailed(previous)) return [];
   return [

@@ -149,8 +149,8 @@ async function whyNoCampaignFollows(
   until: string,
 ): Promise<string | undefined> {
   if (ctx.options.wanted !== 'campaign' || ctx.trigger.kind !== 'cron') return undefined;
-  const { standstills } = await scope.activityOf(CAMPAIGN_JOB);
-  const isPaused = standstills.some(
+  const { stops } = await scope.activityOf(CAMPAIGN_JOB);
+  const isPaused = stops.some(
     (each) => each.kind === 'pause' && Date.parse(each.until ?? until) >= Date.parse(until),
   );
   return isPaused

@@ -1,13 +1,15 @@
 /** Answers `why` for a controller. */
+
 import { asSentence } from '../../../common/text/sentence.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import { type ExplainEngine, noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
 import { reportText } from '../../../core/reports/text.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
-import { describeState, obstacleSections } from '../history/hypervisor-story.ts';
-import { ROLL_JOB } from '../names/jobs.ts';
+import { describeState, obstacleSections } from '../history/explain-state.ts';
+import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import type { FleetView } from '../state/fleet-view.ts';
-import { stateVerdict } from '../state/hypervisor-status.ts';
+import { stateAsNoteVerdict } from '../state/hypervisor-status.ts';
 
 /** Explains `machine ctl1`, or its name alone. Returns undefined unless a job has checked such a controller. */
 export async function whyController(
@@ -19,15 +21,15 @@ export async function whyController(
   const controller = controllers.find(({ name }) => name === typed);
   if (controller?.seenAt === undefined) return undefined;
 
-  const { name, why, prospect, seenAt, obstacles } = controller;
+  const { name, why, estimate, seenAt, obstacles } = controller;
   const state = describeState(controller);
   const headline = obstacles.length > 0 ? state : `${state} ${asSentence(why)}`;
   const sections = obstacleSections(controller, now, 'controller');
-  if (typeof prospect === 'number') {
-    const day = new Date(prospect).toISOString();
+  if (estimate?.kind === 'dated') {
+    const day = toIso(estimate.at);
     sections.push({
       key: 'remarks',
-      text: reportText`The next run of ${ROLL_JOB} should be done by ${{ day }}.`,
+      text: reportText`The next run of ${ROLL_SERVICES_JOB} should be done by ${{ day }}.`,
     });
   }
   sections.push({ key: 'checked', text: reportText`Nightshift last checked this on ${{ at: seenAt }}.` });
@@ -35,7 +37,7 @@ export async function whyController(
   const subject = `machine ${name}`;
   const latestNote = await runs.why(subject);
   const baseNote =
-    latestNote ?? noteOf({ run: '', at: seenAt }, { subject, verdict: stateVerdict(controller), why });
+    latestNote ?? noteOf({ run: '', at: seenAt }, { subject, verdict: stateAsNoteVerdict(controller), why });
   const history = latestNote && [
     { at: latestNote.at, run: latestNote.run, text: describeVerdict(latestNote.note) },
   ];

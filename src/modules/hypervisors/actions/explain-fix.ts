@@ -3,11 +3,11 @@
 import { toIso } from '../../../common/time/instant.ts';
 import { noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
+import { adviceSections } from '../state/deadline-advice.ts';
 import { isMet } from '../state/fixes/fix-evidence.ts';
 import { describeFix, fixPath } from '../state/fixes/fix-report.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import { groupObstructed, namesIn, nameWithState, type Obstructed } from '../state/obstructed.ts';
-import { adviceSections } from '../state/present-forecast.ts';
 
 export function whyFix(words: string, view: FleetView, consoleUrl = ''): SubjectNote | undefined {
   const { now, zone } = view;
@@ -21,7 +21,7 @@ export function whyFix(words: string, view: FleetView, consoleUrl = ''): Subject
   const checkTimes = fix.hosts.flatMap(({ checkedAt }) => checkedAt ?? []);
   const at = toIso(checkTimes.length === 0 ? now : Math.max(...checkTimes));
   const note = { subject: `vulnerability ${fix.id}`, verdict: isMet(fix) ? 'done' : 'open', why: headline };
-  const open = new Set(fix.open.map(({ name }) => name));
+  const open = new Set(fix.unpatched.map(({ name }) => name));
   const obstructed = groupObstructed(view.hypervisors.filter(({ name }) => open.has(name)));
   const evidence = `The console has the evidence for each hypervisor, and a link to download it, at ${consoleUrl}${fixPath(fix.id)}`;
   const report = {
@@ -29,7 +29,7 @@ export function whyFix(words: string, view: FleetView, consoleUrl = ''): Subject
     sections: [
       { key: 'forecast', text: describeOpen(obstructed) },
       ...sections,
-      ...adviceSections(fix.due, view),
+      ...adviceSections(fix.dueMachines, view),
       { key: 'download', text: evidence },
     ],
   };

@@ -5,7 +5,7 @@ import { type ExplainEngine, noteOf, withReport, withRunNote } from '../../../co
 import { presentReport } from '../../../core/actions/why-report.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
 import { toSentences } from '../../../core/reports/text.ts';
-import { explainHypervisor } from '../history/hypervisor-story.ts';
+import { explainHypervisor } from '../history/explain-state.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { describeNotified, describePlannedRestarts } from '../state/describe-restarts.ts';
@@ -30,8 +30,8 @@ export async function whyHypervisor(
   const { seen, reboot } = observed.get(name) ?? {};
   const status = hypervisors.find((candidate) => candidate.name === name);
   const detailedNote = latestNote && status && (await readResponsibleNote(engine, status, latestNote));
-  const earlier = await runs.earlierNotes(subject);
-  const facts = { reboot, noted: detailedNote, earlier, now, zone };
+  const earlierNotes = await runs.earlierNotes(subject);
+  const facts = { reboot, latestNote: detailedNote, earlierNotes, now, zone };
   const story =
     seen &&
     status &&

@@ -4,15 +4,15 @@ import { toIso } from '../../../common/time/instant.ts';
 import { noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
 import { addSections } from '../../../core/reports/report.ts';
+import { adviceSections } from '../state/deadline-advice.ts';
 import type { FleetView } from '../state/fleet-view.ts';
-import { adviceSections } from '../state/present-forecast.ts';
 import { describeRule, RULE_PATH } from '../state/rule/rule-report.ts';
 
 export function whyRule(words: string, view: FleetView, consoleUrl = ''): SubjectNote | undefined {
   const { rule, hypervisors, forecast, now, zone } = view;
   if (rule === undefined || !['patching', 'patchwithin'].includes(words.trim().toLowerCase()))
     return undefined;
-  const report = addSections(describeRule(rule, view), ...adviceSections(rule.due, view), {
+  const report = addSections(describeRule(rule, view), ...adviceSections(rule.dueMachines, view), {
     key: 'download',
     text: `The console has the evidence for any period at ${consoleUrl}${RULE_PATH}`,
   });

@@ -15,7 +15,7 @@ import {
 import { RefusedError } from '../../../core/engine/errors.ts';
 import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
-import { ROLL_JOB } from '../names/jobs.ts';
+import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { ACCEPTED_DIFFERENCES, type Acceptance, AcceptanceSchema } from '../tables/accepted-differences.ts';
 import { controllersOf } from '../tables/controllers.ts';
 import { REBOOT_REQUESTS, type RebootRequest, RebootRequestSchema } from '../tables/reboot-requests.ts';
@@ -137,7 +137,7 @@ async function whyUnmatched(
   { hypervisor }: { hypervisor: string },
   { config }: ActionContext,
 ): Promise<string | undefined> {
-  if (controllersOf(config.jobs[ROLL_JOB]?.options, []).includes(hypervisor)) return undefined;
+  if (controllersOf(config.jobs[ROLL_SERVICES_JOB]?.options, []).includes(hypervisor)) return undefined;
   const hypervisors = await openReadOnlyCloud(config, undefined)
     .then((cloud) => cloud.hypervisors())
     .catch(() => undefined);

@@ -13,7 +13,7 @@ import { describeCordon } from '../compute-service/disable-reason.ts';
 import { type DrainPolicy, decideDrain } from '../drain/drain-policy.ts';
 import { Verdict } from '../names/verdict.ts';
 import { describeServerCause } from '../state/describe-server-cause.ts';
-import { STUCK_MS } from '../state/obstacles.ts';
+import { STUCK_OPERATION_MS } from '../state/obstacles.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import type { Reservations } from '../tables/reservations.ts';
@@ -60,11 +60,11 @@ export interface AuditInput {
   readonly needs: Readonly<Record<string, RebootNeed>>;
   /** Why the hosts were not checked. */
   readonly whyNoNeeds?: string;
-  readonly leftovers: readonly OrphanedAllocation[];
+  readonly orphanedAllocations: readonly OrphanedAllocation[];
   /** Since when resizes have been waiting for confirmation, by server id. */
-  readonly resizes: Readonly<Record<string, string>>;
+  readonly resizedAt: Readonly<Record<string, string>>;
   /** When Nova last updated the migration of each server that is being moved, by server id. None by default. */
-  readonly moves?: Readonly<Record<string, string>>;
+  readonly migrationUpdatedAt?: Readonly<Record<string, string>>;
   /** The site's drain policy. Default: live migration only. */
   readonly policy?: DrainPolicy;
   /** How the latest reboot of each hypervisor ended. */
@@ -103,7 +103,7 @@ export function auditCloud(input: AuditInput): readonly AuditFinding[] {
   const found = [
     ...findDownCells(input.fleet),
     ...input.fleet.servers.flatMap(checkForError),
-    ...input.leftovers.map(describeOrphan),
+    ...input.orphanedAllocations.map(describeOrphan),
     ...findUnconfirmedResizes(input),
     ...findStuckMigrations(input),
     ...input.fleet.hypervisors.flatMap((hypervisor) => checkService(input, hypervisor)),
@@ -171,9 +171,9 @@ function describeOrphan({ hypervisor, consumer, resources, why, repair }: Orphan
   };
 }
 
-function findUnconfirmedResizes({ fleet, resizes }: AuditInput): AuditFinding[] {
+function findUnconfirmedResizes({ fleet, resizedAt }: AuditInput): AuditFinding[] {
   return fleet.servers.flatMap(({ id, name, status, hypervisor, projectId }): AuditFinding[] => {
-    const since = resizes[id];
+    const since = resizedAt[id];
     if (status !== 'VERIFY_RESIZE' || since === undefined) return [];
     if (Date.parse(fleet.takenAt) - Date.parse(since) < RESIZE_GRACE_MS) return [];
     const why = `the server uses resources on both ${hypervisor} and its previous hypervisor, so neither can be drained (project ${projectId})`;
@@ -182,10 +182,13 @@ function findUnconfirmedResizes({ fleet, resizes }: AuditInput): AuditFinding[] 
   });
 }
 
-function findStuckMigrations({ fleet, moves = {} }: AuditInput): AuditFinding[] {
+function findStuckMigrations({
+  fleet,
+  migrationUpdatedAt: migrationUpdatedAt = {},
+}: AuditInput): AuditFinding[] {
   return fleet.servers.flatMap(({ id, name, hypervisor }): AuditFinding[] => {
-    const since = moves[id];
-    if (since === undefined || Date.parse(fleet.takenAt) - Date.parse(since) < STUCK_MS) return [];
+    const since = migrationUpdatedAt[id];
+    if (since === undefined || Date.parse(fleet.takenAt) - Date.parse(since) < STUCK_OPERATION_MS) return [];
     const why = `Nova shows the server as being moved from ${hypervisor}, but its migration has not advanced`;
     const first = 'Find out on which hypervisor the guest is running';
     const look = `openstack server migration list --server ${id}`;

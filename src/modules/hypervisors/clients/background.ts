@@ -3,7 +3,7 @@
 import type { BackgroundContext, BackgroundWork } from '../../../core/installation/background-work.ts';
 import { mayDrain } from '../../openstack/clients/may-drain.ts';
 import { harmWatch } from '../drain/harm/clients/watch-between-runs.ts';
-import { ROLL_JOB } from '../names/jobs.ts';
+import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { orphanWatch } from '../orphans/clients/compare-with-nova.ts';
 import { deadlineWatch } from './watch-deadlines.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
@@ -11,7 +11,7 @@ import { ownerWatch } from './watch-owner-lists.ts';
 export default function startWatching(installation: BackgroundContext): BackgroundWork {
   const { config } = installation;
   // An installation that drains nothing may have no cloud at all.
-  const mayReboot = mayDrain(config) || (!config.dryRun && Boolean(config.jobs[ROLL_JOB]?.armed));
+  const mayReboot = mayDrain(config) || (!config.dryRun && Boolean(config.jobs[ROLL_SERVICES_JOB]?.armed));
   const periodicTasks = [
     ...(mayDrain(config)
       ? [orphanWatch(installation), ownerWatch(installation), deadlineWatch(installation)]

@@ -3,7 +3,7 @@ import { type EpochMs, parseInstants, toIso } from '../../../common/time/instant
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { asksForException, type OwnerReply } from '../../openstack/owners/replies.ts';
-import type { RestartBar } from '../names/restart-bar.ts';
+import type { RestartProhibition } from '../names/restart-prohibition.ts';
 import { type DeliveryFacts, endOfNotice, judgeDelivery } from '../state/notice-delivery.ts';
 import type { OwnerRefusal, ServerNotice } from '../tables/owner-notices.ts';
 import { clusterOf, membersToWaitFor } from './cluster-members.ts';
@@ -12,7 +12,7 @@ import { askedAgainAt } from './owner-notices.ts';
 
 /** `from` includes the notice period and the owner's choice. */
 export type RestartStatus =
-  | { readonly kind: 'barred'; readonly bar: RestartBar }
+  | { readonly kind: 'barred'; readonly bar: RestartProhibition }
   | { readonly kind: 'unannounced'; readonly from: EpochMs }
   | {
       readonly kind: 'announced';
@@ -58,7 +58,7 @@ export function mayRestartNow(status: RestartStatus | undefined, now: EpochMs): 
 function whyNotAnnounceable(
   { owner, needsSecret, deliveryProblem, reply, refusal }: RestartFacts,
   now: EpochMs,
-): RestartBar | undefined {
+): RestartProhibition | undefined {
   if (needsSecret) return { code: 'needs-secret' };
   if (owner === undefined) return { code: 'no-owner' };
   if (deliveryProblem?.state === 'bounced') return { code: 'undelivered' };
@@ -97,7 +97,7 @@ export function whyUnsafeToRestart(
   server: Server,
   stoppedTogether: readonly Server[],
   { fleet, policy }: Surroundings,
-): RestartBar | undefined {
+): RestartProhibition | undefined {
   if (isExemptFromLastResort(server, policy))
     return { code: 'protected', isLocked: server.locked, status: server.status };
   const mightStayOff = whyMightStayOff(server, policy);

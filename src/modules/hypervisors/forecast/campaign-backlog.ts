@@ -17,7 +17,7 @@ import { claimOn } from '../tables/claims.ts';
 import type { Maintenance } from '../tables/maintenances.ts';
 
 /** A hypervisor that the campaign will not reboot until somebody acts. */
-export interface StalledHypervisor {
+export interface BlockedHypervisor {
   readonly name: string;
   readonly why: string;
   /** What `why` says, as data, if the planner has left it out. */
@@ -34,13 +34,13 @@ export type QueuedReboot = PlannedReboot & {
 export interface Backlog {
   /** The hypervisors that need no help, in the campaign's order. */
   readonly queue: readonly QueuedReboot[];
-  readonly blocked: readonly StalledHypervisor[];
+  readonly blocked: readonly BlockedHypervisor[];
   /** The names of the blocked hypervisors that have servers which cannot be moved. */
   readonly waiting: readonly string[];
 }
 
 /** The fleet as it will be once the current operations on servers and the current reboots have finished. */
-export function settledFleet({ fleet, ended }: RebootPlanInput): Fleet {
+export function fleetAfterCurrentWork({ fleet, ended }: RebootPlanInput): Fleet {
   const hypervisors = fleet.hypervisors.map((host) => {
     const { disabled = '', ...enabled } = host;
     const run = rebootRunOf(disabled);
@@ -81,7 +81,7 @@ export function withMaintenancesAsClaims<Input extends RebootPlanInput>(
  * Marks hypervisors as unfit if earlier nights have shown that somebody has to act before they can be drained. A plan
  * would otherwise reboot them, and the forecast would promise a date.
  */
-export function withUndrainableAsUnfit(
+export function markUndrainableAsNotReady(
   needs: RebootPlanInput['needs'],
   obstructed: readonly Obstructed[],
 ): RebootPlanInput['needs'] {

@@ -11,9 +11,9 @@ import type { AdvisedSettings } from '../tables/forecasts.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import {
   type Backlog,
+  fleetAfterCurrentWork,
   listRestarts,
   planBacklog,
-  settledFleet,
   withOwnersHelp,
   withSecondNotice,
 } from './campaign-backlog.ts';
@@ -30,7 +30,7 @@ export interface ForecastInput {
   readonly scenario: Scenario;
   readonly rules: DrainRules;
   /** The earliest due date of each hypervisor that has one. */
-  readonly due: Readonly<Record<string, EpochMs>>;
+  readonly dueDates: Readonly<Record<string, EpochMs>>;
   /** The part of a drain that does not depend on its size. */
   readonly settleSeconds: number;
   /** The time that a hypervisor takes besides its drain and its boot. */
@@ -55,12 +55,12 @@ export interface Suggestion {
 export interface CampaignForecast extends Projection {
   readonly pace: AveragePace;
   /** When the campaign ends if drains are slow and some fail. Absent until a reboot has been measured. */
-  readonly latest?: EpochMs;
+  readonly finishIfSlow?: EpochMs;
   readonly waits: WaitOutlook;
   /** The names of the servers that are shut down or migrated cold, for each hypervisor that has any. */
   readonly restarts: Readonly<Record<string, readonly string[]>>;
   /** Whether a hypervisor is rebooted only in the last run before its due date. */
-  readonly isTight?: boolean;
+  readonly lacksSpareRun?: boolean;
   /** The servers whose owners can unblock a hypervisor, and the outcome if they do so before the next run. */
   readonly owners?: {
     readonly servers: readonly Server[];
@@ -77,19 +77,19 @@ const SLOW_FACTOR = 1.2;
 const FAST_NETWORK_FACTOR = 10;
 
 export function forecastCampaign(input: ForecastInput): CampaignForecast {
-  const { scenario, due } = input;
-  const plannerInput = { ...input.plannerInput, fleet: settledFleet(input.plannerInput) };
+  const { scenario, dueDates } = input;
+  const plannerInput = { ...input.plannerInput, fleet: fleetAfterCurrentWork(input.plannerInput) };
   const campaign = createProjector({ ...input, plannerInput });
   const { pace, backlog } = campaign;
   const expected = campaign.project([], 'usual');
   const slowEnds = pace.reboots === 0 ? [] : campaign.project([], 'slow').ends;
-  const latest = latestFinish(slowEnds, {
+  const finishIfSlow = latestFinish(slowEnds, {
     starts: scenario.starts,
     records: plannerInput.exclusions.records,
   });
   const waits = estimateWaits(plannerInput, backlog.waiting);
-  const forecast = { ...expected, pace, latest, waits, restarts: listRestarts(plannerInput, backlog) };
-  if (Object.keys(due).length === 0) return forecast;
+  const forecast = { ...expected, pace, finishIfSlow, waits, restarts: listRestarts(plannerInput, backlog) };
+  if (Object.keys(dueDates).length === 0) return forecast;
 
   // Advice on the deadlines assumes that owners shut down the servers that cannot be moved.
   const ownersHelp = withOwnersHelp(plannerInput, backlog);
@@ -101,7 +101,7 @@ export function forecastCampaign(input: ForecastInput): CampaignForecast {
   const servers = ownersHelp.servers.filter(({ hypervisor }) => hypervisor in dates);
   return {
     ...forecast,
-    isTight: isTight(expected, input),
+    lacksSpareRun: lacksSpareRun(expected, input),
     owners: servers.length === 0 ? undefined : { servers, finish: ends.at(-1), blocked: blocked.length },
     suggestion: suggestChanges(campaignWithHelp, input),
   };
@@ -146,10 +146,17 @@ function createProjector(input: ForecastInput): Projector {
   const project: Projector['project'] = (changes, assumption) => {
     const scenario = applyChanges(input.scenario, changes);
     const limits = scenario.parallel;
-    const possible = cachedDrains(limits, () =>
+    const possibleDrains = cachedDrains(limits, () =>
       countPossibleDrains(plannerInput, backlog, { ...rules, limits }),
     );
-    const conditions = { ...scenario, plannerInput, kinds, pace: paces[assumption], otherSeconds, possible };
+    const conditions = {
+      ...scenario,
+      plannerInput,
+      kinds,
+      pace: paces[assumption],
+      otherSeconds,
+      possibleDrains,
+    };
     const planned = plan(scenario);
     const work = assumption === 'second-notice' ? withSecondNotice(planned, plannerInput) : planned;
     return cachedProjection([scenario, assumption], () => projectCampaign(work, conditions));
@@ -175,12 +182,16 @@ function applyChanges(present: Scenario, changes: readonly Speedup[]): Scenario 
 function suggestChanges({ backlog, pace, project }: Projector, input: ForecastInput): Suggestion | undefined {
   const { scenario, plannerInput } = input;
   const pending = new Set([...backlog.queue, ...backlog.blocked].map(({ name }) => name));
-  const openDueDates = Object.entries(input.due).filter(([name]) => pending.has(name));
+  const openDueDates = Object.entries(input.dueDates).filter(([name]) => pending.has(name));
   // A date that has passed must not hide the advice for the dates that can still be met.
   const futureDueDates = openDueDates.filter(([, dueAt]) => dueAt > plannerInput.exclusions.now);
-  const due = Object.fromEntries(futureDueDates.length > 0 ? futureDueDates : openDueDates);
+  const dueDates = Object.fromEntries(futureDueDates.length > 0 ? futureDueDates : openDueDates);
   const speedups = listSpeedups(scenario, backlog, plannerInput);
-  const advice = chooseAdvice(speedups, due, (changes, assumption) => project(changes, assumption).dates);
+  const advice = chooseAdvice(
+    speedups,
+    dueDates,
+    (changes, assumption) => project(changes, assumption).dates,
+  );
   if (advice === undefined) return undefined;
 
   // A longer window costs working hours. If only a guessed migration speed calls for it, it is advised as a fallback.
@@ -188,7 +199,7 @@ function suggestChanges({ backlog, pace, project }: Projector, input: ForecastIn
   const otherChanges = advice.changes.filter((change) => change !== longerWindow);
   const isSpeedGuessed = pace.reboots === 0 && input.pace === undefined;
   const mayKeepWindow =
-    longerWindow !== undefined && isSpeedGuessed && meetsDueDates(project(otherChanges, 'fast'), due);
+    longerWindow !== undefined && isSpeedGuessed && meetsDueDates(project(otherChanges, 'fast'), dueDates);
   const certainChanges = mayKeepWindow ? otherChanges : advice.changes;
   const { ends, blocked } = project(advice.changes, 'usual');
   return {
@@ -201,14 +212,14 @@ function suggestChanges({ backlog, pace, project }: Projector, input: ForecastIn
   };
 }
 
-function meetsDueDates({ dates }: Projection, due: ForecastInput['due']): boolean {
-  return Object.entries(dates).every(([name, end]) => end <= (due[name] ?? Infinity));
+function meetsDueDates({ dates }: Projection, dueDates: ForecastInput['dueDates']): boolean {
+  return Object.entries(dates).every(([name, end]) => end <= (dueDates[name] ?? Infinity));
 }
 
-function isTight(projection: Projection, { due, scenario }: ForecastInput): boolean {
+function lacksSpareRun(projection: Projection, { dueDates, scenario }: ForecastInput): boolean {
   const hasNoSpareRun = ([name, end]: [string, number]): boolean =>
-    name in due && !scenario.starts.some((start) => end < start && start < due[name]!);
-  return meetsDueDates(projection, due) && Object.entries(projection.dates).some(hasNoSpareRun);
+    name in dueDates && !scenario.starts.some((start) => end < start && start < dueDates[name]!);
+  return meetsDueDates(projection, dueDates) && Object.entries(projection.dates).some(hasNoSpareRun);
 }
 
 /** The forecast assumes that at least this share of the hypervisors fails. */

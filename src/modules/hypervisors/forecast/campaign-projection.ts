@@ -14,7 +14,7 @@ import { sortForReboot } from '../reboot/plan/reboot-sort-order.ts';
 import { createStartRules, endOfEarlyNight } from '../reboot/plan/start-limits.ts';
 import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
 import { nextRebootRecord, type RebootRecord } from '../tables/reboots.ts';
-import type { Backlog, QueuedReboot, StalledHypervisor } from './campaign-backlog.ts';
+import type { Backlog, BlockedHypervisor, QueuedReboot } from './campaign-backlog.ts';
 import { ProjectedLoad } from './projected-load.ts';
 import {
   fitsWindow,
@@ -55,7 +55,7 @@ export interface Projection {
   /** How many of them fit into the first run that reboots any. */
   readonly firstRun: number;
   /** Hypervisors that no run reaches. */
-  readonly blocked: readonly StalledHypervisor[];
+  readonly blocked: readonly BlockedHypervisor[];
 }
 
 interface CampaignConditions extends Scenario, RunConditions {

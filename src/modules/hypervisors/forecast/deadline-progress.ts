@@ -2,7 +2,7 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { Verdict } from '../names/verdict.ts';
-import { needsReboot } from '../state/present-need.ts';
+import { needsReboot } from '../state/current-need.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import { type RebootRecord, type RebootRecords } from '../tables/reboots.ts';
 

@@ -7,12 +7,14 @@ import { renderSections } from '../../../core/reports/render-text.ts';
 import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
-import type { DueMachine, Prospect } from '../state/deadline-outlook.ts';
+import { AdviceKey } from '../state/deadline-advice.ts';
+import type { DueMachine } from '../state/deadline-outlook.ts';
 import { commonDeadline, formatFinish, summarizeForecast } from '../state/forecast-summary.ts';
 import { needsSomebody } from '../state/obstacles.ts';
 import { namesIn, type Obstructed, obstructedSections } from '../state/obstructed.ts';
+import { NEEDS_SOMEBODY, type PatchEstimate, patchedBy } from '../state/patch-estimate.ts';
 import type { AdvisedSettings, StoredForecast } from '../tables/forecasts.ts';
-import type { StalledHypervisor } from './campaign-backlog.ts';
+import type { BlockedHypervisor } from './campaign-backlog.ts';
 import type { CampaignForecast } from './campaign-forecast.ts';
 import { describeWaitOutlook, type WaitRules } from './wait-outlook.ts';
 
@@ -20,7 +22,7 @@ interface ReportFacts {
   readonly now: EpochMs;
   readonly zone: string;
   /** The earliest due date of each hypervisor that has one. */
-  readonly due: Readonly<Record<string, EpochMs>>;
+  readonly dueDates: Readonly<Record<string, EpochMs>>;
   /** The deadlines that no reboot would meet, so that no advice may promise that. */
   readonly beyondReboots?: readonly DueMachine[];
   /** The owners of the servers that block a hypervisor, by server id. */
@@ -32,7 +34,7 @@ interface ReportFacts {
 
 interface AdviceFacts {
   readonly beyondReboots?: ReportFacts['beyondReboots'];
-  readonly due: ReportFacts['due'];
+  readonly dueDates: ReportFacts['dueDates'];
   readonly zone: string;
   /** The due date, if all hypervisors have the same one. */
   readonly deadline: EpochMs | undefined;
@@ -47,15 +49,17 @@ export function describeCampaignForecast(
   forecast: CampaignForecast,
   reportFacts: ReportFacts,
 ): Omit<StoredForecast, 'run'> {
-  const { ends, dates, blocked, latest } = forecast;
+  const { ends, dates, blocked, finishIfSlow } = forecast;
   const { now, zone } = reportFacts;
-  const prospects = new Map<string, Prospect>(Object.entries(dates));
-  for (const { name } of blocked) prospects.set(name, 'stuck');
-  const dueForReboot = [...prospects].flatMap(([name, prospect]) =>
-    name in reportFacts.due ? { name, prospect, due: reportFacts.due[name]! } : [],
+  const estimates = new Map<string, PatchEstimate>(
+    Object.entries(dates).map(([name, at]) => [name, patchedBy(at)]),
   );
-  const due = [...dueForReboot, ...(reportFacts.beyondReboots ?? [])];
-  const facts = { ...reportFacts, deadline: commonDeadline(due, prospects.size) };
+  for (const { name } of blocked) estimates.set(name, NEEDS_SOMEBODY);
+  const dueForReboot = [...estimates].flatMap(([name, estimate]) =>
+    name in reportFacts.dueDates ? { name, estimate, dueAt: reportFacts.dueDates[name]! } : [],
+  );
+  const dueMachines = [...dueForReboot, ...(reportFacts.beyondReboots ?? [])];
+  const facts = { ...reportFacts, deadline: commonDeadline(dueMachines, estimates.size) };
   // The obstacle 'out-of-reach' (no run reaches the hypervisor) comes from the previous forecast, so it is ignored.
   const stuck = facts.obstructed.filter(({ obstacles }) =>
     needsSomebody({ obstacles: obstacles.filter(({ code }) => code !== OUT_OF_REACH) }),
@@ -75,12 +79,12 @@ export function describeCampaignForecast(
     ...describeWaitOutlook(forecast.waits, facts.waitRules),
     ...ownerSections(forecast, facts),
     ...describeAdvice(forecast, facts),
-    { key: 'tight', text: forecast.isTight && ends.length > 0 ? NO_SPARE_RUN : '' },
+    { key: 'tight', text: forecast.lacksSpareRun && ends.length > 0 ? NO_SPARE_RUN : '' },
     { key: 'basis', items: describeBasis(forecast, facts).map((text) => ({ text })) },
   ];
-  const sections = prospects.size === 0 ? [] : withoutEmptySections(allSections);
+  const sections = estimates.size === 0 ? [] : withoutEmptySections(allSections);
   return {
-    ...summarizeForecast({ at: now, prospects, due, latest }, { now, zone }),
+    ...summarizeForecast({ at: now, estimates, dueMachines, finishIfSlow }, { now, zone }),
     dates,
     firstRun: forecast.firstRun,
     restarts: forecast.restarts,
@@ -92,7 +96,7 @@ export function describeCampaignForecast(
 }
 
 /** The hypervisors without a date that have no obstacle which needs somebody. Those with the same reason share a group. */
-function groupOutOfReach(stalled: readonly StalledHypervisor[], stuck: readonly Obstructed[]) {
+function groupOutOfReach(stalled: readonly BlockedHypervisor[], stuck: readonly Obstructed[]) {
   const explained = new Set(namesIn(stuck));
   const byReason = Map.groupBy(
     stalled.filter(({ name }) => !explained.has(name)),
@@ -124,9 +128,9 @@ function ownerSections({ owners }: CampaignForecast, facts: ReportFacts & Advice
 export function describeAdvice(forecast: CampaignForecast, facts: AdviceFacts): ReportSection[] {
   const { suggestion, owners, dates } = forecast;
   if (suggestion === undefined) {
-    const late = Object.keys(dates).filter((name) => dates[name]! > (facts.due[name] ?? Infinity));
+    const late = Object.keys(dates).filter((name) => dates[name]! > (facts.dueDates[name] ?? Infinity));
     const text = `A higher limit, a longer window or parallel drains would not get ${formatList(late, SHOWN)} done in time.`;
-    return late.length > 0 ? [{ key: 'suggestions', text }] : [];
+    return late.length > 0 ? [{ key: AdviceKey.summary, text }] : [];
   }
   const { changes, settings, ifSlow = {}, finish, isEnough, blocked } = suggestion;
   const verdict = isEnough
@@ -139,12 +143,12 @@ export function describeAdvice(forecast: CampaignForecast, facts: AdviceFacts): 
       : ` No setting meets every deadline for ${formatList(unfixed, SHOWN)}, because a reboot is not enough there.`;
   const title = `${verdict}${owners ? ", with those owners' help" : ''}${formatStillBlocked(blocked)}`;
   return [
-    ...listSection('suggestions', title, [
+    ...listSection(AdviceKey.summary, title, [
       `If you ${formatList(changes)}, the reboots should be ${formatFinish(finish, facts)}.${caveat}`,
     ]),
-    ...listSection('settings', 'Set these keys and reload', formatAdvice(settings)),
+    ...listSection(AdviceKey.settings, 'Set these keys and reload', formatAdvice(settings)),
     ...listSection(
-      'settings-if-slow',
+      AdviceKey.settingsIfSlow,
       'The speed of migrations is still a guess. If they are fast, the present window is long enough. Extend it only if this advice is repeated after the first reboots',
       formatAdvice(ifSlow),
     ),

@@ -13,9 +13,9 @@ export type DrainRules = Omit<ParallelRules, 'clusterOf'>;
 
 export interface PossibleDrains {
   /** How many hypervisors the cloud has room to take out of service. */
-  readonly out: number;
+  readonly outOfService: number;
   /** How many of them can migrate servers at the same time, within the limits for the network and for clusters. */
-  readonly moving: number;
+  readonly migrating: number;
 }
 
 export function countPossibleDrains(
@@ -37,8 +37,12 @@ export function countPossibleDrains(
   };
   const withoutNetworkLimits = { ...rules.limits, links: [], migrations: undefined, perTarget: undefined };
   return {
-    out: countStarts(fleet, order, { ...rules, limits: withoutNetworkLimits, clusterOf: () => undefined }),
-    moving: countStarts(fleet, order, rules),
+    outOfService: countStarts(fleet, order, {
+      ...rules,
+      limits: withoutNetworkLimits,
+      clusterOf: () => undefined,
+    }),
+    migrating: countStarts(fleet, order, rules),
   };
 }
 

@@ -17,7 +17,7 @@ export interface RunConditions {
   readonly pace: AveragePace;
   /** Time of a hypervisor's run besides its drain and boot. */
   readonly otherSeconds: number;
-  readonly possible: PossibleDrains;
+  readonly possibleDrains: PossibleDrains;
   /** The kind of each hypervisor. Parallel drains prefer targets of the same kind. */
   readonly kinds: ReadonlyMap<string, string>;
 }
@@ -70,7 +70,7 @@ export function* projectRun(
       continue;
     }
     if (!batch.every((planned) => fitsWindow(run.predictSeconds(planned), start, run))) return;
-    const outages = batch.map((planned) => projectOutage(planned, start, run));
+    const outages = batch.map((planned) => projectDowntime(planned, start, run));
     for (const { name } of batch) {
       pending.delete(name);
       // Targets that need no reboot get the best rank, 0. Among targets without a rank, Nova chooses.
@@ -87,18 +87,18 @@ interface ParallelState {
   /** The hypervisors whose reboot has not begun. */
   readonly pending: Set<string>;
   /** The hypervisors that are out of service, each with the targets of its servers. */
-  readonly out: Map<string, ProjectedDowntime & { readonly targets: ReadonlySet<string> }>;
+  readonly outOfService: Map<string, ProjectedDowntime & { readonly targets: ReadonlySet<string> }>;
 }
 
 function* projectParallel(order: readonly PlannedReboot[], run: ProjectedRun): Generator<ProjectedDowntime> {
   const queue = new Set(order);
-  const state: ParallelState = { now: run.start, pending: new Set(run.pending), out: new Map() };
+  const state: ParallelState = { now: run.start, pending: new Set(run.pending), outOfService: new Map() };
   for (;;) {
     const next = chooseNext(queue, state, run);
     if (next !== undefined) {
       queue.delete(next);
       yield startDrain(next, state, run);
-    } else if (state.out.size > 0) skipToNextEvent(state);
+    } else if (state.outOfService.size > 0) skipToNextEvent(state);
     else return;
   }
 }
@@ -106,18 +106,19 @@ function* projectParallel(order: readonly PlannedReboot[], run: ProjectedRun): G
 /** Applies the rules of the real scheduler in a simplified form. Returns undefined if no drain may start now. */
 function chooseNext(
   queue: ReadonlySet<PlannedReboot>,
-  { now, pending, out }: ParallelState,
+  { now, pending, outOfService }: ParallelState,
   run: ProjectedRun,
 ): PlannedReboot | undefined {
-  const { parallel: limits, possible } = run;
-  if (out.size >= limits.hypervisors) return undefined;
-  const moving = [...out.values()].filter(({ drainedAt }) => drainedAt > now);
-  const domains = [...out.values()].map(({ planned }) => planned.domains);
-  const isCloudBusy = out.size >= possible.out || moving.length >= possible.moving;
-  const isRebooted = (name: string) => !pending.has(name) && !out.has(name);
+  const { parallel: limits, possibleDrains } = run;
+  if (outOfService.size >= limits.hypervisors) return undefined;
+  const moving = [...outOfService.values()].filter(({ drainedAt }) => drainedAt > now);
+  const domains = [...outOfService.values()].map(({ planned }) => planned.domains);
+  const isCloudBusy =
+    outOfService.size >= possibleDrains.outOfService || moving.length >= possibleDrains.migrating;
+  const isRebooted = (name: string) => !pending.has(name) && !outOfService.has(name);
   const hasRoom = ({ after, makesRoom, restartsForRoom }: PlannedReboot): boolean => {
     // A drain that moves or restarts servers to get its room must be the only one.
-    if (makesRoom !== undefined || restartsForRoom) return out.size === 0;
+    if (makesRoom !== undefined || restartsForRoom) return outOfService.size === 0;
     // `after` names the hypervisor whose reboot makes the room.
     return after === undefined || isRebooted(after);
   };
@@ -128,40 +129,40 @@ function chooseNext(
     moving.every(({ targets }) => !targets.has(planned.name)) &&
     whyTooManyOutOfService(planned.domains, domains, { limits }) === undefined;
   // With moveOnce, an additional drain may send servers only to hypervisors that need no reboot any more.
-  const mustMoveOnce = limits.moveOnce && out.size > 0;
+  const mustMoveOnce = limits.moveOnce && outOfService.size > 0;
   const candidates = queue.values().filter(mayStart).take(MAX_PROPOSALS);
   return candidates.find(({ name }) => !mustMoveOnce || run.load.fitsOn(name, isRebooted));
 }
 
 function startDrain(
   planned: PlannedReboot,
-  { now, pending, out }: ParallelState,
+  { now, pending, outOfService }: ParallelState,
   run: ProjectedRun,
 ): ProjectedDowntime {
   const { name } = planned;
-  const outage = projectOutage(planned, now, run);
-  const mustMoveOnce = run.parallel.moveOnce && out.size > 0;
+  const outage = projectDowntime(planned, now, run);
+  const mustMoveOnce = run.parallel.moveOnce && outOfService.size > 0;
   const targets = run.load.drain(name, (target) => {
-    if (out.has(target) || (mustMoveOnce && pending.has(target))) return undefined;
+    if (outOfService.has(target) || (mustMoveOnce && pending.has(target))) return undefined;
     // A target of the same kind matters more than one that has been rebooted.
     const isSameKind = run.kinds.get(target) === run.kinds.get(name);
     return (isSameKind ? 0 : 2) + (pending.has(target) ? 1 : 0);
   });
   pending.delete(name);
-  out.set(name, { ...outage, targets });
+  outOfService.set(name, { ...outage, targets });
   return outage;
 }
 
 /** Advances the time to the next end of a drain or a reboot. */
 function skipToNextEvent(state: ParallelState): void {
-  const events = [...state.out.values()].map(({ drainedAt, end }) =>
+  const events = [...state.outOfService.values()].map(({ drainedAt, end }) =>
     drainedAt > state.now ? drainedAt : end,
   );
   state.now = Math.min(...events);
-  for (const [name, { end }] of state.out) if (end <= state.now) state.out.delete(name);
+  for (const [name, { end }] of state.outOfService) if (end <= state.now) state.outOfService.delete(name);
 }
 
-function projectOutage(
+function projectDowntime(
   planned: PlannedReboot,
   start: EpochMs,
   { pace, otherSeconds, load }: ProjectedRun,

@@ -5,6 +5,7 @@ import { type EpochMs, type Present, toIso } from '../../../common/time/instant.
 import { localDay } from '../../../common/time/local-time.ts';
 import type { Mail } from '../../../core/engine/job.ts';
 import type { ReportSection } from '../../../core/reports/report.ts';
+import { adviceSections } from '../state/deadline-advice.ts';
 import {
   countMachines,
   type DeadlineOutlook,
@@ -13,12 +14,11 @@ import {
   judgeDeadline,
   judgeNextDeadline,
 } from '../state/deadline-outlook.ts';
-import { groupByHoldUp } from '../state/describe-hold-ups.ts';
+import { groupByDelay } from '../state/describe-delays.ts';
 import { evidenceFiles } from '../state/fixes/evidence-files.ts';
 import { type FixStatus, isMet } from '../state/fixes/fix-evidence.ts';
 import { countPatched, fixPath, fixSection, summarizeFix } from '../state/fixes/fix-report.ts';
 import type { FleetView } from '../state/fleet-view.ts';
-import { adviceSections } from '../state/present-forecast.ts';
 import { ruleItems, SHOW_RULE, summarizeRule } from '../state/rule/rule-report.ts';
 import type { RuleStatus } from '../state/rule/rule-status.ts';
 import type { DeadlineReport } from '../tables/deadlines.ts';
@@ -74,7 +74,7 @@ export function findDeadlineNews(
   const shown = topics.filter((topic) => !topic.isFinished || newsworthy.includes(topic));
   return {
     subjects: earliestFirst.flatMap(({ subject }) => subject ?? []),
-    sections: [...shown.map(({ section }) => section), ...adviceSections(view.due, view)],
+    sections: [...shown.map(({ section }) => section), ...adviceSections(view.dueMachines, view)],
     olderKernels: olderKernelSection(view.hypervisors),
     attachments: newsworthy.flatMap(({ attachments = [] }) => attachments),
     situations: Object.fromEntries(topics.map(({ id, situation }) => [id, situation])),
@@ -92,7 +92,9 @@ function listTopics(view: FleetView, reported: ReadonlyMap<string, DeadlineRepor
   return [
     ...(view.rule ? [ruleTopic(view.rule, view)] : []),
     ...view.fixes.map((fix) => fixTopic(fix, view, reported.get(fix.id))),
-    ...view.watched.filter(({ due }) => due?.length !== 0).map((deadline) => rebootsTopic(deadline, view)),
+    ...view.manualDeadlines
+      .filter(({ due }) => due?.length !== 0)
+      .map((deadline) => rebootsTopic(deadline, view)),
   ];
 }
 
@@ -106,16 +108,16 @@ function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | 
   const text = summarizeFix(fix, view);
   const actions = [{ label: 'See each machine', command: `nightshift why ${id}`, path: fixPath(id) }];
   // The report of the night already names the hypervisors that have failed or do not answer.
-  const isNamedElsewhere = ({ state, obstacles }: FixStatus['open'][number]) =>
+  const isNamedElsewhere = ({ state, obstacles }: FixStatus['unpatched'][number]) =>
     state === 'unknown' && obstacles.length > 0;
-  const open = fix.open.filter((host) => !isNamedElsewhere(host));
-  const { items = [], ...section } = fixSection({ ...fix, open }, view);
+  const unpatched = fix.unpatched.filter((host) => !isNamedElsewhere(host));
+  const { items = [], ...section } = fixSection({ ...fix, unpatched }, view);
   // A fix that was reported as met is not opened again by protected machines that have merely missed a check.
-  const staysMet = fix.due.length === 0 && lastReport?.situation === metSituation(key);
+  const staysMet = fix.dueMachines.length === 0 && lastReport?.situation === metSituation(key);
   if (!isMet(fix) && !staysMet)
     return {
       id,
-      ...assessRisk(`${id} is`, fix.due, view),
+      ...assessRisk(`${id} is`, fix.dueMachines, view),
       section: { ...section, text: '', items: [{ text, actions }, ...items] },
     };
   const evidence = {
@@ -138,12 +140,12 @@ function describeLateHosts({ hosts, deadline }: FixStatus): string {
 }
 
 /** Describes a deadline that was given with the option `by`. */
-function rebootsTopic({ at, open }: FleetView['watched'][number], view: FleetView): Topic {
+function rebootsTopic({ at, dueMachines }: FleetView['manualDeadlines'][number], view: FleetView): Topic {
   const id = `by ${toIso(at)}`;
   const title = `Reboots due ${formatDay(at, view.zone, view.now)}`;
-  if (open.length > 0) {
-    const section = { key: id, title, text: describeDeadline(open, view) };
-    return { id, section, ...assessRisk('Reboots are', open, view) };
+  if (dueMachines.length > 0) {
+    const section = { key: id, title, text: describeDeadline(dueMachines, view) };
+    return { id, section, ...assessRisk('Reboots are', dueMachines, view) };
   }
   const section = {
     key: id,
@@ -155,8 +157,8 @@ function rebootsTopic({ at, open }: FleetView['watched'][number], view: FleetVie
 
 function ruleTopic(rule: RuleStatus, view: FleetView): Topic {
   const stuck = new Set(
-    rule.due
-      .filter(({ prospect, holdUp }) => prospect === 'stuck' && holdUp === undefined)
+    rule.dueMachines
+      .filter(({ estimate, delay }) => estimate.kind === 'needs-somebody' && delay === undefined)
       .map(({ name }) => name),
   );
   // The report of the night names the hypervisors that have obstacles.
@@ -168,7 +170,7 @@ function ruleTopic(rule: RuleStatus, view: FleetView): Topic {
     ...ruleItems(rule, unexplained, view),
   ];
   const topic = { id: 'patchWithin', section: { key: 'rule', title: 'Security updates', items } };
-  const risk = assessRisk('Security updates are', rule.due, view);
+  const risk = assessRisk('Security updates are', rule.dueMachines, view);
   if (risk.subject !== undefined || unexplained.length === 0) return { ...topic, ...risk };
   return {
     ...topic,
@@ -178,19 +180,20 @@ function ruleTopic(rule: RuleStatus, view: FleetView): Topic {
 }
 
 /** `subjectStart` has the first words of the mail's subject, such as "Reboots are". */
-function assessRisk(subjectStart: string, due: readonly DueMachine[], { now, zone }: Present): Risk {
-  const outlook = judgeDeadline(due, now);
+function assessRisk(subjectStart: string, dueMachines: readonly DueMachine[], { now, zone }: Present): Risk {
+  const outlook = judgeDeadline(dueMachines, now);
   if (outlook === undefined || outlook.atRisk.length === 0) return { situation: 'fine' };
   // A deadline that has passed or is blocked must not hide that a later one will be missed, too.
-  const next = judgeNextDeadline(due, { now, zone });
-  const isNextAtRisk = next?.kind === 'late' || next?.atRisk.some(({ holdUp }) => holdUp !== undefined);
+  const next = judgeNextDeadline(dueMachines, { now, zone });
+  const isNextAtRisk = next?.kind === 'late' || next?.atRisk.some(({ delay }) => delay !== undefined);
   const risks = next !== undefined && isNextAtRisk ? [outlook, next] : [outlook];
-  // A new hold-up has a new cure.
-  const holdUps = new Set(groupByHoldUp(due).map(({ holdUp }) => holdUp.kind));
+  // A new kind of delay needs another action.
+  const delayKinds = new Set(groupByDelay(dueMachines).map(({ delay }) => delay.kind));
   return {
-    situation: [...risks.map(({ kind, deadline }) => `${kind} ${localDay(deadline, zone)}`), ...holdUps].join(
-      ', ',
-    ),
+    situation: [
+      ...risks.map(({ kind, deadline }) => `${kind} ${localDay(deadline, zone)}`),
+      ...delayKinds,
+    ].join(', '),
     subject: `${subjectStart} ${describeRisks(risks, { now, zone })}`,
     deadline: outlook.deadline,
   };

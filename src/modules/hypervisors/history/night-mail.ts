@@ -15,7 +15,7 @@ import { needsSomebody } from '../state/obstacles.ts';
 import { daysUnpatched } from '../state/obstructed.ts';
 import type { DeadlineNews } from './deadline-news.ts';
 import type { NightSummary } from './night-summary.ts';
-import { listStuck, type ReportDue } from './reminders.ts';
+import { listNeedingSomebody, type MailReason } from './reminders.ts';
 
 interface MailFacts extends MailSite {
   /** The night, as in `2026-11-24`. */
@@ -23,7 +23,7 @@ interface MailFacts extends MailSite {
   /** Absent if the night has no record, and therefore no page. */
   readonly moves?: NightSummary['moves'] | undefined;
   /** Set if hypervisors that stay unpatched are reason enough for a mail. */
-  readonly due?: ReportDue | undefined;
+  readonly mailReason?: MailReason | undefined;
   /** The hypervisors about which operators have to decide, and have not been asked yet. */
   readonly undecided?: readonly string[];
   readonly deadlines?: DeadlineNews;
@@ -32,9 +32,9 @@ interface MailFacts extends MailSite {
 /** Returns the morning mail, or undefined if there is nothing to tell. */
 export function nightMail(
   result: CampaignResult,
-  { date, moves, due, undecided = [], deadlines, ...site }: MailFacts,
+  { date, moves, mailReason, undecided = [], deadlines, ...site }: MailFacts,
 ): Mail | undefined {
-  const summary = summarizeForSubject(result, { date, due, deadlines });
+  const summary = summarizeForSubject(result, { date, mailReason, deadlines });
   if (summary === undefined) return undefined;
   const { attachments = [] } = deadlines ?? {};
   const decisions = failingDrainsSections(result.outcomes.filter(({ name }) => undecided.includes(name)));
@@ -69,18 +69,18 @@ export function nightMail(
 /** Names the most urgent deadline, followed by the result of the night. Returns undefined if there is neither. */
 function summarizeForSubject(
   result: CampaignResult,
-  { date, due, deadlines }: Pick<MailFacts, 'date' | 'due' | 'deadlines'>,
+  { date, mailReason, deadlines }: Pick<MailFacts, 'date' | 'mailReason' | 'deadlines'>,
 ): string | undefined {
   const [ofDeadline] = deadlines?.subjects ?? [];
-  const isQuietNight = due === undefined && !hasNews(result);
+  const isQuietNight = mailReason === undefined && !hasNews(result);
   if (isQuietNight) return ofDeadline;
-  const isReminder = due === 'reminder' && !hasNews(result);
+  const isReminder = mailReason === 'reminder' && !hasNews(result);
   const ofNight = isReminder ? reminderSubject(result) : nightSubject(result, date);
   return ofDeadline === undefined ? ofNight : `${ofDeadline}; ${ofNight}`;
 }
 
 function reminderSubject({ obstructed = [], at }: CampaignResult): string {
-  const { length: stuckCount } = listStuck(obstructed);
+  const { length: stuckCount } = listNeedingSomebody(obstructed);
   const days = Math.max(
     0,
     ...obstructed.filter(needsSomebody).map((group) => daysUnpatched(group, at.getTime())),

@@ -8,20 +8,20 @@ import type { ObstacleAges } from '../tables/plan-obstacles.ts';
 const REMINDER_DAYS = 7;
 
 /** news: no mail has named one of them yet · reminder: a week has passed since a mail named one of them. */
-export type ReportDue = 'news' | 'reminder';
+export type MailReason = 'news' | 'reminder';
 
 /** The hypervisors that stay unpatched until a person acts. */
-export function listStuck(obstructed: readonly Obstructed[]): string[] {
+export function listNeedingSomebody(obstructed: readonly Obstructed[]): string[] {
   return namesIn(obstructed.filter(needsSomebody));
 }
 
 /** Why a mail is due even if the night has changed nothing; undefined if none is. `night` is a date: `2026-11-24`. */
-export function whyReportIsDue(
+export function whyObstaclesNeedMail(
   obstructed: readonly Obstructed[],
   ages: ReadonlyMap<string, ObstacleAges>,
   night: string,
-): ReportDue | undefined {
-  const reported = listStuck(obstructed).map((name) => ages.get(name)?.reportedOn);
+): MailReason | undefined {
+  const reported = listNeedingSomebody(obstructed).map((name) => ages.get(name)?.reportedOn);
   return whyMailIsDue(reported, night);
 }
 
@@ -29,7 +29,7 @@ export function whyReportIsDue(
 export function whyMailIsDue(
   reported: readonly (string | undefined)[],
   night: string,
-): ReportDue | undefined {
+): MailReason | undefined {
   if (reported.includes(undefined)) return 'news';
   return reported.some((date = night) => isReminderDue(date, night)) ? 'reminder' : undefined;
 }

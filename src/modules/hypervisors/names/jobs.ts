@@ -13,4 +13,4 @@ export const WATCH_JOB = 'watch-deadline';
 export const CHECK_JOB = 'check-moved-servers';
 
 /** Belongs to the module `rolling-updates`. Its option `clusters` names the site's controllers. */
-export const ROLL_JOB = 'roll-services';
+export const ROLL_SERVICES_JOB = 'roll-services';

@@ -7,7 +7,7 @@ import type { Resources } from '../../openstack/fleet/cloud.ts';
 import type { Shortage } from '../../openstack/fleet/shortage.ts';
 import type { ObstacleCode } from './obstacle.ts';
 import type { PackageChange } from './package-changes.ts';
-import type { RestartBar } from './restart-bar.ts';
+import type { RestartProhibition } from './restart-prohibition.ts';
 import type { BlockingFacts } from './server-cause.ts';
 
 /**
@@ -115,7 +115,7 @@ export type BlockingServer = BlockingFacts & {
   /** Its drain policy counts as consent to a restart. */
   readonly hasAgreed?: true;
   /** Why the last resort leaves it to an operator. */
-  readonly bar?: RestartBar;
+  readonly bar?: RestartProhibition;
   readonly endings: number;
   readonly medianDays: number | undefined;
   readonly ninetyDays: number | undefined;

@@ -5,7 +5,7 @@ import type { OperatorNeed } from '../../../core/console/needs.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { joinSentences } from '../../../core/reports/text.ts';
 import { describeCrash } from '../drain/harm/describe-crashes.ts';
-import { ROLL_JOB } from '../names/jobs.ts';
+import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 
 export function crashNeeds({ crashes, observed }: FleetView): OperatorNeed[] {
@@ -31,7 +31,9 @@ export function crashNeeds({ crashes, observed }: FleetView): OperatorNeed[] {
         text: joinSentences(lines),
         actions: [{ label: 'To say that you are looking after it', command }],
       },
-      source: observed.has(name) ? [name, pathTo('hypervisors', name)] : [ROLL_JOB, pathTo('jobs', ROLL_JOB)],
+      source: observed.has(name)
+        ? [name, pathTo('hypervisors', name)]
+        : [ROLL_SERVICES_JOB, pathTo('jobs', ROLL_SERVICES_JOB)],
       forms: [{ form: 'claim', label: 'Claim', subject: { hypervisor: name } }],
     };
   });

@@ -12,7 +12,8 @@ import {
   shortDay,
 } from '../../../core/console/parts/charts.ts';
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
-import { type DueMachine, judgeDeadline, judgeNextDeadline, lastDate } from '../state/deadline-outlook.ts';
+import { type DueMachine, judgeDeadline, judgeNextDeadline } from '../state/deadline-outlook.ts';
+import { lastDate } from '../state/patch-estimate.ts';
 
 /** A time during which a machine was not protected. Without `to`, it still is not. */
 export interface Exposure {
@@ -28,15 +29,15 @@ const MAX_DAYS = 30;
 export function deadlineChart(
   { now, zone }: Present,
   exposures: readonly Exposure[],
-  due: readonly DueMachine[],
+  dueMachines: readonly DueMachine[],
   firstDay = '',
 ): HtmlContent {
   if (exposures.length === 0) return undefined;
   const today = localDay(now, zone);
   const actual = countExposed(exposures, { now, zone }).filter(([day]) => day >= firstDay);
   const latest = actual.at(-1)!;
-  const forecast = countExpected(due, { now, zone });
-  const outlook = judgeNextDeadline(due, { now, zone }) ?? judgeDeadline(due, now);
+  const forecast = countExpected(dueMachines, { now, zone });
+  const outlook = judgeNextDeadline(dueMachines, { now, zone }) ?? judgeDeadline(dueMachines, now);
   const deadline = outlook && localDay(outlook.deadline, zone);
   const isDeadlineNear =
     deadline !== undefined && deadline >= actual[0]![0] && deadline <= addDays(today, MAX_DAYS);
@@ -84,14 +85,17 @@ function countExposed(exposures: readonly Exposure[], { now, zone }: Present): D
 }
 
 /** Counts the machines that should be left at the end of each coming day, until all that have a date are done. */
-function countExpected(due: readonly DueMachine[], { now, zone }: Present): DayPoint[] {
-  const finish = lastDate(due.map(({ prospect }) => prospect));
+function countExpected(dueMachines: readonly DueMachine[], { now, zone }: Present): DayPoint[] {
+  const finish = lastDate(dueMachines.map(({ estimate }) => estimate));
   if (finish === undefined) return [];
   const points: DayPoint[] = [];
   for (let days = 1; days <= MAX_DAYS; days += 1) {
     const day = addDays(localDay(now, zone), days);
     const end = endOfDay(day, zone);
-    points.push([day, due.filter(({ prospect }) => typeof prospect !== 'number' || prospect >= end).length]);
+    points.push([
+      day,
+      dueMachines.filter(({ estimate }) => estimate.kind !== 'dated' || estimate.at >= end).length,
+    ]);
     if (end > finish) break;
   }
   return points;

@@ -11,21 +11,21 @@ import { RULE_PATH, SHOW_RULE } from '../state/rule/rule-report.ts';
 /** Machines that are held up, or whose obstacles need somebody, have a card of their own. */
 export function deadlineNeeds({ rule, fixes, hypervisors, controllers, now }: FleetView): OperatorNeed[] {
   const obstructed = [...hypervisors, ...controllers].filter((machine) => needsSomebody(machine));
-  const ofRule = findAtRisk(rule?.due ?? [], obstructed, now);
+  const ofRule = findAtRisk(rule?.dueMachines ?? [], obstructed, now);
   const ofFixes = fixes.flatMap((fix) => {
-    const atRisk = findAtRisk(fix.due, [...obstructed, ...needingAction(fix)], now);
+    const atRisk = findAtRisk(fix.dueMachines, [...obstructed, ...needingAction(fix)], now);
     return atRisk.length === 0 ? [] : [fixNeed(fix.id, atRisk)];
   });
   return [...(ofRule.length === 0 ? [] : [ruleNeed(ofRule)]), ...ofFixes];
 }
 
 function findAtRisk(
-  due: readonly DueMachine[],
+  dueMachines: readonly DueMachine[],
   explained: readonly { readonly name: string }[],
   now: EpochMs,
 ): readonly DueMachine[] {
   const names = new Set(explained.map(({ name }) => name));
-  const others = due.filter(({ name, holdUp }) => !names.has(name) && holdUp === undefined);
+  const others = dueMachines.filter(({ name, delay }) => !names.has(name) && delay === undefined);
   return judgeDeadline(others, now)?.atRisk ?? [];
 }
 

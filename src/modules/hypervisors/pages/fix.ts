@@ -30,6 +30,7 @@ import { Problem } from '../../../core/http/problem.ts';
 import { formatText, joinSentences } from '../../../core/reports/text.ts';
 import { formatFinding, HYPERVISOR_FINDINGS } from '../../openstack/fleet/hypervisor-findings.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { adviceSections } from '../state/deadline-advice.ts';
 import { countMachines } from '../state/deadline-outlook.ts';
 import { evidenceFiles } from '../state/fixes/evidence-files.ts';
 import { type FixStatus, type HostFix, isMet } from '../state/fixes/fix-evidence.ts';
@@ -44,7 +45,6 @@ import {
   needingAction,
   summarizeFix,
 } from '../state/fixes/fix-report.ts';
-import { adviceSections } from '../state/present-forecast.ts';
 import { FIX_STATES, isProtected } from '../tables/fix-verdict.ts';
 import { deadlineChart, type Exposure } from './deadline-chart.ts';
 import { fleetTiles } from './fleet-tiles.ts';
@@ -152,9 +152,9 @@ export const fixPage: PageHandler = async (visit) => {
       linkButton(`${fixPath(fix.id)}/evidence.json`, 'JSON'),
     ),
   });
-  const progress = deadlineChart(visit.overview, listExposures(fix), fix.due);
+  const progress = deadlineChart(visit.overview, listExposures(fix), fix.dueMachines);
   const rules = rulesCard(fix);
-  const advice = adviceSections(fix.due, visit.overview);
+  const advice = adviceSections(fix.dueMachines, visit.overview);
   return {
     title: fix.id,
     body: [
@@ -202,13 +202,13 @@ function unprotectedCard({ zone, overview }: Visit, { hosts }: FixStatus): HtmlC
 }
 
 /** Every machine counts as exposed from the first check of any of them. */
-function listExposures({ hosts, open }: FixStatus): Exposure[] {
+function listExposures({ hosts, unpatched }: FixStatus): Exposure[] {
   const [from] = hosts.flatMap(({ firstCheckedAt, since }) => firstCheckedAt ?? since ?? []).toSorted();
   if (from === undefined) return [];
   const fixedLater = hosts.filter(
     ({ since, firstCheckedAt }) => since !== undefined && since !== firstCheckedAt,
   );
-  return [...fixedLater, ...open].map(({ name, since }) => ({ name, from, to: since }));
+  return [...fixedLater, ...unpatched].map(({ name, since }) => ({ name, from, to: since }));
 }
 
 function rulesCard({ fixedIn, check }: FixStatus): Html {

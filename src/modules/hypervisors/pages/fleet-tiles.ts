@@ -6,7 +6,7 @@ import { type Html, html } from '../../../core/console/parts/html.ts';
 import { byTone, icon, type Tone } from '../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { runBadge, runLine } from '../../../core/console/parts/run-labels.ts';
-import { type HypervisorStatus, shownLabel, stateName } from '../state/hypervisor-status.ts';
+import { displayedLabel, type HypervisorStatus, stateName } from '../state/hypervisor-status.ts';
 
 /** Larger fleets are drawn more densely. */
 export const MAX_TILES = 60;
@@ -31,7 +31,7 @@ const TONES: Readonly<Record<HypervisorStatus['label'], Tone>> = {
 /** The most urgent tile comes first. If a hypervisor's run is waiting, its tile says what for. */
 export function fleetTiles({ hypervisors, open }: Overview): FleetTile[] {
   const tiles = hypervisors.map((hypervisor): FleetTile => {
-    const tile = { ...hypervisor, tone: TONES[shownLabel(hypervisor)], word: stateName(hypervisor) };
+    const tile = { ...hypervisor, tone: TONES[displayedLabel(hypervisor)], word: stateName(hypervisor) };
     const run = open.get(hypervisor.run ?? '');
     if (hypervisor.label !== 'in-progress' || !run?.waiting) return tile;
     const { tone, word } = runBadge(run).tone === 'needs' ? runBadge(run) : tile;

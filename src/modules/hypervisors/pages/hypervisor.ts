@@ -38,7 +38,7 @@ import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
 import { listClaims, type ShownClaim } from '../actions/claims.ts';
 import { whyHypervisor } from '../actions/explain-hypervisor.ts';
 import { type KnownServer, serversListedOn } from '../actions/servers.ts';
-import { obstacleSections } from '../history/hypervisor-story.ts';
+import { obstacleSections } from '../history/explain-state.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../names/jobs.ts';
 import type { DetectedRole, RoleName } from '../names/roles.ts';
 import { Verdict } from '../names/verdict.ts';

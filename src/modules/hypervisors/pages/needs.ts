@@ -10,18 +10,17 @@ import { describeOrphanedChange } from '../../../core/orphans/describe-orphans.t
 import { recordedOrphans } from '../../../core/orphans/find-orphans.ts';
 import { joinSentences } from '../../../core/reports/text.ts';
 import { listMaintenances } from '../actions/maintenance.ts';
-import { DRAIN_JOB, RETURN_JOB, ROLL_JOB } from '../names/jobs.ts';
+import { DRAIN_JOB, RETURN_JOB, ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { failedChecks } from '../reboot/reboot-story.ts';
 import {
+  delayItem,
   describeEndangeredMachines,
-  describeHoldUp,
-  groupByHoldUp,
-  holdUpItem,
-} from '../state/describe-hold-ups.ts';
+  describePatchDelay,
+  groupByDelay,
+} from '../state/describe-delays.ts';
 import { mustOperatorsAct } from '../state/fleet-outlook.ts';
 import type { FleetView } from '../state/fleet-view.ts';
-import type { HoldUp } from '../state/hold-up.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
 import {
   briefItem,
@@ -31,6 +30,7 @@ import {
   nameWithState,
   obstructedItem,
 } from '../state/obstructed.ts';
+import type { PatchDelay } from '../state/patch-delay.ts';
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { listOrphanedChanges } from '../tables/hand-back.ts';
 import { crashNeeds } from './crash-needs.ts';
@@ -57,7 +57,7 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
     ...crashNeeds(view),
     ...maintenances,
     ...orphans,
-    ...holdUpNeeds(view),
+    ...delayNeeds(view),
     ...deadlineNeeds(view),
     ...oldContentNeeds(view),
     ...fixNeeds(fixes, explained),
@@ -66,32 +66,32 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
   ];
 }
 
-function holdUpNeeds({ due, now }: FleetView): OperatorNeed[] {
-  return groupByHoldUp(due).map((group) => {
-    const { holdUp } = group;
-    const item = holdUpItem(group, now);
+function delayNeeds({ dueMachines, now }: FleetView): OperatorNeed[] {
+  return groupByDelay(dueMachines).map((group) => {
+    const { delay } = group;
+    const item = delayItem(group, now);
     return {
       tone: 'needs',
-      headline: group.due < now ? 'A deadline has passed' : 'A deadline is at risk',
-      cause: JSON.stringify(holdUp),
-      lines: [describeHoldUp(holdUp), describeEndangeredMachines(group, now)],
-      otherwise: `${formatList(group.names, 3)} will ${group.due < now ? 'stay unpatched' : 'not be patched in time'}.`,
-      since: 'since' in holdUp ? holdUp.since : undefined,
+      headline: group.dueAt < now ? 'A deadline has passed' : 'A deadline is at risk',
+      cause: JSON.stringify(delay),
+      lines: [describePatchDelay(delay), describeEndangeredMachines(group, now)],
+      otherwise: `${formatList(group.names, 3)} will ${group.dueAt < now ? 'stay unpatched' : 'not be patched in time'}.`,
+      since: 'since' in delay ? delay.since : undefined,
       command: item.actions?.[0]?.command,
       item: { ...item, subject: 'Deadline' },
-      source: [holdUp.job, pathTo('jobs', holdUp.job)],
-      forms: listForms(holdUp),
+      source: [delay.job, pathTo('jobs', delay.job)],
+      forms: listForms(delay),
     };
   });
 }
 
 /** A run that has failed or asks a question has its own card, with its forms. */
-function listForms(holdUp: HoldUp): OperatorNeed['forms'] {
-  if (holdUp.kind === 'freeze') return [{ form: 'thaw', label: 'Lift the freeze' }];
-  if (holdUp.kind === 'pause')
-    return [{ form: 'unpause', label: 'Resume the schedule', subject: { job: holdUp.job } }];
-  if (holdUp.kind === 'claim')
-    return [{ form: 'unclaim', label: 'End the claim', subject: { hypervisor: holdUp.key } }];
+function listForms(delay: PatchDelay): OperatorNeed['forms'] {
+  if (delay.kind === 'freeze') return [{ form: 'thaw', label: 'Lift the freeze' }];
+  if (delay.kind === 'pause')
+    return [{ form: 'unpause', label: 'Resume the schedule', subject: { job: delay.job } }];
+  if (delay.kind === 'claim')
+    return [{ form: 'unclaim', label: 'End the claim', subject: { hypervisor: delay.key } }];
   return [];
 }
 
@@ -115,8 +115,8 @@ function unpatchedNeeds(hypervisors: readonly HypervisorStatus[], now: Date): Op
   });
 }
 
-function controllerNeeds({ controllers, due, now }: FleetView): OperatorNeed[] {
-  const hasDeadline = (name: string): boolean => due.some((machine) => machine.name === name);
+function controllerNeeds({ controllers, dueMachines, now }: FleetView): OperatorNeed[] {
+  const hasDeadline = (name: string): boolean => dueMachines.some((machine) => machine.name === name);
   const urgent = groupObstructed(controllers).filter(
     (group) => mustOperatorsAct(group, now) || group.names.some(hasDeadline),
   );
@@ -137,7 +137,7 @@ function controllerNeeds({ controllers, due, now }: FleetView): OperatorNeed[] {
         text: joinSentences([...lines, describeAge(group, now, 'controller')]),
         actions: obstacles[0]?.actions,
       },
-      source: [ROLL_JOB, pathTo('jobs', ROLL_JOB)],
+      source: [ROLL_SERVICES_JOB, pathTo('jobs', ROLL_SERVICES_JOB)],
       manual: manualOnObstacle(obstacles[0]?.code),
       forms: [],
     };

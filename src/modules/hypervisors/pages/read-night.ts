@@ -34,16 +34,16 @@ export async function readNights({ control }: Visit): Promise<ReadonlyMap<string
 export async function readNight(visit: Visit, date: string): Promise<Night> {
   const { control, engine, zone } = visit;
   const now = engine.clock.now();
-  const open = date === nightOf(now, zone) ? await openReboots(visit, date) : [];
+  const open = date === nightOf(now, zone) ? await readRunningReboots(visit, date) : [];
   const byRun = new Map(await control.rows(nightTable(date)));
   for (const entry of open) byRun.set(entry.run, entry);
   const entries = [...byRun.values()];
   const work = entries.filter((entry) => entry.kind !== 'campaign');
-  const keptRuns = new Set((await engine.runs.briefs(work.map(({ run }) => run))).map(({ id }) => id));
+  const runsWithPage = new Set((await engine.runs.briefs(work.map(({ run }) => run))).map(({ id }) => id));
   return {
     entries,
     summary: summariseNight(entries),
-    rows: timelineRows(work, { now: now.getTime(), keptRuns }),
+    rows: timelineRows(work, { now: now.getTime(), runsWithPage }),
     campaigns: entries
       .filter((entry) => entry.kind === 'campaign')
       .toSorted((a, b) => b.endedAt.localeCompare(a.endedAt)),
@@ -62,7 +62,7 @@ export async function latestDefragmentation(visit: Visit): Promise<DefragmentEnt
   return undefined;
 }
 
-async function openReboots({ engine, overview, zone }: Visit, date: string): Promise<RebootEntry[]> {
+async function readRunningReboots({ engine, overview, zone }: Visit, date: string): Promise<RebootEntry[]> {
   const mayBeDraining = ({ name, run = '' }: HypervisorStatus): boolean => {
     const { job, state } = overview.open.get(run) ?? {};
     const { disabled, drainedSince } = overview.observed.get(name)?.seen ?? {};

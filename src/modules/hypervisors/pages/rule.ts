@@ -21,10 +21,10 @@ import type { PageHandler, Visit } from '../../../core/console/visit.ts';
 import { Problem } from '../../../core/http/problem.ts';
 import { withoutEmptySections } from '../../../core/reports/report.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { adviceSections } from '../state/deadline-advice.ts';
 
 import type { FleetView } from '../state/fleet-view.ts';
 
-import { adviceSections } from '../state/present-forecast.ts';
 import {
   PeriodSchema,
   type RuleEvidence,
@@ -80,11 +80,11 @@ export const rulePage: PageHandler = async (visit) => {
     title: TITLE,
     body: [
       heading(TITLE, { lead: headline, aside: buttons(jobButton(visit, CAMPAIGN_JOB, 'Check now')) }),
-      deadlineChart(view, exposures, rule.due, recent.from),
+      deadlineChart(view, exposures, rule.dueMachines, recent.from),
       card(
         'Machines',
         reportDetails(visit, {
-          sections: withoutEmptySections([...adviceSections(rule.due, view), ...sections]),
+          sections: withoutEmptySections([...adviceSections(rule.dueMachines, view), ...sections]),
         }),
       ),
       evidenceCard(visit, evidence),

@@ -36,11 +36,11 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
     );
   const { name, hypervisor, at, moves, project = server.projectId } = server;
   const briefs = await visit.engine.runs.briefs(moves.map(({ run }) => run));
-  const keptRuns = new Set(briefs.map((run) => run.id));
+  const runsWithPage = new Set(briefs.map((run) => run.id));
   const events = moves.map((move) => ({
     at: move.endedAt,
     tone: TONES[move.how],
-    text: html`${describeMove(move)} ${move.how !== 'failed' && `That took ${timeBetween(move.startedAt, move.endedAt)}.`} ${keptRuns.has(move.run) && link(pathTo('runs', move.run), 'View run')}`,
+    text: html`${describeMove(move)} ${move.how !== 'failed' && `That took ${timeBetween(move.startedAt, move.endedAt)}.`} ${runsWithPage.has(move.run) && link(pathTo('runs', move.run), 'View run')}`,
   }));
   const facts = definitions('pairs', {
     Project: project,

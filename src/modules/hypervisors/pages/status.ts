@@ -59,8 +59,8 @@ function listContentDates({ hypervisors, observed }: FleetView): EpochMs[] {
 }
 
 /** A night lasts from noon to noon, so the latest one is the present one only if it has already begun its work. */
-async function describeLastNight({ control }: ActionContext, { now, zone, campaign }: FleetView) {
-  if (campaign.isRunning) return undefined;
+async function describeLastNight({ control }: ActionContext, { now, zone, campaignTimetable }: FleetView) {
+  if (campaignTimetable.isRunning) return undefined;
   for (const at of [now, now - DAY_MS]) {
     const entries = await control.rows(nightTable(nightOf(new Date(at), zone)));
     if (entries.size === 0) continue;
@@ -79,7 +79,7 @@ async function describeLastNight({ control }: ActionContext, { now, zone, campai
 /** The dates in the notices do not hold while no campaign acts. */
 function describeComingRestarts({ restarts, tonight }: FleetView): ReportText | undefined {
   if (restarts.length === 0) return undefined;
-  if (tonight.kind !== 'held-up') return summarizeRestarts(restarts);
+  if (tonight.kind !== 'delayed') return summarizeRestarts(restarts);
   const count = restarts.flatMap(({ servers }) => servers).length;
   return `The restart of ${formatCount(count, 'server')} is postponed until campaigns continue.`;
 }

@@ -36,10 +36,10 @@ export interface TimelineRow extends Badge {
   readonly bars: readonly Bar[];
 }
 
-/** Returns the rows in the order in which their work began. Only the runs in `keptRuns` still have a page. */
+/** Returns the rows in the order in which their work began. Only the runs in `runsWithPage` still have a page. */
 export function timelineRows(
   entries: readonly (RebootEntry | DefragmentEntry)[],
-  { now, keptRuns }: { readonly now: EpochMs; readonly keptRuns: ReadonlySet<string> },
+  { now, runsWithPage }: { readonly now: EpochMs; readonly runsWithPage: ReadonlySet<string> },
 ): TimelineRow[] {
   const rows = entries.flatMap((entry): TimelineRow[] => {
     const bars = listBars(entry, now);
@@ -48,7 +48,7 @@ export function timelineRows(
       entry.kind === 'reboot'
         ? { name: shortName(entry.name), ...VERDICTS[entry.verdict], hasBadge: true, reboot: entry }
         : ({ name: 'Defragmentation', tone: 'done', word: 'finished', hasBadge: false } as const);
-    const href = keptRuns.has(entry.run) ? pathTo('runs', entry.run) : undefined;
+    const href = runsWithPage.has(entry.run) ? pathTo('runs', entry.run) : undefined;
     const from = Math.min(...bars.map(([, start]) => start));
     const to = Math.max(...bars.map(([, , end]) => end));
     return [{ ...label, href, note: describeRow(entry), moved: countMoved(entry.moves), from, to, bars }];

@@ -16,7 +16,7 @@ import {
 } from '../options/snapshot-options.ts';
 
 /** The snapshot that a machine is locked to, or why that is not known. */
-export type LockedSnapshot = { readonly name: string } | { readonly unknown: string };
+export type HostSnapshot = { readonly name: string } | { readonly unknown: string };
 
 /** The wanted snapshot, if a command selects it. Otherwise it is only compared. */
 export function selectedSnapshot({ before, snapshot }: OffersAndSnapshot): string | undefined {
@@ -35,7 +35,7 @@ export function parseSnapshot({
   exit,
   stdout,
   stderr,
-}: Pick<CommandResult, 'exit' | 'stdout' | 'stderr'>): LockedSnapshot {
+}: Pick<CommandResult, 'exit' | 'stdout' | 'stderr'>): HostSnapshot {
   if (exit !== 0)
     return {
       unknown: `snapshotProbe failed (exit ${exit}): ${stderr.trim().split('\n').at(-1) || 'no error output'}`,
@@ -47,13 +47,13 @@ export function parseSnapshot({
 }
 
 /** Returns undefined if the machine is on the wanted snapshot. */
-export function whyNotOn(locked: LockedSnapshot, wanted: string): string | undefined {
+export function whyNotOn(locked: HostSnapshot, wanted: string): string | undefined {
   if ('unknown' in locked) return joinClauses('the package snapshot of the host is unknown', locked.unknown);
   return locked.name === wanted ? undefined : `the host is on snapshot ${locked.name}, not ${wanted}`;
 }
 
 /** Why selecting `wanted` may downgrade the machine. Names have an order only if nothing but their numbers differs. */
-export function whyDowngrade(locked: LockedSnapshot, wanted: string): string | undefined {
+export function whyDowngrade(locked: HostSnapshot, wanted: string): string | undefined {
   if ('unknown' in locked) return whyNotOn(locked, wanted);
   const maskNumbers = (name: string) => name.replaceAll(/\d+/g, '0');
   if (maskNumbers(locked.name) !== maskNumbers(wanted) || byName(locked.name, wanted) <= 0) return undefined;

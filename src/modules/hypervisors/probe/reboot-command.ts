@@ -3,7 +3,7 @@ import { REBOOT } from '../options/reboot-options.ts';
 import { linesAfter } from './host-boot.ts';
 
 /** Shell script that looks for these states. Changes nothing, and needs no root. */
-export const SHORTCUT_PROBE = `
+export const BOOT_LOADER_BYPASS_PROBE = `
 if cat /proc/self/mountinfo 2>/dev/null | grep -q ' /run/nextroot '; then echo shortcut:soft-reboot; fi
 if [ "$(cat /sys/kernel/kexec_loaded 2>/dev/null)" = 1 ]; then echo shortcut:kexec; fi`;
 

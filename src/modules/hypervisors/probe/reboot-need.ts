@@ -3,10 +3,10 @@
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
 import { type RebootNeed, SITE_UPDATE_SIGN } from '../tables/reboot-need.ts';
+import { type ExternalRebootReasons, listExternalSigns, type RebootSign } from './external-signs.ts';
 import { BOOT_PROBE, parseBoot, parseLines } from './host-boot.ts';
 import { NEXT_KERNEL_PROBE, type NextKernel, parseNextKernel } from './next-kernel.ts';
-import { SHORTCUT_PROBE } from './reboot-command.ts';
-import { listRebootDemands, type RebootDemands, type RebootSign } from './reboot-demands.ts';
+import { BOOT_LOADER_BYPASS_PROBE } from './reboot-command.ts';
 import { parseSigns, SIGNS_PROBE } from './reboot-signs.ts';
 import { parseServices, SERVICE_PROBE } from './service-probe.ts';
 import { NAMES_PROBE } from './verify-host-name.ts';
@@ -21,7 +21,7 @@ export const HIGHEST_ORDINARY_EXIT = 125;
 export const NEED_PROBE = `${BOOT_PROBE}
 ${NAMES_PROBE}
 ${NEXT_KERNEL_PROBE}
-${SHORTCUT_PROBE}
+${BOOT_LOADER_BYPASS_PROBE}
 ${SIGNS_PROBE}
 ${SERVICE_PROBE}
 if [ -n "$2" ]; then sh -c "$2" >/dev/null 2>&1; echo "update=$?"; fi`;
@@ -37,15 +37,15 @@ export function needProbe(nextKernel: string, updateProbe = ''): readonly string
 }
 
 /** Parses the probe's output. Anything ambiguous is unclear, never a no. */
-export function parseNeed(answer: CommandResult, demands?: RebootDemands): RebootNeed {
+export function parseNeed(answer: CommandResult, demands?: ExternalRebootReasons): RebootNeed {
   const boot = parseBoot(answer);
   if (boot === undefined) return { need: 'unclear', why: describeUnexpectedOutput(answer) };
   const next = parseNextKernel(answer);
   if ('unknown' in next) return { need: 'unclear', why: next.unknown };
 
-  const { signs, doubt } = parseSigns(answer.stdout);
+  const { signs, whyIncomplete } = parseSigns(answer.stdout);
   const updateProbeExit = Number(parseLines(answer.stdout).get('update') ?? 0);
-  const { reasons = [], firmware = false } = demands ? listRebootDemands(boot, demands) : {};
+  const { reasons = [], firmware = false } = demands ? listExternalSigns(boot, demands) : {};
   const evidence = [...signsOfNext(boot.running, next), ...signs];
   const hasUpdateProbeFailed = updateProbeExit > HIGHEST_ORDINARY_EXIT;
   if (updateProbeExit > 0 && !hasUpdateProbeFailed) evidence.push(UPDATE_PENDING);
@@ -62,7 +62,7 @@ export function parseNeed(answer: CommandResult, demands?: RebootDemands): Reboo
     return { need: 'yes', why, signs: evidence.map(({ code }) => code), ...hostFacts };
   }
   if (hasUpdateProbeFailed) return { need: 'unclear', why: `updateProbe failed (exit ${updateProbeExit})` };
-  if (doubt !== undefined) return { need: 'unclear', why: doubt };
+  if (whyIncomplete !== undefined) return { need: 'unclear', why: whyIncomplete };
   return { need: 'no', why: `kernel ${boot.running} is running and ${bootsNext(next)}`, ...hostFacts };
 }
 

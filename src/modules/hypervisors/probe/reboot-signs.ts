@@ -1,11 +1,12 @@
 /** The requests for a reboot that package managers and deployment tools leave on a host. */
+
+import type { RebootSign } from './external-signs.ts';
 import { linesAfter, parseLines } from './host-boot.ts';
-import type { RebootSign } from './reboot-demands.ts';
 
 export interface RebootSigns {
   readonly signs: readonly RebootSign[];
   /** Why a sign may have been missed. */
-  readonly doubt?: string;
+  readonly whyIncomplete?: string;
   /** dnf has said whether core packages were updated since the boot. */
   readonly hasAskedDnf: boolean;
 }
@@ -47,8 +48,8 @@ export function parseSigns(stdout: string): RebootSigns {
     signs.push({ code: `reboot-required:${required}`, why });
   }
   signs.push(...dnf.signs, ...fromEdpm(linesAfter('edpm:', stdout), Number(fields.get('booted') ?? 0)));
-  const doubt = fields.has('edpm_hidden') ? `${EDPM_REQUESTS} cannot be listed` : dnf.doubt;
-  return { signs, doubt, hasAskedDnf: dnf.hasAskedDnf };
+  const whyIncomplete = fields.has('edpm_hidden') ? `${EDPM_REQUESTS} cannot be listed` : dnf.whyIncomplete;
+  return { signs, whyIncomplete, hasAskedDnf: dnf.hasAskedDnf };
 }
 
 /** `needs-restarting` exits 1 both for a needed reboot and for an error, so only its words tell them apart. */
@@ -64,7 +65,11 @@ function fromNeedsRestarting(exit: string | undefined, lines: readonly string[])
     return { signs: [{ code: 'needs-restarting', why }], hasAskedDnf: true };
   }
   const complaint = lines.findLast((line) => line.trim() !== '')?.trim() ?? 'no output';
-  return { signs: [], doubt: `needs-restarting failed (exit ${exit}): ${complaint}`, hasAskedDnf: false };
+  return {
+    signs: [],
+    whyIncomplete: `needs-restarting failed (exit ${exit}): ${complaint}`,
+    hasAskedDnf: false,
+  };
 }
 
 /** Only EDPM's own reboot deletes these files, so those from before the boot have already been answered. */

@@ -1,40 +1,40 @@
 /** Derives the state, the obstacles and the expected date of each controller, by the rules for hypervisors. */
 
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
-import { ROLL_JOB } from '../names/jobs.ts';
+import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import type { Reason } from '../names/reason.ts';
 import {
+  CONTROLLER_FORECASTS,
   CONTROLLERS,
+  type ControllerForecast,
   controllersOf,
-  ROLL_FORECASTS,
-  type RollForecast,
   UNVERIFIED_CONTROLLERS,
 } from '../tables/controllers.ts';
 import type { SeenMachine } from '../tables/last-seen.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
-import type { Prospect } from './deadline-outlook.ts';
+import { needsReboot } from './current-need.ts';
 import { describeUpdates } from './fixes/describe-updates.ts';
 import { whyNoUpdates } from './fixes/update-rules.ts';
 import { countOtherUpdates, type MachineStatus } from './hypervisor-status.ts';
 import { findHostReasons } from './obstacle-kinds/host-obstacles.ts';
 import { chooseLabel, listObstacles, needsSomebody } from './obstacles.ts';
-import { needsReboot } from './present-need.ts';
+import { NEEDS_SOMEBODY, NO_FORECAST, type PatchEstimate, patchedBy } from './patch-estimate.ts';
 import type { SiteSettings } from './site.ts';
 import type { FactSource } from './stored-facts.ts';
-import { judgeValidity } from './validity.ts';
+import { checkValidity } from './validity.ts';
 
 export interface ControllerStatus extends MachineStatus {
   readonly why: string;
   readonly seenAt?: string;
   /** It is undefined if the controller needs neither an update nor a reboot. */
-  readonly prospect?: Prospect;
+  readonly estimate?: PatchEstimate;
 }
 
 interface ControllerFacts {
   readonly site: SiteSettings;
   readonly now: EpochMs;
   readonly seen: SeenMachine | undefined;
-  readonly forecast: RollForecast | undefined;
+  readonly forecast: ControllerForecast | undefined;
   /** The controllers that a run has left without passing their checks, by name. */
   readonly failures: ReadonlyMap<string, Reason>;
 }
@@ -45,10 +45,10 @@ export async function readControllers(
   hypervisors: readonly string[],
   now: EpochMs,
 ): Promise<ControllerStatus[]> {
-  const names = controllersOf(site.roll.options, hypervisors);
+  const names = controllersOf(site.controllerJob.options, hypervisors);
   if (names.length === 0) return [];
   const seen = await source.rows(CONTROLLERS);
-  const forecast = (await source.rows(ROLL_FORECASTS)).get(ROLL_JOB);
+  const forecast = (await source.rows(CONTROLLER_FORECASTS)).get(ROLL_SERVICES_JOB);
   const failures = new Map<string, Reason>();
   for (const [name, { run, at }] of await source.rows(UNVERIFIED_CONTROLLERS))
     if (names.includes(name) && !(await source.isOpen(run)))
@@ -70,12 +70,12 @@ function judgeController(name: string, facts: ControllerFacts): ControllerStatus
     seen.answer.need === 'no' && failure === undefined ? countOtherUpdates(seen.answer.updates) : undefined;
   const status = { name, label, why, otherUpdates, obstacles, unpatchedSince, seenAt: toIso(seen.at) };
 
-  if (failure !== undefined) return { ...status, label: 'failed', prospect: 'stuck' };
+  if (failure !== undefined) return { ...status, label: 'failed', estimate: NEEDS_SOMEBODY };
   if (label === 'up-to-date') return status;
-  const prospect = needsSomebody(status) ? 'stuck' : findDate(facts);
-  if (label !== 'needs-reboot') return { ...status, prospect };
+  const estimate = needsSomebody(status) ? NEEDS_SOMEBODY : findDate(facts);
+  if (label !== 'needs-reboot') return { ...status, estimate };
   // An obstacle turns "needs reboot" into "blocked" or "skipped".
-  return { ...status, prospect, label: chooseLabel(reasons) ?? label };
+  return { ...status, estimate, label: chooseLabel(reasons) ?? label };
 }
 
 function describeNeed(need: RebootNeed): { label: MachineStatus['label']; why: string } {
@@ -86,25 +86,25 @@ function describeNeed(need: RebootNeed): { label: MachineStatus['label']; why: s
   return { label: updates.kind === 'pending' ? 'needs-update' : 'unknown', why: describeUpdates(updates) };
 }
 
-function listControllerReasons(need: RebootNeed, { roll }: SiteSettings): Reason[] {
+function listControllerReasons(need: RebootNeed, { controllerJob }: SiteSettings): Reason[] {
   const notScheduled: Reason = { code: 'not-scheduled', facts: {} };
   if (need.need !== 'no') {
     // `rebootsOnSchedule` covers the arming of the job, so the check for hypervisors is given `armed: true`.
     const reasons = findHostReasons({ need, aggregates: [], armed: true });
-    return needsReboot(need) && !roll.rebootsOnSchedule ? [...reasons, notScheduled] : reasons;
+    return needsReboot(need) && !controllerJob.rebootsOnSchedule ? [...reasons, notScheduled] : reasons;
   }
-  const noUpdates = need.updates && whyNoUpdates(need.updates, roll.rules);
+  const noUpdates = need.updates && whyNoUpdates(need.updates, controllerJob.rules);
   if (noUpdates !== undefined) return [noUpdates];
-  const willBePatched = roll.rebootsOnSchedule && roll.installsUpdates;
+  const willBePatched = controllerJob.rebootsOnSchedule && controllerJob.installsUpdates;
   return need.updates?.kind === 'pending' && !willBePatched ? [notScheduled] : [];
 }
 
 /** No controller has a date while another has failed, because `roll-services` then reboots nothing. */
-function findDate({ forecast, seen, site, now, failures }: ControllerFacts): Prospect {
-  if (forecast?.finishAt === undefined || failures.size > 0) return 'undated';
-  const validity = judgeValidity(forecast, {
-    fingerprint: site.fingerprints?.roll,
+function findDate({ forecast, seen, site, now, failures }: ControllerFacts): PatchEstimate {
+  if (forecast?.finishAt === undefined || failures.size > 0) return NO_FORECAST;
+  const validity = checkValidity(forecast, {
+    fingerprint: site.fingerprints?.controllerJob,
     unpatchedSince: seen?.unpatched?.since,
   });
-  return validity === 'valid' && forecast.finishAt > now ? forecast.finishAt : 'undated';
+  return validity === 'valid' && forecast.finishAt > now ? patchedBy(forecast.finishAt) : NO_FORECAST;
 }

@@ -1,29 +1,32 @@
-/** Whether a deadline will be met, from the due date and the prospect of each machine. */
+/** Whether a deadline will be met, from the due date and the estimate of each machine. */
 
 import { formatCount, formatDay, formatList } from '../../../common/format.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import { localDay } from '../../../common/time/local-time.ts';
-import type { HoldUp } from './hold-up.ts';
-
-/**
- * When a machine should be patched. It is `stuck` if somebody has to act first, and `undated` if no forecast covers
- * it.
- */
-export type Prospect = EpochMs | 'stuck' | 'undated';
+import type { PatchDelay } from './patch-delay.ts';
+import { lastDate, type PatchEstimate } from './patch-estimate.ts';
 
 export interface DueMachine {
   readonly name: string;
-  readonly due: EpochMs;
-  readonly prospect: Prospect;
+  readonly dueAt: EpochMs;
+  readonly estimate: PatchEstimate;
   readonly isController?: boolean;
   /** No reboot would meet this deadline, for example because no mirror has the fix. */
   readonly needsMoreThanReboot?: boolean;
-  readonly holdUp?: HoldUp;
+  readonly delay?: PatchDelay;
 }
 
-/** The worst outlook comes first. */
-const OUTLOOKS = ['overdue', 'late', 'stuck', 'undated', 'on-track'] as const;
+/** The worst outlook comes first. The values are stored in the record of what operators were told. */
+export const Outlook = {
+  overdue: 'overdue',
+  late: 'late',
+  needsSomebody: 'stuck',
+  noForecast: 'undated',
+  onTrack: 'on-track',
+} as const;
+
+const OUTLOOKS = Object.values(Outlook);
 
 const MAX_NAMED = 3;
 
@@ -34,15 +37,21 @@ export interface DeadlineOutlook {
   /** The machines that have missed their due date, or will as things stand. */
   readonly atRisk: readonly DueMachine[];
   /** The machines at risk that miss `deadline` itself, and not a later due date. */
-  readonly missing: readonly DueMachine[];
+  readonly missingDeadline: readonly DueMachine[];
   /** When the last machine that has a date should be patched. */
   readonly finish: EpochMs | undefined;
 }
 
-function judgeMachine({ due, prospect }: DueMachine, now: EpochMs): DeadlineOutlook['kind'] {
-  if (due < now) return 'overdue';
-  if (typeof prospect !== 'number') return prospect;
-  return prospect > due ? 'late' : 'on-track';
+/** Whether the machine has a date, and that date misses its deadline. */
+export function isExpectedLate({ dueAt, estimate }: DueMachine): boolean {
+  return estimate.kind === 'dated' && estimate.at > dueAt;
+}
+
+function judgeMachine(machine: DueMachine, now: EpochMs): DeadlineOutlook['kind'] {
+  if (machine.dueAt < now) return Outlook.overdue;
+  if (machine.estimate.kind === 'needs-somebody') return Outlook.needsSomebody;
+  if (machine.estimate.kind === 'no-forecast') return Outlook.noForecast;
+  return isExpectedLate(machine) ? Outlook.late : Outlook.onTrack;
 }
 
 /** Returns undefined if nothing is due. A machine may be listed with several due dates. */
@@ -50,18 +59,18 @@ export function judgeDeadline(machines: readonly DueMachine[], now: EpochMs): De
   const byKind = Object.groupBy(machines, (machine) => judgeMachine(machine, now));
   const kind = OUTLOOKS.find((outlook) => outlook in byKind);
   if (kind === undefined) return undefined;
-  const { overdue = [], late = [], stuck = [] } = byKind;
+
   const worst = byKind[kind] ?? [];
-  const deadline = Math.min(...worst.map(({ due }) => due));
-  const atRisk = [...overdue, ...late, ...stuck];
+  const deadline = Math.min(...worst.map(({ dueAt }) => dueAt));
+  const atRisk = [Outlook.overdue, Outlook.late, Outlook.needsSomebody].flatMap((risk) => byKind[risk] ?? []);
   // An hour of tolerance is needed, because the due dates from one survey differ by minutes.
-  const missing = atRisk.filter(({ due }) => due < deadline + HOUR_MS);
+  const missingDeadline = atRisk.filter(({ dueAt }) => dueAt < deadline + HOUR_MS);
   return {
     kind,
     deadline,
     atRisk: withoutDuplicates(atRisk),
-    missing: withoutDuplicates(missing),
-    finish: lastDate(machines.map(({ prospect }) => prospect)),
+    missingDeadline: withoutDuplicates(missingDeadline),
+    finish: lastDate(machines.map(({ estimate }) => estimate)),
   };
 }
 
@@ -74,15 +83,10 @@ export function judgeNextDeadline(
   { now, zone }: Present,
 ): DeadlineOutlook | undefined {
   const worst = judgeDeadline(machines, now);
-  if (worst?.kind !== 'overdue' && worst?.kind !== 'stuck') return undefined;
+  if (worst?.kind !== Outlook.overdue && worst?.kind !== Outlook.needsSomebody) return undefined;
   const worstDay = localDay(worst.deadline, zone);
-  const later = machines.filter(({ due }) => due >= now && localDay(due, zone) > worstDay);
+  const later = machines.filter(({ dueAt }) => dueAt >= now && localDay(dueAt, zone) > worstDay);
   return judgeDeadline(later, now);
-}
-
-export function lastDate(prospects: readonly Prospect[]): number | undefined {
-  const dates = prospects.filter((prospect) => typeof prospect === 'number');
-  return dates.length === 0 ? undefined : Math.max(...dates);
 }
 
 /** Returns `4 hypervisors`, or `4 machines` if there is a controller among them. */
@@ -96,15 +100,15 @@ export function countMachines(machines: readonly { readonly isController?: boole
 /** `date` is the deadline as the reader should see it. */
 export function describeOutlook(outlook: DeadlineOutlook, date: string): string {
   switch (outlook.kind) {
-    case 'overdue':
-      return `The deadline of ${date} has passed for ${nameMachines(outlook.missing)}.`;
-    case 'late':
+    case Outlook.overdue:
+      return `The deadline of ${date} has passed for ${nameMachines(outlook.missingDeadline)}.`;
+    case Outlook.late:
       return describeMiss(outlook, date);
-    case 'stuck':
-      return `The deadline of ${date} will be missed for ${nameMachines(outlook.missing)} unless somebody acts.`;
-    case 'undated':
+    case Outlook.needsSomebody:
+      return `The deadline of ${date} will be missed for ${nameMachines(outlook.missingDeadline)} unless somebody acts.`;
+    case Outlook.noForecast:
       return `The deadline is ${date}, and there is no forecast for it yet.`;
-    case 'on-track':
+    case Outlook.onTrack:
       return `The deadline of ${date} should be met.`;
   }
 }
@@ -116,13 +120,13 @@ export function describeDeadline(machines: readonly DueMachine[], { now, zone }:
   const day = (time: EpochMs): string => formatDay(time, zone, now);
   const sentences = [describeOutlook(outlook, day(outlook.deadline))];
   const earliestUndated = Math.min(
-    ...machines.filter(({ prospect }) => prospect === 'undated').map(({ due }) => due),
+    ...machines.filter(({ estimate }) => estimate.kind === 'no-forecast').map(({ dueAt }) => dueAt),
   );
   if (earliestUndated < outlook.deadline && day(earliestUndated) !== day(outlook.deadline))
     sentences.push(`There is no forecast yet for the earlier deadline of ${day(earliestUndated)}.`);
   const next = judgeNextDeadline(machines, { now, zone });
   if (next !== undefined) sentences.push(describeOutlook(next, day(next.deadline)));
-  const dated = withoutDuplicates(machines.filter(({ prospect }) => typeof prospect === 'number'));
+  const dated = withoutDuplicates(machines.filter(({ estimate }) => estimate.kind === 'dated'));
   if (outlook.finish !== undefined)
     sentences.push(`${countMachines(dated)} should be done by ${day(outlook.finish)}.`);
   return sentences.join(' ');
@@ -130,13 +134,13 @@ export function describeDeadline(machines: readonly DueMachine[], { now, zone }:
 
 /** Returns the earliest due date of each machine, by its name. */
 export function earliestDueDates(machines: readonly DueMachine[]): Record<string, number> {
-  const latestFirst = machines.toSorted((a, b) => b.due - a.due);
-  return Object.fromEntries(latestFirst.map(({ name, due }) => [name, due]));
+  const latestFirst = machines.toSorted((a, b) => b.dueAt - a.dueAt);
+  return Object.fromEntries(latestFirst.map(({ name, dueAt }) => [name, dueAt]));
 }
 
-function describeMiss({ atRisk, missing }: DeadlineOutlook, date: string): string {
-  const names = missing.map(({ name }) => name);
-  const verdict = `The deadline of ${date} will be missed for ${nameMachines(missing)}.`;
+function describeMiss({ atRisk, missingDeadline }: DeadlineOutlook, date: string): string {
+  const names = missingDeadline.map(({ name }) => name);
+  const verdict = `The deadline of ${date} will be missed for ${nameMachines(missingDeadline)}.`;
   const others = atRisk.filter(({ name }) => !names.includes(name));
   return others.length === 0
     ? verdict

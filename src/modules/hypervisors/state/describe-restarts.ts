@@ -5,7 +5,7 @@
 import { formatCount, formatList } from '../../../common/format.ts';
 import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import type { Reason } from '../names/reason.ts';
-import type { RestartBar } from '../names/restart-bar.ts';
+import type { RestartProhibition } from '../names/restart-prohibition.ts';
 
 export type PlannedRestarts = Extract<Reason, { code: 'restart-planned' }>['facts'];
 
@@ -48,7 +48,7 @@ export function describeNotified(servers: PlannedRestarts['servers']): string {
 }
 
 /** Whole sentences about the server, with the next step for an operator. */
-export function describeRestartBar(bar: RestartBar): ReportText {
+export function describeRestartProhibition(bar: RestartProhibition): ReportText {
   switch (bar.code) {
     case 'protected':
       return `Nightshift does not restart it while ${describeProtection(bar)}. Please contact the owner yourself.`;
@@ -69,7 +69,10 @@ export function describeRestartBar(bar: RestartBar): ReportText {
   }
 }
 
-function describeProtection({ isLocked, status }: Extract<RestartBar, { code: 'protected' }>): string {
+function describeProtection({
+  isLocked,
+  status,
+}: Extract<RestartProhibition, { code: 'protected' }>): string {
   if (isLocked) return 'it is locked';
   return status === 'ACTIVE' ? 'its drain policy is `never`' : `its status is ${status}`;
 }

@@ -25,7 +25,7 @@ export function describeShortage({
   return `${shortage}, while ${formatList(outOfService, SHOWN)} ${outOfService.length === 1 ? 'is' : 'are'} out of service`;
 }
 
-export function describePieces({
+export function describeFragmentedRoom({
   servers: [server],
   movesNeeded,
   makeRoom,

@@ -8,7 +8,7 @@ export function engineSource({ control, runs }: ExplainEngine, now: Date): FactS
   return {
     activityOf: (job) => readActivity({ control, runs }, job, now),
     rows: (table) => control.rows(table),
-    holders: (hypervisors) => runs.holders(hypervisors.map(([name]) => `hypervisor ${name}`)),
+    activeRunsOn: (hypervisors) => runs.holders(hypervisors.map(([name]) => `hypervisor ${name}`)),
     isOpen: async (run) =>
       (await runs.briefs([run])).some(({ state, outdated }) => !isOver(state) && !outdated),
   };

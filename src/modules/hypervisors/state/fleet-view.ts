@@ -6,24 +6,26 @@
 import { byName } from '../../../common/names.ts';
 import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import type { JobActivity } from '../../../core/engine/job-activity.ts';
-import { CAMPAIGN_JOB, ROLL_JOB } from '../names/jobs.ts';
+import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { Verdict } from '../names/verdict.ts';
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { DEADLINES, type WatchedDeadline } from '../tables/deadlines.ts';
 import { FIX_EVIDENCE } from '../tables/fix-evidence.ts';
 import { FORECASTS, type ForecastRecord } from '../tables/forecasts.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
+import { applyForecastToFleet, estimatePatchDates, hasNewClaim } from './apply-forecast.ts';
 import { type ControllerStatus, readControllers } from './controller-status.ts';
 import { listOpenCrashes, type OpenCrash } from './crashes.ts';
-import type { DueMachine, Prospect } from './deadline-outlook.ts';
+import { findComingRestarts } from './current-reasons.ts';
+import type { DueMachine } from './deadline-outlook.ts';
 import type { PlannedRestarts } from './describe-restarts.ts';
-import { createHoldUpFinder } from './find-hold-ups.ts';
+import { type AddDelays, createDelayAdder } from './find-delays.ts';
 import { type FixStatus, fixStatuses } from './fixes/fix-evidence.ts';
-import { findForecastChange } from './forecast-validity.ts';
+import { type ForecastChange, findForecastChange } from './forecast-validity.ts';
 import { HYPERVISOR_STATES, type HypervisorStatus, hypervisorStatus } from './hypervisor-status.ts';
-import { listMachines } from './machines.ts';
-import { findProspects, hasNewClaim, presentForecast } from './present-forecast.ts';
-import { findComingRestarts } from './present-reasons.ts';
+import { listMachines, type Machine } from './machines.ts';
+import { parseForecast } from './parse-forecast.ts';
+import { type PatchEstimate } from './patch-estimate.ts';
 import { type RuleStatus, ruleStatus } from './rule/rule-status.ts';
 import type { SiteSettings } from './site.ts';
 import { type FactSource, readStoredFacts, type StoredFacts } from './stored-facts.ts';
@@ -42,9 +44,9 @@ export interface FleetView extends Present {
   /** The standing rule, if the site has set `patchWithin`. */
   readonly rule: RuleStatus | undefined;
   /** The deadlines that were given with the option `by`, each with the machines that have yet to meet it. */
-  readonly watched: readonly (WatchedDeadline & { readonly open: readonly DueMachine[] })[];
+  readonly manualDeadlines: readonly (WatchedDeadline & { readonly dueMachines: readonly DueMachine[] })[];
   /** Every open deadline of every machine. */
-  readonly due: readonly DueMachine[];
+  readonly dueMachines: readonly DueMachine[];
   /** The servers that the last resort will restart, for each hypervisor that has any. */
   readonly restarts: readonly (PlannedRestarts & { readonly hypervisor: string })[];
   /** The machines that have crashed after their reboot, unless an operator has claimed or drained them. */
@@ -52,79 +54,105 @@ export interface FleetView extends Present {
   readonly forecast: ForecastRecord | undefined;
   /** The settings, a pause or a claim have changed since the forecast was made. */
   readonly isForecastOutdated: boolean;
-  readonly campaign: Timetable;
+  readonly campaignTimetable: Timetable;
   readonly tonight: TonightsPlan;
 }
 
-const IDLE: JobActivity = { isRunning: false, standstills: [] };
+const IDLE: JobActivity = { isRunning: false, stops: [] };
 
 export async function readFleetView(
   source: FactSource,
   site: SiteSettings,
   now: EpochMs,
 ): Promise<FleetView> {
-  const [observed, evidence, forecasts, deadlines, activity] = await Promise.all([
+  const [observed, evidence, forecasts, watchedDeadlines, activity] = await Promise.all([
     readStoredFacts(source, site, now),
     source.rows(FIX_EVIDENCE),
     source.rows(FORECASTS),
     readWatchedDeadlines(source, site),
     source.activityOf(CAMPAIGN_JOB),
   ]);
-  const storedForecast = forecasts.get(CAMPAIGN_JOB);
-  const statuses = Array.from(observed, ([name, facts]) => hypervisorStatus(name, facts)).toSorted((a, b) =>
-    byName(a.name, b.name),
-  );
-  const campaign = campaignTimetable(activity, site, observed);
-  const change = storedForecast && findForecastChange(storedForecast, { site, campaign, now });
-  const prospects = findProspects(statuses, change ? undefined : storedForecast, { campaign, observed, now });
-  const controllers = await readControllers(source, site, [...observed.keys()], now);
-  const machines = listMachines(statuses, { controllers, observed, evidence, prospects });
-  const rollActivity = controllers.length === 0 ? IDLE : await source.activityOf(ROLL_JOB);
-  const roll = { ...rollActivity, job: ROLL_JOB, schedule: site.schedules.roll };
-  const withHoldUps = createHoldUpFinder({ now, observed, timetables: { campaign, roll } });
-  const fixes = fixStatuses(machines, site, now).map((fix) => ({ ...fix, due: withHoldUps(fix.due) }));
-  const plainRule = ruleStatus(machines, site, now);
-  const rule = plainRule && { ...plainRule, due: withHoldUps(plainRule.due) };
-  const watched = deadlines.map((deadline) => ({
-    ...deadline,
-    open: withHoldUps(listDueMachines(deadline, prospects)),
-  }));
-  const due = [
-    ...(rule?.due ?? []),
-    ...fixes.flatMap((fix) => fix.due),
-    ...watched.flatMap(({ open }) => open),
-  ];
+  const names = [...observed.keys()].toSorted(byName);
+  const statuses = names.map((name) => hypervisorStatus(name, observed.get(name)!));
+  const controllers = await readControllers(source, site, names, now);
+  const campaignTimetable = buildCampaignTimetable(activity, site, observed);
+  const controllerTimetable = await readControllerTimetable(source, site, controllers);
+  const facts = { site, observed, campaignTimetable, now };
 
-  const rank = ({ state }: HypervisorStatus): number => HYPERVISOR_STATES.indexOf(state);
-  const hypervisors = withVerdictOfRule(statuses, rule).toSorted((a, b) => rank(a) - rank(b));
-  const restarts = statuses.flatMap(({ name }) => {
-    const coming = findComingRestarts(name, observed.get(name)!, now);
-    return coming === undefined ? [] : [{ ...coming, hypervisor: name }];
-  });
+  const storedForecast = forecasts.get(CAMPAIGN_JOB);
+  const forecast = storedForecast && parseForecast(storedForecast, names);
+  const change = forecast && findForecastChange(forecast, facts);
+  const estimates = estimatePatchDates(statuses, change ? undefined : forecast, facts);
+
+  const machines = listMachines(statuses, { controllers, observed, evidence, estimates });
+  const addDelays = createDelayAdder({ ...facts, controllerTimetable });
+  const deadlines = judgeDeadlines(machines, { site, now, watchedDeadlines, estimates, addDelays });
   const view = {
-    site,
-    now,
+    ...facts,
+    ...deadlines,
     zone: site.zone,
-    hypervisors,
+    hypervisors: withVerdictOfRule(statuses, deadlines.rule).toSorted(byState),
     controllers,
-    observed,
-    fixes,
-    rule,
-    watched,
-    due,
-    restarts,
-    isForecastOutdated:
-      change === undefined
-        ? statuses.some((status) => hasNewClaim(status, storedForecast, { campaign, observed, now }))
-        : change === 'settings' || change === 'pause',
+    restarts: listComingRestarts(names, facts),
     crashes: await readOpenCrashes(source, observed, now),
-    campaign,
-    tonight: planTonight({ campaign, prospects, forecast: storedForecast, now }),
+    isForecastOutdated:
+      isChangeOfOperator(change) ||
+      (change === undefined && statuses.some((status) => hasNewClaim(status, forecast, facts))),
+    tonight: planTonight({ campaignTimetable, estimates, forecast, now }),
   };
-  return {
-    ...view,
-    forecast: storedForecast && presentForecast(storedForecast, { ...view, prospects, change }),
-  };
+  return { ...view, forecast: forecast && applyForecastToFleet(forecast, { ...view, estimates, change }) };
+}
+
+interface DeadlineFacts extends Pick<FleetView, 'site' | 'now'> {
+  readonly watchedDeadlines: readonly WatchedDeadline[];
+  readonly estimates: ReadonlyMap<string, PatchEstimate>;
+  readonly addDelays: AddDelays;
+}
+
+/** Deadlines have three sources: the standing rule, the required fixes and the option `by`. */
+function judgeDeadlines(
+  machines: readonly Machine[],
+  { site, now, watchedDeadlines, estimates, addDelays }: DeadlineFacts,
+): Pick<FleetView, 'rule' | 'fixes' | 'manualDeadlines' | 'dueMachines'> {
+  const withDelays = <Source extends Pick<FleetView, 'dueMachines'>>(source: Source): Source => ({
+    ...source,
+    dueMachines: addDelays(source.dueMachines),
+  });
+  const ruleWithoutDelays = ruleStatus(machines, site, now);
+  const rule = ruleWithoutDelays && withDelays(ruleWithoutDelays);
+  const fixes = fixStatuses(machines, site, now).map(withDelays);
+  const manualDeadlines = watchedDeadlines.map((deadline) =>
+    withDelays({ ...deadline, dueMachines: listDueMachines(deadline, estimates) }),
+  );
+  const dueMachines = [rule, ...fixes, ...manualDeadlines].flatMap((source) => source?.dueMachines ?? []);
+  return { rule, fixes, manualDeadlines, dueMachines };
+}
+
+function isChangeOfOperator(change: ForecastChange | undefined): boolean {
+  return change === 'settings' || change === 'pause';
+}
+
+function byState(a: HypervisorStatus, b: HypervisorStatus): number {
+  return HYPERVISOR_STATES.indexOf(a.state) - HYPERVISOR_STATES.indexOf(b.state);
+}
+
+function listComingRestarts(
+  hypervisors: readonly string[],
+  { observed, now }: Pick<FleetView, 'observed' | 'now'>,
+): FleetView['restarts'] {
+  return hypervisors.flatMap((hypervisor) => {
+    const restarts = findComingRestarts(hypervisor, observed.get(hypervisor)!, now);
+    return restarts === undefined ? [] : [{ ...restarts, hypervisor }];
+  });
+}
+
+async function readControllerTimetable(
+  source: FactSource,
+  { schedules }: SiteSettings,
+  controllers: readonly ControllerStatus[],
+): Promise<Timetable> {
+  const activity = controllers.length === 0 ? IDLE : await source.activityOf(ROLL_SERVICES_JOB);
+  return { ...activity, job: ROLL_SERVICES_JOB, schedule: schedules.controllerJob };
 }
 
 /** The standing rule also knows the age of its evidence, and counts the patched hypervisors that are out of service. */
@@ -148,8 +176,8 @@ async function readOpenCrashes(
   );
 }
 
-/** A campaign also fails if one of its hypervisors does. That is no standstill as long as it reboots others. */
-function campaignTimetable(
+/** A campaign also fails if one of its hypervisors does. That does not stop it as long as it reboots others. */
+function buildCampaignTimetable(
   activity: JobActivity,
   site: SiteSettings,
   observed: FleetView['observed'],
@@ -158,10 +186,8 @@ function campaignTimetable(
     observed
       .values()
       .some(({ reboot }) => reboot?.verdict === Verdict.rebooted && reboot.at > Date.parse(since));
-  const standstills = activity.standstills.filter(
-    ({ kind, since }) => kind !== 'failures' || !hasRebootedSince(since),
-  );
-  return { ...activity, standstills, job: CAMPAIGN_JOB, schedule: site.schedules.campaign };
+  const stops = activity.stops.filter(({ kind, since }) => kind !== 'failures' || !hasRebootedSince(since));
+  return { ...activity, stops, job: CAMPAIGN_JOB, schedule: site.schedules.campaign };
 }
 
 /** Reads the deadlines that were given with the option `by`. Earlier releases also stored those of fixes here. */
@@ -173,11 +199,11 @@ async function readWatchedDeadlines(source: FactSource, { fixes }: SiteSettings)
 }
 
 function listDueMachines(
-  { at, due }: WatchedDeadline,
-  prospects: ReadonlyMap<string, Prospect>,
+  { at, due: dueNames }: WatchedDeadline,
+  estimates: ReadonlyMap<string, PatchEstimate>,
 ): DueMachine[] {
-  const names = new Set(due ?? prospects.keys());
-  return [...prospects]
+  const names = new Set(dueNames ?? estimates.keys());
+  return [...estimates]
     .filter(([name]) => names.has(name))
-    .map(([name, prospect]) => ({ name, due: at, prospect }));
+    .map(([name, estimate]) => ({ name, dueAt: at, estimate }));
 }

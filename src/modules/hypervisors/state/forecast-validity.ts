@@ -2,36 +2,37 @@
 
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { StoredForecast } from '../tables/forecasts.ts';
+import { type ParsedForecast } from './parse-forecast.ts';
 import type { SiteSettings } from './site.ts';
-import { findFullStop, firstStartFrom, pausedUntil, type Timetable } from './timetable.ts';
-import { judgeValidity } from './validity.ts';
+import { findStopOfAllRuns, firstStartFrom, pausedUntil, type Timetable } from './timetable.ts';
+import { checkValidity } from './validity.ts';
 
 /** The daemon needs a moment to start a run that is due. */
 const START_DELAY_MS = 5 * MINUTE_MS;
 
 /** What has changed. Every campaign renews the forecast, so `missed-run` is a run that did not start or did not finish. */
-export type ForecastChange = 'settings' | 'standstill' | 'pause' | 'missed-run';
+export type ForecastChange = 'settings' | 'stopped' | 'pause' | 'missed-run';
 
 export function findForecastChange(
-  forecast: StoredForecast,
+  forecast: ParsedForecast,
   {
     site,
-    campaign,
+    campaignTimetable,
     now,
-  }: { readonly site: SiteSettings; readonly campaign: Timetable; readonly now: EpochMs },
+  }: { readonly site: SiteSettings; readonly campaignTimetable: Timetable; readonly now: EpochMs },
 ): ForecastChange | undefined {
-  if (judgeValidity(forecast, { fingerprint: site.fingerprints?.forecast }) !== 'valid') return 'settings';
-  if (findFullStop(campaign) !== undefined) return 'standstill';
+  if (checkValidity(forecast, { fingerprint: site.fingerprints?.forecast }) !== 'valid') return 'settings';
+  if (findStopOfAllRuns(campaignTimetable) !== undefined) return 'stopped';
   const { pausedUntil: assumedPause = 0 } = forecast;
-  if (!skipSameRuns(campaign, now, assumedPause, pausedUntil(campaign))) return 'pause';
-  if (campaign.isRunning || campaign.schedule?.cron === undefined) return undefined;
-  const assumedRun = firstStartFrom(campaign.schedule, Math.max(Date.parse(forecast.at) + 1, assumedPause));
+  if (!wouldSkipSameRuns(campaignTimetable, now, assumedPause, pausedUntil(campaignTimetable)))
+    return 'pause';
+  if (campaignTimetable.isRunning || campaignTimetable.schedule?.cron === undefined) return undefined;
+  const assumedRun = firstStartFrom(campaignTimetable.schedule, Math.max(forecast.at + 1, assumedPause));
   return assumedRun < now - START_DELAY_MS ? 'missed-run' : undefined;
 }
 
 /** Whether it makes no difference which of two times a pause or a claim ends at. */
-export function skipSameRuns(
+export function wouldSkipSameRuns(
   { schedule, isRunning }: Timetable,
   now: EpochMs,
   a: EpochMs,

@@ -10,17 +10,17 @@ import { describeCordon, rebootRunOf, runOf } from '../compute-service/disable-r
 import type { Reason } from '../names/reason.ts';
 import { formatRoles } from '../names/roles.ts';
 import { Verdict } from '../names/verdict.ts';
-import type { Maintenance } from '../tables/maintenances.ts';
 import type { UpdateStatus } from '../tables/updates.ts';
+import { findOpenNeed, findRebootSinceAnswer, needsReboot } from './current-need.ts';
+import { listReasons } from './current-reasons.ts';
 import { explainOutcome } from './describe-outcome.ts';
 import { withWhy } from './describe-reason.ts';
 import { describeUpdates } from './fixes/describe-updates.ts';
 import { whyNoUpdates } from './fixes/update-rules.ts';
 import { ObstacleSchema } from './obstacle-types.ts';
 import { chooseLabel, listObstacles } from './obstacles.ts';
-import { findOpenNeed, findRebootSinceAnswer, needsReboot } from './present-need.ts';
-import { listReasons } from './present-reasons.ts';
 import type { StoredFacts } from './stored-facts.ts';
+import { type OpenMaintenance } from './stored-facts.ts';
 
 /** A hypervisor is shown as rebooted until the next night, even if a dry run checks it during the day. */
 const REBOOTED_MS = 16 * HOUR_MS;
@@ -115,18 +115,18 @@ type NamedState = Pick<HypervisorStatus, 'label'> &
   Partial<Pick<HypervisorStatus, 'patched' | 'otherUpdates'>>;
 
 /** The label as the verdict of a note, such as `needs reboot`. */
-export function stateVerdict({ label }: NamedState): string {
+export function stateAsNoteVerdict({ label }: NamedState): string {
   return label.replaceAll('-', ' ');
 }
 
 /** The state as people read it, such as `patched` or `needs reboot`. */
 export function stateName(status: NamedState): string {
-  const label = shownLabel(status);
-  return label === 'up-to-date' ? 'patched' : stateVerdict({ label });
+  const label = displayedLabel(status);
+  return label === 'up-to-date' ? 'patched' : stateAsNoteVerdict({ label });
 }
 
 /** The label whose name people see. A hypervisor is called patched only if it is counted as patched. */
-export function shownLabel(status: NamedState): Label {
+export function displayedLabel(status: NamedState): Label {
   if (status.label === 'rebooted' || !needsNoWork(status)) return status.label;
   return status.patched === false ? 'unknown' : 'up-to-date';
 }
@@ -173,9 +173,9 @@ export function hypervisorStatus(
  * last said about its need for a reboot. A reboot that has ended since then takes the place of that answer.
  */
 function judgeState(facts: StoredFacts): State {
-  const { seen, reboot, claim, holder, maintenance } = facts;
+  const { seen, reboot, claim, activeRun, maintenance } = facts;
   const { disabled, answer } = seen;
-  if (holder !== undefined) return { state: 'in-progress', why: 'a run is working on it', run: holder };
+  if (activeRun !== undefined) return { state: 'in-progress', why: 'a run is working on it', run: activeRun };
   if (maintenance !== undefined) return judgeMaintenance(maintenance);
 
   const rebootSinceAnswer = findRebootSinceAnswer(facts);
@@ -196,7 +196,7 @@ function judgeState(facts: StoredFacts): State {
   return { state: answer.need === 'no' ? 'up-to-date' : 'unknown', why: answer.why };
 }
 
-function judgeMaintenance({ by, reason, problem, run }: Maintenance): State {
+function judgeMaintenance({ by, reason, problem, run }: OpenMaintenance): State {
   const why = quoteReason(`in maintenance, drained by ${by}`, reason);
   if (problem === null) return { state: 'disabled', why, run };
   return { state: 'failed', why: joinClauses(why, problem), run };
@@ -204,7 +204,7 @@ function judgeMaintenance({ by, reason, problem, run }: Maintenance): State {
 
 /** Returns what keeps the hypervisor from being patched and in service. */
 function findReasons({ state, why }: State, facts: StoredFacts): Reason[] {
-  const { seen, reboot, holder, maintenance, site } = facts;
+  const { seen, reboot, activeRun, maintenance, site } = facts;
   if (state === 'failed' && maintenance === undefined && reboot !== undefined)
     return [{ code: 'reboot-failed', facts: { at: toIso(reboot.at), why, run: reboot.run } }];
   if (state === 'up-to-date') {
@@ -212,7 +212,7 @@ function findReasons({ state, why }: State, facts: StoredFacts): Reason[] {
     const reason = updates && whyNoUpdates(updates, site.rules);
     return reason === undefined ? [] : [reason];
   }
-  const isBeingRebooted = holder !== undefined && maintenance === undefined && !isWaitingForServers(facts);
+  const isBeingRebooted = activeRun !== undefined && maintenance === undefined && !isWaitingForServers(facts);
   if (isBeingRebooted) return [];
   const mayNeedReboot =
     seen.answer !== undefined && seen.answer.need !== 'no' && findRebootSinceAnswer(facts) === undefined;
@@ -248,16 +248,16 @@ function labelState(
   return { label: isJustRebooted ? 'rebooted' : 'up-to-date', why };
 }
 
-function isWaitingForServers({ seen, holder, wait, plan }: StoredFacts): boolean {
+function isWaitingForServers({ seen, activeRun, wait, plan }: StoredFacts): boolean {
   if (wait !== undefined) return true;
   // A run records its wait only when it disables the hypervisor. Until then, the plan tells that it is going to wait.
-  const hasJustStarted = holder !== undefined && seen.disabled === undefined && !seen.drainedSince;
+  const hasJustStarted = activeRun !== undefined && seen.disabled === undefined && !seen.drainedSince;
   return hasJustStarted && plan?.waitTerms !== undefined;
 }
 
 /** Whether a reboot has disabled the hypervisor, and its run has ended without enabling it, as a killed run does. */
-function isLeftDisabled({ seen, holder }: StoredFacts): boolean {
-  return holder === undefined && rebootRunOf(seen.disabled ?? '') !== undefined;
+function isLeftDisabled({ seen, activeRun }: StoredFacts): boolean {
+  return activeRun === undefined && rebootRunOf(seen.disabled ?? '') !== undefined;
 }
 
 /** Returns the pending updates of a hypervisor that needs no reboot. */

@@ -5,10 +5,10 @@ import type { HostEvidence } from '../tables/fix-evidence.ts';
 import type { SeenHypervisor } from '../tables/last-seen.ts';
 import { reservedRunOf } from '../tables/reservations.ts';
 import type { ControllerStatus } from './controller-status.ts';
-import type { Prospect } from './deadline-outlook.ts';
+import type { Observations } from './current-need.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 import type { HypervisorObstacle } from './obstacle-types.ts';
-import type { Observations } from './present-need.ts';
+import { type PatchEstimate } from './patch-estimate.ts';
 
 export interface Machine {
   readonly name: string;
@@ -17,7 +17,7 @@ export interface Machine {
   readonly isOutOfService: boolean;
   readonly obstacles: readonly HypervisorObstacle[];
   /** It is undefined if no job is going to reboot the machine. */
-  readonly prospect: Prospect | undefined;
+  readonly estimate: PatchEstimate | undefined;
   readonly evidence: HostEvidence;
 }
 
@@ -25,29 +25,29 @@ interface MachineFacts {
   readonly controllers: readonly ControllerStatus[];
   readonly observed: ReadonlyMap<string, Observations>;
   readonly evidence: ReadonlyMap<string, HostEvidence>;
-  readonly prospects: ReadonlyMap<string, Prospect>;
+  readonly estimates: ReadonlyMap<string, PatchEstimate>;
 }
 
 /** The hypervisors that Nova lists, and then the controllers that the configuration names. */
 export function listMachines(statuses: readonly HypervisorStatus[], facts: MachineFacts): Machine[] {
-  const { observed, evidence, prospects } = facts;
+  const { observed, evidence, estimates } = facts;
   const hypervisors = statuses.map(
     ({ name, state, obstacles }): Machine => ({
       name,
       isController: false,
       isOutOfService: isOutOfService(observed.get(name)!.seen, state),
       obstacles,
-      prospect: prospects.get(name),
+      estimate: estimates.get(name),
       evidence: evidence.get(name) ?? {},
     }),
   );
   const controllers = facts.controllers.map(
-    ({ name, obstacles, prospect }): Machine => ({
+    ({ name, obstacles, estimate }): Machine => ({
       name,
       isController: true,
       isOutOfService: false,
       obstacles,
-      prospect,
+      estimate,
       evidence: evidence.get(name) ?? {},
     }),
   );

@@ -26,7 +26,7 @@ interface BootGoal {
 }
 
 /** Returns undefined if nothing speaks against the boot. */
-export function findShortfall(
+export function findNextBootProblem(
   host: JudgedHost,
   { fixes = {}, intended = [], newKernel }: BootGoal,
 ): NextBootProblem | undefined {
@@ -73,15 +73,15 @@ export function mayBeProtected(finding: FixFinding): boolean {
   return isProtected(stateOfFinding(finding)) || finding.kind === 'unlisted-series';
 }
 
-export function describeShortfall(shortfall: NextBootProblem): string {
-  switch (shortfall.kind) {
+export function describeNextBootProblem(problem: NextBootProblem): string {
+  switch (problem.kind) {
     case 'installing':
       return 'the package manager is running on the host, and a reboot would interrupt it. Let it finish, or end it if it is stuck';
     case 'unfinished':
-      return `the installation of ${formatList(shortfall.packages, 3)} has not finished; to finish it, run \`${shortfall.repair}\` on the host`;
+      return `the installation of ${formatList(problem.packages, 3)} has not finished; to finish it, run \`${problem.repair}\` on the host`;
     case 'undoes-fix':
-      return `a reboot into kernel ${shortfall.kernel} would undo the fix for ${formatList(shortfall.fixes)}. Make a kernel that has the fix the boot loader's default`;
+      return `a reboot into kernel ${problem.kernel} would undo the fix for ${formatList(problem.fixes)}. Make a kernel that has the fix the boot loader's default`;
     case 'misses-fix':
-      return `a reboot into kernel ${shortfall.kernel} would not bring the fix for ${formatList(shortfall.fixes)}. Check that the fix is installed, and that the boot loader starts the right kernel`;
+      return `a reboot into kernel ${problem.kernel} would not bring the fix for ${formatList(problem.fixes)}. Check that the fix is installed, and that the boot loader starts the right kernel`;
   }
 }

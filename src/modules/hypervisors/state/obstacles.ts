@@ -15,7 +15,7 @@ import type { ObstacleFacts } from './stored-facts.ts';
 import { causeOf } from './unchecked.ts';
 
 /** No operation of Nova takes this long. */
-export const STUCK_MS = 12 * HOUR_MS;
+export const STUCK_OPERATION_MS = 12 * HOUR_MS;
 
 const OUTDATED = {
   isOutdated: true,
@@ -36,7 +36,7 @@ export function listObstacles(
     return expandReason(name, reason, facts).map((undated) => {
       const since = undated.since ?? findRecordedStart(undated, facts) ?? toIso(firstSeen);
       const obstacle = escalateIfStuck(
-        { ...undated, since, checkedAt: plan?.at ?? toIso(facts.seen.at) },
+        { ...undated, since, checkedAt: toIso(plan?.at ?? facts.seen.at) },
         facts.seen.at,
       );
       return plan?.isOutdated ? { ...obstacle, ...OUTDATED } : obstacle;
@@ -67,8 +67,11 @@ function countRestarts({ from, servers, lacksRoom = false, isAboveCapacity }: Pl
 }
 
 /** A time from before the present need belongs to an earlier round of patching, and does not count. */
-function findRecordedStart(obstacle: UndatedObstacle, { ages, seen }: ObstacleFacts): string | undefined {
-  const recorded = ages?.since[obstacleKey(obstacle)];
+function findRecordedStart(
+  obstacle: UndatedObstacle,
+  { obstacleAges, seen }: ObstacleFacts,
+): string | undefined {
+  const recorded = obstacleAges?.since[obstacleKey(obstacle)];
   return recorded !== undefined && Date.parse(recorded) >= (seen.unpatched?.since ?? 0)
     ? recorded
     : undefined;
@@ -77,7 +80,7 @@ function findRecordedStart(obstacle: UndatedObstacle, { ages, seen }: ObstacleFa
 /** An operation on a server that was still in progress half a day later will not end by itself. */
 function escalateIfStuck(obstacle: HypervisorObstacle, seenAt: EpochMs): HypervisorObstacle {
   const { code, server, since } = obstacle;
-  if (code !== 'busy' || seenAt - Date.parse(since) < STUCK_MS) return obstacle;
+  if (code !== 'busy' || seenAt - Date.parse(since) < STUCK_OPERATION_MS) return obstacle;
   const listEvents = { label: 'See its operations', command: `openstack server event list ${server?.id}` };
   return { ...obstacle, ...byOperator('The operation seems to be stuck, so repair the server.', listEvents) };
 }

@@ -7,7 +7,7 @@ import { replyActions } from '../../openstack/owners/reply-mails.ts';
 import { consentCommand } from '../names/consent-command.ts';
 import type { BlockingServer, Reason, ResizedServer } from '../names/reason.ts';
 import type { ServerCause } from '../names/server-cause.ts';
-import { describeRestartBar } from './describe-restarts.ts';
+import { describeRestartProhibition } from './describe-restarts.ts';
 import { describeServerCause } from './describe-server-cause.ts';
 import { describeDelivery, type TrackedNotice } from './notice-delivery.ts';
 import type { TrackedRequest } from './notice-records.ts';
@@ -114,7 +114,7 @@ function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
     const ownerActions = isLocked ? [{ label, command: `openstack server unlock ${server.id}` }] : actions;
     return {
       who: 'operator',
-      nextStep: describeRestartBar(bar),
+      nextStep: describeRestartProhibition(bar),
       actions: reply === undefined ? ownerActions : replyActions(reply),
     };
   }

@@ -8,7 +8,7 @@ import { jobSchema } from '../../../core/config/schemas/jobs.ts';
 import { WindowSchema } from '../../../core/config/schemas/windows.ts';
 import type { Clients, JobSchedule } from '../../../core/context.ts';
 import { jobSchedule } from '../../../core/installation/scheduled-starts.ts';
-import { CAMPAIGN_JOB, ROLL_JOB } from '../names/jobs.ts';
+import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { campaignSettings } from '../options/campaign-options.ts';
 import { needSettings } from '../options/need-options.ts';
 import { PatchWithinSchema } from '../options/patch-within.ts';
@@ -22,14 +22,14 @@ export interface SiteSettings {
   readonly patchWithinMs: number | undefined;
   readonly armed: Armed;
   readonly rules: SiteRules;
-  readonly roll: RollSettings;
-  readonly schedules: { readonly campaign?: JobSchedule; readonly roll?: JobSchedule };
+  readonly controllerJob: ControllerJobSettings;
+  readonly schedules: { readonly campaign?: JobSchedule; readonly controllerJob?: JobSchedule };
   /** They are absent if the configuration is unknown. */
   readonly fingerprints?: Fingerprints;
 }
 
 /** The settings of `roll-services`, which patches the controllers. */
-interface RollSettings {
+interface ControllerJobSettings {
   /** The options as the site has written them. */
   readonly options: unknown;
   readonly rules: UpdateRules;
@@ -44,7 +44,7 @@ interface RollSettings {
 interface Fingerprints {
   readonly plan: string;
   readonly forecast: string;
-  readonly roll: string;
+  readonly controllerJob: string;
 }
 
 export type SiteSource = Pick<Clients, 'zone' | 'fixes' | 'patchWithin' | 'optionsOf' | 'scheduleOf'>;
@@ -72,8 +72,8 @@ export function readConfiguredSite(source: SiteSource): SiteSettings {
     patchWithinMs: patchWithin === undefined ? undefined : durationMs(patchWithin),
     armed: assumeArmed(scheduleOf?.(CAMPAIGN_JOB).armed),
     rules: readSiteRules(source),
-    roll: readRollSettings(source),
-    schedules: { campaign: scheduleOf?.(CAMPAIGN_JOB), roll: scheduleOf?.(ROLL_JOB) },
+    controllerJob: readControllerJobSettings(source),
+    schedules: { campaign: scheduleOf?.(CAMPAIGN_JOB), controllerJob: scheduleOf?.(ROLL_SERVICES_JOB) },
     fingerprints: optionsOf && takeFingerprints(source),
   };
 }
@@ -83,17 +83,17 @@ function assumeArmed(armed: Armed = false): Armed {
   return armed === false ? true : armed;
 }
 
-const RollOptions = z.object({
+const ControllerJobOptions = z.object({
   install: needSettings.install,
   update: z.string().optional(),
   before: z.array(z.unknown()).optional(),
   restartsOnly: z.boolean().optional(),
 });
 
-function readRollSettings({ optionsOf, scheduleOf }: SiteSource): RollSettings {
-  const options = optionsOf?.(ROLL_JOB);
-  const { armed, cron } = scheduleOf?.(ROLL_JOB) ?? {};
-  const { install, update, before = [], restartsOnly } = RollOptions.safeParse(options).data ?? {};
+function readControllerJobSettings({ optionsOf, scheduleOf }: SiteSource): ControllerJobSettings {
+  const options = optionsOf?.(ROLL_SERVICES_JOB);
+  const { armed, cron } = scheduleOf?.(ROLL_SERVICES_JOB) ?? {};
+  const { install, update, before = [], restartsOnly } = ControllerJobOptions.safeParse(options).data ?? {};
   return {
     options,
     rules: { install, update },
@@ -111,7 +111,7 @@ function takeFingerprints(source: SiteSource): Fingerprints {
     forecast: fingerprint(
       serializeOptions(configured, 'forecast') + serializeSchedule(source, CAMPAIGN_JOB) + deadlines,
     ),
-    roll: fingerprint(serializeSchedule(source, ROLL_JOB)),
+    controllerJob: fingerprint(serializeSchedule(source, ROLL_SERVICES_JOB)),
   };
 }
 
@@ -128,7 +128,7 @@ function serializeOptions(options: object, judgement: Judgement): string {
 }
 
 /** Whether a run's options differ from the site's, so that its judgement belongs only in its own report. */
-export function isTrial(source: SiteSource, options: object, judgement: Judgement): boolean {
+export function overridesSiteOptions(source: SiteSource, options: object, judgement: Judgement): boolean {
   if (source.optionsOf === undefined) return false;
   const withDefaults = { ...readSiteRules({}), ...options };
   return serializeOptions(withDefaults, judgement) !== serializeOptions(readSiteRules(source), judgement);
@@ -146,7 +146,7 @@ const ConfigSchema = z.object({
   fixes: RequiredFixesSchema.optional(),
   patchWithin: PatchWithinSchema.optional(),
   windows: z.record(z.string(), z.union([ValidatedWindow, WindowSchema])).default({}),
-  jobs: z.object({ [CAMPAIGN_JOB]: JobSchema, [ROLL_JOB]: JobSchema }).prefault({}),
+  jobs: z.object({ [CAMPAIGN_JOB]: JobSchema, [ROLL_SERVICES_JOB]: JobSchema }).prefault({}),
 });
 
 const OptionsSchema = z.object(campaignSettings);

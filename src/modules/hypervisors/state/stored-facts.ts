@@ -2,6 +2,7 @@
 
 import { compareText } from '../../../common/text/compare-text.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
+import { parseInstants } from '../../../common/time/instant.ts';
 import { BREAKERS, type Breakers } from '../../../core/breakers/breakers.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import type { JobActivity } from '../../../core/engine/job-activity.ts';
@@ -9,7 +10,7 @@ import type { DeclaredTable } from '../../../core/engine/table-name.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { CLAIMS, type Claim, currentClaim } from '../tables/claims.ts';
-import { FORECASTS, type StoredForecast } from '../tables/forecasts.ts';
+import { FORECASTS } from '../tables/forecasts.ts';
 import type { SeenMachine } from '../tables/last-seen.ts';
 import { LAST_SEEN, type SeenHypervisor } from '../tables/last-seen.ts';
 import { MAINTENANCES, type Maintenance } from '../tables/maintenances.ts';
@@ -27,19 +28,22 @@ import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
 import { isDownAfterCrash } from './crashes.ts';
 import { convertEarlierPlan } from './earlier-plans.ts';
 import { type NoticeRecords, readNoticeRecords } from './notice-records.ts';
+import { type ParsedForecast, parseForecast } from './parse-forecast.ts';
 import { breakerRule, openBreakers } from './reboot-breakers.ts';
 import type { SiteSettings } from './site.ts';
-import { judgeValidity } from './validity.ts';
+import { checkValidity } from './validity.ts';
 
 /** The facts from which the age and the next step of an obstacle follow. A controller has only `seen`. */
 export interface ObstacleFacts extends Partial<NoticeRecords> {
   readonly seen: SeenMachine;
   /** What the latest plan has found. It is outdated if the settings have changed since. */
   readonly plan?: PlanVerdict & { readonly isOutdated?: boolean };
-  readonly ages?: ObstacleAges;
+  readonly obstacleAges?: ObstacleAges;
   /** This is set while a run is waiting for the hypervisor's servers. */
   readonly wait?: RunningWait;
 }
+
+export type OpenMaintenance = Omit<Maintenance, 'until'> & { readonly until: EpochMs | null };
 
 export interface StoredFacts extends ObstacleFacts {
   readonly site: SiteSettings;
@@ -51,19 +55,19 @@ export interface StoredFacts extends ObstacleFacts {
   readonly lastMove?: EpochMs;
   /** `key` is its key in the table, which may be the short name of the hypervisor. */
   readonly claim?: Claim & { readonly key?: string };
-  readonly maintenance?: Maintenance;
+  readonly maintenance?: OpenMaintenance;
   /** The run that is working on the hypervisor, or waiting for its servers. */
-  readonly holder?: string;
+  readonly activeRun?: string;
   /** The hypervisor is kept disabled for the next campaign. */
   readonly isReserved?: boolean;
   /** When the latest reply about a reboot was given or decided on, by server id. */
-  readonly repliedAt?: ReadonlyMap<string, string>;
+  readonly repliedAt?: ReadonlyMap<string, EpochMs>;
   /** It has crashed since its reboot, and has not answered again. */
   readonly isCrashed?: boolean;
   /** The circuit breakers that are open. */
   readonly breakers?: Breakers;
   /** Why no scheduled campaign will get to the hypervisor, according to the forecast. */
-  readonly outOfReach?: string;
+  readonly whyOutOfReach?: string;
 }
 
 /** Steps and operators have different ways to find out which runs are still open. */
@@ -72,7 +76,7 @@ export interface FactSource {
   isOpen(run: string): Promise<boolean>;
   activityOf(job: string): Promise<JobActivity>;
   /** Returns the run that is working on each of these hypervisors, in their order. */
-  holders(
+  activeRunsOn(
     hypervisors: readonly (readonly [string, SeenHypervisor])[],
   ): Promise<readonly (string | undefined)[]>;
 }
@@ -89,7 +93,7 @@ export async function readStoredFacts(
     source.rows(LOADS),
     source.rows(LAST_MOVES),
   ]);
-  const [plans, forecasts, ages, waits] = await Promise.all([
+  const [plans, forecasts, obstacleAges, waits] = await Promise.all([
     source.rows(PLAN_OBSTACLES),
     source.rows(FORECASTS),
     source.rows(OBSTACLE_AGES),
@@ -112,10 +116,12 @@ export async function readStoredFacts(
 
   // Sorting by code units first spares callers most of the slow comparisons of the natural order.
   const hypervisors = [...lastSeen].toSorted(([a], [b]) => compareText(a, b));
-  const holders = await source.holders(hypervisors);
+  const activeRuns = await source.activeRunsOn(hypervisors);
+  const storedForecast = forecasts.get(CAMPAIGN_JOB);
+  const forecast = storedForecast && parseForecast(storedForecast, [...lastSeen.keys()]);
   const facts = new Map<string, StoredFacts>();
   for (const [i, [name, seen]] of hypervisors.entries()) {
-    const holder = holders[i];
+    const activeRun = activeRuns[i];
     const wait = waits.get(name);
     facts.set(name, {
       site,
@@ -126,11 +132,11 @@ export async function readStoredFacts(
       claim: currentClaim(claims, name, now),
       maintenance: maintenances.find(({ hypervisor }) => hypervisor === name),
       isReserved: isReserved(reservations, { name, disabled: seen.disabled }),
-      holder,
-      wait: wait?.run === holder ? wait : undefined,
-      plan: judgePlan(plans.get(name), { site, seen, holder }),
-      outOfReach: whyOutOfReach(name, forecasts.get(CAMPAIGN_JOB), { site, seen }),
-      ages: ages.get(name),
+      activeRun,
+      wait: wait?.run === activeRun ? wait : undefined,
+      plan: judgePlan(plans.get(name), { site, seen, activeRun }),
+      whyOutOfReach: whyNoRunReaches(name, forecast, { site, seen }),
+      obstacleAges: obstacleAges.get(name),
       notices,
       restartNotices,
       requests,
@@ -144,39 +150,44 @@ export async function readStoredFacts(
 
 export function judgePlan(
   row: PlanVerdict | undefined,
-  { site, seen, holder }: StoredFacts,
+  { site, seen, activeRun }: StoredFacts,
 ): StoredFacts['plan'] {
   if (row === undefined || seen.answer?.need !== 'yes') return undefined;
   if (row.at === undefined) return convertEarlierPlan(row, seen);
-  const validity = judgeValidity(row, {
-    fingerprint: site.fingerprints?.plan,
-    unpatchedSince: seen.unpatched?.since,
-  });
-  if (validity === 'void') return undefined;
+  const validity = checkValidity(
+    { ...row, at: row.at },
+    {
+      fingerprint: site.fingerprints?.plan,
+      unpatchedSince: seen.unpatched?.since,
+    },
+  );
+  if (validity === 'predates-need') return undefined;
   // A run that is waiting keeps the settings with which it began.
-  return { ...row, isOutdated: validity === 'outdated' && holder === undefined };
+  return { ...row, isOutdated: validity === 'outdated' && activeRun === undefined };
 }
 
-function whyOutOfReach(
+function whyNoRunReaches(
   name: string,
-  forecast: StoredForecast | undefined,
+  forecast: ParsedForecast | undefined,
   { site, seen }: StoredFacts,
 ): string | undefined {
   const inputs = { fingerprint: site.fingerprints?.forecast, unpatchedSince: seen.unpatched?.since };
   // A pause is reported as such, and may have been lifted since.
   if (forecast === undefined || forecast.pausedUntil !== undefined) return undefined;
-  if (judgeValidity(forecast, inputs) !== 'valid') return undefined;
+  if (checkValidity(forecast, inputs) !== 'valid') return undefined;
   return forecast.outOfReach?.find(({ names }) => names.includes(name))?.why;
 }
 
-async function readOpenMaintenances(source: FactSource): Promise<Maintenance[]> {
+async function readOpenMaintenances(source: FactSource): Promise<OpenMaintenance[]> {
   const maintenances = [...(await source.rows(MAINTENANCES)).values()];
   const openFlags = await Promise.all(maintenances.map(({ run }) => source.isOpen(run)));
-  return maintenances.filter((_, i) => openFlags[i]);
+  return maintenances.filter((_, i) => openFlags[i]).map((row) => parseInstants(row, { until: true }));
 }
 
-async function readReplyTimes(source: FactSource): Promise<Map<string, string>> {
+async function readReplyTimes(source: FactSource): Promise<Map<string, EpochMs>> {
   const replies = [...(await source.rows(OWNER_REPLIES)).values()].filter(({ topic }) => topic === 'reboot');
-  const times = replies.map(({ server, at, decision }) => [server.id, decision?.at ?? at] as const);
-  return new Map(times.toSorted(([, a], [, b]) => compareText(a, b)));
+  const times = replies.map(
+    ({ server, at, decision }) => [server.id, Date.parse(decision?.at ?? at)] as const,
+  );
+  return new Map(times.toSorted(([, a], [, b]) => a - b));
 }

@@ -3,7 +3,7 @@
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { windowAt } from '../../../common/time/window.ts';
 import type { JobSchedule } from '../../../core/context.ts';
-import type { JobActivity, Standstill } from '../../../core/engine/job-activity.ts';
+import type { JobActivity, JobStop } from '../../../core/engine/job-activity.ts';
 import { nextInstants } from '../../../core/engine/schedule.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
@@ -40,18 +40,18 @@ export function nextStart(timetable: Timetable, now: EpochMs): EpochMs {
 }
 
 /** Returns 0 if the schedule is not paused. */
-export function pausedUntil({ standstills }: JobActivity): EpochMs {
-  const pause = standstills.find((standstill) => standstill.kind === 'pause');
+export function pausedUntil({ stops }: JobActivity): EpochMs {
+  const pause = stops.find((stop) => stop.kind === 'pause');
   if (pause === undefined) return 0;
   return pause.until === undefined ? NEVER : Date.parse(pause.until);
 }
 
 /** Returns what stops all work until a person acts. A pause stops only the schedule. */
-export function findFullStop({ standstills }: JobActivity): Standstill | undefined {
-  return standstills.find(({ kind }) => kind !== 'pause');
+export function findStopOfAllRuns({ stops }: JobActivity): JobStop | undefined {
+  return stops.find(({ kind }) => kind !== 'pause');
 }
 
 /** When the claim and the maintenance of a hypervisor end by themselves, or 0 if it has neither. */
 export function claimedUntil({ claim, maintenance }: Pick<StoredFacts, 'claim' | 'maintenance'>): EpochMs {
-  return Math.max(claim?.until ?? 0, maintenance?.until ? Date.parse(maintenance.until) : 0);
+  return Math.max(claim?.until ?? 0, maintenance?.until ?? 0);
 }

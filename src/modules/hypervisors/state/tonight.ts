@@ -6,15 +6,15 @@ import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { windowAt } from '../../../common/time/window.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
-import type { StoredForecast } from '../tables/forecasts.ts';
-import type { Prospect } from './deadline-outlook.ts';
-import { describeHoldUp } from './describe-hold-ups.ts';
-import type { HoldUp } from './hold-up.ts';
-import { findFullStop, firstStartFrom, NEVER, nextStart, type Timetable } from './timetable.ts';
+import { describePatchDelay } from './describe-delays.ts';
+import { type ParsedForecast } from './parse-forecast.ts';
+import type { PatchDelay } from './patch-delay.ts';
+import { type PatchEstimate } from './patch-estimate.ts';
+import { findStopOfAllRuns, firstStartFrom, NEVER, nextStart, type Timetable } from './timetable.ts';
 
 export type TonightsPlan =
   /** No hypervisor is waiting for a campaign, or campaigns are started by hand. */
-  { readonly kind: 'none' } | { readonly kind: 'held-up'; readonly holdUp: HoldUp } | PlannedRun;
+  { readonly kind: 'none' } | { readonly kind: 'delayed'; readonly delay: PatchDelay } | PlannedRun;
 
 interface PlannedRun {
   readonly kind: 'run';
@@ -27,42 +27,42 @@ interface PlannedRun {
 }
 
 interface TonightFacts {
-  readonly campaign: Timetable;
-  readonly prospects: ReadonlyMap<string, Prospect>;
-  readonly forecast: StoredForecast | undefined;
+  readonly campaignTimetable: Timetable;
+  readonly estimates: ReadonlyMap<string, PatchEstimate>;
+  readonly forecast: ParsedForecast | undefined;
   readonly now: EpochMs;
 }
 
 const NAMES_SHOWN = 3;
 
-export function planTonight({ campaign, prospects, forecast, now }: TonightFacts): TonightsPlan {
-  const { job, schedule, standstills, isRunning } = campaign;
-  const pending = [...prospects].filter(([, prospect]) => prospect !== 'stuck');
+export function planTonight({ campaignTimetable, estimates, forecast, now }: TonightFacts): TonightsPlan {
+  const { job, schedule, stops, isRunning } = campaignTimetable;
+  const pending = [...estimates].filter(([, estimate]) => estimate.kind !== 'needs-somebody');
   if (pending.length === 0 || (schedule?.cron === undefined && !isRunning)) return { kind: 'none' };
-  const fullStop = findFullStop(campaign);
-  if (fullStop !== undefined) return { kind: 'held-up', holdUp: { job, ...fullStop } };
+  const stopOfAllRuns = findStopOfAllRuns(campaignTimetable);
+  if (stopOfAllRuns !== undefined) return { kind: 'delayed', delay: { job, ...stopOfAllRuns } };
 
-  const start = isRunning ? now : nextStart(campaign, now);
-  const [pause] = standstills;
+  const start = isRunning ? now : nextStart(campaignTimetable, now);
+  const [pause] = stops;
   if (pause !== undefined && !isRunning && start > firstStartFrom(schedule, now))
-    return { kind: 'held-up', holdUp: { job, ...pause } };
-  if (start === NEVER) return { kind: 'held-up', holdUp: { job, kind: 'no-run', next: undefined } };
+    return { kind: 'delayed', delay: { job, ...pause } };
+  if (start === NEVER) return { kind: 'delayed', delay: { job, kind: 'no-run', next: undefined } };
 
   return {
     kind: 'run',
     start: isRunning ? undefined : start,
-    hypervisors: listDoneBy(endOfRun(campaign, start), { prospects, forecast }),
-    undated: pending.filter(([, prospect]) => prospect === 'undated').map(([name]) => name),
+    hypervisors: listDoneBy(endOfRun(campaignTimetable, start), { estimates, forecast }),
+    undated: pending.filter(([, estimate]) => estimate.kind === 'no-forecast').map(([name]) => name),
   };
 }
 
 function listDoneBy(
   end: EpochMs,
-  { prospects, forecast }: Pick<TonightFacts, 'prospects' | 'forecast'>,
+  { estimates, forecast }: Pick<TonightFacts, 'estimates' | 'forecast'>,
 ): PlannedRun['hypervisors'] {
-  const dated = [...prospects].flatMap(([name, prospect]) =>
-    // A hypervisor that is behind its own date has the end of the campaign as its prospect, but goes next.
-    typeof prospect === 'number' ? { name, date: forecast?.dates?.[name] ?? prospect } : [],
+  const dated = [...estimates].flatMap(([name, estimate]) =>
+    // A hypervisor that is behind its own date has the end of the campaign as its estimate, but goes next.
+    estimate.kind === 'dated' ? { name, date: forecast?.dates[name] ?? estimate.at } : [],
   );
   return dated
     .filter(({ date }) => date <= end)
@@ -80,10 +80,10 @@ function endOfRun({ schedule }: Timetable, start: EpochMs): EpochMs {
 /** Returns undefined if there is nothing to say. `isDryRun`: the scheduled campaigns may not make changes. */
 export function describeTonight(plan: TonightsPlan, isDryRun: boolean): ReportText | undefined {
   if (plan.kind === 'none') return undefined;
-  if (plan.kind === 'held-up')
-    return plan.holdUp.kind === 'failures'
+  if (plan.kind === 'delayed')
+    return plan.delay.kind === 'failures'
       ? 'There is no plan, because the latest campaigns have failed.'
-      : joinSentences(['Nothing will be rebooted.', describeHoldUp(plan.holdUp)]);
+      : joinSentences(['Nothing will be rebooted.', describePatchDelay(plan.delay)]);
   return describePlannedRun(plan, isDryRun);
 }
 
@@ -92,14 +92,14 @@ function describePlannedRun({ start, hypervisors, undated }: PlannedRun, isDryRu
     start === undefined
       ? 'The campaign is running'
       : reportText`The next campaign starts on ${{ at: start }}`;
-  const isRehearsal = isDryRun && start !== undefined;
-  const verb = isRehearsal ? 'would' : 'will';
+  const isOnlyDryRun = isDryRun && start !== undefined;
+  const verb = isOnlyDryRun ? 'would' : 'will';
   const names = hypervisors.map(({ name }) => name);
   const servers = hypervisors.flatMap(({ restarts }) => restarts);
-  const sentences = [reportText`${opening}${isRehearsal ? ', but only as a dry run' : ''}.`];
+  const sentences = [reportText`${opening}${isOnlyDryRun ? ', but only as a dry run' : ''}.`];
   if (names.length > 0)
     sentences.push(
-      `It ${isRehearsal ? 'would' : 'should'} reboot ${formatList(names, NAMES_SHOWN)}.`,
+      `It ${isOnlyDryRun ? 'would' : 'should'} reboot ${formatList(names, NAMES_SHOWN)}.`,
       servers.length === 0
         ? `No server ${verb} be restarted${undated.length > 0 ? ' there' : ''}.`
         : `${formatCount(servers.length, 'server')} ${verb} be restarted: ${formatList(servers, NAMES_SHOWN)}.`,

@@ -21,10 +21,12 @@ type UnverifiedReboot = {
 };
 
 /** The forecast for the controllers, under the name of their job. */
-export const ROLL_FORECASTS = defineTable<RollForecast>('roll-forecasts');
+export const CONTROLLER_FORECASTS = defineConvertedTable<ControllerForecast>('roll-forecasts', {
+  instants: { at: true },
+});
 
-export type RollForecast = {
-  readonly at: string;
+export type ControllerForecast = {
+  readonly at: EpochMs;
   readonly fingerprint?: string;
   /** When the next run should end. It is absent if no scheduled run fits into the window. */
   readonly finishAt?: EpochMs;

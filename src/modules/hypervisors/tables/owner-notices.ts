@@ -56,7 +56,7 @@ export type ServerNotice = {
   readonly work?: { readonly kind: 'reboot' | 'wait' | 'maintenance'; readonly hypervisor: string };
   /** When a reminder was sent. */
   readonly remindedAt?: string;
-  /** Set if it announces a restart as the last resort. With `email` null, a `RestartBar` prevents the restart. */
+  /** Set if it announces a restart as the last resort. With `email` null, a `RestartProhibition` prevents the restart. */
   readonly restart?: {
     readonly hypervisor: string;
     readonly from: string;

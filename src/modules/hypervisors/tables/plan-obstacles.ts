@@ -1,9 +1,10 @@
 /** Stores what the latest plan has found in the way of each hypervisor, so that every view can say so without planning again. */
-import { defineTable } from '../../../core/engine/table-name.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { Reason } from '../names/reason.ts';
 
 /** There is one row for each hypervisor. Each plan replaces the rows of the hypervisors that it considered. */
-export const PLAN_OBSTACLES = defineTable<PlanVerdict>('plan-obstacles');
+export const PLAN_OBSTACLES = defineConvertedTable<PlanVerdict>('plan-obstacles', { instants: { at: true } });
 
 /** A dry run adds to a hypervisor's row but removes nothing, so that only a night resets the reminders. */
 export const OBSTACLE_AGES = defineTable<ObstacleAges>('obstacle-ages');
@@ -18,7 +19,7 @@ export type PlanVerdict = {
   /** The boot of the host for which the plan was made. */
   readonly bootId: string;
   /** When the plan was made, and with which settings. Absent in rows of earlier releases. */
-  readonly at?: string;
+  readonly at?: EpochMs;
   readonly fingerprint?: string;
   /** An earlier release skipped it while it was disabled. That says nothing about the host once it is enabled. */
   readonly whileDisabled?: true;

@@ -3,7 +3,7 @@
 import { isPermanent } from '../../../common/errors.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
-import { type LockedSnapshot, parseSnapshot, whyNotOn } from '../../hypervisors/probe/package-snapshot.ts';
+import { type HostSnapshot, parseSnapshot, whyNotOn } from '../../hypervisors/probe/package-snapshot.ts';
 import { whyOf } from '../../hypervisors/probe/steps/ask-host.ts';
 import { packageLockCommand } from '../package-lock.ts';
 import type { LockedSnapshots } from '../package-snapshots.ts';
@@ -64,7 +64,7 @@ export async function isIdle(ctx: Ctx, name: string, scope: StepScope): Promise<
   }
 }
 
-async function askSnapshot(ctx: Ctx, name: string, { signal }: StepScope): Promise<LockedSnapshot> {
+async function askSnapshot(ctx: Ctx, name: string, { signal }: StepScope): Promise<HostSnapshot> {
   const argv = ['sh', '-c', ctx.options.snapshotProbe ?? ''];
   try {
     return parseSnapshot(await ctx.host(name).run(argv, { timeoutMs: PROBE_MS, signal }));

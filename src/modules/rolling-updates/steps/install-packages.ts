@@ -8,7 +8,7 @@ import { askPackages, PACKAGE_PROBE_MS } from '../../hypervisors/probe/steps/ask
 import { refreshFailed } from '../../hypervisors/state/fixes/missing-fix.ts';
 import { buildPackageQuestion } from '../../hypervisors/state/fixes/plan-updates.ts';
 import { selectUpdates } from '../../hypervisors/state/fixes/update-rules.ts';
-import { describeShortfall, findShortfall } from '../../hypervisors/state/next-boot.ts';
+import { describeNextBootProblem, findNextBootProblem } from '../../hypervisors/state/next-boot.ts';
 import { installCommand, type PlannedInstall } from '../../hypervisors/update/steps/install-updates.ts';
 import { type ClusteredServices, listClusterMembers } from '../rolling.ts';
 
@@ -31,8 +31,8 @@ export async function askUpdates(
   if (repositories.kind === 'unknown') return repositories;
   if (repositories.refreshFailure !== undefined)
     return { kind: 'unknown', why: refreshFailed(repositories.refreshFailure) };
-  const shortfall = unfinished.length > 0 && findShortfall({ ...packages, nextKernel: '' }, {});
-  if (shortfall) return { kind: 'unknown', why: describeShortfall(shortfall) };
+  const shortfall = unfinished.length > 0 && findNextBootProblem({ ...packages, nextKernel: '' }, {});
+  if (shortfall) return { kind: 'unknown', why: describeNextBootProblem(shortfall) };
   return { kind: 'known', manager, updates: selectUpdates(packages, { ...ctx.options, fixes: ctx.fixes }) };
 }
 

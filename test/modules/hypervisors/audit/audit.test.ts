@@ -25,8 +25,8 @@ function question({ fleet, ...more }: Asked = {}): AuditInput {
   const hypervisors = [hypervisor('hv1'), hypervisor('hv2')];
   return {
     needs: {},
-    leftovers: [],
-    resizes: {},
+    orphanedAllocations: [],
+    resizedAt: {},
     reboots: {},
     ...more,
     fleet: { takenAt: NOW, hypervisors, servers: [], groups: [], ...fleet },
@@ -81,7 +81,7 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
     'orphan',
     'a leftover allocation',
     {
-      leftovers: [
+      orphanedAllocations: [
         { hypervisor: 'hv1', consumer: 'x', resources: '2 VCPU', why: 'x, which is gone', repair: 'r' },
       ],
     },
@@ -91,7 +91,7 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
   [
     'resize',
     'a resize that has been unconfirmed for more than a day',
-    { ...servers(server('a', 'hv1', { status: 'VERIFY_RESIZE' })), resizes: { a: ago(DAY_MS) } },
+    { ...servers(server('a', 'hv1', { status: 'VERIFY_RESIZE' })), resizedAt: { a: ago(DAY_MS) } },
     'a a…',
     /uses resources on both hv1 and its previous hypervisor/,
   ],
@@ -172,7 +172,7 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
   [
     'stuck',
     'a migration that Nova never finished',
-    { ...servers(server('a', 'hv1', { status: 'MIGRATING' })), moves: { a: ago(DAY_MS) } },
+    { ...servers(server('a', 'hv1', { status: 'MIGRATING' })), migrationUpdatedAt: { a: ago(DAY_MS) } },
     'a a…',
     /has not advanced/,
   ],
@@ -188,7 +188,7 @@ describe('conditions that the audit ignores', () => {
     ['a healthy cloud', servers(server('a', 'hv1'), server('b', 'hv2', { status: 'SHUTOFF' }))],
     [
       'a recent resize',
-      { ...servers(server('a', 'hv1', { status: 'VERIFY_RESIZE' })), resizes: { a: ago(DAY_MS - 1) } },
+      { ...servers(server('a', 'hv1', { status: 'VERIFY_RESIZE' })), resizedAt: { a: ago(DAY_MS - 1) } },
     ],
     ['a hypervisor that was rebooted successfully', { reboots: { hv1: record('done') } }],
     [
@@ -236,7 +236,7 @@ it('suggests a repair command where there is one, and otherwise says whom to ask
         hypervisors: [hypervisor('hv1', { disabled: 'disk' })],
         servers: [server('a', 'hv1', { status: 'VERIFY_RESIZE' }), server('b', 'hv1', { status: 'ERROR' })],
       },
-      resizes: { a: ago(2 * DAY_MS) },
+      resizedAt: { a: ago(2 * DAY_MS) },
     }),
   );
 
@@ -294,9 +294,9 @@ it('reports each problem once, most serious first, for any cloud', () => {
           unclear ? ({ need: 'unclear', why: '?' } as const) : needsNone(),
         ]),
       );
-      const resizes = Object.fromEntries(placed.map(({ id }) => [id, ago(3 * DAY_MS)]));
+      const resizedAt = Object.fromEntries(placed.map(({ id }) => [id, ago(3 * DAY_MS)]));
 
-      const found = auditCloud(question({ fleet, needs, resizes }));
+      const found = auditCloud(question({ fleet, needs, resizedAt }));
 
       const count = (kind: AuditKind) => found.filter((finding) => finding.kind === kind).length;
       const having = (status: string) => placed.filter((each) => each.status === status).length;

@@ -159,7 +159,7 @@ describe('the evidence', () => {
       controllers: [],
       observed: new Map([['=hv1', facts]]),
       evidence: new Map([['=hv1', evidence]]),
-      prospects: new Map(),
+      estimates: new Map(),
     });
     return fixStatuses(machines, site, now)[0]!;
   };
@@ -174,8 +174,8 @@ describe('the evidence', () => {
       const status = statusWith({ answer, failure: { kind: 'no-answer' } });
       const view = {
         fixes: [status],
-        watched: [],
-        due: status.due,
+        manualDeadlines: [],
+        dueMachines: status.dueMachines,
         hypervisors: [],
         now,
         zone: 'UTC',
@@ -184,14 +184,14 @@ describe('the evidence', () => {
 
       const { sections } = findDeadlineNews(view, reported, '2026-11-24');
 
-      expect([status.open.length, status.due.length, sections.length]).toEqual([1, due, due]);
+      expect([status.unpatched.length, status.dueMachines.length, sections.length]).toEqual([1, due, due]);
     },
   );
 
   it('counts a protected host as due if it is in service after a failed reboot', () => {
     const failure = { kind: 'no-answer', afterReboot: true } as const;
 
-    expect(statusWith({ answer: check(HOST, now), failure }).due).toHaveLength(1);
+    expect(statusWith({ answer: check(HOST, now), failure }).dueMachines).toHaveLength(1);
   });
 
   it.each([
@@ -210,7 +210,7 @@ describe('the evidence', () => {
     const machine = { ...hosts[0]!, isController: kind === 'controller', obstacles: [obstacle] };
 
     expect(fixStatuses([machine], readConfiguredSite({ fixes: { fix } }), now)).toMatchObject([
-      { open: { length: 1 }, due: { length: due } },
+      { unpatched: { length: 1 }, dueMachines: { length: due } },
     ]);
   });
 

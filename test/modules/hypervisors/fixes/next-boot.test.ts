@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { RequiredFix } from '../../../../src/modules/hypervisors/options/required-fixes.ts';
 import type { JudgedHost } from '../../../../src/modules/hypervisors/probe/packages/host-packages.ts';
-import { findShortfall } from '../../../../src/modules/hypervisors/state/next-boot.ts';
+import { findNextBootProblem } from '../../../../src/modules/hypervisors/state/next-boot.ts';
 import { FIXED_KERNEL, KERNEL_FIX, OLD_KERNEL, openFixSite } from '../../../support/campaigns/fix-site.ts';
 
 const VERSIONS = {
@@ -53,7 +53,7 @@ it.each([
 ] as const)(
   'judges a boot from the %s into the %s kernel, meant to bring %j',
   (running, next, intended, kind) => {
-    expect(findShortfall(hostWith(running, next), { fixes: { fix: FIX }, intended })?.kind).toBe(kind);
+    expect(findNextBootProblem(hostWith(running, next), { fixes: { fix: FIX }, intended })?.kind).toBe(kind);
   },
 );
 
@@ -61,15 +61,15 @@ it.each([
   ['a lasting mitigation', { check: 'check', apply: 'apply' }, undefined],
   ['a live patch', { check: 'check' }, 'undoes-fix'],
 ])('judges the return to a vulnerable kernel with %s', (_, mitigation, kind) => {
-  expect(findShortfall(hostWith('fixed', 'old'), { fixes: { fix: { ...FIX, mitigation } } })?.kind).toBe(
-    kind,
-  );
+  expect(
+    findNextBootProblem(hostWith('fixed', 'old'), { fixes: { fix: { ...FIX, mitigation } } })?.kind,
+  ).toBe(kind);
 });
 
 it('judges the kernel that is about to be installed', () => {
   const newKernel = { release: 'new', version: VERSIONS['old backport'] };
 
-  expect(findShortfall(hostWith('fixed', 'fixed'), { fixes: { fix: FIX }, newKernel })).toEqual({
+  expect(findNextBootProblem(hostWith('fixed', 'fixed'), { fixes: { fix: FIX }, newKernel })).toEqual({
     kind: 'undoes-fix',
     fixes: ['fix'],
     kernel: 'new',

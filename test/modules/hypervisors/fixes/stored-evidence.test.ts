@@ -84,7 +84,7 @@ it.each([
   await site.campaign();
 
   expect([await site.labels(), await site.states()]).toEqual([['failed'], [state]]);
-  expect((await site.status()).due).toEqual([]);
+  expect((await site.status()).dueMachines).toEqual([]);
 });
 
 it('never lets a slow check replace the result of one that began later', async () => {

@@ -6,7 +6,7 @@ import type {
   HostPackages,
   JudgedHost,
   PendingUpdate,
-  SnapshotStanding,
+  SnapshotStatus,
 } from '../../../../src/modules/hypervisors/probe/packages/host-packages.ts';
 import { checkedHost } from '../../../../src/modules/hypervisors/state/fixes/kept-evidence.ts';
 import { planUpdates } from '../../../../src/modules/hypervisors/state/fixes/plan-updates.ts';
@@ -49,7 +49,7 @@ function withPackage(name: string, installed: string, atBoot?: string): HostPack
 }
 
 const HOLDING = host(1, [], { offered: { kernel: [version(2)] } });
-const onSnapshot = (kind: SnapshotStanding['kind'], selected = '0201', checked = host(1)) => ({
+const onSnapshot = (kind: SnapshotStatus['kind'], selected = '0201', checked = host(1)) => ({
   ...checked,
   snapshot: { kind, selected },
 });
@@ -367,13 +367,13 @@ it.each<[string, Partial<JudgedHost>, object, boolean]>([
     isController: false,
     isOutOfService: false,
     obstacles: [],
-    prospect: undefined,
+    estimate: undefined,
   };
   const site = readConfiguredSite({ patchWithin: '14d', optionsOf: () => ({ ...options }) });
 
-  const { due } = ruleStatus([{ ...machine, evidence }], site, day(20).getTime())!;
+  const { dueMachines } = ruleStatus([{ ...machine, evidence }], site, day(20).getTime())!;
 
-  expect(due).toMatchObject([{ needsMoreThanReboot: !comesWithReboot }]);
+  expect(dueMachines).toMatchObject([{ needsMoreThanReboot: !comesWithReboot }]);
 });
 
 function judgeController(evidence: HostEvidence, patchWithin = '14d') {
@@ -382,7 +382,7 @@ function judgeController(evidence: HostEvidence, patchWithin = '14d') {
     isController: true,
     isOutOfService: false,
     obstacles: [],
-    prospect: undefined,
+    estimate: undefined,
   };
   return ruleStatus([{ ...machine, evidence }], readConfiguredSite({ patchWithin }), day(20).getTime())!;
 }

@@ -85,7 +85,7 @@ function forecast({
     }),
   );
   const now = at('24T08:00');
-  const due = Object.fromEntries(hypervisors.map(({ name }) => [name, at(by)]));
+  const dueDates = Object.fromEntries(hypervisors.map(({ name }) => [name, at(by)]));
   const result = forecastCampaign({
     plannerInput: {
       ...PLAIN_SITE,
@@ -117,14 +117,14 @@ function forecast({
       ...scenario,
     },
     rules: parallelRulesOf({ options }),
-    due,
+    dueDates,
     otherSeconds: 0,
     settleSeconds: 0,
   });
   const owners = { gpu: { email: 'alice@alpha.example', by: 'user' } } as const;
   return describeCampaignForecast(result, {
     now,
-    due,
+    dueDates,
     zone: 'UTC',
     owners,
     isScheduled: true,

@@ -1,17 +1,19 @@
 /** What operators are told about the machines that miss a deadline. */
+
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { findDeadlineNews } from '../../../../src/modules/hypervisors/history/deadline-news.ts';
 import { deadlineChart } from '../../../../src/modules/hypervisors/pages/deadline-chart.ts';
+import { adviceSections } from '../../../../src/modules/hypervisors/state/deadline-advice.ts';
 import { describeDeadline } from '../../../../src/modules/hypervisors/state/deadline-outlook.ts';
 import type { FleetView } from '../../../../src/modules/hypervisors/state/fleet-view.ts';
-import { adviceSections } from '../../../../src/modules/hypervisors/state/present-forecast.ts';
+import { NEEDS_SOMEBODY, patchedBy } from '../../../../src/modules/hypervisors/state/patch-estimate.ts';
 
 const NOW = { now: 0, zone: 'UTC' };
-const LATE = { name: 'gpu1', due: DAY_MS, prospect: 2 * DAY_MS };
+const LATE = { name: 'gpu1', dueAt: DAY_MS, estimate: patchedBy(2 * DAY_MS) };
 
 it('names the machines that miss a deadline, apart from those with a later one', () => {
-  const later = ['gpu1', 'hv1', 'hv2'].map((name) => ({ name, due: 3 * DAY_MS, prospect: 'stuck' as const }));
+  const later = ['gpu1', 'hv1', 'hv2'].map((name) => ({ name, dueAt: 3 * DAY_MS, estimate: NEEDS_SOMEBODY }));
 
   expect(describeDeadline([LATE, ...later], NOW)).toContain(
     'will be missed for gpu1. A later deadline is at risk for 2 hypervisors.',
@@ -41,15 +43,21 @@ it('says in the last mail about a fix which machines were late', () => {
   const hosts = Object.entries({ hv1: '2027-02-01T23:00:00.000Z', ctl1: '2027-02-03T23:00:00.000Z' }).map(
     ([name, since]) => ({ name, since, state: 'fixed', findings: [], evidence: {}, obstacles: [] }),
   );
-  const fix = { id: 'CVE-1', key: '', deadline: Date.UTC(2027, 1, 2), hosts, open: [], due: [] };
-  const view = { ...NOW, fixes: [fix], hypervisors: [], watched: [], due: [] } as unknown as FleetView;
+  const fix = { id: 'CVE-1', key: '', deadline: Date.UTC(2027, 1, 2), hosts, unpatched: [], dueMachines: [] };
+  const view = {
+    ...NOW,
+    fixes: [fix],
+    hypervisors: [],
+    manualDeadlines: [],
+    dueMachines: [],
+  } as unknown as FleetView;
 
   const { sections } = findDeadlineNews(view, new Map(), '2027-02-03');
 
   expect(sections[0]?.text).toContain('On ctl1, the fix was first seen after that deadline.');
 });
 
-const OVERDUE = { name: 'gpu2', due: 0, prospect: 'stuck' } as const;
+const OVERDUE = { name: 'gpu2', dueAt: 0, estimate: NEEDS_SOMEBODY } as const;
 const NOON = { now: DAY_MS / 2, zone: 'UTC' };
 
 it.each([
@@ -57,8 +65,8 @@ it.each([
   [1, 'The deadline of Fri 2 Jan will be missed for gpu2 unless somebody acts.'],
 ])('gives the outlook of a new round beside a blocked machine that is due on day %i', (day, blocked) => {
   const machines = [
-    { ...OVERDUE, due: day * DAY_MS },
-    { name: 'hv1', due: 9 * DAY_MS, prospect: 2 * DAY_MS },
+    { ...OVERDUE, dueAt: day * DAY_MS },
+    { name: 'hv1', dueAt: 9 * DAY_MS, estimate: patchedBy(2 * DAY_MS) },
   ];
 
   expect(describeDeadline(machines, NOON)).toBe(
@@ -73,15 +81,15 @@ it.each([
     ['Security updates are overdue, and at risk of missing the deadline of Fri 2 Jan'],
   ],
   ['on track', DAY_MS, []],
-])('decides whether a round that is %s is news while another machine is overdue', (_, prospect, subjects) => {
-  const due = [OVERDUE, { ...LATE, prospect }];
+])('decides whether a round that is %s is news while another machine is overdue', (_, date, subjects) => {
+  const dueMachines = [OVERDUE, { ...LATE, estimate: patchedBy(date) }];
   const view = {
     ...NOON,
-    rule: { machines: [], due },
+    rule: { machines: [], dueMachines },
     fixes: [],
     hypervisors: [],
-    watched: [],
-    due,
+    manualDeadlines: [],
+    dueMachines,
   } as unknown as FleetView;
   const reported = new Map([['patchWithin', { situation: 'overdue 1970-01-01', night: '1970-01-01' }]]);
 

@@ -1,6 +1,8 @@
 /** Weeks in which no campaign can act. Operators must hear of the deadline before it passes, with the cure. */
+
 import { expect, it } from 'vitest';
 import { PAUSE_SCHEDULE } from '../../../../src/core/actions/schedules.ts';
+import { NO_FORECAST } from '../../../../src/modules/hypervisors/state/patch-estimate.ts';
 import { FIXED_KERNEL, NEWER_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';
 import { KIM, openWatchedSite } from '../support/watched-site.ts';
@@ -10,7 +12,9 @@ async function openWithAnnouncedRestart() {
   const site = await openWatchedSite({}, smallFleet({ hypervisors: 2, each: 1, gpus: [1] }));
   site.offer(FIXED_KERNEL);
   await site.passDays(1);
-  expect((await site.view()).rule?.due).toMatchObject([{ name: 'gpu1', prospect: expect.any(Number) }]);
+  expect((await site.view()).rule?.dueMachines).toMatchObject([
+    { name: 'gpu1', estimate: { kind: 'dated' } },
+  ]);
   expect(site.operatorMails).toHaveLength(1);
   return site;
 }
@@ -53,7 +57,7 @@ it('names the deadline and the error while Keystone refuses the credential', asy
   site.faults.api.length = 0;
   await site.passDays(7);
 
-  expect((await site.view()).rule?.due).toEqual([]);
+  expect((await site.view()).rule?.dueMachines).toEqual([]);
 });
 
 it('warns once that a pause outlasts the deadline', async () => {
@@ -72,9 +76,9 @@ it('renews the forecast after each of two changes on one day', async () => {
 
   for (const limit of [5, 6]) {
     await site.edit({ options: { limit } });
-    expect((await site.view()).rule?.due).toMatchObject([{ prospect: 'undated' }]);
+    expect((await site.view()).rule?.dueMachines).toMatchObject([{ estimate: NO_FORECAST }]);
     await site.passDays(0.1);
-    expect((await site.view()).rule?.due).toMatchObject([{ prospect: expect.any(Number) }]);
+    expect((await site.view()).rule?.dueMachines).toMatchObject([{ estimate: { kind: 'dated' } }]);
   }
 
   await site.passDays(0.1);
@@ -87,7 +91,7 @@ it('never checks a healthy site outside its campaigns', async () => {
   await site.passDays(7);
 
   expect(await site.checks()).toEqual([]);
-  expect((await site.view()).rule?.due).toEqual([]);
+  expect((await site.view()).rule?.dueMachines).toEqual([]);
 });
 
 it('names the hypervisors that a campaign leaves on the old kernel', async () => {

@@ -5,7 +5,7 @@ import { whyReport } from '../../../../src/core/actions/why-report.ts';
 import type { Note } from '../../../../src/core/engine/job.ts';
 import { renderReport } from '../../../../src/core/reports/render-text.ts';
 import { describeWait } from '../../../../src/modules/hypervisors/drain/wait-report.ts';
-import { explainHypervisor } from '../../../../src/modules/hypervisors/history/hypervisor-story.ts';
+import { explainHypervisor } from '../../../../src/modules/hypervisors/history/explain-state.ts';
 import { withRoles } from '../../../../src/modules/hypervisors/roles/host-roles.ts';
 import { type Rows, statusFromRows } from '../support/stored-facts.ts';
 
@@ -26,11 +26,11 @@ const noteBy = (run: string, time: string, note: Omit<Note, 'subject'>) => ({
   queue: [],
 });
 
-function why(facts: Rows, noted?: ReturnType<typeof noteBy>) {
+function why(facts: Rows, latestNote?: ReturnType<typeof noteBy>) {
   const known = explainHypervisor({
     ...facts,
     status: statusFromRows('hv02', facts),
-    noted,
+    latestNote,
     now: new Date(at('23:00')).getTime(),
     zone: 'UTC',
   });
@@ -87,7 +87,7 @@ it('shows the servers that block a hypervisor', () => {
   const sheet = { columns: ['server'], rows: [['gpu-a']] };
   const facts = {
     seen: { ...seen, disabled: 'nightshift r1' },
-    holder: 'r1',
+    activeRun: 'r1',
     wait: { run: 'r1', since: at('22:00') },
   };
 
@@ -121,7 +121,7 @@ it('explains in a sentence why a hypervisor is waiting, and mentions only once t
   const report = describeWait({ run: 'r1', ...times, servers: [awaited], disabled });
 
   const { lines } = why(
-    { seen: { ...seen, disabled }, holder: 'r1', wait: { run: 'r1', since: at('22:00') } },
+    { seen: { ...seen, disabled }, activeRun: 'r1', wait: { run: 'r1', since: at('22:00') } },
     noteBy('r1', '22:10', { verdict: 'waits', ...report }),
   );
 

@@ -125,7 +125,7 @@ describe('a required fix', () => {
     const [host] = site.hosts;
     Object.assign(host!, { kernels: [OLD_KERNEL, FIXED_KERNEL] });
     await site.day();
-    expect((await site.status()).open).toEqual([]);
+    expect((await site.status()).unpatched).toEqual([]);
 
     Object.assign(host!, {
       kernels: [OLD_KERNEL],
@@ -188,7 +188,7 @@ describe('a required fix', () => {
 
     expect(site.wasDisabled()).toBe(false);
     expect(site.hosts[0]?.kernels).toEqual([OLD_KERNEL]);
-    expect((await site.status()).open).toHaveLength(1);
+    expect((await site.status()).unpatched).toHaveLength(1);
   });
 
   it.each(['installation fails', 'initramfs cut off'] as const)(

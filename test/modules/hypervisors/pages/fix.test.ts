@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
 import { groupAlike } from '../../../../src/modules/hypervisors/state/fixes/fix-report.ts';
+import { NEEDS_SOMEBODY } from '../../../../src/modules/hypervisors/state/patch-estimate.ts';
 import { FIX_EVIDENCE } from '../../../../src/modules/hypervisors/tables/fix-evidence.ts';
 import { PLAN_OBSTACLES } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
 import { openStackCloud } from '../../../../src/modules/openstack/api/cloud.ts';
@@ -80,11 +81,11 @@ it('promises no campaign for a hypervisor that cannot be drained', async () => {
 
   const [fix] = (await readView(site.engine, { config: site.config, now: new Date() })).fixes;
 
-  expect(groupAlike(fix!.open).find(({ names }) => names.includes('hv02'))).toMatchObject({
+  expect(groupAlike(fix!.unpatched).find(({ names }) => names.includes('hv02'))).toMatchObject({
     names: ['hv02'],
     next: expect.stringContaining('cannot be live-migrated'),
   });
-  expect(fix?.due.find(({ name }) => name === 'hv02')?.prospect).toBe('stuck');
+  expect(fix?.dueMachines.find(({ name }) => name === 'hv02')?.estimate).toEqual(NEEDS_SOMEBODY);
 });
 
 it('shows the fix in the status and in the API, and refuses an unknown name', async () => {

@@ -1,14 +1,20 @@
 /** Controllers have obstacles and dates as hypervisors do. */
+
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { toIso } from '../../../../src/common/time/instant.ts';
 import { asConverted } from '../../../../src/core/engine/table-name.ts';
 import { readFleetView } from '../../../../src/modules/hypervisors/state/fleet-view.ts';
+import {
+  NEEDS_SOMEBODY,
+  NO_FORECAST,
+  patchedBy,
+} from '../../../../src/modules/hypervisors/state/patch-estimate.ts';
 import { parseSite } from '../../../../src/modules/hypervisors/state/site.ts';
 import type { FactSource } from '../../../../src/modules/hypervisors/state/stored-facts.ts';
 import {
+  CONTROLLER_FORECASTS,
   CONTROLLERS,
-  ROLL_FORECASTS,
   UNVERIFIED_CONTROLLERS,
 } from '../../../../src/modules/hypervisors/tables/controllers.ts';
 import { NEEDS_REBOOT, SEEN_AT } from '../support/stored-facts.ts';
@@ -25,30 +31,34 @@ interface Changes {
 
 function configure({ job, options }: Changes) {
   const clusters = { db: { members: ['ctl1', 'ctl2'] } };
-  const roll = {
+  const controllerJob = {
     armed: true,
     schedule: '0 21 * * *',
     ...job,
     options: { clusters, install: 'needed', ...options },
   };
   // A file has no undefined values.
-  return parseSite(JSON.parse(JSON.stringify({ jobs: { 'roll-services': roll } })), 'UTC');
+  return parseSite(JSON.parse(JSON.stringify({ jobs: { 'roll-services': controllerJob } })), 'UTC');
 }
 
 async function readController(changes: Changes) {
-  const forecast = { at: toIso(SEEN_AT), finishAt: TOMORROW, fingerprint: configure({}).fingerprints?.roll };
+  const forecast = {
+    at: SEEN_AT,
+    finishAt: TOMORROW,
+    fingerprint: configure({}).fingerprints?.controllerJob,
+  };
   const tables: Record<string, object | undefined> = {
     [CONTROLLERS.name]: {
       ctl1: { at: SEEN_AT, unpatched: { since: SEEN_AT }, answer: { ...NEEDS_REBOOT, ...changes.answer } },
     },
     [UNVERIFIED_CONTROLLERS]: changes.unverified,
-    [ROLL_FORECASTS]: { 'roll-services': { ...forecast, ...changes.forecast } },
+    [CONTROLLER_FORECASTS.name]: { 'roll-services': { ...forecast, ...changes.forecast } },
   };
   const source: FactSource = {
-    activityOf: async () => ({ isRunning: false, standstills: [] }),
+    activityOf: async () => ({ isRunning: false, stops: [] }),
     rows: async (table) => new Map(Object.entries(tables[asConverted(table).name] ?? {})),
     isOpen: async (run) => run === 'open',
-    holders: async () => [],
+    activeRunsOn: async () => [],
   };
   return (await readFleetView(source, configure(changes), SEEN_AT)).controllers[0]!;
 }
@@ -75,22 +85,22 @@ it.each<[string, Changes, string, string]>([
 ])('asks an operator to act for a controller that %s', async (_, changes, label, code) => {
   expect(await readController(changes)).toMatchObject({
     label,
-    prospect: 'stuck',
+    estimate: NEEDS_SOMEBODY,
     obstacles: [{ code, who: 'operator', since: toIso(SEEN_AT) }],
   });
 });
 
 it.each<[string, Changes, unknown]>([
-  ['it needs a reboot', {}, TOMORROW],
-  ['it needs an update', { answer: pending() }, TOMORROW],
-  ['it is being rebooted', { unverified: { ctl1: { run: 'open' } } }, TOMORROW],
+  ['it needs a reboot', {}, patchedBy(TOMORROW)],
+  ['it needs an update', { answer: pending() }, patchedBy(TOMORROW)],
+  ['it is being rebooted', { unverified: { ctl1: { run: 'open' } } }, patchedBy(TOMORROW)],
   ['it is up to date', { answer: { need: 'no' } }, undefined],
-  ['the schedule has changed', { job: { schedule: '0 21 1 * *' } }, 'undated'],
-  ['its need is newer than the forecast', { forecast: { at: '2026-11-01T00:00:00Z' } }, 'undated'],
-  ['the date has passed', { forecast: { finishAt: 1 } }, 'undated'],
-  ['another controller has failed', { unverified: { ctl2: { run: 'ended' } } }, 'undated'],
-])('gives the prospect of a controller if %s', async (_, changes, expected) => {
-  const { prospect, obstacles } = await readController(changes);
+  ['the schedule has changed', { job: { schedule: '0 21 1 * *' } }, NO_FORECAST],
+  ['its need is newer than the forecast', { forecast: { at: Date.UTC(2026, 10, 1) } }, NO_FORECAST],
+  ['the date has passed', { forecast: { finishAt: 1 } }, NO_FORECAST],
+  ['another controller has failed', { unverified: { ctl2: { run: 'ended' } } }, NO_FORECAST],
+])('gives the estimate of a controller if %s', async (_, changes, expected) => {
+  const { estimate, obstacles } = await readController(changes);
 
-  expect([prospect, obstacles]).toEqual([expected, []]);
+  expect([estimate, obstacles]).toEqual([expected, []]);
 });

@@ -32,11 +32,11 @@ async function openWithNewKernel({ locked = false } = {}) {
 it('stops calling a host protected as soon as its advisory is corrected', async () => {
   await using site = await openConfiguredSite(requiring('6.1.119-1'));
   await site.dryRun();
-  expect((await site.view()).fixes[0]?.open).toEqual([]);
+  expect((await site.view()).fixes[0]?.unpatched).toEqual([]);
 
   await site.edit(requiring('6.1.177-1'));
 
-  expect((await site.view()).fixes[0]?.open.map(({ state }) => state)).toEqual([
+  expect((await site.view()).fixes[0]?.unpatched.map(({ state }) => state)).toEqual([
     'unknown',
     'unknown',
     'unknown',
@@ -53,7 +53,7 @@ it('keeps a fix open while a controller is not known to be patched', async () =>
   const { fixes } = await readView(site.engine, { config: withRoll, now });
   const metrics = await moduleMetrics(site.engine, now, withRoll);
 
-  expect(fixes[0]?.open).toMatchObject([{ name: 'ctl1', isController: true }]);
+  expect(fixes[0]?.unpatched).toMatchObject([{ name: 'ctl1', isController: true }]);
   expect(countPatched(fixes[0]!)).toBe('3 of 4 machines are patched');
   expect(fixEvidence(fixes[0]!)).toMatchObject({
     met: false,
@@ -178,7 +178,7 @@ it.each([
     ];
     const plan = { ...observed.get('hv1')?.seen.answer, at: toIso(now), reasons };
     const rows: [table: string, key: string, value: Json][] = [
-      [PLAN_OBSTACLES, 'hv1', plan],
+      [PLAN_OBSTACLES.name, 'hv1', plan],
       [OWNER_REPLIES, 'r', { topic: 'reboot', server, at }],
     ];
     for (const [table, key, value] of rows)
@@ -201,7 +201,7 @@ it('promises no restart once the hypervisor has been rebooted later in the night
     return (await site.view()).restarts.length;
   };
 
-  expect(await countRestartsWith(PLAN_OBSTACLES, { ...observed.get('hv1')?.seen.answer, at, reasons })).toBe(
+  expect(await countRestartsWith(PLAN_OBSTACLES.name, { ...observed.get('hv1')?.seen.answer, at, reasons })).toBe(
     1,
   );
   expect(await countRestartsWith(REBOOTS.name, { at, verdict: 'done', why: '', run: 'r', errors: 0 })).toBe(

@@ -44,7 +44,7 @@ it.each([
   ['was disabled without a reason', { seen: { ...seen, disabled: '' } }, ['disabled', 'old', 4]],
   ['is down', { seen: { ...seen, up: false } }, ['down', 'old', 4]],
   ['is claimed', { seen, claim: CLAIM }, ['claimed', 'old', 4]],
-  ['is in use by a run', { seen, holder: 'r' }, ['in-progress', 'old', 4]],
+  ['is in use by a run', { seen, activeRun: 'r' }, ['in-progress', 'old', 4]],
   ['has received a server since', { seen, lastMove: AFTER }, ['needs-reboot', 'old', undefined]],
   [
     'was counted again after it had received servers',
@@ -72,7 +72,7 @@ const maintenance = {
 
 it.each([
   ['was rebooted', { seen, reboot: reboot('done', AFTER) }, 'rebooted'],
-  ['waits for its servers', { seen, holder: 'r', wait: { run: 'r', since: toIso(SEEN) } }, 'blocked'],
+  ['waits for its servers', { seen, activeRun: 'r', wait: { run: 'r', since: toIso(SEEN) } }, 'blocked'],
   [
     'is closed until its servers are restarted',
     {
@@ -87,16 +87,16 @@ it.each([
     },
     'skipped',
   ],
-  ['is being drained', { seen, holder: 'r', obstacle: blocked }, 'in-progress'],
-  ['is about to wait for its servers', { seen, holder: 'r', obstacle: awaited }, 'blocked'],
+  ['is being drained', { seen, activeRun: 'r', obstacle: blocked }, 'in-progress'],
+  ['is about to wait for its servers', { seen, activeRun: 'r', obstacle: awaited }, 'blocked'],
   [
     'is being drained after its wait',
-    { seen: { ...seen, disabled: rebootReason('r') }, holder: 'r', obstacle: awaited },
+    { seen: { ...seen, disabled: rebootReason('r') }, activeRun: 'r', obstacle: awaited },
     'in-progress',
   ],
   [
     'has just been enabled after its wait',
-    { seen: { ...seen, drainedSince: true }, holder: 'r', obstacle: awaited },
+    { seen: { ...seen, drainedSince: true }, activeRun: 'r', obstacle: awaited },
     'in-progress',
   ],
   ['was left disabled by a killed run', { seen: { ...seen, disabled: rebootReason('r') } }, 'failed'],
@@ -112,10 +112,10 @@ it.each([
     'rebooted',
   ],
   ['is claimed', { seen, claim: CLAIM }, 'skipped'],
-  ['is in maintenance', { seen, maintenance, holder: 'm' }, 'in-maintenance'],
+  ['is in maintenance', { seen, maintenance, activeRun: 'm' }, 'in-maintenance'],
   [
     'failed in maintenance',
-    { seen, maintenance: { ...maintenance, problem: 'down' }, holder: 'm' },
+    { seen, maintenance: { ...maintenance, problem: 'down' }, activeRun: 'm' },
     'failed',
   ],
 ] as const)('gives the correct state label to a hypervisor that %s', (_, facts, label) => {

@@ -6,9 +6,9 @@ import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { toIso } from '../../../../src/common/time/instant.ts';
 import { formatText } from '../../../../src/core/reports/text.ts';
 import { lossReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
-import { whyReportIsDue } from '../../../../src/modules/hypervisors/history/reminders.ts';
+import { whyObstaclesNeedMail } from '../../../../src/modules/hypervisors/history/reminders.ts';
 import type { Reason } from '../../../../src/modules/hypervisors/names/reason.ts';
-import type { RestartBar } from '../../../../src/modules/hypervisors/names/restart-bar.ts';
+import type { RestartProhibition } from '../../../../src/modules/hypervisors/names/restart-prohibition.ts';
 import type { ServerCause } from '../../../../src/modules/hypervisors/names/server-cause.ts';
 import {
   describeFleet,
@@ -34,7 +34,7 @@ const seen = {
   unpatched: { since: day(-3) },
 };
 const planned = (...reasons: Reason[]) => ({ label: 'blocked', why: '', bootId: 'a', reasons }) as const;
-const blockedBy = (cause: ServerCause, bar?: RestartBar): Reason => {
+const blockedBy = (cause: ServerCause, bar?: RestartProhibition): Reason => {
   const outlook = { endings: 0, medianDays: undefined, ninetyDays: undefined };
   const server = {
     id: 's1',
@@ -76,7 +76,7 @@ function givenBackOn(...days: number[]) {
 function waitingFor(email: string | null): Partial<Rows> {
   const notice = { email, by: null, at: isoDay(-1), run: 'w' };
   const notices = new Map([['s1', { ...notice, delivery: judgeDelivery(notice, {}) }]]);
-  return { obstacle: planned(LOCKED), holder: 'w', wait: { run: 'w', since: isoDay(-1) }, notices };
+  return { obstacle: planned(LOCKED), activeRun: 'w', wait: { run: 'w', since: isoDay(-1) }, notices };
 }
 
 const statusOf = (facts: Partial<Rows>, name = 'hv1') => statusFromRows(name, { seen, ...facts });
@@ -86,7 +86,7 @@ it.each<[string, Partial<Rows>, string, string[]]>([
   ['has a locked server', { obstacle: planned(LOCKED) }, 'blocked', ['locked owner']],
   [
     'had a locked server during an earlier need',
-    { obstacle: { ...planned(LOCKED), at: isoDay(-4) } },
+    { obstacle: { ...planned(LOCKED), at: day(-4) } },
     'needs-reboot',
     [],
   ],
@@ -101,7 +101,7 @@ it.each<[string, Partial<Rows>, string, string[]]>([
   ['has a server that is busy now', { obstacle: planned(BUSY) }, 'blocked', ['busy nobody']],
   [
     'has a server that was busy yesterday too',
-    { obstacle: planned(BUSY), ages: { since: { 'busy s1': isoDay(-1) } } },
+    { obstacle: planned(BUSY), obstacleAges: { since: { 'busy s1': isoDay(-1) } } },
     'blocked',
     ['busy operator'],
   ],
@@ -140,7 +140,7 @@ it.each<[string, Partial<Rows>, string, string[]]>([
   ['is in a later ring', { obstacle: planned(RING) }, 'skipped', ['ring nobody']],
   [
     'is in a ring that no run reaches',
-    { obstacle: planned(RING), outOfReach: 'never' },
+    { obstacle: planned(RING), whyOutOfReach: 'never' },
     'skipped',
     ['out-of-reach operator', 'ring nobody'],
   ],
@@ -172,7 +172,10 @@ it.each([
   ['from when it was first seen', isoDay(-2), isoDay(-2)],
   ['anew if it was last seen before the present need', isoDay(-30), isoDay(0)],
 ])('counts the age of an obstacle %s', (_, recorded, since) => {
-  const { obstacles } = statusOf({ obstacle: planned(LOCKED), ages: { since: { 'locked s1': recorded } } });
+  const { obstacles } = statusOf({
+    obstacle: planned(LOCKED),
+    obstacleAges: { since: { 'locked s1': recorded } },
+  });
 
   expect(obstacles).toMatchObject([{ since }]);
 });
@@ -281,7 +284,7 @@ describe('the overview', () => {
       run: 'r',
       by: 'kim',
       reason: 'fan',
-      until: isoDay(3),
+      until: day(3),
       problem: null,
     };
     const fleet = [statusOf({ maintenance: { ...maintenance, state: 'empty' } }, 'hv1')];
@@ -317,7 +320,7 @@ it('reminds operators of a stuck hypervisor within a week, and never sooner than
         const stuck = firstNights.flatMap((first, i) => (first <= n ? [`hv${i}`] : []));
         const groups = groupObstructed(stuck.map((name) => statusOf({ obstacle: planned(LOCKED) }, name)));
 
-        const due = whyReportIsDue(groups, ages, night);
+        const due = whyObstaclesNeedMail(groups, ages, night);
 
         const isWeekOver = stuck.length > 0 && n - lastMail === 7;
         expect(due).toBe(firstNights.includes(n) ? 'news' : (isWeekOver && 'reminder') || undefined);

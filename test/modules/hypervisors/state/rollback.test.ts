@@ -1,8 +1,10 @@
 /** A host that returns to its old kernel has the deadline that it had before. */
+
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { findEvidence } from '../../../../src/modules/hypervisors/pages/rule.ts';
 import { describeDeadline } from '../../../../src/modules/hypervisors/state/deadline-outlook.ts';
+import { NEEDS_SOMEBODY, NO_FORECAST } from '../../../../src/modules/hypervisors/state/patch-estimate.ts';
 import { openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
 import { FIXED_KERNEL, OLD_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';
@@ -36,8 +38,8 @@ it('reopens a rolled-back update with its first date, and names the pin as the o
 
 it('names an earlier deadline without a forecast beside one that will be missed', () => {
   const machines = [
-    { name: 'gpu1', due: Date.UTC(2027, 1, 1), prospect: 'undated' },
-    { name: 'hv3', due: Date.UTC(2027, 1, 2), prospect: 'stuck' },
+    { name: 'gpu1', dueAt: Date.UTC(2027, 1, 1), estimate: NO_FORECAST },
+    { name: 'hv3', dueAt: Date.UTC(2027, 1, 2), estimate: NEEDS_SOMEBODY },
   ] as const;
 
   expect(describeDeadline(machines, { now: new Date(Date.UTC(2027, 0, 28)).getTime(), zone: 'UTC' })).toMatch(

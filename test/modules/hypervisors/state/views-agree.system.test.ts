@@ -173,7 +173,7 @@ function expectMailToAgree({ hypervisors, fixes }: FleetView, mail: string): num
   for (const { name } of stuck) expect(mail).toContain(name);
   const obstacles = stuck.flatMap((hypervisor) => hypervisor.obstacles);
   for (const { cause } of obstacles) expect(normalize(mail)).toContain(normalize(cause));
-  if (fixes[0]!.open.length > 0) expect(normalize(mail)).toContain(normalize(countPatched(fixes[0]!)));
+  if (fixes[0]!.unpatched.length > 0) expect(normalize(mail)).toContain(normalize(countPatched(fixes[0]!)));
   return obstacles.length;
 }
 

@@ -1,4 +1,5 @@
 /** Pending updates, required fixes and reminders for a simulated controller beside a simulated cloud. */
+
 import { expect, it, onTestFinished } from 'vitest';
 import rollServices from '../../../../jobs/roll-services.ts';
 import watchDeadline from '../../../../jobs/watch-deadline.ts';
@@ -10,6 +11,7 @@ import { readView } from '../../../../src/modules/hypervisors/actions/read-view.
 import type { RequiredFix } from '../../../../src/modules/hypervisors/options/required-fixes.ts';
 import { readHypervisorNeeds } from '../../../../src/modules/hypervisors/pages/needs.ts';
 import { isMet } from '../../../../src/modules/hypervisors/state/fixes/fix-evidence.ts';
+import { patchedBy } from '../../../../src/modules/hypervisors/state/patch-estimate.ts';
 import { CONTROLLERS } from '../../../../src/modules/hypervisors/tables/controllers.ts';
 import { hypervisor } from '../../../support/builders.ts';
 import {
@@ -159,7 +161,9 @@ it('expects the controller to be patched by the next scheduled run, and asks for
   const scheduled = await readView(site.engine, contextWith({ armed: true, schedule }));
   const manual = await readView(site.engine, contextWith({}));
 
-  expect(scheduled.due).toMatchObject([{ name: 'hv02', prospect: Date.UTC(2026, 10, 27, 21, 30) }]);
+  expect(scheduled.dueMachines).toMatchObject([
+    { name: 'hv02', estimate: patchedBy(Date.UTC(2026, 10, 27, 21, 30)) },
+  ]);
   expect(await readHypervisorNeeds(site.engine, scheduled)).toEqual([]);
   expect(await readHypervisorNeeds(site.engine, manual)).toMatchObject([
     { item: { subject: 'hv02', code: 'not-scheduled' } },

@@ -57,7 +57,7 @@ export const PACKAGES = [
     [
       [
         'the packages are not checked again before the reboot',
-        'shortfall && describeShortfall(shortfall)',
+        'problem && describeNextBootProblem(problem)',
         'undefined',
       ],
     ],

@@ -30,7 +30,11 @@ export const ROLES = [
       ['a host that cannot list its guests is planned', 'return notReady(guests.why)', 'return need'],
       ['a host is drained without the right to reboot', 'reboot === DEFAULT_REBOOT_COMMAND ?', 'false ?'],
       ['a host is drained without the right to install', 'willInstall ?', 'false ?'],
-      ['a host boots a kernel that nobody has checked', '(await whyBootFallsShort(ctx, scope, boot)) ??', ''],
+      [
+        'a host boots a kernel that nobody has checked',
+        '(await whyNextBootIsUnsafe(ctx, scope, boot)) ??',
+        '',
+      ],
       [
         'a service that has started since the check is ignored',
         '(await whyNewRole(ctx, scope, boot.name, roles.known)) ??',

@@ -6,13 +6,13 @@ const VIEW = ['test/modules/hypervisors/state/fleet-view.test.ts'];
 const CONTROLLERS = ['test/modules/hypervisors/state/controller-status.test.ts'];
 const EVIDENCE = ['test/modules/hypervisors/fixes/stored-evidence.test.ts'];
 const CLOCKS = ['test/modules/hypervisors/fixes/update-clocks.test.ts'];
-const HOLD_UPS = ['test/modules/hypervisors/forecast/hold-ups.test.ts'];
+const HOLD_UPS = ['test/modules/hypervisors/forecast/delays.test.ts'];
 
 export const VIEWS = [
-  ...mutantsOf(`${SOURCE}/state/find-hold-ups.ts`, HOLD_UPS, [
-    ['a freeze endangers no deadline', 'fullStop !== undefined', 'false'],
-    ['a pause endangers no deadline', 'endangers(pausedUntil(timetable))', 'false'],
-    ['a claim endangers no deadline', 'endangers(claim.until)', 'false'],
+  ...mutantsOf(`${SOURCE}/state/find-delays.ts`, HOLD_UPS, [
+    ['a freeze endangers no deadline', 'stop !== undefined', 'false'],
+    ['a pause endangers no deadline', 'isTooLong(pausedUntil(facts.timetable), machine, facts)', 'false'],
+    ['a claim endangers no deadline', 'isTooLong(claim.until, machine, facts)', 'false'],
     ['a window without a run endangers no deadline', 'next > due', 'false'],
   ]),
   ...mutantsOf(`${SOURCE}/state/forecast-validity.ts`, HOLD_UPS, [
@@ -45,7 +45,7 @@ export const VIEWS = [
     ['nothing is ever outdated', 'stored.fingerprint !== fingerprint', 'false'],
   ]),
   ...mutantsOf(`${SOURCE}/state/validity.ts`, CONTROLLERS, [
-    ['a forecast covers a later need', 'Date.parse(stored.at) < unpatchedSince', 'false'],
+    ['a forecast covers a later need', 'stored.at < unpatchedSince', 'false'],
   ]),
   ...mutantsOf(`${SOURCE}/state/controller-status.ts`, CONTROLLERS, [
     ['a controller has a date although another has failed', ' || failures.size > 0', ''],

@@ -15,7 +15,7 @@ import {
   type RequiredFix,
   RequiredFixesSchema,
 } from '../../../../src/modules/hypervisors/options/required-fixes.ts';
-import { whyBootFallsShort } from '../../../../src/modules/hypervisors/state/steps/check-next-boot.ts';
+import { whyNextBootIsUnsafe } from '../../../../src/modules/hypervisors/state/steps/check-next-boot.ts';
 import { findNeed } from '../../../../src/modules/hypervisors/state/steps/find-need.ts';
 import { downloadUpdates } from '../../../../src/modules/hypervisors/update/steps/install-updates.ts';
 import { verifyFixes } from '../../../../src/modules/hypervisors/update/steps/meet-fixes.ts';
@@ -135,7 +135,7 @@ async function patchHost(ctx: Context<HostUpdateSettings>, boot: () => Promise<s
   const shortfall = await ctx.step(
     'check',
     read,
-    async (scope) => (await whyBootFallsShort(ctx, scope, planned)) ?? null,
+    async (scope) => (await whyNextBootIsUnsafe(ctx, scope, planned)) ?? null,
   );
   if (shortfall !== null) return shortfall;
   await ctx.step('boot', { effect: 'once' }, boot);

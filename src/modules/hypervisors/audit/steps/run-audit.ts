@@ -68,9 +68,9 @@ export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Pro
     const input: AuditInput = {
       fleet,
       ...answers,
-      leftovers: await readOrphanedAllocations(cloud, fleet),
-      resizes: await readResizeTimes(cloud, fleet),
-      moves: await readMigrationTimes(cloud, fleet),
+      orphanedAllocations: await readOrphanedAllocations(cloud, fleet),
+      resizedAt: await readResizeTimes(cloud, fleet),
+      migrationUpdatedAt: await readMigrationTimes(cloud, fleet),
       policy: { projects, classes, allow, movable, owners, self, ownServer: ctx.ownServer },
       reboots: Object.fromEntries(await table(REBOOTS).all()),
       ended: await readEndedRuns(scope, fleet),

@@ -3,7 +3,6 @@
  * whose options differ from the site's rules. Its findings appear only in its own report, and are never stored.
  */
 
-import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { waitTermsOf } from '../../drain/wait-report.ts';
@@ -15,7 +14,7 @@ import type { RebootPlan, RebootPlanInput } from '../../reboot/plan/reboot-plan.
 import { type HypervisorStatus, hypervisorStatus } from '../../state/hypervisor-status.ts';
 import { obstacleKey } from '../../state/obstacles.ts';
 import { groupObstructed, namesIn, type Obstructed } from '../../state/obstructed.ts';
-import { isTrial, readConfiguredSite } from '../../state/site.ts';
+import { overridesSiteOptions, readConfiguredSite } from '../../state/site.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
 import { stepSource } from '../../state/steps/read-view.ts';
 import { readRunStart } from '../../state/steps/run-start.ts';
@@ -39,7 +38,7 @@ export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, n
   const reviewed = await tryStep(() =>
     ctx.step('review the night', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
       // The answers to a trial are not stored, so only its own run knows them.
-      const needs = isTrial(ctx, ctx.options, 'need')
+      const needs = overridesSiteOptions(ctx, ctx.options, 'need')
         ? listRemainingNeeds(night)
         : await readOpenNeeds(scope, ctx.options.hosts);
       const obstructed = await reviewHypervisors(ctx, scope, {
@@ -100,7 +99,7 @@ export async function recordObstacles(
   scope: StepScope,
   { site, plannerInput, plan, waitRuns }: MadePlan,
 ): Promise<Obstructed[]> {
-  const usesSiteRules = !isTrial(ctx, site.options, 'plan');
+  const usesSiteRules = !overridesSiteOptions(ctx, site.options, 'plan');
   if (!usesSiteRules) {
     const needs = await readOpenNeeds(scope, Object.keys(plannerInput.needs));
     await reviewHypervisors(ctx, scope, { site: readCampaignSite(ctx), needs, waitRuns });
@@ -115,7 +114,7 @@ export async function recordObstacles(
     if (facts === undefined) continue;
     const obstacle = planVerdict && {
       ...planVerdict,
-      at: toIso(now),
+      at: now,
       fingerprint: siteOfRun.fingerprints?.plan,
     };
     const factsOfRun = usesSiteRules ? facts : withTrialAnswer(facts, plannerInput.needs[name]!);
@@ -124,7 +123,7 @@ export async function recordObstacles(
     if (!usesSiteRules) continue;
     if (obstacle !== undefined) scope.table(PLAN_OBSTACLES).set(name, obstacle);
     else if (earlierRows.has(name)) scope.table(PLAN_OBSTACLES).delete(name);
-    recordAges(scope, status, { before: facts.ages, mayForget: ctx.acting });
+    recordAges(scope, status, { before: facts.obstacleAges, mayForget: ctx.acting });
   }
   return groupObstructed(statuses);
 }
@@ -132,7 +131,7 @@ export async function recordObstacles(
 /** Replaces the stored answer of the host with the one that the trial has received. */
 function withTrialAnswer(facts: StoredFacts, need: RebootNeed): StoredFacts {
   const { seen } = facts;
-  return { ...facts, seen: withAnswer(seen, need, seen.answer?.at ?? seen.at), outOfReach: undefined };
+  return { ...facts, seen: withAnswer(seen, need, seen.answer?.at ?? seen.at), whyOutOfReach: undefined };
 }
 
 /** Stores since when each obstacle has existed. Obstacles that are gone are removed only with `mayForget`. */

@@ -7,13 +7,13 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { markOccupied } from '../../drain/steps/find-occupied.ts';
 import { findHypervisor } from '../../names/find-hypervisor.ts';
-import { ROLL_JOB } from '../../names/jobs.ts';
+import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
 import { examineMachines } from '../../reboot/steps/readiness.ts';
 import { surveyControllers } from '../../reboot/steps/survey-controllers.ts';
 import type { SiteCommands } from '../../roles/site-recipes.ts';
-import { isTrial } from '../../state/site.ts';
+import { overridesSiteOptions } from '../../state/site.ts';
 import { pruneEvidence } from '../../state/steps/record-evidence.ts';
 import { closeSupersededBreakers } from '../../state/steps/stopped-kernels.ts';
 import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../../state/unchecked.ts';
@@ -48,10 +48,10 @@ export async function survey(
     const needs = await askHypervisors(ctx, scope, fleet, settings);
     // A trial is a run whose options differ from the site's rules. Its answers must not be stored, so the hypervisors
     // are asked a second time with those rules.
-    const needsBySiteRules = isTrial(ctx, settings, 'need')
+    const needsBySiteRules = overridesSiteOptions(ctx, settings, 'need')
       ? await askHypervisors(ctx, scope, fleet, { ...readSiteRules(ctx), hosts: settings.hosts })
       : needs;
-    const controllers = controllersOf(ctx.optionsOf?.(ROLL_JOB), allNames);
+    const controllers = controllersOf(ctx.optionsOf?.(ROLL_SERVICES_JOB), allNames);
     if (settings.hosts.length === 0) await surveyControllers(ctx, scope, controllers);
     await recordSurvey(scope, { fleet, needs: needsBySiteRules, at });
     if (ctx.acting && settings.hosts.length === 0) await closeSupersededBreakers(scope, controllers);

@@ -9,7 +9,7 @@ import { isFrom, newestFirst } from '../../../openstack/owners/replies.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { describeRestartBar } from '../../state/describe-restarts.ts';
+import { describeRestartProhibition } from '../../state/describe-restarts.ts';
 import { NOTICE_RECEIPTS, OWNER_REFUSALS, type ServerNotice } from '../../tables/owner-notices.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import type { DrainPolicy } from '../drain-policy.ts';
@@ -86,7 +86,7 @@ export async function whyRestartIsOff(
     const bar =
       status.kind === 'barred' ? status.bar : whyUnsafeToRestart(server, stopping, { fleet, policy });
     if (bar !== undefined)
-      return `${server.name} was not stopped. ${formatText(describeRestartBar(bar), ctx.zone ?? 'UTC')}`;
+      return `${server.name} was not stopped. ${formatText(describeRestartProhibition(bar), ctx.zone ?? 'UTC')}`;
     if (!mayRestartNow(status, scope.now().getTime()))
       return `${server.name} was not stopped, because its restart is no longer announced for this time`;
   }

@@ -12,7 +12,7 @@ import type { Campaign } from '../../options/campaign-options.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
 import { isObstructedSection } from '../../state/obstructed.ts';
 import { describeMissingInstall, summarizeRule } from '../../state/rule/rule-report.ts';
-import { isTrial } from '../../state/site.ts';
+import { overridesSiteOptions } from '../../state/site.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { DEADLINES, openDeadlines } from '../../tables/deadlines.ts';
 import type { ForecastRecord } from '../../tables/forecasts.ts';
@@ -54,7 +54,8 @@ export async function previewForecast(
       const { needs, obstructed } = plan;
       const forecast = await makeForecast(ctx, scope, { site: ctx, needs, obstructed, deadline });
       const hasOwnDeadline = deadline !== undefined && !isDeadlineConfigured(ctx);
-      if (!hasOwnDeadline && !isTrial(ctx, ctx.options, 'forecast')) storeForecast(ctx, scope, forecast);
+      if (!hasOwnDeadline && !overridesSiteOptions(ctx, ctx.options, 'forecast'))
+        storeForecast(ctx, scope, forecast);
       return forecast;
     }),
   );
@@ -77,7 +78,7 @@ export async function previewForecast(
  * about the rule, because the rule is judged by the configuration.
  */
 async function describeStandingRule(ctx: Campaign): Promise<string[]> {
-  if (ctx.patchWithin === undefined || isTrial(ctx, ctx.options, 'forecast')) return [];
+  if (ctx.patchWithin === undefined || overridesSiteOptions(ctx, ctx.options, 'forecast')) return [];
   const label = 'Check the standing rule';
   return ctx.step('check the standing rule', { effect: 'read', label }, async (scope) => {
     const view = await readViewInStep(ctx, scope);

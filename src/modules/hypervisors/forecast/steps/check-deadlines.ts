@@ -6,8 +6,8 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { survey } from '../../campaign/steps/survey.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
+import { adviceSections } from '../../state/deadline-advice.ts';
 import { describeDeadline } from '../../state/deadline-outlook.ts';
-import { adviceSections } from '../../state/present-forecast.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { renewForecast } from './refresh-forecast.ts';
 
@@ -23,7 +23,10 @@ export async function checkDeadlines(ctx: Context<unknown>): Promise<{ headline:
     { effect: 'read', label },
     async (scope) => {
       const view = await readViewInStep(ctx, scope);
-      return { verdict: describeDeadline(view.due, view), sections: adviceSections(view.due, view) };
+      return {
+        verdict: describeDeadline(view.dueMachines, view),
+        sections: adviceSections(view.dueMachines, view),
+      };
     },
   );
   const headline = verdict || 'No machine is known to be due.';

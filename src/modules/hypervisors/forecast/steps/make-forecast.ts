@@ -18,13 +18,13 @@ import { type RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
 import { earliestDueDates } from '../../state/deadline-outlook.ts';
 import type { FleetView } from '../../state/fleet-view.ts';
 import type { Obstructed } from '../../state/obstructed.ts';
-import { isTrial, readConfiguredSite } from '../../state/site.ts';
+import { overridesSiteOptions, readConfiguredSite } from '../../state/site.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { claimedUntil, pausedUntil } from '../../state/timetable.ts';
 import { findRoundStart, readOpenRound } from '../../tables/announced-rounds.ts';
 import { FORECASTS, type StoredForecast } from '../../tables/forecasts.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
-import { withMaintenancesAsClaims, withUndrainableAsUnfit } from '../campaign-backlog.ts';
+import { markUndrainableAsNotReady, withMaintenancesAsClaims } from '../campaign-backlog.ts';
 import { type ForecastInput, forecastCampaign } from '../campaign-forecast.ts';
 import { type CampaignRuns, HORIZON_DAYS } from '../campaign-projection.ts';
 import { dailyStarts } from '../campaign-speedups.ts';
@@ -59,7 +59,7 @@ export async function makeForecast(
   const { site } = subject;
   const obstructed = subject.obstructed ?? (await reviewHypervisors(ctx, scope, subject));
   const view = await readViewInStep(ctx, scope);
-  const { due, beyondReboots } = findDueDates(ctx, view, subject);
+  const { dueDates, beyondReboots } = findDueDates(ctx, view, subject);
   const plannerInput = await readForecastInput(ctx, scope, subject, obstructed);
   const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
   const scheduledStarts = await schedule?.startsWithin?.(HORIZON_DAYS * DAY_MS, scope);
@@ -73,23 +73,32 @@ export async function makeForecast(
 
   const forecast = await computeForecast(scope, site.options, {
     plannerInput,
-    due,
+    dueDates,
     runs: { starts, notBefore, cron: schedule?.cron, concurrency: ctx.concurrency },
   });
   const owners = forecast.owners === undefined ? {} : await ctx.cloud.owners(forecast.owners.servers);
   const isScheduled = scheduledStarts !== undefined;
-  const facts = { beyondReboots, now, zone, due, owners, isScheduled, waitRules: site.options, obstructed };
-  return { ...describeCampaignForecast(forecast, facts), ...listAssumedWaits(view), run: ctx.runId };
+  const facts = {
+    beyondReboots,
+    now,
+    zone,
+    dueDates,
+    owners,
+    isScheduled,
+    waitRules: site.options,
+    obstructed,
+  };
+  return { ...describeCampaignForecast(forecast, facts), ...listAssumedPauseAndClaims(view), run: ctx.runId };
 }
 
 /** Views compare these with the present pause and claims, to find out whether the forecast still holds. */
-function listAssumedWaits({
-  campaign,
+function listAssumedPauseAndClaims({
+  campaignTimetable,
   observed,
 }: FleetView): Pick<StoredForecast, 'pausedUntil' | 'claimedUntil'> {
   const claims = Array.from(observed, ([name, facts]) => [name, claimedUntil(facts)] as const);
   return {
-    pausedUntil: pausedUntil(campaign) || undefined,
+    pausedUntil: pausedUntil(campaignTimetable) || undefined,
     claimedUntil: Object.fromEntries(claims.filter(([, until]) => until > 0)),
   };
 }
@@ -97,17 +106,20 @@ function listAssumedWaits({
 /** Returns the earliest due date of each hypervisor, and apart from those the deadlines that no reboot would meet. */
 function findDueDates(
   ctx: Context<unknown>,
-  { due: dueMachines }: FleetView,
+  { dueMachines }: FleetView,
   { site, needs, deadline }: ForecastSubject,
 ) {
   if (deadline !== undefined)
-    return { due: Object.fromEntries(Object.keys(needs).map((name) => [name, deadline])), beyondReboots: [] };
+    return {
+      dueDates: Object.fromEntries(Object.keys(needs).map((name) => [name, deadline])),
+      beyondReboots: [],
+    };
   // A trial, which is a run with other options than the site's, may install updates that the site's rules do not.
-  const beyondReboots = isTrial(ctx, site.options, 'need')
+  const beyondReboots = overridesSiteOptions(ctx, site.options, 'need')
     ? []
     : dueMachines.filter((machine) => machine.needsMoreThanReboot);
   return {
-    due: earliestDueDates(dueMachines.filter((machine) => !beyondReboots.includes(machine))),
+    dueDates: earliestDueDates(dueMachines.filter((machine) => !beyondReboots.includes(machine))),
     beyondReboots,
   };
 }
@@ -127,7 +139,7 @@ async function readForecastInput(
   return {
     ...input,
     policy: { ...input.policy, agreed: await readAgreements(ctx, scope, input) },
-    needs: withUndrainableAsUnfit(needs, obstructed),
+    needs: markUndrainableAsNotReady(needs, obstructed),
   };
 }
 
@@ -153,7 +165,7 @@ export function storeForecast(ctx: Context<unknown>, { table }: StepScope, forec
 
 interface ForecastRequest {
   readonly plannerInput: RebootPlanInput;
-  readonly due: ForecastInput['due'];
+  readonly dueDates: ForecastInput['dueDates'];
   readonly runs: CampaignRuns;
   readonly pace?: ForecastInput['pace'];
 }
@@ -164,13 +176,13 @@ export function computeForecast(
   options: CampaignSite['options'],
   request: ForecastRequest,
 ) {
-  const { plannerInput, due, runs, pace } = request;
+  const { plannerInput, dueDates, runs, pace } = request;
   const { limit, makeRoom, budgets, ringDays, parallel, parallelEmpty } = options;
   const { window } = plannerInput.startLimits;
   const { clusterOf: _, ...rules } = parallelRulesOf({ options }, plannerInput.policy.serversThatKeepFailing);
   return compute(FORECASTER, forecastCampaign, {
     plannerInput,
-    due,
+    dueDates,
     pace,
     rules,
     scenario: { ...runs, window, limit, makeRoom, budgets, ringDays, parallel, parallelEmpty },

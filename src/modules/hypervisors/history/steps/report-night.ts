@@ -9,8 +9,8 @@ import { MAILED_REMINDERS } from '../../tables/mailed-reminders.ts';
 import { nightOf } from '../../tables/nights.ts';
 import { OBSTACLE_AGES } from '../../tables/plan-obstacles.ts';
 import { nightMail } from '../night-mail.ts';
-import type { ReportDue } from '../reminders.ts';
-import { listStuck, whyReportIsDue } from '../reminders.ts';
+import type { MailReason } from '../reminders.ts';
+import { listNeedingSomebody, whyObstaclesNeedMail } from '../reminders.ts';
 import { recordCampaign } from './record-night.ts';
 import { remindOfUpdates } from './remind-of-updates.ts';
 import { readDeadlineNews, recordDeadlineNews } from './report-deadlines.ts';
@@ -26,8 +26,8 @@ export async function reportNight(
   const date = night?.date ?? nightOf(result.at, ctx.zone);
   if (ctx.operators.length === 0) return;
   const { obstructed = [] } = result;
-  const stuck = listStuck(obstructed);
-  const due = stuck.length === 0 ? undefined : await checkForReminder(ctx, obstructed, date);
+  const stuck = listNeedingSomebody(obstructed);
+  const mailReason = stuck.length === 0 ? undefined : await checkForReminder(ctx, obstructed, date);
   const deadlines = await readDeadlineNews(ctx, date);
   const mail = nightMail(await withoutRepeatedAdvice(ctx, result), {
     deadlines,
@@ -36,7 +36,7 @@ export async function reportNight(
     operators: ctx.operators,
     consoleUrl: ctx.consoleUrl,
     runId: ctx.runId,
-    due,
+    mailReason,
     undecided: await findUndecided(ctx, result),
   });
   if (mail !== undefined) await ctx.mail('report', mail, 'Send the report');
@@ -69,10 +69,10 @@ async function checkForReminder(
   ctx: Campaign,
   obstructed: readonly Obstructed[],
   date: string,
-): Promise<ReportDue | undefined> {
+): Promise<MailReason | undefined> {
   const options = { effect: 'read', label: 'Check whether a reminder is due' } as const;
   const due = await ctx.step('check for a reminder', options, async ({ table }) =>
-    whyReportIsDue(obstructed, await table(OBSTACLE_AGES).all(), date),
+    whyObstaclesNeedMail(obstructed, await table(OBSTACLE_AGES).all(), date),
   );
   // Earlier releases stored null.
   return due ?? undefined;

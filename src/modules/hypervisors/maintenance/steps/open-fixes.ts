@@ -10,8 +10,8 @@ import { readViewInStep } from '../../state/steps/read-view.ts';
 export async function warnOfOpenFixes(ctx: Context<unknown>, name: string): Promise<ReportSection[]> {
   if (ctx.fixes === undefined) return [];
   const ids = await ctx.step('find open fixes', { effect: 'read' }, async (scope) =>
-    (await readViewInStep(ctx, scope)).fixes.flatMap(({ id, open }) =>
-      open.some((host) => host.name === name) ? [id] : [],
+    (await readViewInStep(ctx, scope)).fixes.flatMap(({ id, unpatched }) =>
+      unpatched.some((host) => host.name === name) ? [id] : [],
     ),
   );
   if (ids.length === 0) return [];

@@ -6,7 +6,7 @@ import type { Context } from '../../../../core/context.ts';
 import { ORPHANS } from '../../../../core/engine/runs/orphan.ts';
 import { noneWithoutCloud } from '../../../openstack/fleet/no-cloud.ts';
 import { describeCordon, runOf } from '../../compute-service/disable-reason.ts';
-import { ROLL_JOB } from '../../names/jobs.ts';
+import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import { configuredRules } from '../../options/site-rules.ts';
 import { listOrphanedChanges, type OrphanedChange } from '../../tables/hand-back.ts';
@@ -68,7 +68,7 @@ async function wasNeverDrained(
   orphans: readonly OrphanedChange[],
 ): Promise<boolean> {
   if (orphans.some(({ hold }) => hold.kind !== 'role')) return false;
-  if (orphans.every(({ run }) => rootJobOf(run) === ROLL_JOB)) return true;
+  if (orphans.every(({ run }) => rootJobOf(run) === ROLL_SERVICES_JOB)) return true;
   return (await cloud.hypervisors().catch(noneWithoutCloud)).every((hypervisor) => hypervisor.name !== name);
 }
 

@@ -102,7 +102,7 @@ export type HostPackages = {
 };
 
 /** Where a host stands with the snapshot that the site has selected. A later snapshot counts as `reached`. */
-export type SnapshotStanding = {
+export type SnapshotStatus = {
   readonly kind: 'reached' | 'behind' | 'unknown';
   readonly selected: string;
 };
@@ -113,5 +113,5 @@ export type JudgedHost = HostPackages & {
   /** A controller need not have QEMU and libvirt. */
   readonly isController?: boolean;
   /** Only under a standing rule, at a site that has selected a snapshot. */
-  readonly snapshot?: SnapshotStanding;
+  readonly snapshot?: SnapshotStatus;
 };

@@ -10,16 +10,16 @@ import {
   type RebootNeed,
   SITE_UPDATE_SIGN,
 } from '../../tables/reboot-need.ts';
+import type { ExternalRebootReasons } from '../external-signs.ts';
 import { BOOT_PROBE, type HostBoot, parseBoot } from '../host-boot.ts';
 import { guestsProbe, type HostGuests, parseHostGuests } from '../host-guests.ts';
 import { type PackageQuestion, packageProbe } from '../packages/package-probe.ts';
 import { type PackageAnswer, parsePackages } from '../packages/parse-packages.ts';
 import { whyNoFullReboot } from '../reboot-command.ts';
-import type { RebootDemands } from '../reboot-demands.ts';
 import { HIGHEST_ORDINARY_EXIT, needProbe, parseNeed } from '../reboot-need.ts';
 import { whyWrongHost } from '../verify-host-name.ts';
 import { askSnapshot } from './ask-snapshot.ts';
-import { askNextKernel, whyUnfit } from './check-kernel.ts';
+import { askNextKernel, whyKernelMustNotBoot } from './check-kernel.ts';
 
 /** A probe may have to start libvirt or dnf on a busy host, or query package mirrors. */
 const PROBE_MS = 120_000;
@@ -30,7 +30,7 @@ const BOOT_PROBE_MS = 30_000;
 
 interface NeedQuery {
   readonly signal: AbortSignal;
-  readonly demands?: Omit<RebootDemands, 'hasStagedFirmware'>;
+  readonly externalReasons?: Omit<ExternalRebootReasons, 'hasStagedFirmware'>;
   readonly packages?: PackageSettings;
   /** Adds further reasons, once it is certain which host has answered. */
   readonly addOtherReasons?: (need: KnownNeed) => Promise<RebootNeed>;
@@ -41,7 +41,7 @@ export async function askNeed(
   ctx: Clients,
   name: string,
   settings: NeedSettings,
-  { signal, demands, packages = {}, addOtherReasons = async (need) => need }: NeedQuery,
+  { signal, externalReasons, packages = {}, addOtherReasons = async (need) => need }: NeedQuery,
 ): Promise<RebootNeed> {
   const updateProbe = isUpdatedBySite(settings, packages) ? settings.updateProbe : undefined;
   try {
@@ -53,7 +53,7 @@ export async function askNeed(
     if (firmwareExit > HIGHEST_ORDINARY_EXIT)
       return { need: 'unclear', why: `firmwareProbe failed (exit ${firmwareExit})` };
     const hasStagedFirmware = firmwareExit > 0;
-    const reported = parseNeed(answer, demands && { ...demands, hasStagedFirmware });
+    const reported = parseNeed(answer, externalReasons && { ...externalReasons, hasStagedFirmware });
     if (reported.need === 'unclear') return reported;
     // Later steps require the boot id that is read here, so they need not check the name of the machine again.
     const wrongHost = whyWrongHost(answer, name);
@@ -74,7 +74,7 @@ export async function askNeed(
     const kernelRules = kernelRulesBeforeUpdate(need, settings, packages);
     const unfit =
       whyNoFullReboot(answer.stdout, settings.reboot) ??
-      (await whyUnfit(ctx.host(name), need.next, kernelRules, signal));
+      (await whyKernelMustNotBoot(ctx.host(name), need.next, kernelRules, signal));
     return unfit === undefined ? need : { need: 'unclear', why: unfit, unfit: true };
   } catch (error) {
     signal.throwIfAborted();

@@ -5,13 +5,13 @@ import type { Host } from '../../../../core/hosts/host.ts';
 import type { PackageSettings } from '../../options/need-options.ts';
 import { OfferCommand, snapshotSettings } from '../../options/snapshot-options.ts';
 import {
-  type LockedSnapshot,
+  type HostSnapshot,
   parseSnapshot,
   selectedSnapshot,
   whyDowngrade,
   whyNotOn,
 } from '../package-snapshot.ts';
-import { type SnapshotStanding } from '../packages/host-packages.ts';
+import { type SnapshotStatus } from '../packages/host-packages.ts';
 
 const PROBE_MS = 60_000;
 
@@ -26,7 +26,7 @@ export async function askSnapshot(
 ): Promise<{ readonly why: string; readonly refused: boolean } | undefined> {
   const wanted = selectedSnapshot({ before, snapshot });
   if (wanted === undefined || snapshotProbe === undefined) return undefined;
-  const locked = await askLocked(host, snapshotProbe, signal);
+  const locked = await askHostSnapshot(host, snapshotProbe, signal);
   const downgrade = allowOlderSnapshot ? undefined : whyDowngrade(locked, wanted);
   if (downgrade !== undefined)
     return {
@@ -43,21 +43,25 @@ const Selection = z.object({ before: z.array(OfferCommand).default([]), ...snaps
  * `configured` are the options of the job that updates the machine, as the site has written them, so that a run which
  * tries out another snapshot starts no clock. Returns undefined if they select none.
  */
-export async function askSnapshotStanding(
+export async function askSnapshotStatus(
   host: Host,
   configured: unknown,
   signal: AbortSignal,
-): Promise<SnapshotStanding | undefined> {
+): Promise<SnapshotStatus | undefined> {
   const { data: selection } = Selection.safeParse(configured);
   const selected = selection && selectedSnapshot(selection);
   if (selected === undefined || selection?.snapshotProbe === undefined) return undefined;
-  const locked = await askLocked(host, selection.snapshotProbe, signal).catch(() => undefined);
+  const locked = await askHostSnapshot(host, selection.snapshotProbe, signal).catch(() => undefined);
   signal.throwIfAborted();
   if (locked === undefined || 'unknown' in locked) return { kind: 'unknown', selected };
   const isReached = locked.name === selected || whyDowngrade(locked, selected) !== undefined;
   return { kind: isReached ? 'reached' : 'behind', selected };
 }
 
-async function askLocked(host: Host, snapshotProbe: string, signal: AbortSignal): Promise<LockedSnapshot> {
+async function askHostSnapshot(
+  host: Host,
+  snapshotProbe: string,
+  signal: AbortSignal,
+): Promise<HostSnapshot> {
   return parseSnapshot(await host.run(['sh', '-c', snapshotProbe], { timeoutMs: PROBE_MS, signal }));
 }

@@ -13,7 +13,7 @@ import { describeUnexpectedOutput, needProbe } from '../reboot-need.ts';
 const PROBE_MS = 120_000;
 
 /** Why the kernel `next` must not be booted; undefined when it may be. */
-export async function whyUnfit(
+export async function whyKernelMustNotBoot(
   host: Host,
   next: string,
   {
@@ -48,6 +48,7 @@ export async function askNextKernel(
   const next = parseNextKernel(answer);
   if ('unknown' in next) return { bootId, unfit: next.unknown };
   const unfit =
-    whyNoFullReboot(answer.stdout, settings.reboot) ?? (await whyUnfit(host, next.kernel, settings, signal));
+    whyNoFullReboot(answer.stdout, settings.reboot) ??
+    (await whyKernelMustNotBoot(host, next.kernel, settings, signal));
   return unfit === undefined ? { bootId, next: next.kernel } : { bootId, unfit };
 }

@@ -5,7 +5,7 @@
  */
 
 import type { BlockingServer } from '../../names/reason.ts';
-import { endsByItself } from '../../state/present-reasons.ts';
+import { endsByItself } from '../../state/current-reasons.ts';
 import { type HeldHypervisor, isUnderWay, type PlannedWait, type RebootPlanInput } from './reboot-plan.ts';
 
 /** Marks the waits in which the owners of all servers that cannot be moved have agreed to a restart. */

@@ -6,7 +6,7 @@ import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { byNotice, decideDrain } from '../../drain/drain-policy.ts';
 import { mayRestartNow, whyUnsafeToRestart } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
-import type { RestartBar } from '../../names/restart-bar.ts';
+import type { RestartProhibition } from '../../names/restart-prohibition.ts';
 import type { LastResort, RebootPlanInput } from './reboot-plan.ts';
 
 type RestartInput = Pick<RebootPlanInput, 'fleet' | 'policy' | 'exclusions' | 'urgencies' | 'lastResort'>;
@@ -23,7 +23,7 @@ export function whyBarred(
   input: RestartInput,
   server: Server,
   together: readonly Server[],
-): RestartBar | undefined {
+): RestartProhibition | undefined {
   const { fleet, lastResort, policy } = input;
   const status = lastResort?.statuses[server.id];
   return (

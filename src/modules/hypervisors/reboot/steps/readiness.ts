@@ -19,7 +19,7 @@ import { askRightToInstall, askRightToReboot } from '../../probe/steps/ask-right
 import { askState, type StateSettings } from '../../probe/steps/ask-state.ts';
 import { assessRoles, type RoleOptions, whyNewRole } from '../../roles/steps/assess-roles.ts';
 import type { RolePrecautions } from '../../roles/steps/role-precautions.ts';
-import { type PlannedBoot, whyBootFallsShort } from '../../state/steps/check-next-boot.ts';
+import { type PlannedBoot, whyNextBootIsUnsafe } from '../../state/steps/check-next-boot.ts';
 import { findNeed } from '../../state/steps/find-need.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 
@@ -84,7 +84,7 @@ export async function whyNotReadyNow(
   { roles, ...boot }: ComingBoot,
 ): Promise<string | undefined> {
   return (
-    (await whyBootFallsShort(ctx, scope, boot)) ??
+    (await whyNextBootIsUnsafe(ctx, scope, boot)) ??
     (await whySudoRefuses(ctx.host(boot.name), { reboot: ctx.options.reboot }, scope.signal)) ??
     (await whyNewRole(ctx, scope, boot.name, roles.known)) ??
     roles.whyNotNow(scope)

@@ -3,11 +3,11 @@
 import { z } from 'zod';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { ROLL_JOB } from '../../names/jobs.ts';
+import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { needSettings } from '../../options/need-options.ts';
 import { LIST_DOMAINS, rebootSettings } from '../../options/reboot-options.ts';
 import { ClusterSchema } from '../../roles/clusters/cluster-schema.ts';
-import { forecastRoll } from '../../state/steps/forecast-roll.ts';
+import { storeControllerForecast } from '../../state/steps/forecast-controllers.ts';
 import { CONTROLLERS } from '../../tables/controllers.ts';
 import { unpatchedAfter } from '../../tables/last-seen.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
@@ -37,17 +37,17 @@ export async function surveyControllers(
   scope: StepScope,
   names: readonly string[],
 ): Promise<void> {
-  const options = ctx.optionsOf?.(ROLL_JOB);
+  const options = ctx.optionsOf?.(ROLL_SERVICES_JOB);
   if (!ControllerOptions.safeParse(options).success) return;
   const at = scope.now().getTime();
   const needs = await examineMachines(ctx, scope, { names, settings: controllerSettings(options) });
   for (const [name, need] of Object.entries(needs)) await recordController(scope, { name, need, at });
-  await forecastRoll(ctx, scope, names.length);
+  await storeControllerForecast(ctx, scope, names.length);
 }
 
 /** The answers depend on the options, so those of a run that tries out others are not stored. */
 export function hasConfiguredOptions(ctx: Context<unknown>): boolean {
-  const configured = ControllerOptions.safeParse(ctx.optionsOf?.(ROLL_JOB)).data;
+  const configured = ControllerOptions.safeParse(ctx.optionsOf?.(ROLL_SERVICES_JOB)).data;
   return JSON.stringify(configured) === JSON.stringify(ControllerOptions.parse(ctx.options));
 }
 

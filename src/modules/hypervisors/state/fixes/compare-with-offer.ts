@@ -23,7 +23,7 @@ export function isStale(contentAgeMs: number, periodMs = 0): boolean {
 }
 
 /** How far a host could get. */
-export interface Reach {
+export interface VersionChoices {
   readonly installed: string | undefined;
   /** The version that the host would have after an upgrade. */
   readonly installable: string | undefined;
@@ -32,7 +32,7 @@ export interface Reach {
 }
 
 /** The kernel, a driver, or the packages that were built from one source. Its versions are those of the source. */
-export interface Component extends Reach {
+export interface Component extends VersionChoices {
   readonly name: string;
   readonly role: PackageRole;
   /** The names of its installed packages. Empty for the kernel, whose packages are named after their versions. */
@@ -73,9 +73,13 @@ export function listUpdates(
 }
 
 /** How far an update has come that `isEnough` accepts. Of several packages, the one that is furthest behind decides. */
-export function findStageOf(reaches: readonly Reach[], isEnough: (version: string) => boolean): UpdateStage {
-  const haveIt = (field: keyof Reach): boolean =>
-    reaches.length > 0 && reaches.every(({ [field]: version }) => version !== undefined && isEnough(version));
+export function findCommonStage(
+  packages: readonly VersionChoices[],
+  isEnough: (version: string) => boolean,
+): UpdateStage {
+  const haveIt = (field: keyof VersionChoices): boolean =>
+    packages.length > 0 &&
+    packages.every(({ [field]: version }) => version !== undefined && isEnough(version));
   if (haveIt('installed')) return 'installed';
   if (haveIt('installable')) return 'pending';
   return haveIt('newest') ? 'held' : 'missing';
@@ -84,7 +88,7 @@ export function findStageOf(reaches: readonly Reach[], isEnough: (version: strin
 /** An optional update, such as a backport, can be installed, but does not count as being on offer. */
 export function findStage(version: string, component: Component): UpdateStage {
   if (!hasVersion(component.newest, version, component)) return 'missing';
-  return findStageOf([component], (candidate) => hasVersion(candidate, version, component));
+  return findCommonStage([component], (candidate) => hasVersion(candidate, version, component));
 }
 
 /** Whether `candidate` is that version or a later one. */
@@ -120,11 +124,11 @@ function listPending({ repositories }: HostPackages): readonly PendingUpdate[] {
 }
 
 /** What an upgrade would bring, and what is on offer, if the host has `installed`. */
-function findReach(
+function findVersionChoices(
   installed: readonly string[],
   { offered, pending }: { readonly offered: readonly string[]; readonly pending: readonly PendingUpdate[] },
   compare: CompareVersions,
-): Reach {
+): VersionChoices {
   const newestWith = (versions: readonly (string | undefined)[]) =>
     inOrder([...installed, ...versions], compare).at(-1);
   return {
@@ -138,14 +142,18 @@ function findReach(
 }
 
 /** The versions are those of the binary package, because an advisory may name a rebuild. */
-export function reachOfPackage(name: string, installed: readonly string[], host: HostPackages): Reach {
+export function versionChoicesOf(
+  name: string,
+  installed: readonly string[],
+  host: HostPackages,
+): VersionChoices {
   const pending = listPending(host).filter((update) => update.name === name);
   const offered = listOfferedVersions(host, name);
-  return findReach(installed, { offered, pending }, PACKAGE_MANAGERS[host.manager].compare);
+  return findVersionChoices(installed, { offered, pending }, PACKAGE_MANAGERS[host.manager].compare);
 }
 
-function asSource(reach: Reach): Reach {
-  const [installed, installable, newest] = [reach.installed, reach.installable, reach.newest].map(
+function asSource(choices: VersionChoices): VersionChoices {
+  const [installed, installable, newest] = [choices.installed, choices.installable, choices.newest].map(
     (version) => version && withoutRebuild(version),
   );
   return { installed, installable, newest };
@@ -156,7 +164,7 @@ function sourceComponent(name: string, packages: readonly InstalledPackage[], ho
   const compare = bySource(host);
   const role = roleOn(host, packages[0]!.name)!;
   const all = packages.map((pkg) => ({
-    ...reachOfPackage(pkg.name, [pkg.version], host),
+    ...versionChoicesOf(pkg.name, [pkg.version], host),
     // libvirt restarts when it is updated. Guests keep their QEMU, and microcode is loaded during the boot.
     running: roleOn(host, pkg.name) === 'libvirt' ? pkg.version : pkg.atBoot?.version,
   }));
@@ -190,25 +198,25 @@ function driverComponent(name: string, copies: readonly InstalledPackage[], host
     copies.map(({ atBoot }) => atBoot?.version),
     compare,
   ).at(-1);
-  const reach = reachOfPackage(
+  const choices = versionChoicesOf(
     name,
     copies.map(({ version }) => version),
     host,
   );
-  return { name, role: 'kernel', packages: [name], running, ...asSource(reach), compare };
+  return { name, role: 'kernel', packages: [name], running, ...asSource(choices), compare };
 }
 
 export function kernelComponent(host: HostPackages): Component {
   const compare: CompareVersions = (a, b) => bySource(host)(plainKernel(a), plainKernel(b));
   const pending = listPending(host).filter(({ kernel }) => kernel !== undefined);
   const installed = host.kernels.map(({ version }) => version);
-  const reach = findReach(installed, { offered: listFollowedKernels(host), pending }, compare);
+  const choices = findVersionChoices(installed, { offered: listFollowedKernels(host), pending }, compare);
   return {
     name: KERNEL,
     role: 'kernel',
     packages: [],
     running: host.runningKernel,
-    ...asSource(reach),
+    ...asSource(choices),
     compare,
   };
 }

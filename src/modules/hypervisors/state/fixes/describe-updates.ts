@@ -5,7 +5,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import type { PackageRole, UpdateStatus } from '../../tables/updates.ts';
 import { isStale } from './compare-with-offer.ts';
-import { FRESH_LISTS, refreshFailed } from './missing-fix.ts';
+import { FRESH_LISTS_SECONDS, refreshFailed } from './missing-fix.ts';
 
 const ROLE_NAMES: Readonly<Record<PackageRole, string>> = {
   kernel: 'the kernel',
@@ -45,7 +45,7 @@ export function describeUpdates(status: UpdateStatus): string {
 
 /** Whether "patched" must be given with the age of the package lists or of their content. */
 export function hasOldLists(status: UpdateStatus): boolean {
-  return status.kind === 'none' && (status.listsAge > FRESH_LISTS || describeContent(status) !== '');
+  return status.kind === 'none' && (status.listsAge > FRESH_LISTS_SECONDS || describeContent(status) !== '');
 }
 
 function describeContent({ contentAge = 0 }: { readonly contentAge?: number }): string {
@@ -64,6 +64,6 @@ export function describeStaleContent(seconds: number): string {
 }
 
 function describeAge(seconds = 0): string {
-  if (seconds <= FRESH_LISTS) return '';
+  if (seconds <= FRESH_LISTS_SECONDS) return '';
   return `, according to package lists that are ${Math.floor(seconds / (24 * 3600))} days old`;
 }

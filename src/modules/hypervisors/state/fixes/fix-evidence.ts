@@ -5,8 +5,9 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { fixDeadline, type RequiredFix } from '../../options/required-fixes.ts';
 import type { StoredVerdict } from '../../tables/fix-evidence.ts';
 import { type FixFinding, isProtected, type Remedy } from '../../tables/fix-verdict.ts';
-import type { DueMachine, Prospect } from '../deadline-outlook.ts';
+import type { DueMachine } from '../deadline-outlook.ts';
 import type { Machine } from '../machines.ts';
+import { NEEDS_SOMEBODY, NO_FORECAST, type PatchEstimate } from '../patch-estimate.ts';
 import type { SiteSettings } from '../site.ts';
 import { requirementKey } from './kept-evidence.ts';
 import { chooseRemedy } from './update-rules.ts';
@@ -15,7 +16,7 @@ import { chooseRemedy } from './update-rules.ts';
 export const MAX_EVIDENCE_AGE_MS = 8 * DAY_MS;
 
 /** What the latest evidence shows about one machine and one fix. */
-interface PresentVerdict extends Omit<StoredVerdict, 'key'> {
+interface CurrentFixVerdict extends Omit<StoredVerdict, 'key'> {
   readonly system?: string;
   readonly bootId?: string;
   readonly checkedAt?: EpochMs;
@@ -23,7 +24,7 @@ interface PresentVerdict extends Omit<StoredVerdict, 'key'> {
   readonly wasProtected?: boolean;
 }
 
-export interface HostFix extends PresentVerdict, Machine {
+export interface HostFix extends CurrentFixVerdict, Machine {
   /** How a campaign with the site's rules brings the fix about, if it can. */
   readonly remedy?: Remedy;
 }
@@ -38,8 +39,8 @@ export interface FixStatus {
   /** Every hypervisor and controller. */
   readonly hosts: readonly HostFix[];
   /** The machines that are neither protected nor out of service. */
-  readonly open: readonly HostFix[];
-  readonly due: readonly DueMachine[];
+  readonly unpatched: readonly HostFix[];
+  readonly dueMachines: readonly DueMachine[];
 }
 
 /** The fix with the earliest deadline comes first. */
@@ -52,11 +53,11 @@ export function fixStatuses(
     const key = requirementKey(fix);
     const deadline = fixDeadline(fix, zone);
     const hosts = machines.map((machine): HostFix => {
-      const verdict = presentVerdict(machine, { id, key, now });
+      const verdict = currentFixVerdict(machine, { id, key, now });
       const remedy = machine.isController ? undefined : chooseRemedy(fix, verdict, rules);
       return { ...machine, ...verdict, remedy };
     });
-    const open = hosts.filter((host) => !isProtected(host.state) && !host.isOutOfService);
+    const unpatched = hosts.filter((host) => !isProtected(host.state) && !host.isOutOfService);
     return {
       id,
       key,
@@ -64,22 +65,28 @@ export function fixStatuses(
       fixedIn: fix.fixedIn,
       check: fix.mitigation?.check,
       hosts,
-      open,
-      due: open.filter((host) => !host.wasProtected).map((host) => toDueMachine(host, deadline)),
+      unpatched,
+      dueMachines: unpatched.filter((host) => !host.wasProtected).map((host) => toDueMachine(host, deadline)),
     };
   });
   return statuses.toSorted((a, b) => a.deadline - b.deadline);
 }
 
-function toDueMachine(host: HostFix, due: EpochMs): DueMachine {
+function toDueMachine(host: HostFix, dueAt: EpochMs): DueMachine {
   const { name, isController } = host;
-  return { name, isController, due, prospect: findProspect(host), needsMoreThanReboot: needsOperator(host) };
+  return {
+    name,
+    isController,
+    dueAt,
+    estimate: estimatePatchDate(host),
+    needsMoreThanReboot: needsOperator(host),
+  };
 }
 
-function findProspect(host: HostFix): Prospect {
-  if (needsOperator(host)) return 'stuck';
-  if (host.findings[0].kind === 'not-checked') return 'undated';
-  return host.prospect ?? 'undated';
+function estimatePatchDate(host: HostFix): PatchEstimate {
+  if (needsOperator(host)) return NEEDS_SOMEBODY;
+  if (host.findings[0].kind === 'not-checked') return NO_FORECAST;
+  return host.estimate ?? NO_FORECAST;
 }
 
 /** Whether no job will protect the machine, even if nothing keeps it from being rebooted. */
@@ -87,22 +94,22 @@ export function needsOperator({ state, findings, remedy, isController }: HostFix
   if (findings[0].kind === 'not-checked') return false;
   if (!isController) return remedy === undefined;
   // Controllers have no remedy. The job roll-services installs their pending updates and reboots them.
-  const isUpToRollJob = state === 'needs-reboot' || findings[0].kind === 'pending';
-  return !isUpToRollJob;
+  const isUpToControllerJob = state === 'needs-reboot' || findings[0].kind === 'pending';
+  return !isUpToControllerJob;
 }
 
 /** An empty list of hypervisors proves nothing. */
-export function isMet({ hosts, open }: FixStatus): boolean {
-  return hosts.length > 0 && open.length === 0;
+export function isMet({ hosts, unpatched }: FixStatus): boolean {
+  return hosts.length > 0 && unpatched.length === 0;
 }
 
-function presentVerdict(
+function currentFixVerdict(
   { evidence: { answer, failure }, obstacles, isController }: Machine,
   { id, key, now }: { readonly id: string; readonly key: string; readonly now: EpochMs },
-): PresentVerdict {
+): CurrentFixVerdict {
   const stored = answer?.verdicts[id];
   const host = { system: answer?.system, bootId: answer?.bootId, checkedAt: answer?.at };
-  const unknown = (finding: FixFinding): PresentVerdict => ({
+  const unknown = (finding: FixFinding): CurrentFixVerdict => ({
     ...host,
     state: 'unknown',
     findings: [finding],

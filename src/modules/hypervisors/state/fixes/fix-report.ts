@@ -6,7 +6,7 @@ import type { Present } from '../../../../common/time/instant.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
 import { joinSentences, type ReportText } from '../../../../core/reports/text.ts';
 import { type VerdictCode, verdictTitle } from '../../../../core/reports/verdicts.ts';
-import { ROLL_JOB } from '../../names/jobs.ts';
+import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { FIX_STATES, type FixState, type FixVerdict, isProtected } from '../../tables/fix-verdict.ts';
 import { countMachines, describeDeadline } from '../deadline-outlook.ts';
 import { describeObstacles } from '../obstructed.ts';
@@ -42,10 +42,10 @@ export function countPatched({ hosts }: FixStatus, against?: string): string {
 }
 
 export function describeFixDeadline(fix: FixStatus, { now, zone }: Present): string {
-  if (fix.due.length > 0) return describeDeadline(fix.due, { now, zone });
-  const isOnlyInDoubt = fix.open.length > 0 && fix.open.every((host) => host.wasProtected);
+  if (fix.dueMachines.length > 0) return describeDeadline(fix.dueMachines, { now, zone });
+  const isOnlyInDoubt = fix.unpatched.length > 0 && fix.unpatched.every((host) => host.wasProtected);
   if (isOnlyInDoubt)
-    return `${formatCount(fix.open.length, 'other was', 'others were')} patched or mitigated at the last successful check.`;
+    return `${formatCount(fix.unpatched.length, 'other was', 'others were')} patched or mitigated at the last successful check.`;
   const { deadline } = fix;
   return `The deadline ${deadline >= now ? 'is' : 'was'} ${formatDay(deadline, zone, now)}.`;
 }
@@ -68,8 +68,8 @@ function describeOutOfService(fix: FixStatus): string[] {
 }
 
 /** The hypervisors that no campaign will protect. */
-export function needingAction({ open }: FixStatus): HostFix[] {
-  return open.filter((host) => needsOperator(host) && !host.wasProtected);
+export function needingAction({ unpatched }: FixStatus): HostFix[] {
+  return unpatched.filter((host) => needsOperator(host) && !host.wasProtected);
 }
 
 export function describeFix(fix: FixStatus, view: Present): StructuredReport {
@@ -94,7 +94,7 @@ export function fixSection(fix: FixStatus, view: Present): ReportSection {
     key: `fix-${fix.id}`,
     title: fix.id,
     // Whether the deadline will be met is for the forecast to say, which is made after the plan.
-    text: summarizeFix({ ...fix, due: [] }, view),
+    text: summarizeFix({ ...fix, dueMachines: [] }, view),
     items: hostItems(needingAction(fix)),
   };
 }
@@ -160,7 +160,7 @@ function chooseNextStep({
   if (isProtected(state)) return usualStep;
   const obstacleText = obstacles.length > 0 ? joinSentences(describeObstacles(obstacles)) : undefined;
   if (isController && (finding.kind === 'installed' || finding.kind === 'pending'))
-    return obstacleText ?? `The job ${ROLL_JOB} updates and reboots controllers.`;
+    return obstacleText ?? `The job ${ROLL_SERVICES_JOB} updates and reboots controllers.`;
   const hasFailed = obstacles.some(({ code }) => code === 'reboot-failed');
   if (hasFailed) return 'Its reboot failed, so the host stays disabled until you have repaired it.';
   if (isOutOfService)

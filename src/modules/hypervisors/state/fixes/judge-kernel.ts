@@ -4,7 +4,7 @@ import { KERNEL } from '../../options/required-fixes.ts';
 import type { InstalledKernel, JudgedHost } from '../../probe/packages/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../../probe/packages/package-managers.ts';
 import type { FixFinding } from '../../tables/fix-verdict.ts';
-import { findStageOf } from './compare-with-offer.ts';
+import { findCommonStage } from './compare-with-offer.ts';
 import {
   type FixedVersions,
   findRequiredVersion,
@@ -41,16 +41,16 @@ export function judgeKernel(fixed: FixedVersions, host: JudgedHost): FixFinding 
     (version) => nameSeries(host.manager, version) === series,
   );
   const afterUpdate = updatedKernel(host);
-  const reach = {
+  const choices = {
     installed: nextKernelVersion(host),
     installable: afterUpdate?.version,
     newest: offered.at(-1),
   };
-  const stage = findStageOf([reach], (version) => isUsefulUpdate(running, version, fixed));
+  const stage = findCommonStage([choices], (version) => isUsefulUpdate(running, version, fixed));
   if (stage === 'installed')
-    return { kind: 'installed', ...facts, other: reach.installed, kernel: host.nextKernel };
+    return { kind: 'installed', ...facts, other: choices.installed, kernel: host.nextKernel };
   if (stage === 'pending')
-    return explainPending(host, { ...facts, other: reach.installable, kernel: afterUpdate?.release });
+    return explainPending(host, { ...facts, other: choices.installable, kernel: afterUpdate?.release });
   return explainStuckKernel({ running, offered, isHeld: stage === 'held' }, fixed, host, facts);
 }
 

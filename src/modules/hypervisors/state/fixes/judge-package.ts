@@ -7,7 +7,7 @@ import type { HostPackages, InstalledPackage, JudgedHost } from '../../probe/pac
 import { nameInContainer } from '../../probe/packages/libvirt-container.ts';
 import { PACKAGE_MANAGERS, packageRole, virtualisationRole } from '../../probe/packages/package-managers.ts';
 import type { FixFinding } from '../../tables/fix-verdict.ts';
-import { findStageOf, reachOfPackage } from './compare-with-offer.ts';
+import { findCommonStage, versionChoicesOf } from './compare-with-offer.ts';
 import {
   type FixedVersions,
   findRequiredVersion,
@@ -170,14 +170,14 @@ function judgeOffer(
   host: JudgedHost,
   facts: FindingFacts,
 ): FixFinding {
-  const reaches = outdated.map(({ name, version }) => reachOfPackage(name, [version], host));
+  const choices = outdated.map(({ name, version }) => versionChoicesOf(name, [version], host));
   const hasFix = (version: string | undefined) =>
     version !== undefined && judgeVersion(version, fixed) === 'fixed';
   // A newer series is worth installing, but only a version with the fix can be said to be held back.
-  if (findStageOf(reaches, (version) => isUsefulUpdate(installed, version, fixed)) === 'pending')
-    return explainPending(host, { ...facts, other: reaches[0]!.installable });
-  if (findStageOf(reaches, hasFix) === 'held')
-    return { kind: 'held-back', ...facts, other: reaches[0]!.newest };
+  if (findCommonStage(choices, (version) => isUsefulUpdate(installed, version, fixed)) === 'pending')
+    return explainPending(host, { ...facts, other: choices[0]!.installable });
+  if (findCommonStage(choices, hasFix) === 'held')
+    return { kind: 'held-back', ...facts, other: choices[0]!.newest };
   const newest = outdated.map(({ name }) => listOfferedVersions(host, name).at(-1));
   return (
     explainOtherSeries(installed, fixed, facts) ??

@@ -5,7 +5,7 @@ import type { FixFinding } from '../../tables/fix-verdict.ts';
 import { type FixedVersions, judgeVersion, nameSeries } from './fixed-versions.ts';
 
 /** Package lists that are older than this many seconds do not show that a fix is not available. */
-export const FRESH_LISTS = 3 * 24 * 3600;
+export const FRESH_LISTS_SECONDS = 3 * 24 * 3600;
 
 export type FindingFacts = Omit<FixFinding, 'kind'>;
 
@@ -44,7 +44,7 @@ export function explainNotOffered({ repositories }: HostPackages, facts: Finding
   const { refreshFailure } = repositories;
   if (refreshFailure !== undefined)
     return { kind: 'no-lists', ...facts, detail: refreshFailed(refreshFailure) };
-  if (repositories.listsAge <= FRESH_LISTS) return { kind: 'not-offered', ...facts };
+  if (repositories.listsAge <= FRESH_LISTS_SECONDS) return { kind: 'not-offered', ...facts };
   return { kind: 'old-lists', ...facts, detail: String(Math.floor(repositories.listsAge / (24 * 3600))) };
 }
 

@@ -5,10 +5,10 @@
 
 import { formatList } from '../../../../common/format.ts';
 import { KERNEL, type RequiredFixes } from '../../options/required-fixes.ts';
+import type { RebootSign } from '../../probe/external-signs.ts';
 import type { HostPackages, JudgedHost, PendingUpdate } from '../../probe/packages/host-packages.ts';
 import { isDriver } from '../../probe/packages/package-managers.ts';
 import type { PackageQuestion } from '../../probe/packages/package-probe.ts';
-import type { RebootSign } from '../../probe/reboot-demands.ts';
 import type { CheckedHost } from '../../tables/fix-evidence.ts';
 import { type FixVerdict, isProtected, type Remedy } from '../../tables/fix-verdict.ts';
 import { type UpdateStage } from '../../tables/security-updates.ts';

@@ -5,7 +5,7 @@ import { reportText } from '../../../../core/reports/text.ts';
 import { formatExcess, formatHowToRaise } from '../../../openstack/fleet/above-capacity.ts';
 import { CAMPAIGN_JOB, REBOOT_JOB } from '../../names/jobs.ts';
 import { describeNotified, describePlannedRestarts } from '../describe-restarts.ts';
-import { describePieces, describeShortage } from '../describe-room.ts';
+import { describeFragmentedRoom, describeShortage } from '../describe-room.ts';
 import { byItself, byOperator, type ObstacleKind, type ObstacleKinds } from './obstacle-kind.ts';
 
 const LATER_CAMPAIGN = byItself('The reboot is left to a later campaign.');
@@ -118,7 +118,7 @@ export const PLANNED_OBSTACLES = {
   },
   'room-in-pieces': {
     label: 'blocked',
-    describe: describePieces,
+    describe: describeFragmentedRoom,
     advise: ({ movesNeeded }) =>
       movesNeeded === undefined
         ? byOperator('Add a hypervisor, or shut down its largest servers for the reboot.')

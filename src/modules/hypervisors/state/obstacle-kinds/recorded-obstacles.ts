@@ -5,7 +5,7 @@ import { describeOpenBreaker, resetCommand } from '../../../../core/breakers/bre
 import { withQuery } from '../../../../core/console/parts/links.ts';
 import { reportText } from '../../../../core/reports/text.ts';
 import { enableCommand } from '../../compute-service/disable-reason.ts';
-import { ROLL_JOB } from '../../names/jobs.ts';
+import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { listServers } from '../describe-servers.ts';
 import { READ_LISTS, UPGRADE_RELEASE } from '../fixes/describe-finding.ts';
 import { ALL_REBOOTS } from '../reboot-breakers.ts';
@@ -98,20 +98,20 @@ export const RECORDED_OBSTACLES = {
     advise({ at, run }) {
       const show = { label: 'To see what failed', command: `nightshift show ${run}` };
       return {
-        ...byOperator(`Repair it, because ${ROLL_JOB} reboots no other machine until then.`, show),
+        ...byOperator(`Repair it, because ${ROLL_SERVICES_JOB} reboots no other machine until then.`, show),
         since: at,
       };
     },
   },
   'not-scheduled': {
     label: 'skipped',
-    describe: () => `no scheduled run of ${ROLL_JOB} is going to patch it`,
+    describe: () => `no scheduled run of ${ROLL_SERVICES_JOB} is going to patch it`,
     advise: () =>
       byOperator(
         `Arm and schedule that job with the option install and without restartsOnly, or run it yourself.`,
         {
           label: 'To see its plan',
-          command: `nightshift run ${ROLL_JOB}`,
+          command: `nightshift run ${ROLL_SERVICES_JOB}`,
         },
       ),
   },

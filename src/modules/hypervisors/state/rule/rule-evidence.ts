@@ -9,7 +9,7 @@ import { APPLIED_INSTANTS, type AppliedUpdate, appliedUpdatesTable } from '../..
 import { toFiles } from '../fixes/evidence-files.ts';
 import type { FactSource } from '../stored-facts.ts';
 import { describeScope } from './rule-report.ts';
-import { dueDate, RULE_STATES, type RuledMachine, type RuleStatus } from './rule-status.ts';
+import { dueDate, type MachineUnderRule, RULE_STATES, type RuleStatus } from './rule-status.ts';
 
 const DEFAULT_DAYS = 30;
 
@@ -115,10 +115,10 @@ function appliedRow(update: AppliedUpdate): UpdateRow {
 }
 
 function openRows(
-  { name, open, isOutOfService, evidence }: RuledMachine,
+  { name, openUpdates, isOutOfService, evidence }: MachineUnderRule,
   { rule, now }: { rule: RuleStatus; now: EpochMs },
 ): UpdateRow[] {
-  return open.map((update) => {
+  return openUpdates.map((update) => {
     const due = dueDate(update, rule.periodMs);
     const state = due < now ? 'overdue' : 'due';
     return {

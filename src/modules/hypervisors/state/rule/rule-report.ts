@@ -4,7 +4,7 @@ import { formatCount, formatDay, formatDuration, formatList } from '../../../../
 import { type EpochMs, type Present, toIso } from '../../../../common/time/instant.ts';
 import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
 import { formatText, joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
-import { CAMPAIGN_JOB, ROLL_JOB } from '../../names/jobs.ts';
+import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
 import { type OpenUpdate, SNAPSHOT } from '../../tables/security-updates.ts';
@@ -14,9 +14,9 @@ import { describeObstacles } from '../obstructed.ts';
 import {
   type Doubt,
   installsUpdates,
+  type MachineUnderRule,
   oldestOfEachKind,
   RULE_STATES,
-  type RuledMachine,
   type RuleState,
   type RuleStatus,
 } from './rule-status.ts';
@@ -66,7 +66,7 @@ const NEXT_STEPS: Readonly<Record<OpenUpdate['stage'], string>> = {
 };
 
 /** `171 of 186 machines are patched. 15 are due. The deadline of Mon 18 Jan should be met. …` */
-export function summarizeRule({ machines, due }: RuleStatus, view: Present): string {
+export function summarizeRule({ machines, dueMachines }: RuleStatus, view: Present): string {
   if (machines.length === 0) return 'No machine has been checked yet.';
   const count = (wanted: RuleState): number => machines.filter(({ state }) => state === wanted).length;
   const others = (['overdue', 'due', 'unknown', 'out-of-service'] as const)
@@ -77,7 +77,7 @@ export function summarizeRule({ machines, due }: RuleStatus, view: Present): str
   return [
     `${done} of ${countMachines(machines)} ${done === 1 || machines.length === 1 ? 'is' : 'are'} patched.`,
     others.length > 0 && `${formatList(others)}.`,
-    describeDeadline(due, view),
+    describeDeadline(dueMachines, view),
     describeContentDate(listContentDates(machines.filter(({ state }) => state === 'up-to-date')), view),
     hasContainers && 'QEMU and libvirt in containers are not checked.',
   ]
@@ -87,8 +87,8 @@ export function summarizeRule({ machines, due }: RuleStatus, view: Present): str
 
 /** Names the missing setting if hypervisors have updates that the campaign is not allowed to install. */
 export function describeMissingInstall({ machines }: RuleStatus, rules: SiteRules): string[] {
-  const isWaiting = ({ isController, open }: RuledMachine): boolean =>
-    !isController && open.some(({ stage }) => stage === 'pending');
+  const isWaiting = ({ isController, openUpdates }: MachineUnderRule): boolean =>
+    !isController && openUpdates.some(({ stage }) => stage === 'pending');
   if (installsUpdates(rules) || !machines.some(isWaiting)) return [];
   return [
     `Nightshift installs no updates until you add \`install: needed\` to the options of ${CAMPAIGN_JOB}.`,
@@ -109,10 +109,10 @@ export function describeRule(rule: RuleStatus, view: Present): StructuredReport 
 /** Machines of which the same is true share an item. */
 export function ruleItems(
   rule: RuleStatus,
-  machines: readonly RuledMachine[],
+  machines: readonly MachineUnderRule[],
   { zone }: Present,
 ): ReportItem[] {
-  const dueByName = Map.groupBy(rule.due, ({ name }) => name);
+  const dueByName = Map.groupBy(rule.dueMachines, ({ name }) => name);
   const alike = Map.groupBy(machines, (machine) =>
     formatText(describeMachine(machine, dueByName.get(machine.name) ?? []), zone),
   );
@@ -122,23 +122,23 @@ export function ruleItems(
   });
 }
 
-function describeMachine(machine: RuledMachine, dueDates: readonly DueMachine[]): ReportText {
-  const { open, doubt, obstacles, isController } = machine;
-  if (open.length === 0) return doubt === undefined ? '' : DOUBTS[doubt];
-  const sentences = oldestOfEachKind(open).flatMap((update): ReportText[] => {
+function describeMachine(machine: MachineUnderRule, dueDates: readonly DueMachine[]): ReportText {
+  const { openUpdates, doubt, obstacles, isController } = machine;
+  if (openUpdates.length === 0) return doubt === undefined ? '' : DOUBTS[doubt];
+  const sentences = oldestOfEachKind(openUpdates).flatMap((update): ReportText[] => {
     const due = dueDates.find(({ needsMoreThanReboot }) => needsMoreThanReboot !== update.comesWithReboot);
     if (due === undefined) return [describeUpdate(update)];
     // An obstacle explains why there is no reboot, but not why a reboot would not help.
     const isExplained =
-      update.comesWithReboot && (obstacles.length > 0 || isController || due.holdUp !== undefined);
-    const nextSteps = due.prospect === 'stuck' && !isExplained ? [adviseOn(update)] : [];
-    return [describeUpdate(update), reportText`Its deadline is ${{ at: toIso(due.due) }}.`, ...nextSteps];
+      update.comesWithReboot && (obstacles.length > 0 || isController || due.delay !== undefined);
+    const nextSteps = due.estimate.kind === 'needs-somebody' && !isExplained ? [adviseOn(update)] : [];
+    return [describeUpdate(update), reportText`Its deadline is ${{ at: toIso(due.dueAt) }}.`, ...nextSteps];
   });
   // These obstacles only repeat what has been said about the update.
   const others = obstacles.filter(({ code }) => code !== 'kernel-held' && code !== 'kernel-pinned');
   sentences.push(...describeObstacles(others));
-  if (isController && obstacles.length === 0 && open.some(({ comesWithReboot }) => comesWithReboot))
-    sentences.push(`The job ${ROLL_JOB} updates and reboots controllers.`);
+  if (isController && obstacles.length === 0 && openUpdates.some(({ comesWithReboot }) => comesWithReboot))
+    sentences.push(`The job ${ROLL_SERVICES_JOB} updates and reboots controllers.`);
   return joinSentences(sentences);
 }
 
@@ -171,7 +171,7 @@ export function describeOldContent({ machines }: RuleStatus, { zone }: Present):
 }
 
 /** The oldest comes first. */
-function listContentDates(machines: readonly RuledMachine[]): EpochMs[] {
+function listContentDates(machines: readonly MachineUnderRule[]): EpochMs[] {
   const dates = machines.flatMap(({ evidence }) => evidence.answer?.updates?.contentAt ?? []);
   return dates.toSorted((a, b) => a - b);
 }

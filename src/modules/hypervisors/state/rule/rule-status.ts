@@ -11,6 +11,7 @@ import { isStale } from '../fixes/compare-with-offer.ts';
 import { MAX_EVIDENCE_AGE_MS } from '../fixes/fix-evidence.ts';
 import { isKernelAllowed, mayUpgradeRelease } from '../fixes/update-rules.ts';
 import type { Machine } from '../machines.ts';
+import { NEEDS_SOMEBODY } from '../patch-estimate.ts';
 import type { SiteSettings } from '../site.ts';
 
 /** The worst state comes first. */
@@ -20,23 +21,23 @@ export type RuleState = (typeof RULE_STATES)[number];
 /** Why a machine without an open update cannot be called up to date. */
 export type Doubt = 'not-checked' | 'no-answer' | 'too-old' | 'incomplete' | 'old-lists' | 'old-content';
 
-export interface RuledMachine extends Machine {
+export interface MachineUnderRule extends Machine {
   readonly state: RuleState;
   readonly doubt: Doubt | undefined;
   /** The updates that are not running yet, with the oldest first. */
-  readonly open: readonly RuledUpdate[];
+  readonly openUpdates: readonly UpdateUnderRule[];
 }
 
-export interface RuledUpdate extends OpenUpdate {
+export interface UpdateUnderRule extends OpenUpdate {
   /** The site's jobs will install it if necessary, and the next reboot puts it into effect. */
   readonly comesWithReboot: boolean;
 }
 
 export interface RuleStatus {
   readonly periodMs: number;
-  readonly machines: readonly RuledMachine[];
+  readonly machines: readonly MachineUnderRule[];
   /** A machine has one entry for the updates that a reboot brings, and one for the rest. */
-  readonly due: readonly DueMachine[];
+  readonly dueMachines: readonly DueMachine[];
 }
 
 export function dueDate({ firstSeen }: Pick<OpenUpdate, 'firstSeen'>, periodMs: number): EpochMs {
@@ -52,39 +53,41 @@ export function ruleStatus(
   const { patchWithinMs: periodMs } = site;
   if (periodMs === undefined) return undefined;
   const machines = fleet.map((machine) => judgeMachine(machine, { periodMs, rules: site.rules }, now));
-  const due = machines
+  const dueMachines = machines
     .filter(({ isOutOfService }) => !isOutOfService)
-    .flatMap(({ name, isController, open, prospect = 'stuck' }) =>
-      oldestOfEachKind(open).map(
+    .flatMap(({ name, isController, openUpdates, estimate = NEEDS_SOMEBODY }) =>
+      oldestOfEachKind(openUpdates).map(
         (update): DueMachine => ({
           name,
           isController,
-          due: dueDate(update, periodMs),
-          prospect: update.comesWithReboot ? prospect : 'stuck',
+          dueAt: dueDate(update, periodMs),
+          estimate: update.comesWithReboot ? estimate : NEEDS_SOMEBODY,
           needsMoreThanReboot: !update.comesWithReboot,
         }),
       ),
     );
-  return { periodMs, machines, due };
+  return { periodMs, machines, dueMachines };
 }
 
 /** The oldest update that a reboot brings and the oldest of the rest, so that neither hides the deadline of the other. */
-export function oldestOfEachKind(open: readonly RuledUpdate[]): RuledUpdate[] {
-  return [...Map.groupBy(open, ({ comesWithReboot }) => comesWithReboot).values()].map(([oldest]) => oldest!);
+export function oldestOfEachKind(openUpdates: readonly UpdateUnderRule[]): UpdateUnderRule[] {
+  return [...Map.groupBy(openUpdates, ({ comesWithReboot }) => comesWithReboot).values()].map(
+    ([oldest]) => oldest!,
+  );
 }
 
 function judgeMachine(
   machine: Machine,
   { periodMs, rules }: { readonly periodMs: number; readonly rules: SiteRules },
   now: EpochMs,
-): RuledMachine {
-  const open = (machine.evidence.answer?.updates?.open ?? []).map((update) => ({
+): MachineUnderRule {
+  const openUpdates = (machine.evidence.answer?.updates?.open ?? []).map((update) => ({
     ...update,
     comesWithReboot: isBroughtByReboot(update, machine, rules),
   }));
   const doubt = findDoubt(machine.evidence, periodMs, now);
-  const judged = { ...machine, open, doubt };
-  const [oldest] = open;
+  const judged = { ...machine, openUpdates, doubt };
+  const [oldest] = openUpdates;
   if (oldest === undefined && doubt === undefined) return { ...judged, state: 'up-to-date' };
   if (machine.isOutOfService) return { ...judged, state: 'out-of-service' };
   if (oldest === undefined) return { ...judged, state: 'unknown' };

@@ -9,7 +9,7 @@ import { KERNEL_UPDATES, UPDATED_HOSTS, type UpdateStatus } from '../../tables/u
 import { describeUpdates, hasOldLists } from '../fixes/describe-updates.ts';
 import { updatedKernel } from '../fixes/judge-kernel.ts';
 import type { UpdatePlan } from '../fixes/plan-updates.ts';
-import { describeShortfall, findShortfall } from '../next-boot.ts';
+import { describeNextBootProblem, findNextBootProblem } from '../next-boot.ts';
 import { type CheckedPackages, checkPackages } from './check-packages.ts';
 
 type Settings = NeedSettings & PackageSettings;
@@ -124,9 +124,9 @@ function whyNotWorthADrain(
   const willDownload = plan.selected.length > 0 && !hasOwnInstallation(settings);
   const waitsForLock = willDownload && host.unfinished.length === 0;
   const newKernel = plan.kernel === undefined ? undefined : updatedKernel(host);
-  const shortfall = findShortfall(waitsForLock ? { ...host, isInstalling: false } : host, {
+  const problem = findNextBootProblem(waitsForLock ? { ...host, isInstalling: false } : host, {
     fixes,
     newKernel,
   });
-  return shortfall && describeShortfall(shortfall);
+  return problem && describeNextBootProblem(problem);
 }

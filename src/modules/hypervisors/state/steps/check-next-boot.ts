@@ -4,7 +4,7 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
 import { whyKernelChanged } from '../../probe/steps/ask-host.ts';
-import { describeShortfall, findShortfall } from '../next-boot.ts';
+import { describeNextBootProblem, findNextBootProblem } from '../next-boot.ts';
 import { type CheckedPackages, checkPackages, type PackageCheck } from './check-packages.ts';
 
 export interface PlannedBoot {
@@ -20,7 +20,7 @@ export interface PlannedBoot {
 const INSTALLATION_WAIT = { everyMs: 10_000, withinMs: 5 * MINUTE_MS };
 
 /** Why the host must not be rebooted now. An unattended upgrade may have changed it since it was checked. */
-export async function whyBootFallsShort(
+export async function whyNextBootIsUnsafe(
   ctx: Context<NeedSettings>,
   scope: StepScope,
   { name, bootId, next, fixes: intended }: PlannedBoot,
@@ -31,8 +31,8 @@ export async function whyBootFallsShort(
   if (checked.kind === 'unknown') return checked.hasNoManager ? undefined : checked.why;
   // The request itself handles a host that has rebooted in the meantime.
   if (checked.host.bootId !== bootId) return undefined;
-  const shortfall = findShortfall(checked.host, { fixes: ctx.fixes, intended });
-  return shortfall && describeShortfall(shortfall);
+  const problem = findNextBootProblem(checked.host, { fixes: ctx.fixes, intended });
+  return problem && describeNextBootProblem(problem);
 }
 
 /** Gives a running installation a few minutes to end, because timers and configuration management start one at any time. */

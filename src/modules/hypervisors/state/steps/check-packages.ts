@@ -3,11 +3,11 @@
 import { durationMs } from '../../../../common/time/duration.ts';
 import type { Clients } from '../../../../core/context.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
-import { CAMPAIGN_JOB, ROLL_JOB } from '../../names/jobs.ts';
+import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import type { JudgedHost } from '../../probe/packages/host-packages.ts';
 import type { PackageAnswer } from '../../probe/packages/parse-packages.ts';
 import { askPackages } from '../../probe/steps/ask-host.ts';
-import { askSnapshotStanding } from '../../probe/steps/ask-snapshot.ts';
+import { askSnapshotStatus } from '../../probe/steps/ask-snapshot.ts';
 import { controllersOf } from '../../tables/controllers.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { withVersionsAtBoot } from '../fixes/kept-evidence.ts';
@@ -47,9 +47,9 @@ export async function checkPackages(
   const snapshot =
     ctx.patchWithin === undefined
       ? undefined
-      : await askSnapshotStanding(
+      : await askSnapshotStatus(
           ctx.host(name),
-          ctx.optionsOf?.(controller ? ROLL_JOB : CAMPAIGN_JOB),
+          ctx.optionsOf?.(controller ? ROLL_SERVICES_JOB : CAMPAIGN_JOB),
           scope.signal,
         );
   const answer = await askPackages(ctx, name, query, scope.signal);
@@ -79,7 +79,7 @@ export async function checkPackages(
 
 /** Returns false before the first survey, because until then any member of a cluster may be a hypervisor. */
 async function isController(ctx: Clients, { table }: CheckScope, name: string): Promise<boolean> {
-  const options = ctx.optionsOf?.(ROLL_JOB);
+  const options = ctx.optionsOf?.(ROLL_SERVICES_JOB);
   // A controller is a member of a cluster of roll-services that is not a hypervisor. The first test spares a read.
   if (!controllersOf(options, []).includes(name)) return false;
   const hypervisors = [...(await table(LAST_SEEN).all(() => null)).keys()];

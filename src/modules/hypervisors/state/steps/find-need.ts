@@ -4,12 +4,12 @@ import { shortName } from '../../../../common/names.ts';
 import type { Clients, Context } from '../../../../core/context.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
-import { isFulfilled } from '../../probe/reboot-demands.ts';
+import { isFulfilled } from '../../probe/external-signs.ts';
 import { askNeed } from '../../probe/steps/ask-host.ts';
 import { LAST_SEEN, withAnswer } from '../../tables/last-seen.ts';
 import type { KnownNeed, RebootNeed } from '../../tables/reboot-need.ts';
 import { REBOOT_REQUESTS, type RebootRequest } from '../../tables/reboot-requests.ts';
-import { isTrial } from '../site.ts';
+import { overridesSiteOptions } from '../site.ts';
 import { causeOf } from '../unchecked.ts';
 import { addUpdates } from './add-updates.ts';
 import { beginCheck } from './record-evidence.ts';
@@ -34,7 +34,7 @@ export async function findNeed(
 ): Promise<RebootNeed> {
   const { signal, table, now } = scope;
   const openRequests = await readOpenRequests(scope, name, rebootedAt);
-  const demands = {
+  const externalReasons = {
     requests: [...openRequests.values()],
     maxUptimeDays: settings.maxUptimeDays,
     now: now().getTime(),
@@ -48,7 +48,7 @@ export async function findNeed(
   };
   const need = await askNeed(ctx, name, settings, {
     signal,
-    demands,
+    externalReasons,
     packages: settings,
     addOtherReasons: onAnswer,
   });
@@ -88,7 +88,7 @@ export async function findNeedAgain(
   if (seen?.answer === undefined || seen.answer.at > at) return need;
   const hasBooted = seen.answer.need !== 'unclear' && seen.answer.bootId !== need.bootId;
   // A run with other options than the site's may judge the need differently, so it stores its answer only after a boot.
-  if (hasBooted || !isTrial(ctx, ctx.options, 'need'))
+  if (hasBooted || !overridesSiteOptions(ctx, ctx.options, 'need'))
     scope.table(LAST_SEEN).set(name, withAnswer(seen, { ...need, roles: seen.roles }, at));
   return need;
 }

@@ -6,7 +6,7 @@ import { findHypervisor } from '../../names/find-hypervisor.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
-import { findOpenNeed, needsReboot } from '../present-need.ts';
+import { findOpenNeed, needsReboot } from '../current-need.ts';
 
 /** Returns the answers that no reboot has settled, by hypervisor. An empty list of hosts stands for all of them. */
 export async function readOpenNeeds(

@@ -11,10 +11,13 @@ export async function readUrgencies(
   scope: StepScope,
   ownDeadline = Infinity,
 ): Promise<Urgencies> {
-  const { due, fixes, watched } = await readViewInStep(ctx, scope);
+  const { dueMachines, fixes, manualDeadlines } = await readViewInStep(ctx, scope);
   // An update that no reboot can bring about is no reason to hurry, or to restart a server.
-  const dueDates = earliestDueDates(due.filter((machine) => !machine.needsMoreThanReboot));
-  const pressing = [...fixes.flatMap((fix) => fix.due), ...watched.flatMap(({ open }) => open)];
+  const dueDates = earliestDueDates(dueMachines.filter((machine) => !machine.needsMoreThanReboot));
+  const pressing = [
+    ...fixes.flatMap((fix) => fix.dueMachines),
+    ...manualDeadlines.flatMap(({ dueMachines }) => dueMachines),
+  ];
   const pressingNames = new Set(
     pressing.flatMap(({ name, needsMoreThanReboot }) => (needsMoreThanReboot ? [] : [name])),
   );

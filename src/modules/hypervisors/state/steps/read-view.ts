@@ -22,7 +22,7 @@ export function stepSource({ table, hasEnded, activityOf }: StepScope): FactSour
     rows: (name) => table(name).all(),
     isOpen,
     activityOf,
-    async holders(hypervisors) {
+    async activeRunsOn(hypervisors) {
       const waits = await table(WAITS).all();
       return Promise.all(
         hypervisors.map(([name, { disabled = '' }]) => ifOpen(runOf(disabled) ?? waits.get(name)?.run)),

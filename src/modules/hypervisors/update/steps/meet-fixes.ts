@@ -13,9 +13,9 @@ import type { HostCheck } from '../../probe/check.ts';
 import type { JudgedHost } from '../../probe/packages/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../../probe/packages/package-managers.ts';
 import { PACKAGE_PROBE_MS } from '../../probe/steps/ask-host.ts';
-import { askNextKernel, whyUnfit } from '../../probe/steps/check-kernel.ts';
+import { askNextKernel, whyKernelMustNotBoot } from '../../probe/steps/check-kernel.ts';
 import { describeEvidence } from '../../state/fixes/fix-report.ts';
-import { describeShortfall, findShortfall, mayBeProtected } from '../../state/next-boot.ts';
+import { describeNextBootProblem, findNextBootProblem, mayBeProtected } from '../../state/next-boot.ts';
 import { checkIdlePackages } from '../../state/steps/check-next-boot.ts';
 import { isProtected } from '../../tables/fix-verdict.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
@@ -171,16 +171,17 @@ async function assertUpdated(
     const isNewKernelIgnored = kernel !== next && host.nextKernel === next;
     if (isNewKernelIgnored) {
       // dnf reports success although a script of the kernel has failed, which leaves it without an initramfs.
-      const damage = await whyUnfit(ctx.host(name), kernel, ctx.options, signal);
+      const damage = await whyKernelMustNotBoot(ctx.host(name), kernel, ctx.options, signal);
       throw refusal(
         damage ??
           `kernel ${kernel} is installed, but the boot loader still starts ${next}. Make the new kernel its default`,
       );
     }
   }
-  const shortfall = findShortfall(host, { fixes: ctx.fixes, intended: goal.fixes });
+  const shortfall = findNextBootProblem(host, { fixes: ctx.fixes, intended: goal.fixes });
   // The last check before the reboot waits again for somebody else's installation.
-  if (shortfall !== undefined && shortfall.kind !== 'installing') throw refusal(describeShortfall(shortfall));
+  if (shortfall !== undefined && shortfall.kind !== 'installing')
+    throw refusal(describeNextBootProblem(shortfall));
 }
 
 /**

@@ -5,7 +5,7 @@
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { ListedServer } from '../../../../openstack/fleet/cloud.ts';
-import { ROLL_JOB } from '../../../names/jobs.ts';
+import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import type { HostBoot } from '../../../probe/host-boot.ts';
 import { type Claims, claimOn } from '../../../tables/claims.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
@@ -66,7 +66,7 @@ export async function inspectControllers(
   const names = chooseSample('controller', surroundings);
   if (names.length === 0) return [];
   const others = [
-    ...new Set([...controllersOf(clients.optionsOf?.(ROLL_JOB), []), ...surroundings.boots.keys()]),
+    ...new Set([...controllersOf(clients.optionsOf?.(ROLL_SERVICES_JOB), []), ...surroundings.boots.keys()]),
   ];
   const answers = await askControllers(clients, { names, others }, surroundings);
   return [...answers].flatMap(([name, answer]) => judgeMachine(name, { answer }, surroundings) ?? []);

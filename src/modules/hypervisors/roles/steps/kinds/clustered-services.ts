@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { mayBeSameHost } from '../../../../../common/names.ts';
 import { reasonsByName } from '../../../../../common/text/reasons-by-name.ts';
 import type { Clients } from '../../../../../core/context.ts';
-import { ROLL_JOB } from '../../../names/jobs.ts';
+import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import type { RoleName } from '../../../names/roles.ts';
 import type { ServiceProcess } from '../../../tables/reboot-need.ts';
 import type { KindName } from '../../clusters/cluster-kinds.ts';
@@ -91,7 +91,7 @@ function clusteredRole(service: ServiceKind): HostRole {
 
 function readClusters({ optionsOf }: Clients, service: ServiceKind): [string, ClusteredService][] {
   // Options that are not valid describe no cluster; check-config reports them.
-  const { clusters = {} } = RollOptions.safeParse(optionsOf?.(ROLL_JOB) ?? {}).data ?? {};
+  const { clusters = {} } = RollOptions.safeParse(optionsOf?.(ROLL_SERVICES_JOB) ?? {}).data ?? {};
   return Object.entries(clusters).filter(([, cluster]) => isOfKind(cluster, service));
 }
 

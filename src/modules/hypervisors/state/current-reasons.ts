@@ -8,11 +8,11 @@ import type { Reason } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
 import { kernelToBoot } from '../tables/reboot-need.ts';
 import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../tables/reboots.ts';
+import { findOpenNeed } from './current-need.ts';
 import type { PlannedRestarts } from './describe-restarts.ts';
 import { whyBreakerIsOpen } from './exclusions.ts';
 import { whenNotified } from './notice-records.ts';
 import { findHostReasons } from './obstacle-kinds/host-obstacles.ts';
-import { findOpenNeed } from './present-need.ts';
 import { ALL_REBOOTS, kernelBreaker } from './reboot-breakers.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
@@ -29,8 +29,8 @@ export function listReasons(facts: StoredFacts): Reason[] {
   // An earlier failed drain is mentioned only if there is no other reason.
   const shown = reasons.length > 0 ? reasons : findFailedDrain(facts);
   // "A later campaign takes it" would mislead if the forecast has found that no scheduled campaign ever does.
-  if (facts.outOfReach !== undefined && reasons.every(isLaterTurn))
-    return [{ code: 'out-of-reach', facts: { finding: facts.outOfReach } }, ...shown];
+  if (facts.whyOutOfReach !== undefined && reasons.every(isLaterTurn))
+    return [{ code: 'out-of-reach', facts: { finding: facts.whyOutOfReach } }, ...shown];
   return shown;
 }
 
@@ -51,7 +51,14 @@ function isSettledWait({ code, facts }: Reason, { wait }: StoredFacts): boolean 
   return facts.servers.every(({ id, hasAgreed }) => hasAgreed || wait?.agreed?.[id] !== undefined);
 }
 
-function findObservedReasons({ seen, claim, maintenance, holder, isReserved, site }: StoredFacts): Reason[] {
+function findObservedReasons({
+  seen,
+  claim,
+  maintenance,
+  activeRun,
+  isReserved,
+  site,
+}: StoredFacts): Reason[] {
   const { answer: need, aggregates } = seen;
   // While a maintenance or another run holds the hypervisor, arming does not matter. Nor does it matter that the host
   // is disabled or down, because that run may be the cause.
@@ -59,11 +66,11 @@ function findObservedReasons({ seen, claim, maintenance, holder, isReserved, sit
   if (maintenance !== undefined) {
     const { by, reason, until } = maintenance;
     return [
-      { code: 'in-maintenance', facts: { by, reason, until: until ?? undefined } },
+      { code: 'in-maintenance', facts: { by, reason, until: toIso(until ?? undefined) } },
       ...findHostReasons(host),
     ];
   }
-  if (holder !== undefined) return findHostReasons({ ...host, claim });
+  if (activeRun !== undefined) return findHostReasons({ ...host, claim });
   return findHostReasons({
     ...host,
     claim,
@@ -77,14 +84,14 @@ function findObservedReasons({ seen, claim, maintenance, holder, isReserved, sit
 function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Reason[] {
   const { plan, wait } = facts;
   if (plan?.reasons !== undefined)
-    return plan.reasons.flatMap((reason) => applyNewReplies(applyReceipts(reason, facts), facts));
+    return plan.reasons.flatMap((reason) => applyNewReplies(withNotificationTimes(reason, facts), facts));
   // An earlier release has stored only a sentence, and a wait that an operator has started has no plan.
   const finding = plan?.why ?? (wait && 'it is waiting for servers that cannot be migrated');
   return finding === undefined || observed.length > 0 ? [] : [{ code: 'unexplained', facts: { finding } }];
 }
 
 /** A plan is stored before its notices are sent, so only their receipts show who has been notified. */
-function applyReceipts(reason: Reason, { notices }: StoredFacts): Reason {
+function withNotificationTimes(reason: Reason, { notices }: StoredFacts): Reason {
   if (reason.code !== 'restart-planned') return reason;
   const servers = reason.facts.servers.map(({ id, name }) => ({
     id,
@@ -130,7 +137,7 @@ export function findComingRestarts(
 /** A reply that is newer than the plan takes the place of what the plan says about a restart or an exception. */
 function applyNewReplies(reason: Reason, { plan, repliedAt }: StoredFacts): Reason[] {
   const hasNewReply = (server: { readonly id: string }): boolean =>
-    (repliedAt?.get(server.id) ?? '') > (plan?.at ?? '');
+    (repliedAt?.get(server.id) ?? 0) > (plan?.at ?? 0);
   if (reason.code === 'restart-planned') {
     const servers = reason.facts.servers.filter(hasNewReply);
     return servers.length === 0 ? [reason] : [{ code: 'new-reply', facts: { servers } }];

@@ -19,18 +19,18 @@ import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { Verdict } from '../names/verdict.ts';
 import { explainOutcome } from '../state/describe-outcome.ts';
 import type { MachineStatus } from '../state/hypervisor-status.ts';
-import { type HypervisorStatus, shownLabel, stateVerdict } from '../state/hypervisor-status.ts';
+import { displayedLabel, type HypervisorStatus, stateAsNoteVerdict } from '../state/hypervisor-status.ts';
 import { describeAge, mergeAlike } from '../state/obstructed.ts';
 import type { SeenHypervisor } from '../tables/last-seen.ts';
 import type { RebootRecord } from '../tables/reboots.ts';
 
-interface StoryFacts {
+interface ExplanationFacts {
   readonly status: HypervisorStatus;
   readonly seen: SeenHypervisor;
   readonly reboot?: RebootRecord | undefined;
   /** The latest note of any run. */
-  readonly noted?: SubjectNote | undefined;
-  readonly earlier?: readonly EarlierNote[];
+  readonly latestNote?: SubjectNote | undefined;
+  readonly earlierNotes?: readonly EarlierNote[];
   /** The day by which the campaign should have rebooted it. */
   readonly expectedBy?: string | undefined;
   readonly now: EpochMs;
@@ -58,16 +58,16 @@ const REBOOT_ENDS: Readonly<Record<RebootRecord['verdict'], string>> = {
   [Verdict.returnedToService]: 'It was returned to service without a reboot.',
 };
 
-export function explainHypervisor(facts: StoryFacts): SubjectNote {
+export function explainHypervisor(facts: ExplanationFacts): SubjectNote {
   const { status, zone } = facts;
   // A note that the host could not be checked is ignored, because the status has the result of the latest check.
-  const latest = facts.noted?.note.verdict === 'not checked' ? undefined : facts.noted;
+  const latest = facts.latestNote?.note.verdict === 'not checked' ? undefined : facts.latestNote;
   // The note is current if it comes from the run that is responsible for the present state.
   const isCurrent = latest !== undefined && latest.run === status.run;
   // The current note of a blocked hypervisor describes a wait that has not ended, so it is not part of the history.
   const isWaitNote = isCurrent && status.label === 'blocked';
   const hasCheckFailed = status.state === 'unknown' && facts.seen.answer !== undefined;
-  const verdict = hasCheckFailed ? 'not checked' : stateVerdict(status);
+  const verdict = hasCheckFailed ? 'not checked' : stateAsNoteVerdict(status);
   const baseNote = latest ?? {
     run: status.run ?? '',
     at: status.seenAt,
@@ -77,16 +77,16 @@ export function explainHypervisor(facts: StoryFacts): SubjectNote {
   return {
     ...withReport(baseNote, describePresent(facts, isCurrent ? latest.note : undefined), zone),
     isCurrent,
-    history: listHistory({ ...facts, noted: isWaitNote ? undefined : latest }),
+    history: listHistory({ ...facts, latestNote: isWaitNote ? undefined : latest }),
   };
 }
 
 export function describeState(status: MachineStatus): string {
-  return `${status.name} ${STATE_PHRASES[shownLabel(status)]}.`;
+  return `${status.name} ${STATE_PHRASES[displayedLabel(status)]}.`;
 }
 
 /** `note` has the details of the run that is responsible for the present state. */
-function describePresent(facts: StoryFacts, note: Note | undefined): StructuredReport {
+function describePresent(facts: ExplanationFacts, note: Note | undefined): StructuredReport {
   const { status, now } = facts;
   const { label, why, obstacles } = status;
   const state = describeState(status);
@@ -120,7 +120,7 @@ function describePresent(facts: StoryFacts, note: Note | undefined): StructuredR
 }
 
 function listRemarks(
-  { status, seen, expectedBy }: StoryFacts,
+  { status, seen, expectedBy }: ExplanationFacts,
   { isWait }: { readonly isWait: boolean },
 ): ReportText[] {
   const { label, obstacles, roles } = status;
@@ -166,14 +166,14 @@ export function obstacleSections(
 function listHistory({
   seen: { answer },
   reboot,
-  noted,
-  earlier = [],
+  latestNote,
+  earlierNotes = [],
   status,
-}: StoryFacts): NonNullable<SubjectNote['history']> {
+}: ExplanationFacts): NonNullable<SubjectNote['history']> {
   const checked = answer?.need === 'unclear' ? 'It could not be checked.' : 'It was checked.';
-  const latest = noted ? [{ ...noted.note, run: noted.run, at: noted.at }] : [];
+  const latest = latestNote ? [{ ...latestNote.note, run: latestNote.run, at: latestNote.at }] : [];
   // A reboot is in the list already, and so is a check.
-  const notes = [...latest, ...earlier].filter(
+  const notes = [...latest, ...earlierNotes].filter(
     (note) => !(reboot && onlyRestates(reboot, note)) && note.verdict !== 'not checked',
   );
   const events = [

@@ -3,8 +3,8 @@ import { DAY_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { whyNotNow } from '../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { ROLL_JOB } from '../../names/jobs.ts';
-import { ROLL_FORECASTS } from '../../tables/controllers.ts';
+import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
+import { CONTROLLER_FORECASTS } from '../../tables/controllers.ts';
 import { readConfiguredSite } from '../site.ts';
 
 /** This is long enough for a monthly schedule that misses one window. */
@@ -12,20 +12,20 @@ const HORIZON_MS = 62 * DAY_MS;
 /** Reboots of controllers are not timed, so each is assumed to take the default of `backWithinMinutes`. */
 const REBOOT_MS = 30 * MINUTE_MS;
 
-export async function forecastRoll(
+export async function storeControllerForecast(
   ctx: Context<unknown>,
   scope: StepScope,
   controllers: number,
 ): Promise<void> {
-  const { startsWithin, window } = ctx.scheduleOf?.(ROLL_JOB) ?? {};
+  const { startsWithin, window } = ctx.scheduleOf?.(ROLL_SERVICES_JOB) ?? {};
   const durationMs = controllers * REBOOT_MS;
   const fitsWindow = (start: EpochMs): boolean =>
     window === undefined || whyNotNow(window, new Date(start), durationMs) === undefined;
   const starts = (await startsWithin?.(HORIZON_MS, scope)) ?? [];
   const start = starts.find(fitsWindow);
-  scope.table(ROLL_FORECASTS).set(ROLL_JOB, {
-    at: scope.now().toISOString(),
-    fingerprint: readConfiguredSite(ctx).fingerprints?.roll,
+  scope.table(CONTROLLER_FORECASTS).set(ROLL_SERVICES_JOB, {
+    at: scope.now().getTime(),
+    fingerprint: readConfiguredSite(ctx).fingerprints?.controllerJob,
     finishAt: start === undefined ? undefined : start + durationMs,
   });
 }

@@ -15,7 +15,7 @@ export interface RebootSign {
 }
 
 /** What may call for the reboot of one hypervisor. */
-export interface RebootDemands {
+export interface ExternalRebootReasons {
   readonly requests: readonly RebootRequest[];
   readonly maxUptimeDays: number | undefined;
   /** According to the site's probe. */
@@ -29,9 +29,9 @@ export function isFulfilled({ since }: RebootRequest, { bootedAt }: HostBoot): b
 }
 
 /** The reasons that apply to this boot, and whether the next one installs firmware. */
-export function listRebootDemands(
+export function listExternalSigns(
   boot: HostBoot,
-  { requests, maxUptimeDays = Number.POSITIVE_INFINITY, hasStagedFirmware, now }: RebootDemands,
+  { requests, maxUptimeDays = Number.POSITIVE_INFINITY, hasStagedFirmware, now }: ExternalRebootReasons,
 ): { readonly reasons: readonly RebootSign[]; readonly firmware: boolean } {
   const openRequests = requests.filter((request) => !isFulfilled(request, boot));
   const reasons = openRequests.map(({ by, reason }) => ({

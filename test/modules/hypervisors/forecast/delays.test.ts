@@ -1,9 +1,11 @@
 /** What operators do changes the forecast at once, and their commands name the deadline that they endanger. */
+
 import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { FREEZE } from '../../../../src/core/actions/mode.ts';
 import { PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../../../../src/core/actions/schedules.ts';
 import { CLAIM_HYPERVISOR } from '../../../../src/modules/hypervisors/actions/claims.ts';
+import { NEEDS_SOMEBODY } from '../../../../src/modules/hypervisors/state/patch-estimate.ts';
 import { parseSite } from '../../../../src/modules/hypervisors/state/site.ts';
 import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';
@@ -93,9 +95,9 @@ it('sees without a new forecast that the window allows no run before the deadlin
   await site.edit({ top: { windows: { nightly: { ...NIGHTLY, except: ['2027-01-11..2027-01-31'] } } } });
 
   const next = Date.parse('2027-02-01T22:30Z');
-  expect((await site.view()).due).toMatchObject([
-    { holdUp: { kind: 'no-run', next } },
-    { prospect: 'stuck' },
+  expect((await site.view()).dueMachines).toMatchObject([
+    { delay: { kind: 'no-run', next } },
+    { estimate: NEEDS_SOMEBODY },
   ]);
 });
 

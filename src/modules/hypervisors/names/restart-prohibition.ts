@@ -1,5 +1,5 @@
 /** Why the last resort leaves a server to an operator. The codes and their facts are stored, so never rename them. */
-export type RestartBar =
+export type RestartProhibition =
   /** It is locked or not running normally, or its drain policy is `never`. */
   | { readonly code: 'protected'; readonly isLocked: boolean; readonly status: string }
   /** It needs a secret of its owner in order to start. */

@@ -1,9 +1,9 @@
-/** The type of a hold-up: something other than the machine itself that keeps every run from patching it in time. */
+/** A delay is something other than the machine itself that keeps every run from patching it in time. */
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { Standstill } from '../../../core/engine/job-activity.ts';
+import type { JobStop } from '../../../core/engine/job-activity.ts';
 
-export type HoldUp = { readonly job: string } & (
-  | Standstill
+export type PatchDelay = { readonly job: string } & (
+  | JobStop
   /** `key` is the name of the hypervisor as the operator has typed it. */
   | { readonly kind: 'claim'; readonly key: string; readonly by: string; readonly until: string }
   | { readonly kind: 'maintenance'; readonly hypervisor: string; readonly until: string }

@@ -27,7 +27,7 @@ export function whyFix(words: string, view: FleetView, consoleUrl = ''): Subject
   const report = {
     headline,
     sections: [
-      { key: 'forecast', text: describeOpen(obstructed) },
+      { key: 'forecast', text: describeObstructed(obstructed) },
       ...sections,
       ...adviceSections(fix.dueMachines, view),
       { key: 'download', text: evidence },
@@ -37,7 +37,7 @@ export function whyFix(words: string, view: FleetView, consoleUrl = ''): Subject
 }
 
 /** Names the unprotected hypervisors that campaigns cannot take. Empty if there are none. */
-function describeOpen(obstructed: readonly Obstructed[]): string {
+function describeObstructed(obstructed: readonly Obstructed[]): string {
   if (obstructed.length === 0) return '';
   const states = Array.from(Map.groupBy(obstructed, ({ label }) => label).values(), (alike) =>
     nameWithState({ ...alike[0]!, names: namesIn(alike) }),

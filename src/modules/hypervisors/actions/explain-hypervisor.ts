@@ -4,6 +4,7 @@ import { quoteReason } from '../../../common/text/no-reason.ts';
 import { type ExplainEngine, noteOf, withReport, withRunNote } from '../../../core/actions/explain.ts';
 import { presentReport } from '../../../core/actions/why-report.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
+import type { ReportSection } from '../../../core/reports/report.ts';
 import { toSentences } from '../../../core/reports/text.ts';
 import { explainHypervisor } from '../history/explain-state.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
@@ -12,7 +13,7 @@ import { describeNotified, describePlannedRestarts } from '../state/describe-res
 import { expectedBy } from '../state/fleet-outlook.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
-import { listClaims } from './claims.ts';
+import { listClaims, type ShownClaim } from './claims.ts';
 
 /** Explains `hypervisor hv19`, or its name alone. */
 export async function whyHypervisor(
@@ -20,49 +21,53 @@ export async function whyHypervisor(
   words: string,
   view: FleetView,
 ): Promise<SubjectNote | undefined> {
-  const { observed, hypervisors, forecast, now, zone } = view;
-  const { control, runs } = engine;
   const typed = words.trim().replace(/^hypervisor\s+/, '');
-  const found = findHypervisor(typed, [...observed.keys()]);
+  const found = findHypervisor(typed, [...view.observed.keys()]);
   const name = typeof found === 'string' ? found : typed;
   const subject = `hypervisor ${name}`;
-  const latestNote = await runs.why(subject);
-  const { seen, reboot } = observed.get(name) ?? {};
-  const status = hypervisors.find((candidate) => candidate.name === name);
-  const detailedNote = latestNote && status && (await readResponsibleNote(engine, status, latestNote));
-  const earlierNotes = await runs.earlierNotes(subject);
-  const facts = { reboot, latestNote: detailedNote, earlierNotes, now, zone };
-  const story =
-    seen &&
-    status &&
-    explainHypervisor({ ...facts, status, seen, expectedBy: expectedBy(status, forecast, now) });
-  const claim = (await listClaims(control, now)).find(({ hypervisor }) => hypervisor === name);
-  if (claim === undefined) return story && status && withDueRestarts(story, status, view);
+  const latestNote = await engine.runs.why(subject);
+  const status = view.hypervisors.find((candidate) => candidate.name === name);
+  const claim = (await listClaims(engine.control, view.now)).find(({ hypervisor }) => hypervisor === name);
+  // If no job has seen the hypervisor, a claim is all that is known.
+  if (status === undefined) return claim && withRunNote(toClaimNote(claim), latestNote);
 
-  // A claim is the whole answer if no job has seen the hypervisor, and only a remark if its state is more urgent.
-  const { by, reason, since, until } = claim;
-  const claimNote = noteOf(
-    { run: by, at: since },
-    { subject, verdict: 'claimed', why: reason, since, until },
-  );
-  if (story === undefined) return withRunNote(claimNote, latestNote);
-  if (status?.state === 'claimed') return { ...story, ...claimNote, isCurrent: true };
-  const { headline, sections } = presentReport(story);
-  const remark = { key: 'claim', text: `${quoteReason(`${by} has claimed this hypervisor`, reason)}.` };
-  return withReport(story, { headline, sections: [...sections, remark] }, zone);
+  const { seen, reboot } = view.observed.get(name)!;
+  const explanation = explainHypervisor({
+    status,
+    seen,
+    reboot,
+    latestNote: latestNote && (await readResponsibleNote(engine, status, latestNote)),
+    earlierNotes: await engine.runs.earlierNotes(subject),
+    expectedBy: expectedBy(status, view.forecast, view.now),
+    now: view.now,
+    zone: view.zone,
+  });
+  if (claim === undefined) return withDueRestarts(explanation, status, view);
+  if (status.state === 'claimed') return { ...explanation, ...toClaimNote(claim), isCurrent: true };
+  const text = `${quoteReason(`${claim.by} has claimed this hypervisor`, claim.reason)}.`;
+  return withSection(explanation, { key: 'claim', text }, view.zone);
+}
+
+function toClaimNote({ hypervisor, by, reason, since, until }: ShownClaim): SubjectNote {
+  const subject = `hypervisor ${hypervisor}`;
+  return noteOf({ run: by, at: since }, { subject, verdict: 'claimed', why: reason, since, until });
+}
+
+function withSection(explanation: SubjectNote, section: ReportSection, zone: string): SubjectNote {
+  const { headline, sections } = presentReport(explanation);
+  return withReport(explanation, { headline, sections: [...sections, section] }, zone);
 }
 
 /** A restart whose time has come is no obstacle any more, but it is still to be expected. */
 function withDueRestarts(
-  story: SubjectNote,
+  explanation: SubjectNote,
   { name, obstacles }: HypervisorStatus,
   { restarts, zone }: FleetView,
 ): SubjectNote {
   const coming = restarts.find(({ hypervisor }) => hypervisor === name);
-  if (coming === undefined || obstacles.some(({ code }) => code === 'restart-planned')) return story;
-  const { headline, sections } = presentReport(story);
+  if (coming === undefined || obstacles.some(({ code }) => code === 'restart-planned')) return explanation;
   const text = toSentences(describePlannedRestarts(coming), describeNotified(coming.servers));
-  return withReport(story, { headline, sections: [...sections, { key: 'restarts', text }] }, zone);
+  return withSection(explanation, { key: 'restarts', text }, zone);
 }
 
 /**

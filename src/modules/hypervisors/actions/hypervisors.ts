@@ -15,7 +15,8 @@ import {
   HypervisorStatusSchema,
 } from '../state/hypervisor-status.ts';
 import { mergeAlike } from '../state/obstructed.ts';
-import { parseSite, readConfiguredSite, type SiteSource } from '../state/site.ts';
+import { type SiteSource } from '../state/settings-fingerprints.ts';
+import { parseSite, readConfiguredSite } from '../state/site.ts';
 
 const MAX_NAMED = 8;
 

@@ -22,13 +22,15 @@ export default {
   ),
   async openQuestions({ control }, { id: run, job }) {
     if (job !== REBOOT_JOB) return [];
-    const { asked, listed, hypervisor } = await readServers(control, run);
+    const { askedServers, knownServers, hypervisor } = await readServers(control, run);
     const agreed = (await control.row(WAITS, hypervisor))?.agreed ?? {};
     // A question is offered under the name of its server only if that name cannot mean another server.
     const isUnique = ({ id, name }: NamedServer) =>
       isPlainName(name) &&
-      [...asked, ...listed].every((other) => other.id === id || (other.name !== name && other.id !== name));
-    return asked
+      [...askedServers, ...knownServers].every(
+        (other) => other.id === id || (other.name !== name && other.id !== name),
+      );
+    return askedServers
       .filter(({ id }) => !(id in agreed))
       .map((server) => (isUnique(server) ? server.name : server.id))
       .toSorted(byName);
@@ -36,11 +38,11 @@ export default {
   async findQuestion({ control }, { id: run, job }, typed) {
     if (job !== REBOOT_JOB) return undefined;
     const nameOrId = typed.startsWith(STOP_KEY_PREFIX) ? typed.slice(STOP_KEY_PREFIX.length) : typed;
-    const { asked, listed } = await readServers(control, run);
-    const [server, ...namesakes] = matchServers(nameOrId, asked, listed);
+    const { askedServers, knownServers } = await readServers(control, run);
+    const [server, ...namesakes] = matchServers(nameOrId, askedServers, knownServers);
     // The id of a server that is in no list yet can be given in advance.
     if (server === undefined && typed.startsWith(STOP_KEY_PREFIX)) return undefined;
-    if (server === undefined) throw new RefusedError(describeUnknown(plainName(typed), asked));
+    if (server === undefined) throw new RefusedError(describeUnknown(plainName(typed), askedServers));
     if (namesakes.length > 0) {
       const ids = [server, ...namesakes].map(({ id }) => `\n  ${id}`).join('');
       throw new RefusedError(
@@ -57,27 +59,31 @@ interface NamedServer {
 }
 
 /** An id counts before a name, because an owner could name a server after the id of another one. */
-function matchServers(nameOrId: string, asked: readonly NamedServer[], listed: readonly NamedServer[]) {
-  const withId = [...asked, ...listed].find(({ id }) => id === nameOrId);
+function matchServers(
+  nameOrId: string,
+  askedServers: readonly NamedServer[],
+  knownServers: readonly NamedServer[],
+) {
+  const withId = [...askedServers, ...knownServers].find(({ id }) => id === nameOrId);
   if (withId !== undefined) return [withId];
   const hasName = ({ name }: NamedServer) => name === nameOrId;
-  return asked.some(hasName) ? asked.filter(hasName) : listed.filter(hasName);
+  return askedServers.some(hasName) ? askedServers.filter(hasName) : knownServers.filter(hasName);
 }
 
-/** `asked` has the servers whose owners the run is asking, and `listed` all that were last seen on its hypervisor. */
+/** `askedServers` has the servers whose owners the run is asking, and `knownServers` all that were last seen on its hypervisor. */
 async function readServers(control: RunControl, run: string) {
   const questions = [...(await control.rows(OWNER_QUESTIONS))].filter(([, question]) => question.run === run);
   const hypervisor = questions[0]?.[1].hypervisor ?? shortRunName(run);
-  const listed: readonly NamedServer[] = (await control.row(SERVER_LISTS, hypervisor)) ?? [];
-  const asked = questions.map(([id, { name }]) => ({
+  const knownServers: readonly NamedServer[] = (await control.row(SERVER_LISTS, hypervisor)) ?? [];
+  const askedServers = questions.map(([id, { name }]) => ({
     id,
-    name: name ?? listed.find((server) => server.id === id)?.name ?? id,
+    name: name ?? knownServers.find((server) => server.id === id)?.name ?? id,
   }));
-  return { asked, listed, hypervisor };
+  return { askedServers, knownServers, hypervisor };
 }
 
-function describeUnknown(typed: string, asked: readonly NamedServer[]): string {
-  const names = asked.map(({ name }) => plainName(name)).toSorted(byName);
+function describeUnknown(typed: string, askedServers: readonly NamedServer[]): string {
+  const names = askedServers.map(({ name }) => plainName(name)).toSorted(byName);
   const hint =
     names.length === 0 ? '' : ` The run is asking the owners of ${formatList(names, MAX_SERVERS)}.`;
   return `Nothing was changed, because no server called ${typed} is known on this hypervisor.${hint}`;

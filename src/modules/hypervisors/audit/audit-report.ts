@@ -164,8 +164,17 @@ function describeKind({ findings }: Audit, kind: AuditKind, maxShown: number): R
 }
 
 function describeFinding(finding: DatedFinding): ReportItem {
-  const { kind, subject, why, since, isNew = false, first: firstStep, look, repair } = finding;
-  const commands = Object.entries({ 'Inspect it': look, 'Repair it': repair });
+  const {
+    kind,
+    subject,
+    why,
+    since,
+    isNew = false,
+    first: firstStep,
+    look: inspectCommand,
+    repair: repairCommand,
+  } = finding;
+  const commands = Object.entries({ 'Inspect it': inspectCommand, 'Repair it': repairCommand });
   return {
     subject,
     code: kind,
@@ -193,9 +202,9 @@ function describeResolved({ gone }: Audit, maxShown: number): ReportSection {
   return { key: 'resolved', title: 'Resolved since the last audit', items };
 }
 
-function describeUnchecked({ unasked }: Audit): ReportSection {
-  const skipped = KINDS.filter((kind) => unasked[kind] !== undefined);
-  const items = [...Map.groupBy(skipped, (kind) => unasked[kind] ?? '')].map(([why, kinds]) => ({
+function describeUnchecked({ unasked: whyUnchecked }: Audit): ReportSection {
+  const skipped = KINDS.filter((kind) => whyUnchecked[kind] !== undefined);
+  const items = [...Map.groupBy(skipped, (kind) => whyUnchecked[kind] ?? '')].map(([why, kinds]) => ({
     facts: { kinds },
     text: toSentences(
       `The audit did not look for ${formatList(kinds.map((kind) => nameKind(kind, 2)))}`,

@@ -182,10 +182,7 @@ function findUnconfirmedResizes({ fleet, resizedAt }: AuditInput): AuditFinding[
   });
 }
 
-function findStuckMigrations({
-  fleet,
-  migrationUpdatedAt: migrationUpdatedAt = {},
-}: AuditInput): AuditFinding[] {
+function findStuckMigrations({ fleet, migrationUpdatedAt = {} }: AuditInput): AuditFinding[] {
   return fleet.servers.flatMap(({ id, name, hypervisor }): AuditFinding[] => {
     const since = migrationUpdatedAt[id];
     if (since === undefined || Date.parse(fleet.takenAt) - Date.parse(since) < STUCK_OPERATION_MS) return [];

@@ -39,7 +39,7 @@ export function adviseOnDisabled(
   hypervisor: Hypervisor & { readonly disabled: string },
   { ended, orphaned = [], reboots, reserved }: DisabledContext,
 ): AuditAdvice {
-  const { name, disabled, up } = hypervisor;
+  const { name, disabled } = hypervisor;
   const run = runOf(disabled);
   if (run === undefined) return { first: whomToAsk(disabled) };
   if (orphaned.includes(name))
@@ -62,13 +62,17 @@ export function adviseOnDisabled(
   const wasReasonEdited = rebootRunOf(disabled) !== run && reservedRunOf(disabled) !== run;
   if (wasReasonEdited)
     return { first: `Ask the operator who changed the disable reason to "${disabled}"`, look };
+  return { first: describeFaults(hypervisor, run, reboots), look, repair: enableCommand(name) };
+}
+
+/** What has to be repaired before the hypervisor that `run` has disabled is enabled again. */
+function describeFaults({ name, up }: Hypervisor, run: string, reboots: RebootRecords): string | undefined {
   const lastReboot = reboots[name];
   const faults: string[] = [];
   if (lastReboot?.run === run && lastReboot.verdict === Verdict.failed)
     faults.push(asSentence(lastReboot.why));
   if (!up) faults.push('Its compute service is down.');
-  const first = faults.length === 0 ? undefined : `${faults.join(' ')} Fix that first.`;
-  return { first, look, repair: enableCommand(name) };
+  return faults.length === 0 ? undefined : `${faults.join(' ')} Fix that first.`;
 }
 
 function whomToAsk(reason: string): string {

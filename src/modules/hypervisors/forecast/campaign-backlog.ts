@@ -15,6 +15,7 @@ import { endOfNotice } from '../state/notice-delivery.ts';
 import { namesIn, type Obstructed } from '../state/obstructed.ts';
 import { claimOn } from '../tables/claims.ts';
 import type { Maintenance } from '../tables/maintenances.ts';
+import { notReadyForReboot } from '../tables/reboot-need.ts';
 
 /** A hypervisor that the campaign will not reboot until somebody acts. */
 export interface BlockedHypervisor {
@@ -78,7 +79,7 @@ export function withMaintenancesAsClaims<Input extends RebootPlanInput>(
 }
 
 /**
- * Marks hypervisors as unfit if earlier nights have shown that somebody has to act before they can be drained. A plan
+ * Marks hypervisors as not ready if earlier nights have shown that somebody has to act before they can be drained. A plan
  * would otherwise reboot them, and the forecast would promise a date.
  */
 export function markUndrainableAsNotReady(
@@ -86,8 +87,8 @@ export function markUndrainableAsNotReady(
   obstructed: readonly Obstructed[],
 ): RebootPlanInput['needs'] {
   const failing = obstructed.filter(cannotBeDrained);
-  const unfit = { need: 'unclear', why: 'it has not been possible to drain it', unfit: true } as const;
-  return { ...needs, ...Object.fromEntries(namesIn(failing).map((name) => [name, unfit])) };
+  const notReady = notReadyForReboot('it has not been possible to drain it');
+  return { ...needs, ...Object.fromEntries(namesIn(failing).map((name) => [name, notReady])) };
 }
 
 function cannotBeDrained({ obstacles }: Obstructed): boolean {
@@ -151,12 +152,17 @@ function findWhenFree(input: RebootPlanInput, name: string): EpochMs {
   return Math.max(claim?.until ?? 0, ...chosenTimes.map((time) => (time ? Date.parse(time) : 0)));
 }
 
-/** Returns 0 if the drain need not wait for a notice to the owner of this server. */
+const NO_WAIT: EpochMs = 0;
+
+function isInterruptedByDrain(server: Server, policy: RebootPlanInput['policy']): boolean {
+  return ['stop', 'cold'].includes(decideDrain(server, policy).does);
+}
+
+/** When the notice period for this server ends. */
 function earliestInterruption(input: RebootPlanInput, server: Server, nextRun: EpochMs): EpochMs {
   const { notice, policy, exclusions } = input;
-  if (!notice?.noticeHours) return 0;
-  const isInterrupted = ['stop', 'cold'].includes(decideDrain(server, policy).does);
-  if (!isInterrupted) return 0;
+  if (!notice?.noticeHours) return NO_WAIT;
+  if (!isInterruptedByDrain(server, policy)) return NO_WAIT;
   const sentNotice = unexpiredNotice(notice.notices, server.id, exclusions);
   const end =
     sentNotice === undefined
@@ -172,8 +178,7 @@ export function listRestarts(
 ): Record<string, string[]> {
   const restartedByNotice = new Set(queue.flatMap(({ restarts = [] }) => restarts.map(({ id }) => id)));
   const interrupted = fleet.servers.filter(
-    (server) =>
-      restartedByNotice.has(server.id) || ['stop', 'cold'].includes(decideDrain(server, policy).does),
+    (server) => restartedByNotice.has(server.id) || isInterruptedByDrain(server, policy),
   );
   const byHypervisor = Map.groupBy(interrupted, ({ hypervisor }) => hypervisor);
   return Object.fromEntries(

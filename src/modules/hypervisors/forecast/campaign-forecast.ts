@@ -6,7 +6,7 @@ import { hypervisorKindOf } from '../campaign/parallel/choose-targets.ts';
 import { comingNights } from '../drain/restart-nights.ts';
 import { Verdict } from '../names/verdict.ts';
 import { type AveragePace, averagePace } from '../reboot/plan/prediction.ts';
-import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
+import type { RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import type { AdvisedSettings } from '../tables/forecasts.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import {
@@ -18,7 +18,7 @@ import {
   withSecondNotice,
 } from './campaign-backlog.ts';
 import { type Projection, projectCampaign, type Scenario } from './campaign-projection.ts';
-import { listSpeedups, type Speedup } from './campaign-speedups.ts';
+import { listSpeedups, NO_CHANGES, type Speedup } from './campaign-speedups.ts';
 import { type Assumption, chooseAdvice } from './choose-advice.ts';
 import { countPossibleDrains, type DrainRules, type PossibleDrains } from './possible-drains.ts';
 import { estimateWaits, type WaitOutlook } from './wait-outlook.ts';
@@ -81,8 +81,8 @@ export function forecastCampaign(input: ForecastInput): CampaignForecast {
   const plannerInput = { ...input.plannerInput, fleet: fleetAfterCurrentWork(input.plannerInput) };
   const campaign = createProjector({ ...input, plannerInput });
   const { pace, backlog } = campaign;
-  const expected = campaign.project([], 'usual');
-  const slowEnds = pace.reboots === 0 ? [] : campaign.project([], 'slow').ends;
+  const expected = campaign.project(NO_CHANGES, 'usual');
+  const slowEnds = pace.reboots === 0 ? [] : campaign.project(NO_CHANGES, 'slow').ends;
   const finishIfSlow = latestFinish(slowEnds, {
     starts: scenario.starts,
     records: plannerInput.exclusions.records,
@@ -97,7 +97,7 @@ export function forecastCampaign(input: ForecastInput): CampaignForecast {
     ownersHelp.servers.length === 0
       ? campaign
       : createProjector({ ...input, plannerInput: ownersHelp.plannerInput });
-  const { dates, ends, blocked } = campaignWithHelp.project([], 'usual');
+  const { dates, ends, blocked } = campaignWithHelp.project(NO_CHANGES, 'usual');
   const servers = ownersHelp.servers.filter(({ hypervisor }) => hypervisor in dates);
   return {
     ...forecast,
@@ -141,7 +141,7 @@ function createProjector(input: ForecastInput): Projector {
       };
       return planBacklog({ ...plannerInput, makeRoom, lastResort }, starts[0] ?? now);
     });
-  const backlog = plan(applyChanges(input.scenario, []));
+  const backlog = plan(applyChanges(input.scenario, NO_CHANGES));
 
   const project: Projector['project'] = (changes, assumption) => {
     const scenario = applyChanges(input.scenario, changes);
@@ -173,8 +173,8 @@ function createCache<Value>(): (key: unknown, compute: () => Value) => Value {
   };
 }
 
-function applyChanges(present: Scenario, changes: readonly Speedup[]): Scenario {
-  const changed = changes.reduce((scenario, { apply }) => apply(scenario), present);
+function applyChanges(configured: Scenario, changes: readonly Speedup[]): Scenario {
+  const changed = changes.reduce((scenario, { apply }) => apply(scenario), configured);
   const { starts, notBefore = 0 } = changed;
   return { ...changed, starts: starts.filter((start) => start >= notBefore) };
 }

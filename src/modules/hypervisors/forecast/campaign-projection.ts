@@ -8,8 +8,7 @@ import { Verdict } from '../names/verdict.ts';
 import type { ParallelEmpty } from '../options/reboot-options.ts';
 import type { Budget } from '../reboot/plan/budgets.ts';
 import { ENOUGH_OF_FLEET, predictorFor } from '../reboot/plan/prediction.ts';
-import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
-import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
+import type { PlannedReboot, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { sortForReboot } from '../reboot/plan/reboot-sort-order.ts';
 import { createStartRules, endOfEarlyNight } from '../reboot/plan/start-limits.ts';
 import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
@@ -132,9 +131,9 @@ class ProjectedCampaign {
       start = Math.max(start, from);
       const pending = new Set([...this.#remaining.keys(), ...this.#blocked.map(({ name }) => name)]);
       const run = { ...this.#conditions, ...times, start, load: this.#load, pending, predictSeconds };
-      for (const outage of projectRun(hypervisors, run)) {
-        this.#recordReboot(outage);
-        start = Math.max(start, outage.end);
+      for (const downtime of projectRun(hypervisors, run)) {
+        this.#recordReboot(downtime);
+        start = Math.max(start, downtime.end);
         // A campaign learns durations from its reboots. After enough of them, more hardly change the prediction.
         if (this.#dates.size <= ENOUGH_OF_FLEET) predict = predictorFor(this.#records);
       }

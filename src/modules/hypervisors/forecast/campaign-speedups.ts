@@ -29,6 +29,8 @@ export interface Speedups {
   readonly window: readonly Speedup[];
 }
 
+export const NO_CHANGES: readonly Speedup[] = [];
+
 const DAY_MINUTES = 24 * 60;
 /** The value that `nightshift init` writes for the option `makeRoom`. */
 const ADVISED_MAKE_ROOM = 10;

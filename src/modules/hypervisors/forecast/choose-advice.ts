@@ -3,7 +3,7 @@
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { HORIZON_DAYS } from './campaign-projection.ts';
-import type { Speedup, Speedups } from './campaign-speedups.ts';
+import { NO_CHANGES, type Speedup, type Speedups } from './campaign-speedups.ts';
 
 /** A time for each hypervisor. */
 type Dates = Readonly<Record<string, EpochMs>>;
@@ -27,15 +27,19 @@ interface ChosenChanges {
 }
 
 /** Returns undefined if the campaign is fast enough, or if no setting helps. */
-export function chooseAdvice(speedups: Speedups, allDue: Dates, predict: Predict): ChosenChanges | undefined {
-  if (measureLateness(predict([], 'usual'), allDue).hypervisors === 0) return undefined;
+export function chooseAdvice(
+  speedups: Speedups,
+  allDueDates: Dates,
+  predict: Predict,
+): ChosenChanges | undefined {
+  if (measureLateness(predict(NO_CHANGES, 'usual'), allDueDates).hypervisors === 0) return undefined;
 
   const withWindow = [...speedups.settings, speedups.window];
   // A hypervisor that gets no date even with every change is beyond the help of settings, and is ignored.
   const reachable = predict(largestSteps(withWindow), 'usual');
-  const due = Object.fromEntries(Object.entries(allDue).filter(([name]) => name in reachable));
-  const latenessWith = (changes: readonly Speedup[]) => measureLateness(predict(changes, 'usual'), due);
-  if (latenessWith([]).hypervisors === 0) return undefined;
+  const dueDates = Object.fromEntries(Object.entries(allDueDates).filter(([name]) => name in reachable));
+  const latenessWith = (changes: readonly Speedup[]) => measureLateness(predict(changes, 'usual'), dueDates);
+  if (latenessWith(NO_CHANGES).hypervisors === 0) return undefined;
 
   // A longer window reaches into the working day, so it is advised only if nothing else saves a deadline.
   const needsWindow =
@@ -46,22 +50,22 @@ export function chooseAdvice(speedups: Speedups, allDue: Dates, predict: Predict
 
   const comesClosest = (changes: readonly Speedup[]) =>
     compareLateness(latenessWith(changes), leastLateness) <= 0;
-  const { allowsSecondNotice, leavesSpareDay, isOnTimeIfSlow } = defineGoals(due, predict);
+  const { allowsSecondNotice, leavesSpareDay, isOnTimeIfSlow } = defineGoals(dueDates, predict);
   // The advice aims at the most ambitious goal that the largest changes can reach.
   const goals = needsWindow ? [isOnTimeIfSlow] : [allowsSecondNotice, leavesSpareDay, isOnTimeIfSlow];
   const meetsGoal = goals.find((goal) => goal(largestSteps(settings))) ?? comesClosest;
 
   const smallest = shrinkChanges(settings, meetsGoal);
-  if (compareLateness(latenessWith(smallest), latenessWith([])) >= 0) return undefined;
+  if (compareLateness(latenessWith(smallest), latenessWith(NO_CHANGES)) >= 0) return undefined;
   const gentler = smallest.map((change) => change.gentler ?? change);
   const changes = meetsGoal(gentler) ? gentler : smallest;
   return { changes, isEnough: latenessWith(changes).hypervisors === 0 };
 }
 
 /** Each goal is a test of whether a set of changes reaches it. */
-function defineGoals(due: Dates, predict: Predict) {
+function defineGoals(dueDates: Dates, predict: Predict) {
   const isOnTime = (assumption: Assumption, spareMs: number) => (changes: readonly Speedup[]) =>
-    measureLateness(predict(changes, assumption), due, spareMs).hypervisors === 0;
+    measureLateness(predict(changes, assumption), dueDates, spareMs).hypervisors === 0;
   return {
     isOnTimeIfSlow: isOnTime('slow', 0),
     leavesSpareDay: isOnTime('slow', DAY_MS),
@@ -89,8 +93,8 @@ function shrinkChanges(
   return chosen;
 }
 
-function measureLateness(dates: Dates, due: Dates, spareMs = 0): Lateness {
-  const delays = Object.entries(due)
+function measureLateness(dates: Dates, dueDates: Dates, spareMs = 0): Lateness {
+  const delays = Object.entries(dueDates)
     .map(([name, dueAt]) => (dates[name] ?? Infinity) + spareMs - dueAt)
     .filter((delay) => delay > 0);
   const days = Math.ceil(Math.max(0, ...delays) / DAY_MS);

@@ -61,12 +61,12 @@ export function describeCampaignForecast(
   const dueMachines = [...dueForReboot, ...(reportFacts.beyondReboots ?? [])];
   const facts = { ...reportFacts, deadline: commonDeadline(dueMachines, estimates.size) };
   // The obstacle 'out-of-reach' (no run reaches the hypervisor) comes from the previous forecast, so it is ignored.
-  const stuck = facts.obstructed.filter(({ obstacles }) =>
+  const needingSomebody = facts.obstructed.filter(({ obstacles }) =>
     needsSomebody({ obstacles: obstacles.filter(({ code }) => code !== OUT_OF_REACH) }),
   );
-  const outOfReach = groupOutOfReach(blocked, stuck);
+  const outOfReach = groupOutOfReach(blocked, needingSomebody);
   const allSections = [
-    ...obstructedSections(stuck, now),
+    ...obstructedSections(needingSomebody, now),
     {
       key: OUT_OF_REACH,
       title: 'No date',
@@ -96,10 +96,10 @@ export function describeCampaignForecast(
 }
 
 /** The hypervisors without a date that have no obstacle which needs somebody. Those with the same reason share a group. */
-function groupOutOfReach(stalled: readonly BlockedHypervisor[], stuck: readonly Obstructed[]) {
-  const explained = new Set(namesIn(stuck));
+function groupOutOfReach(stalled: readonly BlockedHypervisor[], needingSomebody: readonly Obstructed[]) {
+  const withOwnObstacle = new Set(namesIn(needingSomebody));
   const byReason = Map.groupBy(
-    stalled.filter(({ name }) => !explained.has(name)),
+    stalled.filter(({ name }) => !withOwnObstacle.has(name)),
     ({ why }) => why,
   );
   return [...byReason].map(([why, group]) => ({ names: group.map(({ name }) => name), why }));

@@ -21,7 +21,7 @@ export interface PossibleDrains {
 export function countPossibleDrains(
   plannerInput: RebootPlanInput,
   { queue }: Backlog,
-  siteRules: DrainRules,
+  configuredRules: DrainRules,
 ): PossibleDrains {
   const names = queue.filter(({ guests }) => guests > 0).map(({ name }) => name);
   // The scheduler begins in the middle of the queue, where the drains have a typical size.
@@ -29,11 +29,11 @@ export function countPossibleDrains(
   const order = [...names.slice(middle), ...names.slice(0, middle)];
   const fleet = withoutReservations(plannerInput.fleet, plannerInput.reserved);
   const rules = {
-    ...siteRules,
+    ...configuredRules,
     // The projection applies moveOnce and the budgets itself, because their effect changes with each reboot.
-    limits: { ...siteRules.limits, moveOnce: false },
+    limits: { ...configuredRules.limits, moveOnce: false },
     budgets: [],
-    clusterOf: (server: Server) => clusterOf(server, siteRules.policy.classes),
+    clusterOf: (server: Server) => clusterOf(server, configuredRules.policy.classes),
   };
   const withoutNetworkLimits = { ...rules.limits, links: [], migrations: undefined, perTarget: undefined };
   return {

@@ -6,8 +6,7 @@ import type { Hypervisor, Resources, Server } from '../../openstack/fleet/cloud.
 import { canMigrateTo, missingTraits } from '../../openstack/fleet/migration-compatibility.ts';
 import { fits, freeOn, minus, plus } from '../../openstack/fleet/resources.ts';
 import { estimateDrain } from '../reboot/plan/estimate-reboot.ts';
-import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
-import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
+import type { PlannedReboot, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { listMigratingServers } from '../reboot/plan/why-held.ts';
 import { withoutReservations } from '../tables/reservations.ts';
 
@@ -17,8 +16,12 @@ interface LoadedHost {
   readonly guests: Server[];
 }
 
-/** A drain prefers targets with a low rank. It does not choose one without a rank, but Nova might. */
+/** A drain prefers targets with a low rank.  */
 type TargetRank = (name: string) => number | undefined;
+
+export const BEST_RANK = 0;
+/** In place of a rank, for a target that the drain does not choose itself. */
+export const LEFT_TO_NOVA = undefined;
 
 interface Target {
   readonly host: LoadedHost;
@@ -53,7 +56,7 @@ export class ProjectedLoad {
 
   /** Whether all servers of the hypervisor fit on the allowed targets. */
   fitsOn(name: string, isAllowed: (target: string) => boolean): boolean {
-    const places = this.#findPlaces(name, (target) => (isAllowed(target) ? 0 : undefined));
+    const places = this.#findPlaces(name, (target) => (isAllowed(target) ? BEST_RANK : LEFT_TO_NOVA));
     const guests = this.#hosts.get(name)?.guests ?? [];
     return places.size === guests.length && places.values().every((to) => isAllowed(to.hypervisor.name));
   }

@@ -9,7 +9,7 @@ import type { AveragePace } from '../reboot/plan/prediction.ts';
 import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import type { RebootDurations } from '../tables/reboots.ts';
 import type { PossibleDrains } from './possible-drains.ts';
-import type { ProjectedLoad } from './projected-load.ts';
+import { BEST_RANK, LEFT_TO_NOVA, type ProjectedLoad } from './projected-load.ts';
 
 export interface RunConditions {
   readonly parallel: ParallelLimits;
@@ -55,7 +55,7 @@ export function fitsWindow(
   return at < startBy && (at < earlyUntil || at + needSeconds * 1000 <= backBy);
 }
 
-/** Yields the outages in the order of their starts, and moves their servers in `run.load`. */
+/** Yields the downtimes in the order of their starts, and moves their servers in `run.load`. */
 export function* projectRun(
   order: readonly PlannedReboot[],
   run: ProjectedRun,
@@ -70,14 +70,13 @@ export function* projectRun(
       continue;
     }
     if (!batch.every((planned) => fitsWindow(run.predictSeconds(planned), start, run))) return;
-    const outages = batch.map((planned) => projectDowntime(planned, start, run));
+    const downtimes = batch.map((planned) => projectDowntime(planned, start, run));
     for (const { name } of batch) {
       pending.delete(name);
-      // Targets that need no reboot get the best rank, 0. Among targets without a rank, Nova chooses.
-      run.load.drain(name, (to) => (pending.size === 0 || pending.has(to) ? undefined : 0));
+      run.load.drain(name, (to) => (pending.size === 0 || pending.has(to) ? LEFT_TO_NOVA : BEST_RANK));
     }
-    start = Math.max(...outages.map(({ end }) => end));
-    yield* outages;
+    start = Math.max(...downtimes.map(({ end }) => end));
+    yield* downtimes;
   }
   yield* projectParallel(parallelQueue, { ...run, start, pending });
 }
@@ -111,10 +110,10 @@ function chooseNext(
 ): PlannedReboot | undefined {
   const { parallel: limits, possibleDrains } = run;
   if (outOfService.size >= limits.hypervisors) return undefined;
-  const moving = [...outOfService.values()].filter(({ drainedAt }) => drainedAt > now);
+  const migrating = [...outOfService.values()].filter(({ drainedAt }) => drainedAt > now);
   const domains = [...outOfService.values()].map(({ planned }) => planned.domains);
   const isCloudBusy =
-    outOfService.size >= possibleDrains.outOfService || moving.length >= possibleDrains.migrating;
+    outOfService.size >= possibleDrains.outOfService || migrating.length >= possibleDrains.migrating;
   const isRebooted = (name: string) => !pending.has(name) && !outOfService.has(name);
   const hasRoom = ({ after, makesRoom, restartsForRoom }: PlannedReboot): boolean => {
     // A drain that moves or restarts servers to get its room must be the only one.
@@ -126,7 +125,7 @@ function chooseNext(
     fitsWindow(run.predictSeconds(planned), now, run) &&
     (planned.guests === 0 || !isCloudBusy) &&
     hasRoom(planned) &&
-    moving.every(({ targets }) => !targets.has(planned.name)) &&
+    migrating.every(({ targets }) => !targets.has(planned.name)) &&
     whyTooManyOutOfService(planned.domains, domains, { limits }) === undefined;
   // With moveOnce, an additional drain may send servers only to hypervisors that need no reboot any more.
   const mustMoveOnce = limits.moveOnce && outOfService.size > 0;
@@ -140,17 +139,17 @@ function startDrain(
   run: ProjectedRun,
 ): ProjectedDowntime {
   const { name } = planned;
-  const outage = projectDowntime(planned, now, run);
+  const downtime = projectDowntime(planned, now, run);
   const mustMoveOnce = run.parallel.moveOnce && outOfService.size > 0;
   const targets = run.load.drain(name, (target) => {
-    if (outOfService.has(target) || (mustMoveOnce && pending.has(target))) return undefined;
+    if (outOfService.has(target) || (mustMoveOnce && pending.has(target))) return LEFT_TO_NOVA;
     // A target of the same kind matters more than one that has been rebooted.
     const isSameKind = run.kinds.get(target) === run.kinds.get(name);
     return (isSameKind ? 0 : 2) + (pending.has(target) ? 1 : 0);
   });
   pending.delete(name);
-  outOfService.set(name, { ...outage, targets });
-  return outage;
+  outOfService.set(name, { ...downtime, targets });
+  return downtime;
 }
 
 /** Advances the time to the next end of a drain or a reboot. */

@@ -47,7 +47,7 @@ interface Risk {
 }
 
 /** One deadline in the mail: that of `patchWithin`, of a required fix, or of the option `by`. */
-interface Topic extends Risk {
+interface DeadlineTopic extends Risk {
   readonly id: string;
   readonly section: ReportSection;
   /** A deadline without work left is reported only once. */
@@ -88,12 +88,12 @@ export function hasNewRisk(view: FleetView, reported: ReadonlyMap<string, Deadli
   );
 }
 
-function listTopics(view: FleetView, reported: ReadonlyMap<string, DeadlineReport>): Topic[] {
+function listTopics(view: FleetView, reported: ReadonlyMap<string, DeadlineReport>): DeadlineTopic[] {
   return [
     ...(view.rule ? [ruleTopic(view.rule, view)] : []),
     ...view.fixes.map((fix) => fixTopic(fix, view, reported.get(fix.id))),
     ...view.manualDeadlines
-      .filter(({ due }) => due?.length !== 0)
+      .filter(({ due: dueNames }) => dueNames?.length !== 0)
       .map((deadline) => rebootsTopic(deadline, view)),
   ];
 }
@@ -103,7 +103,7 @@ export function metSituation(key: string): string {
   return `met ${key}`;
 }
 
-function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | undefined): Topic {
+function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | undefined): DeadlineTopic {
   const { id, key } = fix;
   const text = summarizeFix(fix, view);
   const actions = [{ label: 'See each machine', command: `nightshift why ${id}`, path: fixPath(id) }];
@@ -140,7 +140,10 @@ function describeLateHosts({ hosts, deadline }: FixStatus): string {
 }
 
 /** Describes a deadline that was given with the option `by`. */
-function rebootsTopic({ at, dueMachines }: FleetView['manualDeadlines'][number], view: FleetView): Topic {
+function rebootsTopic(
+  { at, dueMachines }: FleetView['manualDeadlines'][number],
+  view: FleetView,
+): DeadlineTopic {
   const id = `by ${toIso(at)}`;
   const title = `Reboots due ${formatDay(at, view.zone, view.now)}`;
   if (dueMachines.length > 0) {
@@ -155,15 +158,16 @@ function rebootsTopic({ at, dueMachines }: FleetView['manualDeadlines'][number],
   return { id, section, situation: 'done', subject: `${title} are done`, isFinished: true };
 }
 
-function ruleTopic(rule: RuleStatus, view: FleetView): Topic {
-  const stuck = new Set(
+function ruleTopic(rule: RuleStatus, view: FleetView): DeadlineTopic {
+  const needingSomebody = new Set(
     rule.dueMachines
       .filter(({ estimate, delay }) => estimate.kind === 'needs-somebody' && delay === undefined)
       .map(({ name }) => name),
   );
   // The report of the night names the hypervisors that have obstacles.
   const unexplained = rule.machines.filter(
-    ({ name, state, obstacles }) => obstacles.length === 0 && (stuck.has(name) || state === 'unknown'),
+    ({ name, state, obstacles }) =>
+      obstacles.length === 0 && (needingSomebody.has(name) || state === 'unknown'),
   );
   const items = [
     { text: summarizeRule(rule, view), actions: [SHOW_RULE] },

@@ -5,21 +5,24 @@ import { compareText } from '../../../common/text/compare-text.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
-import { withReport } from '../../../core/actions/explain.ts';
+import { noteOf, withReport } from '../../../core/actions/explain.ts';
 import { evidenceSection } from '../../../core/actions/why-report.ts';
 import type { Note } from '../../../core/engine/job.ts';
 import type { EarlierNote, SubjectNote } from '../../../core/engine/runs/runs.ts';
 import type { ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { withoutColumn } from '../../../core/reports/sheet.ts';
-import type { ReportText } from '../../../core/reports/text.ts';
-import { joinSentences, reportText } from '../../../core/reports/text.ts';
+import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { Verdict } from '../names/verdict.ts';
 import { explainOutcome } from '../state/describe-outcome.ts';
-import type { MachineStatus } from '../state/hypervisor-status.ts';
-import { displayedLabel, type HypervisorStatus, stateAsNoteVerdict } from '../state/hypervisor-status.ts';
+import {
+  displayedLabel,
+  type HypervisorStatus,
+  type MachineStatus,
+  stateAsNoteVerdict,
+} from '../state/hypervisor-status.ts';
 import { describeAge, mergeAlike } from '../state/obstructed.ts';
 import type { SeenHypervisor } from '../tables/last-seen.ts';
 import type { RebootRecord } from '../tables/reboots.ts';
@@ -61,23 +64,23 @@ const REBOOT_ENDS: Readonly<Record<RebootRecord['verdict'], string>> = {
 export function explainHypervisor(facts: ExplanationFacts): SubjectNote {
   const { status, zone } = facts;
   // A note that the host could not be checked is ignored, because the status has the result of the latest check.
-  const latest = facts.latestNote?.note.verdict === 'not checked' ? undefined : facts.latestNote;
+  const runNote = facts.latestNote?.note.verdict === 'not checked' ? undefined : facts.latestNote;
   // The note is current if it comes from the run that is responsible for the present state.
-  const isCurrent = latest !== undefined && latest.run === status.run;
+  const isCurrent = runNote !== undefined && runNote.run === status.run;
   // The current note of a blocked hypervisor describes a wait that has not ended, so it is not part of the history.
-  const isWaitNote = isCurrent && status.label === 'blocked';
+  const describesOpenWait = isCurrent && status.label === 'blocked';
   const hasCheckFailed = status.state === 'unknown' && facts.seen.answer !== undefined;
   const verdict = hasCheckFailed ? 'not checked' : stateAsNoteVerdict(status);
-  const baseNote = latest ?? {
-    run: status.run ?? '',
-    at: status.seenAt,
-    note: { subject: `hypervisor ${status.name}`, verdict, why: status.why },
-    queue: [],
-  };
+  const noteToExtend =
+    runNote ??
+    noteOf(
+      { run: status.run ?? '', at: status.seenAt },
+      { subject: `hypervisor ${status.name}`, verdict, why: status.why },
+    );
   return {
-    ...withReport(baseNote, describePresent(facts, isCurrent ? latest.note : undefined), zone),
+    ...withReport(noteToExtend, describeCurrentState(facts, isCurrent ? runNote.note : undefined), zone),
     isCurrent,
-    history: listHistory({ ...facts, latestNote: isWaitNote ? undefined : latest }),
+    history: listHistory({ ...facts, latestNote: describesOpenWait ? undefined : runNote }),
   };
 }
 
@@ -85,29 +88,19 @@ export function describeState(status: MachineStatus): string {
   return `${status.name} ${STATE_PHRASES[displayedLabel(status)]}.`;
 }
 
-/** `note` has the details of the run that is responsible for the present state. */
-function describePresent(facts: ExplanationFacts, note: Note | undefined): StructuredReport {
-  const { status, now } = facts;
-  const { label, why, obstacles } = status;
+/** `note` has the details of the run that is responsible for the current state. */
+function describeCurrentState(facts: ExplanationFacts, note: Note | undefined): StructuredReport {
+  const { status } = facts;
   const state = describeState(status);
-  // The note of a wait already says that the hypervisor is disabled, and gives the commands to record an answer.
-  // The remarks and the obstacles below do not repeat either.
   const isWait = note?.verdict === 'waits' && note.until !== undefined;
-  const checkedAt = label === 'failed' || isWait ? undefined : obstacles[0]?.checkedAt;
-  const hasObstacles = obstacles.length > 0;
-  // If an earlier release began the wait, only its note says which servers are in the way.
-  const isWaitOnlyInNote = isWait && obstacles.every(({ code }) => code === 'unexplained');
-  // The note's table of servers omits what the obstacles say: when each owner was notified, and from when each server
-  // may be restarted.
-  const repeatedColumns = isWaitOnlyInNote ? ['notified'] : ['notified', 'from'];
-  const sheet = note?.sheet && repeatedColumns.reduce(withoutColumn, note.sheet);
+  const parts = isWait ? describeWait(facts, note) : describeWithoutWait(facts);
+  const sheet = note?.sheet && parts.repeatedColumns.reduce(withoutColumn, note.sheet);
+  const { checkedAt } = parts;
   return {
-    headline: hasObstacles ? state : `${state} ${asSentence(why)}`,
+    headline: status.obstacles.length > 0 ? state : `${state} ${asSentence(status.why)}`,
     sections: [
-      ...(isWaitOnlyInNote
-        ? [{ key: 'wait', text: describeVerdict(note) }]
-        : obstacleSections(isWait ? withoutActions(status) : status, now)),
-      { key: 'remarks', text: joinSentences(listRemarks(facts, { isWait })) },
+      ...parts.obstacles,
+      { key: 'remarks', text: joinSentences(parts.remarks) },
       { key: 'servers', sheet },
       { key: 'details', items: (note?.lines ?? []).map((text) => ({ text })) },
       evidenceSection(note?.evidence),
@@ -119,19 +112,55 @@ function describePresent(facts: ExplanationFacts, note: Note | undefined): Struc
   };
 }
 
-function listRemarks(
-  { status, seen, expectedBy }: ExplanationFacts,
-  { isWait }: { readonly isWait: boolean },
-): ReportText[] {
-  const { label, obstacles, roles } = status;
-  const isDisabledMentioned =
-    isWait ||
+interface StateParts {
+  readonly obstacles: readonly ReportSection[];
+  readonly remarks: readonly ReportText[];
+  /** The columns of the note's table of servers that would only repeat the obstacles. */
+  readonly repeatedColumns: readonly string[];
+  readonly checkedAt?: string;
+}
+
+const COLUMNS_IN_OBSTACLES = ['notified', 'from'];
+
+/** The note of a wait already says that the hypervisor is disabled, and gives the commands to record an answer. */
+function describeWait(facts: ExplanationFacts, note: Note): StateParts {
+  const { status, now } = facts;
+  const remarks = listRemarks(facts);
+  const doesOnlyNoteNameServers = status.obstacles.every(({ code }) => code === 'unexplained');
+  if (doesOnlyNoteNameServers)
+    return {
+      obstacles: [{ key: 'wait', text: describeVerdict(note) }],
+      remarks,
+      repeatedColumns: ['notified'],
+    };
+  return {
+    obstacles: obstacleSections(withoutActions(status), now),
+    remarks,
+    repeatedColumns: COLUMNS_IN_OBSTACLES,
+  };
+}
+
+function describeWithoutWait(facts: ExplanationFacts): StateParts {
+  const { status, now } = facts;
+  return {
+    obstacles: obstacleSections(status, now),
+    remarks: [...remarkIfDisabled(facts), ...listRemarks(facts)],
+    repeatedColumns: COLUMNS_IN_OBSTACLES,
+    checkedAt: status.label === 'failed' ? undefined : status.obstacles[0]?.checkedAt,
+  };
+}
+
+function remarkIfDisabled({ status: { label, obstacles }, seen }: ExplanationFacts): string[] {
+  const isAlreadyMentioned =
     label === 'disabled' ||
     label === 'failed' ||
     obstacles.some(({ code }) => code === 'disabled' || code === 'disabled-after-loss');
+  if (seen.disabled === undefined || isAlreadyMentioned) return [];
+  return ['It is disabled in Nova, so no new servers are placed on it.'];
+}
+
+function listRemarks({ status: { roles }, expectedBy }: ExplanationFacts): ReportText[] {
   const remarks: ReportText[] = [];
-  if (seen.disabled !== undefined && !isDisabledMentioned)
-    remarks.push('It is disabled in Nova, so no new servers are placed on it.');
   if (expectedBy !== undefined)
     remarks.push(reportText`The campaign is expected to reboot it by ${{ day: expectedBy }}.`);
   if (roles !== undefined) remarks.push(`Host roles: ${roles}.`);
@@ -171,9 +200,9 @@ function listHistory({
   status,
 }: ExplanationFacts): NonNullable<SubjectNote['history']> {
   const checked = answer?.need === 'unclear' ? 'It could not be checked.' : 'It was checked.';
-  const latest = latestNote ? [{ ...latestNote.note, run: latestNote.run, at: latestNote.at }] : [];
+  const newestNotes = latestNote ? [{ ...latestNote.note, run: latestNote.run, at: latestNote.at }] : [];
   // A reboot is in the list already, and so is a check.
-  const notes = [...latest, ...earlierNotes].filter(
+  const notes = [...newestNotes, ...earlierNotes].filter(
     (note) => !(reboot && onlyRestates(reboot, note)) && note.verdict !== 'not checked',
   );
   const events = [

@@ -71,23 +71,23 @@ function summarizeForSubject(
   result: CampaignResult,
   { date, mailReason, deadlines }: Pick<MailFacts, 'date' | 'mailReason' | 'deadlines'>,
 ): string | undefined {
-  const [ofDeadline] = deadlines?.subjects ?? [];
+  const [deadlineSubject] = deadlines?.subjects ?? [];
   const isQuietNight = mailReason === undefined && !hasNews(result);
-  if (isQuietNight) return ofDeadline;
+  if (isQuietNight) return deadlineSubject;
   const isReminder = mailReason === 'reminder' && !hasNews(result);
-  const ofNight = isReminder ? reminderSubject(result) : nightSubject(result, date);
-  return ofDeadline === undefined ? ofNight : `${ofDeadline}; ${ofNight}`;
+  const nightSummary = isReminder ? reminderSubject(result) : nightSubject(result, date);
+  return deadlineSubject === undefined ? nightSummary : `${deadlineSubject}; ${nightSummary}`;
 }
 
 function reminderSubject({ obstructed = [], at }: CampaignResult): string {
-  const { length: stuckCount } = listNeedingSomebody(obstructed);
+  const { length: unpatchedCount } = listNeedingSomebody(obstructed);
   const days = Math.max(
     0,
     ...obstructed.filter(needsSomebody).map((group) => daysUnpatched(group, at.getTime())),
   );
-  const upTo = stuckCount === 1 ? '' : 'up to ';
+  const upTo = unpatchedCount === 1 ? '' : 'up to ';
   const age = days === 0 ? '' : ` after ${upTo}${formatCount(days, 'day')}`;
-  return `Reminder: ${formatCount(stuckCount, 'hypervisor is', 'hypervisors are')} still not patched${age}`;
+  return `Reminder: ${formatCount(unpatchedCount, 'hypervisor is', 'hypervisors are')} still not patched${age}`;
 }
 
 /** Empty if no server was touched. */

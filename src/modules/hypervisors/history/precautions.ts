@@ -12,32 +12,35 @@ export interface Precaution {
   readonly why?: string | undefined;
 }
 
-/**
- * Lists the precautions in the order in which they were taken. The `details` of a step name its precaution, and `does`
- * says whether the step observes the earlier state, takes the precaution or undoes it.
- */
+/** Lists the precautions in the order in which they were taken. */
 export function listPrecautions(journal: readonly JournalEntry[]): Precaution[] {
-  const steps = journal
-    .map(upgradeEarlierStep)
-    .map((step) => ({ step, ...(step.details as Partial<PrecautionDetails> | undefined) }));
-  return steps
-    .filter(({ does }) => does === 'take')
-    .flatMap(({ step: takeStep, precaution, name = '' }): Precaution[] => {
-      const related = steps.filter((other) => other.precaution === precaution && (other.name ?? '') === name);
-      const undoStep = related.find(({ does }) => does === 'undo')?.step;
-      if (precaution === 'silence') return [toPrecaution('Alertmanager silence', takeStep, undoStep)];
-      if (precaution === 'hold-off') return [toPrecaution(`Hold-off "${name}"`, takeStep, undoStep)];
+  const steps = journal.map(upgradeEarlierStep).map(withDetails);
+  return steps.filter(({ action }) => action === 'take').flatMap((taken) => describePrecaution(taken, steps));
+}
 
-      // Every other precaution prepares a role of the host, such as Ceph.
-      const stateBefore = related.find(({ does }) => does === 'observe')?.step.value;
-      const title = nameRolePreparation(name, stateBefore);
-      if (title === undefined) return [];
-      // Moving routers back would interrupt their traffic once more.
-      const isKept = name === 'routers' && takeStep.state === 'done';
-      return [
-        isKept ? { title, state: 'kept', from: takeStep.startedAt } : toPrecaution(title, takeStep, undoStep),
-      ];
-    });
+function withDetails(step: JournalEntry) {
+  const { precaution: kind, name = '', does: action } = (step.details ?? {}) as Partial<PrecautionDetails>;
+  return { step, kind, name, action };
+}
+
+type DetailedStep = ReturnType<typeof withDetails>;
+
+function describePrecaution(
+  { step: takeStep, kind, name }: DetailedStep,
+  steps: readonly DetailedStep[],
+): Precaution[] {
+  const findStep = (action: PrecautionDetails['does']) =>
+    steps.find((other) => other.kind === kind && other.name === name && other.action === action)?.step;
+  const undoStep = findStep('undo');
+  if (kind === 'silence') return [toPrecaution('Alertmanager silence', takeStep, undoStep)];
+  if (kind === 'hold-off') return [toPrecaution(`Hold-off "${name}"`, takeStep, undoStep)];
+  const title = nameRolePreparation(name, findStep('observe')?.value);
+  if (title === undefined) return [];
+  // Moving routers back would interrupt their traffic once more.
+  const isKept = name === 'routers' && takeStep.state === 'done';
+  return [
+    isKept ? { title, state: 'kept', from: takeStep.startedAt } : toPrecaution(title, takeStep, undoStep),
+  ];
 }
 
 /** Returns undefined if the state that was observed before the preparation required no change. */

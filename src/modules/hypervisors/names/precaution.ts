@@ -1,16 +1,20 @@
-/** A precaution is a change in another system for the downtime of a hypervisor. */
+/**
+ * A precaution is a change in another system for the downtime of a hypervisor. Its steps record their part in it, and
+ * the page of the run lists it from there. The values are stored in journals.
+ */
 
-/** The details with which a step declares its part in a precaution. `name` is that of the role or the hold-off. */
 export type PrecautionDetails = {
+  /** An Alertmanager silence, a command of the option `holdOff`, or the preparation of a host role such as Ceph. */
   readonly precaution: 'silence' | 'hold-off' | 'role';
+  /** The name of that command or role. */
   readonly name?: string;
   readonly does: 'observe' | 'take' | 'undo';
 };
 
 export function precautionDetails(
-  does: PrecautionDetails['does'],
-  precaution: PrecautionDetails['precaution'],
+  action: PrecautionDetails['does'],
+  kind: PrecautionDetails['precaution'],
   name?: string,
 ): PrecautionDetails {
-  return { precaution, name, does };
+  return { precaution: kind, name, does: action };
 }

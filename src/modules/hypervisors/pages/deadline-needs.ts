@@ -11,20 +11,20 @@ import { RULE_PATH, SHOW_RULE } from '../state/rule/rule-report.ts';
 /** Machines that are held up, or whose obstacles need somebody, have a card of their own. */
 export function deadlineNeeds({ rule, fixes, hypervisors, controllers, now }: FleetView): OperatorNeed[] {
   const obstructed = [...hypervisors, ...controllers].filter((machine) => needsSomebody(machine));
-  const ofRule = findAtRisk(rule?.dueMachines ?? [], obstructed, now);
-  const ofFixes = fixes.flatMap((fix) => {
+  const atRiskOfRule = findAtRisk(rule?.dueMachines ?? [], obstructed, now);
+  const needsOfFixes = fixes.flatMap((fix) => {
     const atRisk = findAtRisk(fix.dueMachines, [...obstructed, ...needingAction(fix)], now);
     return atRisk.length === 0 ? [] : [fixNeed(fix.id, atRisk)];
   });
-  return [...(ofRule.length === 0 ? [] : [ruleNeed(ofRule)]), ...ofFixes];
+  return [...(atRiskOfRule.length === 0 ? [] : [ruleNeed(atRiskOfRule)]), ...needsOfFixes];
 }
 
 function findAtRisk(
   dueMachines: readonly DueMachine[],
-  explained: readonly { readonly name: string }[],
+  withOwnCard: readonly { readonly name: string }[],
   now: EpochMs,
 ): readonly DueMachine[] {
-  const names = new Set(explained.map(({ name }) => name));
+  const names = new Set(withOwnCard.map(({ name }) => name));
   const others = dueMachines.filter(({ name, delay }) => !names.has(name) && delay === undefined);
   return judgeDeadline(others, now)?.atRisk ?? [];
 }

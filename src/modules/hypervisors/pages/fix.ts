@@ -110,26 +110,26 @@ export async function feedFindingsCard({ control }: Visit, name: string): Promis
   return items.length > 0 && card('Findings', itemList(items));
 }
 
-/** Asks for attention where no campaign will bring a fix. The hypervisors in `explained` have a card of their own. */
+/** Asks for attention where no campaign will bring a fix. The hypervisors in `withOwnCard` have a card of their own. */
 export function fixNeeds(
   fixes: readonly FixStatus[],
-  explained: ReadonlySet<string | undefined>,
+  withOwnCard: ReadonlySet<string | undefined>,
 ): OperatorNeed[] {
   return fixes.flatMap((fix): OperatorNeed[] => {
-    const stuck = needingAction(fix).filter(({ name }) => !explained.has(name));
-    if (stuck.length === 0) return [];
-    const stuckNames = stuck.map(({ name }) => name);
-    const lines = groupAlike(stuck).map(({ names, evidence, next }) =>
+    const needingOperator = needingAction(fix).filter(({ name }) => !withOwnCard.has(name));
+    if (needingOperator.length === 0) return [];
+    const machineNames = needingOperator.map(({ name }) => name);
+    const lines = groupAlike(needingOperator).map(({ names, evidence, next }) =>
       joinSentences([`${formatList(names, 3)}: ${evidence}`, next]),
     );
     return [
       {
         tone: 'needs',
-        headline: `No campaign will patch ${countMachines(stuck)} against ${fix.id}`,
+        headline: `No campaign will patch ${countMachines(needingOperator)} against ${fix.id}`,
         lines: lines.slice(0, 3),
         item: {
           subject: fix.id,
-          text: `No campaign will patch ${formatList(stuckNames, 3)}.`,
+          text: `No campaign will patch ${formatList(machineNames, 3)}.`,
           actions: [{ label: 'To see why', command: `nightshift why ${fix.id}` }],
         },
         otherwise: 'The deadline of this fix will not be met.',

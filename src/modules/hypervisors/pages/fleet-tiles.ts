@@ -29,15 +29,17 @@ const TONES: Readonly<Record<HypervisorStatus['label'], Tone>> = {
 };
 
 /** The most urgent tile comes first. If a hypervisor's run is waiting, its tile says what for. */
-export function fleetTiles({ hypervisors, open }: Overview): FleetTile[] {
-  const tiles = hypervisors.map((hypervisor): FleetTile => {
-    const tile = { ...hypervisor, tone: TONES[displayedLabel(hypervisor)], word: stateName(hypervisor) };
-    const run = open.get(hypervisor.run ?? '');
-    if (hypervisor.label !== 'in-progress' || !run?.waiting) return tile;
-    const { tone, word } = runBadge(run).tone === 'needs' ? runBadge(run) : tile;
-    return { ...tile, tone, word, why: runLine(run) };
-  });
-  return tiles.toSorted(byTone);
+export function fleetTiles({ hypervisors, open: openRuns }: Overview): FleetTile[] {
+  return hypervisors.map((hypervisor) => toTile(hypervisor, openRuns)).toSorted(byTone);
+}
+
+function toTile(hypervisor: HypervisorStatus, openRuns: Overview['open']): FleetTile {
+  const stateBadge: Badge = { tone: TONES[displayedLabel(hypervisor)], word: stateName(hypervisor) };
+  const run = openRuns.get(hypervisor.run ?? '');
+  if (hypervisor.label !== 'in-progress' || !run?.waiting) return { ...hypervisor, ...stateBadge };
+  const runNeedsAttention = runBadge(run).tone === 'needs';
+  const { tone, word } = runNeedsAttention ? runBadge(run) : stateBadge;
+  return { ...hypervisor, tone, word, why: runLine(run) };
 }
 
 export function tileGrid(tiles: readonly FleetTile[]): Html {

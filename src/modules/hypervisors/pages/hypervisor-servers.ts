@@ -27,7 +27,7 @@ export function capacityCard(
   servers: readonly KnownServer[],
 ): Html {
   const pinned = servers.filter((server) => server.pinned !== undefined);
-  const sumPinned = (amount: 'ramMb' | 'vcpus'): number =>
+  const sumUnmovable = (amount: 'ramMb' | 'vcpus'): number =>
     pinned.reduce((total, server) => total + server[amount], 0);
   const cpus = ({ vcpus, pcpus = 0 }: typeof used): number => vcpus + pcpus;
   const resources: Resource[] = [
@@ -35,10 +35,10 @@ export function capacityCard(
       label: 'Memory',
       used: used.ramMb / 1024,
       total: capacity.ramMb / 1024,
-      pinned: sumPinned('ramMb') / 1024,
+      pinned: sumUnmovable('ramMb') / 1024,
       unit: ' GiB',
     },
-    { label: 'vCPUs', used: cpus(used), total: cpus(capacity), pinned: sumPinned('vcpus'), unit: '' },
+    { label: 'vCPUs', used: cpus(used), total: cpus(capacity), pinned: sumUnmovable('vcpus'), unit: '' },
     { label: 'Local disk', used: used.diskGb, total: capacity.diskGb, unit: ' GiB' },
   ];
   const rounded = (amount: number): string => Math.round(amount).toLocaleString('en');
@@ -57,8 +57,8 @@ export function capacityCard(
   );
 }
 
-function usageBar({ used, total, pinned }: Resource, hasPinnedServers: boolean): Html {
-  if (pinned === undefined) return stackedBar([[hasPinnedServers ? 'stays' : 'drain', used]], total);
+function usageBar({ used, total, pinned }: Resource, hasUnmovableServers: boolean): Html {
+  if (pinned === undefined) return stackedBar([[hasUnmovableServers ? 'stays' : 'drain', used]], total);
   return stackedBar(
     [
       ['pinned', pinned],

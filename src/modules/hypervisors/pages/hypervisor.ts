@@ -60,7 +60,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const { engine, overview, control, now } = visit;
   const { name = '' } = visit.params;
   const tile = findTile(visit, name);
-  const story = await whyHypervisor(engine, `hypervisor ${name}`, overview);
+  const explanation = await whyHypervisor(engine, `hypervisor ${name}`, overview);
   const seen = overview.observed.get(name)?.seen;
   const load = await control.row(LOADS, name);
   const servers = load === undefined ? [] : await serversListedOn(control, name, load);
@@ -68,18 +68,18 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const claim = claims.find(({ hypervisor }) => hypervisor === name || hypervisor === shortName(name));
   const run = overview.open.get(tile.run ?? '');
   const needs = overview.needs.filter((need) => need.run !== undefined && need.run === tile.run);
-  const owners = run && (await ownersCard(visit, run.id, { servers, story }));
+  const askedOwnersCard = run && (await ownersCard(visit, run.id, { servers, explanation }));
   // Notes of other runs may be out of date, so they are only part of the history.
   const isNoteShown =
-    !owners &&
-    story &&
-    story.run === tile.run &&
-    (hasDetails(story.note) || visit.overview.open.has(story.run));
+    !askedOwnersCard &&
+    explanation &&
+    explanation.run === tile.run &&
+    (hasDetails(explanation.note) || visit.overview.open.has(explanation.run));
   const main = [
     await nextStepCard(visit, tile),
-    isNoteShown && (await noteCard(visit, story)),
+    isNoteShown && (await noteCard(visit, explanation)),
     load && serverCards(visit, name, servers),
-    await historyCard(visit, name, story),
+    await historyCard(visit, name, explanation),
   ];
   const body = [
     heading(name, {
@@ -89,7 +89,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
     }),
     needsSection(visit, needs),
     load && capacityCard(visit, load, servers),
-    owners,
+    askedOwnersCard,
     columns(main, [
       hypervisorFixesCard(visit, name),
       await feedFindingsCard(visit, name),
@@ -178,7 +178,10 @@ async function nextStepCard(visit: Visit, tile: FleetTile): Promise<HtmlContent>
 async function ownersCard(
   visit: Visit,
   run: string,
-  { servers, story }: { readonly servers: readonly KnownServer[]; readonly story: SubjectNote | undefined },
+  {
+    servers,
+    explanation,
+  }: { readonly servers: readonly KnownServer[]; readonly explanation: SubjectNote | undefined },
 ): Promise<HtmlContent> {
   const requests = [...(await visit.control.rows(OWNER_QUESTIONS))].filter(
     ([, request]) => request.run === run,
@@ -198,14 +201,14 @@ async function ownersCard(
         });
   });
   const deadline = requests.map(([, request]) => request.deadline).toSorted()[0]!;
-  const sheet = story?.run === run && story.note.sheet;
+  const sheet = explanation?.run === run && explanation.note.sheet;
   return card(captioned('Owners asked to allow a shutdown', `Answers are due by ${when(deadline, visit)}.`), [
     sheet && sheetTable(visit, sheet, 'owners'),
     html`<div class="body">${buttons(await Promise.all(answers), whoMay(visit, { run }))}</div>`,
   ]);
 }
 
-async function historyCard(visit: Visit, name: string, story: SubjectNote | undefined): Promise<Html> {
+async function historyCard(visit: Visit, name: string, explanation: SubjectNote | undefined): Promise<Html> {
   const reboot = visit.overview.observed.get(name)?.reboot;
   const { entries } = await LIST_ACTIVITY.run({ search: name, all: false, limit: 20 }, visit);
   const byPeople = entries
@@ -218,7 +221,7 @@ async function historyCard(visit: Visit, name: string, story: SubjectNote | unde
         text: quoteReason(`${by} ${what}`, shortened(why)),
       }),
     );
-  const byRuns = (story?.history ?? []).map(
+  const byRuns = (explanation?.history ?? []).map(
     ({ at, text, run }): DatedEvent => ({
       at,
       tone: reboot !== undefined && at === toIso(reboot.at) ? REBOOT_TONES[reboot.verdict] : 'fine',

@@ -47,11 +47,11 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
   );
   const orphans = await orphanNeeds(engine);
   // A hypervisor gets only one card.
-  const explained = new Set([
+  const withOwnCard = new Set([
     ...[...failed, ...view.crashes].map(({ name }) => name),
     ...[...maintenances, ...orphans].map(({ source }) => source?.[0]),
   ]);
-  const others = hypervisors.filter(({ name }) => !explained.has(name));
+  const others = hypervisors.filter(({ name }) => !withOwnCard.has(name));
   return [
     ...(await failedRebootNeeds(engine, failed)),
     ...crashNeeds(view),
@@ -60,7 +60,7 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
     ...delayNeeds(view),
     ...deadlineNeeds(view),
     ...oldContentNeeds(view),
-    ...fixNeeds(fixes, explained),
+    ...fixNeeds(fixes, withOwnCard),
     ...unpatchedNeeds(others, engine.clock.now()),
     ...controllerNeeds(view),
   ];
@@ -200,8 +200,8 @@ async function failedRebootNeeds(
 }
 
 async function maintenanceNeeds(engine: Engine): Promise<OperatorNeed[]> {
-  const stuck = (await listMaintenances(engine)).filter(({ state }) => state === NEEDS_ATTENTION);
-  return stuck.map(({ hypervisor, run, by, reason, problem }) => ({
+  const needingAttention = (await listMaintenances(engine)).filter(({ state }) => state === NEEDS_ATTENTION);
+  return needingAttention.map(({ hypervisor, run, by, reason, problem }) => ({
     tone: 'needs',
     headline: `The maintenance of ${hypervisor} needs attention`,
     lines: [problem ?? '', quoteReason(`Drained by ${by}`, reason)],

@@ -34,9 +34,9 @@ export async function readNights({ control }: Visit): Promise<ReadonlyMap<string
 export async function readNight(visit: Visit, date: string): Promise<Night> {
   const { control, engine, zone } = visit;
   const now = engine.clock.now();
-  const open = date === nightOf(now, zone) ? await readRunningReboots(visit, date) : [];
+  const runningReboots = date === nightOf(now, zone) ? await readRunningReboots(visit, date) : [];
   const byRun = new Map(await control.rows(nightTable(date)));
-  for (const entry of open) byRun.set(entry.run, entry);
+  for (const entry of runningReboots) byRun.set(entry.run, entry);
   const entries = [...byRun.values()];
   const work = entries.filter((entry) => entry.kind !== 'campaign');
   const runsWithPage = new Set((await engine.runs.briefs(work.map(({ run }) => run))).map(({ id }) => id));
@@ -66,8 +66,10 @@ async function readRunningReboots({ engine, overview, zone }: Visit, date: strin
   const mayBeDraining = ({ name, run = '' }: HypervisorStatus): boolean => {
     const { job, state } = overview.open.get(run) ?? {};
     const { disabled, drainedSince } = overview.observed.get(name)?.seen ?? {};
+    const hasDisabledHost = disabled !== undefined || Boolean(drainedSince);
     // A large cloud has many runs that wait before they disable their hypervisor, and journals are costly to read.
-    return job === REBOOT_JOB && (state !== 'waiting' || disabled !== undefined || Boolean(drainedSince));
+    const isOnlyWaiting = state === 'waiting' && !hasDisabledHost;
+    return job === REBOOT_JOB && !isOnlyWaiting;
   };
   const entries = overview.hypervisors.filter(mayBeDraining).map(async ({ name, run = '' }) => {
     const story = rebootStory(await engine.runs.journal(run), { hasRunEnded: false });

@@ -93,16 +93,30 @@ export function whyUnbootable(
   { checksDrivers = true } = {},
 ): string | undefined {
   const fields = parseLines(stdout);
-  const images = fields.get('images');
-  const unreadableDirectory = fields.get('hidden');
-  const consequence = 'so it is unknown whether the boot files are complete (option bootFiles)';
-  if (images !== 'yes' && images !== 'no')
-    return `the files of the next kernel, ${next}, cannot be checked, ${consequence}`;
-  if (images === 'no')
-    return unreadableDirectory === undefined
-      ? undefined
-      : `${unreadableDirectory} cannot be listed, ${consequence}`;
+  const hasImages = fields.get('images');
+  if (hasImages === 'no') return whyImagesMayBeHidden(fields);
+  if (hasImages !== 'yes')
+    return `the files of the next kernel, ${next}, cannot be checked, ${UNKNOWN_IF_COMPLETE}`;
+  return (
+    whyFilesAreMissing(fields, next) ??
+    (checksDrivers ? whyDriversAreMissing(stdout, next) : undefined) ??
+    whyInitramfsIsDamaged(fields, next) ??
+    whyBootIsFull(fields, freeMb)
+  );
+}
 
+type Fields = ReadonlyMap<string, string>;
+
+const UNKNOWN_IF_COMPLETE = 'so it is unknown whether the boot files are complete (option bootFiles)';
+
+function whyImagesMayBeHidden(fields: Fields): string | undefined {
+  const unreadableDirectory = fields.get('hidden');
+  return unreadableDirectory === undefined
+    ? undefined
+    : `${unreadableDirectory} cannot be listed, ${UNKNOWN_IF_COMPLETE}`;
+}
+
+function whyFilesAreMissing(fields: Fields, next: string): string | undefined {
   const missingParts: string[] = [];
   const emptyFile = fields.get('initramfs_empty');
   if (!fields.has('image')) missingParts.push('its image');
@@ -110,17 +124,30 @@ export function whyUnbootable(
     missingParts.push(emptyFile === undefined ? 'its initramfs' : `its initramfs (${emptyFile} is empty)`);
   if (!fields.has('modules')) missingParts.push('its modules');
   if (missingParts.length > 0) return `the next kernel, ${next}, is missing ${formatList(missingParts)}`;
+  return undefined;
+}
+
+function whyDriversAreMissing(stdout: string, next: string): string | undefined {
+  const fields = parseLines(stdout);
   // From one series to the next, the kernel's own modules are renamed, merged and removed.
   const mayBeRenamed =
     seriesOf(fields.get('running') ?? next) === seriesOf(next) ? [] : linesAfter('in_tree:', stdout);
   const drivers = linesAfter('driver:', stdout).filter((name) => !mayBeRenamed.includes(name));
-  if (checksDrivers && drivers.length > 0)
+  if (drivers.length > 0)
     return `the next kernel, ${next}, lacks drivers that the host is using: ${formatList(drivers, 5)}. Install them for that kernel, or unload them if they are not needed`;
+  return undefined;
+}
+
+function whyInitramfsIsDamaged(fields: Fields, next: string): string | undefined {
   const damaged = fields.get('damaged');
   if (damaged !== undefined)
     return `the initramfs of the next kernel, ${next}, cannot be unpacked and may have to be rebuilt. The error was "${damaged}"`;
+  return undefined;
+}
+
+function whyBootIsFull(fields: Fields, freeMb: number): string | undefined {
   const free = parseFreeMb(fields.get('boot_df') ?? '');
-  if (free === undefined) return `the free space of /boot cannot be read, ${consequence}`;
+  if (free === undefined) return `the free space of /boot cannot be read, ${UNKNOWN_IF_COMPLETE}`;
   if (free >= freeMb) return undefined;
   return `/boot has only ${free} MiB free, less than the required ${freeMb} MiB (option bootFreeMb), so recently written files may be truncated`;
 }

@@ -32,19 +32,19 @@ export function isFulfilled({ since }: RebootRequest, { bootedAt }: HostBoot): b
 export function listExternalSigns(
   boot: HostBoot,
   { requests, maxUptimeDays = Number.POSITIVE_INFINITY, hasStagedFirmware, now }: ExternalRebootReasons,
-): { readonly reasons: readonly RebootSign[]; readonly firmware: boolean } {
+): { readonly externalSigns: readonly RebootSign[]; readonly firmware: boolean } {
   const openRequests = requests.filter((request) => !isFulfilled(request, boot));
-  const reasons = openRequests.map(({ by, reason }) => ({
+  const externalSigns = openRequests.map(({ by, reason }) => ({
     code: `request:${by}:${reason}`,
     why: quoteReason(`requested by ${by}`, reason),
   }));
   const uptimeDays = boot.bootedAt === undefined ? 0 : (now - Date.parse(boot.bootedAt)) / DAY_MS;
   if (uptimeDays >= maxUptimeDays)
-    reasons.push({
+    externalSigns.push({
       code: 'uptime',
       why: `up for ${formatCount(Math.floor(uptimeDays), 'day')} (maxUptimeDays=${maxUptimeDays})`,
     });
   if (hasStagedFirmware)
-    reasons.push({ code: 'firmware', why: 'new firmware is staged (option firmwareProbe)' });
-  return { reasons, firmware: hasStagedFirmware || openRequests.some(({ firmware }) => firmware) };
+    externalSigns.push({ code: 'firmware', why: 'new firmware is staged (option firmwareProbe)' });
+  return { externalSigns, firmware: hasStagedFirmware || openRequests.some(({ firmware }) => firmware) };
 }

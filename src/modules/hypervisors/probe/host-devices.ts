@@ -91,8 +91,8 @@ function changedPci(before: HostDevices['pci'], after: HostDevices['pci']): Diff
     if (previous === current) return [];
     const [currentId] = current?.split(' ') ?? [];
     // A new kernel may bring a driver for a device that had none.
-    const countAfter = previous === currentId;
-    if (countAfter) return [];
+    const hasGainedDriver = previous === currentId;
+    if (hasGainedDriver) return [];
     const text = `PCI device ${address} (${previous}) ${current === undefined ? 'is missing' : `has changed to ${current}`}`;
     const isSameDevice = previous.split(' ')[0] === currentId;
     return [{ id: `${isSameDevice ? 'driver' : 'pci'}:${address}`, text }];
@@ -104,9 +104,9 @@ function lostFunctions(
   after: HostDevices['virtualFunctions'],
 ): Difference[] {
   return Object.entries(before).flatMap(([address, countBefore]) => {
-    const has = after[address] ?? 0;
-    const text = `${address} has ${formatCount(has, 'virtual function')} instead of ${countBefore}`;
-    return has < countBefore ? [{ id: `vfs:${address}`, text }] : [];
+    const countAfter = after[address] ?? 0;
+    const text = `${address} has ${formatCount(countAfter, 'virtual function')} instead of ${countBefore}`;
+    return countAfter < countBefore ? [{ id: `vfs:${address}`, text }] : [];
   });
 }
 

@@ -19,8 +19,8 @@ import {
 export type HostSnapshot = { readonly name: string } | { readonly unknown: string };
 
 /** The wanted snapshot, if a command selects it. Otherwise it is only compared. */
-export function selectedSnapshot({ before, snapshot }: OffersAndSnapshot): string | undefined {
-  return before.some(selectsSnapshot) ? snapshot : undefined;
+export function selectedSnapshot({ before: offerCommands, snapshot }: OffersAndSnapshot): string | undefined {
+  return offerCommands.some(selectsSnapshot) ? snapshot : undefined;
 }
 
 /** The commands that offer packages to this machine only, in order. Without a snapshot, those that select one are left out. */
@@ -47,15 +47,17 @@ export function parseSnapshot({
 }
 
 /** Returns undefined if the machine is on the wanted snapshot. */
-export function whyNotOn(locked: HostSnapshot, wanted: string): string | undefined {
-  if ('unknown' in locked) return joinClauses('the package snapshot of the host is unknown', locked.unknown);
-  return locked.name === wanted ? undefined : `the host is on snapshot ${locked.name}, not ${wanted}`;
+export function whyNotOn(current: HostSnapshot, wanted: string): string | undefined {
+  if ('unknown' in current)
+    return joinClauses('the package snapshot of the host is unknown', current.unknown);
+  return current.name === wanted ? undefined : `the host is on snapshot ${current.name}, not ${wanted}`;
 }
 
 /** Why selecting `wanted` may downgrade the machine. Names have an order only if nothing but their numbers differs. */
-export function whyDowngrade(locked: HostSnapshot, wanted: string): string | undefined {
-  if ('unknown' in locked) return whyNotOn(locked, wanted);
+export function whyDowngrade(current: HostSnapshot, wanted: string): string | undefined {
+  if ('unknown' in current) return whyNotOn(current, wanted);
   const maskNumbers = (name: string) => name.replaceAll(/\d+/g, '0');
-  if (maskNumbers(locked.name) !== maskNumbers(wanted) || byName(locked.name, wanted) <= 0) return undefined;
-  return `the host is on snapshot ${locked.name}, which is newer than ${wanted}`;
+  if (maskNumbers(current.name) !== maskNumbers(wanted) || byName(current.name, wanted) <= 0)
+    return undefined;
+  return `the host is on snapshot ${current.name}, which is newer than ${wanted}`;
 }

@@ -37,7 +37,7 @@ export function needProbe(nextKernel: string, updateProbe = ''): readonly string
 }
 
 /** Parses the probe's output. Anything ambiguous is unclear, never a no. */
-export function parseNeed(answer: CommandResult, demands?: ExternalRebootReasons): RebootNeed {
+export function parseNeed(answer: CommandResult, externalReasons?: ExternalRebootReasons): RebootNeed {
   const boot = parseBoot(answer);
   if (boot === undefined) return { need: 'unclear', why: describeUnexpectedOutput(answer) };
   const next = parseNextKernel(answer);
@@ -45,11 +45,13 @@ export function parseNeed(answer: CommandResult, demands?: ExternalRebootReasons
 
   const { signs, whyIncomplete } = parseSigns(answer.stdout);
   const updateProbeExit = Number(parseLines(answer.stdout).get('update') ?? 0);
-  const { reasons = [], firmware = false } = demands ? listExternalSigns(boot, demands) : {};
-  const evidence = [...signsOfNext(boot.running, next), ...signs];
+  const { externalSigns = [], firmware = false } = externalReasons
+    ? listExternalSigns(boot, externalReasons)
+    : {};
+  const allSigns = [...signsOfNext(boot.running, next), ...signs];
   const hasUpdateProbeFailed = updateProbeExit > HIGHEST_ORDINARY_EXIT;
-  if (updateProbeExit > 0 && !hasUpdateProbeFailed) evidence.push(UPDATE_PENDING);
-  evidence.push(...reasons);
+  if (updateProbeExit > 0 && !hasUpdateProbeFailed) allSigns.push(UPDATE_PENDING);
+  allSigns.push(...externalSigns);
   const services = parseServices(answer.stdout);
   const hostFacts = {
     ...boot,
@@ -57,9 +59,9 @@ export function parseNeed(answer: CommandResult, demands?: ExternalRebootReasons
     firmware: firmware ? firmware : undefined,
     services: services.length > 0 ? services : undefined,
   };
-  if (evidence.length > 0) {
-    const why = joinClauses(...evidence.map((sign) => sign.why));
-    return { need: 'yes', why, signs: evidence.map(({ code }) => code), ...hostFacts };
+  if (allSigns.length > 0) {
+    const why = joinClauses(...allSigns.map((sign) => sign.why));
+    return { need: 'yes', why, signs: allSigns.map(({ code }) => code), ...hostFacts };
   }
   if (hasUpdateProbeFailed) return { need: 'unclear', why: `updateProbe failed (exit ${updateProbeExit})` };
   if (whyIncomplete !== undefined) return { need: 'unclear', why: whyIncomplete };

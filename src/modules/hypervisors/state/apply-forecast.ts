@@ -1,25 +1,22 @@
 /** Applies the stored forecast to the hypervisors as they are now. */
 
-import { formatList } from '../../../common/format.ts';
 import { type EpochMs, type Present, parseInstants } from '../../../common/time/instant.ts';
 import { renderSections } from '../../../core/reports/render-text.ts';
 import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
-import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../names/jobs.ts';
-import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
+import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import type { ForecastRecord } from '../tables/forecasts.ts';
 import { delaySection } from './deadline-advice.ts';
 import type { DueMachine } from './deadline-outlook.ts';
-import { delayItem, groupByDelay } from './describe-delays.ts';
 import { isPending } from './fleet-outlook.ts';
 import { summarizeForecast } from './forecast-summary.ts';
 import { type ForecastChange, wouldSkipSameRuns } from './forecast-validity.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 import { needsSomebody } from './obstacles.ts';
 import { groupObstructed, isObstructedSection, obstructedSections } from './obstructed.ts';
-import { type ParsedForecast } from './parse-forecast.ts';
+import type { ParsedForecast } from './parse-forecast.ts';
 import { NEEDS_SOMEBODY, NO_FORECAST, type PatchEstimate, patchedBy } from './patch-estimate.ts';
 import type { StoredFacts } from './stored-facts.ts';
-import { claimedUntil, NEVER, type Timetable } from './timetable.ts';
+import { claimedUntil, LONG_AGO, NEVER, type Timetable } from './timetable.ts';
 import { checkValidity } from './validity.ts';
 
 interface CurrentFleet extends Present {
@@ -36,7 +33,7 @@ interface EstimateFacts {
   readonly now: EpochMs;
 }
 
-const CHANGES: Readonly<Record<ForecastChange | 'fleet', string>> = {
+const WHY_OUTDATED: Readonly<Record<ForecastChange | 'fleet', string>> = {
   settings: 'The configuration has changed since this forecast was made.',
   fleet: 'The fleet has changed since this forecast was made.',
   pause: 'The schedule has been paused or resumed since this forecast was made.',
@@ -75,7 +72,7 @@ export function hasNewClaim(
 ): boolean {
   if (forecast === undefined || !isPending(hypervisor)) return false;
   const { name } = hypervisor;
-  const assumedClaim = forecast.claimedUntil?.[name] ?? 0;
+  const assumedClaim = forecast.claimedUntil?.[name] ?? LONG_AGO;
   return !wouldSkipSameRuns(campaignTimetable, now, assumedClaim, claimedUntil(observed.get(name) ?? {}));
 }
 
@@ -90,10 +87,7 @@ function findDate({ dates, finishAt }: ParsedForecast, name: string, now: EpochM
 export function applyForecastToFleet(stored: ParsedForecast, fleet: CurrentFleet): ForecastRecord {
   const { estimates, dueMachines } = fleet;
   const { at, latestFinishAt: finishIfSlow } = stored;
-  const summary = summarizeForecast(
-    { at, estimates, dueMachines, finishIfSlow },
-    fleet,
-  );
+  const summary = summarizeForecast({ at, estimates, dueMachines, finishIfSlow }, fleet);
   // The outcome of the last deadline stays until there is work again.
   const isFinished = stored.remaining === 0 && estimates.size === 0 && dueMachines.length === 0;
   const { deadline, onTime } = isFinished ? stored : summary;
@@ -127,6 +121,8 @@ function listAdvice(stored: ParsedForecast, { change, estimates }: CurrentFleet)
   // A forecast that was made during a pause without an end has no dates, and a new one would have none either.
   const isStopped = change === 'stopped' || (change === undefined && stored.pausedUntil === NEVER);
   const renew = { label: 'To renew it with a dry run', command: `nightshift run ${CAMPAIGN_JOB}` };
-  const item = isStopped ? { text: CHANGES.stopped } : { text: CHANGES[change ?? 'fleet'], actions: [renew] };
+  const item = isStopped
+    ? { text: WHY_OUTDATED.stopped }
+    : { text: WHY_OUTDATED[change ?? 'fleet'], actions: [renew] };
   return [{ key: 'outdated', items: [item] }];
 }

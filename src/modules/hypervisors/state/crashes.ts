@@ -58,10 +58,10 @@ export function isProven(kernel: string, machines: WatchedMachines, at: EpochMs)
     const interruptions = [crashes[0]?.at, endedAt].flatMap((time) => time ?? []);
     return guestsSince !== undefined && Math.min(at, ...interruptions) - guestsSince >= DAY_MS;
   };
-  const witnesses = Object.values(machines).filter(
+  const provingMachines = Object.values(machines).filter(
     ({ boot }) => boot?.kernel === kernel && hasRunForADay(boot),
   );
-  return witnesses.length >= PROVEN_BY;
+  return provingMachines.length >= PROVEN_BY;
 }
 
 /**

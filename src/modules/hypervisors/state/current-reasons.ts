@@ -22,16 +22,16 @@ export function listReasons(facts: StoredFacts): Reason[] {
 
   // An open breaker is shown only if nothing else needs a person. It replaces the reasons that end by themselves.
   const breaker = findOpenBreaker(facts);
-  const lasting = reasons.filter((reason) => !endsByItself(reason));
-  const needsNobodyElse = lasting.every((reason) => isSettledWait(reason, facts));
-  if (breaker !== undefined && needsNobodyElse) return [...lasting, breaker];
+  const lastingReasons = reasons.filter((reason) => !endsByItself(reason));
+  const needsNobodyElse = lastingReasons.every((reason) => isWaitAlreadyAgreed(reason, facts));
+  if (breaker !== undefined && needsNobodyElse) return [...lastingReasons, breaker];
 
   // An earlier failed drain is mentioned only if there is no other reason.
-  const shown = reasons.length > 0 ? reasons : findFailedDrain(facts);
+  const ownReasons = reasons.length > 0 ? reasons : findFailedDrain(facts);
   // "A later campaign takes it" would mislead if the forecast has found that no scheduled campaign ever does.
   if (facts.whyOutOfReach !== undefined && reasons.every(isLaterTurn))
-    return [{ code: 'out-of-reach', facts: { finding: facts.whyOutOfReach } }, ...shown];
-  return shown;
+    return [{ code: 'out-of-reach', facts: { finding: facts.whyOutOfReach } }, ...ownReasons];
+  return ownReasons;
 }
 
 /** Whether the reason only says that a later campaign takes the hypervisor. */
@@ -45,11 +45,14 @@ export function endsByItself(reason: Reason): boolean {
 }
 
 /** Whether the reason is a wait that no server blocks any more, or in which every owner has already agreed. */
-function isSettledWait({ code, facts }: Reason, { wait }: StoredFacts): boolean {
+function isWaitAlreadyAgreed({ code, facts }: Reason, { wait }: StoredFacts): boolean {
   if (code === 'awaiting-turn') return true;
   if (code !== 'servers-block') return false;
   return facts.servers.every(({ id, hasAgreed }) => hasAgreed || wait?.agreed?.[id] !== undefined);
 }
+
+/** Stands for a job that is armed everywhere, so that arming is no obstacle. */
+const IGNORE_ARMING = true;
 
 function findObservedReasons({
   seen,
@@ -62,7 +65,7 @@ function findObservedReasons({
   const { answer: need, aggregates } = seen;
   // While a maintenance or another run holds the hypervisor, arming does not matter. Nor does it matter that the host
   // is disabled or down, because that run may be the cause.
-  const host = { need, aggregates, armed: true };
+  const host = { need, aggregates, armed: IGNORE_ARMING };
   if (maintenance !== undefined) {
     const { by, reason, until } = maintenance;
     return [
@@ -75,7 +78,7 @@ function findObservedReasons({
     ...host,
     claim,
     // Arming is an obstacle only for a host that is known to be ready for its reboot.
-    armed: need?.need === 'yes' ? site.armed : true,
+    armed: need?.need === 'yes' ? site.armed : IGNORE_ARMING,
     disabled: isReserved ? undefined : seen.disabled,
     isServiceDown: !seen.up,
   });
@@ -107,12 +110,19 @@ export function findComingRestarts(
   facts: StoredFacts,
   now: EpochMs,
 ): PlannedRestarts | undefined {
-  const { reboot, restartNotices } = facts;
   if (findOpenNeed(facts)?.need !== 'yes') return undefined;
   const reasons = listReasons(facts);
   const planned = reasons.find((reason) => reason.code === 'restart-planned');
   if (planned !== undefined || !reasons.every(isLaterTurn)) return planned?.facts;
+  return findNoticedRestarts(name, facts, now);
+}
 
+/** The restarts whose notices were sent since the last reboot, and are still valid. */
+function findNoticedRestarts(
+  name: string,
+  { reboot, restartNotices }: StoredFacts,
+  now: EpochMs,
+): PlannedRestarts | undefined {
   const rebootedAt = reboot?.verdict === Verdict.rebooted ? toIso(reboot.at) : '';
   const servers = (restartNotices?.get(name) ?? []).flatMap((notice) => {
     const { entry, restart, at } = notice;

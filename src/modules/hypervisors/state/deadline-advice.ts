@@ -1,24 +1,13 @@
 /** Chooses the advice that would meet the deadlines of some machines. */
 
 import { formatList } from '../../../common/format.ts';
-import { type EpochMs, type Present, parseInstants } from '../../../common/time/instant.ts';
-import { renderSections } from '../../../core/reports/render-text.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
-import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../names/jobs.ts';
+import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
-import type { ForecastRecord, StoredForecast } from '../tables/forecasts.ts';
-import type { DueMachine } from './deadline-outlook.ts';
-import { isExpectedLate } from './deadline-outlook.ts';
+import type { ForecastRecord } from '../tables/forecasts.ts';
+import { type DueMachine, isExpectedLate } from './deadline-outlook.ts';
 import { delayItem, groupByDelay } from './describe-delays.ts';
-import { isPending } from './fleet-outlook.ts';
-import { summarizeForecast } from './forecast-summary.ts';
-import { type ForecastChange, wouldSkipSameRuns } from './forecast-validity.ts';
-import type { HypervisorStatus } from './hypervisor-status.ts';
-import { needsSomebody } from './obstacles.ts';
-import { groupObstructed, isObstructedSection, obstructedSections } from './obstructed.ts';
-import type { StoredFacts } from './stored-facts.ts';
-import { claimedUntil, NEVER, type Timetable } from './timetable.ts';
-import { checkValidity } from './validity.ts';
 
 /** The keys of the sections of a stored forecast that advise a change of settings. */
 export const AdviceKey = {

@@ -1,6 +1,6 @@
 /**
  * With `owners.otherwise: restart`, a server that cannot be moved is restarted after a notice, as a last resort. This
- * file words the planned restarts, and the bars, which are the reasons why a server must not be restarted that way.
+ * file words the planned restarts, and the reasons why a server must not be restarted that way.
  */
 import { formatCount, formatList } from '../../../common/format.ts';
 import { type ReportText, reportText } from '../../../core/reports/text.ts';
@@ -48,24 +48,24 @@ export function describeNotified(servers: PlannedRestarts['servers']): string {
 }
 
 /** Whole sentences about the server, with the next step for an operator. */
-export function describeRestartProhibition(bar: RestartProhibition): ReportText {
-  switch (bar.code) {
+export function describeRestartProhibition(prohibition: RestartProhibition): ReportText {
+  switch (prohibition.code) {
     case 'protected':
-      return `Nightshift does not restart it while ${describeProtection(bar)}. Please contact the owner yourself.`;
+      return `Nightshift does not restart it while ${describeProtection(prohibition)}. Please contact the owner yourself.`;
     case 'needs-secret':
       return 'Nightshift may be unable to start it again, because it has a vTPM or a volume that is encrypted or cannot be checked. Ask the owner to shut it down.';
     case 'runs-nightshift':
       return 'Nightshift itself runs on it, and could not start it again. Reboot this hypervisor by hand.';
     case 'cluster':
-      return `It must not be down together with ${bar.member}, which belongs to the same cluster. Make sure that ${bar.member} is running on another hypervisor.`;
+      return `It must not be down together with ${prohibition.member}, which belongs to the same cluster. Make sure that ${prohibition.member} is running on another hypervisor.`;
     case 'no-owner':
       return 'It cannot be restarted without a notice, and no owner is known. Give its project a contact, or shut it down yourself.';
     case 'undelivered':
       return 'It cannot be restarted without a notice, and mail to its owner was refused or has bounced. Correct the address, or shut it down yourself.';
     case 'exception':
-      return bar.reply === undefined
-        ? reportText`It is exempt from restarts until ${{ at: bar.until }}.`
-        : reportText`Its owner has asked to keep it running until ${{ at: bar.until }}. It is not restarted unless you decline that.`;
+      return prohibition.reply === undefined
+        ? reportText`It is exempt from restarts until ${{ at: prohibition.until }}.`
+        : reportText`Its owner has asked to keep it running until ${{ at: prohibition.until }}. It is not restarted unless you decline that.`;
   }
 }
 

@@ -2,8 +2,7 @@
 
 import { memoize } from '../../../common/memoize.ts';
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
-import type { DueMachine } from './deadline-outlook.ts';
-import { isExpectedLate } from './deadline-outlook.ts';
+import { type DueMachine, isExpectedLate } from './deadline-outlook.ts';
 import type { PatchDelay } from './patch-delay.ts';
 import { NEEDS_SOMEBODY, NO_FORECAST } from './patch-estimate.ts';
 import type { StoredFacts } from './stored-facts.ts';

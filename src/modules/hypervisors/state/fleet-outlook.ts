@@ -80,20 +80,25 @@ export function describeFleet(
 ): ReportText {
   if (hypervisors.length === 0)
     return 'No hypervisor has been checked yet. To check them: nightshift run reboot-hypervisors';
-  const done = hypervisors.filter(({ patched }) => patched).length;
+  const patchedCount = hypervisors.filter(({ patched }) => patched).length;
   const pending = hypervisors.filter(awaitsCampaign);
-  const stuck = hypervisors.filter(needsSomebody).length;
+  const needingSomebodyCount = hypervisors.filter(needsSomebody).length;
   const expectedDays = pending.flatMap((hypervisor) => expectedBy(hypervisor, forecast, now) ?? []);
   const [day] = expectedDays;
   const undated = pending.length - expectedDays.length;
 
-  const sentences: ReportText[] = [`${done} of ${hypervisors.length} ${done === 1 ? 'is' : 'are'} patched.`];
+  const sentences: ReportText[] = [
+    `${patchedCount} of ${hypervisors.length} ${patchedCount === 1 ? 'is' : 'are'} patched.`,
+  ];
   if (day !== undefined) sentences.push(reportText`${expectedDays.length} should be done by ${{ day }}.`);
   if (undated > 0)
     sentences.push(
       `${undated} still ${undated === 1 ? 'needs a reboot, and has' : 'need a reboot, and have'} no date yet.`,
     );
-  if (stuck > 0) sentences.push(`${stuck} ${stuck === 1 ? 'needs' : 'need'} somebody to act.`);
+  if (needingSomebodyCount > 0)
+    sentences.push(
+      `${needingSomebodyCount} ${needingSomebodyCount === 1 ? 'needs' : 'need'} somebody to act.`,
+    );
   return joinSentences([...sentences, describeExceptions(hypervisors)]);
 }
 

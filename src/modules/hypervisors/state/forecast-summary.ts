@@ -49,7 +49,7 @@ function countEstimates(estimates: ForecastBasis['estimates'], wanted: PatchEsti
 }
 
 function describeWorkLeft(
-  { estimates, dueMachines, finishIfSlow: finishIfSlow = 0 }: ForecastBasis,
+  { estimates, dueMachines, finishIfSlow = 0 }: ForecastBasis,
   zone: string,
 ): string[] {
   if (estimates.size === 0) return ['No hypervisor needs a reboot.'];

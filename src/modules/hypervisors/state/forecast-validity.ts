@@ -2,9 +2,9 @@
 
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { type ParsedForecast } from './parse-forecast.ts';
+import type { ParsedForecast } from './parse-forecast.ts';
 import type { SiteSettings } from './site.ts';
-import { findStopOfAllRuns, firstStartFrom, pausedUntil, type Timetable } from './timetable.ts';
+import { findStopOfAllRuns, firstStartFrom, LONG_AGO, pausedUntil, type Timetable } from './timetable.ts';
 import { checkValidity } from './validity.ts';
 
 /** The daemon needs a moment to start a run that is due. */
@@ -23,7 +23,7 @@ export function findForecastChange(
 ): ForecastChange | undefined {
   if (checkValidity(forecast, { fingerprint: site.fingerprints?.forecast }) !== 'valid') return 'settings';
   if (findStopOfAllRuns(campaignTimetable) !== undefined) return 'stopped';
-  const { pausedUntil: assumedPause = 0 } = forecast;
+  const { pausedUntil: assumedPause = LONG_AGO } = forecast;
   if (!wouldSkipSameRuns(campaignTimetable, now, assumedPause, pausedUntil(campaignTimetable)))
     return 'pause';
   if (campaignTimetable.isRunning || campaignTimetable.schedule?.cron === undefined) return undefined;

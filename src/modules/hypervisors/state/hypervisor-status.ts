@@ -19,8 +19,7 @@ import { describeUpdates } from './fixes/describe-updates.ts';
 import { whyNoUpdates } from './fixes/update-rules.ts';
 import { ObstacleSchema } from './obstacle-types.ts';
 import { chooseLabel, listObstacles } from './obstacles.ts';
-import type { StoredFacts } from './stored-facts.ts';
-import { type OpenMaintenance } from './stored-facts.ts';
+import type { OpenMaintenance, StoredFacts } from './stored-facts.ts';
 
 /** A hypervisor is shown as rebooted until the next night, even if a dry run checks it during the day. */
 const REBOOTED_MS = 16 * HOUR_MS;
@@ -105,34 +104,39 @@ export type MachineStatus = Pick<
 
 type Label = HypervisorStatus['label'];
 
-interface State {
+interface ExplainedLabel {
+  readonly label: Label;
+  readonly why: string;
+}
+
+interface ExplainedState {
   readonly state: HypervisorStatus['state'];
   readonly why: string;
   readonly run?: string;
 }
 
-type NamedState = Pick<HypervisorStatus, 'label'> &
+type LabelledStatus = Pick<HypervisorStatus, 'label'> &
   Partial<Pick<HypervisorStatus, 'patched' | 'otherUpdates'>>;
 
 /** The label as the verdict of a note, such as `needs reboot`. */
-export function stateAsNoteVerdict({ label }: NamedState): string {
+export function stateAsNoteVerdict({ label }: LabelledStatus): string {
   return label.replaceAll('-', ' ');
 }
 
 /** The state as people read it, such as `patched` or `needs reboot`. */
-export function stateName(status: NamedState): string {
+export function stateName(status: LabelledStatus): string {
   const label = displayedLabel(status);
   return label === 'up-to-date' ? 'patched' : stateAsNoteVerdict({ label });
 }
 
 /** The label whose name people see. A hypervisor is called patched only if it is counted as patched. */
-export function displayedLabel(status: NamedState): Label {
+export function displayedLabel(status: LabelledStatus): Label {
   if (status.label === 'rebooted' || !needsNoWork(status)) return status.label;
   return status.patched === false ? 'unknown' : 'up-to-date';
 }
 
 /** Whether the hypervisor is in service, and has no update that a reboot would bring. */
-export function needsNoWork({ label, otherUpdates }: NamedState): boolean {
+export function needsNoWork({ label, otherUpdates }: LabelledStatus): boolean {
   return label === 'up-to-date' || label === 'rebooted' || otherUpdates !== undefined;
 }
 
@@ -172,7 +176,7 @@ export function hypervisorStatus(
  * The first case that applies decides. `seen` is what a job last read from Nova, and `answer` is what the host itself
  * last said about its need for a reboot. A reboot that has ended since then takes the place of that answer.
  */
-function judgeState(facts: StoredFacts): State {
+function judgeState(facts: StoredFacts): ExplainedState {
   const { seen, reboot, claim, activeRun, maintenance } = facts;
   const { disabled, answer } = seen;
   if (activeRun !== undefined) return { state: 'in-progress', why: 'a run is working on it', run: activeRun };
@@ -196,14 +200,14 @@ function judgeState(facts: StoredFacts): State {
   return { state: answer.need === 'no' ? 'up-to-date' : 'unknown', why: answer.why };
 }
 
-function judgeMaintenance({ by, reason, problem, run }: OpenMaintenance): State {
+function judgeMaintenance({ by, reason, problem, run }: OpenMaintenance): ExplainedState {
   const why = quoteReason(`in maintenance, drained by ${by}`, reason);
   if (problem === null) return { state: 'disabled', why, run };
   return { state: 'failed', why: joinClauses(why, problem), run };
 }
 
 /** Returns what keeps the hypervisor from being patched and in service. */
-function findReasons({ state, why }: State, facts: StoredFacts): Reason[] {
+function findReasons({ state, why }: ExplainedState, facts: StoredFacts): Reason[] {
   const { seen, reboot, activeRun, maintenance, site } = facts;
   if (state === 'failed' && maintenance === undefined && reboot !== undefined)
     return [{ code: 'reboot-failed', facts: { at: toIso(reboot.at), why, run: reboot.run } }];
@@ -221,26 +225,34 @@ function findReasons({ state, why }: State, facts: StoredFacts): Reason[] {
 
 /** Refines the state into the label and the explanation that people see. */
 function labelState(
-  { state, why }: State,
+  { state, why }: ExplainedState,
   reasons: readonly Reason[],
   facts: StoredFacts,
-): { label: Label; why: string } {
-  const { maintenance, seen, reboot, plan, site } = facts;
-  if (maintenance?.problem === null)
-    return { label: 'in-maintenance', why: quoteReason(`drained by ${maintenance.by}`, maintenance.reason) };
-  if (maintenance !== undefined) return { label: 'failed', why: judgeMaintenance(maintenance).why };
+): ExplainedLabel {
+  if (facts.maintenance !== undefined) return labelMaintenance(facts.maintenance);
   if (state === 'claimed') return { label: 'skipped', why: `claimed by ${why}` };
   if (state === 'disabled' && isLeftDisabled(facts)) return { label: 'failed', why };
   // A hypervisor that Nightshift itself has disabled until its turn keeps the label of its obstacle.
   const isReserved = state === 'disabled' && facts.isReserved;
-  if (state === 'needs-reboot' || isReserved || isWaitingForServers(facts)) {
-    // The plans of earlier releases have a label, but no reasons from which to choose one.
-    const isFromEarlierRelease = plan !== undefined && reasons[0]?.code === 'unexplained';
-    const label = isFromEarlierRelease ? plan.label : chooseLabel(reasons);
-    if (label !== undefined) return { label, why: withWhy(reasons, site.zone).why };
-  }
-  if (state !== 'up-to-date') return { label: state, why };
+  const awaitsReboot = state === 'needs-reboot' || isReserved || isWaitingForServers(facts);
+  const byObstacle = awaitsReboot ? labelObstacles(reasons, facts) : undefined;
+  return byObstacle ?? (state === 'up-to-date' ? labelUpToDate(why, facts) : { label: state, why });
+}
 
+function labelMaintenance(maintenance: OpenMaintenance): ExplainedLabel {
+  if (maintenance.problem !== null) return { label: 'failed', why: judgeMaintenance(maintenance).why };
+  return { label: 'in-maintenance', why: quoteReason(`drained by ${maintenance.by}`, maintenance.reason) };
+}
+
+function labelObstacles(reasons: readonly Reason[], { plan, site }: StoredFacts): ExplainedLabel | undefined {
+  const hasOnlySentence = plan !== undefined && reasons[0]?.code === 'unexplained';
+  const label = hasOnlySentence ? plan.label : chooseLabel(reasons);
+  return label && { label, why: withWhy(reasons, site.zone).why };
+}
+
+/** A hypervisor that needs no reboot may still have updates. */
+function labelUpToDate(why: string, facts: StoredFacts): ExplainedLabel {
+  const { seen, reboot } = facts;
   const updates = findLatestUpdates(facts);
   if (updates?.kind === 'pending') return { label: 'needs-update', why: describeUpdates(updates) };
   if (updates?.kind === 'unknown') return { label: 'unknown', why: describeUpdates(updates) };
@@ -270,8 +282,8 @@ function findLatestUpdates(facts: StoredFacts): UpdateStatus | undefined {
 /** Undefined if anything else is pending or in doubt. */
 export function countOtherUpdates(updates: UpdateStatus | undefined): number | undefined {
   if (updates?.kind !== 'pending') return undefined;
-  const { kind: _, security, listsAge: _age, newRelease: _release, ...obstacles } = updates;
-  return Object.values(obstacles).every((value) => value === undefined) ? security : undefined;
+  const { kind: _, security, listsAge: _age, newRelease: _release, ...otherFindings } = updates;
+  return Object.values(otherFindings).every((value) => value === undefined) ? security : undefined;
 }
 
 /** After a failed reboot, the kernel is unknown until the host has been asked again. */

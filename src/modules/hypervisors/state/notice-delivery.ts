@@ -40,6 +40,9 @@ export function judgeDelivery(notice: Posted, { receipt, deliveryProblem }: Deli
     : { kind: 'sending' };
 }
 
+const NO_PERIOD: EpochMs = 0;
+const ENDLESS: EpochMs = Infinity;
+
 /**
  * The period begins when the relay accepts the mail. Until then, its end is an estimate that stays in the future.
  * It never ends if the mail was not delivered, and there is none if nobody can be notified.
@@ -47,11 +50,11 @@ export function judgeDelivery(notice: Posted, { receipt, deliveryProblem }: Deli
 export function endOfNotice(delivery: Delivery, noticeHours: number, now: EpochMs): EpochMs {
   switch (delivery.kind) {
     case 'no-owner':
-      return 0;
+      return NO_PERIOD;
     case 'sending':
       return now + MINUTE_MS + noticeHours * HOUR_MS;
     case 'undelivered':
-      return Infinity;
+      return ENDLESS;
     case 'delivered':
       return delivery.at + noticeHours * HOUR_MS;
   }

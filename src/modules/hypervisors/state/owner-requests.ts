@@ -78,11 +78,12 @@ export function describeRequest(cause: ServerCause['code'], id: string): Request
 export function findRemovableCause({
   id,
   cause: { code, ...facts },
-  bar,
+  bar: prohibition,
 }: BlockingServer): ServerCause['code'] | undefined {
   if ('isSiteRule' in facts && facts.isSiteRule) return undefined;
-  if (bar?.code === 'protected' && bar.isLocked && code !== 'policy-never') return 'locked';
-  const isLeftToOwner = code === 'needs-secret' || bar?.code === 'protected' || bar?.code === 'needs-secret';
+  if (prohibition?.code === 'protected' && prohibition.isLocked && code !== 'policy-never') return 'locked';
+  const isLeftToOwner =
+    code === 'needs-secret' || prohibition?.code === 'protected' || prohibition?.code === 'needs-secret';
   if (needsShutdown(code) && !isLeftToOwner) return undefined;
   return describeRequest(code, id) && code;
 }

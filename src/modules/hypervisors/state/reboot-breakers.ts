@@ -63,29 +63,35 @@ export function openBreakers(
   }: { readonly rule: BreakerRule; readonly machines: WatchedMachines; readonly now: EpochMs },
 ): Breakers {
   const failed = Object.entries(records).filter(([, { verdict }]) => verdict === Verdict.failed);
-  const isSinceLastReset = (name: string, at: EpochMs): boolean => {
-    const row = stored[name];
-    return row?.state !== 'closed' || at > Date.parse(row.since);
-  };
   const open = new Map(Object.entries(stored).filter(([, { state }]) => state === 'open'));
-
   const periodStart = now - rule.days * DAY_MS;
-  const recent = failed.filter(([, { at }]) => at > periodStart && isSinceLastReset(ALL_REBOOTS, at));
+  const recent = failed.filter(([, { at }]) => at > periodStart && isSinceLastReset(stored[ALL_REBOOTS], at));
   if (recent.length >= rule.failures && !open.has(ALL_REBOOTS))
     open.set(ALL_REBOOTS, openForFailures(recent, rule));
   if (!rule.perKernel) return Object.fromEntries(open);
-
-  for (const [name, { kernel, why, at, reason }] of failed) {
-    if (reason?.code === 'cloud-unavailable') continue;
-    const breaker = kernelBreaker(kernel);
-    if (open.has(breaker) || !isSinceLastReset(breaker, at) || isProven(kernel, machines, at)) continue;
-    open.set(breaker, {
-      state: 'open',
-      since: toIso(at),
-      why: joinClauses(`${name} failed with this kernel`, why),
-    });
+  for (const [name, record] of failed) {
+    const breaker = kernelBreaker(record.kernel);
+    if (!open.has(breaker) && stopsKernel(record, stored[breaker], machines))
+      open.set(breaker, openForKernel(name, record));
   }
   return Object.fromEntries(open);
+}
+
+function isSinceLastReset(breaker: Breaker | undefined, at: EpochMs): boolean {
+  return breaker?.state !== 'closed' || at > Date.parse(breaker.since);
+}
+
+function stopsKernel(
+  { kernel, at, reason }: RebootRecord,
+  breaker: Breaker | undefined,
+  machines: WatchedMachines,
+): boolean {
+  if (reason?.code === 'cloud-unavailable') return false;
+  return isSinceLastReset(breaker, at) && !isProven(kernel, machines, at);
+}
+
+function openForKernel(hypervisor: string, { at, why }: RebootRecord): Breaker {
+  return { state: 'open', since: toIso(at), why: joinClauses(`${hypervisor} failed with this kernel`, why) };
 }
 
 function openForFailures(

@@ -6,6 +6,7 @@ import { joinSentences, type ReportText, reportText, toSentences } from '../../.
 import { replyActions } from '../../openstack/owners/reply-mails.ts';
 import { consentCommand } from '../names/consent-command.ts';
 import type { BlockingServer, Reason, ResizedServer } from '../names/reason.ts';
+import { type RestartProhibition } from '../names/restart-prohibition.ts';
 import type { ServerCause } from '../names/server-cause.ts';
 import { describeRestartProhibition } from './describe-restarts.ts';
 import { describeServerCause } from './describe-server-cause.ts';
@@ -38,13 +39,13 @@ export function resizeObstacle(server: ResizedServer, { requests }: ObstacleFact
     code: 'resized-away',
     server: { id, name },
     cause: `The server ${name} was moved to ${to} by a resize that nobody has confirmed, so it may still return.`,
-    ...((request && adviseOnRequest(request, 'unconfirmed-resize')) ?? adviseOnResize(isOwnerAsked)),
+    ...((request && adviseOnFixRequest(request, 'unconfirmed-resize')) ?? adviseOnResize(isOwnerAsked)),
     actions: [{ label: 'To confirm it, which cannot be undone', command: confirmResizeCommand(id) }],
   };
 }
 
 /** Says who can remove the cause, whether they have been asked, and which setting would make that unnecessary. */
-function adviseOnRequest(
+function adviseOnFixRequest(
   request: TrackedRequest,
   cause: ServerCause['code'],
 ): Omit<Advice, 'actions'> | undefined {
@@ -89,55 +90,69 @@ function adviseOnRemovableCause(
   const cause = wait === undefined ? findRemovableCause(server) : undefined;
   if (cause === undefined || request?.entry.kind !== 'request' || request.entry.cause !== cause)
     return undefined;
-  const advice = adviseOnRequest(request, server.cause.code);
+  const advice = adviseOnFixRequest(request, server.cause.code);
   const [command = ''] = describeRequest(cause, server.id)?.commands ?? [];
   return advice && { ...advice, actions: [{ label: `The owner of ${server.name} can run`, command }] };
 }
 
+/** The first advice that applies counts. */
 function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
-  const { wait, plan, notices } = facts;
-  const { bar } = server;
-  const { who, nextStep, command, setting } = describeServerCause(server.cause);
-  const label = who === 'owner' ? `The owner of ${server.name} can run` : `For ${server.name}`;
-  const actions = command === undefined ? [] : [{ label, command: `${command} ${server.id}` }];
-
-  const adviceOnRequest = adviseOnRemovableCause(server, facts);
-  if (adviceOnRequest !== undefined) return adviceOnRequest;
-
-  // `bar` says why Nightshift must not restart the server without consent, which leaves the server to an operator.
-  // If the server is protected and its cause already has a step for operators, that step is kept.
-  const isAlreadyForOperator = bar?.code === 'protected' && who === 'operator';
-  if (bar !== undefined && !isAlreadyForOperator) {
-    const reply = bar.code === 'exception' ? bar.reply : undefined;
-    // Nova refuses every other command of the owner while the server is locked.
-    const isLocked = bar.code === 'protected' && bar.isLocked;
-    const ownerActions = isLocked ? [{ label, command: `openstack server unlock ${server.id}` }] : actions;
-    return {
-      who: 'operator',
-      nextStep: describeRestartProhibition(bar),
-      actions: reply === undefined ? ownerActions : replyActions(reply),
-    };
-  }
-
-  // The next step depends on how far the request for consent has come: agreed, refused, sent, or still to be sent.
-  const consent = wait?.agreed?.[server.id];
-  if (consent !== undefined || server.hasAgreed) return adviseAfterConsent(server.name, consent?.from);
-
-  const refusal = describeRefusal(server, plan?.reasons ?? []);
-  if (refusal !== undefined) return { who, nextStep: refusal, actions };
-
-  const notice = notices?.get(server.id);
-  const wasAsked = server.canAsk && wait !== undefined && notice?.run === wait.run;
-  if (wasAsked) return adviseAfterRequest(server, notice);
-
-  if (server.canAsk && plan?.waitTerms?.asksOwners && who === 'owner')
-    return { who, nextStep: describeComingRequest(plan.waitTerms.days), actions: [] };
-  const step = setting === undefined ? nextStep : `${nextStep} ${setting}`;
-  const advice = who === 'owner' ? `The owner can clear this. ${step}` : step;
-  return { who, nextStep: reportText`${advice}${describeWait(facts)}`, actions };
+  return (
+    adviseOnRemovableCause(server, facts) ??
+    adviseOnRestartProhibition(server) ??
+    adviseOnConsent(server, facts) ??
+    adviseOnCause(server, facts)
+  );
 }
 
-function adviseAfterRequest(server: BlockingServer, notice: TrackedNotice): Advice {
+/** A server that Nightshift must not restart without consent is left to an operator. */
+function adviseOnRestartProhibition(server: BlockingServer): Advice | undefined {
+  const { bar: prohibition, cause } = server;
+  if (prohibition === undefined) return undefined;
+  const hasOwnStepForOperators =
+    prohibition.code === 'protected' && describeServerCause(cause).who === 'operator';
+  if (hasOwnStepForOperators) return undefined;
+  return byOperator(describeRestartProhibition(prohibition), ...listProhibitionActions(server, prohibition));
+}
+
+function listProhibitionActions(server: BlockingServer, prohibition: RestartProhibition): Advice['actions'] {
+  if (prohibition.code === 'exception' && prohibition.reply !== undefined)
+    return replyActions(prohibition.reply);
+  // Nova refuses every other command of the owner while the server is locked.
+  const isLocked = prohibition.code === 'protected' && prohibition.isLocked;
+  return listCauseActions(server, isLocked ? 'openstack server unlock' : undefined);
+}
+
+/** Says how far the request for consent to a restart has come: agreed, refused, sent, or still to be sent. */
+function adviseOnConsent(server: BlockingServer, { wait, plan, notices }: ObstacleFacts): Advice | undefined {
+  const { who } = describeServerCause(server.cause);
+  const consent = wait?.agreed?.[server.id];
+  if (consent !== undefined || server.hasAgreed) return adviseAfterConsent(server.name, consent?.from);
+  const refusal = describeRefusal(server, plan?.reasons ?? []);
+  if (refusal !== undefined) return { who, nextStep: refusal, actions: listCauseActions(server) };
+  if (!server.canAsk) return undefined;
+  const notice = notices?.get(server.id);
+  if (wait !== undefined && notice?.run === wait.run) return adviseOnConsentRequest(server, notice);
+  if (!plan?.waitTerms?.asksOwners || who !== 'owner') return undefined;
+  return { who, nextStep: describeComingConsentRequest(plan.waitTerms.days), actions: [] };
+}
+
+function adviseOnCause(server: BlockingServer, facts: ObstacleFacts): Advice {
+  const { who, nextStep, setting } = describeServerCause(server.cause);
+  const step = setting === undefined ? nextStep : `${nextStep} ${setting}`;
+  const advice = who === 'owner' ? `The owner can clear this. ${step}` : step;
+  return { who, nextStep: reportText`${advice}${describeWait(facts)}`, actions: listCauseActions(server) };
+}
+
+/** Offers the command that removes the server's cause, or `otherCommand` in its place. */
+function listCauseActions({ id, name, cause }: BlockingServer, otherCommand?: string): Advice['actions'] {
+  const { who, command: usualCommand } = describeServerCause(cause);
+  const command = otherCommand ?? usualCommand;
+  const label = who === 'owner' ? `The owner of ${name} can run` : `For ${name}`;
+  return command === undefined ? [] : [{ label, command: `${command} ${id}` }];
+}
+
+function adviseOnConsentRequest(server: BlockingServer, notice: TrackedNotice): Advice {
   const { run, email, at, delivery } = notice;
   const path = withQuery('/do/consent', { run, server: server.id });
   const recordYes = { label: `Record a yes for ${server.name}`, command: consentCommand(run, server), path };
@@ -170,7 +185,7 @@ function adviseAfterConsent(server: string, from: string | undefined): Advice {
   };
 }
 
-function describeComingRequest(days: number): string {
+function describeComingConsentRequest(days: number): string {
   return `Nightshift disables the hypervisor, asks the owner to agree to a restart, and waits up to ${formatCount(days, 'day')}.`;
 }
 

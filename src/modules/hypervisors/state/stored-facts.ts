@@ -1,8 +1,7 @@
 /** Reads everything that is stored about the hypervisors, for a step or for an operator. It asks neither cloud nor hosts. */
 
 import { compareText } from '../../../common/text/compare-text.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
-import { parseInstants } from '../../../common/time/instant.ts';
+import { type EpochMs, parseInstants } from '../../../common/time/instant.ts';
 import { BREAKERS, type Breakers } from '../../../core/breakers/breakers.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import type { JobActivity } from '../../../core/engine/job-activity.ts';
@@ -11,8 +10,7 @@ import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { CLAIMS, type Claim, currentClaim } from '../tables/claims.ts';
 import { FORECASTS } from '../tables/forecasts.ts';
-import type { SeenMachine } from '../tables/last-seen.ts';
-import { LAST_SEEN, type SeenHypervisor } from '../tables/last-seen.ts';
+import { LAST_SEEN, type SeenHypervisor, type SeenMachine } from '../tables/last-seen.ts';
 import { MAINTENANCES, type Maintenance } from '../tables/maintenances.ts';
 import {
   OBSTACLE_AGES,

@@ -15,6 +15,9 @@ export interface Timetable extends JobActivity {
 /** Unlike Infinity, it can be stored as JSON. */
 export const NEVER: EpochMs = Number.MAX_SAFE_INTEGER;
 
+/** The end of a pause, a claim or a maintenance that does not exist. */
+export const LONG_AGO: EpochMs = 0;
+
 /** A schedule that has missed this many openings of its window is taken never to meet it. */
 const OPENINGS_TRIED = 70;
 
@@ -39,10 +42,9 @@ export function nextStart(timetable: Timetable, now: EpochMs): EpochMs {
   return firstStartFrom(timetable.schedule, Math.max(now, pausedUntil(timetable)));
 }
 
-/** Returns 0 if the schedule is not paused. */
 export function pausedUntil({ stops }: JobActivity): EpochMs {
   const pause = stops.find((stop) => stop.kind === 'pause');
-  if (pause === undefined) return 0;
+  if (pause === undefined) return LONG_AGO;
   return pause.until === undefined ? NEVER : Date.parse(pause.until);
 }
 
@@ -51,7 +53,7 @@ export function findStopOfAllRuns({ stops }: JobActivity): JobStop | undefined {
   return stops.find(({ kind }) => kind !== 'pause');
 }
 
-/** When the claim and the maintenance of a hypervisor end by themselves, or 0 if it has neither. */
+/** When the claim and the maintenance of a hypervisor end by themselves. */
 export function claimedUntil({ claim, maintenance }: Pick<StoredFacts, 'claim' | 'maintenance'>): EpochMs {
-  return Math.max(claim?.until ?? 0, maintenance?.until ?? 0);
+  return Math.max(claim?.until ?? LONG_AGO, maintenance?.until ?? LONG_AGO);
 }

@@ -44,6 +44,11 @@ type UnclearNeed = {
   readonly cause?: string;
 };
 
+/** The need of a host that has to be rebooted, but must not be until `why` is put right. */
+export function notReadyForReboot(why: string): RebootNeed {
+  return { need: 'unclear', why, unfit: true };
+}
+
 /** One of `signs`: the site's own commands have something to install, by `updateProbe` or by a new snapshot. */
 export const SITE_UPDATE_SIGN = 'update';
 

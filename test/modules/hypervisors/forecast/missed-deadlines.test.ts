@@ -21,7 +21,7 @@ it('names the machines that miss a deadline, apart from those with a later one',
 });
 
 it('counts a machine with two deadlines once', () => {
-  expect(describeDeadline([LATE, { ...LATE, due: 9 * DAY_MS }], NOW)).toContain(
+  expect(describeDeadline([LATE, { ...LATE, dueAt: 9 * DAY_MS }], NOW)).toContain(
     '1 hypervisor should be done',
   );
 });

@@ -201,9 +201,9 @@ it('promises no restart once the hypervisor has been rebooted later in the night
     return (await site.view()).restarts.length;
   };
 
-  expect(await countRestartsWith(PLAN_OBSTACLES.name, { ...observed.get('hv1')?.seen.answer, at, reasons })).toBe(
-    1,
-  );
+  expect(
+    await countRestartsWith(PLAN_OBSTACLES.name, { ...observed.get('hv1')?.seen.answer, at, reasons }),
+  ).toBe(1);
   expect(await countRestartsWith(REBOOTS.name, { at, verdict: 'done', why: '', run: 'r', errors: 0 })).toBe(
     0,
   );

@@ -13,8 +13,8 @@ export const HARM_GUARDS = [
   ...mutantsOf('src/modules/hypervisors/state/crashes.ts', CRASH_RULES, [
     [
       'nineteen machines prove a kernel',
-      'witnesses.length >= PROVEN_BY',
-      'witnesses.length >= PROVEN_BY - 1',
+      'provingMachines.length >= PROVEN_BY',
+      'provingMachines.length >= PROVEN_BY - 1',
     ],
     ['two crashes do not stop a proven kernel', 'thatDay.length >= 2', 'thatDay.length > 2'],
   ]),

@@ -15,6 +15,7 @@ import { readCampaignSite } from '../../options/site-rules.ts';
 import { describeMismatches } from '../../options/steps/warn-of-mismatches.ts';
 import { needsSomebody } from '../../state/obstacles.ts';
 import { groupObstructed, type Obstructed } from '../../state/obstructed.ts';
+import { armedAsInDryRun } from '../../state/settings-fingerprints.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
@@ -61,8 +62,8 @@ export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Pro
     const { now, table, compute } = scope;
     const at = now().toISOString();
     const fleet = await tryReadFleet(cloud);
-    if ('silent' in fleet) {
-      const findings = [cellDownFinding(fleet.silent)];
+    if ('silentHosts' in fleet) {
+      const findings = [cellDownFinding(fleet.silentHosts)];
       return { at, hypervisors: 0, servers: 0, findings, unasked: uncheckedWithoutCell() };
     }
     const input: AuditInput = {
@@ -79,8 +80,7 @@ export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Pro
       ),
       reserved: Object.fromEntries(await table(RESERVED).all()),
     };
-    // As in a dry run, a campaign that is not armed at all shows what it would do.
-    const review = { site: { ...site, armed: site.armed || true }, needs: input.needs };
+    const review = { site: { ...site, armed: armedAsInDryRun(site.armed) }, needs: input.needs };
     const obstructed =
       input.whyNoNeeds === undefined
         ? await reviewHypervisors(ctx, scope, review)
@@ -98,12 +98,12 @@ export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Pro
 }
 
 /** Returns the fleet or, if a cell does not respond, the names of that cell's hosts. */
-async function tryReadFleet(cloud: Cloud): Promise<Fleet | { readonly silent: readonly string[] }> {
+async function tryReadFleet(cloud: Cloud): Promise<Fleet | { readonly silentHosts: readonly string[] }> {
   try {
     return await cloud.fleet();
   } catch (error) {
     if (error instanceof Error && 'silentHosts' in error && Array.isArray(error.silentHosts))
-      return { silent: error.silentHosts as string[] };
+      return { silentHosts: error.silentHosts as string[] };
     throw error;
   }
 }
@@ -119,8 +119,8 @@ async function readOrphanedAllocations(cloud: Cloud, fleet: Fleet): Promise<Orph
     for (const { consumer } of suspectsOnHost) servers.set(consumer, await cloud.server(consumer));
     const occupancy = await cloud.occupancy(name);
     for (const suspect of suspectsOnHost) {
-      const leftover = classifyOrphan(suspect, servers.get(suspect.consumer), occupancy);
-      if (leftover !== undefined) found.push(leftover);
+      const orphan = classifyOrphan(suspect, servers.get(suspect.consumer), occupancy);
+      if (orphan !== undefined) found.push(orphan);
     }
   }
   return found;

@@ -14,7 +14,8 @@ import type { RebootPlan, RebootPlanInput } from '../../reboot/plan/reboot-plan.
 import { type HypervisorStatus, hypervisorStatus } from '../../state/hypervisor-status.ts';
 import { obstacleKey } from '../../state/obstacles.ts';
 import { groupObstructed, namesIn, type Obstructed } from '../../state/obstructed.ts';
-import { overridesSiteOptions, readConfiguredSite } from '../../state/site.ts';
+import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
+import { readConfiguredSite } from '../../state/site.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
 import { stepSource } from '../../state/steps/read-view.ts';
 import { readRunStart } from '../../state/steps/run-start.ts';

@@ -13,7 +13,7 @@ import { readSiteRules } from '../../options/site-rules.ts';
 import { examineMachines } from '../../reboot/steps/readiness.ts';
 import { surveyControllers } from '../../reboot/steps/survey-controllers.ts';
 import type { SiteCommands } from '../../roles/site-recipes.ts';
-import { overridesSiteOptions } from '../../state/site.ts';
+import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
 import { pruneEvidence } from '../../state/steps/record-evidence.ts';
 import { closeSupersededBreakers } from '../../state/steps/stopped-kernels.ts';
 import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../../state/unchecked.ts';

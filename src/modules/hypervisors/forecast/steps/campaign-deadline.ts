@@ -12,7 +12,7 @@ import type { Campaign } from '../../options/campaign-options.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
 import { isObstructedSection } from '../../state/obstructed.ts';
 import { describeMissingInstall, summarizeRule } from '../../state/rule/rule-report.ts';
-import { overridesSiteOptions } from '../../state/site.ts';
+import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { DEADLINES, openDeadlines } from '../../tables/deadlines.ts';
 import type { ForecastRecord } from '../../tables/forecasts.ts';

@@ -14,13 +14,14 @@ import { type Agreements, hasAgreedInAdvance } from '../../drain/drain-policy.ts
 import { loadConsentLookup } from '../../drain/steps/read-consent.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
-import { type RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
+import type { RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
 import { earliestDueDates } from '../../state/deadline-outlook.ts';
 import type { FleetView } from '../../state/fleet-view.ts';
 import type { Obstructed } from '../../state/obstructed.ts';
-import { overridesSiteOptions, readConfiguredSite } from '../../state/site.ts';
+import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
+import { readConfiguredSite } from '../../state/site.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
-import { claimedUntil, pausedUntil } from '../../state/timetable.ts';
+import { claimedUntil, LONG_AGO, pausedUntil } from '../../state/timetable.ts';
 import { findRoundStart, readOpenRound } from '../../tables/announced-rounds.ts';
 import { FORECASTS, type StoredForecast } from '../../tables/forecasts.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
@@ -99,7 +100,7 @@ function listAssumedPauseAndClaims({
   const claims = Array.from(observed, ([name, facts]) => [name, claimedUntil(facts)] as const);
   return {
     pausedUntil: pausedUntil(campaignTimetable) || undefined,
-    claimedUntil: Object.fromEntries(claims.filter(([, until]) => until > 0)),
+    claimedUntil: Object.fromEntries(claims.filter(([, until]) => until > LONG_AGO)),
   };
 }
 

@@ -25,14 +25,14 @@ import { readDeadline } from './read-deadline.ts';
 import { renewForecast } from './refresh-forecast.ts';
 import { watchFix } from './watch-fix.ts';
 
-type Ctx = Context<{
+type WatchContext = Context<{
   readonly by?: string | undefined;
   readonly fix?: string | undefined;
   readonly hosts: string[];
 }>;
 
 /** A dry run reports once. */
-export async function watchDeadline(ctx: Ctx): Promise<void> {
+export async function watchDeadline(ctx: WatchContext): Promise<void> {
   const { by = '', fix } = ctx.options;
   if (fix !== undefined) return watchFix(ctx, fix, () => readWatchedSite(ctx));
   const deadline = await readDeadline(ctx, by);
@@ -59,7 +59,7 @@ interface DailyReport {
   readonly isLast: boolean;
 }
 
-async function reportDaily(ctx: Ctx, deadline: EpochMs): Promise<void> {
+async function reportDaily(ctx: WatchContext, deadline: EpochMs): Promise<void> {
   const history: WatchHistory = { forecasts: [], progress: NO_PROGRESS };
   await everyMorning(ctx, async (day) => {
     const { subject, report, isLast } = await assessDay(ctx, day, { deadline, history });
@@ -70,7 +70,7 @@ async function reportDaily(ctx: Ctx, deadline: EpochMs): Promise<void> {
 
 /** Returns today's report, and adds today's findings to `history`. */
 async function assessDay(
-  ctx: Ctx,
+  ctx: WatchContext,
   day: number,
   { deadline, history }: { deadline: EpochMs; history: WatchHistory },
 ): Promise<DailyReport> {
@@ -118,7 +118,7 @@ function toReport({ headline, sections, lines }: ForecastRecord): StructuredRepo
 }
 
 async function surveyAndForecast(
-  ctx: Ctx,
+  ctx: WatchContext,
   day: number,
   { deadline, progress }: { deadline: EpochMs; progress: DeadlineProgress },
 ) {
@@ -140,7 +140,7 @@ async function surveyAndForecast(
 }
 
 async function recordProgress(
-  ctx: Ctx,
+  ctx: WatchContext,
   scope: StepScope,
   {
     deadline,
@@ -157,7 +157,7 @@ async function recordProgress(
   storeForecast(ctx, scope, { ...siteForecast, deadline: new Date(deadline).toISOString(), onTime });
 }
 
-function readWatchedSite(ctx: Ctx): CampaignSite {
+function readWatchedSite(ctx: WatchContext): CampaignSite {
   const site = readCampaignSite(ctx);
   return ctx.options.hosts.length === 0
     ? site
@@ -165,7 +165,7 @@ function readWatchedSite(ctx: Ctx): CampaignSite {
 }
 
 async function publish(
-  ctx: Ctx,
+  ctx: WatchContext,
   day: number,
   { deadline, subject, report }: { deadline: EpochMs; subject: string; report: StructuredReport },
 ): Promise<void> {
@@ -180,7 +180,7 @@ async function publish(
 }
 
 /** A run that a campaign has started leaves the mails to the scheduled campaigns, if one is due within a week. */
-async function isInMorningMail(ctx: Ctx, scope: StepScope): Promise<boolean> {
+async function isInMorningMail(ctx: WatchContext, scope: StepScope): Promise<boolean> {
   const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
   if (ctx.trigger.kind !== 'run' || !schedule?.armed) return false;
   const starts = (await schedule.startsWithin?.(7 * DAY_MS, scope)) ?? [];

@@ -9,8 +9,7 @@ import { MAILED_REMINDERS } from '../../tables/mailed-reminders.ts';
 import { nightOf } from '../../tables/nights.ts';
 import { OBSTACLE_AGES } from '../../tables/plan-obstacles.ts';
 import { nightMail } from '../night-mail.ts';
-import type { MailReason } from '../reminders.ts';
-import { listNeedingSomebody, whyObstaclesNeedMail } from '../reminders.ts';
+import { listNeedingSomebody, type MailReason, whyObstaclesNeedMail } from '../reminders.ts';
 import { recordCampaign } from './record-night.ts';
 import { remindOfUpdates } from './remind-of-updates.ts';
 import { readDeadlineNews, recordDeadlineNews } from './report-deadlines.ts';
@@ -26,8 +25,8 @@ export async function reportNight(
   const date = night?.date ?? nightOf(result.at, ctx.zone);
   if (ctx.operators.length === 0) return;
   const { obstructed = [] } = result;
-  const stuck = listNeedingSomebody(obstructed);
-  const mailReason = stuck.length === 0 ? undefined : await checkForReminder(ctx, obstructed, date);
+  const needingSomebody = listNeedingSomebody(obstructed);
+  const mailReason = needingSomebody.length === 0 ? undefined : await checkForReminder(ctx, obstructed, date);
   const deadlines = await readDeadlineNews(ctx, date);
   const mail = nightMail(await withoutRepeatedAdvice(ctx, result), {
     deadlines,
@@ -42,7 +41,7 @@ export async function reportNight(
   if (mail !== undefined) await ctx.mail('report', mail, 'Send the report');
   if (deadlines !== undefined)
     await recordDeadlineNews(ctx, deadlines, { night: date, isMailed: mail !== undefined });
-  if (mail !== undefined && stuck.length > 0) await recordReported(ctx, stuck, date);
+  if (mail !== undefined && needingSomebody.length > 0) await recordReported(ctx, needingSomebody, date);
   await remindOfUpdates(ctx, result, { night: date, isMailed: mail !== undefined });
 }
 
@@ -71,11 +70,11 @@ async function checkForReminder(
   date: string,
 ): Promise<MailReason | undefined> {
   const options = { effect: 'read', label: 'Check whether a reminder is due' } as const;
-  const due = await ctx.step('check for a reminder', options, async ({ table }) =>
+  const mailReason = await ctx.step('check for a reminder', options, async ({ table }) =>
     whyObstaclesNeedMail(obstructed, await table(OBSTACLE_AGES).all(), date),
   );
   // Earlier releases stored null.
-  return due ?? undefined;
+  return mailReason ?? undefined;
 }
 
 /** The hypervisors whose drains keep failing, unless an earlier mail has already asked for a decision. */

@@ -3,10 +3,12 @@
 import { CallError, messageOf } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Clients, Context } from '../../../../core/context.ts';
+import type { CommandResult, Host } from '../../../../core/hosts/host.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
 import {
   expectsNewKernel,
   type KnownNeed,
+  notReadyForReboot,
   type RebootNeed,
   SITE_UPDATE_SIGN,
 } from '../../tables/reboot-need.ts';
@@ -28,6 +30,9 @@ export const PACKAGE_PROBE_MS = 240_000;
 /** Shorter, because this probe only reads /proc, and is repeated while a host goes down and comes back. */
 const BOOT_PROBE_MS = 30_000;
 
+/** The value of the option `kernels` that allows all of them. */
+const ANY_KERNEL: string[] = [];
+
 interface NeedQuery {
   readonly signal: AbortSignal;
   readonly externalReasons?: Omit<ExternalRebootReasons, 'hasStagedFirmware'>;
@@ -41,50 +46,81 @@ export async function askNeed(
   ctx: Clients,
   name: string,
   settings: NeedSettings,
-  { signal, externalReasons, packages = {}, addOtherReasons = async (need) => need }: NeedQuery,
+  query: NeedQuery,
 ): Promise<RebootNeed> {
+  const { signal, packages = {} } = query;
   const updateProbe = isUpdatedBySite(settings, packages) ? settings.updateProbe : undefined;
   try {
-    const answer = await ctx.host(name).run(needProbe(settings.nextKernel, updateProbe), {
+    const host = ctx.host(name);
+    const answer = await host.run(needProbe(settings.nextKernel, updateProbe), {
       timeoutMs: PROBE_MS,
       signal,
     });
     const firmwareExit = await askFirmware(ctx, name, settings, signal);
-    if (firmwareExit > HIGHEST_ORDINARY_EXIT)
-      return { need: 'unclear', why: `firmwareProbe failed (exit ${firmwareExit})` };
-    const hasStagedFirmware = firmwareExit > 0;
-    const reported = parseNeed(answer, externalReasons && { ...externalReasons, hasStagedFirmware });
-    if (reported.need === 'unclear') return reported;
-    // Later steps require the boot id that is read here, so they need not check the name of the machine again.
-    const wrongHost = whyWrongHost(answer, name);
-    if (wrongHost !== undefined) return { need: 'unclear', why: wrongHost };
-
-    const snapshotMismatch = await askSnapshot(ctx.host(name), packages, signal);
-    const needsOnlySnapshot = snapshotMismatch !== undefined && reported.need === 'no';
-    const withSnapshot: KnownNeed = needsOnlySnapshot
-      ? { ...reported, need: 'yes', why: snapshotMismatch.why, signs: [SITE_UPDATE_SIGN] }
-      : reported;
-    // This precedes a refusal too, so that the caller still learns of the answer and checks the packages.
-    const need = await addOtherReasons(withSnapshot);
-    if (snapshotMismatch?.refused) return { need: 'unclear', why: snapshotMismatch.why, unfit: true };
-    if (need.need !== 'yes') return need;
-    // The next kernel is not checked now. `whyKernelChanged` still checks it just before the reboot.
-    if (needsOnlySnapshot) return need;
-
-    const kernelRules = kernelRulesBeforeUpdate(need, settings, packages);
-    const unfit =
-      whyNoFullReboot(answer.stdout, settings.reboot) ??
-      (await whyKernelMustNotBoot(ctx.host(name), need.next, kernelRules, signal));
-    return unfit === undefined ? need : { need: 'unclear', why: unfit, unfit: true };
+    const reported = parseReportedNeed({ name, answer, firmwareExit }, query);
+    return reported.need === 'unclear'
+      ? reported
+      : await completeNeed({ host, answer, reported }, settings, query);
   } catch (error) {
     signal.throwIfAborted();
     return { need: 'unclear', why: describeNoAnswer(name, error), cause: describeSharedCause(error) };
   }
 }
 
+interface ProbeResults {
+  readonly name: string;
+  readonly answer: CommandResult;
+  readonly firmwareExit: number;
+}
+
+function parseReportedNeed(
+  { name, answer, firmwareExit }: ProbeResults,
+  { externalReasons }: NeedQuery,
+): RebootNeed {
+  if (firmwareExit > HIGHEST_ORDINARY_EXIT)
+    return { need: 'unclear', why: `firmwareProbe failed (exit ${firmwareExit})` };
+  const hasStagedFirmware = firmwareExit > 0;
+  const reported = parseNeed(answer, externalReasons && { ...externalReasons, hasStagedFirmware });
+  if (reported.need === 'unclear') return reported;
+  // Later steps require the boot id that is read here, so they need not check the name of the machine again.
+  const wrongHost = whyWrongHost(answer, name);
+  if (wrongHost !== undefined) return { need: 'unclear', why: wrongHost };
+  return reported;
+}
+
+interface AnsweringHost {
+  readonly host: Host;
+  readonly answer: CommandResult;
+  readonly reported: KnownNeed;
+}
+
+/** Adds the snapshot of the package repositories and the caller's reasons, and checks that a reboot would be safe. */
+async function completeNeed(
+  { host, answer, reported }: AnsweringHost,
+  settings: NeedSettings,
+  { signal, packages = {}, addOtherReasons = async (need) => need }: NeedQuery,
+): Promise<RebootNeed> {
+  const snapshotMismatch = await askSnapshot(host, packages, signal);
+  const needsOnlySnapshot = snapshotMismatch !== undefined && reported.need === 'no';
+  // This precedes a refusal too, so that the caller still learns of the answer and checks the packages.
+  const need = await addOtherReasons(
+    needsOnlySnapshot
+      ? { ...reported, need: 'yes', why: snapshotMismatch.why, signs: [SITE_UPDATE_SIGN] }
+      : reported,
+  );
+  if (snapshotMismatch?.refused) return notReadyForReboot(snapshotMismatch.why);
+  // With only a snapshot to select, `whyKernelChanged` checks the next kernel just before the reboot.
+  if (need.need !== 'yes' || needsOnlySnapshot) return need;
+  const kernelRules = kernelRulesBeforeUpdate(need, settings, packages);
+  const whyNotReady =
+    whyNoFullReboot(answer.stdout, settings.reboot) ??
+    (await whyKernelMustNotBoot(host, need.next, kernelRules, signal));
+  return whyNotReady === undefined ? need : notReadyForReboot(whyNotReady);
+}
+
 /** Whether the site updates its hosts with a command of its own, or with commands that offer them new packages. */
-function isUpdatedBySite({ update }: NeedSettings, { before = [] }: PackageSettings): boolean {
-  return update !== undefined || before.length > 0;
+function isUpdatedBySite({ update }: NeedSettings, { before: offerCommands = [] }: PackageSettings): boolean {
+  return update !== undefined || offerCommands.length > 0;
 }
 
 /** If an update may replace the next kernel, the list of allowed kernels is applied only after the update. */
@@ -94,7 +130,7 @@ function kernelRulesBeforeUpdate(
   packages: PackageSettings,
 ): NeedSettings {
   if (expectsNewKernel(need)) return { ...settings, expectsNewKernel: true };
-  return isUpdatedBySite(settings, packages) ? { ...settings, kernels: [] } : settings;
+  return isUpdatedBySite(settings, packages) ? { ...settings, kernels: ANY_KERNEL } : settings;
 }
 
 /** Asks for the installed packages and the pending updates. */

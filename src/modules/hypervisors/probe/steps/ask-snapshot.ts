@@ -26,14 +26,14 @@ export async function askSnapshot(
 ): Promise<{ readonly why: string; readonly refused: boolean } | undefined> {
   const wanted = selectedSnapshot({ before, snapshot });
   if (wanted === undefined || snapshotProbe === undefined) return undefined;
-  const locked = await askHostSnapshot(host, snapshotProbe, signal);
-  const downgrade = allowOlderSnapshot ? undefined : whyDowngrade(locked, wanted);
+  const current = await askHostSnapshot(host, snapshotProbe, signal);
+  const downgrade = allowOlderSnapshot ? undefined : whyDowngrade(current, wanted);
   if (downgrade !== undefined)
     return {
       why: joinClauses(downgrade, `To select ${wanted} anyway, add --option allowOlderSnapshot=true`),
       refused: true,
     };
-  const why = whyNotOn(locked, wanted);
+  const why = whyNotOn(current, wanted);
   return why === undefined ? undefined : { why, refused: false };
 }
 
@@ -51,10 +51,10 @@ export async function askSnapshotStatus(
   const { data: selection } = Selection.safeParse(configured);
   const selected = selection && selectedSnapshot(selection);
   if (selected === undefined || selection?.snapshotProbe === undefined) return undefined;
-  const locked = await askHostSnapshot(host, selection.snapshotProbe, signal).catch(() => undefined);
+  const current = await askHostSnapshot(host, selection.snapshotProbe, signal).catch(() => undefined);
   signal.throwIfAborted();
-  if (locked === undefined || 'unknown' in locked) return { kind: 'unknown', selected };
-  const isReached = locked.name === selected || whyDowngrade(locked, selected) !== undefined;
+  if (current === undefined || 'unknown' in current) return { kind: 'unknown', selected };
+  const isReached = current.name === selected || whyDowngrade(current, selected) !== undefined;
   return { kind: isReached ? 'reached' : 'behind', selected };
 }
 

@@ -73,12 +73,13 @@ export function needingAction({ unpatched }: FixStatus): HostFix[] {
 }
 
 export function describeFix(fix: FixStatus, view: Present): StructuredReport {
-  const stuck = needingAction(fix).map(({ name }) => name);
+  const needingOperator = needingAction(fix).map(({ name }) => name);
   const headline = [
     `${capitalised(countPatched(fix, fix.id))}.`,
     ...describeOutOfService(fix),
     describeFixDeadline(fix, view),
-    stuck.length > 0 && `Campaigns cannot patch ${formatList(stuck, NAMES_SHOWN)} until an operator acts.`,
+    needingOperator.length > 0 &&
+      `Campaigns cannot patch ${formatList(needingOperator, NAMES_SHOWN)} until an operator acts.`,
   ];
   const byState = Map.groupBy(fix.hosts, ({ state }) => state);
   return {

@@ -100,11 +100,11 @@ function addDates(
 }
 
 /** A correction of the advisory changes nothing for a host of which it asks the same versions as before. */
-function isSameRequirement(earlierVerdict: StoredVerdict, present: StoredVerdict): boolean {
-  if (earlierVerdict.key === present.key) return true;
+function isSameRequirement(earlierVerdict: StoredVerdict, verdict: StoredVerdict): boolean {
+  if (earlierVerdict.key === verdict.key) return true;
   const listRequired = ({ findings }: StoredVerdict) =>
     findings.map((finding) => `${finding.package} ${finding.required}`).join();
   // A mitigated host relies on the mitigation's check, which may have changed even if the versions have not.
   if (earlierVerdict.state === 'mitigated') return false;
-  return listRequired(earlierVerdict) === listRequired(present);
+  return listRequired(earlierVerdict) === listRequired(verdict);
 }

@@ -80,9 +80,9 @@ export async function readRuleEvidence(
     .toSorted((a, b) => b.firstSeen - a.firstSeen || byName(a.machine, b.machine));
 
   // The present state of a machine says nothing about a period that has ended.
-  const present = start <= now && now < end ? rule.machines : [];
+  const currentMachines = start <= now && now < end ? rule.machines : [];
   const listed = new Set(updates.map(({ machine }) => machine));
-  const rowsWithoutUpdate = present
+  const rowsWithoutUpdate = currentMachines
     .filter(({ name, state }) => state === 'unknown' || !listed.has(name))
     .map(({ name, state, evidence }) => ({
       machine: name,

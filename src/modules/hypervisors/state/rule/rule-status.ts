@@ -120,6 +120,6 @@ function isBroughtByReboot(
   return installsUpdates(rules) && !refusesRelease;
 }
 
-export function installsUpdates({ install, update, before }: SiteRules): boolean {
-  return install !== undefined || update !== undefined || before.length > 0;
+export function installsUpdates({ install, update, before: offerCommands }: SiteRules): boolean {
+  return install !== undefined || update !== undefined || offerCommands.length > 0;
 }

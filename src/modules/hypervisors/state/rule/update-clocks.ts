@@ -29,25 +29,27 @@ type ClockedHost = HostPackages & Partial<Pick<JudgedHost, 'nextKernel' | 'snaps
 
 type StoppedClock = Pick<AppliedUpdate, 'package' | 'version' | 'firstSeen' | 'running'>;
 
-interface Progress {
+interface AdvancedClocks {
   readonly open: readonly OpenUpdate[];
   readonly stopped: readonly StoppedClock[];
 }
 
 /** The clock of a package that has been removed is dropped. */
 export function advanceClocks(
-  before: readonly OpenUpdate[],
+  earlierClocks: readonly OpenUpdate[],
   host: ClockedHost,
   now: EpochMs,
 ): { readonly clocks: UpdateClocks; readonly stopped: readonly StoppedClock[] } {
   const lists = describeLists(host, now);
-  const snapshots = before.filter((update) => update.package === SNAPSHOT);
+  const snapshots = earlierClocks.filter((update) => update.package === SNAPSHOT);
   // What a snapshot brings has been on offer since its selection, although the host sees it only after the switch.
   const selectedAt = host.snapshot ? snapshots.map(({ firstSeen }) => firstSeen) : [];
   const offeredSince = selectedAt.length === 0 ? now : Math.min(...selectedAt);
   const progress = [
     advanceSnapshots(snapshots, host, now),
-    ...listComponents(host).map((component) => advanceComponent(before, component, { lists, offeredSince })),
+    ...listComponents(host).map((component) =>
+      advanceComponent(earlierClocks, component, { lists, offeredSince }),
+    ),
   ];
   const open = progress
     .flatMap((part) => part.open)
@@ -56,12 +58,12 @@ export function advanceClocks(
   return { clocks: { open, ...lists }, stopped: progress.flatMap(({ stopped }) => stopped) };
 }
 
-type Lists = Omit<UpdateClocks, 'open'>;
+type PackageListFacts = Omit<UpdateClocks, 'open'>;
 
 function describeLists(
   { repositories, runningKernel, containers, snapshot }: ClockedHost,
   now: EpochMs,
-): Lists {
+): PackageListFacts {
   const hasLibvirtContainer = containers === 'libvirt' || undefined;
   if (repositories.kind === 'unknown') return { hasLibvirtContainer };
   const { listsAge, contentAt, refreshFailure, pending, newRelease } = repositories;
@@ -77,12 +79,12 @@ function describeLists(
 }
 
 function advanceComponent(
-  before: readonly OpenUpdate[],
+  earlierClocks: readonly OpenUpdate[],
   component: Component,
-  { lists, offeredSince }: { readonly lists: Lists; readonly offeredSince: EpochMs },
-): Progress {
+  { lists, offeredSince }: { readonly lists: PackageListFacts; readonly offeredSince: EpochMs },
+): AdvancedClocks {
   const { name, running, compare } = component;
-  const own = before.filter((update) => update.package === name);
+  const own = earlierClocks.filter((update) => update.package === name);
   const known = upgradeEarlierClocks(own, component, { areListsComplete: lists.listsAt !== undefined });
   // No update can be seen to take effect on a kernel that the distribution did not build.
   const isComparable = name !== KERNEL || running !== undefined;
@@ -102,15 +104,21 @@ function advanceComponent(
 }
 
 /** Only later content shows that a missing update was withdrawn. Otherwise the host's mirror has gone back in time. */
-function isWithdrawn({ firstSeen }: OpenUpdate, { listsAt, contentAt }: Lists): boolean {
+function isWithdrawn({ firstSeen }: OpenUpdate, { listsAt, contentAt }: PackageListFacts): boolean {
   return listsAt !== undefined && contentAt !== undefined && contentAt > firstSeen;
 }
 
 /** A snapshot that the site no longer selects keeps its clock only if a later one has taken its place. */
-function advanceSnapshots(before: readonly OpenUpdate[], { snapshot }: ClockedHost, now: EpochMs): Progress {
+function advanceSnapshots(
+  earlierClocks: readonly OpenUpdate[],
+  { snapshot }: ClockedHost,
+  now: EpochMs,
+): AdvancedClocks {
   if (snapshot === undefined) return { open: [], stopped: [] };
   const { kind, selected } = snapshot;
-  const known = before.filter(({ version = '' }) => whyDowngrade({ name: version }, selected) === undefined);
+  const known = earlierClocks.filter(
+    ({ version = '' }) => whyDowngrade({ name: version }, selected) === undefined,
+  );
   if (kind === 'reached') {
     const stopped = known.map(({ version, firstSeen }) => ({
       package: SNAPSHOT,
@@ -141,10 +149,10 @@ export function findRolledBack(applied: readonly AppliedUpdate[], host: HostPack
     ({ name }) => name === KERNEL || host.repositories.kind === 'known',
   );
   return certain.flatMap(({ name, running, installed, compare }) => {
-    const present = running ?? installed;
-    if (present === undefined) return [];
+    const currentVersion = running ?? installed;
+    if (currentVersion === undefined) return [];
     return applied.filter(
-      (update) => update.package === name && compare(present, update.version ?? update.running) < 0,
+      (update) => update.package === name && compare(currentVersion, update.version ?? update.running) < 0,
     );
   });
 }

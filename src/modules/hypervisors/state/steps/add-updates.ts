@@ -1,10 +1,16 @@
 /** Adds a host's pending updates and open fixes to the need for a reboot that its operating system has reported. */
+
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Clients } from '../../../../core/context.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
 import { HIGHEST_ORDINARY_EXIT } from '../../probe/reboot-need.ts';
-import { type KnownNeed, type RebootNeed, SITE_UPDATE_SIGN } from '../../tables/reboot-need.ts';
+import {
+  type KnownNeed,
+  notReadyForReboot,
+  type RebootNeed,
+  SITE_UPDATE_SIGN,
+} from '../../tables/reboot-need.ts';
 import { KERNEL_UPDATES, UPDATED_HOSTS, type UpdateStatus } from '../../tables/updates.ts';
 import { describeUpdates, hasOldLists } from '../fixes/describe-updates.ts';
 import { updatedKernel } from '../fixes/judge-kernel.ts';
@@ -43,7 +49,6 @@ export async function addUpdates(
   const plan = checked.kind === 'known' ? checked.plan : undefined;
   const updates = applyUpdateProbe(checked, settings);
 
-  // A sign is one reason for a reboot.
   const signs = [...(plan?.signs ?? [])];
   const wasUpdatedInThisBoot = (await scope.table(UPDATED_HOSTS).get(name))?.bootId === need.bootId;
   if (wasUpdatedInThisBoot && need.need === 'no') signs.push(WAS_UPDATED);
@@ -52,7 +57,7 @@ export async function addUpdates(
     return { ...need, updates, why };
   }
   const whyNotReady = whyNotWorthADrain(ctx, checked, settings);
-  if (whyNotReady !== undefined) return { need: 'unclear', why: whyNotReady, unfit: true };
+  if (whyNotReady !== undefined) return notReadyForReboot(whyNotReady);
 
   const reportedWhy = need.need === 'yes' ? need.why : undefined;
   return {
@@ -65,8 +70,8 @@ export async function addUpdates(
   };
 }
 
-function hasOwnInstallation({ update, before = [] }: Settings): boolean {
-  return update !== undefined || before.length > 0;
+function hasOwnInstallation({ update, before: offerCommands = [] }: Settings): boolean {
+  return update !== undefined || offerCommands.length > 0;
 }
 
 /** Returns the kernel that should boot after the host's update, or undefined if the host will not be updated. */
@@ -111,14 +116,14 @@ function whyNotWorthADrain(
   checked: CheckedPackages,
   settings: Settings,
 ): string | undefined {
-  const { install, before = [] } = settings;
+  const { install, before: offerCommands = [] } = settings;
   if (checked.kind === 'unknown') {
     // A host without apt or dnf can still be rebooted, unless Nightshift has to install its updates.
     return checked.hasNoManager && install === undefined ? undefined : checked.why;
   }
   const { host, plan } = checked;
   // Unreadable repositories prevent an installation, unless the commands in `before` are going to replace them.
-  const needsRepositories = install !== undefined && before.length === 0;
+  const needsRepositories = install !== undefined && offerCommands.length === 0;
   if (needsRepositories && host.repositories.kind === 'unknown') return describeUpdates(host.repositories);
   // A running installation is no obstacle if a download precedes the drain, because that waits for the package lock.
   const willDownload = plan.selected.length > 0 && !hasOwnInstallation(settings);

@@ -9,7 +9,7 @@ import { askNeed } from '../../probe/steps/ask-host.ts';
 import { LAST_SEEN, withAnswer } from '../../tables/last-seen.ts';
 import type { KnownNeed, RebootNeed } from '../../tables/reboot-need.ts';
 import { REBOOT_REQUESTS, type RebootRequest } from '../../tables/reboot-requests.ts';
-import { overridesSiteOptions } from '../site.ts';
+import { overridesSiteOptions } from '../settings-fingerprints.ts';
 import { causeOf } from '../unchecked.ts';
 import { addUpdates } from './add-updates.ts';
 import { beginCheck } from './record-evidence.ts';

@@ -8,6 +8,8 @@ import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { findOpenNeed, needsReboot } from '../current-need.ts';
 
+const ALL_HOSTS: readonly string[] = [];
+
 /** Returns the answers that no reboot has settled, by hypervisor. An empty list of hosts stands for all of them. */
 export async function readOpenNeeds(
   { table }: StepScope,
@@ -29,6 +31,6 @@ export async function readOpenNeeds(
 
 /** Returns the names of the hypervisors that are known to need a reboot. */
 export async function readPendingReboots(scope: StepScope): Promise<string[]> {
-  const needs = Object.entries(await readOpenNeeds(scope, []));
+  const needs = Object.entries(await readOpenNeeds(scope, ALL_HOSTS));
   return needs.filter(([, need]) => needsReboot(need)).map(([name]) => name);
 }

@@ -54,13 +54,18 @@ export function compareForecasts(forecasts: readonly ForecastRecord[], { finish,
   return { met, report };
 }
 
-function forecastRow({ at, finishAt, onTime, blocked }: ForecastRecord, finish: EpochMs | undefined) {
+function forecastRow(forecast: ForecastRecord, actualFinish: EpochMs | undefined) {
+  const { at, finishAt, onTime, blocked } = forecast;
   const prediction = [{ at }, onTime ? 'on track' : 'will be missed'];
   if (finishAt === null || blocked > 0)
     return [...prediction, `${formatCount(blocked, 'hypervisor')} needed action`, null];
-  const errorMs = finish === undefined ? 0 : Date.parse(finishAt) - finish;
-  const deviation = `${formatDuration(Math.abs(errorMs))} too ${errorMs < 0 ? 'early' : 'late'}`;
-  return [...prediction, { at: finishAt }, errorMs === 0 ? null : deviation];
+  return [...prediction, { at: finishAt }, describeError(Date.parse(finishAt), actualFinish)];
+}
+
+/** Returns null if the forecast was exact, or if the campaign has not finished. */
+function describeError(expected: EpochMs, actual: EpochMs | undefined): string | null {
+  if (actual === undefined || actual === expected) return null;
+  return `${formatDuration(Math.abs(expected - actual))} too ${expected < actual ? 'early' : 'late'}`;
 }
 
 /** The number of hypervisors, by kernel. */

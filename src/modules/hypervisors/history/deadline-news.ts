@@ -16,7 +16,7 @@ import {
 } from '../state/deadline-outlook.ts';
 import { groupByDelay } from '../state/describe-delays.ts';
 import { evidenceFiles } from '../state/fixes/evidence-files.ts';
-import { type FixStatus, isMet } from '../state/fixes/fix-evidence.ts';
+import { type FixStatus, type HostFix, isMet } from '../state/fixes/fix-evidence.ts';
 import { countPatched, fixPath, fixSection, summarizeFix } from '../state/fixes/fix-report.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import { ruleItems, SHOW_RULE, summarizeRule } from '../state/rule/rule-report.ts';
@@ -107,11 +107,10 @@ function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | 
   const { id, key } = fix;
   const text = summarizeFix(fix, view);
   const actions = [{ label: 'See each machine', command: `nightshift why ${id}`, path: fixPath(id) }];
-  // The report of the night already names the hypervisors that have failed or do not answer.
-  const isNamedElsewhere = ({ state, obstacles }: FixStatus['unpatched'][number]) =>
-    state === 'unknown' && obstacles.length > 0;
-  const unpatched = fix.unpatched.filter((host) => !isNamedElsewhere(host));
-  const { items = [], ...section } = fixSection({ ...fix, unpatched }, view);
+  const { items = [], ...section } = fixSection(
+    { ...fix, unpatched: fix.unpatched.filter((host) => !isInNightReport(host)) },
+    view,
+  );
   // A fix that was reported as met is not opened again by protected machines that have merely missed a check.
   const staysMet = fix.dueMachines.length === 0 && lastReport?.situation === metSituation(key);
   if (!isMet(fix) && !staysMet)
@@ -132,6 +131,11 @@ function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | 
     isFinished: true,
     attachments: Object.values(evidenceFiles(fix)),
   };
+}
+
+/** The report of the night already names the hypervisors that have failed or do not answer. */
+function isInNightReport({ state, obstacles }: HostFix): boolean {
+  return state === 'unknown' && obstacles.length > 0;
 }
 
 function describeLateHosts({ hosts, deadline }: FixStatus): string {

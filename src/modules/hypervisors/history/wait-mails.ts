@@ -21,7 +21,7 @@ interface EndedWait {
 
 export function describeEndOfWait(wait: EndedWait): StructuredReport & { readonly subject: string } {
   const { outcome, since, servers } = wait;
-  const [subject, result] = summarise(outcome);
+  const [subject, result] = summariseOutcome(outcome);
   const name = shortName(outcome.name);
   const waited =
     since === undefined ? '' : reportText`It had been waiting for its servers since ${{ at: since }}.`;
@@ -49,7 +49,7 @@ export function describeEndOfWait(wait: EndedWait): StructuredReport & { readonl
 }
 
 /** Returns the words that follow the name of the hypervisor in the subject and in the headline. */
-function summarise({
+function summariseOutcome({
   verdict,
   code,
   cancelled,

@@ -33,12 +33,12 @@ export function timeAxis(
   window: CampaignEntry['window'],
   zone: string,
 ): TimeAxis {
-  const [opens, closes] = window
+  const [opensAt, closesAt] = window
     ? [Date.parse(window.opensAt), Date.parse(window.backBy)]
     : [work.from, work.to];
-  const fillsHalfOfWindow = 2 * (work.to - work.from) >= closes - opens;
+  const fillsHalfOfWindow = 2 * (work.to - work.from) >= closesAt - opensAt;
   const [from, to] = fillsHalfOfWindow
-    ? [Math.min(opens, work.from), Math.max(closes, work.to)]
+    ? [Math.min(opensAt, work.from), Math.max(closesAt, work.to)]
     : [work.from, work.to];
   const step = TICK_STEPS_MS.find((ms) => ms * MAX_TICKS >= to - from) ?? Math.ceil((to - from) / MAX_TICKS);
   const first = from + ((step - (wallClockAt(from, zone) % step)) % step);
@@ -77,11 +77,11 @@ function drawTimeline(
 ): HtmlContent {
   const work = { from: Math.min(...rows.map(({ from }) => from)), to: Math.max(...rows.map(({ to }) => to)) };
   const axis = timeAxis(work, window, visit.zone);
-  const lateFrom = window ? Date.parse(window.startBy) : Number.POSITIVE_INFINITY;
-  const isLateShown = lateFrom < axis.to;
+  const lastStartAt = window ? Date.parse(window.startBy) : Number.POSITIVE_INFINITY;
+  const isLastStartShown = lastStartAt < axis.to;
   const background = [
-    isLateShown &&
-      html`<rect class="closed" x="${toX(lateFrom, axis)}" width="${percent(axis.to - lateFrom, axis.to - axis.from)}" height="100%"/>`,
+    isLastStartShown &&
+      html`<rect class="closed" x="${toX(lastStartAt, axis)}" width="${percent(axis.to - lastStartAt, axis.to - axis.from)}" height="100%"/>`,
     axis.ticks.map((at) => html`<line class="grid" x1="${toX(at, axis)}" x2="${toX(at, axis)}" y2="100%"/>`),
   ];
   const marks = new Set(rows.flatMap(({ bars }) => bars.map(([mark]) => mark)));
@@ -91,7 +91,8 @@ function drawTimeline(
     reboot: marks.has('reboot') && 'Reboot',
     check: marks.has('check') && 'Checks',
     'check-failed': marks.has('check-failed') && 'Failed reboot or checks',
-    'closed edge': isLateShown && `No new work starts after ${hourAndMinute(new Date(lateFrom), visit.zone)}`,
+    'closed edge':
+      isLastStartShown && `No new work starts after ${hourAndMinute(new Date(lastStartAt), visit.zone)}`,
   });
   return paged(visit, 'timeline', rows, (page) => [
     html`<div><ol class="gantt">

@@ -10,7 +10,7 @@ import { Verdict } from '../names/verdict.ts';
 import type { DefragmentEntry, MoveSpan, Phase, RebootEntry } from '../tables/nights.ts';
 
 /** More migrations than this in a row are drawn as one block. */
-const MAX_BLOCKS = 60;
+const MAX_MOVE_BARS = 60;
 
 const VERDICTS: Readonly<Record<RebootEntry['verdict'], Badge>> = {
   [Verdict.rebooted]: { tone: 'done', word: 'rebooted' },
@@ -58,14 +58,14 @@ export function timelineRows(
 
 function listBars(entry: RebootEntry | DefragmentEntry, now: EpochMs): Bar[] {
   const isOpen = entry.kind === 'reboot' && entry.verdict === 'running';
-  const blocks = entry.moves.map(
+  const moveBars = entry.moves.map(
     ([from, to, outcome]): Bar => [
       outcome === 'failed' ? 'aborted' : 'drain',
       from,
       to ?? (isOpen ? now : from),
     ],
   );
-  const moves = blocks.length > MAX_BLOCKS ? mergeBars(blocks) : blocks;
+  const moves = moveBars.length > MAX_MOVE_BARS ? mergeBars(moveBars) : moveBars;
   if (entry.kind === 'defragment') return moves;
   const phaseBars = (mark: string, { state, from, to }: Phase): Bar[] => {
     if (from === undefined) return [];

@@ -71,9 +71,10 @@ export function describeShadow(
 function writeHeadline(cases: readonly ShadowCase[], period: string): string {
   const { agreed, evaluated } = countAgreement(cases);
   if (cases.length === 0) return `${period}: no reboots were needed or performed.`;
-  const open = cases.length - evaluated;
-  const rest = open === 0 ? '' : `; ${open} cannot be compared yet`;
-  if (evaluated === 0) return `${period}: ${formatCount(open, 'case')} found, but none can be compared yet.`;
+  const undecidedCount = cases.length - evaluated;
+  const rest = undecidedCount === 0 ? '' : `; ${undecidedCount} cannot be compared yet`;
+  if (evaluated === 0)
+    return `${period}: ${formatCount(undecidedCount, 'case')} found, but none can be compared yet.`;
   return `${period}: Nightshift and the operators agreed in ${agreed} of ${formatCount(evaluated, 'case')} (${Math.round((100 * agreed) / evaluated)} %)${rest}.`;
 }
 

@@ -95,7 +95,7 @@ export type ShadowCase = {
   readonly theirs?: { readonly from: string; readonly to: string };
 };
 
-type BootsAtTime = { readonly at: string; readonly boots: Boots };
+type BootObservation = { readonly at: string; readonly boots: Boots };
 type Decision = {
   readonly kind: 'reboot' | 'later' | 'wait' | 'skip';
   readonly why: string;
@@ -116,7 +116,7 @@ interface BootHistory {
 type DatedDecision = { readonly at: string; readonly decision: Decision };
 
 /** Returns the cases, sorted by hypervisor. `nights` must be in the order of time, and `now` is the latest observation. */
-export function compareShadow(nights: readonly ShadowNight[], now?: BootsAtTime): readonly ShadowCase[] {
+export function compareShadow(nights: readonly ShadowNight[], now?: BootObservation): readonly ShadowCase[] {
   const histories = new Map<string, BootHistory>();
   const cases: ShadowCase[] = [];
   for (const night of nights) {
@@ -129,7 +129,7 @@ export function compareShadow(nights: readonly ShadowNight[], now?: BootsAtTime)
 }
 
 /** Begins a new history for each hypervisor that shows a new boot, and returns the cases of the histories that end. */
-function recordBoots(histories: Map<string, BootHistory>, observation: BootsAtTime): ShadowCase[] {
+function recordBoots(histories: Map<string, BootHistory>, observation: BootObservation): ShadowCase[] {
   return Object.entries(observation.boots).flatMap(([name, boot]) => {
     const history = histories.get(name) ?? {};
     const isSameBoot = history.bootId === boot.bootId;
@@ -168,7 +168,7 @@ function recordDecisions(histories: Map<string, BootHistory>, night: ShadowNight
 function judgeEndedBoot(
   name: string,
   { firstPlanned, last, running, seenAt }: BootHistory,
-  { observation, boot }: { observation: BootsAtTime; boot: Boot },
+  { observation, boot }: { observation: BootObservation; boot: Boot },
 ): ShadowCase[] {
   const { bootedAt } = boot;
   const from = seenAt ?? observation.at;

@@ -58,7 +58,7 @@ export interface FleetView extends Present {
   readonly tonight: TonightsPlan;
 }
 
-const IDLE: JobActivity = { isRunning: false, stops: [] };
+const NO_ACTIVITY: JobActivity = { isRunning: false, stops: [] };
 
 export async function readFleetView(
   source: FactSource,
@@ -151,7 +151,7 @@ async function readControllerTimetable(
   { schedules }: SiteSettings,
   controllers: readonly ControllerStatus[],
 ): Promise<Timetable> {
-  const activity = controllers.length === 0 ? IDLE : await source.activityOf(ROLL_SERVICES_JOB);
+  const activity = controllers.length === 0 ? NO_ACTIVITY : await source.activityOf(ROLL_SERVICES_JOB);
   return { ...activity, job: ROLL_SERVICES_JOB, schedule: schedules.controllerJob };
 }
 

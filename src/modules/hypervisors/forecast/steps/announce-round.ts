@@ -67,24 +67,25 @@ async function openRound(
   customers: Customers,
 ): ReturnType<OpenRound> {
   const now = scope.now().getTime();
-  const known = await readOpenRound(scope);
-  if (known !== undefined && now < known.until + DAY_MS) return { from: known.from, news: [] };
-  const from = findRoundStart(known, now, ctx.options.noticeHours);
+  const currentRound = await readOpenRound(scope);
+  if (currentRound !== undefined && now < currentRound.until + DAY_MS)
+    return { from: currentRound.from, news: [] };
+  const from = findRoundStart(currentRound, now, ctx.options.noticeHours);
   const { needs, obstructed } = plan;
   const forecast = await makeForecast(ctx, scope, { site: ctx, needs, obstructed, roundStart: from });
   const finishAt = forecast.latestFinishAt ?? forecast.finishAt;
   // A hypervisor that only waits for its owners affects nobody else.
   if (finishAt === null && !hasReboots(plan)) return { from: now, news: [] };
 
-  const isExtended = from === known?.from;
-  const { addresses: everybody } = await findCustomers(ctx, scope, customers);
-  const readers = isRoutine(ctx) ? customers.to : everybody;
+  const isExtended = from === currentRound?.from;
+  const { addresses: allCustomers } = await findCustomers(ctx, scope, customers);
+  const recipients = areRoundsRecurring(ctx) ? customers.to : allCustomers;
   // The same mail may announce a restart, which the round must not end before.
   const restarts = (plan.announcements ?? []).map((restart) => restart.from);
   const round: AnnouncedRound = {
     from,
     until: Math.max(finishAt === null ? Math.max(now, from) : Date.parse(finishAt), ...restarts),
-    addresses: [...new Set([...readers, ...(known?.addresses.filter(isAddress) ?? [])])],
+    addresses: [...new Set([...recipients, ...(currentRound?.addresses.filter(isAddress) ?? [])])],
     hosts: ctx.options.hosts,
   };
   const rounds = scope.table(ANNOUNCED_ROUNDS);
@@ -95,12 +96,12 @@ async function openRound(
     message: customers.message,
   });
   const news = [announce(round.addresses, 'We will write again when the work has ended.')];
-  if (!isRoutine(ctx)) return { from, news };
+  if (!areRoundsRecurring(ctx)) return { from, news };
 
-  const informed = new Set((await rounds.get(RECURRING_ROUNDS_KEY))?.addresses);
-  const others = everybody.filter((address) => !round.addresses.includes(address));
+  const alreadyInformed = new Set((await rounds.get(RECURRING_ROUNDS_KEY))?.addresses);
+  const others = allCustomers.filter((address) => !round.addresses.includes(address));
   rounds.set(RECURRING_ROUNDS_KEY, { ...round, addresses: others });
-  const newcomers = others.filter((address) => !informed.has(address));
+  const newcomers = others.filter((address) => !alreadyInformed.has(address));
   return { from, news: [...news, announce(newcomers, ONLY_ONCE)] };
 }
 
@@ -108,7 +109,7 @@ async function openRound(
  * Under a standing rule, rounds never cease. Owners who get notices about their own servers then hear of rounds in
  * general only once.
  */
-function isRoutine({ patchWithin, options }: Campaign): boolean {
+function areRoundsRecurring({ patchWithin, options }: Campaign): boolean {
   return patchWithin !== undefined && options.owners !== undefined && options.by === undefined;
 }
 
@@ -149,11 +150,11 @@ function prepareForAbruptEnd(ctx: Campaign, customers: Customers): Promise<void>
   });
 }
 
-/** Closes the round in the mails about the outcome of the night, or hands the round on to the next run. */
+/** Closes the round in the mails about the outcome of the night, or leaves it open for the next run. */
 export async function closeRound(ctx: Campaign, plan: CampaignPlan, night: CampaignResult): Promise<void> {
   const customers = chooseCustomers(ctx);
   if (customers === undefined) return;
-  const closeOrHandOn = async (scope: StepScope): Promise<void> => {
+  const closeOrLeaveOpen = async (scope: StepScope): Promise<void> => {
     const round = await readOpenRound(scope);
     if (round === undefined || !coversRound(ctx, round)) return;
     const roundState = await judgeRound(ctx, scope, plan, night);
@@ -168,7 +169,7 @@ export async function closeRound(ctx: Campaign, plan: CampaignPlan, night: Campa
     scope.table(ANNOUNCED_ROUNDS).delete(CAMPAIGN_JOB);
   };
   // If this fails, the prepared mail is sent, or the next scheduled run tries again.
-  await tryStep(() => ctx.step('tell customers if the round has ended', MAIL_STEP, closeOrHandOn));
+  await tryStep(() => ctx.step('tell customers if the round has ended', MAIL_STEP, closeOrLeaveOpen));
 }
 
 /** A run on other hosts than those of the round says nothing about its end. */

@@ -37,17 +37,17 @@ export async function recordDeadlineNews(
   const label = 'Record which deadlines were reported';
   await ctx.step('remember the deadlines', { effect: 'read', added: true, label }, async ({ table }) => {
     const rows = table(DEADLINE_REPORTS);
-    const before = await rows.all();
-    for (const id of before.keys()) if (!Object.hasOwn(situations, id)) rows.delete(id);
+    const earlierReports = await rows.all();
+    for (const id of earlierReports.keys()) if (!Object.hasOwn(situations, id)) rows.delete(id);
     for (const [id, situation] of Object.entries(situations))
-      if (isMailed || before.get(id)?.situation !== situation) rows.set(id, { situation, night });
+      if (isMailed || earlierReports.get(id)?.situation !== situation) rows.set(id, { situation, night });
   });
 }
 
-/** Mails the news about deadlines when there is no night to report. `frame` says why there is none. */
+/** Mails the news about deadlines when there is no night to report. `whyNoNight` says why there is none. */
 export async function reportDeadlinesOnly(
   ctx: Context<unknown>,
-  frame: { readonly headline: string; readonly remark?: string },
+  whyNoNight: { readonly headline: string; readonly remark?: string },
 ): Promise<void> {
   const night = nightOf(ctx.now(), ctx.zone);
   const news = ctx.operators.length === 0 ? undefined : await readDeadlineNews(ctx, night);
@@ -59,8 +59,8 @@ export async function reportDeadlinesOnly(
       'report',
       {
         ...operatorMail(ctx, subject, {
-          headline: frame.headline,
-          sections: [...sections, { key: 'remark', text: frame.remark ?? '' }],
+          headline: whyNoNight.headline,
+          sections: [...sections, { key: 'remark', text: whyNoNight.remark ?? '' }],
         }),
         attachments,
       },

@@ -103,10 +103,17 @@ export function isMet({ hosts, unpatched }: FixStatus): boolean {
   return hosts.length > 0 && unpatched.length === 0;
 }
 
+/** After a failed reboot, the host may be running any kernel. That exposes nobody until it returns to service. */
+function mayExposeServers(failure: FixFinding, { obstacles, isController }: Machine): boolean {
+  const isLeftDisabled = !isController && obstacles.some(({ code }) => code === 'reboot-failed');
+  return failure.afterReboot === true && !isLeftDisabled;
+}
+
 function currentFixVerdict(
-  { evidence: { answer, failure }, obstacles, isController }: Machine,
+  machine: Machine,
   { id, key, now }: { readonly id: string; readonly key: string; readonly now: EpochMs },
 ): CurrentFixVerdict {
+  const { answer, failure } = machine.evidence;
   const stored = answer?.verdicts[id];
   const host = { system: answer?.system, bootId: answer?.bootId, checkedAt: answer?.at };
   const unknown = (finding: FixFinding): CurrentFixVerdict => ({
@@ -116,10 +123,7 @@ function currentFixVerdict(
   });
   const isTooOld = answer !== undefined && now - answer.at > MAX_EVIDENCE_AGE_MS;
   if (failure !== undefined) {
-    // After a failed reboot, the host may be running any kernel. That exposes nobody until it returns to service.
-    const isLeftDisabled = !isController && obstacles.some(({ code }) => code === 'reboot-failed');
-    const mayExposeServers = failure.afterReboot && !isLeftDisabled;
-    const isProofValid = stored?.key === key && !isTooOld && !mayExposeServers;
+    const isProofValid = stored?.key === key && !isTooOld && !mayExposeServers(failure, machine);
     const wasProtected = isProofValid && isProtected(stored.state);
     return { ...unknown(failure), wasProtected };
   }

@@ -163,25 +163,39 @@ interface Findings {
   readonly pinnedKernel: string | undefined;
 }
 
-function summarizeUpdates(
-  host: JudgedHost,
-  { outdated, openFixes, pinnedKernel }: Findings,
-  rules: UpdateRules,
-): UpdateStatus {
-  const { repositories, snapshot } = host;
+function summarizeUpdates(host: JudgedHost, findings: Findings, rules: UpdateRules): UpdateStatus {
+  const { repositories } = host;
   const {
-    pending = [],
     listsAge = 0,
     contentAge,
     refreshFailure,
     newRelease,
   } = repositories.kind === 'known' ? repositories : {};
-  const unlisted = repositories.kind === 'unknown' ? repositories.why : undefined;
-  const found = {
+  const whyUnlisted = repositories.kind === 'unknown' ? repositories.why : undefined;
+  const pending = listWhatIsPending(host, findings, rules);
+  const isAnythingPending = Object.values(pending).some((value) => value !== undefined);
+  if (isAnythingPending)
+    return { kind: 'pending', ...pending, refreshFailure, newRelease, unlisted: whyUnlisted, listsAge };
+  if (refreshFailure !== undefined) return { kind: 'unknown', why: refreshFailed(refreshFailure) };
+  if (whyUnlisted !== undefined) return { kind: 'unknown', why: whyUnlisted };
+  const why = whyUnproven(host, contentAge ?? 0, rules);
+  return why === undefined
+    ? { kind: 'none', listsAge, contentAge }
+    : { kind: 'unknown', why, isListed: true };
+}
+
+/** Each field is undefined if there is nothing of its kind. */
+function listWhatIsPending(
+  { repositories, snapshot, unfinished }: JudgedHost,
+  { outdated, openFixes, pinnedKernel }: Findings,
+  rules: UpdateRules,
+) {
+  const pending = repositories.kind === 'known' ? repositories.pending : [];
+  return {
     roles: unlessEmpty(listRoles([...outdated.pending, ...outdated.held])),
     held: unlessEmpty(listRoles(outdated.held)),
     inactive: unlessEmpty(inactiveRoles(outdated)),
-    unfinished: unlessEmpty(host.unfinished),
+    unfinished: unlessEmpty(unfinished),
     fixes: unlessEmpty(openFixes),
     pinnedKernel,
     snapshot: snapshot?.kind === 'behind' ? snapshot.selected : undefined,
@@ -189,14 +203,6 @@ function summarizeUpdates(
       ?.kernel,
     security: unlessEmpty(pending.filter(({ isSecurity }) => isSecurity))?.length,
   };
-  const isAnythingPending = Object.values(found).some((value) => value !== undefined);
-  if (isAnythingPending) return { kind: 'pending', ...found, refreshFailure, newRelease, unlisted, listsAge };
-  if (refreshFailure !== undefined) return { kind: 'unknown', why: refreshFailed(refreshFailure) };
-  if (unlisted !== undefined) return { kind: 'unknown', why: unlisted };
-  const why = whyUnproven(host, contentAge ?? 0, rules);
-  return why === undefined
-    ? { kind: 'none', listsAge, contentAge }
-    : { kind: 'unknown', why, isListed: true };
 }
 
 /** Why the standing rule does not call a host patched, although nothing is on offer to it. */

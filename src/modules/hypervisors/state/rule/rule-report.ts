@@ -19,6 +19,7 @@ import {
   RULE_STATES,
   type RuleState,
   type RuleStatus,
+  type UpdateUnderRule,
 } from './rule-status.ts';
 
 export const RULE_PATH = '/compliance/updates';
@@ -125,21 +126,31 @@ export function ruleItems(
 function describeMachine(machine: MachineUnderRule, dueDates: readonly DueMachine[]): ReportText {
   const { openUpdates, doubt, obstacles, isController } = machine;
   if (openUpdates.length === 0) return doubt === undefined ? '' : DOUBTS[doubt];
-  const sentences = oldestOfEachKind(openUpdates).flatMap((update): ReportText[] => {
-    const due = dueDates.find(({ needsMoreThanReboot }) => needsMoreThanReboot !== update.comesWithReboot);
-    if (due === undefined) return [describeUpdate(update)];
-    // An obstacle explains why there is no reboot, but not why a reboot would not help.
-    const isExplained =
-      update.comesWithReboot && (obstacles.length > 0 || isController || due.delay !== undefined);
-    const nextSteps = due.estimate.kind === 'needs-somebody' && !isExplained ? [adviseOn(update)] : [];
-    return [describeUpdate(update), reportText`Its deadline is ${{ at: toIso(due.dueAt) }}.`, ...nextSteps];
-  });
+  const sentences = oldestOfEachKind(openUpdates).flatMap((update) => [
+    describeUpdate(update),
+    ...describeDeadlineOf(update, machine, dueDates),
+  ]);
   // These obstacles only repeat what has been said about the update.
   const others = obstacles.filter(({ code }) => code !== 'kernel-held' && code !== 'kernel-pinned');
   sentences.push(...describeObstacles(others));
   if (isController && obstacles.length === 0 && openUpdates.some(({ comesWithReboot }) => comesWithReboot))
     sentences.push(`The job ${ROLL_SERVICES_JOB} updates and reboots controllers.`);
   return joinSentences(sentences);
+}
+
+/** Gives the deadline of an update, and the next step if it needs somebody and nothing else says why. */
+function describeDeadlineOf(
+  update: UpdateUnderRule,
+  { obstacles, isController }: MachineUnderRule,
+  dueDates: readonly DueMachine[],
+): ReportText[] {
+  const due = dueDates.find(({ needsMoreThanReboot }) => needsMoreThanReboot !== update.comesWithReboot);
+  if (due === undefined) return [];
+  const deadline = reportText`Its deadline is ${{ at: toIso(due.dueAt) }}.`;
+  // An obstacle explains why there is no reboot, but not why a reboot would not help.
+  const isExplained =
+    update.comesWithReboot && (obstacles.length > 0 || isController || due.delay !== undefined);
+  return due.estimate.kind === 'needs-somebody' && !isExplained ? [deadline, adviseOn(update)] : [deadline];
 }
 
 function describeUpdate({ package: name, version, stage }: OpenUpdate): string {

@@ -39,7 +39,8 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
   const { fixes = {} } = ctx;
   const rows = needsEvidence(ctx) ? scope.table(FIX_EVIDENCE) : undefined;
   const { answer: earlier, at: earlierAt = 0, failure: earlierFailure } = (await rows?.get(name)) ?? {};
-  const recent = ctx.patchWithin === undefined ? undefined : await scope.table(RECENT_UPDATES).get(name);
+  const recentlyApplied =
+    ctx.patchWithin === undefined ? undefined : await scope.table(RECENT_UPDATES).get(name);
   const now = scope.now().getTime();
   // If the system time has been set back, this check takes the stored time. Otherwise it would be dropped as older.
   const at = Math.max(earlierAt, now);
@@ -51,7 +52,7 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
         host,
         isNextKernelCurrent,
         open: earlier?.updates?.open,
-        recent,
+        recentlyApplied,
       });
       rows?.setUnlessOlder(name, {
         at,
@@ -71,7 +72,7 @@ interface CheckedUpdates {
   readonly isNextKernelCurrent: boolean;
   /** The updates that were open before this check, and those that had recently been applied. */
   readonly open?: readonly OpenUpdate[];
-  readonly recent?: readonly AppliedUpdate[];
+  readonly recentlyApplied?: readonly AppliedUpdate[];
 }
 
 /** This many updates of a machine cover several months, which is longer than hosts keep their old kernels. */
@@ -81,12 +82,12 @@ const RECENT_UPDATES_KEPT = 30;
 function recordUpdates(
   { patchWithin }: Clients,
   { table, now }: CheckScope,
-  { name, host, isNextKernelCurrent, open = [], recent = [] }: CheckedUpdates,
+  { name, host, isNextKernelCurrent, open = [], recentlyApplied = [] }: CheckedUpdates,
 ): UpdateClocks | undefined {
   if (patchWithin === undefined) return undefined;
-  const rolledBack = findRolledBack(recent, host);
+  const rolledBack = findRolledBack(recentlyApplied, host);
   const { clocks, stopped: nowInEffect } = advanceClocks(
-    [...rolledBack.map(reopenUpdate), ...withoutSettledRebuilds(open, recent)],
+    [...rolledBack.map(reopenUpdate), ...withoutSettledRebuilds(open, recentlyApplied)],
     isNextKernelCurrent ? host : { ...host, nextKernel: undefined },
     now().getTime(),
   );
@@ -105,7 +106,7 @@ function recordUpdates(
   const monthlyTable = (update: AppliedUpdate) => table(appliedUpdatesTable(update.runningSince));
   for (const update of rolledBack) monthlyTable(update).delete(toKey(update));
   for (const update of applied) monthlyTable(update).set(toKey(update), update);
-  const kept = recent.filter((update) => !rolledBack.includes(update));
+  const kept = recentlyApplied.filter((update) => !rolledBack.includes(update));
   table(RECENT_UPDATES).set(name, [...kept, ...applied].slice(-RECENT_UPDATES_KEPT));
   return clocks;
 }

@@ -46,11 +46,12 @@ export function allClearMail(
   faults: readonly Fault[],
 ): IdentifiedMail {
   const causes = faults.map((fault) => `"${describeTrouble(fault).headline}"`).join(' and ');
+  const wasOnlyRelay = faults.length > 0 && faults.every(({ kind }) => kind === 'relay');
   const text = reportText`The trouble began on ${{ at: toIso(since) }}, and lasted ${formatDuration(wellSince - since)}.`;
   const mail = write(
     config,
     { event: 'recovery', id: `${alarmId(since)}.over` },
-    `The daemon on ${hostname()} is working again`,
+    `The daemon on ${hostname()} ${wasOnlyRelay ? 'can send mail' : 'is working'} again`,
     [
       { key: 'summary', text: causes === '' ? text : reportText`${text} It was reported as ${causes}.` },
       {

@@ -64,7 +64,7 @@ const ROWS: Record<string, Row> = {
 };
 
 const ALARM = /\[nightshift\] The daemon on \S+ cannot /;
-const ALL_CLEAR = /\[nightshift\] The daemon on \S+ is working again/;
+const ALL_CLEAR = /\[nightshift\] The daemon on \S+ (is working|can send mail) again/;
 
 describe.concurrent('a daemon raises one alarm, shows the cause in every view, and gives one all-clear', () => {
   it.for(Object.entries(ROWS))('if %s', async ([, row], { expect, onTestFinished, skip }) => {

@@ -11,6 +11,7 @@ import { openTestServer } from '../http/support/server.ts';
 
 const ALARM = expect.stringMatching(/The daemon on \S+ cannot /) as string;
 const ALL_CLEAR = expect.stringMatching(/is working again/) as string;
+const RELAY_IS_BACK = expect.stringMatching(/can send mail again/) as string;
 
 async function open(relay: SMTPServerOptions = {}) {
   vi.useFakeTimers({ toFake: ['Date'] });
@@ -92,7 +93,7 @@ it('reports a relay that stays unreachable to the webhook, and mails the all-cle
   isAway = false;
   for (const ms of [HOUR_MS, MINUTE_MS, MINUTE_MS, MINUTE_MS]) await site.after(ms);
 
-  expect(site.heard).toEqual({ webhook: [ALARM, ALL_CLEAR], mail: ['Your servers', ALL_CLEAR] });
+  expect(site.heard).toEqual({ webhook: [ALARM, RELAY_IS_BACK], mail: ['Your servers', RELAY_IS_BACK] });
   expect(await site.needs()).toEqual([]);
 });
 
@@ -124,7 +125,7 @@ it('stops blaming the relay for everything once it has accepted the alarm', asyn
 
   for (const ms of [0, MINUTE_MS, MINUTE_MS, MINUTE_MS, DAY_MS, DAY_MS]) await site.after(ms);
 
-  expect(site.heard.mail).toEqual([ALARM, ALL_CLEAR]);
+  expect(site.heard.mail).toEqual([ALARM, RELAY_IS_BACK]);
   expect(await site.needs()).toEqual(['2 messages are stuck in the outbox']);
 });
 

@@ -201,7 +201,7 @@ describe('a change', () => {
     'the web console rejects a forged form submission that has the fields %j and the headers %j',
     async (fields, headers) => {
       const form = await (await signedIn(OPERATE)).open('/do/freeze');
-      expect((await form.press('Pause all work', fields, headers)).status).toBe(403);
+      expect((await form.press('Freeze all work', fields, headers)).status).toBe(403);
       expect(await mode()).toBe('');
     },
   );

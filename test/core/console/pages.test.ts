@@ -284,10 +284,10 @@ describe('the forms', () => {
     await server.engine.control.setMode('halt', { by: 'lee', why: 'Ceph is down' });
     const again = await thaw.press('Lift the freeze');
     expect(again.text).toContain('New: Halted by lee: Ceph is down');
-    expect((await freeze.press('Pause all work')).text).toContain('All jobs are halted');
+    expect((await freeze.press('Freeze all work')).text).toContain('All jobs are halted');
     await confirm('/', 'Lift the freeze…', 'Lift the freeze');
     // The same submission once more, as after the browser's back button.
-    await freeze.press('Pause all work');
+    await freeze.press('Freeze all work');
     expect((await server.engine.control.mode()).mode).toBe('');
   });
 

@@ -36,14 +36,14 @@ export const INSTALLATION_FORMS: ConsoleForms = {
   // It has no `facts`: an emergency stop must never be refused because something changed.
   freeze: {
     open: async (visit) => ({
-      title: 'Pause all disruptive work?',
+      title: 'Freeze all disruptive work?',
       details: [
         'No job will start a migration, a reboot or any other disruptive step until somebody lifts the freeze.',
         await describeEndangered({ kind: 'freeze', isPlanned: true }, visit),
         ...workInProgress(visit),
       ].map((line) => line && html`<p>${line}</p>`),
       fields: [{ ...MODE_FIELD, initial: visit.overview.mode.mode || 'freeze' }, ...actionFields(FREEZE)],
-      button: 'Pause all work',
+      button: 'Freeze all work',
       async submit({ mode, why }) {
         // A form that was opened before somebody else halted must not weaken that halt.
         const isHalt = mode === 'halt' || visit.overview.mode.mode === 'halt';

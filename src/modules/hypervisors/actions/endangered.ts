@@ -25,9 +25,10 @@ export default async function nameEndangeredDeadline(
     return stop.kind === 'freeze' ? `${risk} End the freeze early enough.` : risk;
   }
   const skipsCampaigns = stop.kind === 'pause' && stop.job === CAMPAIGN_JOB;
-  if (!skipsCampaigns || !view.dueMachines.some(({ estimate }) => estimate.kind === 'no-forecast'))
-    return undefined;
-  return `Some machines are due, and their forecast does not include this pause. To see whether they will be patched in time, run: nightshift run ${CAMPAIGN_JOB}`;
+  const lacksForecast = (machine: DueMachine): boolean =>
+    wouldStop(stop, machine) && machine.estimate.kind === 'no-forecast';
+  if (!skipsCampaigns || !view.dueMachines.some(lacksForecast)) return undefined;
+  return `${describeFirstDeadline(stop, view)} To renew the forecast with this pause, run: nightshift run ${CAMPAIGN_JOB}`;
 }
 
 function describeFirstDeadline(stop: Stop, { dueMachines, zone, now }: FleetView): string | undefined {

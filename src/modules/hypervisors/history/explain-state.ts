@@ -57,7 +57,7 @@ const STATE_PHRASES: Readonly<Record<HypervisorStatus['label'], string>> = {
 
 const REBOOT_ENDS: Readonly<Record<RebootRecord['verdict'], string>> = {
   [Verdict.rebooted]: 'The reboot succeeded.',
-  [Verdict.failed]: 'The reboot failed.',
+  [Verdict.failed]: 'The attempt to patch it failed.',
   [Verdict.returnedToService]: 'It was returned to service without a reboot.',
 };
 

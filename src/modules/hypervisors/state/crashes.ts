@@ -42,14 +42,22 @@ export function listCrashes(machines: WatchedMachines): MachineCrash[] {
 /** The latest crash of a machine, while operators should look at it. */
 export type OpenCrash = MachineCrash & { readonly isDown: boolean };
 
-/** A crash stays open while the machine is down, and for the day in which a second crash would stop its kernel. */
-export function listOpenCrashes(machines: WatchedMachines, now: EpochMs): OpenCrash[] {
+/**
+ * A crash stays open while the machine is down, and for the day in which a second crash would stop its kernel. It also
+ * stays open if the latest check of the machine has found it down, because the watch has seen it since.
+ */
+export function listOpenCrashes(
+  machines: WatchedMachines,
+  now: EpochMs,
+  wasDownAtLatestCheck: (name: string) => boolean = () => false,
+): OpenCrash[] {
   const latest = new Map(listCrashes(machines).map((crash) => [crash.name, crash]));
   return [...latest.values()].flatMap((crash) => {
     const isDown = isDownAfterCrash(machines[crash.name]?.boot, now);
     // A crash that has stopped the kernel is settled by the reset of its breaker.
     const isRecent = !crash.isBlamed && now - crash.at < DAY_MS;
-    return isDown || isRecent ? [{ ...crash, isDown }] : [];
+    const isUnchecked = isWatched(machines[crash.name]?.boot, now) && wasDownAtLatestCheck(crash.name);
+    return isDown || isRecent || isUnchecked ? [{ ...crash, isDown }] : [];
   });
 }
 

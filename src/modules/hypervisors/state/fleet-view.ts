@@ -167,7 +167,10 @@ async function readOpenCrashes(
   observed: FleetView['observed'],
   now: EpochMs,
 ): Promise<OpenCrash[]> {
-  const crashes = listOpenCrashes(Object.fromEntries(await source.rows(WATCHED_MACHINES)), now);
+  const crashes = listOpenCrashes(Object.fromEntries(await source.rows(WATCHED_MACHINES)), now, (name) => {
+    const seen = observed.get(name)?.seen;
+    return seen?.up === false && seen.answer?.need === 'unclear';
+  });
   if (crashes.length === 0) return [];
   const claims = Object.fromEntries(await source.rows(CLAIMS));
   return crashes.filter(

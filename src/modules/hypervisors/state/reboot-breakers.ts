@@ -91,7 +91,11 @@ function stopsKernel(
 }
 
 function openForKernel(hypervisor: string, { at, why }: RebootRecord): Breaker {
-  return { state: 'open', since: toIso(at), why: joinClauses(`${hypervisor} failed with this kernel`, why) };
+  return {
+    state: 'open',
+    since: toIso(at),
+    why: joinClauses(`${hypervisor} failed during its update to this kernel`, why),
+  };
 }
 
 function openForFailures(

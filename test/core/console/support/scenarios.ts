@@ -43,7 +43,7 @@ export function defineShortScenarios(setting: Setting): void {
     kim.taps = 0;
 
     await kim.tap('Freeze');
-    await kim.tap('Pause all work');
+    await kim.tap('Freeze all work');
 
     await kim.sees('Frozen since');
     expect(kim.taps).toBe(2);
@@ -161,7 +161,7 @@ export function defineLongScenarios(setting: Setting): void {
       await kim.page.locator('#not-live').waitFor({ state: 'hidden' });
       await site.api('POST', `/runs/${id}/cancel`);
     }
-    await kim.tap('Pause all work');
+    await kim.tap('Freeze all work');
 
     await kim.sees('kim: storage is slow');
     await site.api('POST', '/thaw');

@@ -49,6 +49,12 @@ it.for<[string, Partial<WatchedBoot>, boolean[]]>([
   expect(listOpenCrashes({ hv1: watched(boot) }, NOW).map(({ isDown }) => isDown)).toEqual(areDown);
 });
 
+it('says that a machine is back, if only its latest check has found it down', () => {
+  const machines = { hv1: watched({ crashes: [{ ...crashAt(30), isBlamed: true }] }) };
+
+  expect(listOpenCrashes(machines, NOW, () => true)).toMatchObject([{ name: 'hv1', isDown: false }]);
+});
+
 const resetAt = (hours: number): Breaker => ({
   state: 'closed',
   since: toIso(hoursAgo(hours)),

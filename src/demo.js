@@ -46,6 +46,7 @@ function start(program, args, env) {
 async function demo() {
   const needer = {
     name: 'The demo',
+    runsOnlyTheProduct: true,
     /** @type {(program: string, args: readonly string[], env: NodeJS.ProcessEnv) => Promise<number>} */
     run: async (...given) => {
       const end = await start(...given);

@@ -17,14 +17,14 @@ const WIDTH = 1280;
 
 interface Picture {
   /** The links that lead to its page from the start page. */
-  readonly links: readonly (string | RegExp)[];
+  readonly links: readonly string[];
   /** It ends below the card with this title. */
   readonly lastCard: string;
 }
 
 const PICTURES: Readonly<Record<string, Picture>> = {
   night: { links: ['View the night'], lastCard: 'Not rebooted' },
-  reboot: { links: ['View the night', /^hv\d+$/], lastCard: 'Migrations' },
+  reboot: { links: ['View the night', 'hv01'], lastCard: 'Migrations' },
   hypervisors: { links: ['Hypervisors'], lastCard: 'Zone az2' },
   hosts: { links: ['Runs', 'Check services'], lastCard: 'Hosts' },
 };
@@ -47,7 +47,7 @@ async function playDemo(cleanup: AsyncDisposableStack): Promise<string> {
   const url = Promise.withResolvers<string>();
   demo.stdout.setEncoding('utf8').on('data', (text: string) => {
     output += stripVTControlCharacters(text);
-    if (output.includes('Ctrl-C stops it')) url.resolve(/console +(http:\S+)/.exec(output)?.[1] ?? '');
+    if (output.includes('/api/v1/jobs/')) url.resolve(/http:\/\/[\d.:]+/.exec(output)?.[0] ?? '');
   });
   const address = await Promise.race([
     url.promise,
@@ -78,7 +78,10 @@ async function takePicture(page: Page, name: string, { links, lastCard }: Pictur
 await using cleanup = new AsyncDisposableStack();
 console.log('Playing a night in the demo. This takes a few minutes.');
 const baseURL = await playDemo(cleanup);
-const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-lcd-text'] });
+const browser = await chromium.launch({
+  executablePath: '/usr/bin/chromium',
+  args: ['--disable-lcd-text', '--disable-background-networking'],
+});
 cleanup.defer(() => browser.close());
 const page = await browser.newPage({ baseURL, viewport: { width: WIDTH, height: 800 }, bypassCSP: true });
 await page.goto('/sign-in');

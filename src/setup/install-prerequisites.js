@@ -11,6 +11,8 @@ import { fileURLToPath } from 'node:url';
 /** The checkout, absolute. */
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const BIN = join(ROOT, 'node_modules', '.bin');
+/** Stands for all development tools. */
+const A_TOOL = 'node_modules/vitest';
 const APT_INSTALL = join(ROOT, 'src/setup/apt-install');
 
 /** A requirement is missing that the user has to install. */
@@ -27,6 +29,7 @@ export class Missing extends Error {}
  *
  * @typedef {{
  *   readonly name: string,
+ *   readonly runsOnlyTheProduct?: boolean,
  *   readonly run: (program: string, args: readonly string[], env: NodeJS.ProcessEnv) => Promise<number>,
  * }} Needer
  */
@@ -64,20 +67,26 @@ function isHere(program) {
  *
  * @param {Needer} needer
  */
-export async function installPackages({ name, run }) {
+export async function installPackages({ name, run, runsOnlyTheProduct = false }) {
   const installed = join(ROOT, 'node_modules', '.package-lock.json');
-  if (
-    !existsSync(installed) ||
-    statSync(installed).mtimeMs < statSync(join(ROOT, 'package-lock.json')).mtimeMs
-  ) {
+  const install = chooseInstallation({
+    isCurrent:
+      existsSync(installed) &&
+      statSync(installed).mtimeMs >= statSync(join(ROOT, 'package-lock.json')).mtimeMs,
+    hasTools: existsSync(join(ROOT, A_TOOL)),
+    needsTools: !runsOnlyTheProduct,
+  });
+  if (install !== undefined) {
     process.stdout.write('Installing the npm packages (npm ci).\n');
     // Use the system's Node, because npm ci first deletes the one in node_modules.
     const env = { ...process.env, PATH: searchPath().join(delimiter) };
-    const install = 'npm ci --loglevel=error --include=dev --include=optional';
     // Concurrent runs of npm ci would leave an incomplete folder, so take a lock.
-    const mine = `[ node_modules/.package-lock.json -nt package-lock.json ] || ${install}`;
-    const inTurn = isHere('flock') ? ['flock', 'package-lock.json', 'sh', '-c', mine] : ['sh', '-c', mine];
-    const [program = 'sh', ...args] = inTurn;
+    const [program, ...args] = [
+      ...(isHere('flock') ? ['flock', 'package-lock.json'] : []),
+      'sh',
+      '-c',
+      install,
+    ];
     if ((await run(program, args, env)) !== 0) throw new Missing('npm ci failed; see its output above.');
   }
 
@@ -87,6 +96,19 @@ export async function installPackages({ name, run }) {
     throw new Missing(
       `${name} needs Node 24.12 or newer. npm installs it only on Linux (x64, arm64); found ${stdout?.trim() || 'none'}.`,
     );
+}
+
+/**
+ * The shell command that installs the packages, unless another process has done so meanwhile. Undefined if nothing is
+ * missing. The development tools are left out where they are not needed, but never removed.
+ *
+ * @param {{ readonly isCurrent: boolean, readonly hasTools: boolean, readonly needsTools: boolean }} state
+ */
+export function chooseInstallation({ isCurrent, hasTools, needsTools }) {
+  if (isCurrent && (hasTools || !needsTools)) return undefined;
+  const isDone = `[ node_modules/.package-lock.json -nt package-lock.json ]${needsTools ? ` && [ -d ${A_TOOL} ]` : ''}`;
+  const tools = hasTools || needsTools ? '--include=dev' : '--omit=dev';
+  return `${isDone} || npm ci --loglevel=error ${tools} --include=optional`;
 }
 
 /**

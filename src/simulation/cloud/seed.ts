@@ -40,8 +40,8 @@ export interface Seed {
   readonly aggregates?: Readonly<Record<string, string[]>>;
 }
 
-const OLD_KERNEL = '6.1.0-18-amd64';
-const NEW_KERNEL = '6.1.0-28-amd64';
+export const OLD_KERNEL = '6.1.0-18-amd64';
+export const NEW_KERNEL = '6.1.0-28-amd64';
 
 const STOCK: SimulatedInventory = {
   vcpus: 32,

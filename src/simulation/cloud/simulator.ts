@@ -15,7 +15,6 @@ import { type InProcess, openInProcess } from './in-process.ts';
 import { SIMULATOR_PASSWORD } from './password.ts';
 import { loadState, type SavedSimulation, saveState } from './persistence.ts';
 import { type Seed, seedWorld } from './seed.ts';
-import type { SimulatorState } from './state.ts';
 import { World } from './world.ts';
 
 export interface SimulatorOptions extends Omit<Seed, 'at'> {
@@ -103,11 +102,6 @@ export function openInProcessSimulator(seed: Seed): InProcessSimulator {
 /** A simulated cloud built from a fleet file. */
 export function openFleetSimulator(fleet: FleetFile, seed: FleetSeed): InProcessSimulator {
   return inProcessSimulatorOf(worldOf(fleet, seed, HANDLERS));
-}
-
-/** A simulated cloud that continues from this state. */
-export function openStateSimulator(state: SimulatorState): InProcessSimulator {
-  return inProcessSimulatorOf(new World(state, HANDLERS));
 }
 
 function inProcessSimulatorOf(world: World): InProcessSimulator {

@@ -14,7 +14,7 @@ export interface DemoOptions {
   readonly jobs?: string;
 }
 
-/** A reboot takes a second or two. */
+/** A reboot takes five seconds. */
 const DEFAULT_PACE = 60;
 
 /** Default number of servers per hypervisor. */
@@ -30,13 +30,15 @@ export function defineDemo(command: Command): void {
 
 function withOptions(command: Command): Command {
   return command
-    .description('Demonstrates a night of maintenance on a simulated cloud. This takes about a minute.')
+    .description(
+      'Plays two days of the four main jobs on a simulated cloud, and then serves the console. This takes about a minute.',
+    )
     .option('--seed <n>', 'random seed; the same seed gives the same cloud', integerFrom(0), 7)
     .option('--hypervisors <n>', 'number of hypervisors', integerFrom(MIN_HYPERVISORS, 99), 24)
     .option('--servers <n>', 'number of servers (default: 13 per hypervisor)', integerFrom(0))
     .option(
       '--pace <n>',
-      'speed of the simulated machines, as a multiple of real time',
+      'speed of the simulated machines after those days, as a multiple of real time',
       integerFrom(1, 3600),
       DEFAULT_PACE,
     )

@@ -5,7 +5,7 @@ const commands: CommandList = {
   top: [
     {
       usage: 'demo',
-      summary: 'watch a night of maintenance on a simulated cloud',
+      summary: 'watch the four main jobs on a simulated cloud',
       load: async () => (await import('./demo-command.ts')).defineDemo,
     },
   ],

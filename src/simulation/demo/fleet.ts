@@ -1,34 +1,56 @@
 /** Creates the simulated cloud of the demo. */
 
+import { DAY_MS } from '../../common/time/duration.ts';
+import type { EpochMs } from '../../common/time/instant.ts';
 import { HANDLERS } from '../cloud/event-handlers.ts';
-import { seedWorld } from '../cloud/seed.ts';
+import { NEW_KERNEL, OLD_KERNEL, seedWorld } from '../cloud/seed.ts';
 import type { SimulatedHypervisor, SimulatedServer, SimulatorState } from '../cloud/state.ts';
+import { PACE, type SimulatedTimings } from '../cloud/timings.ts';
 
 export interface FleetOptions {
   readonly seed: number;
   readonly hypervisors: number;
   readonly servers: number;
-  /** ms since 1970. */
-  readonly at: number;
+  readonly at: EpochMs;
 }
 
-/** Hosts with a slow boot and a busy network. */
-const PACE = { awayMs: 75_000, agentMs: 10_000, mbPerSecond: 600 };
+/** Physical machines on a busy network. The APIs answer at once, so that the daemon's own checks need no time. */
+const MACHINES = { stopMs: 5000, awayMs: 285_000, agentMs: 10_000, mbPerSecond: 600, tokenMs: 30 * DAY_MS };
 
 /**
  * A cloud with a bit of everything: empty hypervisors, some to drain, one whose servers cannot move, and one that
- * somebody else has disabled. All have a new kernel, which only the other GPU hypervisors are running. The same options
- * always give the same cloud.
+ * somebody else has disabled. That one and the other GPU hypervisors already run the new kernel.
+ * The same options always give the same cloud.
  */
 export function seedFleet(options: FleetOptions): SimulatorState {
-  const { state } = seedWorld({ ...options, pace: PACE }, HANDLERS);
+  const { state } = seedWorld({ ...options, pace: MACHINES }, HANDLERS);
   const hosts = Object.values(state.hypervisors);
-  const kernels = [...new Set(hosts.flatMap((host) => host.kernels))].toSorted();
   const withGpus = hosts.filter(({ stock, disabled }) => stock.gpus > 0 && !disabled);
-  const [, ...others] = withGpus.toSorted((a, b) => gpuServersOn(state, b) - gpuServersOn(state, a));
-  for (const host of hosts) host.kernels = kernels;
-  for (const host of others) host.boot = { ...host.boot, kernel: kernels.at(-1)! };
+  const [, ...otherGpuHosts] = withGpus.toSorted((a, b) => gpuServersOn(state, b) - gpuServersOn(state, a));
+  for (const host of hosts) {
+    const isPatched = host.disabled || otherGpuHosts.includes(host);
+    if (isPatched) host.boot = { ...host.boot, kernel: NEW_KERNEL };
+    host.kernels = isPatched ? [OLD_KERNEL, NEW_KERNEL] : [OLD_KERNEL];
+    host.packages = { mirror: { kernel: OLD_KERNEL } };
+  }
+  // Three hypervisors also run Ceph, so that their reboots show how Nightshift handles it.
+  for (const host of hosts.slice(0, 3)) host.setup = { services: ['ceph-osd'] };
   return state;
+}
+
+/** Puts the new kernel on the mirror of every hypervisor. */
+export function publishKernel({ hypervisors }: SimulatorState): void {
+  for (const host of Object.values(hypervisors))
+    host.packages = { ...host.packages, mirror: { kernel: NEW_KERNEL } };
+}
+
+/** The timings of machines that are `times` faster than those of the seeded cloud. */
+export function fasterMachines(times: number): SimulatedTimings {
+  const pace = { ...PACE, ...MACHINES };
+  const shortened = (
+    ['heartbeatMs', 'reportMs', 'stepMs', 'stopMs', 'awayMs', 'agentMs', 'lookMs'] as const
+  ).map((key) => [key, Math.ceil(pace[key] / times)]);
+  return { ...pace, ...Object.fromEntries(shortened), mbPerSecond: pace.mbPerSecond * times };
 }
 
 function gpuServersOn(state: SimulatorState, { host }: SimulatedHypervisor): number {

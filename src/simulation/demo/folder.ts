@@ -7,31 +7,37 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
+  statSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { messageOf, PermanentError } from '../../common/errors.ts';
 import { HOUR_MS } from '../../common/time/duration.ts';
-import type { Json } from '../../core/engine/job.ts';
+import type { EpochMs } from '../../common/time/instant.ts';
 import { leavePrivateRedis } from '../../core/engine/redis/private-redis.ts';
 import { makeSshKeys } from '../cloud/hosts/hosts.ts';
 import { saveState } from '../cloud/persistence.ts';
 import type { SimulatorState } from '../cloud/state.ts';
 import type { FleetOptions } from './fleet.ts';
 
-/** Parameters of a night, stored so that it can be continued. */
+/** The parameters of a demo, stored so that it can be continued. */
 export interface DemoSettings {
+  /** `at` is the real time at which the demo was started. */
   readonly fleet: FleetOptions;
   readonly timesFaster: number;
+  /** The port of the console, to which the mails link. */
+  readonly apiPort: number;
 }
 
-/** A row that the jobs of earlier nights have left in a table. */
-export interface HistoryRow {
-  readonly table: string;
-  readonly key: string;
-  readonly value: Json;
+/** The moment at which the demo has killed the daemon, and the migration that was under way. */
+export interface StagedCrash {
+  readonly at: EpochMs;
+  readonly server: string;
+  readonly hypervisor: string;
 }
 
 export interface Folder {
@@ -49,7 +55,9 @@ const NIGHT = 'night.json';
 const CLOUD = 'cloud.json';
 const OVER = 'over';
 const STATE = 'state';
-const HISTORY = 'history.json';
+const CRASH = 'crash.json';
+/** An empty file whose modification time is the simulated time, because that can be set cheaply and atomically. */
+const CLOCK = 'clock';
 const CONTINUES_WITHIN_MS = 4 * HOUR_MS;
 
 /** The folder of the demo with this number. */
@@ -93,11 +101,11 @@ export function stateDir(folder: Folder): string {
   return folder.at(STATE);
 }
 
-/** The interrupted night in this folder, unless its window is about to close. */
+/** The interrupted night in this folder, unless it was begun hours ago. */
 export function findInterruptedNight(folder: Folder, now: number): DemoSettings | undefined {
-  if (existsSync(folder.at(OVER)) || !existsSync(cloudFile(folder)) || !existsSync(folder.at(HISTORY)))
+  if (existsSync(folder.at(OVER)) || !existsSync(cloudFile(folder)) || !existsSync(folder.at(CLOCK)))
     return undefined;
-  const night = JSON.parse(readFileSync(folder.at(NIGHT), 'utf8')) as DemoSettings;
+  const night = readDemoSettings(folder);
   return now - night.fleet.at < CONTINUES_WITHIN_MS ? night : undefined;
 }
 
@@ -112,19 +120,34 @@ export async function emptyFolder(folder: Folder): Promise<boolean> {
 }
 
 /** The cloud is written last: if the process is killed before, no night has begun. */
-export function beginNight(
-  folder: Folder,
-  night: DemoSettings,
-  state: SimulatorState,
-  history: readonly HistoryRow[],
-): void {
+export function beginNight(folder: Folder, night: DemoSettings, state: SimulatorState): void {
   writeFileSync(folder.at(NIGHT), `${JSON.stringify(night)}\n`);
-  writeFileSync(folder.at(HISTORY), JSON.stringify(history));
+  writeFileSync(folder.at(CLOCK), '');
+  saveSimulatedTime(folder, state.at);
   saveState(cloudFile(folder), { state, keys: makeSshKeys() });
 }
 
-export function readHistory(folder: Folder): HistoryRow[] {
-  return JSON.parse(readFileSync(folder.at(HISTORY), 'utf8')) as HistoryRow[];
+export function readDemoSettings(folder: Folder): DemoSettings {
+  return JSON.parse(readFileSync(folder.at(NIGHT), 'utf8')) as DemoSettings;
+}
+
+export function saveSimulatedTime(folder: Folder, now: EpochMs): void {
+  utimesSync(folder.at(CLOCK), now / 1000, now / 1000);
+}
+
+export function readSimulatedTime(folder: Folder): EpochMs {
+  return Math.ceil(statSync(folder.at(CLOCK)).mtimeMs);
+}
+
+export function saveCrash(folder: Folder, crash: StagedCrash): void {
+  writeFileSync(folder.at(`${CRASH}.new`), `${JSON.stringify(crash)}\n`);
+  renameSync(folder.at(`${CRASH}.new`), folder.at(CRASH));
+}
+
+/** Undefined until the demo has killed the daemon. */
+export function readCrash(folder: Folder): StagedCrash | undefined {
+  const file = folder.at(CRASH);
+  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as StagedCrash) : undefined;
 }
 
 /** Marks the night as over, so that the next demo in this folder begins a new one. */

@@ -1,22 +1,26 @@
 /**
- * The demo: a night of maintenance on a simulated cloud, executed by the real daemon.
+ * The demo: two days of the four jobs on a simulated cloud, executed by the real daemon.
  *
- * Exit codes: 0 the night is over, or was stopped at a terminal · 1 something failed that was not meant to · 2 invalid options · 3 a run needs a
- * decision · 128 + n stopped by a signal.
+ * Exit codes: 0 the days are over, or were stopped at a terminal · 1 something failed · 2 invalid options · 3 a run
+ * needs a decision · 128 + n stopped by a signal.
  */
 
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { CommanderError } from 'commander';
 import { PermanentError } from '../../common/errors.ts';
+import { formatList } from '../../common/format.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
 import { EXIT } from '../../core/cli/exit-codes.ts';
 import { programAsTyped } from '../../core/cli/invocation.ts';
 import { codeOfError } from '../../core/cli/report-failure.ts';
+import { leavePrivateRedis } from '../../core/engine/redis/private-redis.ts';
 import { version } from '../../core/installation/version.ts';
 import { wrap } from '../../core/reports/text-width.ts';
 import { type DemoOptions, parseDemoOptions } from '../commands/demo-command.ts';
-import { type DemoEnvironment, openDemo, showAsDaemon } from './environment.ts';
+import type { Demo } from './environment.ts';
+import { readSiteJobs } from './extra-jobs.ts';
+import { seedFleet } from './fleet.ts';
 import {
   beginNight,
   type DemoSettings,
@@ -26,14 +30,19 @@ import {
   findInterruptedNight,
   folderOf,
   lock,
+  stateDir,
 } from './folder.ts';
-import { playHistory } from './history.ts';
-import { readSiteJobs } from './night-settings.ts';
-import { countVulnerable, HISTORY_DAYS, repairHypervisor, stageNight } from './scenario.ts';
+import { openNarrator } from './narrator.ts';
+import { findReplyPath } from './owner.ts';
+import { playPast } from './past.ts';
+import { choosePort, usualPort } from './ports.ts';
+import { followVisitor, openPresent, type Present, readDemoOutcome, showAsDaemon } from './present.ts';
+import { demoTimes } from './scenario.ts';
 import { openScreen } from './screen.ts';
-import { MAIL_FOLDER, TOKEN } from './site.ts';
+import { MAIL_FOLDER } from './site.ts';
+import { tellStory } from './story.ts';
 import { type DemoOutcome, formatIntroduction, formatOutcome, unexpectedErrors } from './summary.ts';
-import { DemoWatcher } from './watch.ts';
+import { prepareRelease } from './vendor.ts';
 
 const MAX_DEMOS = 20;
 /** The terminal and npm may both forward the same Ctrl-C. */
@@ -52,38 +61,37 @@ async function main(): Promise<number> {
   delete process.env['REDIS_URL'];
   const { folder, interrupted } = await chooseFolder(options.fresh);
   const siteJobs = await readSiteJobs(folder, jobs);
-  const night = interrupted ?? (await prepareNight(folder, options, stop.signal));
-  if (night === undefined) return exitCodeAfter(stop);
-  const environment = await openDemo(folder, night, { siteJobs, program });
+  const night = interrupted ?? (await prepareNight(folder, options));
+  const demo = { folder, night, siteJobs, program };
+  const startOver = interrupted && `${demoCommand}${byNpm ? ' --' : ''} --new`;
+  printLines(formatIntroduction({ version: version(), hypervisors: night.fleet.hypervisors, startOver }));
+  const narrator = openNarrator(screen, demoTimes(night.fleet.at).zone);
   try {
-    if (screen.interactive) stop.onReload = await showAsDaemon(environment);
-    announce(environment, folder, night, interrupted !== undefined);
-    const watch = new DemoWatcher(environment, screen, {
-      beganAt: new Date(night.fleet.at).toISOString(),
-      vulnerable: countVulnerable(environment.simulator.world.state),
-      madeToFail: Object.keys(environment.simulator.faults.reboots),
-      zone: environment.installation.config.timezone,
-    });
-    await environment.installation.engine.start();
-    const ending = await watch.night(stop.signal);
-    if (ending.kind === 'interrupted') {
-      screen.show([]);
-      printLines([`The demo has stopped. To continue this night, run: ${demoCommand}`]);
-      return exitCodeAfter(stop);
-    }
-
-    if (ending.kind === 'over') endNight(folder);
-    await handOver(environment, folder, watch, ending);
-    if (screen.interactive) {
-      await watch.after(stop.signal);
-      screen.print(['']);
-      return 0;
-    }
-    if (ending.kind === 'needs a decision') return 3;
-    return unexpectedErrors(ending) > 0 ? 1 : 0;
+    await playPast(demo, narrator, stop.signal);
   } finally {
-    await environment.close();
+    screen.show([]);
+    // A daemon that was killed has left its Redis running.
+    await leavePrivateRedis({ stateDir: stateDir(folder) });
   }
+  if (stop.signal.aborted) {
+    printLines([`The demo has stopped. To continue this night, run: ${demoCommand}`]);
+    return exitCodeAfter(stop);
+  }
+
+  await using present = await openPresent(demo);
+  if (screen.interactive) stop.onReload = await showAsDaemon(present.installation);
+  narrator.tell(tellStory(present.facts));
+  const outcome = await readDemoOutcome(present);
+  const needsDecision = outcome.runs.some(({ state }) => state === 'needs-decision');
+  if (!needsDecision) endNight(folder);
+  await handOver(demo, present, outcome);
+  if (screen.interactive) {
+    await followVisitor(present.installation, narrator, stop.signal);
+    screen.print(['']);
+    return 0;
+  }
+  if (needsDecision) return 3;
+  return unexpectedErrors(outcome) > 0 ? 1 : 0;
 }
 
 /** The first folder that no other demo is using. It is emptied, unless it has a night to continue. */
@@ -101,65 +109,36 @@ async function chooseFolder(
   throw new PermanentError(`${MAX_DEMOS} demos are already running; stop one of them.`);
 }
 
-/** Plays the two weeks before the night. Undefined if `signal` aborts. */
 async function prepareNight(
   folder: Folder,
   { pace, seed, hypervisors, servers }: Omit<DemoOptions, 'jobs'>,
-  signal: AbortSignal,
-): Promise<DemoSettings | undefined> {
-  const night = { fleet: { seed, hypervisors, servers, at: Date.now() }, timesFaster: pace };
-  const onDay = (day: number) =>
-    screen.show([`Simulating the last two weeks: day ${day} of ${HISTORY_DAYS}`]);
-  try {
-    const { state, rows } = await playHistory(night, { signal, onDay });
-    beginNight(folder, night, stageNight(state, pace), rows);
-    return night;
-  } catch (error) {
-    if (signal.aborted) return undefined;
-    throw error;
-  } finally {
-    screen.show([]);
-  }
+): Promise<DemoSettings> {
+  const fleet = { seed, hypervisors, servers, at: Date.now() };
+  const night = { fleet, timesFaster: pace, apiPort: await choosePort(usualPort('api', folder)) };
+  const { start } = demoTimes(fleet.at);
+  await prepareRelease(folder, start);
+  beginNight(folder, night, seedFleet({ ...fleet, at: start }));
+  return night;
 }
 
-function announce(
-  { server }: DemoEnvironment,
-  folder: Folder,
-  night: DemoSettings,
-  isContinued: boolean,
-): void {
-  printLines(
-    formatIntroduction({
-      version: version(),
-      hypervisors: night.fleet.hypervisors,
-      consoleUrl: server.url,
-      token: TOKEN,
-      mailFolder: `${folder.name}/${MAIL_FOLDER}`,
-      pace: night.timesFaster,
-      startOver: isContinued ? `${demoCommand}${byNpm ? ' --' : ''} --new` : undefined,
-    }),
-  );
-}
-
-/** Says what is left. On a terminal, the visitor can go on from there. */
+/** Says how things stand, and where the result of each job is. On a terminal, the visitor can go on from there. */
 async function handOver(
-  { simulator, installation }: DemoEnvironment,
-  folder: Folder,
-  watch: DemoWatcher,
+  { folder }: Demo,
+  { consoleUrl, facts }: Present,
   outcome: DemoOutcome,
 ): Promise<void> {
   const { interactive: staysOpen, width } = screen;
-  if (staysOpen) for (const name of outcome.madeToFail) repairHypervisor(simulator.world, name);
-  const silent = outcome.facts.asked.find(({ hasReplied }) => !hasReplied);
+  const [question] = facts.questions;
+  const path = staysOpen && question ? await findReplyPath(folder.at(MAIL_FOLDER), question) : undefined;
   const lines = formatOutcome(outcome, {
-    now: new Date(),
-    zone: installation.config.timezone,
     width,
     nightshift: `${otherRedis ? 'env -u REDIS_URL ' : ''}${program} -c ${asTyped([`${folder.name}/nightshift.yaml`])}`,
+    mailFolder: `${folder.name}/${MAIL_FOLDER}`,
+    consoleUrl,
     staysOpen,
-    replyLink: staysOpen && silent ? await watch.findReplyLink(silent) : undefined,
+    reply: question && path ? { server: formatList(question.servers, 2), path } : undefined,
   });
-  screen.print(['', ...lines]);
+  screen.print(lines);
 }
 
 function exitCodeAfter(stop: StopSignal): number {

@@ -1,56 +1,98 @@
-/** Configuration files of the demo: an ordinary configuration that points to the simulated cloud. */
+/** The configuration of the demo: what `nightshift init` writes, with every job uncommented and armed. */
 
 import { createHash } from 'node:crypto';
-import { stringify } from 'yaml';
+import { join } from 'node:path';
+import { parse, stringify } from 'yaml';
+import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
+import { formatStarterConfig } from '../../modules/hypervisors/setup/starter.ts';
 import type { Simulator } from '../cloud/simulator.ts';
+import { ROOT, type SiteJobs } from './extra-jobs.ts';
 import { type Folder, stateDir } from './folder.ts';
-import { PATCHES_FILE, patchList } from './patch-list.ts';
 
 /** The bearer token of the demo's API. */
 export const TOKEN = 'demo';
 export const MAIL_FOLDER = 'mail';
 
 interface SiteOptions {
-  readonly simulator: Pick<Simulator, 'env' | 'world'> & Partial<Pick<Simulator, 'ssh'>>;
+  readonly simulator: Pick<Simulator, 'env' | 'ssh'>;
+  readonly zone: string;
   readonly apiPort: number;
-  /** Further keys of the configuration. */
-  readonly settings: object;
+  readonly pakitiUrl: string;
+  /** The section `announcements`. */
+  readonly announcements: object;
+  readonly siteJobs: SiteJobs;
 }
 
+/** The keys of the first configuration that the demo adds to. */
+interface FirstConfig {
+  readonly http: object;
+  readonly ssh: object;
+  readonly mail: { readonly from: string };
+  readonly jobs: Record<string, { readonly schedule: string; readonly options?: object }>;
+}
+
+const COMMENTED_SETTING = /^( *)#(?=\w| {2}\w)/gm;
+
+const NOTE = 'Overwritten by the demo at every start';
+
 /** Contents of the files that must be in the folder before the installation is opened, by name. */
-export function siteFiles(
-  folder: Folder,
-  { simulator: { env, world, ssh }, apiPort, settings }: SiteOptions,
-): Readonly<Record<string, string>> {
-  const configuration = {
-    dryRun: false,
-    operators: { mail: ['cloud-ops@example.org'] },
-    stateDir: stateDir(folder),
-    http: {
-      listen: `127.0.0.1:${apiPort}`,
-      publicUrl: `http://127.0.0.1:${apiPort}`,
-      tokens: [{ name: 'demo', may: 'operate', sha256: createHash('sha256').update(TOKEN).digest('hex') }],
-    },
-    clouds: { main: { cloud: 'demo', file: folder.at('clouds.yaml') } },
-    ssh: ssh && {
-      user: ssh.user,
-      key: `file:${folder.at('ssh-key')}`,
-      knownHosts: folder.at('known-hosts'),
-      addresses: ssh.addresses,
-    },
-    mail: { folder: folder.at(MAIL_FOLDER), from: 'Nightshift <nightshift@demo.example>' },
-    feeds: { list: { drop: { file: folder.at(PATCHES_FILE), listsClean: true } } },
-    ...settings,
-    // A killed demo can be continued once its leases have expired. Shorter ones would be lost on a busy machine.
-    engine: { leaseMs: 10_000, renewMs: 750, reconcileMs: 500 },
-  };
-  const note = 'Overwritten by the demo at every start';
+export function siteFiles(folder: Folder, site: SiteOptions): Readonly<Record<string, string>> {
+  const settings = stringify(demoConfig(folder, site), { aliasDuplicateObjects: false });
   return {
-    'nightshift.yaml': `# ${note}. An ordinary configuration for a simulated cloud.\n${stringify(configuration, { aliasDuplicateObjects: false })}`,
-    'clouds.yaml': `# ${note}.\n${stringify({ clouds: { demo: cloudEntry(env) } })}`,
-    ...(ssh && { 'ssh-key': ssh.key, 'known-hosts': ssh.knownHosts }),
-    [PATCHES_FILE]: patchList(Object.keys(world.state.servers), new Date()),
+    'nightshift.yaml': `# ${NOTE}. The settings of nightshift init, armed, and for every day of the week.\n${settings}`,
+    ...accessFiles(site.simulator),
   };
+}
+
+/** The credentials for the simulated cloud, which is called `demo`, and for its hosts. */
+export function accessFiles({ env, ssh }: SiteOptions['simulator']): Readonly<Record<string, string>> {
+  return {
+    'clouds.yaml': `# ${NOTE}.\n${stringify({ clouds: { demo: cloudEntry(env) } })}`,
+    'ssh-key': ssh.key,
+    'known-hosts': ssh.knownHosts,
+  };
+}
+
+function demoConfig(folder: Folder, site: SiteOptions): object {
+  const { simulator, zone, apiPort, pakitiUrl, announcements, siteJobs } = site;
+  const { user, addresses } = simulator.ssh;
+  const text = formatStarterConfig({
+    reference: join(ROOT, 'config/nightshift.example.yaml'),
+    timezone: zone,
+    stateDir: stateDir(folder),
+    cloud: { cloud: 'demo', file: folder.at('clouds.yaml') },
+    ssh: { user, key: `file:${folder.at('ssh-key')}`, knownHosts: folder.at('known-hosts') },
+    tokenHash: createHash('sha256').update(TOKEN).digest('hex'),
+  });
+  const first = parse(text.replaceAll(COMMENTED_SETTING, '$1')) as FirstConfig;
+  return {
+    ...first,
+    dryRun: false,
+    http: { ...first.http, listen: `127.0.0.1:${apiPort}`, publicUrl: `http://127.0.0.1:${apiPort}` },
+    ssh: { ...first.ssh, addresses },
+    mail: { folder: folder.at(MAIL_FOLDER), from: first.mail.from },
+    heartbeat: { file: folder.at('heartbeat') },
+    feeds: { pakiti: { pakiti: { url: pakitiUrl } } },
+    announcements,
+    jobsDir: siteJobs.folder,
+    jobs: {
+      ...armJobs(first.jobs),
+      ...Object.fromEntries(['drain-hypervisor', ...siteJobs.names].map((name) => [name, { armed: true }])),
+      ...Object.fromEntries(siteJobs.hidden.map((name) => [name, { hidden: true }])),
+    },
+  };
+}
+
+/** The jobs run on every day, because the demo may be started on any. */
+function armJobs(jobs: FirstConfig['jobs']): object {
+  // The cloud has GPU servers, has no host that could ping servers, and does not hold the daemon.
+  const forThisCloud = { owners: { ask: true, otherwise: 'restart' }, monitor: undefined, self: [] };
+  return Object.fromEntries(
+    Object.entries(jobs).map(([name, job]) => {
+      const options = name === CAMPAIGN_JOB ? { ...job.options, ...forThisCloud } : job.options;
+      return [name, { ...job, armed: true, schedule: job.schedule.replace(/\S+$/, '*'), options }];
+    }),
+  );
 }
 
 /** Converts OS_* environment variables to an entry of clouds.yaml. */

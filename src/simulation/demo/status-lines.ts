@@ -2,9 +2,20 @@
 
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import { renderProgress } from '../../core/actions/format-log.ts';
-import type { LabelOf } from '../../core/actions/step-labels.ts';
+import { type LabelOf, stepLabeller } from '../../core/actions/step-labels.ts';
+import type { Engine } from '../../core/engine/engine.ts';
 import { isOver, type RunRecord } from '../../core/engine/runs/runs.ts';
 import { groupRunTrees } from './run-trees.ts';
+
+export async function readStatusLines({ runs }: Engine, width: number): Promise<string[]> {
+  const briefs = await runs.open();
+  if (!briefs.some(({ state }) => state === 'running')) return [];
+  const open = (await Promise.all(briefs.map(({ id }) => runs.get(id)))).filter((run) => run !== undefined);
+  const labels = open
+    .filter(({ state }) => state === 'running')
+    .map(async ({ id, job }) => [id, await stepLabeller(job, await runs.journal(id))] as const);
+  return statusLines(open, new Map(await Promise.all(labels)), width);
+}
 
 /** `labels` has the labels of the steps of each running run, by its id. A run that is only waiting gets no line. */
 export function statusLines(

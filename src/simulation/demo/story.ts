@@ -1,103 +1,130 @@
-/** Tells the demo's night in one line for each event. Everything that it says comes from the records of that night. */
+/** Tells the demo's two days in one line for each event. Everything that it says comes from the records of those days. */
 
 import { formatCount, formatList } from '../../common/format.ts';
-import { compareText } from '../../common/text/compare-text.ts';
+import { byName } from '../../common/names.ts';
 import { asSentence } from '../../common/text/sentence.ts';
-import { toSingleLine } from '../../common/text/strip-control-chars.ts';
-import { wallClockAt } from '../../common/time/local-time.ts';
+import type { EpochMs } from '../../common/time/instant.ts';
 import { isOver, type RunRecord } from '../../core/engine/runs/runs.ts';
-import { wrap } from '../../core/reports/text-width.ts';
 import { hasMoved } from '../../modules/hypervisors/drain/story-moves.ts';
-import { isMet } from '../../modules/hypervisors/state/fixes/fix-evidence.ts';
-import { isProtected } from '../../modules/hypervisors/tables/fix-verdict.ts';
-import { formatReply, type OwnerReply } from '../../modules/openstack/owners/replies.ts';
-import type { AskedOwner, NightFacts } from './night-facts.ts';
-import { VULNERABILITY } from './scenario.ts';
+import { Verdict } from '../../modules/hypervisors/names/verdict.ts';
+import type { MoveSpan, RebootEntry } from '../../modules/hypervisors/tables/nights.ts';
+import type { DemoFacts, Night } from './facts.ts';
 
 export interface StoryEvent {
   /** An event is printed once for each key. */
   readonly key: string;
-  readonly at: string;
+  readonly at: EpochMs;
   readonly text: string;
 }
 
-/** What the demo has arranged for the night. */
-export interface Staging {
-  readonly beganAt: string;
-  /** The number of hypervisors that lacked the fix then. */
-  readonly vulnerable: number;
-  /** The hypervisors that are made to boot their old kernel. */
-  readonly madeToFail: readonly string[];
-  readonly zone: string;
-}
-
-/** The width of the time column. */
-export const INDENT = ' '.repeat(7);
+const NAMES_SHOWN = 2;
 
 /** Oldest first. */
-export function tellNight(facts: NightFacts, staging: Staging): StoryEvent[] {
-  const advisory = {
-    key: 'advisory',
-    at: staging.beganAt,
-    text: `The advisory ${VULNERABILITY} still needs a new kernel on ${formatCount(staging.vulnerable, 'hypervisor')}.`,
-  };
-  const events = [
-    advisory,
-    ...[...Map.groupBy(facts.asked, ({ hypervisor }) => hypervisor).values()].map(tellQuestions),
-    ...facts.replies.map((reply) => tellReply(reply, staging.zone)),
-    ...facts.reboots.map((reboot) => ({
-      key: `${reboot.run} ${reboot.verdict}`,
-      at: latest(Object.values(reboot.phases).flatMap(({ to }) => to ?? [])),
-      text: describeReboot(reboot, facts, staging),
-    })),
-  ].toSorted((a, b) => compareText(a.at, b.at));
+export function tellStory(facts: DemoFacts): StoryEvent[] {
   return [
-    ...tellMetFix(facts.earlierFix, staging.beganAt),
-    ...events,
-    ...tellMetFix(facts.fix, events.at(-1)!.at),
-  ];
+    ...tellNotices(facts),
+    ...tellReleases(facts),
+    ...tellQuestions(facts),
+    ...tellCrash(facts),
+    ...facts.nights.flatMap((night) => [
+      ...tellDefragmentation(night),
+      ...tellTroubles(night),
+      ...tellCampaign(night),
+    ]),
+  ].toSorted((a, b) => a.at - b.at);
 }
 
-function tellMetFix(fix: NightFacts['fix'], at: string): StoryEvent[] {
-  if (fix === undefined || !isMet(fix)) return [];
-  const text = `${fix.id} is done: all ${fix.hosts.length} hypervisors have the fix, with evidence.`;
-  return [{ key: `met ${fix.id}`, at, text }];
+function tellNotices({ unpatchedServers, notices }: DemoFacts): StoryEvent[] {
+  if (notices.length === 0) return [];
+  const text = `Pakiti has reported ${formatCount(unpatchedServers, 'unpatched server')}. ${formatCount(notices.length, 'owner gets', 'owners get')} a mail.`;
+  return [{ key: 'notices', at: Math.max(...notices), text }];
 }
 
-function tellQuestions(asked: readonly AskedOwner[]): StoryEvent {
-  const { hypervisor } = asked[0]!;
-  const names = asked.map(({ server }) => server);
-  const owners = names.length === 1 ? 'Its owner gets' : 'Their owners get';
-  return {
-    key: `questions ${hypervisor}`,
-    at: latest(asked.map(({ at }) => at)),
-    text: `${formatList(names, 3)} cannot be moved off ${hypervisor}. ${owners} a mail.`,
+function tellReleases({ releases }: DemoFacts): StoryEvent[] {
+  return releases.map(({ product, version, state, since, why }) => ({
+    key: `release ${version} ${state}`,
+    at: Date.parse(since),
+    text: `${product} ${version} is announced. ${state === 'verified' ? 'Its bundle is downloaded and verified.' : asSentence(why)}`,
+  }));
+}
+
+function tellQuestions({ questions }: DemoFacts): StoryEvent[] {
+  if (questions.length === 0) return [];
+  const servers = [...new Set(questions.flatMap((question) => question.servers))];
+  const owners = new Set(questions.map(({ to }) => to)).size === 1 ? 'The owner gets' : 'Their owners get';
+  const text = `${formatList(servers, NAMES_SHOWN)} cannot be migrated. ${owners} a mail.`;
+  return [{ key: 'questions', at: Math.min(...questions.map(({ at }) => at)), text }];
+}
+
+function tellDefragmentation({ entries }: Night): StoryEvent[] {
+  return entries
+    .filter((entry) => entry.kind === 'defragment')
+    .filter(({ moves }) => moves.length > 0)
+    .map(({ run, emptied, moves }) => ({
+      key: run,
+      at: Math.max(...moves.map(([from, to]) => to ?? from)),
+      text: `Defragmentation has emptied ${nameHypervisors(emptied)} with ${formatCount(countMigrations(moves), 'migration')}.`,
+    }));
+}
+
+function tellTroubles(night: Night): StoryEvent[] {
+  return listReboots(night)
+    .filter(({ verdict }) => verdict === Verdict.failed || verdict === Verdict.returnedToService)
+    .map((reboot) => ({
+      key: `${reboot.run} ${reboot.verdict}`,
+      at: endOf(reboot),
+      text: `${reboot.name} ${reboot.verdict === Verdict.failed ? 'has failed' : 'was not rebooted'}. ${asSentence(reboot.why)}`,
+    }));
+}
+
+/** Says nothing until the campaign has ended. */
+function tellCampaign(night: Night): StoryEvent[] {
+  const campaign = night.entries.find((entry) => entry.kind === 'campaign');
+  const rebooted = listReboots(night).filter(({ verdict }) => verdict === Verdict.rebooted);
+  if (campaign === undefined || rebooted.length === 0) return [];
+  const neededDrain = ({ moves }: RebootEntry): boolean => countMigrations(moves) > 0;
+  const firstDrained = rebooted.findIndex(neededDrain);
+  const wereEmptyFirst = firstDrained > 0 && rebooted.slice(firstDrained).every(neededDrain);
+  const names = rebooted.map(({ name }) => name);
+  const order = wereEmptyFirst
+    ? `, the ${firstDrained === 1 ? 'empty one' : `${firstDrained} empty ones`} first`
+    : '';
+  const text = `${nameHypervisors(names)} ${names.length === 1 ? 'is' : 'are'} updated and rebooted${order}.`;
+  return [{ key: campaign.run, at: Date.parse(campaign.endedAt), text }];
+}
+
+function tellCrash({ crash, nights }: DemoFacts): StoryEvent[] {
+  if (crash === undefined) return [];
+  const { at, server, hypervisor, repeated } = crash;
+  const killed = {
+    key: 'crash',
+    at,
+    text: `The demo kills the daemon (kill -9) while ${server} leaves ${hypervisor}.`,
   };
+  const reboot = nights
+    .flatMap(listReboots)
+    .find((entry) => entry.name === hypervisor && entry.verdict === Verdict.rebooted && endOf(entry) > at);
+  if (reboot === undefined) return [killed];
+  const text = `A new daemon has finished ${hypervisor}, and has repeated ${repeated === 0 ? 'no migration' : formatCount(repeated, 'migration')}.`;
+  return [killed, { key: 'recovery', at: endOf(reboot), text }];
 }
 
-function tellReply(reply: OwnerReply, zone: string): StoryEvent {
-  const { id, at, from, server, answer } = reply;
-  const text =
-    answer === 'may-stop'
-      ? `${from} agrees on the reply page to a restart of ${server.name}.`
-      : `${from} answers on the reply page about ${server.name}: "${formatReply(reply, zone)}".`;
-  return { key: `reply ${id}`, at, text };
+/** In the order in which they ended. */
+function listReboots({ entries }: Night): RebootEntry[] {
+  return entries.filter((entry) => entry.kind === 'reboot').toSorted((a, b) => endOf(a) - endOf(b));
 }
 
-function describeReboot(
-  { name, verdict, why, moves, failedChecks }: NightFacts['reboots'][number],
-  { fix }: NightFacts,
-  { madeToFail }: Staging,
-): string {
-  if (verdict === 'failed' && madeToFail.includes(name) && failedChecks.includes('kernel'))
-    return `The demo made ${name} boot its old kernel, so Nightshift keeps it disabled.`;
-  if (verdict !== 'done')
-    return `${name} ${verdict === 'failed' ? 'has failed' : 'was not rebooted'}. ${asSentence(why)}`;
-  if (!fix?.hosts.some((host) => host.name === name && isProtected(host.state)))
-    return `${name} was rebooted, but is not known to be patched.`;
-  const moved = moves.filter(([, , outcome]) => hasMoved(outcome)).length;
-  const drain = moved === 0 ? '' : `${formatCount(moved, 'migration')}, `;
-  return `${name} is patched after ${drain}an update and a reboot.`;
+function endOf({ phases }: RebootEntry): EpochMs {
+  return Math.max(0, ...Object.values(phases).map(({ from, to = from }) => (to ? Date.parse(to) : 0)));
+}
+
+function countMigrations(moves: readonly MoveSpan[]): number {
+  return moves.filter(([, , outcome]) => hasMoved(outcome)).length;
+}
+
+function nameHypervisors(names: readonly string[]): string {
+  const isShort = names.length > 0 && names.length <= NAMES_SHOWN;
+  return isShort ? formatList(names.toSorted(byName)) : formatCount(names.length, 'hypervisor');
 }
 
 /** The result of a run that the visitor has started; nothing until it has ended. */
@@ -112,24 +139,7 @@ export function tellRun({
   createdAt,
 }: RunRecord): StoryEvent[] {
   if (!isOver(state)) return [];
+  const at = Math.max(...[createdAt, ...steps.flatMap(({ endedAt }) => endedAt ?? [])].map(Date.parse));
   const result = report?.headline ?? error ?? state;
-  return [
-    {
-      key: `${id} ${state}`,
-      at: latest([createdAt, ...steps.flatMap(({ endedAt }) => endedAt ?? [])]),
-      text: `${acting ? job : `${job} (dry run)`}: ${result}`,
-    },
-  ];
-}
-
-function latest(times: readonly string[]): string {
-  return times.toSorted().at(-1) ?? '';
-}
-
-/** Wraps the event to `width`, with its local time in the first column. */
-export function formatEvent({ at, text }: StoryEvent, zone: string, width: number): string[] {
-  const time = at && new Date(wallClockAt(Date.parse(at), zone)).toISOString().slice(11, 16);
-  return wrap(toSingleLine(text), { width: width - INDENT.length, hang: 0 }).map(
-    (row, i) => (i === 0 ? time.padEnd(INDENT.length) : INDENT) + row,
-  );
+  return [{ key: `${id} ${state}`, at, text: `${acting ? job : `${job} (dry run)`}: ${result}` }];
 }

@@ -59,16 +59,11 @@ export async function openEnvironment({
   engine,
   more,
 }: EnvironmentOptions): Promise<Environment> {
-  const { world, inProcess, env } = simulator;
-  const settings = {
-    ...readOpenStackSettings({ env, cwd: stateDir, home: stateDir }),
-    // No retries in the client, because it would wait in real time. Steps retry in virtual time.
-    timing: { retryForMs: 0 },
-  };
+  const { world, inProcess } = simulator;
   const handback = new Map<string, readonly string[]>();
   const sent: OutgoingMail[] = [];
   const seen = {
-    cloud: openStackCloud(settings, (asked) => inProcess.exchange(asked)),
+    cloud: connectInProcess(simulator, stateDir),
     host: (name: string) => inProcess.host(name),
     handback: {
       write: async (subject: string, lines: readonly string[]) => void handback.set(subject, lines),
@@ -102,6 +97,12 @@ export async function openEnvironment({
     },
     close: () => virtual.engine.close(),
   };
+}
+
+/** The client does not retry, because it would wait in real time. Steps retry in virtual time. */
+export function connectInProcess({ env, inProcess }: InProcessSimulator, home: string): Clients['cloud'] {
+  const settings = { ...readOpenStackSettings({ env, cwd: home, home }), timing: { retryForMs: 0 } };
+  return openStackCloud(settings, (asked) => inProcess.exchange(asked));
 }
 
 /** Discards the engine's own log; the logs of runs are kept. */

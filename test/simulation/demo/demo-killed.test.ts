@@ -9,7 +9,7 @@ const { home, demo } = demos();
 describe('the demo', () => {
   it('stops the demo on SIGTERM, and continues it on the next start', async () => {
     const first = demo(...SMALL);
-    await first.says(/cannot be moved off|is patched after/);
+    await first.says(/cannot be migrated/);
     first.child.kill('SIGTERM');
     const stopped = await first.ended;
     const second = await demo(...SMALL).ended;
@@ -23,7 +23,10 @@ describe('the demo', () => {
   it('the demo starts a new simulated night after the previous one has finished, and a second demo gets its own ports and folder', async () => {
     const first = demo(...SMALL);
     const portsOf = async ({ says }: Demo, folder: string) => {
-      const [, api] = await says(/console +http:\/\/127\.0\.0\.1:(\d+)/);
+      await says(/Pakiti has reported/);
+      const [, api] = /listen: 127\.0\.0\.1:(\d+)/.exec(
+        readFileSync(join(home, folder, 'nightshift.yaml'), 'utf8'),
+      )!;
       const [, cloud] = /127\.0\.0\.1:(\d+)/.exec(readFileSync(join(home, folder, 'clouds.yaml'), 'utf8'))!;
       return [Number(cloud), Number(api)];
     };

@@ -1,12 +1,11 @@
-/** End-to-end test of the demo without a terminal: a small cloud at high speed, killed and continued. */
+/** End-to-end test of the demo without a terminal: a small cloud, killed and continued. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { loadState } from '../../../src/simulation/cloud/persistence.ts';
+import { NEW_KERNEL } from '../../../src/simulation/cloud/seed.ts';
 import { runCommand } from '../../support/command-hosts.ts';
 import { demos, ROOT, SMALL } from './demos.ts';
-
-const NEW_KERNEL = '6.1.0-28-amd64';
 
 const { home, demo } = demos();
 
@@ -21,25 +20,30 @@ function hypervisors(folder: string) {
 }
 
 describe('the demo', () => {
-  it('the demo continues after it is killed, and reboots each hypervisor once', async () => {
+  it('the demo continues after it is killed, shows its four jobs, and reboots each hypervisor once', async () => {
     const first = demo(...SMALL);
-    await first.says(/is patched after|boot its old kernel/);
+    await first.says(/Defragmentation has emptied/);
     await first.kill();
     const before = hypervisors('demo').filter(({ boots }) => boots > 0);
 
     const { exit, out, err } = await demo(...SMALL).ended;
 
-    expect({ exit, err }).toEqual({ exit: 0, err: '' });
+    expect({ exit, err }, out).toEqual({ exit: 0, err: '' });
     expect(out).toContain('The interrupted night continues.');
+    for (const job of [/Pakiti has/, /downloaded and verified/, /has emptied[^]*kill -9[^]*empty ones first/])
+      expect(out).toMatch(job);
     expect(before.length).toBeGreaterThan(0);
     const rebooted = hypervisors('demo').filter(({ boots }) => boots > 0);
     expect(rebooted.length).toBeGreaterThan(before.length);
-    expect(rebooted.map(({ boots }) => boots)).toEqual(rebooted.map(() => 1));
-    const [failed, ...others] = rebooted.filter(({ boot }) => boot.kernel !== NEW_KERNEL);
-    expect([failed?.disabled, others]).toEqual([true, []]);
-    expect(out).toContain(`The demo made ${failed?.name} boot its old kernel`);
+    expect(rebooted.map(({ boots, boot, disabled }) => [boots, boot.kernel, disabled])).toEqual(
+      rebooted.map(() => [1, NEW_KERNEL, false]),
+    );
+    const patched = hypervisors('demo').filter(({ boot }) => boot.kernel === NEW_KERNEL);
     expect(out).toMatch(
-      new RegExp(`^${rebooted.length - 1} hypervisors? \\w+ rebooted, .* no stopped servers`, 'm'),
+      new RegExp(
+        `^${patched.length} of 8 hypervisors are patched.* should be met.* Nothing needs attention`,
+        'm',
+      ),
     );
     const lines = out.split('\n').filter((line) => line !== '');
     expect(lines).toEqual([...new Set(lines)]);
@@ -47,14 +51,14 @@ describe('the demo', () => {
   });
 
   it('the demo leaves behind a configuration that lets commands query its runs', async () => {
-    const runs = JSON.parse(await nightshift('demo', 'runs')) as { id: string; state: string }[];
+    const runs = JSON.parse(await nightshift('demo', 'runs', '--job', 'reboot-hypervisors')) as object[];
     const why = await nightshift('demo', 'why', 'hypervisor hv08');
 
-    expect(runs.filter(({ id }) => /^reboot-hypervisors~\w+$/.test(id))).toHaveLength(1);
+    expect(runs).toMatchObject([{ state: 'succeeded' }, { state: 'succeeded' }]);
     expect(why).toContain('disk swap, ask Kim');
-    // There is one morning report, although the demo was killed and continued.
+    // Each night has one morning report, although the demo was killed and continued.
     const mails = readdirSync(join(home, 'demo', 'mail'));
-    expect(mails.filter((name) => /^reboot-hypervisors~.*\.report@/.test(name))).toHaveLength(1);
+    expect(mails.filter((name) => /^reboot-hypervisors~.*\.report@/.test(name))).toHaveLength(2);
   });
 
   it.each([

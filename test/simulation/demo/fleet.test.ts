@@ -1,5 +1,6 @@
 /** The demo's cloud is reproducible by seed. */
 import { describe, expect, it } from 'vitest';
+import { NEW_KERNEL } from '../../../src/simulation/cloud/seed.ts';
 import { seedFleet } from '../../../src/simulation/demo/fleet.ts';
 
 const AT = Date.UTC(2026, 10, 24, 22, 29);
@@ -11,16 +12,16 @@ describe('the cloud of the demo', () => {
   });
 
   it.each([7, 8, 9])(
-    'the demo cloud for seed %i has 23 hypervisors to reboot, of which one is blocked and one is disabled',
+    'the demo cloud for seed %i has 22 hypervisors to patch, of which one is blocked and none is disabled',
     (seed) => {
       const state = seedFleet({ seed, hypervisors: 24, servers: 310, at: AT });
       const hosts = Object.values(state.hypervisors);
-      const toReboot = hosts.filter(({ boot, kernels }) => boot.kernel !== kernels.at(-1));
+      const toReboot = hosts.filter(({ boot }) => boot.kernel !== NEW_KERNEL);
       const serversOn = (host: string) =>
         Object.values(state.servers).filter((server) => server.host === host);
 
-      expect(toReboot).toHaveLength(23);
-      expect(toReboot.filter(({ disabled }) => disabled)).toHaveLength(1);
+      expect(toReboot).toHaveLength(22);
+      expect(toReboot.filter(({ disabled }) => disabled)).toEqual([]);
       expect(
         toReboot.filter(({ host }) => serversOn(host).some(({ flavor }) => flavor === 'g1.gpu')),
       ).toHaveLength(1);
@@ -31,7 +32,7 @@ describe('the cloud of the demo', () => {
 
 it('the demo cloud includes empty hypervisors that need a reboot', () => {
   const { hypervisors, servers } = defaultFleet();
-  const toReboot = Object.values(hypervisors).filter(({ boot, kernels }) => boot.kernel !== kernels.at(-1));
+  const toReboot = Object.values(hypervisors).filter(({ boot }) => boot.kernel !== NEW_KERNEL);
   const used = new Set(Object.values(servers).map(({ host }) => host));
 
   expect(toReboot.filter(({ host }) => !used.has(host))).toHaveLength(3);

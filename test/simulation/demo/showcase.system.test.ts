@@ -1,7 +1,9 @@
 /** The demo on a terminal, as a visitor uses it: its story, every job that it lists, and every command that it prints. */
 
+import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { loadState } from '../../../src/simulation/cloud/persistence.ts';
 import { runCommand } from '../../support/command-hosts.ts';
@@ -12,6 +14,7 @@ import { failServiceCheck } from './failed-check.ts';
 
 const { home, demoOnTerminal } = demos();
 const env = { PATH: process.env.PATH, HOME: home, ...COMPILE_CACHE };
+const GPU_NODE = 'hv13';
 const REQUIRED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   'drain-hypervisor': ['-o', 'hypervisor=hv01', '-o', 'reason=repair', '-o', 'until=1h'],
 };
@@ -47,7 +50,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
 
   beforeAll(async () => {
     demo = demoOnTerminal('--hypervisors', '13', '--servers', '26', '--pace', '600');
-    await demo.says(/Ctrl-C stops it/);
+    await demo.says(/\/api\/v1\/jobs\/[^]*\[J/);
     shown = demo.screen().join('\n');
     await nightshift('run', 'restart-libvirt', '--go');
     await failServiceCheck(home, (args) => runCommand({ args, cwd: ROOT, env }));
@@ -55,25 +58,54 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     return () => demo.interrupt();
   });
 
-  it('the demo includes a failure, a question, a reply from an owner, a Ceph host and a release announcement', async () => {
-    const { out } = await nightshift('status');
-
-    expect(out).toMatch(/^Window +Open\./m);
-    expect(out).toMatch(/^Needs attention\n[^]* resume hv\d+$/m);
-    expect(out).toMatch(/May libvirt on hv\d+ be restarted now\?/);
-    expect(shown).toMatch(/agrees on the reply page to a restart of gpu-\d+/);
+  it('the demo has a valid configuration without warnings, a Ceph host and a verified release', async () => {
+    expect(await nightshift('check-config', '--connect')).toMatchObject({ exit: 0, err: '' });
+    expect((await nightshift('status')).out).toMatch(/May libvirt on hv\d+ be restarted now\?/);
     expect((await nightshift('--json', 'hypervisors')).out).toContain('Ceph OSDs');
     expect(shown).not.toContain('unexpectedly');
-    expect((await nightshift('releases')).out).toContain('Node OS');
+    expect((await nightshift('releases')).out).toMatch(/2\.4\.0.*verified/i);
   });
 
-  it('the demo starts with two weeks of history, and commands use the same clock as the demo', async () => {
+  it('the demo has played two nights, and commands use the same clock as the demo', async () => {
     const { out } = await nightshift('--json', 'hypervisors');
 
     const ages = (JSON.parse(out) as { bootedAt?: string }[]).map(
       ({ bootedAt = '' }) => (Date.now() - Date.parse(bootedAt)) / 86_400_000,
     );
-    expect(new Set(ages.filter((days) => days < 14).map(Math.round))).toEqual(new Set([0, 1, 8]));
+    expect(new Set(ages.filter((days) => days < 14).map(Math.floor))).toEqual(new Set([0, 1]));
+  });
+
+  it('the demo prints only commands that work, and its curl command starts a job', async () => {
+    const [status = ''] = /(?<= {2})nightshift -c .*/.exec(shown) ?? [];
+    const [curl = ''] = /curl .*\n.*/.exec(shown) ?? [];
+
+    const answers = [
+      await runCommand({ args: status.split(' ').slice(1), cwd: ROOT, env }),
+      await promisify(execFile)('sh', ['-c', curl], { env }),
+    ];
+
+    expect(answers).toMatchObject([
+      { exit: 0, err: '' },
+      { stdout: expect.stringContaining('"kind":"http"') },
+    ]);
+    await demo.says(/reboot-hypervisors \(dry run\): 12 of 13 hypervisors are patched/);
+  });
+
+  it('a visitor can have the owners of the GPU servers asked during the day', async () => {
+    const owners = { ask: true, gatherMinutes: 0, noticeHours: 0 };
+    const options = { owners, outsideWindow: true, pollMs: 20, watchSeconds: 1, waitPollSeconds: 10 };
+    const given = Object.entries(options).flatMap(([name, value]) => [
+      '-o',
+      `${name}=${JSON.stringify(value)}`,
+    ]);
+
+    await nightshift('run', 'reboot-hypervisors', ...given, '--go', '--follow');
+
+    await expect.poll(() => onTerminal('status', 400), { interval: 1000 }).toMatch(/owners were asked/);
+    // The campaign may have looked at the cloud before its wait disabled the hypervisor.
+    await nightshift('run', 'reboot-hypervisors');
+
+    expect(await onTerminal(`why ${GPU_NODE}`)).toMatch(/approve hv\d+ gpu-\d+/);
   });
 
   it('lists the servers that each hypervisor has after the night', async () => {
@@ -87,17 +119,16 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
   it('everyday commands fit 80 and 120 columns, break no word, and show times in the zone of the site', async () => {
     const status = await onTerminal('status');
     const [, zone] = /^Window .* \d\d:\d\d (\S+)\.$/m.exec(status) ?? [];
-    const [failed] = /(?<=nightshift resume )\S+/.exec(status) ?? [];
-    const [, blocked, server] = /nightshift approve (hv\d+) (\S+)/.exec(status) ?? [];
-    const about = [failed, blocked, server, 'CVE-2026-1234', 'check-services'].map((name) => `why ${name}`);
+    const [, blocked, server] = /approve (hv\d+) (\S+)/.exec(await onTerminal(`why ${GPU_NODE}`)) ?? [];
+    const about = ['hv01', blocked, server, 'patching', 'check-services'].map((name) => `why ${name}`);
     const [night] = JSON.parse((await nightshift('--json', 'runs', '--job', 'reboot-hypervisors')).out) as [
       { id: string },
     ];
     await onTerminal('run reboot-hypervisors');
     // The name of the job now stands for that dry run.
-    const runs = [failed, blocked, night.id, 'reboot-hypervisors'].map((name) => `show ${name}`);
+    const runs = ['hv01', blocked, night.id, 'reboot-hypervisors'].map((name) => `show ${name}`);
 
-    for (const line of ['status', 'runs', 'jobs', 'hypervisor list', `log ${failed}`, ...about, ...runs]) {
+    for (const line of ['status', 'runs', 'jobs', 'hypervisor list', 'log hv01', ...about, ...runs]) {
       const texts = [await onTerminal(line, 80), await onTerminal(line, 120)] as const;
       for (const [columns, text, other] of [
         [80, ...texts],
@@ -118,12 +149,14 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
 
   it('an operator finds what is unpatched and why, and records the answer of an owner, without an id', async () => {
     const status = await onTerminal('status');
-    const [command = '', blocked, server = ''] = /approve (hv\d+) (gpu-\d+) --answer yes/.exec(status) ?? [];
+    const [explain = ''] = /why hv\d+/.exec(status) ?? [];
+    const [command = '', blocked, server = ''] =
+      /approve (hv\d+) (gpu-\d+) --answer yes/.exec(await onTerminal(explain)) ?? [];
 
-    expect(await onTerminal('why CVE-2026-1234')).toMatch(new RegExp(`^Needs update.*\n[^]*${blocked}`, 'm'));
+    expect(await onTerminal('why patching')).toMatch(new RegExp(`^Due.*\n[^]*${blocked}`, 'm'));
     expect(await onTerminal(`why ${blocked}`)).toContain(server);
     expect(await onTerminal(`__complete -- approve ${blocked} gpu`)).toContain(server);
-    expect((await nightshift('why', 'CVE-2026-1243')).err).toContain('did you mean "CVE-2026-1234"?');
+    expect((await nightshift('why', 'hv0l')).err).toContain('did you mean "hv01"?');
     expect(await nightshift('approve', blocked!)).toMatchObject({
       exit: 2,
       err: expect.stringContaining(command),
@@ -133,9 +166,14 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
       exit: 2,
       err: expect.stringContaining(command),
     });
-    const [, agreed] = /owner of (gpu-\d+) has agreed/.exec(await onTerminal(`why ${blocked}`, 400)) ?? [];
-    expect(await onTerminal(`why ${agreed}`, 200)).toMatch(/has agreed to a restart[^]*owner replied/);
-    // The other owner has answered, so only one question is open.
+    const other = (await onTerminal(`why ${blocked}`, 400))
+      .match(/gpu-\d+/g)!
+      .find((name) => name !== server)!;
+    await onTerminal(command.replace(server, other));
+    await expect
+      .poll(() => onTerminal(`why ${other}`, 200), { interval: 1000 })
+      .toMatch(/agreed to a restart/);
+    // Now only one question is open.
     expect(await onTerminal(command.replace(` ${server}`, ''))).toContain(`May ${server} be restarted?`);
 
     await expect
@@ -157,23 +195,6 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
 
     expect(jobs).toEqual(expect.arrayContaining(['reboot-hypervisors', 'restart-nova-compute']));
     expect(failures).toEqual([]);
-  });
-
-  it('the demo prints only commands that work, and one of them returns the failed hypervisor to service', async () => {
-    const commands = shown.match(/(?<= {2})nightshift -c .*/g) ?? [];
-    const [, failed] = /The demo made (hv\d+)/.exec(shown) ?? [];
-    for (const command of commands) {
-      const { exit, out, err } = await runCommand({ args: command.split(' ').slice(1), cwd: ROOT, env });
-
-      expect({ exit, err }, command).toEqual({ exit: 0, err: '' });
-      expect(out, command).toMatch(/hv\d+/);
-    }
-    await demo.says(new RegExp(`${failed} is patched`));
-    await demo.says(/CVE-2026-1234 is done: all 13 hypervisors/);
-
-    expect(commands).toHaveLength(3);
-    const { hypervisors } = loadState(join(home, 'demo/cloud.json'))!.state;
-    expect(Object.values(hypervisors).find(({ name }) => name === failed)).toMatchObject({ boots: 2 });
   });
 
   it("the demo's example jobs run on the simulated cloud", async () => {

@@ -1,11 +1,12 @@
-/** What the demo says about a night: its events, what is left, and whether anything went wrong that was not meant to. */
+/** What the demo says about its days: its events, how things stand, and whether anything went wrong. */
 import { describe, expect, it } from 'vitest';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { rebootEntry, rebootStory } from '../../../src/modules/hypervisors/reboot/reboot-story.ts';
-import type { AskedOwner, NightFacts } from '../../../src/simulation/demo/night-facts.ts';
-import { chooseOwner } from '../../../src/simulation/demo/owner.ts';
+import type { NightEntry, RebootEntry } from '../../../src/modules/hypervisors/tables/nights.ts';
+import type { DemoFacts } from '../../../src/simulation/demo/facts.ts';
+import { openNarrator } from '../../../src/simulation/demo/narrator.ts';
 import { statusLines } from '../../../src/simulation/demo/status-lines.ts';
-import { formatEvent, tellNight, tellRun } from '../../../src/simulation/demo/story.ts';
+import { tellRun, tellStory } from '../../../src/simulation/demo/story.ts';
 import { type DemoOutcome, formatOutcome, unexpectedErrors } from '../../../src/simulation/demo/summary.ts';
 
 const ID = 'reboot-hypervisors~20261124T223000Z';
@@ -30,64 +31,85 @@ function run(about: Partial<RunRecord> = {}): RunRecord {
   };
 }
 
-function asked(server: string, hasReplied = false): AskedOwner {
-  return { server, hypervisor: 'hv23', to: `${server}@example.org`, subject: '', at: AT, hasReplied };
+/** A reboot that has ended at this minute after 23:00. */
+function reboot(
+  name: string,
+  minute: number,
+  migrations: number,
+  verdict: RebootEntry['verdict'] = 'done',
+): RebootEntry {
+  const entry = rebootEntry(
+    { run: `${ID}~${name}`, name, verdict, why: 'the disk is gone' },
+    rebootStory([], { hasRunEnded: true }),
+  );
+  const enable = { state: 'done', to: `2026-11-24T23:0${minute}:00.000Z` } as const;
+  const moves = Array.from({ length: migrations }, () => [0, 1, 'migrated'] as const);
+  return { ...entry, phases: { ...entry.phases, enable }, moves };
 }
 
-const FACTS: NightFacts = {
-  reboots: [],
-  summary: {
-    rebooted: ['hv01'],
-    inProgress: [],
-    notRebooted: [
-      { names: ['hv09'], state: 'failed', why: '' },
-      { names: ['hv23'], state: 'blocked', why: '' },
-    ],
-    moves: { migrated: 10, retried: 1, failed: 1, stopped: 1 },
-  },
-  fix: undefined,
-  asked: [asked('gpu-1'), asked('gpu-2', true)],
-  replies: [],
+const CAMPAIGN = { kind: 'campaign', run: ID, endedAt: '2026-11-24T23:30:00.000Z', notRebooted: [] } as const;
+const NOTHING: DemoFacts = {
+  nights: [],
+  unpatchedServers: 0,
+  notices: [],
+  releases: [],
+  questions: [],
+  crash: undefined,
 };
-const NIGHT: DemoOutcome = { runs: [run()], facts: FACTS, leftOut: [], madeToFail: ['hv09'] };
+const night = (...entries: NightEntry[]) => ({ nights: [{ date: '2026-11-24', entries }] });
+const CRASH = { at: Date.parse(AT), server: 'web-1', hypervisor: 'hv02', repeated: 0 };
+const KILLED = 'The demo kills the daemon (kill -9) while web-1 leaves hv02.';
+const RELEASE = { product: 'AI Factory', version: '2.4.0', since: AT, why: 'its checksum is wrong' };
 
 describe('the story', () => {
-  const staging = { beganAt: AT, vulnerable: 3, madeToFail: ['hv09'], zone: 'UTC' };
-
-  it.each([
+  it.each<[string, Partial<DemoFacts>, string[]]>([
+    ['a campaign that is under way', night(reboot('hv01', 1, 0)), []],
     [
-      'hv09',
-      'failed',
-      ['kernel'],
-      'The demo made hv09 boot its old kernel, so Nightshift keeps it disabled.',
+      'empty hypervisors that came first',
+      night(CAMPAIGN, reboot('hv03', 3, 4), reboot('hv01', 1, 0), reboot('hv02', 2, 0)),
+      ['3 hypervisors are updated and rebooted, the 2 empty ones first.'],
     ],
-    ['hv09', 'failed', ['answers'], 'hv09 has failed. The disk is gone.'],
-    ['hv10', 'failed', ['kernel'], 'hv10 has failed. The disk is gone.'],
-    ['hv10', 'given back', [], 'hv10 was not rebooted. The disk is gone.'],
-    ['hv10', 'done', [], 'hv10 was rebooted, but is not known to be patched.'],
-  ] as const)('claims only what was recorded: %s, %s, %j', (name, verdict, failedChecks, text) => {
-    const entry = rebootEntry(
-      { run: ID, name, verdict, why: 'the disk is gone' },
-      rebootStory([], { hasRunEnded: true }),
-    );
-
-    const events = tellNight({ ...FACTS, reboots: [{ ...entry, failedChecks }] }, staging);
-
-    expect(events.map((event) => event.text)).toContain(text);
+    [
+      'an empty hypervisor that came last',
+      night(CAMPAIGN, reboot('hv01', 1, 0), reboot('hv02', 2, 4), reboot('hv03', 3, 0)),
+      ['3 hypervisors are updated and rebooted.'],
+    ],
+    ['a failure', night(CAMPAIGN, reboot('hv01', 1, 0, 'failed')), ['hv01 has failed. The disk is gone.']],
+    ['a crash without a recovery', { ...night(reboot('hv02', 1, 4, 'running')), crash: CRASH }, [KILLED]],
+    [
+      'a recovery that has repeated work',
+      { ...night(reboot('hv02', 1, 4)), crash: { ...CRASH, repeated: 1 } },
+      [KILLED, 'A new daemon has finished hv02, and has repeated 1 migration.'],
+    ],
+    ['findings whose mails were not delivered', { unpatchedServers: 3 }, []],
+    [
+      'a bundle that was refused',
+      { releases: [{ ...RELEASE, state: 'refused' }] },
+      ['AI Factory 2.4.0 is announced. Its checksum is wrong.'],
+    ],
+  ])('claims only what was recorded about %s', (_, facts, texts) => {
+    expect(tellStory({ ...NOTHING, ...facts }).map(({ text }) => text)).toEqual(texts);
   });
 
-  it("tells the result of a visitor's run in local time, wrapped and without control characters", () => {
-    const ended = run({
-      job: 'hello',
-      acting: false,
-      report: { headline: 'It said\u001b\nhello to 24 hosts.' },
-    });
+  it("tells the result of a visitor's run once, in local time, wrapped and without control characters", () => {
+    const lines: string[] = [];
+    const screen = {
+      width: 40,
+      interactive: false,
+      print: (more: readonly string[]) => void lines.push(...more),
+      show() {},
+    };
+    const narrator = openNarrator(screen, 'Asia/Tokyo');
+    const events = tellRun(
+      run({ job: 'hello', acting: false, report: { headline: 'It said\u001b\nhello to 24 hosts.' } }),
+    );
 
-    const lines = tellRun(ended).flatMap((event) => formatEvent(event, 'Asia/Tokyo', 40));
+    narrator.tell(events);
+    narrator.tell(events);
 
     expect(lines).toEqual([
-      expect.stringMatching(/^07:30 {2}hello \(dry run\)/),
-      expect.stringMatching(/^ {7}\S/),
+      expect.stringMatching(/^Wed 07:30 {2}hello \(dry run\)/),
+      expect.stringMatching(/^ {11}\S/),
     ]);
     expect(lines.join('')).not.toContain('\u001b');
     expect(tellRun(run({ state: 'running' }))).toEqual([]);
@@ -112,43 +134,47 @@ describe('the story', () => {
       'Live-migrate web-1',
     ]);
   });
-
-  it.each([
-    { owners: [asked('a')], chosen: undefined },
-    { owners: [asked('a'), asked('b')], chosen: 'b' },
-    { owners: [asked('a'), asked('b'), asked('c', true)], chosen: undefined },
-  ])('lets at most one owner answer, and leaves one to the visitor: %#', ({ owners, chosen }) => {
-    expect(chooseOwner(owners)?.server).toBe(chosen);
-  });
 });
 
-describe('the outcome of a night', () => {
-  const failedChild = (name: string) => run({ id: `${ID}~${name}`, parent: ID, state: 'failed' });
+describe('the outcome of the demo', () => {
+  const GOOD: DemoOutcome = {
+    facts: { ...night(), releases: [{ ...RELEASE, state: 'verified' }] },
+    rule: 'All is patched.',
+    needs: [],
+    runs: [run()],
+    leftOut: [],
+  };
+  const VIEW = {
+    width: 80,
+    nightshift: 'ns',
+    mailFolder: 'mail',
+    consoleUrl: 'http://demo',
+    staysOpen: false,
+    reply: undefined,
+  };
 
   it.each<{ what: string; about: Partial<DemoOutcome>; errors: number }>([
-    {
-      what: 'the staged failure',
-      about: { runs: [run({ state: 'failed' }), failedChild('hv09')] },
-      errors: 0,
-    },
-    { what: 'another failure', about: { runs: [run({ state: 'failed' }), failedChild('hv10')] }, errors: 2 },
+    { what: 'a failure', about: { runs: [run(), run({ state: 'failed' })] }, errors: 1 },
     { what: 'a missed run', about: { leftOut: ['patch-compliance: missed'] }, errors: 1 },
     { what: 'a pending decision', about: { runs: [run({ state: 'needs-decision' })] }, errors: 0 },
-  ])('counts $errors unexpected errors in a night with $what', ({ about, errors }) => {
-    expect(unexpectedErrors({ ...NIGHT, ...about })).toBe(errors);
+  ])('counts $errors unexpected errors in days with $what', ({ about, errors }) => {
+    expect(unexpectedErrors({ ...GOOD, ...about })).toBe(errors);
   });
 
-  it('suggests only commands that work without a daemon if the demo ends with its night', () => {
-    const view = { now: new Date(AT), zone: 'UTC', width: 80, nightshift: 'ns' };
+  it.each([
+    [[], 'All is patched. Nothing needs attention.'],
+    [['hv01 failed'], 'All is patched. Needs attention: hv01 failed.'],
+  ])('begins with the rule and with what needs attention: %j', (needs, line) => {
+    expect(formatOutcome({ ...GOOD, needs }, VIEW)[0]).toBe(line);
+  });
 
-    const lines = formatOutcome(NIGHT, { ...view, staysOpen: false, replyLink: undefined });
-
-    expect(lines[0]).toBe('1 hypervisor was rebooted, with 11 live migrations and 1 stopped server.');
-    expect(lines.flatMap((line) => / ns (.*)/.exec(line)?.[1] ?? [])).toEqual([
-      'why hv23',
-      'why hv09',
+  it('suggests commands instead of pages if the demo ends with its days', () => {
+    expect(formatOutcome(GOOD, VIEW).flatMap((line) => / ns (.*)/.exec(line)?.[1] ?? [])).toEqual([
+      'show reboot-hypervisors',
+      'show defragment-hypervisors',
+      'findings',
+      'why release 2.4.0',
       'status',
-      'why CVE-2026-1234',
     ]);
   });
 });

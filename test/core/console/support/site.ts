@@ -4,12 +4,13 @@ import { createHash } from 'node:crypto';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { simpleParser } from 'mailparser';
-import { parse, stringify } from 'yaml';
+import { stringify } from 'yaml';
 import type { RunRecord, RunState } from '../../../../src/core/engine/runs/runs.ts';
 import { openSimulator, type Simulator } from '../../../../src/simulation/cloud/simulator.ts';
-import { siteFiles } from '../../../../src/simulation/demo/site.ts';
+import { accessFiles } from '../../../../src/simulation/demo/site.ts';
 import { eventually } from '../../../support/engine.ts';
 import { openSite, type Running, type Site } from '../../../support/nightshift.ts';
+import { patchList } from '../../../support/patch-list.ts';
 import { freePort } from '../../../support/ports.ts';
 import { fastClock } from '../../../support/simulator.ts';
 import { CLIENT_SECRET, openProvider } from './provider.ts';
@@ -96,19 +97,27 @@ export async function openConsoleSite(size: { hypervisors: number; servers: numb
   return self;
 }
 
-/** The files of the demo, with several users, and with schedules that are not due during a test. */
+/** A site on the simulated cloud, with several users, and with schedules that are not due during a test. */
 function writeSettings(
   site: Site,
   simulator: Simulator,
   { url, issuer }: { url: string; issuer: string },
 ): void {
-  const folder = { name: site.dir, number: 1, at: (file: string) => join(site.dir, file) };
-  const jobsDir = join(import.meta.dirname, 'jobs');
-  const files = siteFiles(folder, { simulator, apiPort: 0, settings: { timezone: 'UTC', jobsDir } });
+  const { user, addresses } = simulator.ssh;
+  const patches = patchList(Object.keys(simulator.world.state.servers), new Date());
+  const files = { ...accessFiles(simulator), 'patches.ndjson': patches };
   const hour = (ahead: number): string =>
     new Date(Date.now() + ahead * 3_600_000).toISOString().slice(11, 13);
   const settings = {
-    ...(parse(files['nightshift.yaml']!) as object),
+    dryRun: false,
+    timezone: 'UTC',
+    stateDir: 'state',
+    jobsDir: join(import.meta.dirname, 'jobs'),
+    operators: { mail: ['cloud-ops@example.org'] },
+    mail: { folder: 'mail', from: 'Nightshift <nightshift@demo.example>' },
+    clouds: { main: { cloud: 'demo', file: 'clouds.yaml' } },
+    ssh: { user, key: 'file:ssh-key', knownHosts: 'known-hosts', addresses },
+    feeds: { list: { drop: { file: 'patches.ndjson', listsClean: true } } },
     engine: { reconcileMs: 300 },
     windows: { nightly: { open: `${hour(-1)}:00`, startBy: `${hour(4)}:00`, backBy: `${hour(5)}:00` } },
     http: {

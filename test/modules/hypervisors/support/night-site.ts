@@ -4,7 +4,7 @@ import type { Json } from '../../../../src/core/engine/job.ts';
 import { sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
 import { readYamlJob } from '../../../../src/core/yaml-jobs/yaml-job.ts';
 import { nightOf } from '../../../../src/modules/hypervisors/tables/nights.ts';
-import { zoneOfNight } from '../../../../src/simulation/demo/scenario.ts';
+import { zoneWithHour } from '../../../../src/simulation/demo/scenario.ts';
 import { openTestServer, type TestServer } from '../../../core/http/support/server.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { clientsOver } from '../../../support/clients.ts';
@@ -53,7 +53,7 @@ function fakeCloud(): FakeCloud {
 /** A dry run follows the campaign, because it must not make the night disappear. */
 export async function openNightSite(): Promise<NightSite> {
   // A campaign that ran across noon would be recorded in two nights.
-  const zone = zoneOfNight(Date.now());
+  const zone = zoneWithHour(22, Date.now());
   const cloud = fakeCloud();
   const sshd = await startQuickSshd();
   const hosts = sshHosts({

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { simpleParser } from 'mailparser';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { openSimulator, type Simulator } from '../../../../src/simulation/cloud/simulator.ts';
-import { zoneOfNight } from '../../../../src/simulation/demo/scenario.ts';
+import { zoneWithHour } from '../../../../src/simulation/demo/scenario.ts';
 import { eventually } from '../../../support/engine.ts';
 import { openSite, type Site } from '../../../support/nightshift.ts';
 
 const OPERATORS = 'ops@example.org';
 /** In this time zone, no new day with its own digest begins during the tests. */
-const ZONE = zoneOfNight(Date.now());
+const ZONE = zoneWithHour(22, Date.now());
 const SETTINGS = `timezone: ${ZONE}
 mail: { folder: mail, from: 'Cloud patching <patching@example.org>' }
 operators: { mail: [${OPERATORS}] }

@@ -7,9 +7,9 @@ import { onTestFinished } from 'vitest';
 import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
 import { openSimulator, type Simulator } from '../../../../src/simulation/cloud/simulator.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
-import { patchList } from '../../../../src/simulation/demo/patch-list.ts';
 import { redisServer } from '../../../core/engine/support/redis-server.ts';
 import { COMPILE_CACHE } from '../../../support/compile-cache.ts';
+import { patchList } from '../../../support/patch-list.ts';
 import { freePort } from '../../../support/ports.ts';
 import { hasCommit, installRelease, REPOSITORY } from './release.ts';
 

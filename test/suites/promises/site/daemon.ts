@@ -4,12 +4,12 @@ import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
 import type { PeriodicTask } from '../../../../src/core/engine/upkeep/periodic-tasks.ts';
 import { openVirtualEngine, type VirtualEngine } from '../../../../src/core/engine/virtual-engine.ts';
+import { followedByDate } from '../../../../src/core/engine/virtual-time.ts';
 import { openServer } from '../../../../src/core/http/server.ts';
 import { openInstallation } from '../../../../src/core/installation/installation.ts';
 import { readOnly } from '../../../../src/modules/openstack/fleet/read-only.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
 import { cacheTables } from './table-cache.ts';
-import { setVirtualTime } from './virtual-time.ts';
 
 export type Daemon = Awaited<ReturnType<typeof startDaemon>>;
 
@@ -95,19 +95,4 @@ export async function startDaemon(
 async function skipSyncs(redis: Redis): Promise<void> {
   await redis.config('SET', 'appendfsync', 'no');
   redis.disconnect();
-}
-
-function followedByDate(world: World) {
-  return {
-    get waiting() {
-      return world.waiting;
-    },
-    get nextAt() {
-      return world.nextAt;
-    },
-    advance(to: number): void {
-      world.advance(to);
-      setVirtualTime(world.now);
-    },
-  };
 }

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-
+import { setVirtualTime, startVirtualTime } from '../../../../src/core/engine/virtual-time.ts';
 import { installMasakari } from '../../../../src/simulation/cloud/masakari.ts';
 import { openFleetSimulator } from '../../../../src/simulation/cloud/simulator.ts';
 import type { SimulatedHypervisor, SimulatedServer, User } from '../../../../src/simulation/cloud/state.ts';
@@ -18,7 +18,6 @@ import { openNova } from './nova.ts';
 import { openRelay } from './relay.ts';
 import { CAMPAIGN, settingsOf, TOKEN } from './settings.ts';
 import { START } from './start.ts';
-import { setVirtualTime, startVirtualTime } from './virtual-time.ts';
 
 export type Site = Awaited<ReturnType<typeof openSite>>;
 

@@ -1,6 +1,7 @@
 /** Makes `Date` and Redis's clock follow a simulated time, in this whole process. Timers keep their real time. */
 import { mock } from 'node:test';
 import { Redis } from 'ioredis';
+import type { VirtualTime } from './virtual-engine.ts';
 
 type Script = (prefix: string, json: string, ...blob: Buffer[]) => Promise<unknown>;
 
@@ -31,4 +32,21 @@ export function startVirtualTime(now: number): void {
 
 export function setVirtualTime(now: number): void {
   mock.timers.setTime(now);
+}
+
+/** The world as the virtual engine needs it, so that `Date` advances with it. */
+export function followedByDate(world: VirtualTime['beside'] & { readonly now: number }, onTime?: (now: number) => void): VirtualTime['beside'] {
+  return {
+    get waiting() {
+      return world.waiting;
+    },
+    get nextAt() {
+      return world.nextAt;
+    },
+    advance(to: number): void {
+      world.advance(to);
+      setVirtualTime(world.now);
+      onTime?.(world.now);
+    },
+  };
 }

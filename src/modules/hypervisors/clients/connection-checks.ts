@@ -21,7 +21,7 @@ import { tryReadiness } from './check-readiness.ts';
 
 const COMMAND_MS = 30_000;
 /** The built-in jobs that never log in to a hypervisor. */
-const JOBS_WITHOUT_LOGIN = [...JOBS_WITHOUT_CLOUD, 'defragment-hypervisors', 'patch-compliance'];
+const JOBS_WITHOUT_LOGIN = [...JOBS_WITHOUT_CLOUD, 'patch-compliance'];
 
 /** Checks the hypervisor that the operator named, or else the first one that is up. */
 export default async function checkConnections(context: CheckContext): Promise<Connection[]> {

@@ -3,6 +3,7 @@
 import { plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import { type ExplainEngine, noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
 import type { ReportSection } from '../../../core/reports/report.ts';
@@ -106,7 +107,7 @@ function listRemarks(
 
 /** The newest event comes first. */
 function listHistory({ moves }: KnownServer, latest: SubjectNote | undefined): SubjectNote['history'] {
-  const events = moves.map((move) => ({ at: move.endedAt, text: describeMove(move), run: move.run }));
+  const events = moves.map((move) => ({ at: toIso(move.endedAt), text: describeMove(move), run: move.run }));
   if (latest !== undefined)
     events.push({ at: latest.at, text: describeVerdict(latest.note), run: latest.run });
   return events.toSorted((a, b) => compareText(b.at, a.at));

@@ -10,6 +10,7 @@ import {
   SERVER_LISTS,
   SERVER_MOVES,
   type ServerMove,
+  type ServerPlace,
   type StoredServer,
 } from '../tables/servers.ts';
 
@@ -32,7 +33,7 @@ export async function findServers(
     .toSorted(({ server: a }, { server: b }) => a.name.length - b.name.length || byName(a.name, b.name));
   const servers = found.slice(0, limit).map(async ({ server, hypervisor }) => {
     const load = await control.row(LOADS, hypervisor);
-    return withMoves(control, server, { hypervisor, at: toIso(load?.at) ?? '' });
+    return withMoves(control, server, { hypervisor, at: load?.at });
   });
   return { servers: await Promise.all(servers), total: found.length };
 }
@@ -44,14 +45,15 @@ export async function serversListedOn(
   { at }: HypervisorLoad,
 ): Promise<KnownServer[]> {
   const list = (await control.row(SERVER_LISTS, hypervisor)) ?? [];
-  return Promise.all(list.map((server) => withMoves(control, server, { hypervisor, at: toIso(at) })));
+  return Promise.all(list.map((server) => withMoves(control, server, { hypervisor, at })));
 }
 
 async function withMoves(
   control: RunControl,
   server: StoredServer,
-  listed: Pick<KnownServer, 'hypervisor' | 'at'>,
+  listed: ServerPlace,
 ): Promise<KnownServer> {
   const moves = (await control.row(SERVER_MOVES, server.id)) ?? [];
-  return { ...server, ...locateServer(listed, moves), moves };
+  const { hypervisor, at } = locateServer(listed, moves);
+  return { ...server, hypervisor, at: toIso(at) ?? '', moves };
 }

@@ -98,7 +98,7 @@ export function noticeAsKnownToOwner(
 ): TrackedNotice | undefined {
   if (notice === undefined || notice.email === null || notice.delivery.kind === 'delivered') return notice;
   if (answer !== undefined && answer.by !== 'owner')
-    return { ...notice, delivery: { kind: 'delivered', at: Date.parse(notice.at) } };
+    return { ...notice, delivery: { kind: 'delivered', at: notice.at } };
   return notice.delivery.kind === 'undelivered' && nextMailAt(notice, now) === undefined ? undefined : notice;
 }
 

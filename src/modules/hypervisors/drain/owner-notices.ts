@@ -22,7 +22,7 @@ const KEPT_MS = 30 * DAY_MS;
 /** Returns when the next mail to an owner may be sent, or undefined if it may be sent now. */
 export function nextMailAt(last: LastMail | undefined, now: EpochMs): EpochMs | undefined {
   if (last === undefined) return undefined;
-  const next = Date.parse(last.at) + DAY_MS;
+  const next = last.at + DAY_MS;
   return next > now ? next : undefined;
 }
 
@@ -33,12 +33,18 @@ export function unexpiredNotice<Notice extends ServerNotice>(
   { now, run }: { readonly now: EpochMs; readonly run?: string | undefined },
 ): Notice | undefined {
   const notice = notices[id];
-  if (notice === undefined || (run !== undefined && notice.run !== run)) return undefined;
-  return hasExpired(notice, now) ? undefined : notice;
+  return notice !== undefined && stillCounts(notice, { now, run }) ? notice : undefined;
+}
+
+export function stillCounts(
+  notice: ServerNotice,
+  { now, run = notice.run }: { readonly now: EpochMs; readonly run?: string | undefined },
+): boolean {
+  return notice.run === run && !hasExpired(notice, now);
 }
 
 export function hasExpired({ at }: Pick<ServerNotice, 'at'>, now: EpochMs): boolean {
-  return now - Date.parse(at) >= KEPT_MS;
+  return now - at >= KEPT_MS;
 }
 
 /** The refusal that still counts. The owner is not asked again before it ends. */
@@ -48,7 +54,7 @@ export function unexpiredRefusal(refusals: Refusals, id: string, now: EpochMs): 
 }
 
 export function askedAgainAt({ at, until }: OwnerRefusal): EpochMs {
-  return until === undefined ? Date.parse(at) + KEPT_MS : Date.parse(until);
+  return until ?? at + KEPT_MS;
 }
 
 /** For the note about a server. It does not claim that the mail has arrived. */

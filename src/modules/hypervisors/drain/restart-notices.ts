@@ -1,5 +1,5 @@
 /** The safeguards of the last resort: whether a server may be restarted without its owner's consent, and from when. */
-import { type EpochMs, parseInstants, toIso } from '../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { asksForException, type OwnerReply } from '../../openstack/owners/replies.ts';
@@ -46,9 +46,15 @@ export function restartStatus(facts: RestartFacts, noticeHours: number, now: Epo
   const delivery = judgeDelivery(notice, facts);
   if (delivery.kind === 'undelivered') return { kind: 'barred', bar: { code: 'undelivered' } };
 
-  const { period: restart } = notice;
+  const { restart } = notice;
   const from = Math.max(restart.from, endOfNotice(delivery, noticeHours, now), chosenByOwner);
-  return { kind: 'announced', from, until: restart.until, notifiedAt: notice.at, isLate: restart.isLate };
+  return {
+    kind: 'announced',
+    from,
+    until: restart.until,
+    notifiedAt: toIso(notice.at),
+    isLate: restart.isLate,
+  };
 }
 
 export function mayRestartNow(status: RestartStatus | undefined, now: EpochMs): boolean {
@@ -80,11 +86,12 @@ function whyNotAnnounceable(
  */
 function validNotice({ notice, owner = '', reply, deliveryProblem }: RestartFacts, now: EpochMs) {
   if (notice?.restart === undefined || mailKey(notice.email ?? '') !== mailKey(owner)) return undefined;
-  const restart = parseInstants(notice.restart, { from: true, until: true });
+  const { restart } = notice;
   const hasLapsed = restart.until <= now;
-  const isDeclinedSince = reply?.decision?.verdict === 'declined' && reply.decision.at > notice.at;
-  const isClearedSince = deliveryProblem?.state === 'clear' && deliveryProblem.since > notice.at;
-  return hasLapsed || isDeclinedSince || isClearedSince ? undefined : { ...notice, period: restart };
+  const isDeclinedSince =
+    reply?.decision?.verdict === 'declined' && Date.parse(reply.decision.at) > notice.at;
+  const isClearedSince = deliveryProblem?.state === 'clear' && Date.parse(deliveryProblem.since) > notice.at;
+  return hasLapsed || isDeclinedSince || isClearedSince ? undefined : { ...notice, restart };
 }
 
 interface Surroundings {

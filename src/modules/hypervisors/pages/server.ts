@@ -1,4 +1,6 @@
 /** The page of one server, and servers in the results of a search. */
+
+import { toIso } from '../../../common/time/instant.ts';
 import { searchFor } from '../../../core/actions/listing.ts';
 import type { SearchResults } from '../../../core/console/console-module.ts';
 import {
@@ -38,9 +40,9 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
   const briefs = await visit.engine.runs.briefs(moves.map(({ run }) => run));
   const runsWithPage = new Set(briefs.map((run) => run.id));
   const events = moves.map((move) => ({
-    at: move.endedAt,
+    at: toIso(move.endedAt),
     tone: TONES[move.how],
-    text: html`${describeMove(move)} ${move.how !== 'failed' && `That took ${timeBetween(move.startedAt, move.endedAt)}.`} ${runsWithPage.has(move.run) && link(pathTo('runs', move.run), 'View run')}`,
+    text: html`${describeMove(move)} ${move.how !== 'failed' && `That took ${timeBetween(toIso(move.startedAt), toIso(move.endedAt))}.`} ${runsWithPage.has(move.run) && link(pathTo('runs', move.run), 'View run')}`,
   }));
   const facts = definitions('pairs', {
     Project: project,
@@ -75,7 +77,7 @@ function lastMove(visit: Visit, { moves }: KnownServer): string {
   const move = moves.at(-1);
   return move === undefined
     ? 'Nightshift has no record of moving or stopping it.'
-    : `${describeMove(move).slice(0, -1)} (${when(move.endedAt, visit)}).`;
+    : `${describeMove(move).slice(0, -1)} (${when(toIso(move.endedAt), visit)}).`;
 }
 
 export async function searchServers(visit: Visit, text: string, limit: number): Promise<SearchResults> {

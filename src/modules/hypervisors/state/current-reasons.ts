@@ -123,10 +123,10 @@ function findNoticedRestarts(
   { reboot, restartNotices }: StoredFacts,
   now: EpochMs,
 ): PlannedRestarts | undefined {
-  const rebootedAt = reboot?.verdict === Verdict.rebooted ? toIso(reboot.at) : '';
+  const rebootedAt = reboot?.verdict === Verdict.rebooted ? reboot.at : 0;
   const servers = (restartNotices?.get(name) ?? []).flatMap((notice) => {
     const { entry, restart, at } = notice;
-    const isComing = restart !== undefined && at > rebootedAt && now < Date.parse(restart.until);
+    const isComing = restart !== undefined && at > rebootedAt && now < restart.until;
     if (!isComing || entry?.kind !== 'restart' || entry.cause === 'spare') return [];
     return [
       {

@@ -20,21 +20,18 @@ export interface DeliveryFacts {
   readonly deliveryProblem?: Pick<DeliveryProblem, 'state' | 'since'>;
 }
 
-type Posted = Pick<ServerNotice, 'email' | 'at' | 'receipt' | 'restart'>;
-
-/** Returns the key in `NOTICE_RECEIPTS`. Earlier releases kept receipts only for the last resort. */
-export function receiptKey({ receipt, restart }: Posted): string | undefined {
-  return receipt ?? restart?.receipt;
-}
+type Posted = Pick<ServerNotice, 'email' | 'at' | 'receipt'>;
 
 export function judgeDelivery(notice: Posted, { receipt, deliveryProblem }: DeliveryFacts): Delivery {
   if (notice.email === null) return { kind: 'no-owner' };
   // An address that was cleared after the notice had a problem, so the owner may have missed the mail.
   const isProblemSince =
-    deliveryProblem?.state !== 'complained' && (deliveryProblem?.since ?? '') >= notice.at;
+    deliveryProblem !== undefined &&
+    deliveryProblem.state !== 'complained' &&
+    Date.parse(deliveryProblem.since) >= notice.at;
   if (receipt?.state === 'refused' || deliveryProblem?.state === 'bounced' || isProblemSince)
     return { kind: 'undelivered' };
-  if (receiptKey(notice) === undefined) return { kind: 'delivered', at: Date.parse(notice.at) };
+  if (notice.receipt === undefined) return { kind: 'delivered', at: notice.at };
   return receipt?.state === 'accepted'
     ? { kind: 'delivered', at: Date.parse(receipt.at) }
     : { kind: 'sending' };

@@ -12,7 +12,7 @@ import {
   type OwnerNews,
   type ServerNotice,
 } from '../tables/owner-notices.ts';
-import { type Delivery, judgeDelivery, receiptKey, type TrackedNotice } from './notice-delivery.ts';
+import { type Delivery, judgeDelivery, type TrackedNotice } from './notice-delivery.ts';
 
 export type TrackedRequest = OwnerNews & { readonly delivery: Delivery };
 
@@ -36,7 +36,7 @@ export function afterOutcome(notice: ServerNotice, outcome: OwnerNews | undefine
 /** Returns when the relay accepted the notice, if it has, and if the notice allows a restart at the time `at`. */
 export function whenNotified(notice: TrackedNotice | undefined, at: EpochMs): string | undefined {
   if (notice?.restart === undefined || notice.delivery.kind !== 'delivered') return undefined;
-  return at < Date.parse(notice.restart.until) ? toIso(notice.delivery.at) : undefined;
+  return at < notice.restart.until ? toIso(notice.delivery.at) : undefined;
 }
 
 export async function readNoticeRecords(
@@ -49,7 +49,7 @@ export async function readNoticeRecords(
   const track = <Row extends ServerNotice | OwnerNews>(row: Row) => ({
     ...row,
     delivery: judgeDelivery(row, {
-      receipt: receipts.get(receiptKey(row) ?? ''),
+      receipt: receipts.get(row.receipt ?? ''),
       deliveryProblem: problems.get(mailKey(row.email ?? '')),
     }),
   });

@@ -1,6 +1,7 @@
 /** Makes an obstacle of each server that is in the way of a drain. Its next step depends on what the owner has been asked. */
 
 import { formatCount } from '../../../common/format.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import { joinSentences, type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import { replyActions } from '../../openstack/owners/reply-mails.ts';
@@ -68,7 +69,10 @@ function adviseOnFixRequest(
     );
   if (delivery.kind !== 'delivered')
     return advise('owner', `Nightshift is asking the owner, ${email}, to ${task}.`);
-  return advise('owner', reportText`The owner, ${email}, was asked on ${{ day: request.at }} to ${task}.`);
+  return advise(
+    'owner',
+    reportText`The owner, ${email}, was asked on ${{ day: toIso(request.at) }} to ${task}.`,
+  );
 }
 
 function adviseOnResize(isOwnerAsked: boolean): Omit<Advice, 'actions'> {
@@ -168,7 +172,7 @@ function adviseOnConsentRequest(server: BlockingServer, notice: TrackedNotice): 
     );
   if (delivery.kind === 'sending')
     return { who: 'nobody', nextStep: toSentences(describeDelivery(notice)), actions: [recordYes] };
-  const asked = reportText`asked on ${{ day: at }} to agree to a restart`;
+  const asked = reportText`asked on ${{ day: toIso(at) }} to agree to a restart`;
   return {
     who: describeServerCause(server.cause).who,
     nextStep: reportText`The owner of ${server.name} was ${asked}, and has not agreed yet.`,

@@ -1,25 +1,41 @@
 /** What owners have been told about maintenance, and what they have refused. */
 
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { MailReceipt } from '../../../core/engine/job.ts';
-import { defineTable } from '../../../core/engine/table-name.ts';
+import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { PersonalTables } from '../../../core/module-api/personal-tables.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
 import type { ListEntry } from '../names/list-entry.ts';
 
 /** The latest notice to the owner of each server, by server id. */
-export const OWNER_NOTICES = defineTable<ServerNotice>('owner-notices');
+export const OWNER_NOTICES = defineConvertedTable<ServerNotice>('owner-notices', {
+  instants: { at: true, remindedAt: true, restart: { from: true, until: true } },
+  // Earlier releases stored the receipt and the hypervisor only in `restart`.
+  upgrade: (row) =>
+    row.restart === undefined
+      ? row
+      : {
+          ...row,
+          receipt: row.receipt ?? row.restart.receipt,
+          work: row.work ?? { kind: 'reboot', hypervisor: row.restart.hypervisor },
+        },
+});
 
 /** Whether the relay has accepted each mail with notices. */
 export const NOTICE_RECEIPTS = defineTable<MailReceipt>('restart-receipts');
 
 /** The latest mail to each owner, by address. */
-export const OWNER_MAILS = defineTable<LastMail>('owner-mails');
+export const OWNER_MAILS = defineConvertedTable<LastMail>('owner-mails', { instants: { at: true } });
 
 /** By server id. */
-export const OWNER_REFUSALS = defineTable<OwnerRefusal>('owner-refusals');
+export const OWNER_REFUSALS = defineConvertedTable<OwnerRefusal>('owner-refusals', {
+  instants: { at: true, until: true },
+});
 
 /** What owners were told apart from notices, by `newsKey`. */
-export const OWNER_NEWS = defineTable<OwnerNews>('owner-news');
+export const OWNER_NEWS = defineConvertedTable<OwnerNews>('owner-news', {
+  instants: { at: true, noticeAt: true },
+});
 
 /** Each server has at most one row of each topic. */
 export type NewsTopic = 'request' | 'outcome' | 'harm';
@@ -32,7 +48,7 @@ export type OwnerNews = Pick<ServerNotice, 'email' | 'at' | 'receipt'> & {
   readonly entry: ListEntry;
   readonly hypervisor: string;
   /** For an outcome: the time of the notice that it follows. */
-  readonly noticeAt?: string;
+  readonly noticeAt?: EpochMs;
   /** No mail was written. The row only tells operators whom to ask, or settles a notice that never arrived. */
   readonly isUnsent?: true;
 };
@@ -43,24 +59,24 @@ export type ServerNotice = {
   readonly email: string | null;
   readonly by: Owner['by'] | null;
   /** When the mail was written, or the search for one failed. */
-  readonly at: string;
+  readonly at: EpochMs;
   /** The run that sent it, or that asked the question. */
   readonly run: string;
   /** The owner had already agreed, so the mail was a notice and not a question. */
   readonly hadAgreed?: true;
-  /** The key in `NOTICE_RECEIPTS`. Earlier releases kept one only in `restart`. */
+  /** The key in `NOTICE_RECEIPTS`. Without one, the notice counts as delivered. */
   readonly receipt?: string;
   /** What the mail said about the server. Earlier releases did not store it, nor the next field. */
   readonly entry?: ListEntry;
   /** The work that it announces. A notice for a maintenance lasts even if the hypervisor needs no reboot. */
   readonly work?: { readonly kind: 'reboot' | 'wait' | 'maintenance'; readonly hypervisor: string };
   /** When a reminder was sent. */
-  readonly remindedAt?: string;
+  readonly remindedAt?: EpochMs;
   /** Set if it announces a restart as the last resort. With `email` null, a `RestartProhibition` prevents the restart. */
   readonly restart?: {
     readonly hypervisor: string;
-    readonly from: string;
-    readonly until: string;
+    readonly from: EpochMs;
+    readonly until: EpochMs;
     /** The date was put off to serve several updates with one restart. */
     readonly isLate?: true;
     /** The key in `NOTICE_RECEIPTS`. */
@@ -72,17 +88,17 @@ export type ServerNotice = {
 export type OwnerRefusal = {
   /** `kim noted that its owner does not agree to a stop: …` */
   readonly why: string;
-  readonly at: string;
+  readonly at: EpochMs;
   /** The end that the owner chose. Default: after 30 days. */
-  readonly until?: string;
+  readonly until?: EpochMs;
 };
 
 /** The last mail to an address, from any campaign. */
 export type LastMail = {
-  readonly at: string;
+  readonly at: EpochMs;
   readonly run: string;
   /** The mail announced restarts. Waiting runs leave a day after it, but the next night's plan need not. */
   readonly delaysOnlyQuestions?: true;
 };
 
-export default [OWNER_NOTICES, OWNER_MAILS, OWNER_NEWS] satisfies PersonalTables;
+export default [OWNER_NOTICES.name, OWNER_MAILS.name, OWNER_NEWS.name] satisfies PersonalTables;

@@ -10,7 +10,9 @@ export const LOADS = defineConvertedTable<HypervisorLoad>('hypervisor-loads', { 
 /** The servers on each hypervisor, at the time of its load. */
 export const SERVER_LISTS = defineTable<readonly StoredServer[]>('hypervisor-servers');
 /** The latest moves of each server by its id, with the oldest first. The row is deleted with the server. */
-export const SERVER_MOVES = defineTable<readonly ServerMove[]>('server-moves');
+export const SERVER_MOVES = defineConvertedTable<readonly ServerMove[]>('server-moves', {
+  instants: { startedAt: true, endedAt: true, runningAt: true, notStarted: { at: true } },
+});
 
 /** When Nightshift last moved a server from or to each hypervisor. Older counts are out of date. */
 export const LAST_MOVES = defineConvertedTable<EpochMs>('hypervisor-last-moves', { instants: true });
@@ -45,25 +47,28 @@ export type ServerMove = {
   readonly isStopped?: true;
   readonly from: string;
   readonly to?: string;
-  readonly startedAt: string;
-  readonly endedAt: string;
+  readonly startedAt: EpochMs;
+  readonly endedAt: EpochMs;
   readonly run: string;
   /** After a stop: when the server was seen running again. Earlier releases did not record this. */
-  readonly runningAt?: string;
+  readonly runningAt?: EpochMs;
   /** After a stop: the start has failed, or the server was left alone because somebody else had acted on it. */
-  readonly notStarted?: { readonly at: string; readonly kind: 'failed' | 'left'; readonly why: string };
+  readonly notStarted?: { readonly at: EpochMs; readonly kind: 'failed' | 'left'; readonly why: string };
 };
 
 export function withMove(earlier: readonly ServerMove[], move: ServerMove): ServerMove[] {
   return [...earlier, move].slice(-KEPT_MOVES);
 }
 
+export interface ServerPlace {
+  readonly hypervisor: string;
+  /** When the server was last seen there. Undefined if its list has no date. */
+  readonly at: EpochMs | undefined;
+}
+
 /** Where the server is by the newest fact: a list that was read at `listed.at`, or a move since then. */
-export function locateServer(
-  listed: { readonly hypervisor: string; readonly at: string },
-  moves: readonly ServerMove[],
-): { readonly hypervisor: string; readonly at: string } {
-  const latest = moves.findLast(({ to, endedAt }) => to !== undefined && endedAt >= listed.at);
+export function locateServer(listed: ServerPlace, moves: readonly ServerMove[]): ServerPlace {
+  const latest = moves.findLast(({ to, endedAt }) => to !== undefined && endedAt >= (listed.at ?? 0));
   return latest?.to === undefined ? listed : { hypervisor: latest.to, at: latest.endedAt };
 }
 

@@ -1,6 +1,7 @@
 /** The notice before a server with the drain policy `stop` is shut down, over two rounds of reboots. */
 
 import { expect, it, onTestFinished } from 'vitest';
+import { toIso } from '../../../../src/common/time/instant.ts';
 import { OWNER_NOTICES } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { PLAN_OBSTACLES } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
 import { OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
@@ -58,7 +59,7 @@ it.each([
   const { email, receipt, at } = (await control.row(OWNER_NOTICES, 'hv1-s1'))!;
   const key = table === 'addresses' ? email! : receipt!;
   await control.setRow(
-    { table, key, value: { postedAt: at, at, since: at, ...row } },
+    { table, key, value: { postedAt: toIso(at), at: toIso(at), since: toIso(at), ...row } },
     { by: 'kim', why: 'test' },
   );
   await site.passDays(1);

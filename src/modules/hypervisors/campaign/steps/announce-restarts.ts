@@ -137,6 +137,6 @@ function recordBar(
   { table, now }: StepScope,
   { id, hypervisor, from, until }: Restart,
 ): void {
-  const restart = { hypervisor, from: toIso(from), until: toIso(until), receipt: '' };
-  table(OWNER_NOTICES).set(id, { email: null, by: null, at: now().toISOString(), run, restart });
+  const restart = { hypervisor, from, until, receipt: '' };
+  table(OWNER_NOTICES).set(id, { email: null, by: null, at: now().getTime(), run, restart });
 }

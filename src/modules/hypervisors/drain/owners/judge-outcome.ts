@@ -23,18 +23,18 @@ export interface WorkFacts {
   readonly isUnneeded?: boolean;
 }
 
-/** Undefined for some notices of earlier releases. */
-export function workOf({ work, restart }: ServerNotice): AnnouncedWork | undefined {
-  return work ?? (restart && { kind: 'reboot', hypervisor: restart.hypervisor });
-}
-
 /** The latest time that Nightshift took the running server down. */
 export function lastInterruption(moves: readonly ServerMove[] = []): ServerMove | undefined {
   return moves.findLast(({ how, isStopped }) => (how === 'stop' || how === 'cold') && !isStopped);
 }
 
-export function isRebootedSince({ reboot }: Pick<WorkFacts, 'reboot'>, at: string): boolean {
-  return reboot?.verdict === Verdict.rebooted && reboot.at > Date.parse(at);
+/** When the server was running again after the interruption. Undefined if it has not been seen running. */
+export function endOfInterruption({ how, endedAt, runningAt }: ServerMove): EpochMs | undefined {
+  return how === 'cold' ? endedAt : runningAt;
+}
+
+export function isRebootedSince({ reboot }: Pick<WorkFacts, 'reboot'>, at: EpochMs): boolean {
+  return reboot?.verdict === Verdict.rebooted && reboot.at > at;
 }
 
 /** Returns undefined while the notice stands. */
@@ -46,13 +46,13 @@ export function judgeUnusedNotice(
 ): Extract<OutcomeEntry['kind'], 'postponed' | 'called-off'> | undefined {
   if (kind === 'wait' && !facts.isRunOver) return undefined;
   const answer = facts.seen?.answer;
-  const isUpToDate = kind !== 'maintenance' && answer?.need === 'no' && answer.at > Date.parse(notice.at);
+  const isUpToDate = kind !== 'maintenance' && answer?.need === 'no' && answer.at > notice.at;
   if (facts.isUnneeded || isUpToDate || isRebootedSince(facts, notice.at)) return 'called-off';
   if (kind === 'wait' || hasExpired(notice, now)) return 'postponed';
 
   const claimedUntil = kind === 'reboot' && facts.claim !== undefined ? facts.claim.until : 0;
   if (notice.restart !== undefined)
-    return Date.parse(notice.restart.until) <= Math.max(now, claimedUntil) ? 'postponed' : undefined;
+    return notice.restart.until <= Math.max(now, claimedUntil) ? 'postponed' : undefined;
   const hasDateCome =
     notice.entry !== undefined && 'from' in notice.entry && Date.parse(notice.entry.from) <= now;
   return hasDateCome && claimedUntil > now ? 'postponed' : undefined;

@@ -1,10 +1,16 @@
 /** An owner's list as it stands now, from stored notices and observations. It asks neither cloud nor hosts. */
-import type { EpochMs } from '../../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { RepliesOf } from '../../../openstack/owners/replies.ts';
 import type { ListEntry, ListedServer, OutcomeEntry } from '../../names/list-entry.ts';
 import type { OwnerNews, ServerNotice } from '../../tables/owner-notices.ts';
 import type { ServerMove } from '../../tables/servers.ts';
-import { type AnnouncedWork, judgeUnusedNotice, lastInterruption, type WorkFacts } from './judge-outcome.ts';
+import {
+  type AnnouncedWork,
+  endOfInterruption,
+  judgeUnusedNotice,
+  lastInterruption,
+  type WorkFacts,
+} from './judge-outcome.ts';
 
 export interface NoticeFacts extends WorkFacts {
   readonly notice: ServerNotice;
@@ -29,12 +35,14 @@ export function presentEntry(
   });
   const move = lastInterruption(facts.moves);
   if (move !== undefined && move.endedAt > notice.at) {
-    const downUntil = move.how === 'cold' ? move.endedAt : move.runningAt;
+    const downUntil = endOfInterruption(move);
     if (lastMailed !== undefined && lastMailed.at >= (downUntil ?? move.endedAt))
       return { entry: lastMailed.entry, isUnmailed: false };
-    const downFrom = move.startedAt;
+    const downFrom = toIso(move.startedAt);
     return unmailed(
-      downUntil === undefined ? { kind: 'down', downFrom } : { kind: 'running-again', downFrom, downUntil },
+      downUntil === undefined
+        ? { kind: 'down', downFrom }
+        : { kind: 'running-again', downFrom, downUntil: toIso(downUntil) },
     );
   }
   if (lastMailed !== undefined && lastMailed.entry.kind !== 'delayed')

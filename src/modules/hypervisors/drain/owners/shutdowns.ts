@@ -1,5 +1,6 @@
 /** What has become of the servers that a run has shut down. */
 import { isMapping } from '../../../../common/is-mapping.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { JournalEntry } from '../../../../core/engine/job.ts';
 import { upgradeEarlierStep } from '../../names/earlier-releases.ts';
 import { movesIn } from '../story-moves.ts';
@@ -18,7 +19,7 @@ export type ServerFate =
 
 /** A shutdown that the run has requested. */
 export interface Shutdown {
-  readonly at: string;
+  readonly at: EpochMs;
   readonly isConfirmed: boolean;
 }
 
@@ -32,7 +33,7 @@ export function listShutdowns(journal: readonly JournalEntry[]): Map<string, Shu
     const at = findStep('stop', id)?.startedAt;
     if (at === undefined || (outcome !== 'stopped' && outcome !== 'failed')) continue;
     const isStarted = findStep('start', id)?.state === 'done';
-    shutdowns.set(id, { at, isConfirmed: outcome === 'stopped' || isStarted });
+    shutdowns.set(id, { at: Date.parse(at), isConfirmed: outcome === 'stopped' || isStarted });
   }
   return shutdowns;
 }

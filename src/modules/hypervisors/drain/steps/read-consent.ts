@@ -7,7 +7,7 @@ import { responsibleOwners } from '../../../openstack/owners/steps/responsible-o
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { OWNER_NOTICES } from '../../tables/owner-notices.ts';
 import { findAnswer, type NoticeAndAnswer, noticeAsKnownToOwner, replyToQuestion } from '../consent.ts';
-import { unexpiredNotice } from '../owner-notices.ts';
+import { stillCounts } from '../owner-notices.ts';
 import { trackNotice } from './read-notices.ts';
 
 type ConsentLookup = (server: Server, run: string) => Promise<NoticeAndAnswer>;
@@ -18,24 +18,29 @@ type ConsentLookup = (server: Server, run: string) => Promise<NoticeAndAnswer>;
  */
 export async function loadConsentLookup(
   ctx: Context<unknown>,
-  { table, answer, now }: StepScope,
+  { table, answer: readOperatorAnswer, now }: StepScope,
 ): Promise<ConsentLookup> {
   const notices = await table(OWNER_NOTICES).all();
   const replies = [...(await table(OWNER_REPLIES).all()).values()];
   const repliesOf = indexReplies(replies);
-  return async (server, run) => {
-    const { id } = server;
-    const hasReplies = replies.some((reply) => reply.server.id === id);
+  const readReply = async (server: Server, run: string) => {
+    const hasReplies = replies.some((reply) => reply.server.id === server.id);
     const owners = hasReplies ? await responsibleOwners(ctx, { table, now }, [server]) : {};
-    const reply = replyToQuestion(repliesOf(id, owners[id]), { run, now: now().getTime() });
-    const stored = notices.get(id);
-    const tracked = stored === undefined ? {} : { [id]: await trackNotice({ table }, stored) };
-    const notice = unexpiredNotice(tracked, id, { now: now().getTime(), run });
-    const found = findAnswer(server, await answer(`stop ${id}`, run), reply);
-    const isWrongPerson = isDisowned(repliesOf(id, { email: notice?.email ?? '' }));
-    return {
-      notice: isWrongPerson ? undefined : noticeAsKnownToOwner(notice, found, now().getTime()),
-      answer: found,
-    };
+    return replyToQuestion(repliesOf(server.id, owners[server.id]), { run, now: now().getTime() });
+  };
+
+  const readNotice = async ({ id }: Server, run: string) => {
+    const notice = notices.get(id);
+    if (notice === undefined || !stillCounts(notice, { now: now().getTime(), run })) return undefined;
+    const { email } = notice;
+    const wentToWrongPerson = email !== null && isDisowned(repliesOf(id, { email }));
+    return wentToWrongPerson ? undefined : trackNotice({ table }, notice);
+  };
+
+  return async (server, run) => {
+    const reply = await readReply(server, run);
+    const notice = await readNotice(server, run);
+    const answer = findAnswer(server, await readOperatorAnswer(`stop ${server.id}`, run), reply);
+    return { notice: noticeAsKnownToOwner(notice, answer, now().getTime()), answer };
   };
 }

@@ -4,7 +4,7 @@ import type { StepScope } from '../../../../core/context.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { ADDRESSES } from '../../../openstack/owners/delivery-problems.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
-import { judgeDelivery, receiptKey, type TrackedNotice } from '../../state/notice-delivery.ts';
+import { judgeDelivery, type TrackedNotice } from '../../state/notice-delivery.ts';
 import { afterOutcome } from '../../state/notice-records.ts';
 import {
   NOTICE_RECEIPTS,
@@ -20,7 +20,7 @@ import type { NoticesByServer, Refusals } from '../owner-notices.ts';
 type Tables = Pick<StepScope, 'table'>;
 
 export async function trackNotice({ table }: Tables, notice: ServerNotice): Promise<TrackedNotice> {
-  const key = receiptKey(notice);
+  const { receipt: key } = notice;
   const delivery = judgeDelivery(notice, {
     receipt: key === undefined ? undefined : await table(NOTICE_RECEIPTS).get(key),
     deliveryProblem: await table(ADDRESSES).get(mailKey(notice.email ?? '')),

@@ -62,7 +62,7 @@ export async function readRestartNotice(
   const notice = await readUnusedNotice(scope, id);
   if (notice?.restart?.hypervisor !== hypervisor) return undefined;
   const reboot = await scope.table(REBOOTS).get(hypervisor);
-  return reboot?.verdict === Verdict.rebooted && reboot.at > Date.parse(notice.at) ? undefined : notice;
+  return reboot?.verdict === Verdict.rebooted && reboot.at > notice.at ? undefined : notice;
 }
 
 /** Repeats the safeguards at the moment of acting, for those of the servers `ids` that stop only because of a notice. */

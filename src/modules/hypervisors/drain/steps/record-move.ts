@@ -54,9 +54,9 @@ export async function recordMove(
   { guest: { id, name, isStopped }, from }: GuestMove,
   result: Pick<ServerMove, 'how' | 'to'>,
 ): Promise<void> {
-  const times = { startedAt: since.toISOString(), endedAt: now().toISOString() };
+  const times = { startedAt: since.getTime(), endedAt: now().getTime() };
   if (result.to !== undefined)
-    for (const host of [from, result.to]) table(LAST_MOVES).set(host, Date.parse(times.endedAt));
+    for (const host of [from, result.to]) table(LAST_MOVES).set(host, times.endedAt);
   const earlier = (await table(SERVER_MOVES).get(id)) ?? [];
   table(SERVER_MOVES).set(id, withMove(earlier, { name, from, run, isStopped, ...result, ...times }));
 }
@@ -81,7 +81,7 @@ export async function recordEndOfStop(
     ({ how, from, run }) => how === 'stop' && from === hypervisor && run === stoppedBy,
   );
   if (index < 0) return;
-  const at = now().toISOString();
+  const at = now().getTime();
   const outcome = 'why' in end ? { notStarted: { ...end, at } } : { runningAt: at, notStarted: undefined };
   const completed =
     end.kind === 'never stopped'

@@ -50,7 +50,7 @@ function toWaitNoteEntry(
   const gathering = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
   // The time of the restart is unknown until the owner has been notified.
   const isNotified = notice?.delivery.kind === 'delivered' || notice?.delivery.kind === 'no-owner';
-  const restartAt = isNotified ? (earliestRestartOf(awaited, noticeHours) ?? notice.at) : undefined;
+  const restartAt = isNotified ? (earliestRestartOf(awaited, noticeHours) ?? toIso(notice.at)) : undefined;
   return {
     server,
     why,
@@ -105,7 +105,7 @@ function noteServers(
 }
 
 function formatAsked(notice: ServerNotice, command: string): Omit<Note, 'subject'> {
-  const note = { ...describeMail(notice.email), since: notice.at };
+  const note = { ...describeMail(notice.email), since: toIso(notice.at) };
   const howToAgree = `. To agree to a restart on behalf of the owner: ${command}`;
   const asked = notice.hadAgreed
     ? ', who had already agreed to a restart'

@@ -74,7 +74,7 @@ async function storeAndSendQuestions(
   const own = await readOpenQuestions(ctx, scope, ownQuestions);
   const others = await readOtherQuestions(ctx, scope, own);
 
-  const at = scope.now().toISOString();
+  const at = scope.now().getTime();
   const { digests, unowned } = findMailsToSend(
     [...own, ...others],
     await readMailHistory(terms.rules, scope),

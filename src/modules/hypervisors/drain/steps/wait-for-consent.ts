@@ -141,8 +141,8 @@ async function rememberRefused(ctx: ConsentContext, key: string, refused: readon
     for (const { id, why, until } of refused) {
       table(OWNER_REFUSALS).set(id, {
         why,
-        at: now().toISOString(),
-        until,
+        at: now().getTime(),
+        until: until === undefined ? undefined : Date.parse(until),
       });
       table(OWNER_QUESTIONS).delete(id);
     }

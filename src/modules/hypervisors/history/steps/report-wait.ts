@@ -1,5 +1,6 @@
 /** Reports the end of a wait to the owners concerned and to the operators. Its campaign has usually ended days before. */
 import { plainName } from '../../../../common/names.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
@@ -77,7 +78,7 @@ async function observeServers(
     const { name, status } = server;
     const [lastAction] = shutdowns.has(id) ? await cloud.actions(id) : [];
     const fate = judgeServer({ status, isLastActionOurs: lastAction?.ours ?? true }, shutdowns.get(id));
-    const stoppedAt = fate === 'untouched' ? undefined : shutdowns.get(id)?.at;
+    const stoppedAt = fate === 'untouched' ? undefined : toIso(shutdowns.get(id)?.at);
     outcomes.push({ id, name: plainName(name), fate, status, stoppedAt });
   }
   return outcomes;

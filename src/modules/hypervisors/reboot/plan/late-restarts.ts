@@ -61,8 +61,8 @@ export function isNoLongerSafe(
   soonest: EpochMs,
 ): boolean {
   const { dueAt, mayWait } = urgency ?? {};
-  if (!isLate || dueAt === undefined || Date.parse(from) <= soonest) return false;
-  return !mayWait || dueAt < Date.parse(until);
+  if (!isLate || dueAt === undefined || from <= soonest) return false;
+  return !mayWait || dueAt < until;
 }
 
 export function isAnnouncedLate(lastResort: LastResort | undefined, serverId: string): boolean {

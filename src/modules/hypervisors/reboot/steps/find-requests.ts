@@ -96,7 +96,7 @@ async function wasAskedRecently(
     last?.entry.kind === 'request' && last.entry.cause === obstacle.cause && (isUnsent || !last.isUnsent);
   const receipt = last?.receipt === undefined ? undefined : await table(NOTICE_RECEIPTS).get(last.receipt);
   const hasArrived = last?.email !== null && receipt?.state !== 'refused';
-  return isSame && hasArrived && now().getTime() - Date.parse(last.at) < REMIND_AFTER_MS;
+  return isSame && hasArrived && now().getTime() - last.at < REMIND_AFTER_MS;
 }
 
 /** Deletes the requests that were met. A request for a shutdown stays until the reboot, after which its owner is told. */

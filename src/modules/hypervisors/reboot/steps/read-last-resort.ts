@@ -4,7 +4,6 @@
  */
 
 import { DAY_MS, durationMs, HOUR_MS } from '../../../../common/time/duration.ts';
-import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { lastInterruption } from '../../drain/owners/judge-outcome.ts';
@@ -76,10 +75,10 @@ async function readRecentlyRestarted(
   servers: readonly Server[],
 ): Promise<string[]> {
   if (ctx.patchWithin === undefined) return [];
-  const since = toIso(now().getTime() - durationMs(ctx.patchWithin));
+  const since = now().getTime() - durationMs(ctx.patchWithin);
   const moves = await Promise.all(servers.map(({ id }) => table(SERVER_MOVES).get(id)));
   return servers
-    .filter((_, index) => (lastInterruption(moves[index])?.endedAt ?? '') > since)
+    .filter((_, index) => (lastInterruption(moves[index])?.endedAt ?? 0) > since)
     .map(({ id }) => id);
 }
 

@@ -1,5 +1,5 @@
 /** Reads the lists of owners outside a run. */
-import type { EpochMs } from '../../../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
 import type { Engine } from '../../../../../core/engine/engine.ts';
 import { isOver } from '../../../../../core/engine/runs/runs.ts';
 import { indexReplies } from '../../../../openstack/owners/replies.ts';
@@ -10,7 +10,6 @@ import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { newsKey, OWNER_NEWS, OWNER_NOTICES, type ServerNotice } from '../../../tables/owner-notices.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { SERVER_LISTS, SERVER_MOVES } from '../../../tables/servers.ts';
-import { workOf } from '../judge-outcome.ts';
 import { afterReply, presentEntry } from '../present-list.ts';
 
 type Store = Pick<Engine, 'control'> & { readonly runs: Pick<Engine['runs'], 'state'> };
@@ -40,7 +39,7 @@ export async function readLists(
   const entries: PresentEntry[] = [];
   const shown = new Set<string>();
   for (const [id, notice] of await control.rows(OWNER_NOTICES)) {
-    const work = workOf(notice);
+    const { work } = notice;
     const planned =
       work !== undefined && isRead(notice, id) ? await readPlanned(store, id, notice) : undefined;
     if (work === undefined || planned === undefined) continue;
@@ -60,11 +59,12 @@ export async function readLists(
     };
     const present = presentEntry(facts, now);
     const isHarmedSince =
-      'downFrom' in present.entry && (news.get(newsKey('harm', id))?.at ?? '') >= present.entry.downFrom;
+      'downFrom' in present.entry &&
+      (news.get(newsKey('harm', id))?.at ?? 0) >= Date.parse(present.entry.downFrom);
     if (isHarmedSince) continue;
     const { entry, isUnmailed } = present;
     const openRestart =
-      entry.kind === 'restart' || entry.kind === 'delayed' ? notice.restart?.from : undefined;
+      entry.kind === 'restart' || entry.kind === 'delayed' ? toIso(notice.restart?.from) : undefined;
     entries.push({ entry: afterReply(entry, notice.email, repliesOf), isUnmailed, notice, openRestart });
   }
   for (const [key, row] of news) {
@@ -85,5 +85,11 @@ async function readPlanned(
   if (entry !== undefined || restart === undefined) return entry;
   const listed = (await control.row(SERVER_LISTS, restart.hypervisor))?.find((server) => server.id === id);
   const server = { id, name: listed?.name ?? id, project: listed?.project };
-  return { kind: 'restart', server, cause: 'unknown', from: restart.from, until: restart.until };
+  return {
+    kind: 'restart',
+    server,
+    cause: 'unknown',
+    from: toIso(restart.from),
+    until: toIso(restart.until),
+  };
 }

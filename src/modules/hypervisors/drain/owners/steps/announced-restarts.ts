@@ -22,7 +22,7 @@ export default async function readAnnouncedRestarts(
       (entry?.kind === 'restart' && entry.cause !== 'spare');
     const notice = isCertain ? await readUnusedNotice(scope, id) : undefined;
     if (!isCertain || notice === undefined || hasExpired(notice, now)) continue;
-    const until = notice.restart && Date.parse(notice.restart.until);
+    const until = notice.restart?.until;
     if ((until ?? Infinity) > now && (await trackNotice(scope, notice)).delivery.kind !== 'undelivered')
       restarts.set(id, { from: Date.parse(entry.from), until });
   }

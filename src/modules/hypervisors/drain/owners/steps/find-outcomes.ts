@@ -1,7 +1,7 @@
 /** Finds what owners have yet to hear about the work on their servers, from Nova's present state. For use inside a step. */
 
 import { DAY_MS, HOUR_MS } from '../../../../../common/time/duration.ts';
-import { toIso } from '../../../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
 import { isDisowned } from '../../../../openstack/owners/replies.ts';
@@ -30,10 +30,10 @@ import { trackNotice } from '../../steps/read-notices.ts';
 import { readRestartFacts } from '../../steps/read-restarts.ts';
 import {
   type AnnouncedWork,
+  endOfInterruption,
   isRebootedSince,
   judgeUnusedNotice,
   lastInterruption,
-  workOf,
 } from '../judge-outcome.ts';
 import { judgeServer, listShutdowns, type Shutdown } from '../shutdowns.ts';
 import { type EntryToMail, listServer } from './write-to-owners.ts';
@@ -54,7 +54,7 @@ export interface Occasion {
 }
 
 /** What is stored about one server. */
-interface Records {
+interface ServerRecords {
   readonly id: string;
   readonly notice?: ServerNotice;
   readonly work: AnnouncedWork;
@@ -86,8 +86,8 @@ export async function findOutcomes(
     if (server === undefined) continue;
     const outcome = isInterrupted(records)
       ? await judgeInterruption(ctx, scope, records, server)
-      : await judgeNotice(ctx, scope, { records, server, occasion });
-    if (outcome === undefined || isKnown(outcome, records)) continue;
+      : await judgeOpenNotice(ctx, scope, { records, server, occasion });
+    if (outcome === undefined || wasAlreadyMailed(outcome, records)) continue;
     const recipient = await findRecipient(ctx, scope, { records, server, outcome });
     news.push({
       entry: { ...outcome, server: listServer(server) },
@@ -104,7 +104,7 @@ export async function findHarm(ctx: Ctx, scope: StepScope): Promise<EntryToMail[
   const unmailed: { loss: LostServer; server: Server }[] = [];
   for (const loss of (await scope.table(LOST_SERVERS).all()).values()) {
     const lastMailed = await scope.table(OWNER_NEWS).get(newsKey('harm', loss.id));
-    const isNew = isOurHarm(loss) && (lastMailed?.at ?? '') < toIso(loss.noticedAt);
+    const isNew = isOurHarm(loss) && (lastMailed?.at ?? 0) < loss.noticedAt;
     const server = isNew ? await ctx.cloud.server(loss.id) : undefined;
     if (server !== undefined) unmailed.push({ loss, server });
   }
@@ -145,65 +145,89 @@ async function findEndedShutdowns({ cloud }: Ctx, { table }: StepScope): Promise
 }
 
 /** The servers with a notice that has not ended, or with an interruption whose end their owners have not heard. */
-async function readOpenRecords({ runId }: Ctx, scope: StepScope, occasion: Occasion): Promise<Records[]> {
+async function readOpenRecords(
+  { runId }: Ctx,
+  scope: StepScope,
+  occasion: Occasion,
+): Promise<ServerRecords[]> {
   const notices = await scope.table(OWNER_NOTICES).all();
   const news = await scope.table(OWNER_NEWS).all();
   const shutdowns =
     occasion.hypervisor === undefined ? new Map<string, Shutdown>() : listShutdowns(scope.journal());
-  const readers = new Set([...notices.values()].flatMap(({ run, email }) => (run === runId ? [email] : [])));
+  const ownersAskedByRun = new Set(
+    [...notices.values()].flatMap(({ run, email }) => (run === runId ? [email] : [])),
+  );
   const stillDown = [...news.values()].flatMap(({ entry }) =>
     entry.kind === 'still-down' ? [entry.server.id] : [],
   );
-  const all = [...new Set([...notices.keys(), ...shutdowns.keys(), ...stillDown])]
-    .toSorted()
-    .map(async (id): Promise<Records[]> => {
-      const [stored, lastMailed, shutdown] = [
-        notices.get(id),
-        news.get(newsKey('outcome', id)),
-        shutdowns.get(id),
-      ];
-      const move = lastInterruption(await scope.table(SERVER_MOVES).get(id));
-      // Earlier releases left their notices behind without an outcome, so only those that are still in use count.
-      const isInUse =
-        (occasion.hypervisor !== undefined && stored?.run === runId) ||
-        Date.parse(stored?.restart?.until ?? '') > scope.now().getTime() - DAY_MS;
-      const notice = stored?.entry !== undefined || isInUse ? stored : undefined;
-      const ownWork = {
-        kind: notice?.run === runId ? 'wait' : 'reboot',
-        hypervisor: occasion.hypervisor ?? lastMailed?.hypervisor ?? '',
-      } as const;
-      const work = (notice && workOf(notice)) ?? ownWork;
-      const records = {
-        id,
-        notice,
-        work,
-        lastMailed,
-        harm: news.get(newsKey('harm', id)),
-        move,
-        shutdown,
-      };
-      const isElsewhere =
-        occasion.hypervisor !== undefined &&
-        occasion.hypervisor !== work.hypervisor &&
-        shutdown === undefined &&
-        !(work.kind === 'wait' && readers.has(notice?.email ?? ''));
-      return !isElsewhere && (isInterrupted(records) || isNoticeOpen(records)) ? [records] : [];
-    });
-  return (await Promise.all(all)).flat();
+  const run = { runId, hypervisor: occasion.hypervisor, now: scope.now().getTime(), ownersAskedByRun };
+
+  const readRecords = async (id: string): Promise<ServerRecords> => {
+    const stored = notices.get(id);
+    const notice = stored !== undefined && deservesOutcome(stored, run) ? stored : undefined;
+    const lastMailed = news.get(newsKey('outcome', id));
+    const work = notice?.work ?? {
+      kind: notice?.run === runId ? 'wait' : 'reboot',
+      hypervisor: occasion.hypervisor ?? lastMailed?.hypervisor ?? '',
+    };
+    const move = lastInterruption(await scope.table(SERVER_MOVES).get(id));
+    return {
+      id,
+      notice,
+      work,
+      lastMailed,
+      harm: news.get(newsKey('harm', id)),
+      move,
+      shutdown: shutdowns.get(id),
+    };
+  };
+
+  const ids = [...new Set([...notices.keys(), ...shutdowns.keys(), ...stillDown])].toSorted();
+  return (await Promise.all(ids.map(readRecords))).filter(
+    (records) => concernsRun(records, run) && (isInterrupted(records) || isNoticeOpen(records)),
+  );
+}
+
+/** The run that is about to write to owners. */
+interface ReportingRun extends Pick<Occasion, 'hypervisor'> {
+  readonly runId: string;
+  readonly now: EpochMs;
+  readonly ownersAskedByRun: ReadonlySet<string | null>;
+}
+
+/** A notice without an entry may have been left behind long ago, so it counts only while it is in use. */
+function deservesOutcome(
+  { entry, run, restart }: ServerNotice,
+  { runId, hypervisor, now }: ReportingRun,
+): boolean {
+  const isOwnNotice = hypervisor !== undefined && run === runId;
+  const isRecentRestart = restart !== undefined && restart.until > now - DAY_MS;
+  return entry !== undefined || isOwnNotice || isRecentRestart;
+}
+
+/** The run of one hypervisor reports on its own servers, and on other waits for the owners whom it has asked. */
+function concernsRun(
+  { work, notice, shutdown }: ServerRecords,
+  { hypervisor, ownersAskedByRun }: ReportingRun,
+): boolean {
+  if (hypervisor === undefined || hypervisor === work.hypervisor || shutdown !== undefined) return true;
+  return work.kind === 'wait' && ownersAskedByRun.has(notice?.email ?? '');
 }
 
 /** Whether the server was taken down, and its owner has not heard the end of that. */
-function isInterrupted({ notice, lastMailed, harm, move, shutdown }: Records): boolean {
+function isInterrupted({ notice, lastMailed, harm, move, shutdown }: ServerRecords): boolean {
   if (lastMailed?.entry.kind === 'still-down') return true;
   const isAfterNotice = move !== undefined && notice !== undefined && move.endedAt > notice.at;
-  const at = shutdown?.at ?? (isAfterNotice ? move.startedAt : undefined);
-  if (at === undefined) return false;
+  const downSince = shutdown?.at ?? (isAfterNotice ? move.startedAt : undefined);
+  if (downSince === undefined) return false;
   const isEnd = lastMailed?.entry.kind === 'running-again' || lastMailed?.entry.kind === 'left-down';
-  return !(isEnd && lastMailed.at >= at) && (harm?.at ?? '') < at;
+  const hasHeardOfEnd = isEnd && lastMailed.at >= downSince;
+  const hasHeardOfHarm = harm !== undefined && harm.at >= downSince;
+  return !hasHeardOfEnd && !hasHeardOfHarm;
 }
 
-function isNoticeOpen({ notice, lastMailed, move }: Records): boolean {
-  if (notice === undefined || notice.email === null || (move?.endedAt ?? '') > notice.at) return false;
+function isNoticeOpen({ notice, lastMailed, move }: ServerRecords): boolean {
+  if (notice === undefined || notice.email === null || (move?.endedAt ?? 0) > notice.at) return false;
   return lastMailed?.noticeAt !== notice.at || lastMailed.entry.kind === 'delayed';
 }
 
@@ -224,45 +248,78 @@ async function readServers(
 }
 
 async function judgeInterruption(
-  { cloud, runId }: Ctx,
-  { table, now, hasEnded }: StepScope,
-  { id, notice, work, lastMailed, move, shutdown }: Records,
+  ctx: Ctx,
+  scope: StepScope,
+  records: ServerRecords,
   { status }: Server,
 ): Promise<OutcomeEntry | undefined> {
-  const mailedDownFrom = lastMailed?.entry.kind === 'still-down' ? lastMailed.entry.downFrom : undefined;
-  const downFrom = mailedDownFrom ?? shutdown?.at ?? move!.startedAt;
-  const thisMove = move !== undefined && move.endedAt >= downFrom ? move : undefined;
-  // Servers are meant to stay down until a maintenance ends.
-  const isExpected =
-    work.kind === 'maintenance' || now().getTime() - Date.parse(downFrom) < LONGEST_REBOOT_MS;
-  if (thisMove && thisMove.run !== runId && isExpected && !(await hasEnded(thisMove.run))) return undefined;
-  // Nova may show a lost server as running.
-  const loss = await table(LOST_SERVERS).get(id);
-  if (loss !== undefined && isOurHarm(loss) && loss.noticedAt >= Date.parse(downFrom)) return undefined;
+  const { id, notice, shutdown } = records;
+  const downtime = findDowntime(records);
+  if (await isLeftToOtherRun(ctx, scope, records, downtime)) return undefined;
+  if (await isLostSince(scope, id, downtime.since)) return undefined;
 
-  const [lastAction] = status === 'ACTIVE' ? [] : await cloud.actions(id);
+  const [lastAction] = status === 'ACTIVE' ? [] : await ctx.cloud.actions(id);
   const fate = judgeServer(
     { status, isLastActionOurs: lastAction?.ours ?? true },
-    shutdown ?? { at: downFrom, isConfirmed: true },
+    shutdown ?? { at: downtime.since, isConfirmed: true },
   );
+  const downFrom = toIso(downtime.since);
   if (fate === 'still-down' || fate === 'left-down') return { kind: fate, downFrom };
   // A site without a notice period announces nothing, so its owners hear only of failures and of their end.
-  if (fate !== 'restarted' || (notice === undefined && mailedDownFrom === undefined)) return undefined;
+  const expectsNews = notice !== undefined || downtime.wasReportedDown;
+  if (fate !== 'restarted' || !expectsNews) return undefined;
   return {
     kind: 'running-again',
     downFrom,
-    downUntil: thisMove?.how === 'cold' ? thisMove.endedAt : thisMove?.runningAt,
+    downUntil: toIso(downtime.move && endOfInterruption(downtime.move)),
   };
 }
 
-async function judgeNotice(
+interface ServerDowntime {
+  readonly since: EpochMs;
+  /** Its owner has read that the server is still down. */
+  readonly wasReportedDown: boolean;
+  /** Absent if the request to shut it down has failed. */
+  readonly move?: ServerMove;
+}
+
+function findDowntime({ lastMailed, move, shutdown }: ServerRecords): ServerDowntime {
+  const reportedSince =
+    lastMailed?.entry.kind === 'still-down' ? Date.parse(lastMailed.entry.downFrom) : undefined;
+  const since = reportedSince ?? shutdown?.at ?? move!.startedAt;
+  return {
+    since,
+    wasReportedDown: reportedSince !== undefined,
+    move: move !== undefined && move.endedAt >= since ? move : undefined,
+  };
+}
+
+/** Whether the run that took the server down is still working, and may be expected to start it again. */
+async function isLeftToOtherRun(
+  { runId }: Ctx,
+  { now, hasEnded }: StepScope,
+  { work }: ServerRecords,
+  { since, move }: ServerDowntime,
+): Promise<boolean> {
+  // Servers are meant to stay down until a maintenance ends.
+  const isExpectedDown = work.kind === 'maintenance' || now().getTime() - since < LONGEST_REBOOT_MS;
+  return move !== undefined && move.run !== runId && isExpectedDown && !(await hasEnded(move.run));
+}
+
+/** Nova may show a lost server as running. Its owner hears of the loss instead. */
+async function isLostSince({ table }: StepScope, id: string, since: EpochMs): Promise<boolean> {
+  const loss = await table(LOST_SERVERS).get(id);
+  return loss !== undefined && isOurHarm(loss) && loss.noticedAt >= since;
+}
+
+async function judgeOpenNotice(
   ctx: Ctx,
   scope: StepScope,
   {
     records,
     server,
     occasion,
-  }: { readonly records: Records; readonly server: Server; readonly occasion: Occasion },
+  }: { readonly records: ServerRecords; readonly server: Server; readonly occasion: Occasion },
 ): Promise<OutcomeEntry | undefined> {
   const { table } = scope;
   const [notice, work, now] = [records.notice!, records.work, scope.now().getTime()];
@@ -279,20 +336,40 @@ async function judgeNotice(
   if (kind !== undefined) return { kind, isOff: server.status === 'SHUTOFF' || undefined };
 
   const { campaign } = occasion;
+  return campaign?.hypervisors.includes(hypervisor)
+    ? judgeMissedRestart(ctx, scope, { notice, server, campaign })
+    : undefined;
+}
+
+/** Returns the new date of a restart that was announced for a night which the campaign has finished without it. */
+async function judgeMissedRestart(
+  ctx: Ctx,
+  scope: StepScope,
+  {
+    notice,
+    server,
+    campaign,
+  }: {
+    readonly notice: ServerNotice;
+    readonly server: Server;
+    readonly campaign: NonNullable<Occasion['campaign']>;
+  },
+): Promise<OutcomeEntry | undefined> {
   const { restart, entry } = notice;
+  const now = scope.now().getTime();
   const wasCertain = entry?.kind === 'restart' && entry.cause !== 'spare' && server.status !== 'SHUTOFF';
-  if (restart === undefined || !wasCertain || !campaign?.hypervisors.includes(hypervisor)) return undefined;
-  if (notice.run === ctx.runId || Date.parse(restart.from) > now) return undefined;
+  if (restart === undefined || !wasCertain) return undefined;
+  if (notice.run === ctx.runId || restart.from > now) return undefined;
   // The owner may have chosen a later night herself.
   const known = (await readRestartFacts(ctx, scope, [server])).get(server.id)!;
   if (!mayRestartNow(restartStatus(known, campaign.noticeHours, now), now)) return undefined;
-  const next = campaign.nights.find(({ start }) => start > now && start < Date.parse(restart.until));
+  const next = campaign.nights.find(({ start }) => start > now && start < restart.until);
   return next === undefined
     ? { kind: 'postponed' }
-    : { kind: 'delayed', from: toIso(next.start), until: restart.until };
+    : { kind: 'delayed', from: toIso(next.start), until: toIso(restart.until) };
 }
 
-function isKnown(outcome: OutcomeEntry, { lastMailed, notice }: Records): boolean {
+function wasAlreadyMailed(outcome: OutcomeEntry, { lastMailed, notice }: ServerRecords): boolean {
   if (outcome.kind === 'still-down') return lastMailed?.entry.kind === 'still-down';
   if (
     outcome.kind !== 'delayed' ||
@@ -311,7 +388,7 @@ async function findRecipient(
     records,
     server,
     outcome,
-  }: { readonly records: Records; readonly server: Server; readonly outcome: OutcomeEntry },
+  }: { readonly records: ServerRecords; readonly server: Server; readonly outcome: OutcomeEntry },
 ): Promise<{ owner: Owner | undefined; isUnsent?: boolean }> {
   const { id, notice } = records;
   const reader = notice?.email ? { email: notice.email, by: notice.by ?? 'user' } : undefined;

@@ -4,7 +4,6 @@ import { toIso } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
-import { receiptKey } from '../../../state/notice-delivery.ts';
 import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { hasExpired } from '../../owner-notices.ts';
 import { findHarm, findOutcomes } from './find-outcomes.ts';
@@ -69,7 +68,7 @@ export async function forgetOldNews({ cloud }: Context<unknown>, { table, now }:
       hasExpired(notice, now().getTime()) &&
       (forgotten.has(newsKey('outcome', id)) || forgotten.has(newsKey('harm', id)));
     if (hasEndedLongAgo || !existing.has(id)) table(OWNER_NOTICES).delete(id);
-    else receipts.add(receiptKey(notice));
+    else receipts.add(notice.receipt);
   }
   // Another run may have posted a notice since the notices were read.
   const yesterday = toIso(now().getTime() - DAY_MS);

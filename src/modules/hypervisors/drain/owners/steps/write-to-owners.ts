@@ -136,7 +136,7 @@ async function writeToOwner(ctx: Ctx, scope: StepScope, mail: OwnerMail): Promis
     const receipt = await send(ctx, scope, template, part);
     for (const one of part.news) await record(ctx, scope, one, receipt);
   }
-  const sent = { at: scope.now().toISOString(), run: ctx.runId };
+  const sent = { at: scope.now().getTime(), run: ctx.runId };
   if (canWait.includes(true)) lastMails.set(mailKey(to), sent);
   else if (news.some(({ entry }) => isPlan(entry)))
     lastMails.set(mailKey(to), { ...sent, delaysOnlyQuestions: true });
@@ -220,7 +220,7 @@ async function send(
   }
   // Runs that notice the same outcomes at the same moment send one mail.
   const content = shortHash(
-    JSON.stringify([entries, news.map(({ follows }) => follows?.at), round?.subject]),
+    JSON.stringify([entries, news.map(({ follows }) => toIso(follows?.at)), round?.subject]),
   );
   scope.mail(`outcome ${key}`, { ...mail, id: `outcome.${entries[0]!.server.id}.${content}` });
   return undefined;
@@ -245,7 +245,7 @@ async function record(
   if (entry.kind === 'live-move') return;
   const { id } = entry.server;
   const { hypervisor } = work;
-  const posted = { email: owner?.email ?? null, at: now().toISOString(), receipt };
+  const posted = { email: owner?.email ?? null, at: now().getTime(), receipt };
   if (!isPlan(entry)) {
     const topic = TOPICS[entry.kind] ?? 'outcome';
     const isUnsent = news.isUnsent || undefined;
@@ -261,7 +261,13 @@ async function record(
   } else {
     const restart =
       entry.kind === 'restart'
-        ? { hypervisor, from: entry.from, until: entry.until, isLate: entry.isLate, receipt: receipt ?? '' }
+        ? {
+            hypervisor,
+            from: Date.parse(entry.from),
+            until: Date.parse(entry.until),
+            isLate: entry.isLate,
+            receipt: receipt ?? '',
+          }
         : undefined;
     const hadAgreed = (work.kind === 'wait' && entry.kind === 'stop') || undefined;
     table(OWNER_NOTICES).set(id, { ...posted, by: owner?.by ?? null, run, entry, work, restart, hadAgreed });

@@ -7,9 +7,10 @@ import type { ConvertedTable } from '../../src/core/engine/table-name.ts';
 import { CLAIMS } from '../../src/modules/hypervisors/tables/claims.ts';
 import { FIX_EVIDENCE } from '../../src/modules/hypervisors/tables/fix-evidence.ts';
 import { LAST_SEEN } from '../../src/modules/hypervisors/tables/last-seen.ts';
+import { OWNER_MAILS, OWNER_NOTICES } from '../../src/modules/hypervisors/tables/owner-notices.ts';
 import { REBOOTS } from '../../src/modules/hypervisors/tables/reboots.ts';
 import { RECENT_UPDATES } from '../../src/modules/hypervisors/tables/security-updates.ts';
-import { LAST_MOVES, LOADS } from '../../src/modules/hypervisors/tables/servers.ts';
+import { LAST_MOVES, LOADS, SERVER_MOVES } from '../../src/modules/hypervisors/tables/servers.ts';
 import { WATCHED_SERVERS } from '../../src/modules/hypervisors/tables/watched-servers.ts';
 import { readLines } from './sample.ts';
 
@@ -17,7 +18,18 @@ const KEYS = globSync(join(import.meta.dirname, '*/*/redis.jsonl')).flatMap((fil
   readLines<{ key: string; value: Record<string, string> }>(readFileSync(file, 'utf8')),
 );
 
-const TABLES = [CLAIMS, FIX_EVIDENCE, LAST_MOVES, LAST_SEEN, LOADS, REBOOTS, RECENT_UPDATES, WATCHED_SERVERS];
+const TABLES = [
+  CLAIMS,
+  FIX_EVIDENCE,
+  LAST_MOVES,
+  LAST_SEEN,
+  LOADS,
+  OWNER_MAILS,
+  REBOOTS,
+  RECENT_UPDATES,
+  SERVER_MOVES,
+  WATCHED_SERVERS,
+];
 
 it.for(TABLES as unknown as ConvertedTable<Json>[])(
   'parses the times in the recorded rows of $name, and stores them as they were',
@@ -33,3 +45,23 @@ it.for(TABLES as unknown as ConvertedTable<Json>[])(
     expect(rows.map((row) => JSON.stringify(toStored(row)))).toEqual(stored);
   },
 );
+
+it('gives a restart notice of an earlier release its receipt and its work, and keeps its times as text', () => {
+  const restart = {
+    hypervisor: 'hv1',
+    from: '2027-01-13T22:30:00.000Z',
+    until: '2027-01-16T05:00:00.000Z',
+    receipt: 'mail-1',
+  };
+  const stored = { email: 'ann@example.org', by: 'user', at: '2027-01-11T22:30:00.000Z', run: 'r', restart };
+  const added = { receipt: 'mail-1', work: { kind: 'reboot', hypervisor: 'hv1' } };
+
+  const notice = OWNER_NOTICES.fromStored(stored);
+
+  expect(notice).toMatchObject({
+    ...added,
+    at: Date.parse(stored.at),
+    restart: { until: Date.parse(restart.until) },
+  });
+  expect(OWNER_NOTICES.toStored(notice)).toEqual({ ...stored, ...added });
+});

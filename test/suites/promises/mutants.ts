@@ -69,7 +69,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     promise: 3,
     allows: 'an owner never hears that her server is running again',
     file: `${HYPERVISORS}/drain/owners/steps/find-outcomes.ts`,
-    from: "if (fate !== 'restarted' || (notice === undefined && mailedDownFrom === undefined)) return undefined;",
+    from: "if (fate !== 'restarted' || !expectsNews) return undefined;",
     to: 'return undefined;',
     seed: 54423,
   },

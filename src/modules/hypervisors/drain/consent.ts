@@ -218,7 +218,9 @@ function isToBeReminded(
 export type ConsentStatus =
   | { readonly kind: 'agreed'; readonly answer: Answer & { readonly kind: 'yes' } }
   | { readonly kind: 'refused'; readonly why: string; readonly isStored: boolean }
-  | { readonly kind: 'open'; readonly why: string };
+  | { readonly kind: 'open'; readonly why: string }
+  /** No answer of the owner would allow the restart. */
+  | { readonly kind: 'unanswerable'; readonly why: string };
 
 /** An agreement takes effect once the notice period is over, or at once if there is nobody to notify. */
 export function judgeConsent(
@@ -240,7 +242,7 @@ export function judgeConsent(
 
 /** Short description of the answer, for lists. */
 export function formatAnswer(status: ConsentStatus, { answer, notice }: NoticeAndAnswer): string {
-  if (status.kind === 'refused') return status.why;
+  if (status.kind === 'refused' || status.kind === 'unanswerable') return status.why;
   if (answer !== undefined) return answer.why;
   if (notice === undefined) return 'not asked yet';
   if (notice.email === null) return 'no owner is known';

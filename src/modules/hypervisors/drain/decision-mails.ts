@@ -30,7 +30,11 @@ const CHOICES: readonly ReportItem[] = [
 ];
 
 /** Builds the mail for a run that no campaign has started, when the cause is not one particular server. */
-export function failingDrainsMail(site: MailSite, failing: FailingDrains, asksOwners: boolean): Mail {
+export function failingDrainsMail(
+  site: MailSite,
+  failing: FailingDrains,
+  { asksOwners }: { readonly asksOwners: boolean },
+): Mail {
   const { name } = failing;
   const ask = asksOwners ? ', or for its owner to agree to a restart' : '';
   const otherwise = `If you do nothing, campaigns may disable ${name} and wait for the server to be deleted${ask}. You will not get this mail again until it has been rebooted.`;

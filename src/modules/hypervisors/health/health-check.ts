@@ -51,9 +51,8 @@ export interface Readings {
 
 export type HealthResult = {
   readonly name: string;
-  /** The check has passed. */
-  readonly green: boolean;
-  readonly says: string;
+  readonly passed: boolean;
+  readonly finding: string;
   /** The faulty servers or services that a wait watches, a few more than the limit allows. Absent in older journals. */
   readonly faults?: Partial<CloudHealth>;
 };
@@ -87,8 +86,8 @@ export function evaluateHealthChecks(
 /** All failed checks with their explanations; undefined when all have passed. */
 export function describeFailedHealthChecks(results: readonly HealthResult[]): string | undefined {
   const failures = results
-    .filter(({ green }) => !green)
-    .map(({ name, says }) => joinClauses(`the health check "${name}" failed`, says));
+    .filter(({ passed }) => !passed)
+    .map(({ name, finding }) => joinClauses(`the health check "${name}" failed`, finding));
   return failures.length === 0 ? undefined : joinClauses(...failures);
 }
 
@@ -105,7 +104,7 @@ function evaluateCloud(
   { errorServers, services, apiSeconds }: CloudLimits,
   baseline: Baseline,
 ): HealthResult[] {
-  if ('trouble' in cloud) return [{ name: 'OpenStack', green: false, says: cloud.trouble }];
+  if ('trouble' in cloud) return [{ name: 'OpenStack', passed: false, finding: cloud.trouble }];
   const { health, tookMs } = cloud;
   const known = new Set(baseline.errorServers);
   const newErrors = health.errors.filter(({ id }) => !known.has(id));
@@ -121,7 +120,7 @@ function evaluateCloud(
   if (services !== false) {
     const result = evaluateNewFaults('down services and agents', down, services);
     const harm = describeDamage(down.filter((one) => damage.includes(one)));
-    const judged = harm === undefined ? result : { ...result, green: false, says: harm };
+    const judged = harm === undefined ? result : { ...result, passed: false, finding: harm };
     const worstFirst = [...new Set([...down.filter((one) => damage.includes(one)), ...down])];
     results.push(withFaults(judged, { down: worstFirst.slice(0, services + MAX_SHOWN) }));
   }
@@ -136,35 +135,35 @@ function describeDamage(services: readonly string[]): string | undefined {
 }
 
 function withFaults(result: HealthResult, faults: Partial<CloudHealth>): HealthResult {
-  return result.green ? result : { ...result, faults };
+  return result.passed ? result : { ...result, faults };
 }
 
 function evaluateNewFaults(name: string, newFaults: readonly string[], allowed: number): HealthResult {
-  if (newFaults.length === 0) return { name, green: true, says: 'no new ones since the start' };
+  if (newFaults.length === 0) return { name, passed: true, finding: 'no new ones since the start' };
   const limit = allowed === 0 ? '' : `. The limit is ${allowed}`;
-  const says = `${formatCount(newFaults.length, 'is', 'are')} new since the start: ${formatList(newFaults, MAX_SHOWN)}${limit}`;
-  return { name, green: newFaults.length <= allowed, says };
+  const finding = `${formatCount(newFaults.length, 'is', 'are')} new since the start: ${formatList(newFaults, MAX_SHOWN)}${limit}`;
+  return { name, passed: newFaults.length <= allowed, finding };
 }
 
 function evaluateLatency(tookMs: number, apiSeconds: number): HealthResult {
-  const says = `OpenStack answered in ${(tookMs / 1000).toFixed(1)} s, and the limit is ${apiSeconds} s`;
-  return { name: 'API latency', green: tookMs <= apiSeconds * 1000, says };
+  const finding = `OpenStack answered in ${(tookMs / 1000).toFixed(1)} s, and the limit is ${apiSeconds} s`;
+  return { name: 'API latency', passed: tookMs <= apiSeconds * 1000, finding };
 }
 
 /** Every series must be within the bounds. A query without any result fails. */
 function evaluateQuery(name: string, bounds: Bounds, answer: readonly Sample[] | Unanswered): HealthResult {
-  if ('trouble' in answer) return { name, green: false, says: answer.trouble };
-  if (answer.length === 0) return { name, green: false, says: 'Prometheus returned no series' };
+  if ('trouble' in answer) return { name, passed: false, finding: answer.trouble };
+  if (answer.length === 0) return { name, passed: false, finding: 'Prometheus returned no series' };
   const wanted = formatBounds(bounds);
   const outOfBounds = answer.filter(({ value }) => !isInside(value, bounds));
   if (outOfBounds.length === 0) {
-    const says = `${formatList(answer.map(formatSample), MAX_SHOWN)}, ${wanted} as required`;
-    return { name, green: true, says };
+    const finding = `${formatList(answer.map(formatSample), MAX_SHOWN)}, ${wanted} as required`;
+    return { name, passed: true, finding };
   }
   return {
     name,
-    green: false,
-    says: `the result was ${formatList(outOfBounds.map(formatSample), MAX_SHOWN)}, but must be ${wanted}`,
+    passed: false,
+    finding: `the result was ${formatList(outOfBounds.map(formatSample), MAX_SHOWN)}, but must be ${wanted}`,
   };
 }
 
@@ -177,23 +176,27 @@ function isInside(value: number, { below, above }: Bounds): boolean {
 
 /** The last line of output explains the result, as with `ceph osd ok-to-stop`. */
 function evaluateCommand(name: string, answer: CommandResult | Unanswered): HealthResult {
-  if ('trouble' in answer) return { name, green: false, says: answer.trouble };
+  if ('trouble' in answer) return { name, passed: false, finding: answer.trouble };
   const lastLine = lastWords(answer);
-  if (answer.exit === 0) return { name, green: true, says: lastLine ?? 'exit 0' };
-  return { name, green: false, says: quoteReason(`the command exited with ${answer.exit}`, lastLine ?? '') };
+  if (answer.exit === 0) return { name, passed: true, finding: lastLine ?? 'exit 0' };
+  return {
+    name,
+    passed: false,
+    finding: quoteReason(`the command exited with ${answer.exit}`, lastLine ?? ''),
+  };
 }
 
 function evaluateAlerts(alerts: readonly OpenAlert[] | Unanswered): HealthResult {
   const name = 'open alerts';
-  if ('trouble' in alerts) return { name, green: false, says: alerts.trouble };
-  if (alerts.length === 0) return { name, green: true, says: 'none' };
+  if ('trouble' in alerts) return { name, passed: false, finding: alerts.trouble };
+  if (alerts.length === 0) return { name, passed: true, finding: 'none' };
   const alertNames = alerts.map(({ name, labels }) =>
     [name, labels['instance']].filter(Boolean).join(' on '),
   );
   return {
     name,
-    green: false,
-    says: `${formatCount(alerts.length, 'alert is', 'alerts are')} firing: ${formatList(alertNames, MAX_SHOWN)}`,
+    passed: false,
+    finding: `${formatCount(alerts.length, 'alert is', 'alerts are')} firing: ${formatList(alertNames, MAX_SHOWN)}`,
   };
 }
 

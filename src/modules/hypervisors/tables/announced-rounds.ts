@@ -8,7 +8,7 @@ import type { StepScope } from '../../../core/context.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 
-/** The round that is in progress, by the name of the campaign's job. */
+/** The round that is in progress is under the name of the campaign's job. The only other key is `RECURRING_ROUNDS_KEY`. */
 export const ANNOUNCED_ROUNDS = defineTable<AnnouncedRound>('announced-rounds');
 
 /** The key of the latest round under a standing rule. Its addresses are the owners who know that rounds recur. */
@@ -20,7 +20,7 @@ export type AnnouncedRound = {
   readonly addresses: readonly string[];
   /** The option `hosts` of the run that announced the round. */
   readonly hosts: readonly string[];
-  /** The run at whose end the engine sends the closing mail, unless that run hands the round on first. */
+  /** The run at whose end the engine sends the closing mail, unless that run leaves the round open for a later one. */
   readonly endsWithRun?: string;
 };
 

@@ -5,14 +5,19 @@ import { defineTable } from '../../../core/engine/table-name.ts';
 /** By hypervisor: the id of the boot in which they were asked. */
 const DECISION_REQUESTS = defineTable<string>('vain-waits');
 
-/** Records a request. False if operators have been asked since the hypervisor booted, by whichever run. */
-export async function recordDecisionRequest(
+/** Whether any run has asked the operators since the hypervisor booted. */
+export async function wasDecisionRequested(
   { table }: Pick<StepScope, 'table'>,
   name: string,
   bootId: string,
 ): Promise<boolean> {
-  const requests = table(DECISION_REQUESTS);
-  if ((await requests.get(name)) === bootId) return false;
-  requests.set(name, bootId);
-  return true;
+  return (await table(DECISION_REQUESTS).get(name)) === bootId;
+}
+
+export function recordDecisionRequest(
+  { table }: Pick<StepScope, 'table'>,
+  name: string,
+  bootId: string,
+): void {
+  table(DECISION_REQUESTS).set(name, bootId);
 }

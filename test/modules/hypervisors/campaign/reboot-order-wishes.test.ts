@@ -112,7 +112,11 @@ describe('an owner who refuses to have a server stopped', () => {
   const why = 'kim recorded that its owner does not agree to a restart: a long job';
   const gpu = { pinned: 'PCI device of class gpu' };
   const exclusions = { ...NO_EXCLUSIONS, now: Date.parse('2026-11-26T22:00:00Z') };
-  const refused = (at: string) => ({ noticeHours: 0, notices: {}, refusals: { a: { why, at } } });
+  const refused = (at: string) => ({
+    noticeHours: 0,
+    notices: {},
+    refusals: { a: { why, at: Date.parse(at) } },
+  });
 
   it("blocks a hypervisor's reboot for a month after an owner refuses to have a server stopped, or until the owner replies again", () => {
     const notice = refused('2026-11-24T22:00:00Z');

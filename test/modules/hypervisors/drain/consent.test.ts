@@ -39,7 +39,7 @@ const QUESTION: ConsentRequest = {
 const TOLD: TrackedNotice = {
   email: ALICE.email,
   by: 'user',
-  at: AT,
+  at: Date.parse(AT),
   run: 'r1',
   delivery: { kind: 'delivered', at: Date.parse(AT) },
 };
@@ -98,7 +98,7 @@ describe("a request for the owner's consent", () => {
   });
 
   it('delays a consent request until a day after any earlier email to that owner', () => {
-    const mails = { [ALICE.email]: { at: '2026-11-24T12:00:00Z', run: 'another' } };
+    const mails = { [ALICE.email]: { at: Date.parse('2026-11-24T12:00:00Z'), run: 'another' } };
 
     expect(asking([open('a')], '2026-11-25T11:59:59Z', { mails })).toEqual([]);
     expect(asking([open('a')], '2026-11-25T12:00:00Z', { mails })).toHaveLength(1);
@@ -142,7 +142,7 @@ describe('a reminder', () => {
     ['sends a reminder when a third of the time is left', told(), DUE, true],
     [
       'sends a reminder only once',
-      told({ notice: { ...TOLD, remindedAt: DUE } }),
+      told({ notice: { ...TOLD, remindedAt: Date.parse(DUE) } }),
       '2026-12-06T07:00:00Z',
       false,
     ],
@@ -266,13 +266,13 @@ describe("an owner's answer", () => {
     ['acts on a refusal immediately', { answer: NO, notice: undefined, refusal: undefined }, AT, 'refused'],
     [
       'accepts an answer that was given to another run',
-      { answer: undefined, notice: undefined, refusal: { why: 'no', at: AT } },
+      { answer: undefined, notice: undefined, refusal: { why: 'no', at: Date.parse(AT) } },
       AT,
       'refused',
     ],
     [
       "prefers the owner's newer consent to an earlier refusal",
-      { answer: YES, notice: TOLD, refusal: { why: 'no', at: AT } },
+      { answer: YES, notice: TOLD, refusal: { why: 'no', at: Date.parse(AT) } },
       DEC_4,
       'agreed',
     ],

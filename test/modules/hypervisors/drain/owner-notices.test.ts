@@ -12,7 +12,7 @@ import { server } from '../../../support/builders.ts';
 const NOTICE: TrackedNotice = {
   email: 'a@alpha.example',
   by: 'user',
-  at: '2026-11-24T23:00:00Z',
+  at: Date.parse('2026-11-24T23:00:00Z'),
   run: 'r1',
   delivery: { kind: 'delivered', at: Date.parse('2026-11-24T23:00:00Z') },
 };
@@ -59,7 +59,7 @@ it("an owner's notice expires after a month, and an answer applies only to the r
 });
 
 it('sends an owner at most one email per day, even if the address is written in different ways', () => {
-  const last = { at: '2026-11-24T23:00:00Z', run: 'r1' };
+  const last = { at: Date.parse('2026-11-24T23:00:00Z'), run: 'r1' };
   expect(nextMailAt(last, Date.parse('2026-11-25T22:59:59Z'))).toEqual(Date.parse('2026-11-25T23:00:00Z'));
   expect(nextMailAt(last, Date.parse('2026-11-25T23:00:00Z'))).toBeUndefined();
   expect(nextMailAt(undefined, Date.now())).toBeUndefined();

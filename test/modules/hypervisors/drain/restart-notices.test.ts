@@ -17,8 +17,15 @@ const at = (day: number, time = '22:30'): string => `2027-01-${day}T${time}:00.0
 const ms = (day: number, time?: string): number => Date.parse(at(day, time));
 
 const NOW = new Date(at(13, '23:00'));
-const RESTART = { hypervisor: 'hv1', from: at(13), until: at(16, '05:00'), receipt: 'r' };
-const NOTICE = { email: 'alice@alpha.example', by: null, at: at(11), run: 'r', restart: RESTART };
+const RESTART = { hypervisor: 'hv1', from: ms(13), until: ms(16, '05:00'), receipt: 'r' };
+const NOTICE = {
+  email: 'alice@alpha.example',
+  by: null,
+  at: ms(11),
+  run: 'r',
+  receipt: 'r',
+  restart: RESTART,
+};
 const RECEIPT = { state: 'accepted', postedAt: at(11), at: at(11) } as const;
 const TOLD: RestartFacts = { owner: 'Alice@alpha.example', notice: NOTICE, receipt: RECEIPT };
 const EXCEPTION: OwnerReply = {
@@ -46,12 +53,12 @@ it.each<[string, RestartFacts, object]>([
   ['the notice names no night', { notice: { ...NOTICE, restart: undefined } }, { kind: 'unannounced' }],
   [
     'its night has not come',
-    { notice: { ...NOTICE, restart: { ...RESTART, from: at(14) } } },
+    { notice: { ...NOTICE, restart: { ...RESTART, from: ms(14) } } },
     { from: ms(14) },
   ],
   [
     'its nights are over',
-    { notice: { ...NOTICE, restart: { ...RESTART, until: at(13) } } },
+    { notice: { ...NOTICE, restart: { ...RESTART, until: ms(13) } } },
     { kind: 'unannounced' },
   ],
   ['the server has another owner now', { owner: 'bob@beta.example' }, { kind: 'unannounced' }],
@@ -108,7 +115,7 @@ it.each<[string, RestartFacts, object]>([
     { reply: decided('declined') },
     { kind: 'unannounced', from: 0 },
   ],
-  ['an earlier refusal still stands', { refusal: { at: at(10), why: '' } }, { bar: { code: 'exception' } }],
+  ['an earlier refusal still stands', { refusal: { at: ms(10), why: '' } }, { bar: { code: 'exception' } }],
 ])('allows no restart if %s', (_, change, expected) => {
   const status = restartStatus({ ...TOLD, ...change }, 48, NOW.getTime());
   expect(status).toMatchObject(expected);

@@ -255,9 +255,11 @@ it.each([
 ])(
   'if a server was seen on hv1 at %s and migrated at 22:30, shows its current hypervisor as %s',
   (listedAt, hypervisor) => {
-    const times = { startedAt: at('22:29'), endedAt: at('22:30') };
+    const times = { startedAt: Date.parse(at('22:29')), endedAt: Date.parse(at('22:30')) };
     const move = { name: 'a', how: 'live', from: 'hv1', to: 'hv2', run: 'r', ...times } as const;
-    expect(locateServer({ hypervisor: 'hv1', at: at(listedAt) }, [move]).hypervisor).toBe(hypervisor);
+    expect(locateServer({ hypervisor: 'hv1', at: Date.parse(at(listedAt)) }, [move]).hypervisor).toBe(
+      hypervisor,
+    );
   },
 );
 

@@ -1,15 +1,16 @@
 /** How far a notice still counts after its owner has been told an outcome. */
 import { expect, it } from 'vitest';
+import { type EpochMs, toIso } from '../../../../src/common/time/instant.ts';
 import type { OutcomeEntry } from '../../../../src/modules/hypervisors/names/list-entry.ts';
 import { afterOutcome } from '../../../../src/modules/hypervisors/state/notice-records.ts';
 import type { ServerNotice } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 
-const day = (n: number): string => `2027-01-${n}T22:30:00.000Z`;
+const day = (n: number): EpochMs => Date.UTC(2027, 0, n, 22, 30);
 const ORDINARY: ServerNotice = { email: 'alice@alpha.example', by: 'user', at: day(11), run: 'r' };
 const RESTART = { hypervisor: 'hv1', from: day(13), until: day(16), receipt: 'r' };
 const DATED = { ...ORDINARY, restart: RESTART };
 
-it.each<[string, ServerNotice, OutcomeEntry, string, ServerNotice | undefined]>([
+it.each<[string, ServerNotice, OutcomeEntry, EpochMs, ServerNotice | undefined]>([
   ['ends when it is called off', DATED, { kind: 'called-off' }, day(11), undefined],
   ['ends when it is postponed', ORDINARY, { kind: 'postponed' }, day(11), undefined],
   [
@@ -22,7 +23,7 @@ it.each<[string, ServerNotice, OutcomeEntry, string, ServerNotice | undefined]>(
   [
     'outlasts a delay within its nights',
     DATED,
-    { kind: 'delayed', from: day(15), until: day(16) },
+    { kind: 'delayed', from: toIso(day(15)), until: toIso(day(16)) },
     day(11),
     DATED,
   ],

@@ -74,7 +74,7 @@ function givenBackOn(...days: number[]) {
 }
 
 function waitingFor(email: string | null): Partial<Rows> {
-  const notice = { email, by: null, at: isoDay(-1), run: 'w' };
+  const notice = { email, by: null, at: day(-1), run: 'w' };
   const notices = new Map([['s1', { ...notice, delivery: judgeDelivery(notice, {}) }]]);
   return { obstacle: planned(LOCKED), activeRun: 'w', wait: { run: 'w', since: isoDay(-1) }, notices };
 }

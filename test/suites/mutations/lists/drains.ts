@@ -144,7 +144,7 @@ export const DRAINS = [
       ['a server is stopped although another guest remains', 'occupied !== undefined', 'false'],
       [
         'a server is stopped although the host is no longer ready',
-        '(await whyNotReadyNow({ ...ctx, options }, scope, { ...before, ...updated, name, roles: paused.roles })) ??',
+        '(await whyNotReadyNow({ ...ctx, options }, scope, boot)) ??',
         '',
       ],
       ['the window leaves no time for the shutdowns', 'drain.toStop.length * SHUTDOWN_MS', '0'],
@@ -156,7 +156,7 @@ export const DRAINS = [
     [
       [
         'a drain goes on after somebody has enabled the hypervisor',
-        'if (notOurs !== undefined)',
+        'if (lostControl !== undefined)',
         'if (false)',
       ],
       [

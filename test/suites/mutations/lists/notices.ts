@@ -181,7 +181,7 @@ export const NOTICES = [
     [
       [
         'a notice outlasts the reboot that it announced',
-        'reboot?.verdict === Verdict.rebooted && reboot.at > Date.parse(notice.at) ? undefined : notice',
+        'reboot?.verdict === Verdict.rebooted && reboot.at > notice.at ? undefined : notice',
         'notice',
       ],
     ],

@@ -12,7 +12,7 @@ export const REBOOTS = [
     [
       [
         'a hypervisor that somebody has just enabled is rebooted',
-        'return evidence.notOurs;',
+        'return evidence.lostControl;',
         'return undefined;',
       ],
     ],
@@ -162,8 +162,8 @@ export const REBOOTS = [
     [
       [
         'a query without a result passes',
-        "green: false, says: 'Prometheus returned no series'",
-        "green: true, says: ''",
+        "passed: false, finding: 'Prometheus returned no series'",
+        "passed: true, finding: ''",
       ],
       [
         'one more failed server than allowed passes',

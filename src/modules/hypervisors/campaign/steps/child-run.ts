@@ -11,36 +11,51 @@ import {
 } from '../campaign-progress.ts';
 import type { AssignedDrain } from '../parallel/parallel-state.ts';
 
-/** Arguments for starting a hypervisor's own run: its key, job, options and label. */
+interface RunKind {
+  /** The run waits for servers that cannot be moved. */
+  readonly wait?: boolean;
+  /** The moves of a drain that runs beside others. */
+  readonly drain?: AssignedDrain | undefined;
+}
+
+/** The arguments of `ctx.call`, `ctx.fork` or `ctx.start` for a hypervisor's own run. */
 export function describeChildRun(
-  { options }: Campaign,
-  night: CampaignProgress,
+  campaign: Campaign,
+  progress: CampaignProgress,
   hypervisor: string,
-  { wait = false, drain }: { wait?: boolean; drain?: AssignedDrain | undefined } = {},
+  kind: RunKind = {},
 ) {
-  const settings = Object.fromEntries(Object.entries(options).filter(([key]) => key in rebootSettings));
-  // A wait ends days later, so its run finds out for itself which hypervisors still need a reboot.
-  const pending = wait ? [] : listPendingReboots(night).filter((name) => name !== hypervisor);
-  const avoid = [...new Set([...options.avoid, ...pending, ...listStillLackingFixes(night)])];
-  const assigned = drain && {
-    moves: drain.moves,
-    stops: drain.stops,
-    atOnce: drain.atOnce,
-    links: drain.links,
+  const key = nextRunKey(progress, hypervisor);
+  const options = chooseOptions(campaign, progress, hypervisor, kind);
+  const label = `Start the child run for ${hypervisor}`;
+  return [key, REBOOT_JOB, options, label] as const;
+}
+
+function chooseOptions(
+  { options }: Campaign,
+  progress: CampaignProgress,
+  hypervisor: string,
+  { wait = false, drain }: RunKind,
+) {
+  const sharedSettings = Object.fromEntries(Object.entries(options).filter(([key]) => key in rebootSettings));
+  // A wait ends days later, so its run checks the health of the cloud and lists the pending reboots itself.
+  const isCheckedByCampaign = !wait;
+  const pending = wait ? [] : listPendingReboots(progress).filter((name) => name !== hypervisor);
+  const { self: ownServers } = options;
+  const { stubborn: serversThatKeepFailing } = progress.plan;
+  return {
+    hypervisor,
+    wait,
+    gated: isCheckedByCampaign,
+    ...sharedSettings,
+    avoid: [...new Set([...options.avoid, ...pending, ...listStillLackingFixes(progress)])],
+    // A replay compares these options with the journal, so unused ones must be absent and not undefined.
+    ...(ownServers && { self: ownServers }),
+    ...(drain && { assigned: toAssignment(drain) }),
+    ...(serversThatKeepFailing && { stubborn: serversThatKeepFailing }),
   };
-  const { stubborn } = night.plan;
-  // `gated` tells the child run that the campaign has just checked the health of the cloud.
-  const commonOptions = { hypervisor, wait, gated: !wait, ...settings, avoid };
-  return [
-    nextRunKey(night, hypervisor),
-    REBOOT_JOB,
-    {
-      ...commonOptions,
-      // A replay compares these options with the journal, so unused ones must be absent and not undefined.
-      ...(options.self && { self: options.self }),
-      ...(assigned && { assigned }),
-      ...(stubborn && { stubborn }),
-    },
-    `Start the child run for ${hypervisor}`,
-  ] as const;
+}
+
+function toAssignment({ moves, stops, atOnce, links }: AssignedDrain) {
+  return { moves, stops, atOnce, links };
 }

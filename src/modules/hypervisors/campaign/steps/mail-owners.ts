@@ -29,7 +29,7 @@ export async function mailPlan(ctx: Campaign, plan: CampaignPlan, openRound?: Op
       ),
     );
   const hasDates = plan.stopped === null && (plan.announcements?.length ?? 0) > 0;
-  const more = async (scope: StepScope): Promise<EntryToMail[]> => {
+  const findExtraEntries = async (scope: StepScope): Promise<EntryToMail[]> => {
     await forgetOldNews(ctx, scope);
     if (owners === undefined) return [];
     // Outcomes come first, because a new notice replaces the one that they follow.
@@ -40,7 +40,9 @@ export async function mailPlan(ctx: Campaign, plan: CampaignPlan, openRound?: Op
     );
   };
   try {
-    return listAnnounced(await notifyOfPlan(ctx, plan, { work: 'reboot', more, openRound, hasDates }));
+    return listAnnounced(
+      await notifyOfPlan(ctx, plan, { work: 'reboot', findExtraEntries, openRound, hasDates }),
+    );
   } catch (error) {
     // The campaign notices the cancellation again, and then writes its report.
     if (isCancelled(error)) return [];

@@ -12,8 +12,9 @@ import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 import { listStartedWaits, startWaits, type WaitStarts } from './start-waits.ts';
 
 /**
- * Starts the waits for servers whose live migration keeps failing, at the end of a run. If the run has ended
- * early (`stop`), a wait starts only if the remaining drains do not need its room. The next run plans the other waits.
+ * At the end of a run, disables the hypervisors whose servers keep failing to migrate, and starts a run that waits for
+ * those servers. If the campaign has ended early (`stop`), it skips the hypervisors that the remaining drains need as
+ * targets, and leaves those to the next campaign.
  */
 export async function waitAfterFailedMigrations(
   ctx: Campaign,
@@ -26,9 +27,7 @@ export async function waitAfterFailedMigrations(
   );
   const freeWaitSlots = ctx.options.maxWaiting - plan.waits.length;
   if (blockedTonight.size === 0 || freeWaitSlots <= 0) return;
-  // After a failed health check, an open breaker or many failed drains, the cloud is a likelier cause than the servers.
-  if (stop?.isUnhealthy || stop?.openBreaker) return;
-  if (whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack) !== null) return;
+  if (isCloudSuspect(ctx, night, stop)) return;
 
   const planned = await tryStep(() =>
     planWaits(ctx, night, { blockedTonight, freeWaitSlots, hasEndedEarly: stop !== undefined }),
@@ -46,6 +45,17 @@ export async function waitAfterFailedMigrations(
     outcomes[index] = { ...outcome, isWaiting: true };
     ctx.note({ subject: `hypervisor ${outcome.name}`, verdict: 'waits', why: outcome.why });
   }
+}
+
+/** After a failed health check, an open breaker or many failed drains, the cloud is a likelier cause than the servers. */
+function isCloudSuspect(
+  { options }: Campaign,
+  { plan, outcomes }: CampaignNight,
+  stop: CampaignStop | undefined,
+): boolean {
+  if (stop?.isUnhealthy || stop?.openBreaker) return true;
+  const { maxGivenBack: maxFailedDrains } = options;
+  return whyNoMoreDrains({ outcomes, order: plan.order }, maxFailedDrains) !== null;
 }
 
 interface WaitLimits {
@@ -66,11 +76,12 @@ function planWaits(
   const label = 'Plan the waits for servers whose migration keeps failing';
   return ctx.step('plan the waits for stubborn servers', { effect: 'read', label }, async (scope) => {
     const input = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline: plan.deadline });
-    const { waits, stubborn = [] } = await scope.compute(PLANNER, planReboots, {
+    const { waits, stubborn: keepFailing = [] } = await scope.compute(PLANNER, planReboots, {
       ...input,
       maxWaiting: freeWaitSlots,
     });
-    const mayStart = hasEndedEarly ? waits.filter(({ startsFirst }) => startsFirst) : waits;
-    return { waits: mayStart.filter(({ name }) => blockedTonight.has(name)), stubborn };
+    const notNeededAsTargets = waits.filter(({ startsFirst }) => startsFirst);
+    const mayStart = hasEndedEarly ? notNeededAsTargets : waits;
+    return { waits: mayStart.filter(({ name }) => blockedTonight.has(name)), stubborn: keepFailing };
   });
 }

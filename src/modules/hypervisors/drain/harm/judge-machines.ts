@@ -9,6 +9,10 @@ import type { Outage, WatchedBoot } from '../../tables/watched-machines.ts';
 /** `silent`: nothing answers. `unknown`: it refuses the login, or the fault may be on the way there. */
 export type BootAnswer = HostBoot | 'silent' | 'unknown';
 
+export function hasAnswered(answer: BootAnswer): answer is HostBoot {
+  return typeof answer === 'object';
+}
+
 export interface MachineSighting {
   readonly answer: BootAnswer;
   /** Absent for a controller. */
@@ -23,7 +27,7 @@ const CLOCK_SKEW_MS = MINUTE_MS;
  * it or the message bus has failed.
  */
 export function findOutage({ answer, service }: MachineSighting, now: EpochMs): Outage | undefined {
-  if (typeof answer === 'object') {
+  if (hasAnswered(answer)) {
     const bootedAt = Date.parse(answer.bootedAt ?? '');
     return bootedAt <= now + CLOCK_SKEW_MS ? { kind: 'rebooted', at: Math.min(bootedAt, now) } : undefined;
   }
@@ -40,12 +44,12 @@ export function findChange(
   now: EpochMs,
 ): Outage | 'back' | undefined {
   const { answer } = sighting;
-  if (bootId === undefined) return typeof answer === 'object' ? 'back' : undefined;
-  if (typeof answer === 'object' && answer.bootId === bootId) return undefined;
+  if (bootId === undefined) return hasAnswered(answer) ? 'back' : undefined;
+  if (hasAnswered(answer) && answer.bootId === bootId) return undefined;
   const outage = findOutage(sighting, now);
   // A host whose clock is wrong has booted all the same.
   const at = outage !== undefined && outage.at > since ? outage.at : now;
-  return typeof answer === 'object' ? { kind: 'rebooted', at } : outage && { ...outage, at };
+  return hasAnswered(answer) ? { kind: 'rebooted', at } : outage && { ...outage, at };
 }
 
 interface Circumstances {

@@ -61,22 +61,25 @@ export async function findGuests(
     if (checkNumber > 1) await scope.timers.pause(pollMs, scope.signal);
     if (wasEmpty && !isReviewedLater) await watchToEnd(ctx, scope, settings);
     const harm = await whyHarmStopsRun(ctx, scope, settings, checkNumber === 1 ? 'quick' : 'servers');
-    if (harm !== undefined) return { running: [], stuck: harm, code: 'server-lost' };
+    if (harm !== undefined) return drainIsStuck(harm, 'server-lost');
     const lostControl = await whyNotDisabledByUs(ctx, name);
-    if (lostControl !== undefined)
-      return { running: [], stuck: lostControl.facts.finding, code: lostControl.code };
+    if (lostControl !== undefined) return drainIsStuck(lostControl.facts.finding, lostControl.code);
 
     const { leaving, blocked } = await awaitIdleGuests(ctx, scope, name, settings);
-    if (blocked.length > 0) return { running: [], stuck: describeBlockingServers(blocked) };
+    if (blocked.length > 0) return drainIsStuck(describeBlockingServers(blocked));
     // Later checks skip this, because the host may still show guests that have just left.
     if (checkNumber === 1 && leaving.length > 0) {
       const whyStillOccupied = await whyDrainWouldNotEmpty(ctx, scope, { name, leaving, listDomains });
-      if (whyStillOccupied !== undefined) return { running: [], stuck: whyStillOccupied };
+      if (whyStillOccupied !== undefined) return drainIsStuck(whyStillOccupied);
     }
     const unassigned = whyUnassigned(settings, leaving);
-    if (unassigned !== undefined) return { running: [], stuck: unassigned };
+    if (unassigned !== undefined) return drainIsStuck(unassigned);
     return chooseNextGuests(ctx, scope, { ...check, name }, leaving);
   });
+}
+
+function drainIsStuck(why: string, code?: ObstacleCode): GuestsFound {
+  return { running: [], stuck: why, code };
 }
 
 async function chooseNextGuests(

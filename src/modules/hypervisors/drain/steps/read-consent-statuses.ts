@@ -24,9 +24,8 @@ export type ConsentContext = Context<ConsentSettings & CheckWaitSettings & { rea
 /** A server that prevents the reboot, and the status of its question. */
 export interface AwaitedServer {
   readonly server: Server;
+  /** Why it cannot be live-migrated. */
   readonly why: string;
-  /** No answer of the owner would allow the restart. */
-  readonly isUnanswerable: boolean;
   readonly askedIn?: Agreements[string]['askedIn'];
   readonly notice: TrackedNotice | undefined;
   readonly answer: Answer | undefined;
@@ -50,30 +49,41 @@ export async function readConsentStatuses(
   const findConsent = await loadConsentLookup(ctx, scope);
   const refusals = Object.fromEntries(await table(OWNER_REFUSALS).all());
   const questions = await table(OWNER_QUESTIONS).all();
-  const awaitedServers = pinned.map(
-    async ({ server, decision, cause, needsConsent }): Promise<AwaitedServer> => {
-      const { notice, answer } = await findConsent(server, ctx.runId);
-      const why = describeServerCause(cause).label;
-      const question = questions.get(server.id);
-      const askedIn = question?.askedIn;
-      const hasChangedSinceAsked = question?.run === ctx.runId && !isCoveredByConsent(server, askedIn);
-      if (!needsConsent || hasChangedSinceAsked) {
-        const { problem } = describeServerCause('cause' in decision ? decision.cause : cause);
-        const consent = {
-          kind: 'open',
-          why: hasChangedSinceAsked ? CHANGED_SINCE_ASKED : `it ${problem}`,
-        } as const;
-        return { server, why, isUnanswerable: true, notice, answer: undefined, consent };
-      }
-      const refusal = unexpiredRefusal(refusals, server.id, now().getTime());
-      const consent = judgeConsent(
-        { answer, notice, refusal },
-        { now: now().getTime(), noticeHours: rules.noticeHours },
-      );
-      return { server, why, isUnanswerable: false, askedIn, notice, answer, consent };
-    },
-  );
+  const awaitedServers = pinned.map(async (pinnedServer): Promise<AwaitedServer> => {
+    const { server, cause, needsConsent } = pinnedServer;
+    const { notice, answer } = await findConsent(server, ctx.runId);
+    const why = describeServerCause(cause).label;
+    const question = questions.get(server.id);
+    const askedIn = question?.askedIn;
+    const hasChangedSinceAsked = question?.run === ctx.runId && !isCoveredByConsent(server, askedIn);
+    if (!needsConsent || hasChangedSinceAsked) {
+      const whyUnanswerable = hasChangedSinceAsked ? CHANGED_SINCE_ASKED : describeProblem(pinnedServer);
+      return {
+        server,
+        why,
+        notice,
+        answer: undefined,
+        consent: { kind: 'unanswerable', why: whyUnanswerable },
+      };
+    }
+    const refusal = unexpiredRefusal(refusals, server.id, now().getTime());
+    const consent = judgeConsent(
+      { answer, notice, refusal },
+      { now: now().getTime(), noticeHours: rules.noticeHours },
+    );
+    return { server, why, askedIn, notice, answer, consent };
+  });
   return Promise.all(awaitedServers);
+}
+
+/** What keeps the server from leaving at this moment, which may be a passing operation. */
+function describeProblem({ decision, cause }: PinnedServer): string {
+  return `it ${describeServerCause('cause' in decision ? decision.cause : cause).problem}`;
+}
+
+/** Whether its owner gets a question or a notice. */
+export function isOwnerAsked({ consent }: AwaitedServer): boolean {
+  return consent.kind === 'open' || consent.kind === 'agreed';
 }
 
 export function listConsents(
@@ -109,9 +119,7 @@ export async function isSomebodyToBeAsked(
   }: { readonly awaitedServers: readonly AwaitedServer[]; readonly rules: OwnerRules },
 ): Promise<boolean> {
   const storedQuestions = await scope.table(OWNER_QUESTIONS).all();
-  const askable = awaitedServers.filter(
-    ({ isUnanswerable, consent }) => !isUnanswerable && consent.kind !== 'refused',
-  );
+  const askable = awaitedServers.filter(isOwnerAsked);
   const withQuestions = askable.map((awaited) => ({
     ...awaited,
     question: storedQuestions.get(awaited.server.id),

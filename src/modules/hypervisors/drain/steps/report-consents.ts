@@ -11,7 +11,12 @@ import type { OwnerRules } from '../../options/owner-options.ts';
 import { OWNER_MAILS, type ServerNotice } from '../../tables/owner-notices.ts';
 import { formatAnswer } from '../consent.ts';
 import { describeLateMail, describeMail, nextMailAt } from '../owner-notices.ts';
-import { type AwaitedServer, type ConsentContext, earliestRestartOf } from './read-consent-statuses.ts';
+import {
+  type AwaitedServer,
+  type ConsentContext,
+  earliestRestartOf,
+  isOwnerAsked,
+} from './read-consent-statuses.ts';
 import { recordWait, type WaitNoteEntry, type WaitPeriod } from './record-wait.ts';
 
 interface OpenWait {
@@ -19,35 +24,33 @@ interface OpenWait {
   readonly period: WaitPeriod;
   readonly rules: OwnerRules;
   readonly awaitedServers: readonly AwaitedServer[];
-  readonly onSeen: (servers: readonly WaitNoteEntry[]) => void;
+  readonly onStatus: (servers: readonly WaitNoteEntry[]) => void;
 }
 
 /** Publishes the state of the wait and of each question.  */
 export async function reportConsents(
   ctx: ConsentContext,
   scope: StepScope,
-  { name, period, rules, awaitedServers, onSeen }: OpenWait,
+  { name, period, rules, awaitedServers, onStatus }: OpenWait,
 ): Promise<void> {
   const delayedMails = await readDelayedMails(ctx, scope, awaitedServers);
   const servers = awaitedServers.map((awaited) =>
     toWaitNoteEntry(awaited, rules, delayedMails.get(awaited.server.id)?.why),
   );
-  onSeen(servers);
+  onStatus(servers);
   await recordWait(ctx, scope, { name, ...period, servers });
   noteServers(ctx, awaitedServers, delayedMails);
 }
 
-/** Describes the server for the note about the wait. `whyLater` says why its owner cannot get another mail yet. */
+/** Describes the server for the note about the wait. `whyMailIsDelayed` says why its owner cannot get another mail yet. */
 function toWaitNoteEntry(
   awaited: AwaitedServer,
   { noticeHours, gatherMinutes }: OwnerRules,
-  whyLater: string | undefined,
+  whyMailIsDelayed: string | undefined,
 ): WaitNoteEntry {
-  const { server, why, isUnanswerable, notice, answer, consent } = awaited;
-  const answerText =
-    isUnanswerable && consent.kind === 'open' ? consent.why : formatAnswer(consent, { answer, notice });
-  const isGathering = awaitsNotice(awaited) && gatherMinutes > 0;
-  const gathering = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
+  const { server, why, notice, answer, consent } = awaited;
+  const isCollectingQuestions = awaitsNotice(awaited) && gatherMinutes > 0;
+  const whyCollecting = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
   // The time of the restart is unknown until the owner has been notified.
   const isNotified = notice?.delivery.kind === 'delivered' || notice?.delivery.kind === 'no-owner';
   const restartAt = isNotified ? (earliestRestartOf(awaited, noticeHours) ?? toIso(notice.at)) : undefined;
@@ -55,15 +58,15 @@ function toWaitNoteEntry(
     server,
     why,
     notice,
-    answer: answerText,
-    isOpen: !isUnanswerable && consent.kind === 'open' && answer === undefined,
+    answer: formatAnswer(consent, { answer, notice }),
+    isOpen: consent.kind === 'open' && answer === undefined,
     agreed: answer?.kind === 'yes' ? { from: restartAt } : undefined,
-    delay: whyLater ?? (isGathering ? gathering : undefined),
+    delay: whyMailIsDelayed ?? (isCollectingQuestions ? whyCollecting : undefined),
   };
 }
 
-function awaitsNotice({ isUnanswerable, notice, consent }: AwaitedServer): boolean {
-  return !isUnanswerable && !notice && consent.kind === 'open';
+function awaitsNotice({ notice, consent }: AwaitedServer): boolean {
+  return notice === undefined && consent.kind === 'open';
 }
 
 /** Notes on the servers whose owners have to wait for their next mail, by server id. */
@@ -94,17 +97,16 @@ function noteServers(
   awaitedServers: readonly AwaitedServer[],
   delayedMails: DelayedMails,
 ): void {
-  for (const { server, notice, isUnanswerable, consent } of awaitedServers) {
-    if (isUnanswerable || consent.kind === 'refused') continue;
+  for (const { server, notice } of awaitedServers.filter(isOwnerAsked)) {
     const note =
       notice === undefined
         ? delayedMails.get(server.id)
-        : formatAsked(notice, consentCommand(ctx.runId, server));
+        : describeNotice(notice, consentCommand(ctx.runId, server));
     if (note !== undefined) ctx.note({ subject: `server ${server.name}`, ...note });
   }
 }
 
-function formatAsked(notice: ServerNotice, command: string): Omit<Note, 'subject'> {
+function describeNotice(notice: ServerNotice, command: string): Omit<Note, 'subject'> {
   const note = { ...describeMail(notice.email), since: toIso(notice.at) };
   const howToAgree = `. To agree to a restart on behalf of the owner: ${command}`;
   const asked = notice.hadAgreed

@@ -74,7 +74,7 @@ export async function waitForConsent(
     rules,
   };
   let lastSeen: readonly WaitNoteEntry[] = [];
-  const onSeen = (servers: readonly WaitNoteEntry[]): void => {
+  const onStatus = (servers: readonly WaitNoteEntry[]): void => {
     lastSeen = servers;
   };
   const wait = {
@@ -97,7 +97,7 @@ export async function waitForConsent(
           scope,
           request,
           mailNotBefore,
-          onSeen,
+          onStatus,
           period: { since, until: afterDays(maxWaitDays) },
         }),
       ),
@@ -156,14 +156,14 @@ interface ConsentCheckContext {
   readonly request: ConsentTerms;
   readonly mailNotBefore: Date;
   readonly period: WaitPeriod;
-  readonly onSeen: (servers: readonly WaitNoteEntry[]) => void;
+  readonly onStatus: (servers: readonly WaitNoteEntry[]) => void;
 }
 
 /** Returns undefined while the wait goes on and there is nothing to store or to send. */
 async function checkAnswers(
   ctx: ConsentContext,
   name: string,
-  { scope, request, mailNotBefore, period, onSeen }: ConsentCheckContext,
+  { scope, request, mailNotBefore, period, onStatus }: ConsentCheckContext,
 ): Promise<RoundResult | undefined> {
   const { rules } = request;
   const reasonToGiveUp = await whyWaitIsPointless(ctx, name, scope);
@@ -208,7 +208,7 @@ async function checkAnswers(
     return { is: RoundEnd.mailIsDue };
   if (hasChanged) return { is: RoundEnd.serversOrAnswersChanged };
   await ignoringFailure(scope, () =>
-    reportConsents(ctx, scope, { name, period, rules, awaitedServers, onSeen }),
+    reportConsents(ctx, scope, { name, period, rules, awaitedServers, onStatus }),
   );
   return undefined;
 }

@@ -1,4 +1,4 @@
-/** The gate: runs the health checks before each hypervisor, and waits a limited time for failed checks to pass. */
+/** Runs the health checks before each hypervisor, and waits a limited time for failed checks to pass. */
 
 import { formatDuration } from '../../../../common/format.ts';
 import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
@@ -44,6 +44,23 @@ export async function takeBaseline(
   });
 }
 
+/** A result as journals store it. */
+type StoredResult = Pick<HealthResult, 'name' | 'faults'> & {
+  readonly green: boolean;
+  readonly says: string;
+};
+
+function toStored(results: readonly HealthResult[]): readonly StoredResult[] {
+  return results.map(({ name, passed, finding, faults }) => ({ name, green: passed, says: finding, faults }));
+}
+
+function fromStored(stored: readonly StoredResult[]): readonly HealthResult[] {
+  return stored.map(({ name, green, says, faults }) => ({ name, passed: green, finding: says, faults }));
+}
+
+/** The verdicts of notes about the health check. Runs store the values. */
+const HealthVerdict = { unhealthy: 'red', healthyAgain: 'green' } as const;
+
 type Scope = Pick<StepScope, 'table' | 'now'>;
 
 async function readMachines({ table, now }: Scope) {
@@ -84,25 +101,27 @@ export async function whyUnhealthy(
   if (!hasAnyCheck(ctx)) return { why: null, waited: false };
   const label = `Check the health of the cloud before ${name}`;
   const options = { effect: 'read', timeoutMs: 10 * 60_000, label } as const;
-  const results = await ctx.step(key, options, async (scope) =>
-    judgeReadings(ctx, scope, await takeReadings(ctx, name, { signal: scope.signal }), baseline),
-  );
+  const stored = await ctx.step(key, options, async (scope) => {
+    const readings = await takeReadings(ctx, name, { signal: scope.signal });
+    return toStored(await judgeReadings(ctx, scope, readings, baseline));
+  });
+  const results = fromStored(stored);
   const firstFailure = describeFailedHealthChecks(results);
   if (firstFailure === undefined) return { why: null, waited: false };
 
-  ctx.note({ subject: key, verdict: 'red', why: firstFailure });
+  ctx.note({ subject: key, verdict: HealthVerdict.unhealthy, why: firstFailure });
   const since = ctx.now().getTime();
   const remainingFailure = describeFailedHealthChecks(
     await waitUntilHealthy(ctx, name, { baseline, results, key }),
   );
   if (remainingFailure !== undefined) {
-    ctx.note({ subject: key, verdict: 'red', why: remainingFailure });
+    ctx.note({ subject: key, verdict: HealthVerdict.unhealthy, why: remainingFailure });
     return { why: remainingFailure, waited: true };
   }
   const took = formatDuration(ctx.now().getTime() - since);
   ctx.note({
     subject: key,
-    verdict: 'green',
+    verdict: HealthVerdict.healthyAgain,
     why: `healthy again after ${took}; before that, ${firstFailure}`,
   });
   return { why: null, waited: true };
@@ -129,7 +148,7 @@ export async function previewHealthChecks(
 }
 
 /** The result of a round that does not end the wait. `untilMs` is the deadline of the whole wait. */
-type FailedRound = { readonly signals: readonly HealthResult[]; readonly untilMs: number };
+type FailedRound = { readonly signals: readonly StoredResult[]; readonly untilMs: number };
 
 /**
  * Returns the results once all checks have passed, or when `patienceMinutes` are over. Each round watches only the
@@ -146,14 +165,14 @@ async function waitUntilHealthy(
   const everyMs = Math.max(1, Math.min(POLL_MS, patienceMs));
   let previousRound: FailedRound | undefined;
   for (let round = 1; ; round += 1) {
-    const latestResults = previousRound?.signals ?? results;
+    const latestResults = previousRound === undefined ? results : fromStored(previousRound.signals);
     const pauseMs = round === 1 ? 0 : Math.min(everyMs * 2 ** (round - 2), LONGEST_PAUSE_MS);
     const why = joinClauses('the cloud to become healthy', describeFailedHealthChecks(latestResults));
     const label = `Wait for the cloud to be healthy before ${name}`;
     // The check itself ends the wait, so that it can return what it saw last.
     const wait = { why, withinMs: patienceMs + 60 * 60_000, everyMs, label };
     const roundKey = round === 1 ? `${key}, again` : `${key}, again, look ${round}`;
-    const roundResult = await ctx.waitUntil<readonly HealthResult[] | FailedRound>(
+    const roundResult = await ctx.waitUntil<readonly StoredResult[] | FailedRound>(
       roundKey,
       wait,
       async (scope) => {
@@ -170,17 +189,18 @@ async function waitUntilHealthy(
           return undefined;
         const allReadings = { ...partialReadings, ...(await askCloud(ctx, { signal })) };
         const allResults = await judgeReadings(ctx, scope, allReadings, baseline);
-        return isTimeUp || haveAllPassed(allResults) ? allResults : { signals: allResults, untilMs };
+        const stored = toStored(allResults);
+        return isTimeUp || haveAllPassed(allResults) ? stored : { signals: stored, untilMs };
       },
     );
     const needsAnotherRound = 'untilMs' in roundResult;
-    if (!needsAnotherRound) return roundResult;
+    if (!needsAnotherRound) return fromStored(roundResult);
     previousRound = roundResult;
   }
 }
 
 function haveAllPassed(results: readonly HealthResult[]): boolean {
-  return results.every(({ green }) => green);
+  return results.every(({ passed }) => passed);
 }
 
 function hasAnyCheck(ctx: HealthCheckContext): boolean {

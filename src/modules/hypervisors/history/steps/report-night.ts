@@ -4,7 +4,7 @@ import type { CampaignResult } from '../../campaign/night-tally.ts';
 import { publishResult } from '../../campaign/steps/run-campaign.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { Obstructed } from '../../state/obstructed.ts';
-import { recordDecisionRequest } from '../../tables/decision-requests.ts';
+import { recordDecisionRequest, wasDecisionRequested } from '../../tables/decision-requests.ts';
 import { MAILED_REMINDERS } from '../../tables/mailed-reminders.ts';
 import { nightOf } from '../../tables/nights.ts';
 import { OBSTACLE_AGES } from '../../tables/plan-obstacles.ts';
@@ -86,8 +86,11 @@ async function findUndecided(ctx: Campaign, { outcomes, plan }: CampaignResult):
     const undecided: string[] = [];
     for (const { name } of failing) {
       const need = plan.needs?.[name];
-      if (need?.need !== 'yes' || (await recordDecisionRequest(scope, name, need.bootId)))
-        undecided.push(name);
+      if (need?.need === 'yes') {
+        if (await wasDecisionRequested(scope, name, need.bootId)) continue;
+        recordDecisionRequest(scope, name, need.bootId);
+      }
+      undecided.push(name);
     }
     return undecided;
   });

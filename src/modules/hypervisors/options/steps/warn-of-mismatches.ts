@@ -21,8 +21,10 @@ function referencesOf({ armed, options }: RulesInCloud) {
 
 /** Returns a context whose reports end with the mismatches. A child run leaves that to its parent. */
 export async function warnOfMismatches<Ctx extends Context<RulesWithCloudNames>>(ctx: Ctx): Promise<Ctx> {
-  const isNeeded = ctx.trigger.kind !== 'run' && referencesOf(ctx).length > 0;
-  if (!isNeeded && !ctx.hasBegun(STEP)) return ctx;
+  const isChildRun = ctx.trigger.kind === 'run';
+  const hasNamesToCheck = !isChildRun && referencesOf(ctx).length > 0;
+  const isReplayingStep = ctx.hasBegun(STEP);
+  if (!hasNamesToCheck && !isReplayingStep) return ctx;
   const options = { effect: 'read', added: true, label: 'Check the names in the settings' } as const;
   const sentences = await ctx.step(STEP, options, () => describeMismatches(ctx));
   if (sentences.length === 0) return ctx;

@@ -22,6 +22,7 @@ import { hasLastResort } from './last-resort.ts';
 import { prepareInput } from './prepare-input.ts';
 import {
   type HeldHypervisor,
+  hasFailedDrain,
   isUnderWay,
   type LeftDisabled,
   type PlannedReboot,
@@ -39,9 +40,6 @@ import { applyStartRules } from './start-rules.ts';
 
 /** The hypervisors pass through several stages. Each stage holds some back, with a reason, and passes on the rest. */
 export function planReboots(rawInput: RebootPlanInput): RebootPlan {
-  const { needs, limit } = rawInput;
-  const { zone } = rawInput.exclusions;
-  const keepFailing = rawInput.policy.serversThatKeepFailing ?? [];
   const { input, serversByHost, reservedNames } = prepareInput(rawInput);
 
   // 1. Look at each hypervisor by itself.
@@ -56,59 +54,82 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const postponed = postponeForRestarts(input, roomOrder, drainable);
   const { queue, heldForRestarts } = applyPostponements(input, drainable, postponed);
 
-  // 4. Apply rings, window, budgets and limit. A ring must not wait for a hypervisor that needs the room of a later ring.
-  const withRoomNow = queue.filter(({ after: predecessor }) => predecessor === undefined);
-  const ringCandidates = [...withRoomNow, ...waits].map(({ name }) => name);
-  const sources = withRoomNow
-    .filter(({ guests, restarts, givenBackAt }) => (guests > 0 || restarts) && givenBackAt === undefined)
-    .map(({ name, restarts }) => ({ name, keepsGuests: restarts !== undefined }));
-  const underWay = listUnderWay(input.fleet, input).filter((name) => !ringCandidates.includes(name));
-  const rules = createStartRules(input, ringCandidates, { sources, reach: input.room.reach, underWay });
-  const admitted = applyStartRules(queue, [...rules.all, roomOrder.limitByRoom(limit)], limit);
-  const order = admitted.order.map(({ name }) => {
-    // The rule has stored tonight's drains in `roomOrder`. The entries of `queue` still count the moves of stage 2, so
-    // each reboot is completed anew from its bare estimate.
+  // 4. Apply rings, window, budgets and limit.
+  const { tonight, later, allowedWaits, heldByLimits } = applyStartLimits(input, roomOrder, { queue, waits });
+  const order = tonight.map(({ name }) => {
+    // Tonight's drains may differ from those of stage 2, so each reboot is completed anew from its bare estimate.
     const estimate = classified.ready.find((reboot) => reboot.name === name)!;
     const replanned = withRestarts(roomOrder, withRoom(input, roomOrder, estimate));
     return { ...replanned, notBefore: postponed.get(name)?.until };
   });
 
   // 5. Choose the blocked hypervisors to wait for.
-  const runningWaits = waits.filter(isUnderWay);
-  const newWaits = waits.filter((wait) => !isUnderWay(wait));
-  const allowedWaits = applyStartRules(newWaits, [rules.rings], waits.length);
-  const {
-    chosen,
-    tooMany: heldByMaxWaiting,
-    neededAsTargets: heldAsTargets,
-  } = chooseWaits(input, [...runningWaits, ...allowedWaits.order]);
+  const { chosen, tooMany, neededAsTargets } = chooseWaits(input, allowedWaits);
 
-  const heldByRules = [...admitted.held, ...allowedWaits.held].map(({ name, code, why }) => {
-    const held = withWhy([{ code, facts: { finding: why } }], zone);
+  const held = [...heldByObstacles, ...heldForRestarts, ...heldByLimits, ...tooMany, ...neededAsTargets];
+  // Journals store the plan, so its fields keep their short names. `RebootPlan` describes them.
+  return {
+    order,
+    waits: withEarlyStarts(input, withObstaclesAfterWaits(rawInput, chosen), order),
+    held: held
+      .map((hypervisor) => markLaterTonight(input, hypervisor))
+      .toSorted((a, b) => byName(a.name, b.name)),
+    later: later.map(({ name }) => name),
+    left: unlessEmpty(listLeftDisabled(input)),
+    unwaited: unlessEmpty(tooMany)?.length,
+    stubborn: unlessEmpty(rawInput.policy.serversThatKeepFailing ?? []),
+    announcements: collectAnnouncements(input, postponed),
+  };
+}
+
+function unlessEmpty<Item>(list: readonly Item[]): readonly Item[] | undefined {
+  return list.length > 0 ? list : undefined;
+}
+
+interface Candidates {
+  readonly queue: readonly PlannedReboot[];
+  readonly waits: readonly PlannedWait[];
+}
+
+/** Stores tonight's drains in `roomOrder`. Of all the rules, only the rings apply to new waits. */
+function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, { queue, waits }: Candidates) {
+  const { limit, exclusions } = input;
+  const rules = createRulesFor(input, { queue, waits });
+  const reboots = applyStartRules(queue, [...rules.all, roomOrder.limitByRoom(limit)], limit);
+  const newWaits = waits.filter((wait) => !isUnderWay(wait));
+  const startingWaits = applyStartRules(newWaits, [rules.rings], waits.length);
+
+  const heldByLimits = [...reboots.held, ...startingWaits.held].map(({ name, code, why }) => {
+    const held = withWhy([{ code, facts: { finding: why } }], exclusions.zone);
     // The servers that block a hypervisor will still be there when its ring begins.
     const blocking = newWaits.find((wait) => wait.name === name)?.reasons ?? [];
     return { name, ...held, reasons: [...held.reasons, ...blocking] };
   });
-  const leftDisabled = input.fleet.hypervisors.flatMap((hypervisor) =>
-    needs[hypervisor.name] === undefined ? [] : findLeftDisabled(input, hypervisor),
-  );
-  // This plans a second time, which prepares its input itself, so it gets the raw input.
-  const chosenWaits = withObstaclesAfterWaits(rawInput, chosen);
-  // Journals store the plan, so its fields keep their short names. `RebootPlan` describes them.
-  return {
-    order,
-    waits: withEarlyStarts(input, chosenWaits, order),
-    held: [...heldByObstacles, ...heldForRestarts, ...heldByRules, ...heldByMaxWaiting, ...heldAsTargets]
-      .map((hypervisor) => markLaterTonight(input, hypervisor))
-      .toSorted((a, b) => byName(a.name, b.name)),
-    later: admitted.later.map(({ name }) => name),
-    left: leftDisabled.length > 0 ? leftDisabled : undefined,
-    unwaited: heldByMaxWaiting.length > 0 ? heldByMaxWaiting.length : undefined,
-    stubborn: keepFailing.length > 0 ? keepFailing : undefined,
-    announcements: Object.keys(needs).some((name) => hasLastResort(input, name))
-      ? [...postponed.values()].flatMap(({ announcements }) => announcements)
-      : undefined,
-  };
+  const allowedWaits = [...waits.filter(isUnderWay), ...startingWaits.order];
+  return { tonight: reboots.order, later: reboots.later, allowedWaits, heldByLimits };
+}
+
+/** A ring must not wait for a hypervisor that needs the room of a later ring, so only those that have room count. */
+function createRulesFor(input: RebootPlanInput, { queue, waits }: Candidates) {
+  const withRoomNow = queue.filter(({ after: predecessor }) => predecessor === undefined);
+  const ringCandidates = [...withRoomNow, ...waits].map(({ name }) => name);
+  const sources = withRoomNow
+    .filter((reboot) => (reboot.guests > 0 || reboot.restarts) && !hasFailedDrain(reboot))
+    .map(({ name, restarts }) => ({ name, keepsGuests: restarts !== undefined }));
+  const underWay = listUnderWay(input.fleet, input).filter((name) => !ringCandidates.includes(name));
+  return createStartRules(input, ringCandidates, { sources, reach: input.room.reach, underWay });
+}
+
+/** Undefined unless the last resort applies to some hypervisor. */
+function collectAnnouncements(input: RebootPlanInput, postponed: ReadonlyMap<string, Postponement>) {
+  if (!Object.keys(input.needs).some((name) => hasLastResort(input, name))) return undefined;
+  return [...postponed.values()].flatMap(({ announcements }) => announcements);
+}
+
+function listLeftDisabled(input: RebootPlanInput): LeftDisabled[] {
+  return input.fleet.hypervisors
+    .filter(({ name }) => input.needs[name] !== undefined)
+    .flatMap((hypervisor) => findLeftDisabled(input, hypervisor));
 }
 
 function applyPostponements(

@@ -48,14 +48,9 @@ export function postponeForRestarts(
   queue: readonly PlannedReboot[],
 ): Map<string, Postponement> {
   const postponed = new Map<string, Postponement>();
-  const {
-    lastResort,
-    fleet,
-    limit,
-    startLimits,
-    exclusions: { now, records },
-  } = plannerInput;
+  const { lastResort, fleet, limit, startLimits, exclusions } = plannerInput;
   if (lastResort === undefined) return postponed;
+
   const input = { ...plannerInput, lastResort };
   const serversByHost = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
   const keptRoom = new KeptRoom(input);
@@ -63,17 +58,25 @@ export function postponeForRestarts(
     limit,
     hasWindow: startLimits.window !== undefined,
   });
-  const settleSeconds = 0; // Nothing is deducted from the measured drains.
-  const pace = averagePace(records, settleSeconds);
-  // The assumed speed of migrations is far too low on most clouds, so drains count only once they have been measured.
-  const drainFactor = pace.reboots === 0 ? 0 : pace.drainFactor;
+  const estimateWorkMs = createWorkEstimator(input);
 
-  for (const [index, { name, drainSeconds }] of queue.entries()) {
+  for (const [index, reboot] of queue.entries()) {
+    const { name } = reboot;
     const forRoom = roomOrder.restartsFor(name);
     const servers = [...listRestartedBlockingServers(input, serversByHost.get(name) ?? []), ...forRoom];
     const roomConflict = keptRoom.findConflict(name, roomOrder);
-    const mayRestartAll = servers.every(({ id }) => mayRestartNow(lastResort.statuses[id], now));
+    const mayRestartAll = servers.every(({ id }) => mayRestartNow(lastResort.statuses[id], exclusions.now));
     if (roomConflict === undefined && mayRestartAll) continue;
+
+    if (roomConflict !== undefined && servers.length === 0) {
+      postponed.set(name, {
+        until: roomConflict.until,
+        reason: goesAfter(roomConflict.hypervisor),
+        announcements: [],
+      });
+      keptRoom.keep(name, roomConflict.until);
+      continue;
+    }
 
     // A hypervisor is put off only if that holds up no other.
     const dependsOnRoom = roomConflict !== undefined || forRoom.length > 0;
@@ -81,30 +84,32 @@ export function postponeForRestarts(
       other.after === name ||
       (dependsOnRoom && keptRoom.competes(name, other.name, roomOrder.targetsOf(other.name)));
     const mayBeLate = () => !queue.slice(index + 1).some(holdsUp);
-    const onlyYieldsRoom = roomConflict !== undefined && servers.length === 0;
-    const postponement = onlyYieldsRoom
-      ? { until: roomConflict.until, reason: goesAfter(roomConflict.hypervisor), announcements: [] }
-      : scheduleRestarts(input, {
-          name,
-          servers,
-          forRoom,
-          calendar,
-          mayBeLate,
-          notBefore: roomConflict?.until ?? 0,
-        });
+    const notBefore = roomConflict?.until ?? 0;
+    const postponement = scheduleRestarts(input, { name, servers, forRoom, calendar, mayBeLate, notBefore });
     postponed.set(name, postponement);
 
     // Later hypervisors of the queue must not take the room that this one counts on, nor the time of its restarts.
     // A late restart keeps no room, because the hypervisors of a newer kernel would have to wait for days.
     const isLate = servers.some(({ id }) => isAnnouncedLate(lastResort, id));
     if (dependsOnRoom && !isLate) keptRoom.keep(name, postponement.until);
-    if (servers.length === 0) continue;
-    // A hypervisor that lacks room is drained alone.
-    const atOnce = forRoom.length > 0 ? 1 : (lastResort.atOnce ?? 1);
-    const workMs = (1000 * (drainSeconds * drainFactor + pace.bootSeconds)) / atOnce;
-    calendar.book(postponement.until, workMs);
+    calendar.book(postponement.until, estimateWorkMs(reboot, { isDrainedAlone: forRoom.length > 0 }));
   }
   return postponed;
+}
+
+/** Returns a function that estimates how much of a night the drain and the reboot of a hypervisor take. */
+function createWorkEstimator({ exclusions, lastResort }: LastResortInput) {
+  const settleSeconds = 0; // Nothing is deducted from the measured drains.
+  const pace = averagePace(exclusions.records, settleSeconds);
+  // The assumed speed of migrations is far too low on most clouds, so drains count only once they have been measured.
+  const drainFactor = pace.reboots === 0 ? 0 : pace.drainFactor;
+  return (
+    { drainSeconds }: PlannedReboot,
+    { isDrainedAlone }: { readonly isDrainedAlone: boolean },
+  ): number => {
+    const atOnce = isDrainedAlone ? 1 : (lastResort.atOnce ?? 1);
+    return (1000 * (drainSeconds * drainFactor + pace.bootSeconds)) / atOnce;
+  };
 }
 
 function goesAfter(hypervisor: string): Reason {
@@ -134,7 +139,7 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
   // A server that has arrived since the first notices shares their date.
   const isLate = lateTime !== undefined || servers.some(({ id }) => isAnnouncedLate(input.lastResort, id));
   const announcements = listAnnouncements(input, restarts, restartAt).map((announcement) =>
-    isLate ? withReserve(input, announcement) : announcement,
+    isLate ? extendToDueDate(input, announcement) : announcement,
   );
   const facts = {
     from: toIso(restartAt),
@@ -166,7 +171,10 @@ function findLateTime(
 }
 
 /** A late notice covers every night up to the due date, because there is no time for another one. */
-function withReserve({ lastResort, urgencies }: LastResortInput, announcement: Announcement): Announcement {
+function extendToDueDate(
+  { lastResort, urgencies }: LastResortInput,
+  announcement: Announcement,
+): Announcement {
   const dueAt = urgencies[announcement.hypervisor]?.dueAt ?? 0;
   const until = lastResort.nights.findLast(({ end }) => end <= dueAt)?.end ?? 0;
   return until > announcement.from ? { ...announcement, until, isLate: true } : announcement;
@@ -177,12 +185,12 @@ function isAboveCapacity({ undrainable }: LastResortInput, name: string): boolea
 }
 
 /** Chooses the servers whose owners get a notice now. */
-function listAnnouncements(
+function chooseServersToAnnounce(
   input: LastResortInput,
   { name, servers, forRoom }: Restarts,
   restartAt: EpochMs,
-): Announcement[] {
-  const { lastResort, urgencies, policy } = input;
+): Server[] {
+  const { lastResort, urgencies } = input;
   const otherCandidates =
     forRoom.length === 0 ? [] : candidatesForRoom(input, name).filter((server) => !forRoom.includes(server));
   const lacksNotice = (server: Server): boolean => notifiedAt(lastResort, server, restartAt) === undefined;
@@ -195,15 +203,20 @@ function listAnnouncements(
     : chooseSpares(otherCandidates, furtherNotices, hasFallenShort);
   // Near a deadline, the spares are made up every night, before they are needed.
   const sendsNotices = furtherNotices === 'none' || servers.some(lacksNotice);
-  const toNotify = sendsNotices ? [...servers, ...spares].filter(lacksNotice) : [];
+  return sendsNotices ? [...servers, ...spares].filter(lacksNotice) : [];
+}
+
+function listAnnouncements(input: LastResortInput, restarts: Restarts, restartAt: EpochMs): Announcement[] {
+  const { name, servers, forRoom } = restarts;
+  const { lastResort, urgencies, policy } = input;
   const announcedPeriod = periodFrom(lastResort.nights, Math.max(restartAt, endOfNewNotice(lastResort)));
   const findCause = (server: Server): Announcement['cause'] => {
     if (forRoom.includes(server)) return 'no-room';
-    if (spares.includes(server)) return 'spare';
+    if (!servers.includes(server)) return 'spare';
     return findTie(server, policy)?.code ?? (isAboveCapacity(input, name) ? 'above-capacity' : 'policy');
   };
   const missingRoom = forRoom.length === 0 ? undefined : measureMissingRoom(input, name);
-  return toNotify.map(
+  return chooseServersToAnnounce(input, restarts, restartAt).map(
     (server): Announcement => ({
       id: server.id,
       hypervisor: name,

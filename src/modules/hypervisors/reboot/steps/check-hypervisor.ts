@@ -16,11 +16,11 @@ import { type Exclusions, whyAllStopped } from '../../state/exclusions.ts';
 import { findNeedAgain } from '../../state/steps/find-need.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { readPendingReboots } from '../../state/steps/read-needs.ts';
-import { expectsNewKernel } from '../../tables/reboot-need.ts';
+import { expectsNewKernel, type KnownNeed } from '../../tables/reboot-need.ts';
 import { mayInstallFirst } from '../../update/install-order.ts';
 import { checkTurn } from '../plan/check-turn.ts';
 import { predictSeconds } from '../plan/prediction.ts';
-import type { LastResort } from '../plan/reboot-plan.ts';
+import { type LastResort, type PlannedReboot, serversToNotify } from '../plan/reboot-plan.ts';
 import { readInputForOne } from './read-input-for-one.ts';
 import { readLastResort } from './read-last-resort.ts';
 import { checkReadiness } from './readiness.ts';
@@ -133,18 +133,25 @@ export async function checkHypervisor(
       ),
     };
 
-  // Translate the journal's format into the result that callers use.
-  const stored = step.value;
+  return fromStoredCheck(work, step.value, agreed);
+}
+
+function fromStoredCheck(
+  { ctx }: RebootWork,
+  stored: StoredCheck,
+  agreed: Agreements | undefined,
+): HypervisorCheck {
   if (stored.go === true) {
     const { before, avoid = ctx.options.avoid } = stored;
     return { kind: 'ready', checkedAt: ctx.now(), before, agreed: stored.agreed ?? agreed, avoid };
   }
-  if (stored.go === 'waits' && ctx.options.wait)
-    return { ...stored, kind: 'must-wait', checkedAt: ctx.now() };
-  if (stored.go === false && stored.verdict === Verdict.notNeeded)
-    return { kind: 'no-reboot-needed', why: stored.why };
-  const unnotified = stored.go === false ? stored.unnotified : undefined;
-  return { kind: 'obstructed', obstacle: loadReason(stored), unnotified };
+  if (stored.go === 'waits')
+    return ctx.options.wait
+      ? { ...stored, kind: 'must-wait', checkedAt: ctx.now() }
+      : { kind: 'obstructed', obstacle: loadReason(stored) };
+  return stored.verdict === Verdict.notNeeded
+    ? { kind: 'no-reboot-needed', why: stored.why }
+    : { kind: 'obstructed', obstacle: loadReason(stored), unnotified: stored.unnotified };
 }
 
 /**
@@ -178,65 +185,83 @@ async function examineHypervisor(
   const fleet = await ctx.cloud.trackedFleet([name]);
   const exclusions = await relevantExclusions(ctx, scope);
   const allStopped = whyAllStopped(exclusions);
-  if (allStopped !== undefined) return { go: false, verdict: Verdict.notStarted, why: allStopped };
+  if (allStopped !== undefined) return notStarted(allStopped);
 
   const agreed = earlierAgreements && withoutMovable(earlierAgreements, fleet, ctx.options);
+  const room = await readRoomRules(work, scope);
+  const lastResort = await readAnnounced(work, scope, fleet);
+  const subject = { name, need, fleet, exclusions, armed: ctx.armed, agreed, lastResort, ...room };
+  const turn = checkTurn(await readInputForOne(ctx, subject, scope));
+
+  const errors = fleet.servers.filter(
+    ({ hypervisor, status }) => hypervisor === name && status === 'ERROR',
+  ).length;
+  if (turn.kind === 'must-wait') {
+    const before = need.need === 'yes' ? { bootId: need.bootId, next: need.next, errors } : undefined;
+    return { go: 'waits', why: turn.why, need: need.why, before };
+  }
+  if (turn.kind === 'obstructed')
+    return {
+      ...notStarted(turn.why),
+      unnotified: serversToNotify(turn),
+      code: turn.lacksRoom ? 'no-room' : undefined,
+    };
+  if (need.need === 'unclear') return notStarted(need.why);
+
+  const planned = turn.reboot;
+  return {
+    go: true,
+    before: await readBaseline(work, { need, planned, errors, exclusions }),
+    agreed: planned.restarts === undefined ? agreed : byNotice(planned.restarts),
+    avoid: ctx.options.wait ? room.avoid : undefined,
+  };
+}
+
+function notStarted(why: string) {
+  return { go: false, verdict: Verdict.notStarted, why } as const;
+}
+
+/** Where the servers should not go, and how many other servers may move to make room for them. */
+async function readRoomRules({ ctx, name }: RebootWork, scope: StepScope) {
   const { assigned, makeRoom, wait: mayWait } = ctx.options;
   // Servers should not move to hypervisors that still need a reboot. A campaign passes those in `avoid`, but a wait
   // ends days after its campaign, so its run reads the current list.
   const pending = mayWait ? (await readPendingReboots(scope)).filter((other) => other !== name) : [];
   const avoid = [...new Set([...ctx.options.avoid, ...pending])];
-  // A parallel drain (`assigned`) makes only the moves that its campaign has checked, so it moves no other servers.
-  const room = { makeRoom: assigned === undefined ? makeRoom : 0, avoid };
-  const lastResort = await readAnnounced(work, scope, fleet);
-  const subject = { name, need, fleet, exclusions, armed: ctx.armed, agreed, lastResort, ...room };
-  const turn = checkTurn(await readInputForOne(ctx, subject, scope));
-  const errors = fleet.servers.filter(
-    ({ hypervisor, status }) => hypervisor === name && status === 'ERROR',
-  ).length;
-  if (turn.kind === 'must-wait') {
-    const facts = { go: 'waits', why: turn.why, need: need.why } as const;
-    return need.need === 'yes'
-      ? { ...facts, before: { bootId: need.bootId, next: need.next, errors } }
-      : facts;
-  }
-  if (turn.kind === 'obstructed') {
-    const { why, lacksRoom, tell } = turn;
-    return {
-      go: false,
-      verdict: Verdict.notStarted,
-      why,
-      unnotified: tell,
-      code: lacksRoom ? 'no-room' : undefined,
-    };
-  }
-  if (need.need === 'unclear') return { go: false, verdict: Verdict.notStarted, why: need.why };
+  // A parallel drain makes only the moves that its campaign has checked.
+  const isParallelDrain = assigned !== undefined;
+  return { makeRoom: isParallelDrain ? 0 : makeRoom, avoid };
+}
 
-  const planned = turn.reboot;
+interface Examination {
+  readonly need: KnownNeed;
+  readonly planned: PlannedReboot;
+  readonly errors: number;
+  readonly exclusions: Exclusions;
+}
+
+async function readBaseline(
+  work: RebootWork,
+  { need, planned, errors, exclusions }: Examination,
+): Promise<RebootBaseline> {
+  const { ctx, name } = work;
   const { bootId, next, why, firmware, roles } = need;
   const { drainSeconds, guests } = planned;
   const bootOnly = { name, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
-  const backSeconds = predictSeconds(exclusions.records, bootOnly);
-  const before: RebootBaseline = {
+  return {
     bootId,
     next,
     why,
     errors,
     drainSeconds,
     guests,
-    backSeconds,
+    backSeconds: predictSeconds(exclusions.records, bootOnly),
     firmware,
     roles,
     makesRoom: planned.makesRoom === undefined ? undefined : true,
     mayInstallFirst: mayInstallFirst(ctx.options),
     expectsNewKernel: expectsNewKernel(need) || undefined,
     ...(await readServices(work)),
-  };
-  return {
-    go: true,
-    before,
-    agreed: planned.restarts === undefined ? agreed : byNotice(planned.restarts),
-    avoid: mayWait ? avoid : undefined,
   };
 }
 

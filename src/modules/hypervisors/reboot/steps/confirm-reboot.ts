@@ -52,13 +52,9 @@ async function findObstacle(
   const occupied = await whyOthersRemain(downtime, scope);
   if (occupied !== undefined) return occupied;
   const options = { ...ctx.options, expectsNewKernel: updated === undefined && before.expectsNewKernel };
+  const boot = { ...before, ...updated, name, roles: paused.roles };
   const why =
-    (await whyNotReadyNow({ ...ctx, options }, scope, {
-      ...before,
-      ...updated,
-      name,
-      roles: paused.roles,
-    })) ??
+    (await whyNotReadyNow({ ...ctx, options }, scope, boot)) ??
     (await whyAnyNoticeForbids(downtime, scope)) ??
     whyTooLateToReboot(downtime, scope.now(), drain.toStop.length * SHUTDOWN_MS);
   return asReason('not-ready', why);

@@ -38,10 +38,10 @@ export type OpenRound = (
   scope: StepScope,
 ) => Promise<{ readonly from: EpochMs; readonly news: readonly RoundNews[] }>;
 
-interface PlanNews {
+interface PlanMailOccasion {
   readonly work: AnnouncedWork['kind'];
   /** Further entries for the same mails. */
-  readonly more?: (scope: StepScope) => Promise<readonly EntryToMail[]>;
+  readonly findExtraEntries?: (scope: StepScope) => Promise<readonly EntryToMail[]>;
   /** Set if the site announces rounds to its customers. */
   readonly openRound?: OpenRound;
   /** The mails name dates, so a frozen or cancelled run must not send them. */
@@ -52,38 +52,53 @@ interface PlanNews {
 export async function notifyOfPlan(
   ctx: Ctx,
   plan: RebootPlan,
-  { work, more, openRound, hasDates }: PlanNews,
+  occasion: PlanMailOccasion,
 ): Promise<readonly WrittenEntry[]> {
   const { owners } = ctx.options;
   if (owners === undefined && listRemovableObstacles(plan).length === 0) return [];
+
+  const isStoppedByFreeze = occasion.hasDates || occasion.openRound !== undefined;
+  const written = await notify(ctx, { disruptive: isStoppedByFreeze }, async (scope) => {
+    // The round comes first, because nothing is planned for a night before it begins.
+    const round = await occasion.openRound?.(scope);
+    const isBeforeRound = round !== undefined && scope.now().getTime() < round.from;
+    await forgetMetRequests(scope, plan);
+    const entries = [
+      ...((await occasion.findExtraEntries?.(scope)) ?? []),
+      ...(await findPlannedInterruptions(ctx, scope, plan, occasion.work)),
+      ...(await findRequests(ctx, scope, plan)),
+      ...(isBeforeRound ? [] : await findPlannedMoves(ctx, scope, plan)),
+    ];
+    const questions = await findQuestionsToSend(ctx, scope, entries);
+    return writeToOwners(ctx, scope, [...entries, ...questions], round?.news);
+  });
+  if (announcesMoves(ctx, plan)) noteMoves(ctx, written);
+  return written;
+}
+
+function findPlannedInterruptions(
+  ctx: Ctx,
+  scope: StepScope,
+  plan: RebootPlan,
+  work: AnnouncedWork['kind'],
+): Promise<EntryToMail[]> {
+  const ids = plan.held.flatMap((held) => serversToNotify(held) ?? []);
+  return findInterruptions(ctx, scope, { ids, policy: policyOfPlan(ctx.options, plan), work });
+}
+
+function announcesMoves({ options }: Ctx, { order }: RebootPlan): boolean {
+  return options.owners?.announceMoves === true && order.length > 0;
+}
+
+async function findPlannedMoves(ctx: Ctx, scope: StepScope, plan: RebootPlan): Promise<EntryToMail[]> {
+  if (!announcesMoves(ctx, plan)) return [];
   const policy = policyOfPlan(ctx.options, plan);
-  const unnotified = plan.held.flatMap((held) => serversToNotify(held) ?? []);
   const drained = new Set(plan.order.map(({ name }) => name));
   const makingRoom = new Set(plan.order.flatMap(({ makesRoom = [] }) => makesRoom.map(({ id }) => id)));
   const willMove = (server: Server): boolean =>
     makingRoom.has(server.id) ||
     (drained.has(server.hypervisor) && decideDrain(server, policy).does === 'live');
-  const announcesMoves = owners?.announceMoves === true && drained.size > 0;
-  const written = await notify(ctx, { disruptive: hasDates || openRound !== undefined }, async (scope) => {
-    // The round comes first, because nothing is planned for a night before it begins.
-    const round = await openRound?.(scope);
-    const movesTonight = announcesMoves && (round?.from ?? 0) <= scope.now().getTime();
-    await forgetMetRequests(scope, plan);
-    const news = [
-      ...((await more?.(scope)) ?? []),
-      ...(await findInterruptions(ctx, scope, { ids: unnotified, policy, work })),
-      ...(await findRequests(ctx, scope, plan)),
-      ...(movesTonight ? await findMoves(ctx, scope, willMove) : []),
-    ];
-    return writeToOwners(
-      ctx,
-      scope,
-      [...news, ...(await findQuestionsToSend(ctx, scope, news))],
-      round?.news,
-    );
-  });
-  if (announcesMoves) noteMoves(ctx, written);
-  return written;
+  return findMoves(ctx, scope, willMove);
 }
 
 /** Starts the notice period of the servers that a single reboot has to stop or migrate cold. */
@@ -162,11 +177,11 @@ async function findInterruptions(
 ): Promise<EntryToMail[]> {
   const now = scope.now().getTime();
   const notices = await readUnusedNotices(scope, ids);
-  const unnotified = new Set(
-    ids.filter(
-      (id) => (unexpiredNotice(notices, id, { now })?.delivery.kind ?? 'undelivered') === 'undelivered',
-    ),
-  );
+  const needsNotice = (id: string): boolean => {
+    const notice = unexpiredNotice(notices, id, { now });
+    return notice === undefined || notice.delivery.kind === 'undelivered';
+  };
+  const unnotified = new Set(ids.filter(needsNotice));
   if (unnotified.size === 0) return [];
   const servers = (await ctx.cloud.trackedFleet()).servers.filter(({ id }) => unnotified.has(id));
   const owners = await responsibleOwners(ctx, scope, servers);

@@ -5,7 +5,7 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { failingDrainsMail } from '../../drain/decision-mails.ts';
 import type { StoredReason } from '../../names/reason.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
-import { recordDecisionRequest } from '../../tables/decision-requests.ts';
+import { recordDecisionRequest, wasDecisionRequested } from '../../tables/decision-requests.ts';
 
 /**
  * Does nothing unless the obstacle needs a decision. Sends one mail until the hypervisor has booted again. A run that
@@ -24,10 +24,11 @@ export async function requestDecision(
       if (ctx.options.isCheckedByCampaign)
         return scope.skipped("the campaign's report asks for the decision");
       if (ctx.operators.length === 0) return scope.skipped('no operators are configured');
-      if (!(await recordDecisionRequest(scope, name, bootId)))
+      if (await wasDecisionRequested(scope, name, bootId))
         return scope.skipped('the operators have already been notified');
+      recordDecisionRequest(scope, name, bootId);
       const asksOwners = ctx.options.owners?.ask === true;
-      scope.mail(`decision about ${name}`, failingDrainsMail(ctx, { name, why }, asksOwners));
+      scope.mail(`decision about ${name}`, failingDrainsMail(ctx, { name, why }, { asksOwners }));
     }),
   );
 }

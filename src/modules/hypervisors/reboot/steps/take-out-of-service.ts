@@ -35,7 +35,8 @@ export async function takeOutOfService(
   }
 
   // A hypervisor that has to wait takes its turn after the wait.
-  const unhealthy = check.kind === 'ready' ? await takeTurn(work, check.before.guests) : undefined;
+  const unhealthy =
+    check.kind === 'ready' ? await takeTurn(work, { isEmpty: check.before.guests === 0 }) : undefined;
   if (unhealthy !== undefined) return skipHypervisor(work, unhealthy);
 
   // The wait is stored in the same step. Otherwise the disabled hypervisor would look as if it were being drained.

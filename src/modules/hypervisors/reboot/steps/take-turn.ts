@@ -15,35 +15,40 @@ type TurnSettings = RebootSettings & AssignedSettings & { readonly isCheckedByCa
 
 /**
  * Waits until no other run is draining or rebooting a hypervisor. The obstacle is a health check of the cloud that has
- * begun to fail since this run joined the queue. Without `guests`, the hypervisor is assumed not to be empty.
+ * begun to fail since this run joined the queue.
  */
 export async function takeTurn(
   { ctx, name }: HypervisorWork<TurnSettings>,
-  guests = 1,
+  { isEmpty = false } = {},
 ): Promise<Reason<ObstacleCode> | undefined> {
   if (ctx.options.isCheckedByCampaign) {
-    await queueFor(ctx, guests);
+    await queueFor(ctx, { isEmpty });
     return undefined;
   }
-  // A person who starts a run may be repairing that very damage.
-  const includesDamage = ctx.trigger.kind !== 'run';
-  const baseline = await tryStep(() => takeBaseline(ctx, `baseline for ${name}`, { includesDamage }));
+  // A person who starts a run may be repairing the damage of an earlier reboot.
+  const isStartedByPerson = ctx.trigger.kind !== 'run';
+  const baseline = await tryStep(() =>
+    takeBaseline(ctx, `baseline for ${name}`, { includesDamage: isStartedByPerson }),
+  );
   if (!baseline.ok)
     return asReason('step-failed', joinClauses('nothing was started', messageOf(baseline.error)));
-  await queueFor(ctx, guests);
+  await queueFor(ctx, { isEmpty });
   const { why } = await whyUnhealthy(ctx, name, baseline.value);
   return why === null ? undefined : asReason('unhealthy', why);
 }
 
 /** A hypervisor goes alone, unless it is empty or its campaign has checked it against the other drains. */
-async function queueFor(ctx: Context<TurnSettings>, guests: number): Promise<void> {
+async function queueFor(
+  ctx: Context<TurnSettings>,
+  { isEmpty }: { readonly isEmpty: boolean },
+): Promise<void> {
   const { atOnce } = ctx.options.parallelEmpty;
   const { hypervisors } = ctx.options.parallel;
   const isParallelDrain = ctx.options.assigned !== undefined;
   try {
     if (isParallelDrain)
       await ctx.slot('drain and reboot', hypervisors, `${hypervisors} hypervisors at a time`);
-    else if (guests === 0 && atOnce > 1)
+    else if (isEmpty && atOnce > 1)
       await ctx.slot('reboot empty', atOnce, `${atOnce} empty hypervisors at a time`);
     else await ctx.slot('drain and reboot', 1, 'one hypervisor at a time');
   } catch (error) {

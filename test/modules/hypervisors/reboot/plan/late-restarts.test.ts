@@ -32,8 +32,8 @@ it.each<[string, number[], Ring[], number, number, number | undefined]>([
 
 const LATE = {
   hypervisor: 'hv1',
-  from: '2027-01-18T22:30Z',
-  until: '2027-01-22T05:00Z',
+  from: Date.parse('2027-01-18T22:30Z'),
+  until: Date.parse('2027-01-22T05:00Z'),
   receipt: '',
   isLate: true,
 } as const;

@@ -3,7 +3,7 @@ import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
 import { CallError } from '../../../../../common/errors.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import { readBoot } from '../../../probe/steps/ask-host.ts';
-import type { BootAnswer } from '../judge-machines.ts';
+import { type BootAnswer, hasAnswered } from '../judge-machines.ts';
 
 export interface MachineAskOptions {
   readonly signal: AbortSignal;
@@ -47,7 +47,7 @@ export async function askControllers(
   await pause(SECOND_TRY_MS);
   const witnesses = others.filter((name) => !silent.includes(name)).slice(0, MOST_WITNESSES);
   const again = await askMachines(clients, [...silent, ...witnesses], signal);
-  const isCutOff = again.size > 1 && again.values().every((answer) => typeof answer !== 'object');
+  const isCutOff = again.size > 1 && !again.values().some(hasAnswered);
   for (const name of silent) answers.set(name, isCutOff ? 'unknown' : again.get(name)!);
   return answers;
 }

@@ -14,6 +14,7 @@ import type { WatchedServer } from '../../../tables/watched-servers.ts';
 import {
   findChange,
   findOutage,
+  hasAnswered,
   isEndedBy,
   isExpected,
   isRunning,
@@ -102,7 +103,9 @@ export async function inspectHypervisors(
     const boot = boots.get(name);
     const outage = boot === undefined ? findOutage(sighting, now) : findChange(boot, sighting, now);
     const victims =
-      typeof outage === 'object' ? await listVictims(clients, { name, outage, boot, now }, guests) : [];
+      outage !== undefined && outage !== 'back'
+        ? await listVictims(clients, { name, outage, boot, now }, guests)
+        : [];
     const change = judgeMachine(name, sighting, surroundings, victims.length > 0);
     if (change !== undefined) changes.push(change);
     // Nightshift answers for every server of a machine that has crashed, and otherwise for those that it has moved.
@@ -142,7 +145,7 @@ function judgeMachine(
     sample.askedAt.set(name, now);
     return undefined;
   }
-  const machine = { name, boot, answer: typeof sighting.answer === 'object' ? sighting.answer : undefined };
+  const machine = { name, boot, answer: hasAnswered(sighting.answer) ? sighting.answer : undefined };
   if (change === 'back') return { ...machine, kind: 'back' };
   const circumstances = {
     claim: claimOn(claims, name),

@@ -67,6 +67,9 @@ const CAN_WAIT: ReadonlySet<ListEntry['kind']> = new Set([
   'request',
 ]);
 
+/** Stands in for the address of entries that are only recorded. */
+const NOT_MAILED = '';
+
 const TOPICS: Partial<Record<ListEntry['kind'], NewsTopic>> = { harmed: 'harm', request: 'request' };
 
 export function listServer({
@@ -103,14 +106,14 @@ export async function writeToOwners(
   for (const round of rounds)
     for (const to of round.addresses) mails.set(mailKey(to), { to, news: [], round });
   const byAddress = Map.groupBy(await withProjects(ctx, news), ({ owner, isUnsent }) =>
-    owner && !isUnsent ? mailKey(owner.email) : '',
+    owner && !isUnsent ? mailKey(owner.email) : NOT_MAILED,
   );
   for (const [address, ofOwner] of byAddress) {
-    if (address !== '') {
+    if (address !== NOT_MAILED) {
       mails.set(address, { ...mails.get(address), to: ofOwner[0]!.owner!.email, news: ofOwner });
       continue;
     }
-    for (const one of ofOwner) await record(ctx, scope, one);
+    for (const one of ofOwner) await recordEntry(ctx, scope, one);
     written.push(...ofOwner.map((one) => ({ ...toWritten(one), email: null })));
   }
   for (const mail of mails.values()) written.push(...(await writeToOwner(ctx, scope, mail)));
@@ -133,8 +136,8 @@ async function writeToOwner(ctx: Ctx, scope: StepScope, mail: OwnerMail): Promis
   if (notBefore !== undefined) return news.map((one) => ({ ...toWritten(one), notBefore: toIso(notBefore) }));
 
   for (const [template, part] of await splitByTemplate(ctx, mail)) {
-    const receipt = await send(ctx, scope, template, part);
-    for (const one of part.news) await record(ctx, scope, one, receipt);
+    const receipt = await sendMail(ctx, scope, template, part);
+    for (const one of part.news) await recordEntry(ctx, scope, one, receipt);
   }
   const sent = { at: scope.now().getTime(), run: ctx.runId };
   if (canWait.includes(true)) lastMails.set(mailKey(to), sent);
@@ -187,7 +190,7 @@ async function splitByTemplate(
 }
 
 /** Returns the key of the receipt, if anything depends on the delivery of this mail. */
-async function send(
+async function sendMail(
   ctx: Ctx,
   scope: StepScope,
   template: Template,
@@ -235,7 +238,7 @@ function toAskedServer({ runId }: Ctx, { entry, follows, run = runId }: EntryToM
   return [{ id, name, restartAt: announced.from, deadline: announced.lastChoice ?? announced.from }];
 }
 
-async function record(
+async function recordEntry(
   { runId }: Ctx,
   { table, now }: StepScope,
   news: EntryToMail,

@@ -65,7 +65,8 @@ export function withFailedDeparture(
   latest: FailedDeparture,
 ): FailedDeparture {
   const earlier = known[id]?.from === latest.from ? known[id] : undefined;
-  if (isExcused(latest)) return { ...latest, firstAt: earlier?.firstAt, targets: earlier?.targets ?? [] };
+  if (hasOutsideCause(latest))
+    return { ...latest, firstAt: earlier?.firstAt, targets: earlier?.targets ?? [] };
   const targets = [...new Set([...(earlier?.targets ?? []), ...latest.targets])];
   // If Nova finds too little room, a different server may be left over each night, so refusals count for the hypervisor.
   const refusalsOnHost = Object.values(known).filter(
@@ -79,7 +80,7 @@ export function withFailedDeparture(
 }
 
 /** Whether the failure has a known cause outside the server. */
-function isExcused({ isSourceAtFault, outage }: FailedDeparture): boolean {
+function hasOutsideCause({ isSourceAtFault, outage }: FailedDeparture): boolean {
   return isSourceAtFault === true || outage !== undefined;
 }
 
@@ -87,7 +88,7 @@ function isExcused({ isSourceAtFault, outage }: FailedDeparture): boolean {
 export function findRepeatedFailure(failed: FailedDeparture): RepeatedFailureCode | undefined {
   const { at, firstAt = at, targets } = failed;
   const hasFailedOnTwoNights = at - firstAt >= BETWEEN_NIGHTS_MS;
-  if (isExcused(failed) || !hasFailedOnTwoNights) return undefined;
+  if (hasOutsideCause(failed) || !hasFailedOnTwoNights) return undefined;
   // Only failures to several targets show that the server itself is the cause.
   return targets.length > 1 ? 'server-keeps-failing' : 'drain-keeps-failing';
 }

@@ -165,7 +165,7 @@ it('still writes to the operators if Nova cannot say what has become of the serv
   expect(textTo(OPERATORS)).toContain('no owner was told');
 });
 
-const STOPPED = { at: '2026-11-24T23:00:00.000Z', isConfirmed: true };
+const STOPPED = { at: Date.parse('2026-11-24T23:00:00Z'), isConfirmed: true };
 const STOP_FAILED = { ...STOPPED, isConfirmed: false };
 
 it.each([

@@ -385,7 +385,7 @@ it.each<[ServerCause, boolean]>([
     entry,
     hypervisor: 'hv1',
     email: 'kim@example.org',
-    at: '2026-11-24T22:00:00Z',
+    at: Date.parse('2026-11-24T22:00:00Z'),
     isUnsent: true,
   } as const;
   const requests = new Map([['s1', { ...request, delivery: judgeDelivery(request, {}) }]]);

@@ -37,6 +37,8 @@ const MAX_PLANS = 4;
 /** A server is down for the boot of its hypervisor, and for its own shutdown and start. */
 const STOP_AND_START_SECONDS = 120;
 const ROUNDED_TO_MINUTES = 5;
+/** Whether a restart is prohibited does not depend on the notice period. */
+const ANY_NOTICE_HOURS = 0;
 
 /**
  * Sleeps for the last minutes of any notice period that is about to end. Call it before planning. A notice that one
@@ -99,8 +101,8 @@ export async function findRestarts(
  * Returns the restarts to announce. Owners and volumes are looked up only for the servers that a plan has chosen. If
  * that shows that a server must not be restarted (it is "barred"), the plan is made again.
  */
-async function chooseRestarts(ctx: Campaign, scope: StepScope, night: Pending): Promise<Restart[]> {
-  const subject = { site: ctx, ...night };
+async function chooseRestarts(ctx: Campaign, scope: StepScope, pending: Pending): Promise<Restart[]> {
+  const subject = { site: ctx, ...pending };
   for (let round = 1; ; round += 1) {
     const plannerInput = await readPlannerInput(ctx, scope, subject);
     if (whyAllStopped(plannerInput.exclusions) !== undefined) return [];
@@ -117,7 +119,7 @@ async function chooseRestarts(ctx: Campaign, scope: StepScope, night: Pending): 
       return { ...entry, server: servers.get(entry.id)!, owner, reply, isRenewed };
     });
     const barred = restarts.filter(
-      ({ id }) => restartStatus(facts.get(id)!, 0, scope.now().getTime()).kind === 'barred',
+      ({ id }) => restartStatus(facts.get(id)!, ANY_NOTICE_HOURS, scope.now().getTime()).kind === 'barred',
     );
     for (const restart of barred) recordBar(ctx, scope, restart);
     if (barred.length === 0) return restarts;

@@ -79,7 +79,8 @@ export async function chooseNext(
   if (whyBreakerOpen !== undefined) return { is: Next.stop, why: whyBreakerOpen };
 
   const agreed = byNotice(night.plan.order.flatMap(({ restarts = [] }) => restarts));
-  const rules = parallelRulesOf(ctx, night.plan.stubborn, agreed);
+  const { stubborn: serversThatKeepFailing } = night.plan;
+  const rules = parallelRulesOf(ctx, serversThatKeepFailing, agreed);
   const whyFull = whyAllDomainsFull(candidates, { night, running, rules });
   if (whyFull !== undefined) return { is: Next.wait, why: `${first} is next, but ${whyFull}` };
 
@@ -91,19 +92,28 @@ export async function chooseNext(
   if ('why' in parallel) return drainAloneOrWait(parallel.why);
 
   const budgetsSince = budgetStart(window, scope.now().getTime());
-  const pending = [...listPendingReboots(night), ...listStillLackingFixes(night), ...ctx.options.avoid];
-  const state = {
-    underWay: running.flatMap(({ drain }) => drain ?? []),
-    failed: night.outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.failed ? [name] : [])),
-    attempted: Object.entries(exclusions.records).flatMap(([name, { at }]) =>
-      at >= budgetsSince ? [name] : [],
-    ),
-    pending: new Set(pending),
-    lastChoices: await readLastChoiceTargets(scope, pending),
-  };
+  const attempted = Object.entries(exclusions.records).flatMap(([name, { at }]) =>
+    at >= budgetsSince ? [name] : [],
+  );
+  const state = { ...(await readProgress(ctx, scope, { night, running })), attempted };
   return chooseWithCandidates(ctx, fleet, (refinedFleet) =>
     nextDrain(parallel.names, { ...state, fleet: refinedFleet }, rules),
   );
+}
+
+/** What the scheduler needs to know about the drains of this run. */
+async function readProgress(
+  { options }: Campaign,
+  scope: StepScope,
+  { night, running }: Omit<Choice, 'queue'>,
+) {
+  const pending = [...listPendingReboots(night), ...listStillLackingFixes(night), ...options.avoid];
+  return {
+    underWay: running.flatMap(({ drain }) => drain ?? []),
+    failed: night.outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.failed ? [name] : [])),
+    pending: new Set(pending),
+    lastChoices: await readLastChoiceTargets(scope, pending),
+  };
 }
 
 /** Returns those of the candidates that may be drained beside others, or why the first of them must be drained alone. */

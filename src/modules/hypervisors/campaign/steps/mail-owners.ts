@@ -65,11 +65,13 @@ export async function mailFurtherRestarts(ctx: Campaign, night: CampaignNight): 
         deadline: night.plan.deadline,
       });
       // The other owners hear of their outcomes when the night is over.
-      const readers = new Set(restarts.map(({ owner }) => mailKey(owner?.email ?? '')));
-      const isReader = ({ owner }: EntryToMail): boolean => readers.has(mailKey(owner?.email ?? ''));
+      const recipients = new Set(restarts.map(({ owner }) => mailKey(owner?.email ?? '')));
+      const isRecipient = ({ owner }: EntryToMail): boolean => recipients.has(mailKey(owner?.email ?? ''));
       const renewed = new Set(restarts.map(({ entry }) => entry.server.id));
-      const early = outcomes.filter((news) => isReader(news) || renewed.has(news.entry.server.id));
-      return writeToOwners(ctx, scope, withRestarts(early, restarts));
+      const outcomesToSendNow = outcomes.filter(
+        (news) => isRecipient(news) || renewed.has(news.entry.server.id),
+      );
+      return writeToOwners(ctx, scope, withRestarts(outcomesToSendNow, restarts));
     }),
   );
   if (!written.ok) return ctx.note({ subject: 'owners', verdict: 'not told', why: written.error.message });

@@ -81,7 +81,8 @@ export async function planCampaign(ctx: Campaign, deadline?: EpochMs): Promise<C
 }
 
 function noteDecisions(ctx: Campaign, plan: CampaignPlan): void {
-  for (const name of plan.idle)
+  const { idle: claimsOnUnknownHosts } = plan;
+  for (const name of claimsOnUnknownHosts)
     ctx.note({
       subject: `claim ${name}`,
       verdict: 'holds nothing',
@@ -98,7 +99,8 @@ function noteDecisions(ctx: Campaign, plan: CampaignPlan): void {
     ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.notStarted, code, why });
   }
   for (const note of notesOnUnchecked(unchecked)) ctx.note(note);
-  for (const { name, why } of plan.left ?? [])
+  const { left: leftDisabled = [] } = plan;
+  for (const { name, why } of leftDisabled)
     ctx.note({ subject: `hypervisor ${name}`, verdict: NEEDS_ATTENTION, why });
   // A run that is already waiting reports more detail itself.
   for (const { name, why } of plan.waits.filter((wait) => !isUnderWay(wait)))

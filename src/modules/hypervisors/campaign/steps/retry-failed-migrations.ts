@@ -87,7 +87,8 @@ function findHypervisorsToRetry({ options }: Campaign, { plan }: CampaignNight):
       isBlocked || reasons.some(({ code }) => code === 'stop-refused' || code === 'notice-period'),
   );
   // With `approveEach`, only the hypervisors whose wait is under way have been approved.
-  const mayRetryOthers = !options.approveEach && plan.stubborn !== undefined;
+  const { stubborn: serversThatKeepFailing } = plan;
+  const mayRetryOthers = !options.approveEach && serversThatKeepFailing !== undefined;
   const otherBlocked = mayRetryOthers ? [...plan.waits, ...held] : [];
   return new Set([...runningWaits, ...otherBlocked].map(({ name }) => name));
 }

@@ -29,8 +29,8 @@ export async function whyWaitIsPointless(
   // With `otherwise: restart`, campaigns announce restarts once a hypervisor has a deadline, instead of waiting for consent.
   // A wait that an operator has started goes on regardless.
   const isStartedByRun = ctx.trigger.kind === 'run';
-  const yieldsToLastResort = ctx.options.owners?.otherwise === 'restart' && isStartedByRun;
-  if (yieldsToLastResort && (await readUrgencies(ctx, scope))[name]?.dueAt !== undefined)
+  const givesWayToRestarts = ctx.options.owners?.otherwise === 'restart' && isStartedByRun;
+  if (givesWayToRestarts && (await readUrgencies(ctx, scope))[name]?.dueAt !== undefined)
     return asReason(
       'restart-due',
       'it has a deadline now, so the next campaign announces the restart of its servers',

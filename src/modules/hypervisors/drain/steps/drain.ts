@@ -81,15 +81,15 @@ export class Drain {
         lastTried: this.#lastTried,
         isReviewedLater,
       };
-      const found = await tryStep(() => findGuests(this.#ctx, this.#name, check));
-      if (!found.ok)
-        return asReason('step-failed', joinClauses('its servers cannot be listed', found.error.message));
-      const { running, stuck: whyStuck, code, toStop } = found.value;
+      const listing = await tryStep(() => findGuests(this.#ctx, this.#name, check));
+      if (!listing.ok)
+        return asReason('step-failed', joinClauses('its servers cannot be listed', listing.error.message));
+      const { running, stuck: whyStuck, code, toStop } = listing.value;
       if (code === 'server-lost') await containHarm(this.#ctx, `look ${this.#checkNumber} at ${this.#name}`);
       if (whyStuck !== null) return loadReason({ why: whyStuck, code });
       this.#toStop = toStop ?? [];
       if (toStop !== undefined) return undefined;
-      const moveObstacle = await this.#moveAll(found.value);
+      const moveObstacle = await this.#moveAll(listing.value);
       if (moveObstacle !== undefined) return moveObstacle;
       emptyChecks = running.length === 0 ? emptyChecks + 1 : 0;
       if (emptyChecks === 2) return undefined;

@@ -91,8 +91,9 @@ export class MigrationAttempts {
     const planned = guest.target ?? undefined;
     if (onlyThere) return planned;
     if (this.#triedTargets.length > 0) return this.#choose(this.#triedTargets);
-    // A guest that was planned for a last resort keeps it, because the room on better targets is meant for others.
-    const avoided = guest.needsLastResort ? (guest.failedTo ?? []) : await this.#readAvoidedTargets();
+    // A guest keeps an avoided target that it was planned for, because the room on better targets is meant for others.
+    const { needsLastResort: needsAvoidedTarget } = guest;
+    const avoided = needsAvoidedTarget ? (guest.failedTo ?? []) : await this.#readAvoidedTargets();
     // Without a planned target, Nova's scheduler could choose any of the avoided ones.
     const mayHitAvoidedTarget = planned === undefined ? avoided.length > 0 : avoided.includes(planned);
     if (!mayHitAvoidedTarget) return planned;

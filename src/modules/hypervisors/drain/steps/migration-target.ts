@@ -116,7 +116,7 @@ function isAssigned(settings: object): settings is AssignedSettings & { readonly
 }
 
 /** Hypervisors that are only reached over links that the drain has not reserved. */
-function outOfReach({ hypervisors }: Fleet, source: string, settings: TargetSettings): string[] {
+function listBeyondReservedLinks({ hypervisors }: Fleet, source: string, settings: TargetSettings): string[] {
   const from = hypervisors.find(({ name }) => name === source);
   if (from === undefined || !isAssigned(settings)) return [];
   return hypervisors
@@ -151,7 +151,7 @@ export async function chooseAnother(
   const fleet = await withCandidates(cloud, await cloud.trackedFleet(), (server) => server.id === id);
   const source = fleet.hypervisors.find(({ name }) => name === from);
   if (source === undefined) return undefined;
-  const barred = new Set([...tried, ...outOfReach(fleet, from, settings)]);
+  const barred = new Set([...tried, ...listBeyondReservedLinks(fleet, from, settings)]);
   const hypervisors = fleet.hypervisors.filter(({ name }) => !barred.has(name));
   const guests = fleet.servers.filter((server) => server.id === id);
   const preferences = { ...settings, pending: new Set(settings.avoid), lastChoices: failing };

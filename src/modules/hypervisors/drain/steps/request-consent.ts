@@ -82,7 +82,7 @@ async function storeAndSendQuestions(
   await writeToOwners(
     ctx,
     scope,
-    digests.flatMap((digest) => toNews(digest, scope.now().getTime())),
+    digests.flatMap((digest) => toEntries(digest, scope.now().getTime())),
   );
   for (const { server, question } of unowned)
     scope.table(OWNER_NOTICES).set(server.id, { email: null, by: null, at, run: question.run });
@@ -103,7 +103,7 @@ export async function findQuestionsToSend(
     news.filter(({ isUnsent }) => !isUnsent),
   );
   return findMailsToSend(open, { now, mails: {}, gatherMs: 0 }).digests.flatMap((digest) =>
-    toNews(digest, now),
+    toEntries(digest, now),
   );
 }
 
@@ -240,7 +240,7 @@ export async function readMailHistory({ gatherMinutes }: OwnerRules, { table, no
 }
 
 /** An owner who has already agreed is only notified. */
-function toNews(digest: OwnerDigest, now: EpochMs): EntryToMail[] {
+function toEntries(digest: OwnerDigest, now: EpochMs): EntryToMail[] {
   const from = toIso(findEarliestStop(digest, now));
   return [...digest.asked, ...digest.reminded].map((open): EntryToMail => {
     const { run, hypervisor, deadline, need, why, outlook, askedIn, instead } = open.question;

@@ -98,7 +98,11 @@ export async function planMaintenance(
   const { hypervisor: name } = maintenance;
   // A maintenance reboots nothing, so the right to reboot is not checked.
   const settings = { ...ctx.options, reboot: undefined };
-  const need = await checkReadiness(ctx, scope, { name, need: await askHost(ctx, name, scope), settings });
+  const need = await checkReadiness(ctx, scope, {
+    name,
+    need: await readNeedForMaintenance(ctx, name, scope),
+    settings,
+  });
   const fleet = asTakenOver(await ctx.cloud.trackedFleet([name]), name, ctx.takenOver);
   const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
   const exclusions = await readOthersExclusions(ctx, scope);
@@ -199,7 +203,11 @@ function whyLimited(
 }
 
 /** The host must answer under its own name. Its next kernel does not matter, because nothing reboots it. */
-async function askHost(ctx: MaintenanceContext, name: string, { signal }: StepScope): Promise<RebootNeed> {
+async function readNeedForMaintenance(
+  ctx: MaintenanceContext,
+  name: string,
+  { signal }: StepScope,
+): Promise<RebootNeed> {
   const need = await askNeed(ctx, name, { nextKernel: 'uname -r' }, { signal });
   return need.need === 'unclear' ? need : { ...need, need: 'yes', why: 'maintenance' };
 }

@@ -11,7 +11,7 @@ import type { ServerNotice } from '../../tables/owner-notices.ts';
 import type { LastResort, RebootPlanInput } from './reboot-plan.ts';
 import type { RingSettings } from './rings.ts';
 
-type Reserve = Pick<RingSettings, 'rings' | 'ringDays'> & Pick<LastResort, 'noticeHours'>;
+type SafetyMargins = Pick<RingSettings, 'rings' | 'ringDays'> & Pick<LastResort, 'noticeHours'>;
 
 /**
  * The start of the last night for which a restart can be announced, or undefined if none is safe. On that very night, a
@@ -20,7 +20,7 @@ type Reserve = Pick<RingSettings, 'rings' | 'ringDays'> & Pick<LastResort, 'noti
 export function lastSafeNight(
   nights: readonly RestartNight[],
   dueAt: EpochMs,
-  { rings, ringDays, noticeHours }: Reserve,
+  { rings, ringDays, noticeHours }: SafetyMargins,
 ): EpochMs | undefined {
   const starts = nights.filter(({ end }) => end <= dueAt).map(({ start }) => start);
   const nightAfter = (at: EpochMs): EpochMs => starts.find((start) => start > at) ?? Infinity;

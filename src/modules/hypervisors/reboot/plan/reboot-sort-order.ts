@@ -6,7 +6,7 @@ import type { Reason } from '../../names/reason.ts';
 import { byDueDate, byUrgency, type Urgency } from '../../state/urgency.ts';
 import type { FailedDrain } from '../../tables/reboots.ts';
 
-interface Ready extends Urgency {
+interface ReadyHypervisor extends Urgency {
   readonly name: string;
   readonly drainSeconds: number;
   readonly cpuFeatures?: number;
@@ -30,7 +30,7 @@ interface Ready extends Urgency {
  * 9. The newest CPUs go first, because once they are rebooted they can take the guests of all others.
  * 10. The shortest drain goes first.
  */
-export function sortForReboot<T extends Ready>(
+export function sortForReboot<T extends ReadyHypervisor>(
   ready: readonly T[],
   { reserved, own }: { readonly reserved: ReadonlySet<string>; readonly own: ReadonlySet<string> },
 ): T[] {
@@ -50,12 +50,12 @@ export function sortForReboot<T extends Ready>(
   );
 }
 
-function failsDespiteDueDate({ keepsFailing = false, dueAt }: Ready): boolean {
+function failsDespiteDueDate({ keepsFailing = false, dueAt }: ReadyHypervisor): boolean {
   return keepsFailing && dueAt !== undefined;
 }
 
 /** When its drain last failed; -Infinity if it never did. */
-export function timeOfLastFailure({ givenBackAt }: Pick<Ready, 'givenBackAt'>): EpochMs {
+export function timeOfLastFailure({ givenBackAt }: Pick<ReadyHypervisor, 'givenBackAt'>): EpochMs {
   return givenBackAt === undefined ? Number.NEGATIVE_INFINITY : Date.parse(givenBackAt);
 }
 

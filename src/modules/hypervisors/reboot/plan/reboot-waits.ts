@@ -103,7 +103,7 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
     else if (leavesRoom([wait, ...chosen])) chosen.push(wait);
     else neededAsTargets.push(wait);
   }
-  const blockedBy = (held: readonly PlannedWait[], reason: Reason) =>
+  const holdBack = (held: readonly PlannedWait[], reason: Reason) =>
     held.map(({ name, reasons = [] }) => ({
       name,
       ...withWhy([...reasons, reason], zone),
@@ -111,8 +111,8 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
     }));
   return {
     chosen,
-    tooMany: blockedBy(tooMany, { code: 'too-many-waits', facts: { waiting: chosen.length, maxWaiting } }),
-    neededAsTargets: blockedBy(neededAsTargets, NEEDED_AS_TARGET),
+    tooMany: holdBack(tooMany, { code: 'too-many-waits', facts: { waiting: chosen.length, maxWaiting } }),
+    neededAsTargets: holdBack(neededAsTargets, NEEDED_AS_TARGET),
   };
 }
 

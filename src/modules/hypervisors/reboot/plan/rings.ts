@@ -43,7 +43,7 @@ export interface RingInput extends GuestInput {
 }
 
 /** A hypervisor that was verified with a kernel. */
-interface Verified {
+interface VerifiedHost {
   readonly hypervisor: Hypervisor;
   readonly record: RebootRecord;
 }
@@ -52,7 +52,7 @@ interface Verified {
 interface Rollout {
   readonly kernel: string;
   /** The members of each completed ring. */
-  readonly completed: readonly (readonly Verified[])[];
+  readonly completed: readonly (readonly VerifiedHost[])[];
   /** The current ring. Undefined once all are completed. */
   readonly ring: Ring | undefined;
   /** How many more hypervisors the current ring takes. */
@@ -117,7 +117,7 @@ function takePlace(rollout: Rollout, name: string): void {
 }
 
 /** The latest answer of such a hypervisor may be older than its next kernel, so it counts for every kernel. */
-function withUnderWay(rollout: Rollout, verified: readonly Verified[], { underWay }: RingInput): Rollout {
+function withUnderWay(rollout: Rollout, verified: readonly VerifiedHost[], { underWay }: RingInput): Rollout {
   for (const name of underWay)
     if (verified.every(({ hypervisor }) => hypervisor.name !== name)) takePlace(rollout, name);
   return rollout;
@@ -135,7 +135,7 @@ function traceRollout(kernel: string, rings: readonly Ring[], input: RingInput):
     isProven: isProven(kernel, machines, input.now),
   };
   let inNoRing = verified;
-  const completed: (readonly Verified[])[] = [];
+  const completed: (readonly VerifiedHost[])[] = [];
   for (const ring of rings) {
     const members = listMembers(ring, inNoRing);
     const isLast = ring === rings.at(-1);
@@ -155,7 +155,7 @@ function traceRollout(kernel: string, rings: readonly Ring[], input: RingInput):
  * Hypervisors whose latest reboot was into this kernel and succeeded, the earliest first. One that is waiting for
  * another update has not tried that update yet.
  */
-function verifiedWith(kernel: string, { fleet, records, needs }: RingInput): Verified[] {
+function verifiedWith(kernel: string, { fleet, records, needs }: RingInput): VerifiedHost[] {
   return fleet.hypervisors
     .flatMap((hypervisor) => {
       const record = records[hypervisor.name];
@@ -166,7 +166,7 @@ function verifiedWith(kernel: string, { fleet, records, needs }: RingInput): Ver
     .toSorted((a, b) => a.record.at - b.record.at);
 }
 
-function listMembers(ring: Ring, verified: readonly Verified[]): readonly Verified[] {
+function listMembers(ring: Ring, verified: readonly VerifiedHost[]): readonly VerifiedHost[] {
   if (ring === 'all') return verified;
   if ('hypervisors' in ring) return verified.slice(0, ring.hypervisors);
   return verified.filter(({ hypervisor }) => hypervisor.aggregates.includes(ring.aggregate));
@@ -179,7 +179,7 @@ function listMembers(ring: Ring, verified: readonly Verified[]): readonly Verifi
 function countFreePlaces(
   ring: Ring,
   kernel: string,
-  { fleet, needs, ready, members, records }: RingInput & { readonly members: readonly Verified[] },
+  { fleet, needs, ready, members, records }: RingInput & { readonly members: readonly VerifiedHost[] },
 ): number {
   if (ring === 'all') return Number.POSITIVE_INFINITY;
   if ('hypervisors' in ring) return ring.hypervisors - members.length;
@@ -266,7 +266,7 @@ function belongsToRing(ring: Ring, fleet: Fleet, name: string): boolean {
  * count, and after a crash the breaker of the kernel decides.
  */
 function whyMemberFailed(
-  { hypervisor }: Verified,
+  { hypervisor }: VerifiedHost,
   kernel: string,
   { fleet, needs, lost, machines, claims, now }: RingInput,
 ): string | undefined {

@@ -123,7 +123,7 @@ async function takeDown(
   const boot = { ...host, fixes, roles };
   const whyUnready = async (scope: StepScope) =>
     (await whyNotReadyNow(ctx, scope, boot)) ?? whyKernelIsStopped(ctx, scope, before.next);
-  await requestOnce(ctx, reboot, whyUnready);
+  await requestRebootOnce(ctx, reboot, whyUnready);
   await markUnverified(ctx, name, before);
   const noEffectError = await reboot.awaitBack();
   if (noEffectError !== undefined) return noEffectError;
@@ -133,7 +133,7 @@ async function takeDown(
 }
 
 /** Safe to repeat, because the host only accepts the request in the boot that is to end. */
-function requestOnce(
+function requestRebootOnce(
   ctx: Ctx,
   reboot: ControllerReboot,
   whyUnready: ControllerReboot['whyNot'],
@@ -161,7 +161,7 @@ function requestOnce(
 
 /** For a run in which an earlier release has begun the reboot. It has prepared no role, and has recorded no state. */
 export async function finishEarlierReboot(ctx: Ctx, reboot: ControllerReboot): Promise<Error | undefined> {
-  await requestOnce(ctx, reboot, async (scope) => whyNotReady(await examine(ctx, scope, reboot.name)));
+  await requestRebootOnce(ctx, reboot, async (scope) => whyNotReady(await examine(ctx, scope, reboot.name)));
   return reboot.awaitBack();
 }
 

@@ -12,16 +12,16 @@ import { rebootEntry, rebootStory } from '../reboot-story.ts';
 import type { RebootBaseline } from './check-hypervisor.ts';
 import type { HypervisorResult } from './return-to-service.ts';
 
-type Ended = Omit<HypervisorResult, 'name'>;
-type Start = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &
+type WorkResult = Omit<HypervisorResult, 'name'>;
+type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &
   Partial<Pick<RebootBaseline, 'drainSeconds'>>;
 
 /** Runs once per run. A resumed run overwrites its earlier record. */
 export async function recordOutcome(
   ctx: Context<unknown>,
   name: string,
-  ended: Ended,
-  start: Start,
+  ended: WorkResult,
+  start: StateBefore,
 ): Promise<void> {
   const { why, reason } = ended;
   const verdict =
@@ -60,7 +60,10 @@ export async function recordOutcome(
   });
 }
 
-function measure({ drainMs, bootMs }: Ended, { drainSeconds = 0 }: Start): RebootDurations | undefined {
+function measure(
+  { drainMs, bootMs }: WorkResult,
+  { drainSeconds = 0 }: StateBefore,
+): RebootDurations | undefined {
   if (drainMs === undefined || bootMs === undefined) return undefined;
   return { drainSeconds: drainMs / 1000, plannedSeconds: drainSeconds, bootSeconds: bootMs / 1000 };
 }

@@ -36,7 +36,7 @@ export interface HypervisorResult extends Omit<RebootOutcome, 'run'> {
 }
 
 /** What has happened so far, and the servers that the drain has touched. */
-interface Work {
+interface WorkSoFar {
   readonly why: string;
   readonly moved: readonly MovedServer[];
 }
@@ -48,7 +48,7 @@ interface Work {
 export async function returnToService(
   ctx: Ctx,
   name: string,
-  { why, reason, moved }: Work & Pick<HypervisorResult, 'reason'>,
+  { why, reason, moved }: WorkSoFar & Pick<HypervisorResult, 'reason'>,
   observe?: () => Promise<string | undefined>,
 ): Promise<HypervisorResult> {
   const startError = await startAllAgain(ctx, name, moved);
@@ -78,7 +78,7 @@ export function withRemarks(
 export async function abandonDrain(
   ctx: Ctx,
   name: string,
-  { why, moved, paused, bootId }: Work & { readonly paused: PausedSystems; readonly bootId: string },
+  { why, moved, paused, bootId }: WorkSoFar & { readonly paused: PausedSystems; readonly bootId: string },
 ): Promise<HypervisorResult> {
   await stopCampaignsIfLost(ctx, name, moved);
   const releaseError = await resumeOtherSystems(ctx, name, paused);
@@ -129,7 +129,7 @@ async function testInService(ctx: Ctx, name: string): Promise<string | undefined
 export async function abortAndEnable(
   ctx: Ctx,
   name: string,
-  { why, moved }: Work,
+  { why, moved }: WorkSoFar,
 ): Promise<HypervisorResult> {
   const startError = await startAllAgain(ctx, name, moved);
   if (startError !== undefined) return failedResult(name, startError, why);

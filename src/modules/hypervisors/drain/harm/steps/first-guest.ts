@@ -1,6 +1,6 @@
 /**
  * A rebooted hypervisor is untried until one server, its first guest, has stayed well on it. No other server may be
- * migrated there during that trial. All of this is for use inside a step.
+ * migrated there in the meantime. All of this is for use inside a step.
  */
 
 import type { EpochMs } from '../../../../../common/time/instant.ts';
@@ -24,16 +24,16 @@ type TargetBooking = { readonly target: string; readonly at: EpochMs };
 
 /**
  * The first guests that are on their way, by server id. A step's writes to a table are visible only once it has ended,
- * so the migrations of one process agree here. A claim expires unless its migration renews it.
+ * so the migrations of one process agree here. A booking expires unless its migration renews it.
  */
 const bookingsByCloud = new WeakMap<Cloud, Map<string, TargetBooking>>();
 
-/** A trial expires after this time. It outlasts the watch, but must end even if the run that watches was killed. */
+/** The wait for a first guest ends after this time. It outlasts the watch, but must end even if the run that watches was killed. */
 export function firstGuestTimeoutMs(settings: WatchSettings): number {
   return 3 * watchMs(settings);
 }
 
-/** Why the server must wait for the first guest of a hypervisor. If it is the first guest itself, it claims its target. */
+/** Why the server must wait for the first guest of a hypervisor. If it is the first guest itself, it books its target. */
 export async function bookTarget(
   { cloud }: Context<unknown>,
   scope: Scope,
@@ -44,7 +44,7 @@ export async function bookTarget(
   const bookings = getBookings(cloud);
   const now = scope.now().getTime();
   const isCurrent = (at: EpochMs) => Math.abs(now - at) < firstGuestTimeoutMs(settings);
-  // The server must not wait for its own earlier claim.
+  // The server must not wait for its own earlier booking.
   bookings.delete(id);
   for (const [server, { at }] of bookings) if (!isCurrent(at)) bookings.delete(server);
 
@@ -71,7 +71,7 @@ export async function bookTarget(
   return describeWait(target);
 }
 
-/** Claims the target of a running migration, whoever has chosen it. */
+/** Books the target of a running migration, whoever has chosen it. */
 export async function renewBooking(
   { cloud }: Context<unknown>,
   { table, now }: Scope,

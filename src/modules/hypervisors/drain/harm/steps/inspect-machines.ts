@@ -62,51 +62,51 @@ export interface InspectedServers {
 
 export async function inspectControllers(
   clients: Clients,
-  surroundings: MachineInspection,
+  inspection: MachineInspection,
 ): Promise<MachineChange[]> {
-  const names = chooseSample('controller', surroundings);
+  const names = chooseSample('controller', inspection);
   if (names.length === 0) return [];
   const others = [
-    ...new Set([...controllersOf(clients.optionsOf?.(ROLL_SERVICES_JOB), []), ...surroundings.boots.keys()]),
+    ...new Set([...controllersOf(clients.optionsOf?.(ROLL_SERVICES_JOB), []), ...inspection.boots.keys()]),
   ];
-  const answers = await askControllers(clients, { names, others }, surroundings);
-  return [...answers].flatMap(([name, answer]) => judgeMachine(name, { answer }, surroundings) ?? []);
+  const answers = await askControllers(clients, { names, others }, inspection);
+  return [...answers].flatMap(([name, answer]) => judgeMachine(name, { answer }, inspection) ?? []);
 }
 
 export async function inspectHypervisors(
   clients: Clients,
-  surroundings: MachineInspection,
-  guests: InspectedServers,
+  inspection: MachineInspection,
+  serverState: InspectedServers,
 ): Promise<MachineFindings> {
-  const { boots, now } = surroundings;
+  const { boots, now } = inspection;
   const watched = [...boots].flatMap(([name, { kind }]) => (kind === 'hypervisor' ? [name] : []));
-  const withLosses = guests.losses.map(({ hypervisor }) => hypervisor);
-  const names = [...new Set([...watched, ...withLosses, ...listHostsOfWatchedServers(guests)])];
+  const withLosses = serverState.losses.map(({ hypervisor }) => hypervisor);
+  const names = [...new Set([...watched, ...withLosses, ...listHostsOfWatchedServers(serverState)])];
   if (names.length === 0) return { changes: [], losses: [] };
 
   const services = await clients.cloud.serviceStates(names);
   const isKnownToBeDown = (name: string) => boots.has(name) && boots.get(name)?.bootId === undefined;
   const contradictsRecord = (name: string) => services.get(name)?.up === isKnownToBeDown(name);
-  const sampled = chooseSample('hypervisor', surroundings).filter((name) => !isKnownToBeDown(name));
+  const sampled = chooseSample('hypervisor', inspection).filter((name) => !isKnownToBeDown(name));
   const asked = [...new Set([...names.filter(contradictsRecord), ...withLosses, ...sampled])];
   const answers = await askMachines(
     clients,
     asked.filter((name) => services.has(name)),
-    surroundings.signal,
+    inspection.signal,
   );
 
   const removed = watched.filter((name) => !services.has(name));
   const changes = removed.map((name): MachineChange => ({ kind: 'ended', name, boot: boots.get(name)! }));
-  const losses = new Map(guests.losses.map((loss) => [loss.id, loss]));
+  const losses = new Map(serverState.losses.map((loss) => [loss.id, loss]));
   for (const [name, answer] of answers) {
     const sighting = { answer, service: services.get(name) };
     const boot = boots.get(name);
     const outage = boot === undefined ? findOutage(sighting, now) : findChange(boot, sighting, now);
     const victims =
       outage !== undefined && outage !== 'back'
-        ? await listVictims(clients, { name, outage, boot, now }, guests)
+        ? await listVictims(clients, { name, outage, boot, now }, serverState)
         : [];
-    const change = judgeMachine(name, sighting, surroundings, victims.length > 0);
+    const change = judgeMachine(name, sighting, inspection, victims.length > 0);
     if (change !== undefined) changes.push(change);
     // Nightshift answers for every server of a machine that has crashed, and otherwise for those that it has moved.
     const isOurs = ({ work }: NoticedLoss) => change?.kind === 'crashed' || work !== 'hosted';

@@ -67,28 +67,29 @@ export const NO_FINDINGS: Findings = {
 
 export async function inspectForHarm(clients: Clients, inspection: Inspection): Promise<Findings> {
   const { rows, memory, now, settings, depth } = inspection;
-  const around = depth === 'servers' ? undefined : await readSurroundings(inspection);
-  const ofControllers = around === undefined ? [] : await inspectControllers(clients, around);
+  const machinesToInspect = depth === 'servers' ? undefined : await readSurroundings(inspection);
+  const controllerChanges =
+    machinesToInspect === undefined ? [] : await inspectControllers(clients, machinesToInspect);
   const watchList = await rows(WATCHED_SERVERS);
-  const hasHypervisors = around?.boots.values().some(({ kind }) => kind === 'hypervisor');
+  const hasHypervisors = machinesToInspect?.boots.values().some(({ kind }) => kind === 'hypervisor');
   if (depth === 'controllers' || (watchList.size === 0 && !hasHypervisors))
-    return { ...NO_FINDINGS, changes: ofControllers };
+    return { ...NO_FINDINGS, changes: controllerChanges };
 
   const servers = await clients.cloud.trackedServers();
-  const ofServers = await inspectServers(clients.cloud, watchList, {
+  const serverFindings = await inspectServers(clients.cloud, watchList, {
     servers,
     known: memory.histories,
     now,
     settings,
   });
-  const found = { ...NO_FINDINGS, ...ofServers, watchedCount: watchList.size };
-  if (around === undefined && found.losses.length === 0) return found;
+  const found = { ...NO_FINDINGS, ...serverFindings, watchedCount: watchList.size };
+  if (machinesToInspect === undefined && found.losses.length === 0) return found;
 
   const guests = { servers, watchList, losses: found.losses };
-  const surroundings = around ?? (await readSurroundings(inspection));
+  const surroundings = machinesToInspect ?? (await readSurroundings(inspection));
   const { changes, losses } = await inspectHypervisors(clients, surroundings, guests);
   const firstGuests = findFirstGuests(surroundings, guests);
-  return { ...found, losses, changes: [...ofControllers, ...changes], firstGuests };
+  return { ...found, losses, changes: [...controllerChanges, ...changes], firstGuests };
 }
 
 /** Finds out whether a server that a run has seen harmed has died with its hypervisor. */

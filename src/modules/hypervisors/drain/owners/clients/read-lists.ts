@@ -10,6 +10,7 @@ import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { newsKey, OWNER_NEWS, OWNER_NOTICES, type ServerNotice } from '../../../tables/owner-notices.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { SERVER_LISTS, SERVER_MOVES } from '../../../tables/servers.ts';
+import type { AnnouncedWork } from '../judge-outcome.ts';
 import { afterReply, presentEntry } from '../present-list.ts';
 
 type Store = Pick<Engine, 'control'> & { readonly runs: Pick<Engine['runs'], 'state'> };
@@ -30,7 +31,7 @@ export async function readLists(
   isWanted: (email: string, serverId: string) => boolean,
   now: EpochMs,
 ): Promise<PresentEntry[]> {
-  const { control, runs } = store;
+  const { control } = store;
   const isRead = ({ email }: Pick<ServerNotice, 'email'>, id: string): boolean =>
     email !== null && isWanted(email, id);
   const news = await control.rows(OWNER_NEWS);
@@ -45,19 +46,14 @@ export async function readLists(
     if (work === undefined || planned === undefined) continue;
     const lastMailed = news.get(newsKey('outcome', id));
     if (lastMailed?.noticeAt === notice.at) shown.add(newsKey('outcome', id));
-    const runState = work.kind === 'wait' ? await runs.state(notice.run) : undefined;
     const facts = {
       notice,
       work,
       planned,
       lastMailed,
-      moves: await control.row(SERVER_MOVES, id),
-      reboot: await control.row(REBOOTS, work.hypervisor),
-      seen: await control.row(LAST_SEEN, work.hypervisor),
-      claim: currentClaim(claims, work.hypervisor, now),
-      isRunOver: runState === undefined || isOver(runState),
+      ...(await readWorkFacts(store, { id, notice, work })),
     };
-    const present = presentEntry(facts, now);
+    const present = presentEntry({ ...facts, claim: currentClaim(claims, work.hypervisor, now) }, now);
     const isHarmedSince =
       'downFrom' in present.entry &&
       (news.get(newsKey('harm', id))?.at ?? 0) >= Date.parse(present.entry.downFrom);
@@ -74,6 +70,20 @@ export async function readLists(
       entries.push({ entry: row.entry, isUnmailed: false });
   }
   return entries;
+}
+
+/** What has happened to the server, its hypervisor and the run that sent the notice. */
+async function readWorkFacts(
+  { control, runs }: Store,
+  { id, notice, work }: { readonly id: string; readonly notice: ServerNotice; readonly work: AnnouncedWork },
+) {
+  const runState = work.kind === 'wait' ? await runs.state(notice.run) : undefined;
+  return {
+    moves: await control.row(SERVER_MOVES, id),
+    reboot: await control.row(REBOOTS, work.hypervisor),
+    seen: await control.row(LAST_SEEN, work.hypervisor),
+    isRunOver: runState === undefined || isOver(runState),
+  };
 }
 
 /** Earlier releases stored only the dates of a restart. */

@@ -76,7 +76,7 @@ export const VIEWS = [
   ...mutantsOf(
     `${SOURCE}/state/steps/record-evidence.ts`,
     ['test/modules/hypervisors/state/rollback.test.ts'],
-    [['a rollback restarts the clock', 'findRolledBack(recent, host)', '[]']],
+    [['a rollback restarts the clock', 'findRolledBack(recentlyApplied, host)', '[]']],
   ),
   ...mutantsOf(`${SOURCE}/state/rule/update-clocks.ts`, CLOCKS, [
     ['an installation stops the clock', 'hasVersion(running, version, component)', "stage === 'installed'"],

@@ -1,6 +1,7 @@
 /** Reads the activity of a job from the freeze, the pause of its schedule and its latest runs. */
 
 import { HOUR_MS } from '../../../common/time/duration.ts';
+import { parseInstants } from '../../../common/time/instant.ts';
 import type { JobActivity, JobStop } from '../job-activity.ts';
 import { PAUSED_SCHEDULES } from '../schedule-pauses.ts';
 import type { RunControl } from './run-control.ts';
@@ -23,21 +24,22 @@ export async function readActivity(
   ]);
   const acting = latest.filter((run) => run.acting);
   const open = acting.filter(({ state, outdated }) => !isOver(state) && !outdated);
-  const stops: JobStop[] = [];
-  if (mode.mode !== '') stops.push({ kind: 'freeze', why: mode.why, since: mode.since ?? now.toISOString() });
+  const stoppedBy: JobStop[] = [];
+  if (mode.mode !== '')
+    stoppedBy.push({ kind: 'freeze', why: mode.why, since: new Date(mode.since ?? now).getTime() });
   if (pause !== undefined && (pause.until === undefined || now < new Date(pause.until)))
-    stops.push({ kind: 'pause', ...pause });
+    stoppedBy.push({ kind: 'pause', ...parseInstants(pause, { since: true, until: true }) });
   const awaited = await Promise.all(open.map(({ id }) => runs.openAttachedChildren(id)));
   const children = await runs.briefs(awaited.flat());
-  stops.push(...findQuestion([...open, ...children], now), ...findFailures(acting));
-  return { isRunning: open.length > 0, stops };
+  stoppedBy.push(...findQuestion([...open, ...children], now), ...findFailures(acting));
+  return { isRunning: open.length > 0, stoppedBy };
 }
 
 function findQuestion(open: readonly RunBrief[], now: Date): JobStop[] {
   const run = open.find(({ state, questions }) => state === 'needs-decision' || questions?.length);
   if (run === undefined) return [];
-  const since = run.waiting?.since ?? run.createdAt;
-  return now.getTime() - Date.parse(since) < USUAL_WAIT_MS ? [] : [{ kind: 'question', run: run.id, since }];
+  const since = Date.parse(run.waiting?.since ?? run.createdAt);
+  return now.getTime() - since < USUAL_WAIT_MS ? [] : [{ kind: 'question', run: run.id, since }];
 }
 
 /** One failure may be an accident that the next run gets past. */
@@ -49,7 +51,7 @@ function findFailures([last, previous]: readonly RunBrief[]): JobStop[] {
       kind: 'failures',
       run: last.id,
       error: last.error ?? '',
-      since: previous.trigger.instant ?? previous.createdAt,
+      since: Date.parse(previous.trigger.instant ?? previous.createdAt),
     },
   ];
 }

@@ -149,9 +149,9 @@ async function whyNoCampaignFollows(
   until: string,
 ): Promise<string | undefined> {
   if (ctx.options.wanted !== 'campaign' || ctx.trigger.kind !== 'cron') return undefined;
-  const { stops } = await scope.activityOf(CAMPAIGN_JOB);
-  const isPaused = stops.some(
-    (each) => each.kind === 'pause' && Date.parse(each.until ?? until) >= Date.parse(until),
+  const { stoppedBy } = await scope.activityOf(CAMPAIGN_JOB);
+  const isPaused = stoppedBy.some(
+    (stop) => stop.kind === 'pause' && (stop.until === undefined || stop.until >= Date.parse(until)),
   );
   return isPaused
     ? `the schedule of ${CAMPAIGN_JOB} is paused, so the emptied hypervisors would not be rebooted`

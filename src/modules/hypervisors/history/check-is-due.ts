@@ -11,8 +11,8 @@ const SHORT_STOP_MS = 2 * HOUR_MS;
 export function isCheckDue(view: FleetView, reported: ReadonlyMap<string, DeadlineReport>): boolean {
   const { campaignTimetable, rule, fixes, manualDeadlines, dueMachines, now } = view;
   if (rule === undefined && fixes.length === 0 && manualDeadlines.length === 0) return false;
-  if (campaignTimetable.stops.length > 0)
-    return campaignTimetable.stops.some(({ since }) => now - Date.parse(since) >= SHORT_STOP_MS);
+  if (campaignTimetable.stoppedBy.length > 0)
+    return campaignTimetable.stoppedBy.some(({ since }) => now - since >= SHORT_STOP_MS);
   if (campaignTimetable.isRunning) return false;
   const lacksForecast = dueMachines.some(
     ({ estimate, isController }) => estimate.kind === 'no-forecast' && !isController,

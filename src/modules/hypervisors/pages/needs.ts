@@ -3,6 +3,7 @@
 import { formatList } from '../../../common/format.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import { type OperatorNeed, resumeLinks } from '../../../core/console/needs.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
@@ -76,7 +77,7 @@ function delayNeeds({ dueMachines, now }: FleetView): OperatorNeed[] {
       cause: JSON.stringify(delay),
       lines: [describePatchDelay(delay), describeEndangeredMachines(group, now)],
       otherwise: `${formatList(group.names, 3)} will ${group.dueAt < now ? 'stay unpatched' : 'not be patched in time'}.`,
-      since: 'since' in delay ? delay.since : undefined,
+      since: 'since' in delay ? toIso(delay.since) : undefined,
       command: item.actions?.[0]?.command,
       item: { ...item, subject: 'Deadline' },
       source: [delay.job, pathTo('jobs', delay.job)],

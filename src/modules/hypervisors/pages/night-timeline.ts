@@ -1,4 +1,5 @@
 /** The timeline of a night: one row for each hypervisor, with its migrations, its reboot and its checks. */
+
 import { formatDuration } from '../../../common/format.ts';
 import { MINUTE_MS, SECOND_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
@@ -9,8 +10,8 @@ import { type Html, type HtmlContent, html } from '../../../core/console/parts/h
 import { hereWith, PAGE_SIZE, paged } from '../../../core/console/parts/lists.ts';
 import { clockTime, hourAndMinute, timeBetween } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
-import type { CampaignEntry } from '../tables/nights.ts';
 import { smallestAggregate } from './fleet-map.ts';
+import type { NightWindow } from './read-night.ts';
 import { foldRows, type TimelineRow } from './timeline-rows.ts';
 
 const TICK_STEPS_MS = [
@@ -30,12 +31,10 @@ interface TimeAxis {
 /** The axis shows the whole window only if that leaves the bars readable. */
 export function timeAxis(
   work: { readonly from: EpochMs; readonly to: EpochMs },
-  window: CampaignEntry['window'],
+  window: NightWindow | undefined,
   zone: string,
 ): TimeAxis {
-  const [opensAt, closesAt] = window
-    ? [Date.parse(window.opensAt), Date.parse(window.backBy)]
-    : [work.from, work.to];
+  const [opensAt, closesAt] = window ? [window.opensAt, window.backBy] : [work.from, work.to];
   const fillsHalfOfWindow = 2 * (work.to - work.from) >= closesAt - opensAt;
   const [from, to] = fillsHalfOfWindow
     ? [Math.min(opensAt, work.from), Math.max(closesAt, work.to)]
@@ -50,7 +49,7 @@ export function timeAxis(
 export function nightTimeline(
   visit: Visit,
   rows: readonly TimelineRow[],
-  window: CampaignEntry['window'],
+  window: NightWindow | undefined,
 ): HtmlContent {
   if (rows.length <= PAGE_SIZE) return drawTimeline(visit, rows, window);
   const { hypervisors } = visit.overview;
@@ -73,11 +72,11 @@ export function nightTimeline(
 function drawTimeline(
   visit: Visit,
   rows: readonly TimelineRow[],
-  window: CampaignEntry['window'],
+  window: NightWindow | undefined,
 ): HtmlContent {
   const work = { from: Math.min(...rows.map(({ from }) => from)), to: Math.max(...rows.map(({ to }) => to)) };
   const axis = timeAxis(work, window, visit.zone);
-  const lastStartAt = window ? Date.parse(window.startBy) : Number.POSITIVE_INFINITY;
+  const lastStartAt = window ? window.startBy : Number.POSITIVE_INFINITY;
   const isLastStartShown = lastStartAt < axis.to;
   const background = [
     isLastStartShown &&

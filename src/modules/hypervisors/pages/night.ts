@@ -2,6 +2,7 @@
 
 import { formatCount, formatDuration } from '../../../common/format.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import {
   badge,
   buttons,
@@ -54,7 +55,7 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
   if (!isDate)
     throw new Problem('not-found', 'A night is named by the date of its evening, as in /nights/2026-11-24');
   const [nights, night] = await Promise.all([readNights(visit), readNight(visit, date)]);
-  const { entries, summary, rows, campaigns } = night;
+  const { entries, summary, rows, campaigns, window } = night;
   const previous = [...nights.keys()].findLast((other) => other < date);
   const next = nights.keys().find((other) => other > date);
   const title = nightTitle(date);
@@ -69,8 +70,7 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
   if (entries.length === 0)
     return { title, body: [head, empty('No maintenance was recorded for this night.')] };
 
-  const window = findWindow(night);
-  const time = (at: string): string => hourAndMinute(at, visit.zone);
+  const time = (at: EpochMs): string => hourAndMinute(new Date(at), visit.zone);
   const runs = new Set(entries.map(({ run }) => run));
   const forecast = next === undefined ? visit.overview.forecast : campaigns[0]?.forecast;
   const body = [
@@ -95,21 +95,17 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
   return { title, body };
 }
 
-function findWindow({ campaigns }: Night) {
-  return campaigns.find(({ window }) => window !== undefined)?.window;
-}
-
 function timeUsed({ zone }: Visit, night: Night): Figure[] {
-  const { rows, summary } = night;
+  const { rows, summary, window } = night;
   if (rows[0] === undefined) return [];
   const [from, to] = [rows[0].from, Math.max(...rows.map((row) => row.to))];
-  const window = findWindow(night);
+
   const [start, end] = [from, to].map((at) => hourAndMinute(new Date(at), zone));
   return [
     {
       label: window ? 'Window used' : 'Duration',
       value: formatDuration(to - from),
-      of: window && `of ${formatDuration(Date.parse(window.backBy) - Date.parse(window.opensAt))}`,
+      of: window && `of ${formatDuration(window.backBy - window.opensAt)}`,
       note: summary.inProgress.length > 0 ? `Work started at ${start}.` : `Work ran from ${start} to ${end}.`,
     },
   ];
@@ -201,7 +197,7 @@ export async function latestNightCard(visit: Visit): Promise<HtmlContent> {
       html`<p class="body">${nightHeadline(summary)}</p>`,
       rows.length > 0 &&
         rows.length <= START_PAGE_ROWS &&
-        html`<div class="compact">${nightTimeline(visit, rows, findWindow(night))}</div>`,
+        html`<div class="compact">${nightTimeline(visit, rows, night.window)}</div>`,
     ],
     link(pathTo('nights', date), 'View the night'),
   );

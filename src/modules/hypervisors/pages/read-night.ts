@@ -1,4 +1,5 @@
 /** Reads a night for the console: its stored record, and the reboots that are still under way. */
+import { type EpochMs, parseInstants } from '../../../common/time/instant.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import { type NightSummary, summariseNight } from '../history/night-summary.ts';
 import { REBOOT_JOB } from '../names/jobs.ts';
@@ -24,7 +25,11 @@ export interface Night {
   readonly rows: readonly TimelineRow[];
   /** The campaigns that have ended, the latest first. */
   readonly campaigns: readonly CampaignEntry[];
+  /** The maintenance window of the latest campaign that had one. */
+  readonly window: NightWindow | undefined;
 }
+
+export type NightWindow = Readonly<Record<'opensAt' | 'startBy' | 'backBy', EpochMs>>;
 
 /** The nights with a record, by date, oldest first. */
 export async function readNights({ control }: Visit): Promise<ReadonlyMap<string, NightTotals>> {
@@ -40,13 +45,16 @@ export async function readNight(visit: Visit, date: string): Promise<Night> {
   const entries = [...byRun.values()];
   const work = entries.filter((entry) => entry.kind !== 'campaign');
   const runsWithPage = new Set((await engine.runs.briefs(work.map(({ run }) => run))).map(({ id }) => id));
+  const campaigns = entries
+    .filter((entry) => entry.kind === 'campaign')
+    .toSorted((a, b) => b.endedAt.localeCompare(a.endedAt));
+  const window = campaigns.find((campaign) => campaign.window !== undefined)?.window;
   return {
     entries,
     summary: summariseNight(entries),
     rows: timelineRows(work, { now: now.getTime(), runsWithPage }),
-    campaigns: entries
-      .filter((entry) => entry.kind === 'campaign')
-      .toSorted((a, b) => b.endedAt.localeCompare(a.endedAt)),
+    campaigns,
+    window: window && parseInstants(window, { opensAt: true, startBy: true, backBy: true }),
   };
 }
 

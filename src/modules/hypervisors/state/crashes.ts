@@ -72,6 +72,11 @@ export function isProven(kernel: string, machines: WatchedMachines, at: EpochMs)
   return provingMachines.length >= PROVEN_BY;
 }
 
+/** What happened before an operator closed the breaker no longer counts against it. */
+export function isSinceLastReset(breaker: Breaker | undefined, at: EpochMs): boolean {
+  return breaker?.state !== 'closed' || at > Date.parse(breaker.since);
+}
+
 /**
  * One crash stops a kernel until that is proven. After that it takes two within a day, because hardware fails every week
  * in a large cloud. `machines` already have this crash, and `breaker` is that of the kernel.
@@ -82,7 +87,7 @@ export function stopsRollout(
   breaker: Breaker | undefined,
 ): boolean {
   if (breaker?.state === 'open') return true;
-  const isSinceReset = ({ at }: Pick<Crash, 'at'>) => breaker === undefined || at > Date.parse(breaker.since);
+  const isSinceReset = ({ at }: Pick<Crash, 'at'>) => isSinceLastReset(breaker, at);
   if (!isSinceReset(crash)) return false;
   if (!isProven(crash.kernel, machines, crash.at)) return true;
   const thatDay = listCrashes(machines).filter(

@@ -1,7 +1,7 @@
 /** Finds the deadlines that a freeze, a pause, a claim, repeated failures or the calendar rule out. It needs no forecast. */
 
 import { memoize } from '../../../common/memoize.ts';
-import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { type DueMachine, isExpectedLate } from './deadline-outlook.ts';
 import type { PatchDelay } from './patch-delay.ts';
 import { NEEDS_SOMEBODY, NO_FORECAST } from './patch-estimate.ts';
@@ -60,8 +60,8 @@ function findDelay(machine: DueMachine, facts: JobFacts): PatchDelay | undefined
 }
 
 function findPause(machine: DueMachine, facts: JobFacts): PatchDelay | undefined {
-  const { job, stops, isRunning } = facts.timetable;
-  const pause = stops.find(({ kind }) => kind === 'pause');
+  const { job, stoppedBy, isRunning } = facts.timetable;
+  const pause = stoppedBy.find(({ kind }) => kind === 'pause');
   if (pause === undefined || isRunning) return undefined;
   return isTooLong(pausedUntil(facts.timetable), machine, facts) ? { job, ...pause } : undefined;
 }
@@ -71,9 +71,9 @@ function findClaimOrMaintenance(machine: DueMachine, facts: JobFacts): PatchDela
   const { job } = facts.timetable;
   const { claim, maintenance } = facts.observed.get(name) ?? {};
   if (claim !== undefined && isTooLong(claim.until, machine, facts))
-    return { job, kind: 'claim', key: claim.key ?? name, by: claim.by, until: toIso(claim.until) };
+    return { job, kind: 'claim', key: claim.key ?? name, by: claim.by, until: claim.until };
   if (maintenance?.until && isTooLong(maintenance.until, machine, facts))
-    return { job, kind: 'maintenance', hypervisor: name, until: toIso(maintenance.until) };
+    return { job, kind: 'maintenance', hypervisor: name, until: maintenance.until };
   return undefined;
 }
 

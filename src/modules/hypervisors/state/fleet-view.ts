@@ -25,7 +25,7 @@ import { type ForecastChange, findForecastChange } from './forecast-validity.ts'
 import { HYPERVISOR_STATES, type HypervisorStatus, hypervisorStatus } from './hypervisor-status.ts';
 import { listMachines, type Machine } from './machines.ts';
 import { parseForecast } from './parse-forecast.ts';
-import { type PatchEstimate } from './patch-estimate.ts';
+import type { PatchEstimate } from './patch-estimate.ts';
 import { type RuleStatus, ruleStatus } from './rule/rule-status.ts';
 import type { SiteSettings } from './site.ts';
 import { type FactSource, readStoredFacts, type StoredFacts } from './stored-facts.ts';
@@ -58,7 +58,7 @@ export interface FleetView extends Present {
   readonly tonight: TonightsPlan;
 }
 
-const NO_ACTIVITY: JobActivity = { isRunning: false, stops: [] };
+const NO_ACTIVITY: JobActivity = { isRunning: false, stoppedBy: [] };
 
 export async function readFleetView(
   source: FactSource,
@@ -185,12 +185,12 @@ function buildCampaignTimetable(
   site: SiteSettings,
   observed: FleetView['observed'],
 ): Timetable {
-  const hasRebootedSince = (since: string): boolean =>
-    observed
-      .values()
-      .some(({ reboot }) => reboot?.verdict === Verdict.rebooted && reboot.at > Date.parse(since));
-  const stops = activity.stops.filter(({ kind, since }) => kind !== 'failures' || !hasRebootedSince(since));
-  return { ...activity, stops, job: CAMPAIGN_JOB, schedule: site.schedules.campaign };
+  const hasRebootedSince = (since: EpochMs): boolean =>
+    observed.values().some(({ reboot }) => reboot?.verdict === Verdict.rebooted && reboot.at > since);
+  const stoppedBy = activity.stoppedBy.filter(
+    ({ kind, since }) => kind !== 'failures' || !hasRebootedSince(since),
+  );
+  return { ...activity, stoppedBy, job: CAMPAIGN_JOB, schedule: site.schedules.campaign };
 }
 
 /** Reads the deadlines that were given with the option `by`. Earlier releases also stored those of fixes here. */

@@ -11,7 +11,7 @@ import type { SiteRules } from '../options/site-rules.ts';
 import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
 import type { RebootRecord, RebootRecords } from '../tables/reboots.ts';
 import type { WatchedMachines } from '../tables/watched-machines.ts';
-import { isProven } from './crashes.ts';
+import { isProven, isSinceLastReset } from './crashes.ts';
 
 /** The breaker that stops every reboot campaign. */
 export const ALL_REBOOTS = 'reboot-hypervisors';
@@ -75,10 +75,6 @@ export function openBreakers(
       open.set(breaker, openForKernel(name, record));
   }
   return Object.fromEntries(open);
-}
-
-function isSinceLastReset(breaker: Breaker | undefined, at: EpochMs): boolean {
-  return breaker?.state !== 'closed' || at > Date.parse(breaker.since);
 }
 
 function stopsKernel(

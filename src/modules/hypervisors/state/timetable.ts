@@ -42,15 +42,15 @@ export function nextStart(timetable: Timetable, now: EpochMs): EpochMs {
   return firstStartFrom(timetable.schedule, Math.max(now, pausedUntil(timetable)));
 }
 
-export function pausedUntil({ stops }: JobActivity): EpochMs {
-  const pause = stops.find((stop) => stop.kind === 'pause');
+export function pausedUntil({ stoppedBy }: JobActivity): EpochMs {
+  const pause = stoppedBy.find((stop) => stop.kind === 'pause');
   if (pause === undefined) return LONG_AGO;
-  return pause.until === undefined ? NEVER : Date.parse(pause.until);
+  return pause.until ?? NEVER;
 }
 
 /** Returns what stops all work until a person acts. A pause stops only the schedule. */
-export function findStopOfAllRuns({ stops }: JobActivity): JobStop | undefined {
-  return stops.find(({ kind }) => kind !== 'pause');
+export function findStopOfAllRuns({ stoppedBy }: JobActivity): JobStop | undefined {
+  return stoppedBy.find(({ kind }) => kind !== 'pause');
 }
 
 /** When the claim and the maintenance of a hypervisor end by themselves. */

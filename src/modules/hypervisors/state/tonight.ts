@@ -7,9 +7,9 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import { windowAt } from '../../../common/time/window.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { describePatchDelay } from './describe-delays.ts';
-import { type ParsedForecast } from './parse-forecast.ts';
+import type { ParsedForecast } from './parse-forecast.ts';
 import type { PatchDelay } from './patch-delay.ts';
-import { type PatchEstimate } from './patch-estimate.ts';
+import type { PatchEstimate } from './patch-estimate.ts';
 import { findStopOfAllRuns, firstStartFrom, NEVER, nextStart, type Timetable } from './timetable.ts';
 
 export type TonightsPlan =
@@ -36,14 +36,14 @@ interface TonightFacts {
 const NAMES_SHOWN = 3;
 
 export function planTonight({ campaignTimetable, estimates, forecast, now }: TonightFacts): TonightsPlan {
-  const { job, schedule, stops, isRunning } = campaignTimetable;
+  const { job, schedule, stoppedBy, isRunning } = campaignTimetable;
   const pending = [...estimates].filter(([, estimate]) => estimate.kind !== 'needs-somebody');
   if (pending.length === 0 || (schedule?.cron === undefined && !isRunning)) return { kind: 'none' };
   const stopOfAllRuns = findStopOfAllRuns(campaignTimetable);
   if (stopOfAllRuns !== undefined) return { kind: 'delayed', delay: { job, ...stopOfAllRuns } };
 
   const start = isRunning ? now : nextStart(campaignTimetable, now);
-  const [pause] = stops;
+  const [pause] = stoppedBy;
   if (pause !== undefined && !isRunning && start > firstStartFrom(schedule, now))
     return { kind: 'delayed', delay: { job, ...pause } };
   if (start === NEVER) return { kind: 'delayed', delay: { job, kind: 'no-run', next: undefined } };

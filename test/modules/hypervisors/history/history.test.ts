@@ -1,6 +1,7 @@
 /** The rules that turn journals and records into the story of a reboot and of a night. */
 
 import { describe, expect, it } from 'vitest';
+import { parseInstants } from '../../../../src/common/time/instant.ts';
 import { html } from '../../../../src/core/console/parts/html.ts';
 import type { JournalEntry } from '../../../../src/core/engine/job.ts';
 import stepLabels from '../../../../src/modules/hypervisors/history/earlier-step-labels.ts';
@@ -235,7 +236,11 @@ describe('a night', () => {
     ['20:20', '23:10', ['20:00', '23:30']],
   ])('a timeline of work from %s to %s has its first and last axis ticks at %j', (from, to, ends) => {
     const window = { opensAt: at('20:00'), startBy: at('23:00'), backBy: at('23:30') };
-    const { ticks } = timeAxis({ from: Date.parse(at(from)), to: Date.parse(at(to)) }, window, 'UTC');
+    const { ticks } = timeAxis(
+      { from: Date.parse(at(from)), to: Date.parse(at(to)) },
+      parseInstants(window, { opensAt: true, startBy: true, backBy: true }),
+      'UTC',
+    );
     expect([ticks[0], ticks.at(-1)]).toEqual(ends.map((time) => Date.parse(at(time))));
   });
 

@@ -55,7 +55,7 @@ async function readController(changes: Changes) {
     [CONTROLLER_FORECASTS.name]: { 'roll-services': { ...forecast, ...changes.forecast } },
   };
   const source: FactSource = {
-    activityOf: async () => ({ isRunning: false, stops: [] }),
+    activityOf: async () => ({ isRunning: false, stoppedBy: [] }),
     rows: async (table) => new Map(Object.entries(tables[asConverted(table).name] ?? {})),
     isOpen: async (run) => run === 'open',
     activeRunsOn: async () => [],

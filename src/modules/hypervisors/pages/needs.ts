@@ -37,6 +37,7 @@ import { listOrphanedChanges } from '../tables/hand-back.ts';
 import { crashNeeds } from './crash-needs.ts';
 import { deadlineNeeds } from './deadline-needs.ts';
 import { fixNeeds } from './fix.ts';
+import { lostServerNeeds } from './lost-server-needs.ts';
 import { manualOnObstacle } from './obstacle-manual.ts';
 import { oldContentNeeds } from './rule.ts';
 
@@ -56,6 +57,7 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
   return [
     ...(await failedRebootNeeds(engine, failed)),
     ...crashNeeds(view),
+    ...(await lostServerNeeds(engine)),
     ...maintenances,
     ...orphans,
     ...delayNeeds(view),

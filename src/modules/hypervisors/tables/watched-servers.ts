@@ -49,4 +49,6 @@ export type LostServer = Omit<WatchedServer, 'work'> & {
   /** The kernel of its hypervisor, if Nightshift has recently rebooted that. */
   readonly kernel?: string;
   readonly isReported?: true;
+  /** What a later look has shown. `settled`: it has run again, or somebody has deleted it or chosen to leave it off. */
+  readonly fate?: 'down' | 'settled' | undefined;
 };

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
+import { lostServerNeeds } from '../../../../src/modules/hypervisors/pages/lost-server-needs.ts';
 import { LOST_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { cordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { crashGuest, crashHost } from '../../../../src/simulation/cloud/crashes.ts';
@@ -88,6 +89,22 @@ it('says what has crashed, what it has stopped, and how to continue', async () =
   expect(alarm?.text.replaceAll(/\s+/g, ' ')).toMatch(
     /It went down on .*, 2 h \d+ min after its reboot into kernel .*also running on hv2\..*reset-breaker 'kernel .*went down with its hypervisor hv1/,
   );
+});
+
+it('lists the servers of a crashed host while they are down, once the host is back', async () => {
+  const site = await openAfterFirstNight();
+  const listDown = async () => (await lostServerNeeds(site)).map(({ command }) => command);
+  const guests = site.world.listedOn(site.hv1.host);
+  crashHost(site.world, site.hv1, 'reboots');
+  await site.watchFor(HOUR_MS);
+  expect((await listDown()).join().split(' ').slice(3).toSorted()).toEqual(
+    guests.map(({ id }) => id).toSorted(),
+  );
+
+  for (const guest of guests) deleteServer(site.world, guest);
+  await site.watchFor(HOUR_MS);
+
+  expect([await listDown(), (await site.alarms()).length]).toEqual([[], 1]);
 });
 
 it('continues after a power cut once the breaker is reset, and stops again at the next crash', async () => {

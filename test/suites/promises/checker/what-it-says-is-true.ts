@@ -147,6 +147,12 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
   },
 };
 
+function hasStayedDown(site: Site, id: string, since: number): boolean {
+  const starts = logged(site, 'guest started', 'guest resumed', 'guest repaired', 'evacuated');
+  const hasRunAgain = starts.some(({ server, at }) => server === id && at > since);
+  return site.world.server(id)?.vmState === 'stopped' && !hasRunAgain;
+}
+
 function listTroubles(site: Site, now: number): string[] {
   const { history, relay, machines } = site;
   const isKnown = (at: number, ms: number): boolean => history.afterQuiet(CANNOT_SEE, at, ms) < now;
@@ -159,6 +165,13 @@ function listTroubles(site: Site, now: number): string[] {
     ...harmAfterReboots(site)
       .filter(({ at, hypervisor }) => isKnown(at, NOTICED_WITHIN_MS) && isStillDown(hypervisor, at))
       .map(({ hypervisor }) => `${hypervisor} has crashed after its reboot, and is down`),
+    ...harmAfterReboots(site)
+      .filter(
+        ({ at, hypervisor }) =>
+          now - at < 4 * DAY_MS && isKnown(Math.max(at, site.world.named(hypervisor).boot.at), HOUR_MS),
+      )
+      .flatMap(({ at, servers }) => servers.filter((id) => hasStayedDown(site, id, at)))
+      .map((server) => `${server} was lost, and is still down`),
     ...shutdowns(site)
       .filter(({ at, endedAt }) => endedAt > now && isKnown(at, 3 * HOUR_MS))
       .map(({ server }) => `${server} has been off for hours since Nightshift shut it down`),

@@ -111,6 +111,11 @@ export function isHostFailure({ symptom }: NoticedLoss): boolean {
   return symptom.kind === 'host-crashed' || symptom.kind === 'evacuated';
 }
 
+/** Other losses may be the owner's own doing, such as `poweroff` in the guest. */
+export function isOurHarm(loss: LostServer): boolean {
+  return loss.isBlamed || isHostFailure(loss);
+}
+
 /** The time of a stop or a crash is recorded. For other symptoms, the time of the check has to do. */
 export function timeOfLoss({ symptom, noticedAt }: NoticedLoss): EpochMs {
   return ('at' in symptom ? symptom.at : undefined) ?? noticedAt;

@@ -1,6 +1,6 @@
 /**
  * Keeps watching the moved servers and the rebooted machines after their run has ended. The daemon only looks. If a
- * machine has changed, or a loss is blamed on Nightshift's work, it starts a run, which records that, opens the breakers
+ * machine or a lost server has changed, or a loss is blamed on Nightshift's work, it starts a run, which records that, opens the breakers
  * and mails the operators.
  *
  * A loss that may be a coincidence is left to the next campaign's report. On a large cloud, owners power off some of
@@ -17,6 +17,7 @@ import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { LOST_SERVERS, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
 import { isHostFailure, judgeLosses, WATCHED_FOR_MS } from '../judge-servers.ts';
 import { type InspectionDepth, inspectForHarm, WatchMemory } from '../steps/inspect.ts';
+import { isStillDown } from '../still-down.ts';
 
 const EVERY_MS = 5 * MINUTE_MS;
 /** A bad kernel may kill its guests one after another, and each alarm is a mail. */
@@ -38,7 +39,7 @@ export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTas
   async function findTriggers(now: EpochMs, depth: InspectionDepth): Promise<RunTrigger[]> {
     const { control } = engine();
     const clients = clientsOf(CHECK_JOB);
-    const { changes, losses, watchedCount } = await inspectForHarm(clients, {
+    const { changes, losses, newFates, watchedCount } = await inspectForHarm(clients, {
       rows: (table) => control.rows(table),
       signal: new AbortController().signal,
       // The run asks again.
@@ -59,6 +60,7 @@ export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTas
     const blamed = judgeLosses(losses, { earlier, watchedCount }).filter(({ isBlamed }) => isBlamed);
     return [
       ...ofMachines.map((trigger) => ({ ...trigger, quietMs: QUIET_AFTER_CHANGE_MS })),
+      ...newFates.map(({ fate, run }) => ({ key: `fate ${fate}`, quietMs: QUIET_AFTER_CHANGE_MS, run })),
       ...blamed.map(({ run }) => ({ key: 'loss', quietMs: QUIET_AFTER_LOSS_MS, run })),
     ];
   }
@@ -89,6 +91,7 @@ export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTas
     if (await startRunFor(unreported, now)) return;
     const isAnythingWatched =
       Object.values(machines).some(({ boot }) => isWatched(boot, now)) ||
+      (await control.rows(LOST_SERVERS)).values().some(isStillDown) ||
       (await control.rows(WATCHED_SERVERS)).values().some(({ since }) => now - since < WATCHED_FOR_MS);
     if (!isAnythingWatched || (await startRunFor(await findTriggers(now, 'controllers'), now))) return;
     await startRunFor(await findTriggers(now, 'routine'), now);

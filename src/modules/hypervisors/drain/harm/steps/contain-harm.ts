@@ -11,11 +11,10 @@ import { listCrashes } from '../../../state/crashes.ts';
 import { readHostsOnStoppedKernels } from '../../../state/steps/stopped-kernels.ts';
 import { recordChange } from '../../../tables/steps/record-seen.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
-import { isOurHarm } from '../../owners/steps/find-outcomes.ts';
 import { sendNewsOfHarm } from '../../owners/steps/send-outcomes.ts';
 import { crashMail } from '../describe-crashes.ts';
 import { type Alarm, lossMail, lossSection } from '../describe-harm.ts';
-import { isHostFailure, stopsMigrations } from '../judge-servers.ts';
+import { isHostFailure, isOurHarm, stopsMigrations } from '../judge-servers.ts';
 import { changeCrash, readMachines } from './watch-machine.ts';
 
 type Ctx = Context<unknown>;

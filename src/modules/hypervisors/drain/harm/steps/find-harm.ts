@@ -151,6 +151,7 @@ async function recordFindings(scope: Scope, findings: Findings): Promise<LostSer
     const watched = await watchList.get(id);
     if (watched !== undefined) watchList.set(id, { ...watched, isDeleted: true });
   }
+  for (const loss of findings.newFates) scope.table(LOST_SERVERS).set(loss.id, loss);
   const crashes = await recordChanges(scope, findings.changes);
   for (const [name, guestsSince] of findings.firstGuests) await changeBoot(scope, name, { guestsSince });
   return findings.losses.length === 0 ? [] : recordLosses(scope, findings, crashes);

@@ -8,10 +8,11 @@ import { isWatched } from '../../../state/crashes.ts';
 import { CLAIMS } from '../../../tables/claims.ts';
 import { MAINTENANCES } from '../../../tables/maintenances.ts';
 import { WATCHED_MACHINES, type WatchedBoot } from '../../../tables/watched-machines.ts';
-import { WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
+import { LOST_SERVERS, type LostServer, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
 import { isRunning } from '../judge-machines.ts';
 import type { NoticedLoss, WatchSettings } from '../judge-servers.ts';
 import type { MachineAskOptions } from './ask-machines.ts';
+import { inspectLostServers } from './inspect-lost-servers.ts';
 import {
   type InspectedServers,
   inspectControllers,
@@ -54,6 +55,8 @@ export interface Findings extends ServerFindings, MachineFindings {
   readonly watchedCount: number;
   /** The watched hypervisors that are seen with guests for the first time, and since when they have had them. */
   readonly firstGuests: ReadonlyMap<string, EpochMs>;
+  /** The earlier losses whose fate has changed. */
+  readonly newFates: readonly LostServer[];
 }
 
 export const NO_FINDINGS: Findings = {
@@ -63,6 +66,7 @@ export const NO_FINDINGS: Findings = {
   changes: [],
   watchedCount: 0,
   firstGuests: new Map(),
+  newFates: [],
 };
 
 export async function inspectForHarm(clients: Clients, inspection: Inspection): Promise<Findings> {
@@ -72,7 +76,9 @@ export async function inspectForHarm(clients: Clients, inspection: Inspection): 
     machinesToInspect === undefined ? [] : await inspectControllers(clients, machinesToInspect);
   const watchList = await rows(WATCHED_SERVERS);
   const hasHypervisors = machinesToInspect?.boots.values().some(({ kind }) => kind === 'hypervisor');
-  if (depth === 'controllers' || (watchList.size === 0 && !hasHypervisors))
+  const lost =
+    depth === 'routine' || depth === 'thorough' ? await rows(LOST_SERVERS) : new Map<string, LostServer>();
+  if (depth === 'controllers' || (watchList.size + lost.size === 0 && !hasHypervisors))
     return { ...NO_FINDINGS, changes: controllerChanges };
 
   const servers = await clients.cloud.trackedServers();
@@ -82,7 +88,8 @@ export async function inspectForHarm(clients: Clients, inspection: Inspection): 
     now,
     settings,
   });
-  const found = { ...NO_FINDINGS, ...serverFindings, watchedCount: watchList.size };
+  const newFates = await inspectLostServers(clients.cloud, lost, servers);
+  const found = { ...NO_FINDINGS, ...serverFindings, newFates, watchedCount: watchList.size };
   if (machinesToInspect === undefined && found.losses.length === 0) return found;
 
   const guests = { servers, watchList, losses: found.losses };

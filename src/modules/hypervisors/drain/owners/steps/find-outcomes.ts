@@ -22,7 +22,7 @@ import {
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { SERVER_MOVES, type ServerMove } from '../../../tables/servers.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
-import { isHostFailure } from '../../harm/judge-servers.ts';
+import { isOurHarm } from '../../harm/judge-servers.ts';
 import { unexpiredRefusal } from '../../owner-notices.ts';
 import type { RestartNight } from '../../restart-nights.ts';
 import { mayRestartNow, restartStatus } from '../../restart-notices.ts';
@@ -118,11 +118,6 @@ export async function findHarm(ctx: Ctx, scope: StepScope): Promise<EntryToMail[
     owner: owners[server.id],
     work: { kind: 'reboot', hypervisor },
   }));
-}
-
-/** Other losses may be the owner's own doing, such as `poweroff` in the guest. */
-export function isOurHarm(loss: LostServer): boolean {
-  return loss.isBlamed || isHostFailure(loss);
 }
 
 /** An owner who has shut a server down on request hears when she can start it again. */

@@ -59,6 +59,7 @@ export function judgeLife(life: Life, control?: Life): Omit<Figure, 'how'>[] {
   const days = rounds.flatMap((round) => round.days);
   const late = sum(rounds.map(({ lateHypervisors }) => lateHypervisors));
   const logged = (wanted: string): number => life.events.filter(({ what }) => what === wanted).length;
+  // Several people may follow the same advice in one morning.
   const advised = Map.groupBy(life.advice, ({ what }) => what);
   return [
     countOnTime(rounds, { hadRepair: false }),
@@ -73,7 +74,9 @@ export function judgeLife(life: Life, control?: Life): Omit<Figure, 'how'>[] {
     atMost('most days disabled while healthy', longestDisabledDays(life), 7),
     atMost('most mails to operators in a day', mostMailsInADay(life), 1),
     atMost('mails to operators', life.operatorMails.length),
-    ...Array.from(advised, ([what, { length }]) => atMost(what, length)),
+    ...Array.from(advised, ([what, all]) =>
+      atMost(what, new Set(all.map((one) => `${one.from} ${one.subject}`)).size),
+    ),
     atMost('minutes of CPU time, without Redis', life.cpuSeconds / 60),
     atMost('peak memory in MB, with the simulated cloud', Math.round(life.peakMb)),
   ];

@@ -3,10 +3,12 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { UUID_PROBE } from '../../../../src/modules/hypervisors/bmc/bmc.ts';
 import { rebootRequest } from '../../../../src/modules/hypervisors/reboot/steps/reboot.ts';
+import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
+import { UPDATED_HOSTS } from '../../../../src/modules/hypervisors/tables/updates.ts';
 import { server } from '../../../support/builders.ts';
 import { UPDATE, UPDATE_PROBE } from '../../../support/fake-host.ts';
 import { FakeAlertmanager } from '../../../support/fake-site.ts';
-import { StagedRun, verdictOf } from '../support/staged-run.ts';
+import { KIM, StagedRun, verdictOf } from '../support/staged-run.ts';
 import { type Change, refuse } from '../support/world-changes.ts';
 
 let run: StagedRun;
@@ -35,6 +37,19 @@ describe('the update of a hypervisor', () => {
 
     expect([verdict, run.reboots]).toEqual(['needs you', []]);
   });
+});
+
+it.for<[string, Record<string, Json>, string]>([
+  ['was already installed', {}, '6.1.0-28'],
+  ['its own update has installed', { update: UPDATE, updateProbe: UPDATE_PROBE }, '6.1.0-30'],
+])('records the kernel that %s, and not that of an earlier update', async ([, options, kernel]) => {
+  const value = { bootId: 'an earlier boot', run: 'an earlier run', kernel: run.hv1.kernel };
+  run.before('cordon hv1', ({ control }) => control.setRow({ table: UPDATED_HOSTS, key: 'hv1', value }, KIM));
+  run.onCall = (call) => call === 'update hv1' && (run.hv1.next = '6.1.0-30');
+
+  expect(await reboot(options)).toBe('done');
+
+  expect(await run.control.row(REBOOTS, 'hv1')).toMatchObject({ kernel });
 });
 
 it('passes on the error of a reboot command that is not found, instead of waiting for the boot', async () => {

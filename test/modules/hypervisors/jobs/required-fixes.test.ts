@@ -26,6 +26,17 @@ async function readStory({ engine: { runs } }: Awaited<ReturnType<typeof openFix
 }
 
 describe('pending updates', () => {
+  it('expects the new kernel in the check between its installation and the shutdowns', async () => {
+    await using site = await openFixSite({ ...ONE, servers: 1 }, { ...INSTALL, allow: { stop: true } });
+    for (const { metadata } of Object.values(site.world.state.servers)) metadata['nightshift:drain'] = 'stop';
+    site.change(OFFERED);
+
+    await site.campaign();
+
+    expect(site.hosts[0]!.boot.kernel).toBe(FIXED_KERNEL);
+    expect((await readStory(site)).moves).toMatchObject([{ outcome: 'stopped' }]);
+  });
+
   it('calls a host with an update of a library patched, keeps its label, and does not drain it', async () => {
     await using site = await openFixSite({ hypervisors: 2 }, INSTALL);
     site.change({ mirror: { libssl3: '3.0.18-1~deb12u1' } }, site.hosts.slice(0, 1));

@@ -398,6 +398,11 @@ export const DRAINS = [
     [['one server is stopped although the restart of another is off', 'ids: drain.toStop', 'ids: []']],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/reboot/steps/confirm-reboot.ts',
+    ['test/modules/hypervisors/jobs/required-fixes.test.ts'],
+    [['the check after an update expects the earlier kernel', '...before, ...updated,', '...before,']],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/drain/steps/notice-guard.ts',
     ['test/modules/hypervisors/jobs/last-resort.test.ts'],
     [['a notice is not checked at the shutdown', 'ids: [server.id]', 'ids: []']],

@@ -29,7 +29,21 @@ export const HARM_GUARDS = [
   ...mutantsOf(`${DRAIN}/harm/steps/inspect-servers.ts`, ONE_LOOK, [
     ['a repaired server counts as unharmed', ' && !hasChanged(watched, server)', ''],
     ["another server's failure is taken for this one's", 'serverId === watched.id', 'serverId'],
+    ['a repair between two looks goes unnoticed', ', server?.updatedAt]', ']'],
   ]),
+  ...mutantsOf(`${DRAIN}/harm/steps/inspect-machines.ts`, ONE_LOOK, [
+    ['a reboot during a claim on the short name is a crash', 'claimOn(claims, name)', 'claims[name]'],
+  ]),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/steps/record-outcome.ts',
+    ['test/modules/hypervisors/jobs/reboot-aftermath.test.ts'],
+    [['a reboot counts for the kernel of an earlier update', 'updated?.run === ctx.runId', 'updated']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/steps/wait-for-ring.ts',
+    ['test/modules/hypervisors/reboot/steps/wait-for-ring.test.ts'],
+    [['a hypervisor that has waited holds no place in its ring', 'scope.table(WAITS).delete(name);', '{}']],
+  ),
   ...mutantsOf('src/modules/hypervisors/reboot/steps/reboot.ts', HARM, [
     ['a host is rebooted after another has crashed', '(await whyHarmForbids(ctx, scope))', 'undefined'],
   ]),

@@ -9,6 +9,11 @@ const CLOCKS = ['test/modules/hypervisors/fixes/update-clocks.test.ts'];
 const HOLD_UPS = ['test/modules/hypervisors/forecast/delays.test.ts'];
 
 export const VIEWS = [
+  ...mutantsOf(
+    `${SOURCE}/history/steps/report-deadlines.ts`,
+    ['test/modules/hypervisors/history/report-deadlines.test.ts'],
+    [['a deadline that is removed and set again is no news', '!Object.hasOwn(situations, id)', 'false']],
+  ),
   ...mutantsOf(`${SOURCE}/state/find-delays.ts`, HOLD_UPS, [
     ['a freeze endangers no deadline', 'stop !== undefined', 'false'],
     ['a pause endangers no deadline', 'isTooLong(pausedUntil(facts.timetable), machine, facts)', 'false'],

@@ -165,12 +165,17 @@ function openSite(given: Case) {
       watch: await scope.table(WATCHED_SERVERS).get('web'),
     };
   }
-  return { ctx, scope, clock, calls, look };
+  return { ctx, scope, clock, calls, servers, history, look };
 }
 
 const NOTHING = { crashes: [], hasEnded: false, open: [], lost: undefined };
 const ENDED = { ...NOTHING, hasEnded: true };
 const crashed = (kind: string) => ({ crashes: [kind], open: STOPPED });
+
+const LONG_NAME_BOOTED = {
+  othersAnswer: BOOTED.answer,
+  rows: { [WATCHED_MACHINES.name]: { 'hv2.example.org': watched() } },
+};
 
 describe('the look at a hypervisor', () => {
   it.for<[string, Case, object]>([
@@ -246,6 +251,12 @@ describe('the look at a hypervisor', () => {
       { ...DOWN, rows: { [CLAIMS.name]: { hv2: claimUntil(-1) } } },
       crashed('down'),
     ],
+    [
+      'has booted during a claim on its short name',
+      { ...LONG_NAME_BOOTED, rows: { ...LONG_NAME_BOOTED.rows, [CLAIMS.name]: { hv2: claimUntil(-1) } } },
+      { open: [] },
+    ],
+    ['has a long name, and has booted without a claim', LONG_NAME_BOOTED, { open: STOPPED }],
     ['is in maintenance', { ...DOWN, rows: { [MAINTENANCES]: { hv1: {} } } }, ENDED],
     [
       'crashes while another is in maintenance',
@@ -440,6 +451,19 @@ it.for([
   for (const _ of [1, 2]) await site.look('servers');
 
   expect(site.calls.filter((call) => call !== 'servers')).toEqual(expected);
+});
+
+it('notices a server that has died and was started again between two looks', async () => {
+  const site = openSite({ moved: 1.2, web: { updatedAt: isoHoursAgo(1.1) } });
+  expect(await site.look('servers')).toMatchObject(NOTHING);
+
+  site.history.push(
+    { id: 'stop', action: 'stop', ours: false, byNova: true, at: isoHoursAgo(1) },
+    { id: 'start', action: 'start', ours: false, at: isoHoursAgo(0.9) },
+  );
+  site.servers[0]!.updatedAt = isoHoursAgo(0.9);
+
+  expect(await site.look('servers')).toMatchObject({ lost: 'stopped, blamed' });
 });
 
 it('asks as many machines before a reboot in a large cloud as in a small one, and others each time', async () => {

@@ -54,7 +54,7 @@ it('says in the last mail about a fix which machines were late', () => {
 
   const { sections } = findDeadlineNews(view, new Map(), '2027-02-03');
 
-  expect(sections[0]?.text).toContain('On ctl1, the fix was first seen after that deadline.');
+  expect(sections[0]?.text).toContain('On ctl1, the fix was first seen running after that deadline.');
 });
 
 const OVERDUE = { name: 'gpu2', dueAt: 0, estimate: NEEDS_SOMEBODY } as const;

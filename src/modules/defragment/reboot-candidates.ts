@@ -1,6 +1,7 @@
 /** Finds the hypervisors that the next campaign could reboot if they were empty. */
 
 import { createStartRules, type StartLimits } from '../hypervisors/reboot/plan/start-limits.ts';
+import { applyStartRules } from '../hypervisors/reboot/plan/start-rules.ts';
 import { type Exclusions, whyExcluded } from '../hypervisors/state/exclusions.ts';
 import { byUrgency, type Urgencies } from '../hypervisors/state/urgency.ts';
 import type { RebootNeed } from '../hypervisors/tables/reboot-need.ts';
@@ -14,28 +15,37 @@ export interface RebootCandidatesInput {
   readonly startLimits: StartLimits;
 }
 
-/**
- * Checks each hypervisor against the start limits as if it were the only one. That is enough, because the campaign
- * prefers empty hypervisors when a rule admits only some.
- */
-export function rebootCandidates({ fleet, needs, exclusions, startLimits }: RebootCandidatesInput): string[] {
+export interface RebootCandidates {
+  /** Each of these may start on its own. If a rule admits only some, the campaign prefers the empty ones. */
+  readonly names: readonly string[];
+  /** How many of them the rings and budgets admit in one night. */
+  readonly places: number;
+}
+
+export function rebootCandidates({
+  fleet,
+  needs,
+  exclusions,
+  startLimits,
+}: RebootCandidatesInput): RebootCandidates {
   const ready = fleet.hypervisors.filter(({ name, up, disabled }) => {
     const need = needs[name];
     if (!up || disabled !== undefined || need?.need !== 'yes') return false;
     return whyExcluded(exclusions, { name, kernel: need.next }) === undefined;
   });
-  const gates = createStartRules(
+  const rules = createStartRules(
     { fleet, needs, lost: [], exclusions, startLimits },
     ready.map(({ name }) => name),
   ).all;
-  return ready.flatMap((hypervisor) => {
-    const candidate = {
+  const candidates = ready
+    .map((hypervisor) => ({
       name: hypervisor.name,
       domains: domainsOf(hypervisor, startLimits.rackPrefixes),
       needSeconds: 0,
-    };
-    return gates.every((gate) => gate.whyNot(candidate) === undefined) ? [hypervisor.name] : [];
-  });
+    }))
+    .filter((candidate) => rules.every((rule) => rule.whyNot(candidate) === undefined));
+  const { order } = applyStartRules(candidates, rules, Infinity);
+  return { names: candidates.map(({ name }) => name), places: order.length };
 }
 
 /**

@@ -9,7 +9,7 @@ import type { Hypervisor } from '../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, needsNone, needsReboot } from '../../support/builders.ts';
 import { NO_EXCLUSIONS } from '../../support/plan-input.ts';
 
-function worth(hypervisors: readonly Hypervisor[], more: Partial<RebootCandidatesInput> = {}): string[] {
+function worth(hypervisors: readonly Hypervisor[], more: Partial<RebootCandidatesInput> = {}) {
   const fleet = { takenAt: '2026-11-24T22:00:00Z', hypervisors, servers: [], groups: [] };
   const needs = Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()]));
   return rebootCandidates({ fleet, needs, exclusions: NO_EXCLUSIONS, startLimits: NO_START_LIMITS, ...more });
@@ -72,6 +72,14 @@ it.each<{ what: string; hypervisors?: Hypervisor[]; more?: Partial<RebootCandida
 )(
   'selects the hypervisors that are worth emptying for a reboot ($what)',
   ({ hypervisors = TWO, more = {}, names }) => {
-    expect(worth(hypervisors, more)).toEqual(names);
+    expect(worth(hypervisors, more).names).toEqual(names);
   },
 );
+
+it.for<[string, Partial<RebootCandidatesInput['startLimits']>, number]>([
+  ['no rule', {}, 2],
+  ['a first ring of one', { rings: [{ hypervisors: 1 }, 'all'] }, 1],
+  ['a budget of one', { budgets: [{ per: 'window', atMost: 1 }] }, 1],
+])('counts the places of a night with %s', ([, limits, places]) => {
+  expect(worth(TWO, { startLimits: { ...NO_START_LIMITS, ...limits } }).places).toBe(places);
+});

@@ -226,7 +226,7 @@ async function readRebootNeeds(ctx: DefragmentContext): Promise<Readonly<Record<
   return survey(ctx, readSiteRules(ctx));
 }
 
-/** For a campaign, the aim is its `limit` of hypervisors, among those that it could reboot if they were empty. */
+/** For a campaign, the aim is as many hypervisors as it may reboot tonight, among those that it could reboot if they were empty. */
 function aimOf(
   ctx: DefragmentContext,
   campaignNeeds: Readonly<Record<string, RebootNeed>> | null,
@@ -239,18 +239,19 @@ function aimOf(
   if (!isForCampaign) return { most: typeof wanted === 'number' ? minusReserved(wanted) : null, worth: null };
   const options = readSiteRules(ctx);
   const excluded = new Set(file.hypervisors.flatMap(({ name, enabled }) => (enabled ? [] : [name])));
-  const candidates = rebootCandidates({
+  const { names, places } = rebootCandidates({
     fleet,
     needs: campaignNeeds,
     exclusions,
     startLimits: startLimitsOf({ options }),
   });
+  const limit = Math.min(options.limit, places);
   const worth = mostUrgent(
-    candidates.filter((name) => !excluded.has(name)),
+    names.filter((name) => !excluded.has(name)),
     urgencies,
-    options.limit,
+    limit,
   );
-  return { most: Math.min(minusReserved(options.limit), worth.length), worth };
+  return { most: Math.min(minusReserved(options.limit), places, worth.length), worth };
 }
 
 /** The end of the maintenance window, or `reserveHours` from now if there is no window. */

@@ -102,8 +102,6 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     await nightshift('run', 'reboot-hypervisors', ...given, '--go', '--follow');
 
     await expect.poll(() => onTerminal('status', 400), { interval: 1000 }).toMatch(/owners were asked/);
-    // The campaign may have looked at the cloud before its wait disabled the hypervisor.
-    await nightshift('run', 'reboot-hypervisors');
 
     expect(await onTerminal(`why ${GPU_NODE}`)).toMatch(/approve hv\d+ gpu-\d+/);
   });

@@ -66,7 +66,7 @@ function withDueRestarts(
 ): SubjectNote {
   const coming = restarts.find(({ hypervisor }) => hypervisor === name);
   if (coming === undefined || obstacles.some(({ code }) => code === 'restart-planned')) return explanation;
-  const text = toSentences(describePlannedRestarts(coming), describeNotified(coming.servers));
+  const text = toSentences(describePlannedRestarts(coming), describeNotified(coming));
   return withSection(explanation, { key: 'restarts', text }, zone);
 }
 

@@ -117,9 +117,9 @@ function listHistory({ moves }: KnownServer, latest: SubjectNote | undefined): S
 async function describeOwnersList(
   engine: Pick<ExplainEngine, 'control' | 'runs'>,
   serverId: string,
-  { now, zone }: FleetView,
+  { now, zone, site }: FleetView,
 ): Promise<ReportSection[]> {
-  const list = await readLists(engine, (_, id) => id === serverId, now);
+  const list = await readLists(engine, (_, id) => id === serverId, now, site);
   const items = describeList(
     list.map(({ entry }) => entry),
     zone,

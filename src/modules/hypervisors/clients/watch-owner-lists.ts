@@ -8,7 +8,7 @@ import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { type PresentEntry, readLists } from '../drain/owners/clients/read-lists.ts';
 import { CAMPAIGN_JOB, CHECK_JOB } from '../names/jobs.ts';
-import { readSiteRules } from '../options/site-rules.ts';
+import { readConfiguredSite } from '../state/site.ts';
 
 /** A campaign that began longer ago is stuck, and cannot be relied on to write. */
 const LONGEST_NIGHT_MS = 12 * HOUR_MS;
@@ -23,7 +23,8 @@ export function ownerWatch({ clientsOf, engine }: BackgroundContext): PeriodicTa
   }
 
   async function work(): Promise<void> {
-    if (readSiteRules(clientsOf(CHECK_JOB)).owners === undefined) return;
+    const site = readConfiguredSite(clientsOf(CHECK_JOB));
+    if (site.rules.owners === undefined) return;
     const now = engine().clock.now().getTime();
     const [campaign] = await engine().runs.list({ job: CAMPAIGN_JOB, limit: 1 });
     if (
@@ -34,7 +35,7 @@ export function ownerWatch({ clientsOf, engine }: BackgroundContext): PeriodicTa
       return;
 
     const unmailed: PresentEntry[] = [];
-    for (const present of await readLists(engine(), () => true, now))
+    for (const present of await readLists(engine(), () => true, now, site))
       if (await isNews(present)) unmailed.push(present);
     const news = JSON.stringify(unmailed.map(({ entry }) => [entry.server.id, entry.kind]));
     const hasJustTried = news === last.news && now - last.at < DAY_MS / 4;

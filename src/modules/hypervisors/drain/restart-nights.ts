@@ -1,7 +1,9 @@
 /** The nights for which a restart can be announced. */
-import { DAY_MS, MINUTE_MS } from '../../../common/time/duration.ts';
+
+import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
+import { SAME_RUN_MS } from '../state/timetable.ts';
 
 export interface RestartNight {
   /** When the campaign starts. */
@@ -11,8 +13,6 @@ export interface RestartNight {
 }
 
 export const NIGHTS_AHEAD = 100;
-/** Without a window, this covers the difference between the times at which two nightly runs make their plans. */
-export const SAME_RUN_MS = 15 * MINUTE_MS;
 /** A notice also covers so many further nights, so that one failure or a slow night does not cost a new notice period. */
 const RESERVE_NIGHTS = 2;
 

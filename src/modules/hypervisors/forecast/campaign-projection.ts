@@ -3,7 +3,6 @@
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
 import type { ParallelLimits } from '../drain/parallel-limits.ts';
-import { SAME_RUN_MS } from '../drain/restart-nights.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { ParallelEmpty } from '../options/reboot-options.ts';
 import type { Budget } from '../reboot/plan/budgets.ts';
@@ -11,6 +10,7 @@ import { ENOUGH_OF_FLEET, predictorFor } from '../reboot/plan/prediction.ts';
 import type { PlannedReboot, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { sortForReboot } from '../reboot/plan/reboot-sort-order.ts';
 import { createStartRules, endOfEarlyNight } from '../reboot/plan/start-limits.ts';
+import { SAME_RUN_MS } from '../state/timetable.ts';
 import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
 import { nextRebootRecord, type RebootRecord } from '../tables/reboots.ts';
 import type { Backlog, BlockedHypervisor, QueuedReboot } from './campaign-backlog.ts';

@@ -62,8 +62,8 @@ export type OutcomeEntry =
   /** `down`: the work is in progress. `left-down`: somebody else has acted on the server since its shutdown. */
   | { readonly kind: 'down' | 'still-down' | 'left-down'; readonly downFrom: string }
   | { readonly kind: 'harmed'; readonly noticedAt: string }
-  /** The restart has moved to another of the nights that were announced. */
-  | { readonly kind: 'delayed'; readonly from: string; readonly until: string }
+  /** The restart has moved to another of the nights that were announced. `isCorrection`: the notice came too late. */
+  | { readonly kind: 'delayed'; readonly from: string; readonly until: string; readonly isCorrection?: true }
   /** The notice no longer counts. `isOff`: somebody else has shut the server down. */
   | { readonly kind: 'postponed' | 'called-off'; readonly isOff?: boolean };
 

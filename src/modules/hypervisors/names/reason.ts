@@ -75,6 +75,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     readonly isAboveCapacity?: boolean;
     /** All of the servers could leave if there were room. */
     readonly lacksRoom?: boolean;
+    /** In a view: `from` does not hold, because no campaign is acting. */
+    readonly isPostponed?: true;
     readonly from: string;
     readonly servers: readonly { readonly id: string; readonly name: string; readonly notifiedAt?: string }[];
   };

@@ -54,7 +54,8 @@ export function estimatePatchDates(
     const { name, unpatchedSince, obstacles } = parseInstants(status, { unpatchedSince: true });
     if (forecast === undefined || obstacles.some(({ code }) => code === 'new-reply')) return NO_FORECAST;
     if (checkValidity(forecast, { unpatchedSince }) === 'predates-need') return NO_FORECAST;
-    return hasNewClaim(status, forecast, facts) ? NO_FORECAST : findDate(forecast, name, facts.now);
+    if (hasNewClaim(status, forecast, facts)) return NO_FORECAST;
+    return notBeforeRestarts(findDate(forecast, name, facts.now), status, forecast);
   };
   const estimates = new Map<string, PatchEstimate>();
   for (const hypervisor of hypervisors) {
@@ -81,6 +82,17 @@ function findDate({ dates, finishAt }: ParsedForecast, name: string, now: EpochM
   if (!Object.hasOwn(dates, name) || finishAt === null) return NO_FORECAST;
   const comingDate = [dates[name]!, finishAt].find((date) => date > now);
   return comingDate === undefined ? NO_FORECAST : patchedBy(comingDate);
+}
+
+/** A notice that the relay has accepted late puts off the restarts on which the forecast has counted. */
+function notBeforeRestarts(
+  estimate: PatchEstimate,
+  { name, obstacles }: HypervisorStatus,
+  forecast: ParsedForecast,
+): PatchEstimate {
+  const from = obstacles.find(({ restarts }) => restarts !== undefined)?.restarts?.from;
+  if (estimate.kind !== 'dated' || from === undefined || !forecast.restarts?.[name]?.length) return estimate;
+  return Date.parse(from) > estimate.at ? patchedBy(Date.parse(from)) : estimate;
 }
 
 /** Keeps the stored dates and advice, and computes the counts, the headline and the obstacles anew. */

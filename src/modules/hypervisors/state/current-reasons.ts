@@ -14,6 +14,7 @@ import { whyBreakerIsOpen } from './exclusions.ts';
 import { whenNotified } from './notice-records.ts';
 import { findHostReasons } from './obstacle-kinds/host-obstacles.ts';
 import { ALL_REBOOTS, kernelBreaker } from './reboot-breakers.ts';
+import { findCommonRestartTime } from './restart-time.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
 export function listReasons(facts: StoredFacts): Reason[] {
@@ -87,21 +88,32 @@ function findObservedReasons({
 function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Reason[] {
   const { plan, wait } = facts;
   if (plan?.reasons !== undefined)
-    return plan.reasons.flatMap((reason) => applyNewReplies(withNotificationTimes(reason, facts), facts));
+    return plan.reasons.flatMap((reason) => applyNewReplies(withPresentRestarts(reason, facts), facts));
   // An earlier release has stored only a sentence, and a wait that an operator has started has no plan.
   const finding = plan?.why ?? (wait && 'it is waiting for servers that cannot be migrated');
   return finding === undefined || observed.length > 0 ? [] : [{ code: 'unexplained', facts: { finding } }];
 }
 
-/** A plan is stored before its notices are sent, so only their receipts show who has been notified. */
-function withNotificationTimes(reason: Reason, { notices }: StoredFacts): Reason {
-  if (reason.code !== 'restart-planned') return reason;
-  const servers = reason.facts.servers.map(({ id, name }) => ({
+function withPresentRestarts(reason: Reason, facts: StoredFacts): Reason {
+  return reason.code === 'restart-planned'
+    ? { ...reason, facts: updateRestarts(reason.facts, facts) }
+    : reason;
+}
+
+/** A plan is stored before its notices are sent, so only their receipts show who has been notified, and for which night. */
+function updateRestarts(
+  planned: PlannedRestarts,
+  { notices, restartTerms, isCampaignDelayed }: StoredFacts,
+): PlannedRestarts {
+  const intended = Date.parse(planned.from);
+  const sent = planned.servers.flatMap(({ id }) => notices?.get(id) ?? []);
+  const from = restartTerms === undefined ? intended : findCommonRestartTime(intended, sent, restartTerms);
+  const servers = planned.servers.map(({ id, name }) => ({
     id,
     name,
-    notifiedAt: whenNotified(notices?.get(id), Date.parse(reason.facts.from)),
+    notifiedAt: whenNotified(notices?.get(id), from),
   }));
-  return { ...reason, facts: { ...reason.facts, servers } };
+  return { ...planned, from: toIso(from), servers, isPostponed: isCampaignDelayed || undefined };
 }
 
 /** The restarts that are coming. Once their time has come they are no obstacle any more, so only the notices show them. */
@@ -114,7 +126,8 @@ export function findComingRestarts(
   const reasons = listReasons(facts);
   const planned = reasons.find((reason) => reason.code === 'restart-planned');
   if (planned !== undefined || !reasons.every(isLaterTurn)) return planned?.facts;
-  return findNoticedRestarts(name, facts, now);
+  const noticed = findNoticedRestarts(name, facts, now);
+  return noticed && updateRestarts(noticed, facts);
 }
 
 /** The restarts whose notices were sent since the last reboot, and are still valid. */
@@ -128,14 +141,7 @@ function findNoticedRestarts(
     const { entry, restart, at } = notice;
     const isComing = restart !== undefined && at > rebootedAt && now < restart.until;
     if (!isComing || entry?.kind !== 'restart' || entry.cause === 'spare') return [];
-    return [
-      {
-        id: entry.server.id,
-        name: entry.server.name,
-        from: entry.from,
-        notifiedAt: whenNotified(notice, now),
-      },
-    ];
+    return [{ id: entry.server.id, name: entry.server.name, from: entry.from }];
   });
   const from = servers
     .map((server) => server.from)

@@ -25,11 +25,13 @@ export function describePlannedRestarts({
   from,
   isAboveCapacity,
   lacksRoom,
+  isPostponed,
 }: PlannedRestarts): ReportText {
   const remedy = isAboveCapacity
     ? '. The usage of the hypervisor in Placement exceeds its capacity. If you raise that capacity first, its servers are migrated instead'
     : '';
-  return reportText`${describeRestarts(servers, lacksRoom)} after ${{ at: from }}${remedy}`;
+  const when = isPostponed ? 'once campaigns continue' : reportText`after ${{ at: from }}`;
+  return reportText`${describeRestarts(servers, lacksRoom)} ${when}${remedy}`;
 }
 
 /** The restarts of all hypervisors together. There must be at least one. */
@@ -37,11 +39,12 @@ export function summarizeRestarts(planned: readonly PlannedRestarts[]): ReportTe
   const servers = planned.flatMap((restarts) => restarts.servers);
   const firstRestartAt = planned.map(({ from }) => from).toSorted()[0]!;
   const starting = reportText`${formatCount(servers.length, 'server')} will be restarted, starting on ${{ day: firstRestartAt }}.`;
-  return reportText`${starting} ${describeNotified(servers)}`;
+  return reportText`${starting} ${describeNotified({ servers })}`;
 }
 
 /** In a view, `notifiedAt` is set only once the relay has accepted the notice. */
-export function describeNotified(servers: PlannedRestarts['servers']): string {
+export function describeNotified({ servers, isPostponed }: Omit<PlannedRestarts, 'from'>): string {
+  if (isPostponed) return 'If the announced nights pass meanwhile, the owners get a new notice first.';
   const unnotifiedCount = servers.filter(({ notifiedAt }) => notifiedAt === undefined).length;
   if (unnotifiedCount === 0) return `${servers.length === 1 ? 'The' : 'Every'} owner has been notified.`;
   return `The notice for ${formatCount(unnotifiedCount, 'server')} has not been delivered yet.`;

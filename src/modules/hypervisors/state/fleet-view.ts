@@ -30,7 +30,7 @@ import { type RuleStatus, ruleStatus } from './rule/rule-status.ts';
 import type { SiteSettings } from './site.ts';
 import { type FactSource, readStoredFacts, type StoredFacts } from './stored-facts.ts';
 import type { Timetable } from './timetable.ts';
-import { planTonight, type TonightsPlan } from './tonight.ts';
+import { findCampaignDelay, planTonight, type TonightsPlan } from './tonight.ts';
 
 export interface FleetView extends Present {
   readonly site: SiteSettings;
@@ -65,17 +65,19 @@ export async function readFleetView(
   site: SiteSettings,
   now: EpochMs,
 ): Promise<FleetView> {
-  const [observed, evidence, forecasts, watchedDeadlines, activity] = await Promise.all([
+  const [stored, evidence, forecasts, watchedDeadlines, activity] = await Promise.all([
     readStoredFacts(source, site, now),
     source.rows(FIX_EVIDENCE),
     source.rows(FORECASTS),
     readWatchedDeadlines(source, site),
     source.activityOf(CAMPAIGN_JOB),
   ]);
+  const campaignTimetable = buildCampaignTimetable(activity, site, stored);
+  const isCampaignDelayed = findCampaignDelay(campaignTimetable, now) !== undefined;
+  const observed = new Map(Array.from(stored, ([name, facts]) => [name, { ...facts, isCampaignDelayed }]));
   const names = [...observed.keys()].toSorted(byName);
   const statuses = names.map((name) => hypervisorStatus(name, observed.get(name)!));
   const controllers = await readControllers(source, site, names, now);
-  const campaignTimetable = buildCampaignTimetable(activity, site, observed);
   const controllerTimetable = await readControllerTimetable(source, site, controllers);
   const facts = { site, observed, campaignTimetable, now };
 

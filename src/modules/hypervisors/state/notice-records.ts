@@ -28,6 +28,9 @@ export interface NoticeRecords {
 export function afterOutcome(notice: ServerNotice, outcome: OwnerNews | undefined): ServerNotice | undefined {
   if (outcome?.noticeAt !== notice.at) return notice;
   if (outcome.entry.kind === 'called-off') return undefined;
+  // The corrected date also binds a campaign that somebody starts by hand.
+  if (outcome.entry.kind === 'delayed' && outcome.entry.isCorrection && notice.restart !== undefined)
+    return { ...notice, restart: { ...notice.restart, from: Date.parse(outcome.entry.from) } };
   if (outcome.entry.kind !== 'postponed') return notice;
   // A lapsed notice of the last resort makes plans look up the owner's replies.
   return notice.restart && { ...notice, restart: { ...notice.restart, until: outcome.at } };

@@ -60,10 +60,12 @@ function expandReason(name: string, reason: Reason, facts: ObstacleFacts): Undat
   return [{ code: reason.code, cause, sharedCause, restarts, ...kind.advise(reason.facts, name) }];
 }
 
-/** A hypervisor above its capacity has a remedy of its own, so it is not counted with the others. */
-function countRestarts({ from, servers, lacksRoom = false, isAboveCapacity }: PlannedRestarts) {
+/** A hypervisor above its capacity has a remedy of its own, and a postponed restart has no date, so neither is counted. */
+function countRestarts({ from, servers, lacksRoom = false, isAboveCapacity, isPostponed }: PlannedRestarts) {
   const unnotified = servers.filter(({ notifiedAt }) => notifiedAt === undefined).length;
-  return isAboveCapacity ? undefined : { from, servers: servers.length, unnotified, lacksRoom };
+  return isAboveCapacity || isPostponed
+    ? undefined
+    : { from, servers: servers.length, unnotified, lacksRoom };
 }
 
 /** A time from before the present need belongs to an earlier round of patching, and does not count. */

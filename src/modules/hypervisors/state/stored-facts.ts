@@ -28,6 +28,7 @@ import { convertEarlierPlan } from './earlier-plans.ts';
 import { type NoticeRecords, readNoticeRecords } from './notice-records.ts';
 import { type ParsedForecast, parseForecast } from './parse-forecast.ts';
 import { breakerRule, openBreakers } from './reboot-breakers.ts';
+import { type RestartTerms, restartTermsOf } from './restart-time.ts';
 import type { SiteSettings } from './site.ts';
 import { checkValidity } from './validity.ts';
 
@@ -60,6 +61,9 @@ export interface StoredFacts extends ObstacleFacts {
   readonly isReserved?: boolean;
   /** When the latest reply about a reboot was given or decided on, by server id. */
   readonly repliedAt?: ReadonlyMap<string, EpochMs>;
+  readonly restartTerms?: RestartTerms;
+  /** A freeze, a pause or a failure keeps the next campaign from acting. Only the view of the fleet knows this. */
+  readonly isCampaignDelayed?: boolean;
   /** It has crashed since its reboot, and has not answered again. */
   readonly isCrashed?: boolean;
   /** The circuit breakers that are open. */
@@ -139,6 +143,7 @@ export async function readStoredFacts(
       restartNotices,
       requests,
       repliedAt,
+      restartTerms: restartTermsOf(site, now),
       isCrashed: isDownAfterCrash(machines[name]?.boot, now),
       breakers,
     });

@@ -1,11 +1,11 @@
 /** When a job can next act, according to its schedule, its window and what has stopped it. */
 
+import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { windowAt } from '../../../common/time/window.ts';
 import type { JobSchedule } from '../../../core/context.ts';
 import type { JobActivity, JobStop } from '../../../core/engine/job-activity.ts';
 import { nextInstants } from '../../../core/engine/schedule.ts';
-import type { StoredFacts } from './stored-facts.ts';
 
 export interface Timetable extends JobActivity {
   readonly job: string;
@@ -17,6 +17,9 @@ export const NEVER: EpochMs = Number.MAX_SAFE_INTEGER;
 
 /** The end of a pause, a claim or a maintenance that does not exist. */
 export const LONG_AGO: EpochMs = 0;
+
+/** Without a window, this covers the difference between the times at which two nightly runs make their plans. */
+export const SAME_RUN_MS = 15 * MINUTE_MS;
 
 /** A schedule that has missed this many openings of its window is taken never to meet it. */
 const OPENINGS_TRIED = 70;
@@ -37,6 +40,16 @@ export function firstStartFrom(schedule: JobSchedule | undefined, from: EpochMs)
   return NEVER;
 }
 
+/** The start of the first scheduled run that can begin work at or after the time `at`, if there is one. */
+export function nightStartFor(schedule: JobSchedule | undefined, at: EpochMs): EpochMs | undefined {
+  if (schedule?.cron === undefined) return undefined;
+  const { window } = schedule;
+  const opening = window && windowAt(window.times, window.zone, at);
+  const opensAt = opening?.mayStart ? opening.current?.opensAt.getTime() : at;
+  const start = firstStartFrom(schedule, window === undefined ? at - SAME_RUN_MS : (opensAt ?? at));
+  return start === NEVER ? undefined : start;
+}
+
 /** The first run that the pause, if there is one, does not skip. */
 export function nextStart(timetable: Timetable, now: EpochMs): EpochMs {
   return firstStartFrom(timetable.schedule, Math.max(now, pausedUntil(timetable)));
@@ -54,6 +67,9 @@ export function findStopOfAllRuns({ stoppedBy }: JobActivity): JobStop | undefin
 }
 
 /** When the claim and the maintenance of a hypervisor end by themselves. */
-export function claimedUntil({ claim, maintenance }: Pick<StoredFacts, 'claim' | 'maintenance'>): EpochMs {
+export function claimedUntil({
+  claim,
+  maintenance,
+}: Partial<Record<'claim' | 'maintenance', { readonly until: EpochMs | null }>>): EpochMs {
   return Math.max(claim?.until ?? LONG_AGO, maintenance?.until ?? LONG_AGO);
 }

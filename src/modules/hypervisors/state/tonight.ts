@@ -35,19 +35,27 @@ interface TonightFacts {
 
 const NAMES_SHOWN = 3;
 
+/** Returns what keeps the next campaign from acting, if anything. */
+export function findCampaignDelay(timetable: Timetable, now: EpochMs): PatchDelay | undefined {
+  const { job, schedule, stoppedBy, isRunning } = timetable;
+  const stopOfAllRuns = findStopOfAllRuns(timetable);
+  if (stopOfAllRuns !== undefined) return { job, ...stopOfAllRuns };
+  if (isRunning) return undefined;
+
+  const start = nextStart(timetable, now);
+  const [pause] = stoppedBy;
+  if (pause !== undefined && start > firstStartFrom(schedule, now)) return { job, ...pause };
+  return start === NEVER ? { job, kind: 'no-run', next: undefined } : undefined;
+}
+
 export function planTonight({ campaignTimetable, estimates, forecast, now }: TonightFacts): TonightsPlan {
-  const { job, schedule, stoppedBy, isRunning } = campaignTimetable;
+  const { schedule, isRunning } = campaignTimetable;
   const pending = [...estimates].filter(([, estimate]) => estimate.kind !== 'needs-somebody');
   if (pending.length === 0 || (schedule?.cron === undefined && !isRunning)) return { kind: 'none' };
-  const stopOfAllRuns = findStopOfAllRuns(campaignTimetable);
-  if (stopOfAllRuns !== undefined) return { kind: 'delayed', delay: { job, ...stopOfAllRuns } };
+  const delay = findCampaignDelay(campaignTimetable, now);
+  if (delay !== undefined) return { kind: 'delayed', delay };
 
   const start = isRunning ? now : nextStart(campaignTimetable, now);
-  const [pause] = stoppedBy;
-  if (pause !== undefined && !isRunning && start > firstStartFrom(schedule, now))
-    return { kind: 'delayed', delay: { job, ...pause } };
-  if (start === NEVER) return { kind: 'delayed', delay: { job, kind: 'no-run', next: undefined } };
-
   return {
     kind: 'run',
     start: isRunning ? undefined : start,

@@ -50,11 +50,11 @@ export interface OwnerList {
   readonly openRestarts: ReadonlyMap<string, string>;
 }
 
-/** Returns the present state of what has been mailed to this address. */
+/** Returns the present state of what has been mailed to this address. `config` is the site's validated configuration. */
 type ReadOwnerList = (
   engine: Engine,
   address: string,
-  present: { readonly now: EpochMs; readonly zone: string },
+  present: { readonly now: EpochMs; readonly zone: string; readonly config?: unknown },
 ) => Promise<OwnerList>;
 
 /** A restart of a server that its owner has been told to expect. Without `until`, no last night was promised. */

@@ -34,9 +34,14 @@ export function newRepliesMail(site: MailSite, replies: readonly OwnerReply[], n
   const describeOpenReply = (group: GroupedReply): ReportItem => {
     const item = describeReply(group);
     const at = group.replies.map(({ server }) => server.deadline).toSorted()[0]!;
+    // For an announced restart, this is not the deadline of the update.
+    const limit =
+      group.first.server.restartAt === undefined
+        ? 'The deadline is'
+        : 'Without an exception, the latest time that the owner can choose is';
     return {
       ...item,
-      text: reportText`${item.text} The deadline is ${{ at }}.`,
+      text: reportText`${item.text} ${limit} ${{ at }}.`,
       actions: replyActions(group.id),
     };
   };

@@ -105,6 +105,19 @@ it('keeps to the latest night that the owner has chosen', async () => {
   expect(site.rebootNights()).toEqual({ gpu1: 4 });
 });
 
+it('confirms each answer with the plan that follows from it', async () => {
+  const site = await openSite({ by: BY });
+  const promise = 'We will write again before we restart anything.';
+  expect(await reply(site, { answer: 'more-time', until: '2027-02-01' })).toContain(promise);
+  expect((await site.mails()).at(-1)?.text).toMatch(/owner\s+can\s+choose\s+is\s+Sun\s17\sJan/);
+
+  const withdrawn = await reply(site, { answer: 'may-stop', from: '2027-01-14T22:00' });
+
+  expect(withdrawn).not.toContain(promise);
+  expect(withdrawn).toContain('Restart after Thu 14 Jan');
+  expect(withdrawn).not.toContain('Wed 13 Jan 2027 22:30');
+});
+
 it('puts an exception to the operators, and gives a new notice after they have declined it', async () => {
   const site = await openSite({ by: BY });
   await reply(site, { answer: 'more-time', until: '2027-02-01' });

@@ -212,6 +212,15 @@ it('asks the owner of a locked server, reminds her after a week, and tells opera
   expect([await site.page(), Object.keys(site.rebootNights())]).toEqual([[], ['hv1']]);
 });
 
+it('tells operators in the same night that it has written to the owner of a locked server', async () => {
+  const site = await openSite(GPU_NODE, LAST_RESORT);
+  site.world.server('gpu1-s1')!.locked = true;
+  await site.passDays(1);
+
+  const reports = (await site.mails()).filter(({ to }) => to.includes(OPERATOR)).map(({ text }) => text);
+  expect(reports.join(' ').replaceAll(/\s+/g, ' ')).toMatch(/(is asking|was asked).* to unlock gpu1-s1/);
+});
+
 it('names the owner of a locked server to the operators of a site that sends no mail to owners', async () => {
   const site = await openSite(TWO_HOSTS, { hosts: ['hv1'] });
   site.world.server('hv1-s1')!.locked = true;

@@ -27,6 +27,13 @@ it.each<[string, ServerNotice, OutcomeEntry, EpochMs, ServerNotice | undefined]>
     day(11),
     DATED,
   ],
+  [
+    'allows no restart before its corrected date',
+    DATED,
+    { kind: 'delayed', from: toIso(day(15)), until: toIso(day(16)), isCorrection: true },
+    day(11),
+    { ...DATED, restart: { ...RESTART, from: day(15) } },
+  ],
   ['outlasts the end of an earlier notice', DATED, { kind: 'called-off' }, day(10), DATED],
 ])('a notice %s', (_, notice, outcome, noticeAt, expected) => {
   const entry = { ...outcome, server: { id: 'a', name: 'a' } };

@@ -146,6 +146,7 @@ export const NOTICES = [
     [
       ['a notice counts after it was called off', "outcome.entry.kind === 'called-off'", 'false'],
       ['a notice counts after it was postponed', "outcome.entry.kind !== 'postponed'", 'true'],
+      ['a restart comes before its corrected date', 'outcome.entry.isCorrection', 'false'],
     ],
   ),
   ...mutantsOf(

@@ -34,7 +34,7 @@ import { PLANNER, type PlannerInputSubject, readPlannerInput } from './read-plan
 export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, night: Night): Promise<Night> {
   const { plan, outcomes, startedWaits = [], waitRuns } = night;
   const hasDoneNothing = outcomes.length + startedWaits.length === 0 && !plan.announcements?.length;
-  if (hasDoneNothing) return { ...night, obstructed: plan.obstructed };
+  if (hasDoneNothing && !dependsOnOwnerMails(ctx, plan)) return { ...night, obstructed: plan.obstructed };
   const label = 'List the obstacles that are left';
   const reviewed = await tryStep(() =>
     ctx.step('review the night', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
@@ -52,6 +52,15 @@ export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, n
     }),
   );
   return { ...night, ...(reviewed.ok ? reviewed.value : { obstructed: plan.obstructed }) };
+}
+
+/** The plan is older than the run's mails to owners, and after a freeze it may be older than its own dates. */
+function dependsOnOwnerMails({ options }: Campaign, { obstructed = [] }: CampaignResult['plan']): boolean {
+  const obstacles = obstructed.flatMap((group) => group.obstacles);
+  return (
+    options.owners !== undefined &&
+    obstacles.some(({ code, server }) => code === 'restart-planned' || server !== undefined)
+  );
 }
 
 async function readTakenByOthers(

@@ -1,7 +1,12 @@
 /** What has become of a notice whose server has not been interrupted. Mails and the owner's page both ask here. */
-import type { EpochMs } from '../../../../common/time/instant.ts';
+import { HOUR_MS } from '../../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { RepliesOf } from '../../../openstack/owners/replies.ts';
 import type { OutcomeEntry } from '../../names/list-entry.ts';
 import { Verdict } from '../../names/verdict.ts';
+import type { TrackedNotice } from '../../state/notice-delivery.ts';
+import { findRestartTime, type RestartTerms } from '../../state/restart-time.ts';
+import { SAME_RUN_MS } from '../../state/timetable.ts';
 import type { Claim } from '../../tables/claims.ts';
 import type { SeenHypervisor } from '../../tables/last-seen.ts';
 import type { ServerNotice } from '../../tables/owner-notices.ts';
@@ -56,4 +61,30 @@ export function judgeUnusedNotice(
   const hasDateCome =
     notice.entry !== undefined && 'from' in notice.entry && Date.parse(notice.entry.from) <= now;
   return hasDateCome && claimedUntil > now ? 'postponed' : undefined;
+}
+
+/** A restart that comes later than announced by less than this is still in its night. */
+const SAME_NIGHT_MS = 12 * HOUR_MS;
+
+/**
+ * Returns the correction of a notice that the relay has accepted too late for the night that it names. An owner who has
+ * answered it has seen the right date on her page.
+ */
+export function judgeLateNotice(
+  notice: TrackedNotice,
+  terms: RestartTerms | undefined,
+  repliesOf: RepliesOf,
+): OutcomeEntry | undefined {
+  const { entry, restart, delivery, email } = notice;
+  const isCertain = entry?.kind === 'restart' && entry.cause !== 'spare';
+  const isLate = delivery.kind === 'delivered' && delivery.at - notice.at > SAME_RUN_MS;
+  if (!isCertain || !isLate || restart === undefined || terms === undefined || email === null)
+    return undefined;
+  if (repliesOf(entry.server.id, { email }).some(({ at }) => Date.parse(at) > notice.at)) return undefined;
+  const dateOnArrival = findRestartTime(restart.from, notice, { ...terms, now: delivery.at });
+  if (dateOnArrival - restart.from < SAME_NIGHT_MS) return undefined;
+  const from = findRestartTime(restart.from, notice, terms);
+  return from < restart.until
+    ? { kind: 'delayed', from: toIso(from), until: toIso(restart.until), isCorrection: true }
+    : { kind: 'postponed' };
 }

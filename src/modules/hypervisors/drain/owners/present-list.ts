@@ -1,7 +1,10 @@
 /** An owner's list as it stands now, from stored notices and observations. It asks neither cloud nor hosts. */
+
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { RepliesOf } from '../../../openstack/owners/replies.ts';
 import type { ListEntry, ListedServer, OutcomeEntry } from '../../names/list-entry.ts';
+import type { TrackedNotice } from '../../state/notice-delivery.ts';
+import { findRestartTime, type RestartTerms } from '../../state/restart-time.ts';
 import type { OwnerNews, ServerNotice } from '../../tables/owner-notices.ts';
 import type { ServerMove } from '../../tables/servers.ts';
 import {
@@ -20,6 +23,8 @@ export interface NoticeFacts extends WorkFacts {
   /** The latest outcome that was recorded for the server. */
   readonly lastMailed?: OwnerNews;
   readonly moves?: readonly ServerMove[];
+  /** What `judgeLateNotice` has found. */
+  readonly correction?: OutcomeEntry;
 }
 
 /** Returns the entry that the notice has turned into. `isUnmailed`: no mail has said so yet. */
@@ -48,7 +53,9 @@ export function presentEntry(
   if (lastMailed !== undefined && lastMailed.entry.kind !== 'delayed')
     return { entry: lastMailed.entry, isUnmailed: false };
   const kind = judgeUnusedNotice(notice, work, facts, now);
-  return kind === undefined ? { entry: lastMailed?.entry ?? planned, isUnmailed: false } : unmailed({ kind });
+  if (kind !== undefined) return unmailed({ kind });
+  if (lastMailed === undefined && facts.correction !== undefined) return unmailed(facts.correction);
+  return { entry: lastMailed?.entry ?? planned, isUnmailed: false };
 }
 
 /** Moves an announced restart to the time that its owner has chosen. A time after the announced nights needs a new notice. */
@@ -59,4 +66,15 @@ export function afterReply(entry: ListEntry, email: string | null, repliesOf: Re
   )?.time;
   if (chosen === undefined || chosen <= entry.from) return entry;
   return chosen < entry.until ? { ...entry, from: chosen } : { kind: 'postponed', server: entry.server };
+}
+
+/** Moves an announced restart to the first of its nights in which it can still happen. */
+export function inPossibleNight(
+  entry: ListEntry,
+  notice: Pick<TrackedNotice, 'delivery'>,
+  terms: RestartTerms | undefined,
+): ListEntry {
+  if (terms === undefined || (entry.kind !== 'restart' && entry.kind !== 'delayed')) return entry;
+  const from = toIso(findRestartTime(Date.parse(entry.from), notice, terms));
+  return from < entry.until ? { ...entry, from } : entry;
 }

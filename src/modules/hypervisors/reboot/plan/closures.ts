@@ -7,7 +7,8 @@
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { sum } from '../../../../common/totals.ts';
-import { periodFrom, SAME_RUN_MS } from '../../drain/restart-nights.ts';
+import { periodFrom } from '../../drain/restart-nights.ts';
+import { SAME_RUN_MS } from '../../state/timetable.ts';
 import { isReserved } from '../../tables/reservations.ts';
 import { isAnnouncedLate } from './late-restarts.ts';
 import { planReboots } from './reboot-order.ts';

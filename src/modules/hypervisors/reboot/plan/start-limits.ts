@@ -6,8 +6,8 @@ import { type SiteWindow, whyNotNow, windowAt } from '../../../../common/time/wi
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf, type FailureDomain } from '../../../openstack/fleet/failure-domains.ts';
 import { ANYWHERE } from '../../../openstack/fleet/migration-compatibility.ts';
-import { SAME_RUN_MS } from '../../drain/restart-nights.ts';
 import { type Exclusions } from '../../state/exclusions.ts';
+import { SAME_RUN_MS } from '../../state/timetable.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { type Budget, limitByBudgets } from './budgets.ts';
 import { limitByRings, type RingInput, type RingSettings } from './rings.ts';

@@ -24,7 +24,7 @@ export const PLANNED_OBSTACLES = {
   'restart-planned': {
     label: 'skipped',
     describe: describePlannedRestarts,
-    advise: ({ servers }) => byItself(describeNotified(servers)),
+    advise: (restarts) => byItself(describeNotified(restarts)),
   },
   'notice-period': {
     label: 'skipped',

@@ -47,6 +47,7 @@ interface ReplySite extends LocalNow {
   /** The recipients of requests for an exception from a restart. */
   readonly operators?: readonly string[];
   readonly consoleUrl?: string;
+  readonly config?: unknown;
 }
 
 const MAX_NAMED = 20;
@@ -58,9 +59,10 @@ export async function replyPage(
   submitted: URLSearchParams | undefined,
   site: ReplySite,
 ): Promise<OwnerPage> {
-  const list = await readList(engine, mail.to, site);
   const { status, ...result }: Submission =
-    submitted === undefined ? { status: 200 } : await submit(engine, { mail, list }, formOf(submitted), site);
+    submitted === undefined ? { status: 200 } : await submit(engine, mail, formOf(submitted), site);
+  // The list is read after the answer has been stored, because the answer changes it.
+  const list = await readList(engine, mail.to, site);
   const { replies, open, closed } = await readSlots(engine, mail, list);
   const answered = groupReplies(replies).map((group) => ({
     ...group.first,
@@ -96,9 +98,15 @@ function isAnnounced({ restartAt }: AskedServer): boolean {
   return restartAt !== undefined;
 }
 
-async function readList(engine: Engine, address: string, { now, zone }: LocalNow): Promise<OwnerList> {
+async function readList(
+  engine: Engine,
+  address: string,
+  { now, zone, config }: ReplySite,
+): Promise<OwnerList> {
   const readers = await contributions('ownerList');
-  const lists = await Promise.all(readers.map((read) => read(engine, address, { now: now.getTime(), zone })));
+  const lists = await Promise.all(
+    readers.map((read) => read(engine, address, { now: now.getTime(), zone, config })),
+  );
   return {
     sections: lists.flatMap(({ sections }) => sections),
     openRestarts: new Map(lists.flatMap(({ openRestarts }) => [...openRestarts])),
@@ -107,10 +115,11 @@ async function readList(engine: Engine, address: string, { now, zone }: LocalNow
 
 async function submit(
   engine: Engine,
-  { mail, list }: { readonly mail: QuestionMail; readonly list: OwnerList },
+  mail: QuestionMail,
   form: ReplyForm,
   site: ReplySite,
 ): Promise<Submission> {
+  const list = await readList(engine, mail.to, site);
   const { open, slots } = await readSlots(engine, mail, list);
   if (isAlreadySaved(form, { mail, slots, open }, site)) return { status: 200, saved: true };
   if (open.length === 0)

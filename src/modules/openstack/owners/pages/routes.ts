@@ -40,6 +40,7 @@ export default async function addOwnerPages(app: App, context: ServerContext): P
     return replyPage(engine, { ...mail, question }, submitted, {
       now,
       zone: common.zone,
+      config,
       operators: recipientsOf(config, { event: 'report', job: question.job ?? '' }),
       consoleUrl: config.http.publicUrl,
     });

@@ -1,17 +1,21 @@
 /** Reads the lists of owners outside a run. */
+
 import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
 import type { Engine } from '../../../../../core/engine/engine.ts';
 import { isOver } from '../../../../../core/engine/runs/runs.ts';
 import { indexReplies } from '../../../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../../../openstack/owners/tables.ts';
 import type { ListEntry } from '../../../names/list-entry.ts';
+import { readNoticeRecords } from '../../../state/notice-records.ts';
+import { restartTermsOf } from '../../../state/restart-time.ts';
+import type { SiteSettings } from '../../../state/site.ts';
 import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { newsKey, OWNER_NEWS, OWNER_NOTICES, type ServerNotice } from '../../../tables/owner-notices.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { SERVER_LISTS, SERVER_MOVES } from '../../../tables/servers.ts';
-import type { AnnouncedWork } from '../judge-outcome.ts';
-import { afterReply, presentEntry } from '../present-list.ts';
+import { type AnnouncedWork, judgeLateNotice } from '../judge-outcome.ts';
+import { afterReply, inPossibleNight, presentEntry } from '../present-list.ts';
 
 type Store = Pick<Engine, 'control'> & { readonly runs: Pick<Engine['runs'], 'state'> };
 
@@ -30,6 +34,7 @@ export async function readLists(
   store: Store,
   isWanted: (email: string, serverId: string) => boolean,
   now: EpochMs,
+  site: SiteSettings,
 ): Promise<PresentEntry[]> {
   const { control } = store;
   const isRead = ({ email }: Pick<ServerNotice, 'email'>, id: string): boolean =>
@@ -37,6 +42,8 @@ export async function readLists(
   const news = await control.rows(OWNER_NEWS);
   const claims = Object.fromEntries(await control.rows(CLAIMS));
   const repliesOf = indexReplies((await control.rows(OWNER_REPLIES)).values());
+  const { notices: tracked } = await readNoticeRecords((table) => control.rows(table));
+  const terms = restartTermsOf(site, now);
   const entries: PresentEntry[] = [];
   const shown = new Set<string>();
   for (const [id, notice] of await control.rows(OWNER_NOTICES)) {
@@ -46,11 +53,13 @@ export async function readLists(
     if (work === undefined || planned === undefined) continue;
     const lastMailed = news.get(newsKey('outcome', id));
     if (lastMailed?.noticeAt === notice.at) shown.add(newsKey('outcome', id));
+    const sent = tracked.get(id);
     const facts = {
       notice,
       work,
       planned,
       lastMailed,
+      correction: sent && judgeLateNotice(sent, terms, repliesOf),
       ...(await readWorkFacts(store, { id, notice, work })),
     };
     const present = presentEntry({ ...facts, claim: currentClaim(claims, work.hypervisor, now) }, now);
@@ -61,7 +70,9 @@ export async function readLists(
     const { entry, isUnmailed } = present;
     const openRestart =
       entry.kind === 'restart' || entry.kind === 'delayed' ? toIso(notice.restart?.from) : undefined;
-    entries.push({ entry: afterReply(entry, notice.email, repliesOf), isUnmailed, notice, openRestart });
+    const answered = afterReply(entry, notice.email, repliesOf);
+    const dated = sent === undefined ? answered : inPossibleNight(answered, sent, terms);
+    entries.push({ entry: dated, isUnmailed, notice, openRestart });
   }
   for (const [key, row] of news) {
     // A newer notice has made it out of date that an earlier one was postponed.

@@ -9,6 +9,8 @@ import { readReplies } from '../../../../openstack/owners/steps/read-replies.ts'
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
 import type { OutcomeEntry } from '../../../names/list-entry.ts';
 import { needsShutdown } from '../../../state/owner-requests.ts';
+import { restartTermsOf } from '../../../state/restart-time.ts';
+import { readConfiguredSite } from '../../../state/site.ts';
 import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import {
@@ -32,6 +34,7 @@ import {
   type AnnouncedWork,
   endOfInterruption,
   isRebootedSince,
+  judgeLateNotice,
   judgeUnusedNotice,
   lastInterruption,
 } from '../judge-outcome.ts';
@@ -330,10 +333,23 @@ async function judgeOpenNotice(
   const kind = judgeUnusedNotice(notice, work, facts, now);
   if (kind !== undefined) return { kind, isOff: server.status === 'SHUTOFF' || undefined };
 
+  const correction = await findCorrection(ctx, scope, records);
+  if (correction !== undefined) return correction;
   const { campaign } = occasion;
   return campaign?.hypervisors.includes(hypervisor)
     ? judgeMissedRestart(ctx, scope, { notice, server, campaign })
     : undefined;
+}
+
+/** A notice that has arrived late is corrected once. */
+async function findCorrection(
+  ctx: Ctx,
+  scope: StepScope,
+  { notice, lastMailed }: ServerRecords,
+): Promise<OutcomeEntry | undefined> {
+  if (notice?.restart === undefined || lastMailed?.noticeAt === notice.at) return undefined;
+  const terms = restartTermsOf(readConfiguredSite(ctx), scope.now().getTime());
+  return judgeLateNotice(await trackNotice(scope, notice), terms, await readReplies(scope));
 }
 
 /** Returns the new date of a restart that was announced for a night which the campaign has finished without it. */

@@ -35,7 +35,10 @@ export function setVirtualTime(now: number): void {
 }
 
 /** The world as the virtual engine needs it, so that `Date` advances with it. */
-export function followedByDate(world: VirtualTime['beside'] & { readonly now: number }, onTime?: (now: number) => void): VirtualTime['beside'] {
+export function followedByDate(
+  world: VirtualTime['beside'] & { readonly now: number },
+  onTime?: (now: number) => void,
+): VirtualTime['beside'] {
   return {
     get waiting() {
       return world.waiting;

@@ -140,7 +140,9 @@ function isInNightReport({ state, obstacles }: HostFix): boolean {
 
 function describeLateHosts({ hosts, deadline }: FixStatus): string {
   const late = hosts.filter(({ since = '' }) => since > toIso(deadline)).map(({ name }) => name);
-  return late.length === 0 ? '' : ` On ${formatList(late, 10)}, the fix was first seen running after that deadline.`;
+  return late.length === 0
+    ? ''
+    : ` On ${formatList(late, 10)}, the fix was first seen running after that deadline.`;
 }
 
 /** Describes a deadline that was given with the option `by`. */

@@ -101,7 +101,7 @@ function shortReason(need: RebootNeed | undefined): string | undefined {
 
 /** The result of the night. Every hypervisor of the plan is counted once. */
 export function describeNight(night: CampaignResult): StructuredReport {
-  const { plan, limit, stopped, openBreaker: openBreaker, unstartedWaits = [], at } = night;
+  const { plan, limit, stopped, openBreaker, unstartedWaits = [], at } = night;
   const tally = tallyNight(night);
   const { unreached, byOthers } = tally;
   const isUnderWay = stopped === undefined && unreached.length > 0;

@@ -32,7 +32,11 @@ describe('a campaign', () => {
     const readFleet = run.cloud.trackedFleet.bind(run.cloud);
     run.before('plan', async ({ cloud }) => {
       if (when === 'before') await beginWait();
-      cloud.trackedFleet = () => readFleet().finally(beginWait);
+      cloud.trackedFleet = async () => {
+        const fleet = await readFleet();
+        await beginWait();
+        return fleet;
+      };
     });
 
     await run.start('reboot-hypervisors', { hosts: ['hv1'] });

@@ -9,6 +9,7 @@ type Edit = readonly [file: string, correct: string, wrong: string];
 const ROOT = join(import.meta.dirname, '../../..');
 const SCHEDULER = 'hypervisors/campaign/parallel/parallel-scheduler.ts';
 const PLANNER = 'hypervisors/campaign/parallel/parallel-assignment.ts';
+const COMMITMENTS = 'hypervisors/campaign/parallel/commitments.ts';
 const ROOM = 'openstack/fleet/find-room.ts';
 
 export const WITHOUT_CHECKER: Edit = [SCHEDULER, 'objections.length === 0', 'true'];
@@ -23,7 +24,7 @@ export const BUGS: readonly (readonly [bug: string, rule: string, edit: Edit])[]
     'budget',
     [SCHEDULER, '...state.attempted, ...busy', '...state.attempted'],
   ],
-  ['room is promised twice', 'capacity', [PLANNER, 'sizes.reduce(plus, host.used)', 'host.used']],
+  ['room is promised twice', 'capacity', [COMMITMENTS, 'sizes.reduce(plus, host.used)', 'host.used']],
   [
     'a target of another drain is drained',
     'target out of service',
@@ -32,10 +33,10 @@ export const BUGS: readonly (readonly [bug: string, rule: string, edit: Edit])[]
   [
     'a drain that is not yet disabled is a target',
     'target out of service',
-    [PLANNER, 'drains.has(host.name)', 'false'],
+    [COMMITMENTS, 'drains.has(host.name)', 'false'],
   ],
-  ['clusters are ignored', 'cluster members moving', [PLANNER, '= clusterOf(server)', '= undefined']],
-  ['a drain counts as one migration', 'migrations', [PLANNER, '?? 0) + atOnce', '?? 0) + 1']],
+  ['clusters are ignored', 'cluster members moving', [COMMITMENTS, '= clusterOf(server)', '= undefined']],
+  ['a drain counts as one migration', 'migrations', [COMMITMENTS, '?? 0) + atOnce', '?? 0) + 1']],
   [
     'the uplink of the target is ignored',
     'uplink',

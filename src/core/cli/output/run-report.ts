@@ -124,7 +124,7 @@ function detailsOf(run: RunRecord, { now, verbose, schema }: RunView): ReportIte
     { subject: 'Run', text: id },
     { subject: startedAt === undefined ? 'Created' : 'Started', text: began },
     waiting?.code === 'start-time' && { subject: 'Starts', text: [{ at: waiting.until! }] },
-    startedAt !== undefined && { subject: 'RebootDurations', text: formatRuntime(run, now) ?? '' },
+    startedAt !== undefined && { subject: 'Took', text: formatRuntime(run, now) ?? '' },
     waiting &&
       waiting.code !== 'start-time' && {
         subject: 'Waiting',

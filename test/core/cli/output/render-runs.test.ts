@@ -131,7 +131,7 @@ describe('the details of a run', () => {
       '',
       `Run      ${ID}`,
       'Started  Tue 24 Nov 2026 22:41 UTC by the schedule',
-      'RebootDurations     4 min',
+      'Took     4 min',
       'Steps    The command `show` lists them with --verbose.',
     ]);
   });

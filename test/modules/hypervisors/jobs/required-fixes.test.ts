@@ -145,7 +145,7 @@ describe('a required fix', () => {
     await site.day();
 
     expect(await site.status()).toMatchObject({
-      open: [{ state: 'not-available' }],
+      unpatched: [{ state: 'not-available' }],
     });
     expect((await site.mails()).at(-1)?.text).toContain(`0 of 1 hypervisor is patched`);
   });

@@ -9,6 +9,7 @@ export default defineJob({
   title: 'Check patch compliance',
   summary: 'Tell the owners of unpatched servers what to fix and by when',
   options: PatchOptions,
+  dryRunNote: 'It stores the findings, so their deadlines start to count, but it sends no mail.',
   layout: {
     common: ['project', 'to', 'policy.preset', 'policy.rules'],
     subjects: {

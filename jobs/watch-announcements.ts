@@ -25,6 +25,7 @@ export default defineJob({
   summary: 'Watch for new AI Factory releases, download and verify their bundles, and plan the updates',
   version: 2,
   options: Options,
+  dryRunNote: 'It downloads and verifies bundles, but copies none to the bastion and sends no mail.',
 
   async run(ctx) {
     const clients = clientsOf(ctx);

@@ -77,6 +77,11 @@ export async function findRun(
     throw new RefusedError(
       `several run ids start with ${typed}: ${formatList(prefixMatches, MAX_CANDIDATES)}`,
     );
+  // A similar name would be that of another machine, to which the answer does not apply.
+  if (use === 'answer' && !typed.includes('~'))
+    throw new RefusedError(
+      `Nothing was changed, because no run is waiting for an answer about ${typed}. A restart that has been announced needs no approval. To list the open questions, run: nightshift status`,
+    );
   const meant = didYouMean(typed, [...new Set(allRuns.map(nameOf))]);
   const hint = meant === undefined ? 'To list all runs, run: nightshift runs' : `Did you mean ${meant}?`;
   throw new RefusedError(joinClauses(engine.describeMissingRun(typed), hint));

@@ -467,6 +467,8 @@ export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
   readonly restricted?: boolean;
   /** The job changes only Nightshift's own records, and does so whether or not the run may act. */
   readonly hasNoDryRun?: boolean;
+  /** A sentence on what a dry run does, for a job whose dry run changes Nightshift's own records or files. */
+  readonly dryRunNote?: string;
   /** Boolean options that, if they are true, are also set for the runs that this job starts, where those have them. */
   readonly passesOn?: readonly string[];
   /**

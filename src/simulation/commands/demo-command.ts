@@ -31,7 +31,7 @@ export function defineDemo(command: Command): void {
 function withOptions(command: Command): Command {
   return command
     .description(
-      'Plays two days of the four main jobs on a simulated cloud, and then serves the console. This takes about a minute.',
+      'Plays two days of the four main jobs on a simulated cloud, which takes about a minute. In a terminal, it then serves the console.',
     )
     .option('--seed <n>', 'random seed; the same seed gives the same cloud', integerFrom(0), 7)
     .option('--hypervisors <n>', 'number of hypervisors', integerFrom(MIN_HYPERVISORS, 99), 24)

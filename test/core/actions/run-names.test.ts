@@ -57,6 +57,15 @@ it('a hypervisor stands for the only one of its runs that fits the action', asyn
   expect(await findRun(server.engine, 'hv05', 'read')).toBe(drain);
 });
 
+it('does not suggest another hypervisor for an answer that no run is waiting for', async () => {
+  await play('night', { hv06: 'asks' });
+
+  await expect(findRun(server.engine, 'hv07', 'read')).rejects.toThrow('Did you mean hv06?');
+  await expect(findRun(server.engine, 'hv07', 'answer', 'gpu-a')).rejects.toThrow(
+    /^Nothing was changed, because no run is waiting for an answer about hv07\. .* nightshift status$/,
+  );
+});
+
 it('a job stands for the run that has started, and not for one that is planned for later', async () => {
   const { engine } = server;
   const running = await play('backup', { end: 'asks' });

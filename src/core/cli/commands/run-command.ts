@@ -51,7 +51,7 @@ async function run(
   const { closedWindowWarning } = await import('../warn-of-window.ts');
   const { installation, engine, terminal } = context;
   const trigger = { kind: 'cli', by: currentUser() } as const;
-  const { options: schema, hasNoDryRun } = findJob(engine.jobs, job).job;
+  const { options: schema, hasNoDryRun, dryRunNote } = findJob(engine.jobs, job).job;
   // Jobs in TypeScript have an option of their own for this.
   const hostsOption = ONLY_HOSTS in (jsonSchemaOf(schema).properties ?? {}) ? ONLY_HOSTS : 'hosts';
   const options = {
@@ -72,26 +72,34 @@ async function run(
     const { formatSharedSteps, sharedStepsOf } = await import('../../yaml-jobs/shared-steps.ts');
     for (const warning of formatSharedSteps(sharedStepsOf(engine.jobs.get(job)))) terminal.warn(warning);
   }
-  if (startsAt !== undefined) return announceLaterRun(context, { id, acting, startsAt });
+  const dryRun =
+    dryRunNote === undefined ? 'a dry run, so nothing will be changed.' : `a dry run. ${dryRunNote}`;
+  if (startsAt !== undefined) return announceLaterRun(context, { id, acting, startsAt, dryRun });
   if (acting.acting) terminal.print(`${id}: started. This run makes changes.`);
   else if (hasNoDryRun)
     terminal.print(`${id}: started. This job has no dry run, and updates Nightshift's records.`);
-  else terminal.print(`This is a dry run, so nothing will be changed. ${asSentence(acting.why)}`);
+  else terminal.print(`This is ${dryRun} ${asSentence(acting.why)}`);
   if (acting.acting && follow === undefined && (await engine.daemonLives()))
     return leaveToDaemon(context, id);
   return runInForeground(context, id, { follow: follow === true });
 }
 
+interface LaterRun {
+  readonly id: string;
+  readonly acting: Acting;
+  readonly startsAt: Date;
+  /** What follows "It will be" if the run may not act. */
+  readonly dryRun: string;
+}
+
 async function announceLaterRun(
   { installation, engine, terminal }: CommandContext,
-  { id, acting, startsAt }: { readonly id: string; readonly acting: Acting; readonly startsAt: Date },
+  { id, acting, startsAt, dryRun }: LaterRun,
 ): Promise<number> {
   const { formatInstant } = await import('../../../common/format.ts');
   terminal.print(
     `${id} will start on ${formatInstant(startsAt, installation.config.timezone)}.`,
-    acting.acting
-      ? 'It will make changes.'
-      : `It will be a dry run, so nothing will be changed. ${asSentence(acting.why)}`,
+    acting.acting ? 'It will make changes.' : `It will be ${dryRun} ${asSentence(acting.why)}`,
     `To withdraw it, run: nightshift cancel ${id}`,
   );
   if (!(await engine.daemonLives()))

@@ -188,7 +188,7 @@ export class Attempts {
     this.#runLeft.signal.throwIfAborted();
     if (this.#handingOver.signal.aborted) throw new Blocked(HANDED_OVER);
     if (this.#cancelled !== undefined && isRefusedAfterCancel(options)) throw this.cancellation();
-    const record = nextRebootRecord(attempt, { state: 'begun', ...this.runningOf(attempt) });
+    const record = recordOf(attempt, { state: 'begun', ...this.runningOf(attempt) });
     const { verdict, rest } = await this.#deps.call('begin-step', {
       key,
       record: JSON.stringify(record),
@@ -287,7 +287,7 @@ export class Attempts {
     }: { writes?: TableWrite[]; mails?: object[]; blob?: Buffer | undefined } = {},
   ): Promise<void> {
     const endedAt = this.#deps.clock.now().toISOString();
-    const record = nextRebootRecord(attempt, { ...ending, endedAt });
+    const record = recordOf(attempt, { ...ending, endedAt });
     const { key, n } = attempt;
     const args = {
       key,
@@ -348,7 +348,7 @@ export class Attempts {
     signal.throwIfAborted();
     attempt.untraced = true;
     const { key, options } = attempt;
-    const record = nextRebootRecord(attempt, { state: 'begun', ...this.runningOf(attempt) });
+    const record = recordOf(attempt, { state: 'begun', ...this.runningOf(attempt) });
     await this.#deps.call('begin-step', {
       key,
       record: JSON.stringify(record),
@@ -378,10 +378,7 @@ function whyOf({ why }: AttemptEnd): { why?: string } {
 
 export const HANDED_OVER = { state: 'queued', why: 'another daemon to take over' } as const;
 
-function nextRebootRecord<T>(
-  attempt: Attempt<T>,
-  ending: AttemptEnd & Pick<StepRecord, 'endedAt'>,
-): StepRecord {
+function recordOf<T>(attempt: Attempt<T>, ending: AttemptEnd & Pick<StepRecord, 'endedAt'>): StepRecord {
   const { n, tries, inputs, options, startedAt, details, untraced } = attempt;
   return {
     n,

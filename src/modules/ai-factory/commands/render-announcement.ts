@@ -73,6 +73,7 @@ function factsOf(announcement: Announcement, view: LinkView): (readonly [string,
   const facts: (readonly [string, string | undefined])[] = [
     ['subject', announcement.subject],
     ['why', why],
+    ['trusted', formatTrust(announcement)],
     ['author', author.why],
     ['type', traits.length === 0 ? undefined : formatList(traits)],
     ['components', components.length === 0 ? undefined : formatList(components)],
@@ -87,6 +88,12 @@ function factsOf(announcement: Announcement, view: LinkView): (readonly [string,
   return facts.flatMap(([name, value]) =>
     value === undefined || value === '' ? [] : [[name, clean(value)] as const],
   );
+}
+
+/** Only a mail from a trusted sender has a `text`. For a stranger's mail outside the list, `why` has the reason. */
+function formatTrust({ text, untrusted }: Announcement): string | undefined {
+  if (untrusted !== undefined) return `no: ${untrusted.why}`;
+  return text === undefined ? undefined : 'yes: its sender is in the channel file';
 }
 
 function formatFetch(download: Announcement['download'], url: string | undefined): string {

@@ -23,6 +23,7 @@ import {
   WHY_CLEARED,
 } from './night-tally.ts';
 import { summarizeByCause } from './obstacle-summary.ts';
+import { splitHeldHypervisors } from './plan-obstacles.ts';
 import { countStates, type StateCount } from './report-parts.ts';
 import {
   campaignSection,
@@ -66,7 +67,10 @@ export function describePlan(
   const later = plan.later.filter((name) => !obstructedNames.has(name));
   const plannedCount = order.filter(({ name }) => !obstructedNames.has(name)).length;
   const tonightCount = fitting ? Math.min(plannedCount, fitting) : plannedCount;
+  // A hypervisor that another run has disabled has no obstacle, but a dry run must not say that none needs a reboot.
+  const listsNothing = !acting && order.length + later.length + obstructed.length === 0;
   const headline = formatHeadline('need', obstructed, [
+    [listsNothing ? splitHeldHypervisors(plan).held.length : 0, 'cannot be rebooted in this run'],
     [tonightCount, `${acting ? 'will' : 'would'} be rebooted in this run`],
     [plannedCount - tonightCount, 'would probably not fit into the window'],
     ...countChecked(obstructed),

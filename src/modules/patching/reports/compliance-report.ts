@@ -199,7 +199,8 @@ function summarize(day: ComplianceDay): ReportText {
       ? 'The cloud has no servers.'
       : `Of ${formatCount(servers, 'server')}, ${formatList(parts)}.`;
   const at = scannedAt ?? poll.takenAt;
-  const source = scannedAt === undefined ? 'The feed gives no scan times, and its list' : 'The latest scan';
+  const source =
+    scannedAt === undefined ? 'The feed gives no usable scan times, and its list' : 'The latest scan';
   return reportText`${counts} ${source} is from ${{ at }}, ${formatAge(at, round.now)}.`;
 }
 
@@ -229,7 +230,7 @@ function warningItems({
 }
 
 function runItems({
-  evaluation: { counts },
+  evaluation: { counts, servers },
   before: previousReport,
   notices,
   acting,
@@ -249,6 +250,10 @@ function runItems({
       ? 'Before this first report'
       : reportText`Since the report of ${{ day: previousReport.at }}`;
   const tooYoungText = `${formatCount(tooYoungCount, 'server was', 'servers were')} skipped for being younger than policy.minServerAge.`;
+  const stoppedCount = [...servers.values()].filter(
+    ({ state, stopped, report }) => state === 'unknown' && stopped && report === undefined,
+  ).length;
+  const stoppedText = `The state of ${formatCount(stoppedCount, 'server')} is unknown, because a server that is not running cannot report.`;
   return [
     {
       code: 'changes',
@@ -256,6 +261,7 @@ function runItems({
       text: reportText`${since}, ${changes.length === 0 ? 'no findings were opened or closed' : formatList(changes)}.`,
     },
     ...(tooYoungCount === 0 ? [] : [{ code: 'too-young', text: tooYoungText }]),
+    ...(stoppedCount === 0 ? [] : [{ code: 'not-running', text: stoppedText }]),
     sentItem([...notices.owners, ...notices.contacts], acting),
     ...unnotifiedOwnerItems(notices.owners),
   ];

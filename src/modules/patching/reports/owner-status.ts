@@ -66,7 +66,10 @@ function heldBy(decision: NoticeDecision, acting: boolean): OwnerStatus['held'] 
   if (!('hold' in decision))
     return acting
       ? undefined
-      : { verdict: 'not told', why: joinClauses('a notice is due, but this was a dry run', why) };
+      : {
+          verdict: 'not told',
+          why: joinClauses('a notice is due, but a dry run or a test does not send it', why),
+        };
   const verdict = HOLD_VERDICTS[decision.hold];
   return verdict === undefined ? undefined : { verdict, why };
 }

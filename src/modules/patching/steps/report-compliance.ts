@@ -57,7 +57,9 @@ export async function reportCompliance(
     const subject = `${asks} (patch report of ${day}${ctx.acting ? '' : ', dry run'})`;
     if (ctx.operators.length > 0) scope.mail('report', operatorMail(ctx, subject, { headline, sections }));
   });
-  const sentNote = sent.length === 0 ? '' : ` ${formatCount(sent.length, 'notice')} queued for owners.`;
+  const { to: testRecipient } = ctx.options;
+  const queued = formatCount(sent.length, testRecipient === undefined ? 'notice' : 'test notice');
+  const sentNote = sent.length === 0 ? '' : ` ${queued} queued for ${testRecipient ?? 'owners'}.`;
   const listed = ctx.acting ? sent : decisionSummary.unsent;
   ctx.report({
     headline: `${headline}${sentNote}`,

@@ -43,6 +43,7 @@ describe('the output of nightshift announcement read', () => {
       '16-rewritten-links.eml: announces AI Factory 2.6.1 (patch)',
       '  subject   [ai-factory-announce] AI Factory 2.6.1 released',
       '  why       2.6.1 was announced; other links to the bundle were refused: eur01.safelinks.protection.outlook.com is not a trusted host, urldefense.com is not a trusted host',
+      '  trusted   yes: its sender is in the channel file',
       '  author    nothing in the mail proves who wrote it',
       '  download  https://downloads.ai-factory.example/releases/2.6.1/ai-factory-2.6.1.tar.gz (only from the allow-listed host)',
       '  sha256    03145b6867f768ac39225450417a8812435a5b36c1d2ab748f188e7a88b9e9b5',
@@ -75,7 +76,7 @@ describe('the output of nightshift announcement read', () => {
 
     expect(out).toMatch(/^11-spoofed-sender-direct\.eml: rejected\n/);
     expect(out).toContain(
-      '  why       the mail has no List-Id header; the mail failed the DMARC check; the host is not trusted, although its name starts like a trusted one\n  author',
+      '  why       the mail has no List-Id header; the mail failed the DMARC check; the host is not trusted, although its name starts like a trusted one\n  trusted   no: the mail has no List-Id header; the mail failed the DMARC check\n  author',
     );
     expect(out).toContain('  download  nothing\n');
     expect(exit).toBe(0);

@@ -111,6 +111,14 @@ describe('describePlan', () => {
     );
   });
 
+  it('does not say that no hypervisor needs a reboot if another run holds one that does', () => {
+    const held = [{ name: 'hv07', why: 'disabled by another run', reasons: [] }];
+
+    const { headline } = describePlan({ order: [], waits: [], held, later: [], obstructed: [] }, DRY_RUN);
+
+    expect(headline).toMatch(/^1 hypervisor needs a reboot\. .*cannot be rebooted in this run\.$/);
+  });
+
   it('estimates the time of a drain from the measured ones', () => {
     const { sheet } = describePlan({ ...plan, drainFactor: 0.5 }, DRY_RUN);
 

@@ -371,6 +371,7 @@ describe('recipients of notices', () => {
   it('still notifies an owner after a test copy of the notice was sent to another address', async () => {
     const run = await look(process, { options: { to: 'kim@example.org' } });
     expect(itemIn(run, 'redirected')?.text).toContain('kim@example.org');
+    expect(run.report?.headline).toMatch(/ test notices? queued for kim@example\.org\.$/);
     expect(await rowsOf(process, 'patch-notices')).toEqual({});
 
     await look(process);

@@ -110,6 +110,7 @@ describe('run', () => {
         .map((line) => JSON.parse(line).message),
     ).toEqual([
       expect.stringContaining('Jobs are armed, but neither `heartbeat` nor `prometheus` is configured'),
+      expect.stringContaining('send-ping is armed, but reports to nobody'),
       'nightshift is starting',
       'web console and HTTP API are listening',
       'nightshift is ready',

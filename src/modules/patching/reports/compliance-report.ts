@@ -164,9 +164,11 @@ function listHeadlineClauses(
 
 /** The count is that of the console's chart. Operators need to act only once an owner has been warned in vain. */
 function overdueClauses({ evaluation, notices, round }: ComplianceDay): string[] {
-  if (notices.overdue.length === 0) return [];
+  const warned = notices.overdue.length;
+  if (warned === 0) return [];
   const { overdue } = countServers(evaluation.servers.values(), round.now);
-  return countClause(Math.max(overdue, notices.overdue.length), 'server is overdue', 'servers are overdue');
+  if (overdue <= warned) return countClause(warned, 'server is overdue', 'servers are overdue');
+  return [`${overdue} servers are overdue (${warned} of them despite a warning)`];
 }
 
 /** Returns the count with its words, or nothing for a count of zero. */

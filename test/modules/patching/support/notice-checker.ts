@@ -74,6 +74,8 @@ export class NoticeChecker {
       this.#named(text.split('\n\n').find((part) => part.startsWith(title)) ?? '');
     const count = (pattern: RegExp) => Number(pattern.exec(text)?.[1] ?? 0);
     const overdue = section('Overdue');
+    const overdueCount = count(/(\d+) servers? (?:is|are) overdue/);
+    const blamedCount = count(/(\d+)\s+of\s+them\s+despite/) || overdueCount;
     const patched = this.#machines.filter(
       (one) => scan < one.hiddenFrom && problemsAt(one, scan).length === 0,
     );
@@ -88,7 +90,8 @@ export class NoticeChecker {
         at,
         isTrue: this.#isOverdue(machine),
       })),
-      { what: 'number overdue', at, isTrue: count(/(\d+) servers? (?:is|are) overdue/) === overdue.length },
+      { what: 'number overdue despite a warning', at, isTrue: blamedCount === overdue.length },
+      { what: 'number overdue', at, isTrue: overdueCount <= this.#machines.length - patched.length },
       { what: 'number patched', at, isTrue: count(/(\d+) \w+ examined and/) <= patched.length },
       {
         what: 'time of the scan',

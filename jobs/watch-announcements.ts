@@ -23,7 +23,7 @@ type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
   summary: 'Watch for new AI Factory releases, download and verify their bundles, and plan the updates',
-  version: 2,
+  version: 3,
   options: Options,
   dryRunNote: 'It downloads and verifies bundles, but copies none to the bastion and sends no mail.',
 

@@ -31,7 +31,7 @@ export async function readNdjson(source: AsyncIterable<Buffer>, tools: LineReade
       collector.fault(where, `${quoteValue(text)} is not valid JSON; write one JSON object per line`);
     else if (hosts !== undefined) announcedCount = hosts;
     else {
-      const record = nextRebootRecord(value, (key) => collector.ignore(key));
+      const record = recordOf(value, (key) => collector.ignore(key));
       if ('fault' in record) collector.fault(where, record.fault);
       else collector.take(where, record);
     }
@@ -50,7 +50,7 @@ export async function readNdjson(source: AsyncIterable<Buffer>, tools: LineReade
 }
 
 /** Unknown keys are passed to `ignore`, unless they look mistyped or may hold the findings. */
-function nextRebootRecord(line: unknown, ignore: (key: string) => void): HostRecord | { fault: string } {
+function recordOf(line: unknown, ignore: (key: string) => void): HostRecord | { fault: string } {
   const faults: string[] = [];
   const unknown: [key: string, value: unknown][] = [];
   const valuesOf = (value: unknown, known: readonly string[]): FieldValues => {

@@ -21,7 +21,7 @@ import {
   type HostAnswers,
   runAudit,
 } from '../src/modules/hypervisors/audit/steps/run-audit.ts';
-import { survey } from '../src/modules/hypervisors/campaign/steps/survey.ts';
+import { checkFleet } from '../src/modules/hypervisors/campaign/steps/check-fleet.ts';
 import { needSettings } from '../src/modules/hypervisors/options/need-options.ts';
 import { SHARED_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
@@ -73,14 +73,14 @@ export default defineJob({
 async function askHostsForRebootNeeds(ctx: Ctx): Promise<HostAnswers> {
   if (!ctx.options.askHosts)
     return { needs: {}, whyNoNeeds: 'the hosts were not contacted, because the option askHosts is false' };
-  const surveyed = await tryStep(() =>
-    survey(ctx, { ...readSiteRules(ctx), ...changedOptions(ctx), hosts: [] }),
+  const fleetCheck = await tryStep(() =>
+    checkFleet(ctx, { ...readSiteRules(ctx), ...changedOptions(ctx), hosts: [] }),
   );
-  if (!surveyed.ok) return { needs: {}, whyNoNeeds: surveyed.error.message };
-  const needs = Object.values(surveyed.value);
+  if (!fleetCheck.ok) return { needs: {}, whyNoNeeds: fleetCheck.error.message };
+  const needs = Object.values(fleetCheck.value);
   const isUnclearEverywhere = needs.length > 1 && needs.every(({ need }) => need === 'unclear');
   // A cause that all hosts share is reported once, not for each host.
-  if (!isUnclearEverywhere) return { needs: surveyed.value };
+  if (!isUnclearEverywhere) return { needs: fleetCheck.value };
   return {
     needs: {},
     whyNoNeeds: joinClauses('the next kernel could not be determined on any host', needs[0]!.why),

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { compareText } from '../src/common/text/compare-text.ts';
 import { defineJob } from '../src/context.ts';
 import { tryStep } from '../src/core/steps/try-step.ts';
-import { survey } from '../src/modules/hypervisors/campaign/steps/survey.ts';
+import { checkFleet } from '../src/modules/hypervisors/campaign/steps/check-fleet.ts';
 import { needSettings } from '../src/modules/hypervisors/options/need-options.ts';
 import {
   compareShadow,
@@ -35,7 +35,7 @@ const Options = z.strictObject({
 export default defineJob({
   summary:
     'Compare the reboots that a campaign planned in dry runs with the reboots that operators performed',
-  version: 2,
+  version: 3,
   options: Options,
 
   async run(ctx) {
@@ -46,7 +46,7 @@ export default defineJob({
       return [...rows.values()].filter(({ at }) => at >= since).toSorted((a, b) => compareText(a.at, b.at));
     });
     if (nights.length === 0) return ctx.report(describeShadow({ nights, cases: [] }, shown));
-    const asked = await tryStep(() => survey(ctx, { ...ctx.options, hosts: [] }));
+    const asked = await tryStep(() => checkFleet(ctx, { ...ctx.options, hosts: [] }));
     const now = asked.ok ? { at: ctx.now().toISOString(), boots: listBoots(asked.value) } : undefined;
     const cases = await ctx.step(
       'comparison',

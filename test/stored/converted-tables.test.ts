@@ -10,7 +10,7 @@ import { LAST_SEEN } from '../../src/modules/hypervisors/tables/last-seen.ts';
 import { OWNER_MAILS, OWNER_NOTICES } from '../../src/modules/hypervisors/tables/owner-notices.ts';
 import { REBOOTS } from '../../src/modules/hypervisors/tables/reboots.ts';
 import { RECENT_UPDATES } from '../../src/modules/hypervisors/tables/security-updates.ts';
-import { LAST_MOVES, LOADS, SERVER_MOVES } from '../../src/modules/hypervisors/tables/servers.ts';
+import { HYPERVISOR_LOADS, LAST_MOVES, SERVER_MOVES } from '../../src/modules/hypervisors/tables/servers.ts';
 import { WATCHED_SERVERS } from '../../src/modules/hypervisors/tables/watched-servers.ts';
 import { readLines } from './sample.ts';
 
@@ -23,7 +23,7 @@ const TABLES = [
   FIX_EVIDENCE,
   LAST_MOVES,
   LAST_SEEN,
-  LOADS,
+  HYPERVISOR_LOADS,
   OWNER_MAILS,
   REBOOTS,
   RECENT_UPDATES,

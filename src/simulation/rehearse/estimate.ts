@@ -11,8 +11,8 @@ import { type Context, defineJob, type StepScope } from '../../core/context.ts';
 import type { CronJob } from '../../core/engine/cron.ts';
 import { dueInstants } from '../../core/engine/schedule.ts';
 import { renderSections } from '../../core/reports/render-text.ts';
+import { checkFleet } from '../../modules/hypervisors/campaign/steps/check-fleet.ts';
 import { readPlannerInput } from '../../modules/hypervisors/campaign/steps/read-planner-input.ts';
-import { survey } from '../../modules/hypervisors/campaign/steps/survey.ts';
 import type { BlockedHypervisor } from '../../modules/hypervisors/forecast/campaign-backlog.ts';
 import type { Suggestion } from '../../modules/hypervisors/forecast/campaign-forecast.ts';
 import { HORIZON_DAYS } from '../../modules/hypervisors/forecast/campaign-projection.ts';
@@ -80,7 +80,7 @@ export async function openEstimator(
     summary: 'Estimate a reboot campaign',
     options: z.strictObject({}),
     async run(ctx) {
-      needs ??= await survey(ctx, readSiteRules(ctx));
+      needs ??= await checkFleet(ctx, readSiteRules(ctx));
       const isFirstEstimate = latestAssessment === undefined;
       const input = {
         needs,

@@ -8,7 +8,7 @@ const SERVERS_EACH = sized({ full: 20, tiny: 2 });
 /** Two nights with these limits differ by the further reboots. */
 const [FEW, MANY] = sized<[number, number]>({ full: [4, 8], tiny: [1, 2] });
 const MOST_GROWTH = 1.2;
-/** The same hypervisors in every cloud, from six racks. A survey of the others would only cost time. */
+/** The same hypervisors in every cloud, from six racks. Checking the others would only cost time. */
 const HOSTS = Array.from({ length: sized({ full: 16, tiny: 2 }) }, (_, i) => hypervisorName(3 * i));
 
 const CAMPAIGNS: Readonly<Record<string, LoadedNight['options']>> = {

@@ -46,7 +46,7 @@ beforeAll(async () => {
   site = new Site({
     options: {
       stopWithinSeconds: 8,
-      // The survey lists the guests too. Only the last check before the reboot finds none.
+      // The fleet check lists the guests too. Only the last check before the reboot finds none.
       listDomains: `while [ -e ${OWN}/${BEFORE_LISTING} ] && [ -z "$(virsh list --name)" ]; do sleep 0.1; done; virsh list --name`,
       // Every request adds a line, even one that arrives too late.
       reboot: `echo asked >> ${OWN}/reboots; while [ -e ${OWN}/${BEFORE_REBOOT} ]; do sleep 0.1; done; systemctl reboot`,

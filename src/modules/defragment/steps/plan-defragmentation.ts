@@ -7,7 +7,7 @@ import { HOUR_MS } from '../../../common/time/duration.ts';
 import { windowAt } from '../../../common/time/window.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { startLimitsOf } from '../../hypervisors/campaign/campaign-rules.ts';
-import { survey } from '../../hypervisors/campaign/steps/survey.ts';
+import { checkFleet } from '../../hypervisors/campaign/steps/check-fleet.ts';
 import { clusterOf } from '../../hypervisors/drain/cluster-members.ts';
 import { CAMPAIGN_JOB } from '../../hypervisors/names/jobs.ts';
 import { Verdict } from '../../hypervisors/names/verdict.ts';
@@ -223,7 +223,7 @@ function emptyIn(file: FleetState['file']): string[] {
 
 /** Reads from the hypervisors whether they need a reboot, with the options of the next campaign. */
 async function readRebootNeeds(ctx: DefragmentContext): Promise<Readonly<Record<string, RebootNeed>>> {
-  return survey(ctx, readSiteRules(ctx));
+  return checkFleet(ctx, readSiteRules(ctx));
 }
 
 /** For a campaign, the aim is as many hypervisors as it may reboot tonight, among those that it could reboot if they were empty. */

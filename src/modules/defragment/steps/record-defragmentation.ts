@@ -3,7 +3,7 @@ import type { Context } from '../../../core/context.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
 import { hasMoved, movesIn, type StoryMove, toMoveSpans } from '../../hypervisors/drain/story-moves.ts';
 import { type MemoryChange, nightOf } from '../../hypervisors/tables/nights.ts';
-import { addEntry, NIGHT_RECORD_STEP } from '../../hypervisors/tables/steps/add-night-entry.ts';
+import { addNightEntry, NIGHT_RECORD_STEP } from '../../hypervisors/tables/steps/add-night-entry.ts';
 import { refreshServers } from '../../hypervisors/tables/steps/record-servers.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
 
@@ -19,7 +19,7 @@ export async function recordDefragmentation(
         const moves = movesIn(scope.journal(), { isDrainOver: true });
         if (moves[0]?.from === undefined) return;
         const fleet = await refreshServers(ctx, scope);
-        await addEntry(scope, nightOf(moves[0].from, ctx.zone), {
+        await addNightEntry(scope, nightOf(moves[0].from, ctx.zone), {
           kind: 'defragment',
           run: ctx.runId,
           emptied,

@@ -9,7 +9,7 @@ import { describeCordon } from '../../hypervisors/compute-service/disable-reason
 import { endReservation, reserve } from '../../hypervisors/compute-service/steps/reserve.ts';
 import { decideDrain } from '../../hypervisors/drain/drain-policy.ts';
 import { Verdict } from '../../hypervisors/names/verdict.ts';
-import { isReasonOf } from '../../hypervisors/tables/reservations.ts';
+import { isReasonOfReservation } from '../../hypervisors/tables/reservations.ts';
 import { chooseReserved, type EmptySelection } from '../empty-hypervisors.ts';
 import type { DefragmentContext } from './defragment-options.ts';
 import type { NightResult } from './night-result.ts';
@@ -141,7 +141,7 @@ async function whyNoLongerOurs(
   until: string,
 ): Promise<string | undefined> {
   const { disabled } = await ctx.cloud.service(name);
-  if (isReasonOf({ run: ctx.runId, until }, disabled)) return undefined;
+  if (isReasonOfReservation({ run: ctx.runId, until }, disabled)) return undefined;
   return disabled === undefined ? 'someone else enabled it during the run' : describeCordon(disabled);
 }
 

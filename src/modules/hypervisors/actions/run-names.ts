@@ -10,7 +10,7 @@ import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
 import { isPlainName } from '../names/consent-command.ts';
 import { DRAIN_JOB, REBOOT_JOB, RETURN_JOB } from '../names/jobs.ts';
 import { SERVER_LISTS } from '../tables/servers.ts';
-import { WAITS } from '../tables/waits.ts';
+import { WAITING_HYPERVISORS } from '../tables/waiting-hypervisors.ts';
 
 const MAX_SERVERS = 10;
 /** The key of the question whether a server may be restarted is this word and the id of the server. */
@@ -23,7 +23,7 @@ export default {
   async openQuestions({ control }, { id: run, job }) {
     if (job !== REBOOT_JOB) return [];
     const { askedServers, knownServers, hypervisor } = await readServers(control, run);
-    const agreed = (await control.row(WAITS, hypervisor))?.agreed ?? {};
+    const agreed = (await control.row(WAITING_HYPERVISORS, hypervisor))?.agreed ?? {};
     // A question is offered under the name of its server only if that name cannot mean another server.
     const isUnique = ({ id, name }: NamedServer) =>
       isPlainName(name) &&

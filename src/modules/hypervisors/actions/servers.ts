@@ -4,8 +4,8 @@ import { byName } from '../../../common/names.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import {
+  HYPERVISOR_LOADS,
   type HypervisorLoad,
-  LOADS,
   locateServer,
   SERVER_LISTS,
   SERVER_MOVES,
@@ -32,7 +32,7 @@ export async function findServers(
     .flatMap(([hypervisor, list]) => list.filter(matches).map((server) => ({ server, hypervisor })))
     .toSorted(({ server: a }, { server: b }) => a.name.length - b.name.length || byName(a.name, b.name));
   const servers = found.slice(0, limit).map(async ({ server, hypervisor }) => {
-    const load = await control.row(LOADS, hypervisor);
+    const load = await control.row(HYPERVISOR_LOADS, hypervisor);
     return withMoves(control, server, { hypervisor, at: load?.at });
   });
   return { servers: await Promise.all(servers), total: found.length };

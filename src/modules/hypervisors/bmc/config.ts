@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { webFault } from '../../../core/config/forms.ts';
 import { exactlyOne, file, secret, signInFaults, text, Word } from '../../../core/config/schema-parts.ts';
 import type { ResolveContext } from '../../../core/config/secret.ts';
-import { fillFor, namesHypervisor, unknownNames } from '../names/placeholders.ts';
+import { fillInHypervisor, hasHypervisorPlaceholder, unknownPlaceholders } from '../names/placeholders.ts';
 
 const PROTOCOLS = ['redfish', 'ipmi', 'ironic'] as const;
 
@@ -99,7 +99,7 @@ function checkEntry(settings: BmcEntry, ctx: z.RefinementCtx): void {
       'cannot be used with user or ca when `cloud` is set, because both then come from clouds.yaml',
     );
   const target = settings.redfish ?? settings.ipmi ?? settings.ironic?.node;
-  if (target !== undefined && !namesHypervisor(target) && /[*?]/.test(settings.hypervisors))
+  if (target !== undefined && !hasHypervisorPlaceholder(target) && /[*?]/.test(settings.hypervisors))
     fault(
       'hypervisors',
       `matches several hypervisors, which would all be reset through ${target}; name one hypervisor, or use {{ hypervisor }} or {{ shortname }} in the address`,
@@ -108,8 +108,8 @@ function checkEntry(settings: BmcEntry, ctx: z.RefinementCtx): void {
 
 function template(faultOf: (filled: string) => string | undefined) {
   return text((value) => {
-    const [unknown] = unknownNames(value);
-    if (unknown === undefined) return value === '' ? 'is empty' : faultOf(fillFor(value, 'hv01'));
+    const [unknown] = unknownPlaceholders(value);
+    if (unknown === undefined) return value === '' ? 'is empty' : faultOf(fillInHypervisor(value, 'hv01'));
     return `{{ ${unknown} }} is not a known placeholder; use {{ hypervisor }} or {{ shortname }}`;
   });
 }

@@ -37,7 +37,7 @@ export function listPendingReboots({ plan, outcomes }: CampaignProgress): string
   return [...planned, ...plan.later, ...(plan.avoid ?? [])].filter((name) => !upToDate.has(name));
 }
 
-/** The survey's answers for the hypervisors that still need a reboot. */
+/** The fleet check's answers for the hypervisors that still need a reboot. */
 export function pendingNeeds(progress: CampaignProgress): RebootPlanInput['needs'] {
   const pending = new Set(listPendingReboots(progress));
   return Object.fromEntries(Object.entries(progress.plan.needs ?? {}).filter(([name]) => pending.has(name)));
@@ -90,7 +90,7 @@ export function listSecondTries(progress: CampaignProgress): PlannedReboot[] {
   );
 }
 
-/** The hypervisors that the survey found unprotected against a required fix, and that have not been rebooted since. */
+/** The hypervisors that the fleet check found unprotected against a required fix, and that have not been rebooted since. */
 export function listStillLackingFixes({ plan: { needs = {} }, outcomes }: CampaignProgress): string[] {
   const done = new Set(
     outcomes.filter(({ verdict }) => verdict === Verdict.rebooted).map(({ name }) => name),

@@ -153,7 +153,7 @@ function convertEarlierPlan(plan: RebootPlan, now: EpochMs): Obstructed[] {
   );
 }
 
-/** Returns the survey's answers without the hypervisors that were rebooted or needed no reboot. */
+/** Returns the fleet check's answers without the hypervisors that were rebooted or needed no reboot. */
 export function listRemainingNeeds({
   plan: { needs = {} },
   outcomes,

@@ -4,14 +4,14 @@ import type { HeldHypervisor, RebootPlan, RebootPlanInput } from '../reboot/plan
 import { needsPlan } from '../state/obstacle-kinds/index.ts';
 import { chooseLabel } from '../state/obstacles.ts';
 import type { Unchecked } from '../state/unchecked.ts';
-import type { PlanVerdict } from '../tables/plan-obstacles.ts';
+import type { PlanObstacles } from '../tables/plan-obstacles.ts';
 
 /** Pairs each hypervisor that the plan considered with its obstacle, or with undefined if it has none. */
 export function listPlanVerdicts(
   { waits, held }: Pick<RebootPlan, 'waits' | 'held'>,
   { needs }: Pick<RebootPlanInput, 'needs'>,
-  waitTerms: NonNullable<PlanVerdict['waitTerms']>,
-): [name: string, obstacle: PlanVerdict | undefined][] {
+  waitTerms: NonNullable<PlanObstacles['waitTerms']>,
+): [name: string, obstacle: PlanObstacles | undefined][] {
   const leftOut = new Map<string, HeldHypervisor>([...held, ...waits].map((entry) => [entry.name, entry]));
   const blockedNames = new Set(
     [...waits, ...held.filter(({ isBlocked }) => isBlocked)].map(({ name }) => name),

@@ -2,7 +2,7 @@
 
 import type { Handback } from '../../../core/context.ts';
 import type { Json } from '../../../core/engine/job.ts';
-import { recoveryOf } from '../tables/hand-back.ts';
+import { undoInstructionsFor } from '../tables/hand-back.ts';
 
 const OWN_PREFIX = 'nightshift ';
 
@@ -104,6 +104,6 @@ export function handBackDisabled(
     takenOver === undefined
       ? undefined
       : `An operator had already disabled this hypervisor before the run: ${takenOver}`;
-  const recovery = { ...recoveryOf(name, { kind: 'disabled', reason, expected }), caution };
+  const recovery = { ...undoInstructionsFor(name, { kind: 'disabled', reason, expected }), caution };
   return handback.write(`hypervisor ${name}`, enableInstructions(name, reason, takenOver), recovery);
 }

@@ -76,6 +76,6 @@ export type ListEntry = { readonly server: ListedServer } & (
 
 export type EntryOf<Kind extends ListEntry['kind']> = ListEntry & { readonly kind: Kind };
 
-export function isPlan(entry: ListEntry): entry is EntryOf<PlannedEntry['kind']> {
+export function isPlannedEntry(entry: ListEntry): entry is EntryOf<PlannedEntry['kind']> {
   return ['restart', 'stop', 'cold-move', 'question'].includes(entry.kind);
 }

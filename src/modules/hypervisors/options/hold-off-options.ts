@@ -1,13 +1,16 @@
 /** Job options for pausing alerts and other systems while a hypervisor reboots. */
 
 import { z } from 'zod';
-import { namesAddress, namesHypervisor } from '../names/placeholders.ts';
+import { hasAddressPlaceholder, hasHypervisorPlaceholder } from '../names/placeholders.ts';
 import { SilenceMatchers, Template, uniqueNames } from './option-schemas.ts';
 import { siteCommandSchema } from './site-command.ts';
 
 const SilenceSchema = z.strictObject({
   matchers: SilenceMatchers.refine(
-    (matchers) => Object.values(matchers).some((value) => namesHypervisor(value) || namesAddress(value)),
+    (matchers) =>
+      Object.values(matchers).some(
+        (value) => hasHypervisorPlaceholder(value) || hasAddressPlaceholder(value),
+      ),
     {
       error:
         'would silence more than one hypervisor: a value must contain {{ hypervisor }}, {{ shortname }} or {{ address }}',

@@ -1,6 +1,6 @@
 /** Schemas shared by job options: templates and alert matchers. */
 import { z } from 'zod';
-import { unknownNames } from '../names/placeholders.ts';
+import { unknownPlaceholders } from '../names/placeholders.ts';
 
 /** A text with the placeholders `{{ hypervisor }}` and `{{ shortname }}`. */
 export const Template = template();
@@ -25,7 +25,7 @@ function template(...extraPlaceholders: readonly string[]) {
     .string()
     .min(1)
     .superRefine((text, ctx) => {
-      for (const name of unknownNames(text).filter((unknown) => !extraPlaceholders.includes(unknown)))
+      for (const name of unknownPlaceholders(text).filter((unknown) => !extraPlaceholders.includes(unknown)))
         ctx.addIssue(`{{ ${name} }} is not a known placeholder; use ${known} or {{ shortname }}`);
     });
 }

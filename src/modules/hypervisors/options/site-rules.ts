@@ -1,6 +1,6 @@
 /**
  * The site's rules for hypervisors. They are configured as the options of the reboot campaign, and every other job that
- * surveys, drains or reboots a hypervisor follows them too. Only this file reads them from the configuration.
+ * checks, drains or reboots a hypervisor follows them too. Only this file reads them from the configuration.
  */
 import { z } from 'zod';
 import type { Clients, Context } from '../../../core/context.ts';

@@ -2,7 +2,7 @@
 
 import type { Orphan } from '../../../core/engine/runs/orphan.ts';
 import { runOf } from '../compute-service/disable-reason.ts';
-import { recoveryOf, type UndoableChange } from '../tables/hand-back.ts';
+import { type UndoableChange, undoInstructionsFor } from '../tables/hand-back.ts';
 
 const DISABLED = /^# (\S+) is disabled: (.*)$/;
 const STOPPED = /^# (.*) on \S+ was stopped for a reboot.*\nopenstack server start (\S+)$/;
@@ -28,7 +28,7 @@ export default function completeOldFiles(files: readonly Orphan[]): Orphan[] {
     if (isComplete || owner === undefined) return file;
     const recognized = recognize(file.lines);
     if (recognized === undefined) return { ...file, run: owner.run };
-    const { undo, ...recovery } = recoveryOf(owner.hypervisor, recognized.hold);
+    const { undo, ...recovery } = undoInstructionsFor(owner.hypervisor, recognized.hold);
     return { ...file, run: owner.run, subject: recognized.subject, ...recovery, undo: JSON.stringify(undo) };
   });
 }

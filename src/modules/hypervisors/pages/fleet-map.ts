@@ -7,7 +7,7 @@ import { type Html, html } from '../../../core/console/parts/html.ts';
 import { pathTo, withQuery } from '../../../core/console/parts/links.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
-import { type HypervisorLoad, LOADS } from '../tables/servers.ts';
+import { HYPERVISOR_LOADS, type HypervisorLoad } from '../tables/servers.ts';
 import { type FleetTile, MAX_TILES } from './fleet-tiles.ts';
 
 const CELLS_PER_LINE = 25;
@@ -21,7 +21,7 @@ export async function withLoads(
   { control, overview }: Visit,
   tiles: readonly FleetTile[],
 ): Promise<LoadedTile[]> {
-  const loads = await control.rows(LOADS);
+  const loads = await control.rows(HYPERVISOR_LOADS);
   return tiles.map((tile) => {
     const load = loads.get(tile.name);
     const rebootedAt = overview.observed.get(tile.name)?.reboot?.at ?? 0;

@@ -42,7 +42,7 @@ import { obstacleSections } from '../history/explain-state.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../names/jobs.ts';
 import type { DetectedRole, RoleName } from '../names/roles.ts';
 import { Verdict } from '../names/verdict.ts';
-import { LOADS } from '../tables/servers.ts';
+import { HYPERVISOR_LOADS } from '../tables/servers.ts';
 import { feedFindingsCard, hypervisorFixesCard } from './fix.ts';
 import { type FleetTile, fleetTiles } from './fleet-tiles.ts';
 import { capacityCard, serverCards } from './hypervisor-servers.ts';
@@ -62,7 +62,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const tile = findTile(visit, name);
   const explanation = await whyHypervisor(engine, `hypervisor ${name}`, overview);
   const seen = overview.observed.get(name)?.seen;
-  const load = await control.row(LOADS, name);
+  const load = await control.row(HYPERVISOR_LOADS, name);
   const servers = load === undefined ? [] : await serversListedOn(control, name, load);
   const claims = await listClaims(control, now.getTime());
   const claim = claims.find(({ hypervisor }) => hypervisor === name || hypervisor === shortName(name));

@@ -3,18 +3,18 @@
 import { formatInstant } from '../../../common/format.ts';
 import { asTyped, shellQuote } from '../../../common/text/shell-quote.ts';
 import { type CommandResult, lastWords } from '../../../core/hosts/host.ts';
-import { fillFor, namesHypervisor } from '../names/placeholders.ts';
+import { fillInHypervisor, hasHypervisorPlaceholder } from '../names/placeholders.ts';
 import type { FilledHoldOffCommand, HoldOffCommand } from '../tables/hand-back.ts';
 
 export function fillHoldOffCommand(command: HoldOffCommand, hypervisor: string): FilledHoldOffCommand {
-  const fill = (text: string) => fillFor(text, hypervisor);
+  const fill = (text: string) => fillInHypervisor(text, hypervisor);
   const { name, on, before, after, unless, undo } = command;
   return {
     name,
     on: fill(on),
     before: before.map(fill),
     after: after.map(fill),
-    shared: ![on, ...before, ...after].some(namesHypervisor),
+    shared: ![on, ...before, ...after].some(hasHypervisorPlaceholder),
     unless: unless?.map(fill),
     undo: undo && fill(undo),
   };

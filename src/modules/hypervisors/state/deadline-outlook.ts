@@ -63,7 +63,7 @@ export function judgeDeadline(machines: readonly DueMachine[], now: EpochMs): De
   const worst = byKind[kind] ?? [];
   const deadline = Math.min(...worst.map(({ dueAt }) => dueAt));
   const atRisk = [Outlook.overdue, Outlook.late, Outlook.needsSomebody].flatMap((risk) => byKind[risk] ?? []);
-  // An hour of tolerance is needed, because the due dates from one survey differ by minutes.
+  // An hour of tolerance is needed, because the due dates from one fleet check differ by minutes.
   const missingDeadline = atRisk.filter(({ dueAt }) => dueAt < deadline + HOUR_MS);
   return {
     kind,

@@ -1,6 +1,6 @@
 /** Converts what the plans of releases up to 0.4.0 have stored. The first plan after an upgrade replaces those rows. */
 import type { SeenHypervisor } from '../tables/last-seen.ts';
-import type { PlanVerdict } from '../tables/plan-obstacles.ts';
+import type { PlanObstacles } from '../tables/plan-obstacles.ts';
 import { needsPlan } from './obstacle-kinds/index.ts';
 
 /**
@@ -8,9 +8,9 @@ import { needsPlan } from './obstacle-kinds/index.ts';
  * derives from observations are dropped.
  */
 export function convertEarlierPlan(
-  row: PlanVerdict,
+  row: PlanObstacles,
   { answer, disabled }: SeenHypervisor,
-): PlanVerdict | undefined {
+): PlanObstacles | undefined {
   const isSameBoot = answer?.need === 'yes' && answer.bootId === row.bootId;
   const isEnabledSince = row.whileDisabled === true && disabled === undefined;
   if (!isSameBoot || isEnabledSince) return undefined;

@@ -16,12 +16,12 @@ import {
   OBSTACLE_AGES,
   type ObstacleAges,
   PLAN_OBSTACLES,
-  type PlanVerdict,
+  type PlanObstacles,
 } from '../tables/plan-obstacles.ts';
 import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
-import { isReserved, RESERVED } from '../tables/reservations.ts';
-import { LAST_MOVES, LOADS } from '../tables/servers.ts';
-import { type RunningWait, WAITS } from '../tables/waits.ts';
+import { isReserved, RESERVATIONS } from '../tables/reservations.ts';
+import { HYPERVISOR_LOADS, LAST_MOVES } from '../tables/servers.ts';
+import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../tables/waiting-hypervisors.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
 import { isDownAfterCrash } from './crashes.ts';
 import { convertEarlierPlan } from './earlier-plans.ts';
@@ -36,10 +36,10 @@ import { checkValidity } from './validity.ts';
 export interface ObstacleFacts extends Partial<NoticeRecords> {
   readonly seen: SeenMachine;
   /** What the latest plan has found. It is outdated if the settings have changed since. */
-  readonly plan?: PlanVerdict & { readonly isOutdated?: boolean };
+  readonly plan?: PlanObstacles & { readonly isOutdated?: boolean };
   readonly obstacleAges?: ObstacleAges;
   /** This is set while a run is waiting for the hypervisor's servers. */
-  readonly wait?: RunningWait;
+  readonly wait?: WaitingHypervisor;
 }
 
 export type OpenMaintenance = Omit<Maintenance, 'until'> & { readonly until: EpochMs | null };
@@ -92,19 +92,19 @@ export async function readStoredFacts(
   const [lastSeen, reboots, loads, lastMoves] = await Promise.all([
     source.rows(LAST_SEEN),
     source.rows(REBOOTS),
-    source.rows(LOADS),
+    source.rows(HYPERVISOR_LOADS),
     source.rows(LAST_MOVES),
   ]);
   const [plans, forecasts, obstacleAges, waits] = await Promise.all([
     source.rows(PLAN_OBSTACLES),
     source.rows(FORECASTS),
     source.rows(OBSTACLE_AGES),
-    source.rows(WAITS),
+    source.rows(WAITING_HYPERVISORS),
   ]);
   const claims = Object.fromEntries(
     Array.from(await source.rows(CLAIMS), ([key, claim]) => [key, { ...claim, key }]),
   );
-  const reservations = Object.fromEntries(await source.rows(RESERVED));
+  const reservations = Object.fromEntries(await source.rows(RESERVATIONS));
   const maintenances = await readOpenMaintenances(source);
   const { notices, requests, restartNotices } = await readNoticeRecords((table) => source.rows(table));
   const repliedAt = plans.size === 0 ? undefined : await readReplyTimes(source);
@@ -152,7 +152,7 @@ export async function readStoredFacts(
 }
 
 export function judgePlan(
-  row: PlanVerdict | undefined,
+  row: PlanObstacles | undefined,
   { site, seen, activeRun }: StoredFacts,
 ): StoredFacts['plan'] {
   if (row === undefined || seen.answer?.need !== 'yes') return undefined;

@@ -6,7 +6,7 @@ export type Urgency = {
   readonly dueAt?: EpochMs;
   /** Only the standing rule sets that deadline. Required fixes and the option `by` are done as early as possible. */
   readonly mayWait?: true;
-  /** When a survey first found that it needs a reboot. */
+  /** When a fleet check first found that it needs a reboot. */
   readonly pendingSince?: EpochMs;
 };
 

@@ -1,4 +1,4 @@
-/** Controllers: the members of the clusters of `roll-services` that are not hypervisors. They are surveyed, but never drained. */
+/** Controllers: the members of the clusters of `roll-services` that are not hypervisors. They are checked, but never drained. */
 
 import { z } from 'zod';
 import { mayBeSameHost } from '../../../common/names.ts';
@@ -7,7 +7,7 @@ import type { Json } from '../../../core/engine/job.ts';
 import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import { SEEN_INSTANTS, type SeenMachine } from './last-seen.ts';
 
-/** What the latest survey saw of each controller, by its name in `members`. */
+/** What the latest fleet check saw of each controller, by its name in `members`. */
 export const CONTROLLERS = defineConvertedTable<SeenMachine>('controllers', { instants: SEEN_INSTANTS });
 
 /** The controllers that have been rebooted and have not passed their checks yet, by name. */

@@ -20,7 +20,7 @@ export type WatchedDeadline = {
 export const OVERDUE_MS = 14 * DAY_MS;
 
 /** Returns the deadlines whose runs are still open, and deletes those that are long past. */
-export async function openDeadlines({ table, hasEnded, now }: StepScope): Promise<WatchedDeadline[]> {
+export async function readOpenDeadlines({ table, hasEnded, now }: StepScope): Promise<WatchedDeadline[]> {
   const open: WatchedDeadline[] = [];
   for (const [run, deadline] of await table(DEADLINES).all()) {
     if (deadline.at + OVERDUE_MS + DAY_MS < now().getTime()) table(DEADLINES).delete(run);

@@ -34,7 +34,10 @@ export function returnCommand(hypervisor: string): string {
 }
 
 /** Returns what the hand-back file says about one change. */
-export function recoveryOf(hypervisor: string, hold: UndoableChange): Required<Omit<Recovery, 'caution'>> {
+export function undoInstructionsFor(
+  hypervisor: string,
+  hold: UndoableChange,
+): Required<Omit<Recovery, 'caution'>> {
   return {
     command: returnCommand(hypervisor),
     summary: describeUndoableChange(hypervisor, hold),

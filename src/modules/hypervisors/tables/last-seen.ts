@@ -1,4 +1,4 @@
-/** What the latest survey saw of each hypervisor, so that lists and metrics need neither the cloud nor SSH. */
+/** What the latest fleet check saw of each hypervisor, so that lists and metrics need neither the cloud nor SSH. */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
@@ -16,14 +16,14 @@ export const LAST_SEEN = defineConvertedTable<SeenHypervisor>('hypervisors', {
 
 export type HostAnswer = RebootNeed & { readonly at: EpochMs };
 
-/** What a survey stores for hypervisors and controllers alike. */
+/** What a fleet check stores for hypervisors and controllers alike. */
 export type SeenMachine = {
   readonly at: EpochMs;
   /** The latest answer of the host itself, which may be older than `at`. It is absent if the host was never asked. */
   readonly answer?: HostAnswer;
   /** The roles that the host had when it last answered. */
   readonly roles?: readonly DetectedRole[];
-  /** When a survey first found that the host needs a reboot in this boot. It stays while the host does not answer. */
+  /** When a fleet check first found that the host needs a reboot in this boot. It stays while the host does not answer. */
   readonly unpatched?: { readonly since: EpochMs; readonly bootId?: string };
 };
 
@@ -36,37 +36,37 @@ export type SeenHypervisor = SeenMachine & {
   readonly zone?: string;
   readonly aggregates: readonly string[];
   readonly servers: number;
-  /** A drain has ended since the survey, so `servers` is out of date. */
+  /** A drain has ended since the fleet check, so `servers` is out of date. */
   readonly drainedSince?: true;
   /** The updates that were pending after a reboot that is later than `answer`. */
   readonly updatesAfterReboot?: UpdateStatus;
 };
 
-export interface Survey {
+export interface FleetCheck {
   readonly fleet: Pick<Fleet, 'hypervisors' | 'servers'>;
-  /** The answers of those hosts that the survey has asked. */
+  /** The answers of those hosts that the fleet check has asked. */
   readonly needs: Readonly<Record<string, RebootNeed>>;
-  /** When the survey began. */
+  /** When the fleet check began. */
   readonly at: EpochMs;
 }
 
-/** The rows after a survey. Asking the hosts takes a while, and what others have observed in the meantime is kept. */
-export function seenHypervisors(
+/** The rows after a fleet check. Asking the hosts takes a while, and what others have observed in the meantime is kept. */
+export function mergeFleetCheck(
   before: ReadonlyMap<string, SeenHypervisor>,
-  { fleet, needs, at }: Survey,
+  { fleet, needs, at }: FleetCheck,
   endedAt = at,
 ): Map<string, SeenHypervisor> {
   const serversOn = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
   // A time after the end comes from a wrong clock, and must not keep its row from being updated.
-  const isDuringSurvey = (time: EpochMs = 0): boolean => at < time && time <= endedAt;
+  const isDuringCheck = (time: EpochMs = 0): boolean => at < time && time <= endedAt;
   const after = new Map<string, SeenHypervisor>();
   for (const { name, up, disabled, zone, aggregates } of fleet.hypervisors) {
     const stored = before.get(name);
     const servers = serversOn.get(name)?.length ?? 0;
     const inNova = { at, up, disabled, zone, aggregates, servers };
-    const seen = stored !== undefined && isDuringSurvey(stored.at) ? stored : mergeWithStored(inNova, stored);
+    const seen = stored !== undefined && isDuringCheck(stored.at) ? stored : mergeWithStored(inNova, stored);
     const need = needs[name];
-    const hasNewestAnswer = need !== undefined && !isDuringSurvey(stored?.answer?.at);
+    const hasNewestAnswer = need !== undefined && !isDuringCheck(stored?.answer?.at);
     after.set(name, hasNewestAnswer ? withAnswer(seen, need, at) : seen);
   }
   return after;
@@ -84,7 +84,7 @@ export function withAnswer(seen: SeenHypervisor, need: RebootNeed, at: EpochMs):
   };
 }
 
-/** Keeps what the host itself has answered, and what a run has changed in Nova since the survey read it. */
+/** Keeps what the host itself has answered, and what a run has changed in Nova since the fleet check read it. */
 function mergeWithStored(inNova: SeenHypervisor, stored: SeenHypervisor | undefined): SeenHypervisor {
   if (stored === undefined) return inNova;
   const { answer, roles, unpatched, updatesAfterReboot, disabled, switchedAt, drainedSince } = stored;

@@ -4,12 +4,14 @@ import { defineConvertedTable, defineTable } from '../../../core/engine/table-na
 import type { Reason } from '../names/reason.ts';
 
 /** There is one row for each hypervisor. Each plan replaces the rows of the hypervisors that it considered. */
-export const PLAN_OBSTACLES = defineConvertedTable<PlanVerdict>('plan-obstacles', { instants: { at: true } });
+export const PLAN_OBSTACLES = defineConvertedTable<PlanObstacles>('plan-obstacles', {
+  instants: { at: true },
+});
 
 /** A dry run adds to a hypervisor's row but removes nothing, so that only a night resets the reminders. */
 export const OBSTACLE_AGES = defineTable<ObstacleAges>('obstacle-ages');
 
-export type PlanVerdict = {
+export type PlanObstacles = {
   readonly label: 'blocked' | 'skipped';
   readonly why: string;
   /** The reasons that only a plan can find. Rows of early releases have just `label` and `why`. */

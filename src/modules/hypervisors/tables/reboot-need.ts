@@ -25,7 +25,7 @@ export type KnownNeed = RoleAssessment & {
   readonly firmware?: true;
   /** How many guests the host itself has counted. Only set if it needs a reboot. */
   readonly guests?: number;
-  /** A survey has found that it would not be empty after a drain. Plans check whether that is still so. */
+  /** A fleet check has found that it would not be empty after a drain. Plans check whether that is still so. */
   readonly wasOccupied?: true;
   /** The services on it that other hosts may depend on. */
   readonly services?: readonly ServiceProcess[];
@@ -70,7 +70,7 @@ export function listHostsLackingFixes(needs: Readonly<Record<string, RebootNeed>
 }
 
 /** The processes of services on which other hosts may depend. */
-export const PROCESSES = [
+export const SERVICE_PROCESSES = [
   'ceph-osd',
   'ceph-mon',
   'mariadbd',
@@ -81,4 +81,4 @@ export const PROCESSES = [
   'cinder-volume',
 ] as const;
 
-export type ServiceProcess = (typeof PROCESSES)[number];
+export type ServiceProcess = (typeof SERVICE_PROCESSES)[number];

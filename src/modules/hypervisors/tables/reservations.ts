@@ -5,7 +5,7 @@ import type { Fleet } from '../../openstack/fleet/cloud.ts';
 import { earlierReservedReason } from '../names/earlier-releases.ts';
 
 /** Hypervisors that were emptied or are being emptied, by name. */
-export const RESERVED = defineTable<Reservation>('reserved');
+export const RESERVATIONS = defineTable<Reservation>('reserved');
 
 export type Reservation = {
   /** The run that has disabled it. */
@@ -31,7 +31,7 @@ export function reservedReason({ run, until, forRestarts }: Reservation): string
 }
 
 /** Whether a hypervisor is disabled because of this reservation, by this release or an earlier one. */
-export function isReasonOf(reserved: Reservation, disabled: string | undefined): boolean {
+export function isReasonOfReservation(reserved: Reservation, disabled: string | undefined): boolean {
   return disabled === reservedReason(reserved) || disabled === earlierReservedReason(reserved);
 }
 
@@ -48,7 +48,7 @@ export function isReserved(
   { name, disabled }: { readonly name: string; readonly disabled?: string | undefined },
 ): boolean {
   const reservation = reservations[name];
-  return reservation !== undefined && isReasonOf(reservation, disabled);
+  return reservation !== undefined && isReasonOfReservation(reservation, disabled);
 }
 
 /** The fleet as it would be without reservations. */

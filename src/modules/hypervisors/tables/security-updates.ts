@@ -10,7 +10,7 @@ import { type ConvertedTable, defineConvertedTable } from '../../../core/engine/
 export type UpdateStage = 'installed' | 'pending' | 'held' | 'missing';
 
 /** The `package` of an update that stands for a snapshot of all packages. Its `version` is the snapshot's name. */
-export const SNAPSHOT = 'snapshot';
+export const REPO_SNAPSHOT = 'snapshot';
 
 export type OpenUpdate = {
   /** `kernel`, `snapshot`, or the name of a source package. */

@@ -6,7 +6,9 @@ import type { Resources } from '../../openstack/fleet/cloud.ts';
 import type { Life } from '../../openstack/fleet/server-lifetimes.ts';
 
 /** The load of each hypervisor. The table is small enough to be read as a whole for every page. */
-export const LOADS = defineConvertedTable<HypervisorLoad>('hypervisor-loads', { instants: { at: true } });
+export const HYPERVISOR_LOADS = defineConvertedTable<HypervisorLoad>('hypervisor-loads', {
+  instants: { at: true },
+});
 /** The servers on each hypervisor, at the time of its load. */
 export const SERVER_LISTS = defineTable<readonly StoredServer[]>('hypervisor-servers');
 /** The latest moves of each server by its id, with the oldest first. The row is deleted with the server. */

@@ -16,10 +16,10 @@ import {
   planRolling,
   type RollingPlan,
 } from '../rolling.ts';
+import { checkMemberNeeds } from './check-member-needs.ts';
 import { inspectClusters } from './inspect-clusters.ts';
 import { inspectSnapshots, whyNoPackages } from './inspect-packages.ts';
 import { inspectLateMachines, type Lateness } from './late-machines.ts';
-import { surveyMembers } from './survey-members.ts';
 
 type Ctx = Context<RollSettings>;
 
@@ -42,7 +42,7 @@ export async function planServices(
   const notOffered = machines.filter((name) => !offered.includes(name));
   const toOffer = await lackingSnapshot(ctx, scope, notOffered);
   const [health, locked] = await Promise.all([inspectClusters(ctx, scope), inspectSnapshots(ctx, scope)]);
-  const observed = await surveyMembers(ctx, scope, health, machines);
+  const observed = await checkMemberNeeds(ctx, scope, health, machines);
   const earlierFailure = await whyStillFailing(ctx, scope, machines);
   // A late machine is offered the wanted snapshot even if it is on it, in case another one was selected for it.
   const toOfferAgain = late.flatMap(({ name }) =>

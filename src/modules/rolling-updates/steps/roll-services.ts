@@ -6,8 +6,8 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { whyOutside, whyTooLate } from '../../../core/steps/maintenance-window.ts';
 import { runRemotely } from '../../../core/steps/remote-command.ts';
+import { controllerSettings } from '../../hypervisors/reboot/steps/check-controllers.ts';
 import { finishEarlierReboot, rebootController } from '../../hypervisors/reboot/steps/reboot-controller.ts';
-import { controllerSettings } from '../../hypervisors/reboot/steps/survey-controllers.ts';
 import { listInvocations, type UnitInvocations } from '../offers.ts';
 import { restartRequest } from '../restart-units.ts';
 import type { RollSettings } from '../roll-options.ts';
@@ -25,13 +25,13 @@ import {
   whyNotDone,
 } from '../rolling.ts';
 import { awaitHealthyClusters, pollClusters, whyUnexpectedRestarts } from './await-clusters.ts';
+import { checkMemberNeeds } from './check-member-needs.ts';
 import { guardAgain, knowsWhenInstalled } from './guard-services.ts';
 import { inspectClusters } from './inspect-clusters.ts';
 import { updateCommand } from './install-packages.ts';
 import { awaitLateMachines, updateGuards } from './late-machines.ts';
 import { offerMinutes, offerTo } from './offer-packages.ts';
 import { FUTILE_ACTIONS, planServices, readClaims, type ServicePlan } from './plan-services.ts';
-import { surveyMembers } from './survey-members.ts';
 
 type Ctx = Context<RollSettings>;
 
@@ -226,7 +226,7 @@ async function awaitBack(ctx: Ctx, action: MachineAction, turnNumber: number): P
     const next =
       act === 'restart'
         ? planRestart(observed, name)
-        : planNextAction(await surveyMembers(ctx, scope, observed, [name]), name);
+        : planNextAction(await checkMemberNeeds(ctx, scope, observed, [name]), name);
     const isStillNeeded = next !== undefined && isSameAction(next, action);
     const fingerprint = isStillNeeded ? fingerprintAction(next) : undefined;
     if (fingerprint !== undefined) scope.table(FUTILE_ACTIONS).set(`${name} ${act}`, fingerprint);

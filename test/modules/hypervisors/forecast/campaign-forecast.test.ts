@@ -431,12 +431,12 @@ it('makes a longer window conditional if only the assumed speed of migrations re
 });
 
 it('counts a manual reboot once, at its boot time', () => {
-  const surveys = [
+  const checks = [
     { hv1: needsReboot(), hv2: { need: 'unclear', why: 'no answer' } as const },
     { hv1: { ...needsNone(), bootedAt: iso('24T15:00') }, hv2: needsNone() },
     { hv1: needsReboot(), hv2: needsNone() },
   ];
-  const progress = surveys.reduce(
+  const progress = checks.reduce(
     (before, needs, day) =>
       advanceProgress(before, needs, { records: {}, now: new Date(at(`${24 + day}T08:00`)).getTime() }),
     NO_PROGRESS,

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { PLAN_OBSTACLES } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
-import { WAITS } from '../../../../src/modules/hypervisors/tables/waits.ts';
+import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { server, size } from '../../../support/builders.ts';
 import { UPDATE } from '../../../support/fake-host.ts';
 import { KIM, StagedRun, verdictOf } from '../support/staged-run.ts';
@@ -28,7 +28,8 @@ describe('a campaign', () => {
   ])('sees an enabled hypervisor whose wait began %s the cloud was read as %s', async (when, code) => {
     run.cloud.add(server('a', 'hv1', { pinned: 'PCI device of class gpu' }));
     const value = () => ({ run: run.id, since: run.now.toISOString() });
-    const beginWait = () => run.control.setRow({ table: WAITS, key: 'hv1', value: value() }, KIM);
+    const beginWait = () =>
+      run.control.setRow({ table: WAITING_HYPERVISORS, key: 'hv1', value: value() }, KIM);
     const readFleet = run.cloud.trackedFleet.bind(run.cloud);
     run.before('plan', async ({ cloud }) => {
       if (when === 'before') await beginWait();

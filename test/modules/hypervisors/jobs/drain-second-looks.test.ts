@@ -1,7 +1,7 @@
 /** A drain checks each server again before it disturbs it: the tests change the world between the check and the act. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
-import { WAITS } from '../../../../src/modules/hypervisors/tables/waits.ts';
+import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { server, size } from '../../../support/builders.ts';
 import { KIM, StagedRun, verdictOf } from '../support/staged-run.ts';
 import { answerGuests, type Change, GIVEN_BACK, refuse } from '../support/world-changes.ts';
@@ -182,7 +182,7 @@ it('records a wait in the step that disables the hypervisor', async () => {
   run.cloud.add(server('a', 'hv1', { pinned: 'PCI device of class gpu' }));
   let wait: unknown;
   run.before('begin to wait for hv1', async () => {
-    wait = await run.control.row(WAITS, 'hv1');
+    wait = await run.control.row(WAITING_HYPERVISORS, 'hv1');
     change('a', { status: 'SHUTOFF' });
   });
 

@@ -7,7 +7,7 @@ import type { Recovery } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
 import explainHypervisor from '../../../../src/modules/hypervisors/actions/explain.ts';
-import { recoveryOf } from '../../../../src/modules/hypervisors/tables/hand-back.ts';
+import { undoInstructionsFor } from '../../../../src/modules/hypervisors/tables/hand-back.ts';
 import { ConvergedSite, HOSTS } from '../../../support/converged-site.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';
 import { FakeSite } from '../../../support/fake-site.ts';
@@ -107,7 +107,7 @@ describe('hypervisors with Ceph OSDs', () => {
     site.useAsControllers();
     ceph.noout.add('hv1');
     const state = { osds: [0], monitors: [], unflagged: ['hv1'], peers: [] };
-    const undo = JSON.stringify(recoveryOf('hv1', { kind: 'role', role: 'ceph', state }).undo);
+    const undo = JSON.stringify(undoInstructionsFor('hv1', { kind: 'role', role: 'ceph', state }).undo);
     const { control, finish } = await create('return-orphan', { hypervisor: 'hv1' });
     const file = {
       run: 'update-osism~20261123T220000Z~roll',

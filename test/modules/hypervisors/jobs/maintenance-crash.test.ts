@@ -9,7 +9,7 @@ import { isOver } from '../../../../src/core/engine/runs/runs.ts';
 import { undrain } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
 import { rebootReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
 import { recordEmptyReboot } from '../../../../src/modules/hypervisors/reboot/steps/reset-host.ts';
-import { recoveryOf } from '../../../../src/modules/hypervisors/tables/hand-back.ts';
+import { undoInstructionsFor } from '../../../../src/modules/hypervisors/tables/hand-back.ts';
 import { MAINTENANCES } from '../../../../src/modules/hypervisors/tables/maintenances.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { type DeathPoint, eventually, openTestBed, type TestBed } from '../../../support/engine.ts';
@@ -78,7 +78,7 @@ async function play(job: keyof typeof OPTIONS, nth?: number) {
   if (job === 'return-orphan') {
     const reason = rebootReason('lost~1');
     hv2.disabled = reason;
-    const { command, undo } = recoveryOf('hv2', { kind: 'disabled', reason });
+    const { command, undo } = undoInstructionsFor('hv2', { kind: 'disabled', reason });
     const file = {
       id: 'hv2',
       subject: 'hypervisor hv2',

@@ -303,7 +303,7 @@ describe('empty hypervisors', () => {
     const fleet = cloud.fleet.bind(cloud);
     cloud.fleet = async () => {
       looks += 1;
-      // After the survey and the plan, but before each is checked again.
+      // After the fleet check and the plan, but before each is checked again.
       if (looks === 3) for (const hv of ['hv1', 'hv2']) cloud.add(server(`late-${hv}`, hv));
       return fleet();
     };

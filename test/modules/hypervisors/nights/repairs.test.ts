@@ -6,7 +6,7 @@ import { whyServer } from '../../../../src/modules/hypervisors/actions/explain-s
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import { listMaintenances } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
-import { WAITS } from '../../../../src/modules/hypervisors/tables/waits.ts';
+import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { beginColdMigration } from '../../../../src/simulation/cloud/cold-migration.ts';
 import { cordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { reboot } from '../../../../src/simulation/cloud/power.ts';
@@ -137,7 +137,7 @@ it('refuses a maintenance drain immediately while a campaign is waiting for the 
   const { engine, start, drain, show } = await open();
   const run = await start('drain-hypervisor', { hypervisor: 'hv02', reason: 'any open run', until: '4h' });
   await engine.control.setRow(
-    { table: WAITS, key: 'hv01', value: { run, since: '2026-11-24T20:00:00Z' } },
+    { table: WAITING_HYPERVISORS, key: 'hv01', value: { run, since: '2026-11-24T20:00:00Z' } },
     { by: 'test', why: 'test' },
   );
 

@@ -1,10 +1,10 @@
 /** Hold-off commands: their placeholders, and the quoted undo commands in the hand-back file. */
 import { describe, expect, it } from 'vitest';
 import {
-  fillFor,
+  fillInHypervisor,
   fillMatchers,
-  namesHypervisor,
-  unknownNames,
+  hasHypervisorPlaceholder,
+  unknownPlaceholders,
 } from '../../../../src/modules/hypervisors/names/placeholders.ts';
 import {
   fillHoldOffCommand,
@@ -22,13 +22,13 @@ describe('placeholders for the hypervisor name', () => {
     { text: '{{ hypervisor }} {{ shortname }}', filled: 'hv01.example.org hv01' },
     { text: 'osd', filled: 'osd' },
   ])('fills in the hypervisor name in the template $text', ({ text, filled }) => {
-    expect(fillFor(text, HV)).toBe(filled);
+    expect(fillInHypervisor(text, HV)).toBe(filled);
   });
 
   it('recognises valid placeholders for the hypervisor name', () => {
-    expect(unknownNames('{{ hypervisor }} {{ host }} {{shortname}} {{}}')).toEqual(['host', '']);
-    expect(namesHypervisor('instance {{ host }}')).toBe(false);
-    expect(namesHypervisor('{{ shortname }}:.*')).toBe(true);
+    expect(unknownPlaceholders('{{ hypervisor }} {{ host }} {{shortname}} {{}}')).toEqual(['host', '']);
+    expect(hasHypervisorPlaceholder('instance {{ host }}')).toBe(false);
+    expect(hasHypervisorPlaceholder('{{ shortname }}:.*')).toBe(true);
   });
 
   it('matches only the exact hypervisor name in an alert matcher', () => {

@@ -1,4 +1,4 @@
-/** A hypervisor's displayed status, derived from its last survey and its last reboot. */
+/** A hypervisor's displayed status, derived from its last fleet check and its last reboot. */
 import { expect, it } from 'vitest';
 import { type EpochMs, toIso } from '../../../../src/common/time/instant.ts';
 import { rebootReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';

@@ -18,7 +18,7 @@ import {
 } from '../../../../src/modules/hypervisors/state/fleet-outlook.ts';
 import { judgeDelivery } from '../../../../src/modules/hypervisors/state/notice-delivery.ts';
 import { groupObstructed, obstructedItem } from '../../../../src/modules/hypervisors/state/obstructed.ts';
-import { seenHypervisors } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
+import { mergeFleetCheck } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { nextRebootRecord } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { hypervisor } from '../../../support/builders.ts';
 import { CLAIM, NEEDS_REBOOT, type Rows, SEEN_AT, statusFromRows } from '../support/stored-facts.ts';
@@ -193,7 +193,7 @@ it.each([
   const fleet = { hypervisors: [hypervisor('hv1')], servers: [] };
   let rows = new Map<string, Rows['seen']>();
   for (const [n, hv1] of answers.entries())
-    rows = seenHypervisors(rows, { fleet, needs: { hv1 }, at: day(n) });
+    rows = mergeFleetCheck(rows, { fleet, needs: { hv1 }, at: day(n) });
 
   expect(statusOf({ seen: rows.get('hv1')! }).unpatchedSince).toBe(since);
 });
@@ -201,24 +201,24 @@ it.each([
 it.each([
   ['keeps a disable reason that a run has written since it began', day(2), 'ours'],
   ['replaces a disable reason that is older than it', day(0), undefined],
-])('a survey %s', (_, switchedAt, disabled) => {
+])('a fleet check %s', (_, switchedAt, disabled) => {
   const fleet = { hypervisors: [hypervisor('hv1')], servers: [] };
   const before = new Map([['hv1', { ...seen, disabled: 'ours', switchedAt }]]);
 
-  const after = seenHypervisors(before, { fleet, needs: {}, at: day(1) });
+  const after = mergeFleetCheck(before, { fleet, needs: {}, at: day(1) });
 
   expect(after.get('hv1')?.disabled).toBe(disabled);
 });
 
 it.each([
-  ['keeps what a faster survey has seen since it began', day(2), ['no', 4]],
+  ['keeps what a faster fleet check has seen since it began', day(2), ['no', 4]],
   ['replaces what was seen before it began', day(0), ['yes', 0]],
   ['replaces what a clock has dated in the future', day(9), ['yes', 0]],
-])('a slow survey %s', (_, at, expected) => {
+])('a slow fleet check %s', (_, at, expected) => {
   const fleet = { hypervisors: [hypervisor('hv1')], servers: [] };
   const before = new Map([['hv1', { ...seen, at, answer: { ...NEEDS_REBOOT, need: 'no' as const, at } }]]);
 
-  const after = seenHypervisors(before, { fleet, needs: { hv1: NEEDS_REBOOT }, at: day(1) }, day(3)).get(
+  const after = mergeFleetCheck(before, { fleet, needs: { hv1: NEEDS_REBOOT }, at: day(1) }, day(3)).get(
     'hv1',
   );
 

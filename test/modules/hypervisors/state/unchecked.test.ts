@@ -1,4 +1,4 @@
-/** Detection of a survey in which no hypervisor could be checked, and the message that explains it. */
+/** Detection of a fleet check in which no hypervisor could be checked, and the message that explains it. */
 import { describe, expect, it } from 'vitest';
 import { formatNoneChecked, noneChecked } from '../../../../src/modules/hypervisors/state/unchecked.ts';
 import type { RebootNeed } from '../../../../src/modules/hypervisors/tables/reboot-need.ts';

@@ -177,7 +177,7 @@ function expectMailToAgree({ hypervisors, fixes }: FleetView, mail: string): num
   return obstacles.length;
 }
 
-/** No host is ever downgraded, so "fixed" must be true at any time. Just after a survey, everything must be. */
+/** No host is ever downgraded, so "fixed" must be true at any time. Just after a fleet check, everything must be. */
 async function expectTruth(site: ConfiguredSite, isSurveyed: boolean): Promise<void> {
   const {
     hypervisors,

@@ -14,7 +14,7 @@ import {
 } from '../../../../src/modules/hypervisors/tables/nights.ts';
 import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import {
-  LOADS,
+  HYPERVISOR_LOADS,
   SERVER_LISTS,
   type StoredServer,
 } from '../../../../src/modules/hypervisors/tables/servers.ts';
@@ -134,7 +134,7 @@ export function pastNights(size: number, date: string): Record<string, Record<st
       };
     }),
     [SERVER_LISTS]: servers,
-    [LOADS.name]: rowsOf(names, (name) => {
+    [HYPERVISOR_LOADS.name]: rowsOf(names, (name) => {
       const { length } = servers[name]!;
       const used = { ramMb: length * 16 * 1024, vcpus: 4 * length, diskGb: 80 * length };
       return { at: at(401), servers: length, capacity: CAPACITY, used };

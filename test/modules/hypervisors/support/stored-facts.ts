@@ -5,7 +5,7 @@ import type { JudgedHost } from '../../../../src/modules/hypervisors/probe/packa
 import { hypervisorStatus } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
 import { readConfiguredSite } from '../../../../src/modules/hypervisors/state/site.ts';
 import { judgePlan, type StoredFacts } from '../../../../src/modules/hypervisors/state/stored-facts.ts';
-import type { PlanVerdict } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
+import type { PlanObstacles } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
 
 export const SEEN_AT = Date.parse('2026-11-24T22:00:00Z');
 
@@ -39,7 +39,7 @@ export function hostRunning(version: string): JudgedHost {
 }
 
 export interface Rows extends Omit<StoredFacts, 'site' | 'plan'> {
-  readonly obstacle?: PlanVerdict;
+  readonly obstacle?: PlanObstacles;
   readonly armed?: Armed;
 }
 

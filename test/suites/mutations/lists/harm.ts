@@ -42,7 +42,13 @@ export const HARM_GUARDS = [
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/wait-for-ring.ts',
     ['test/modules/hypervisors/reboot/steps/wait-for-ring.test.ts'],
-    [['a hypervisor that has waited holds no place in its ring', 'scope.table(WAITS).delete(name);', '{}']],
+    [
+      [
+        'a hypervisor that has waited holds no place in its ring',
+        'scope.table(WAITING_HYPERVISORS).delete(name);',
+        '{}',
+      ],
+    ],
   ),
   ...mutantsOf('src/modules/hypervisors/reboot/steps/reboot.ts', HARM, [
     ['a host is rebooted after another has crashed', '(await whyHarmForbids(ctx, scope))', 'undefined'],

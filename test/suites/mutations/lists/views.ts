@@ -40,7 +40,7 @@ export const VIEWS = [
     ['test/modules/hypervisors/state/obstacles.test.ts'],
     [['an open breaker is said to wait for others', "code !== 'breaker-open'", 'true']],
   ),
-  ...mutantsOf(`${SOURCE}/campaign/steps/survey.ts`, VIEW, [
+  ...mutantsOf(`${SOURCE}/campaign/steps/check-fleet.ts`, VIEW, [
     ['the answers of a trial are stored', 'needs: needsBySiteRules', 'needs'],
   ]),
   ...mutantsOf(`${SOURCE}/campaign/steps/review-hypervisors.ts`, VIEW, [

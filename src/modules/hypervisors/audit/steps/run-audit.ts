@@ -20,7 +20,7 @@ import { readViewInStep } from '../../state/steps/read-view.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
-import { RESERVED } from '../../tables/reservations.ts';
+import { RESERVATIONS } from '../../tables/reservations.ts';
 import {
   type AuditFinding,
   type AuditInput,
@@ -78,7 +78,7 @@ export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Pro
       orphaned: listOrphanedChanges((await table(ORPHANS).all()).values()).map(
         ({ hypervisor }) => hypervisor,
       ),
-      reserved: Object.fromEntries(await table(RESERVED).all()),
+      reserved: Object.fromEntries(await table(RESERVATIONS).all()),
     };
     const review = { site: { ...site, armed: armedAsInDryRun(site.armed) }, needs: input.needs };
     const obstructed =

@@ -8,7 +8,7 @@ import type { Secret } from '../../../../core/config/secret.ts';
 import type { Clients } from '../../../../core/context.ts';
 import type { HttpSettings } from '../../../../core/http-client/client.ts';
 import { cloudChoiceOf } from '../../../openstack/api/settings/cloud-choice.ts';
-import { fillFor } from '../../names/placeholders.ts';
+import { fillInHypervisor } from '../../names/placeholders.ts';
 import type { Bmc } from '../bmc.ts';
 import type { CallIronic } from './ironic.ts';
 
@@ -42,7 +42,7 @@ export function bmcsOf(
 }
 
 function formatAddress({ redfish, ipmi, ironic }: Entry, name: string): string {
-  return fillFor(redfish ?? ipmi ?? `${ironic?.cloud ?? ironic?.url} ${ironic?.node}`, name);
+  return fillInHypervisor(redfish ?? ipmi ?? `${ironic?.cloud ?? ironic?.url} ${ironic?.node}`, name);
 }
 
 async function open(entry: Entry, name: string, secrets: Secret[]): Promise<Bmc> {
@@ -50,15 +50,15 @@ async function open(entry: Entry, name: string, secrets: Secret[]): Promise<Bmc>
   const login = user && password ? { user, password: await password.refresh() } : undefined;
   if (ipmi !== undefined) {
     const { openIpmi } = await import('./ipmi.ts');
-    return openIpmi({ address: fillFor(ipmi, name), cipherSuite, ...login! });
+    return openIpmi({ address: fillInHypervisor(ipmi, name), cipherSuite, ...login! });
   }
   const http = { login, ca: ca ? await readFile(ca, 'utf8') : undefined };
   if (ironic !== undefined) {
     const { openIronic } = await import('./ironic.ts');
-    return openIronic(await connectIronic(ironic, http, secrets), fillFor(ironic.node, name));
+    return openIronic(await connectIronic(ironic, http, secrets), fillInHypervisor(ironic.node, name));
   }
   const { openRedfish } = await import('./redfish.ts');
-  return openRedfish({ url: fillFor(redfish!, name), fingerprints, ...http });
+  return openRedfish({ url: fillInHypervisor(redfish!, name), fingerprints, ...http });
 }
 
 async function connectIronic(

@@ -17,7 +17,7 @@ import { listMigratingServers } from '../../reboot/plan/why-held.ts';
 import { whyAllStopped } from '../../state/exclusions.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
-import { WAITS } from '../../tables/waits.ts';
+import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { listPendingReboots, listStillLackingFixes } from '../campaign-progress.ts';
 import { parallelRulesOf } from '../campaign-rules.ts';
 import { Next, type NextDrain, nextDrain, whyTooManyOutOfService } from '../parallel/parallel-scheduler.ts';
@@ -180,7 +180,8 @@ async function findOtherDrain(ctx: Campaign, scope: StepScope, fleet: Fleet): Pr
   for (const { name, disabled = '' } of fleet.hypervisors) {
     const run = runOf(disabled);
     if (run === undefined || isInTree(run, ctx.runId)) continue;
-    if ((await scope.hasEnded(run)) || (await scope.table(WAITS).get(name)) !== undefined) continue;
+    if ((await scope.hasEnded(run)) || (await scope.table(WAITING_HYPERVISORS).get(name)) !== undefined)
+      continue;
     const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
     const isMoving =
       listMigratingServers(servers, ctx.options).length > 0 || servers.some(({ task }) => task !== undefined);

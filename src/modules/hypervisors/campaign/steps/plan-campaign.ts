@@ -22,9 +22,9 @@ import { splitHeldHypervisors } from '../plan-obstacles.ts';
 import { describePlan } from '../reboot-report.ts';
 import { settingsHints } from '../settings-hints.ts';
 import { awaitImminentRestarts } from './announce-restarts.ts';
+import { checkFleet } from './check-fleet.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 import { recordObstacles } from './review-hypervisors.ts';
-import { survey } from './survey.ts';
 
 export type CampaignPlan = ReportedPlan & {
   readonly needs: RebootPlanInput['needs'];
@@ -40,7 +40,7 @@ export type CampaignPlan = ReportedPlan & {
 
 /** Changes nothing in the cloud. Every hypervisor that is left out is noted with the reason. */
 export async function planCampaign(ctx: Campaign, deadline?: EpochMs): Promise<CampaignPlan> {
-  const needs = await survey(ctx, {
+  const needs = await checkFleet(ctx, {
     ...ctx.options,
     refresh: ctx.acting && ctx.options.install !== undefined,
   });

@@ -25,7 +25,7 @@ import { readUrgencies } from '../../state/steps/read-urgencies.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';
 import { SERVER_LIFETIMES } from '../../tables/servers.ts';
-import { type RunningWait, WAITS } from '../../tables/waits.ts';
+import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 import { LOST_SERVERS } from '../../tables/watched-servers.ts';
 import { readStartLimits } from './read-start-limits.ts';
 
@@ -59,7 +59,7 @@ export async function readPlannerInput(
   const isWanted = (name: string) =>
     needs[name]?.need === 'yes' && (only === undefined || only.includes(name));
   const cloud = cloudForRules(ctx.cloud, site.options);
-  const earlierWaits = await table(WAITS).all();
+  const earlierWaits = await table(WAITING_HYPERVISORS).all();
   const trackedFleet = await withCandidates(cloud, await cloud.trackedFleet(), ({ hypervisor }) =>
     isWanted(hypervisor),
   );
@@ -151,11 +151,13 @@ async function readWaits(
   {
     earlierWaits,
     waitRuns = new Map(),
-  }: Pick<PlannerInputSubject, 'waitRuns'> & { readonly earlierWaits: ReadonlyMap<string, RunningWait> },
+  }: Pick<PlannerInputSubject, 'waitRuns'> & {
+    readonly earlierWaits: ReadonlyMap<string, WaitingHypervisor>;
+  },
 ) {
-  const waiting: Record<string, RunningWait> = {};
+  const waiting: Record<string, WaitingHypervisor> = {};
   const comingDisableReasons = new Map<string, string>();
-  for (const [name, wait] of await table(WAITS).all()) {
+  for (const [name, wait] of await table(WAITING_HYPERVISORS).all()) {
     if (await hasEnded(wait.run)) continue;
     waiting[name] = wait;
     if (earlierWaits.get(name)?.run !== wait.run) comingDisableReasons.set(name, rebootReason(wait.run));

@@ -3,7 +3,7 @@
 import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
-import { openDeadlines } from '../../tables/deadlines.ts';
+import { readOpenDeadlines } from '../../tables/deadlines.ts';
 import { listFirstFailures, nextRunKey } from '../campaign-progress.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { CampaignStop } from '../night-tally.ts';
@@ -26,7 +26,7 @@ export async function retryRemaining(ctx: Campaign, night: CampaignNight): Promi
   const hasOtherFailures = failed.some(({ isMigrationFault }) => !isMigrationFault);
   // A deadline of the option `by` counts for every drain here, and `dueAt` only for the drain of its own hypervisor.
   const watchedDeadlines = hasOtherFailures
-    ? await ctx.step('read open deadlines', { effect: 'read', label }, openDeadlines)
+    ? await ctx.step('read open deadlines', { effect: 'read', label }, readOpenDeadlines)
     : [];
   const toRetry = failed.flatMap(({ planned, isMigrationFault }) => {
     const isUnderDeadline = watchedDeadlines.length > 0 || planned.dueAt !== undefined;

@@ -7,8 +7,8 @@ import type { MovedServer } from '../../names/moved-server.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../names/reason.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
-import { isReasonOf, RESERVED } from '../../tables/reservations.ts';
-import { recordChange } from '../../tables/steps/record-seen.ts';
+import { isReasonOfReservation, RESERVATIONS } from '../../tables/reservations.ts';
+import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
 import { describeCordon, handBackDisabled, ownReason, removalReason } from '../disable-reason.ts';
 import { assertServersUnharmed, type MovedServers, SETTLE_MS } from './assert-unharmed.ts';
 import { noteBackInService } from './due-back.ts';
@@ -44,8 +44,8 @@ export async function disableInNova(
     { effect: 'idempotent', disruptive: true, label: `Disable ${name} in Nova`, phase: 'disable' },
     async (scope) => {
       const { disabled } = await ctx.cloud.service(name);
-      const reservation = await scope.table(RESERVED).get(name);
-      const isReserved = reservation !== undefined && isReasonOf(reservation, disabled);
+      const reservation = await scope.table(RESERVATIONS).get(name);
+      const isReserved = reservation !== undefined && isReasonOfReservation(reservation, disabled);
       const isFree = disabled === undefined || disabled === ctx.takenOver || isReserved;
       // An earlier attempt of this step may already have disabled the hypervisor.
       const isOurs = disabled === reason;
@@ -56,8 +56,8 @@ export async function disableInNova(
           return { ours: false, why };
         }
       }
-      if (reservation !== undefined) scope.table(RESERVED).delete(name);
-      await recordChange(scope, name, { disabled: reason, switchedAt: scope.now().getTime() });
+      if (reservation !== undefined) scope.table(RESERVATIONS).delete(name);
+      await recordHypervisorChange(scope, name, { disabled: reason, switchedAt: scope.now().getTime() });
       record?.(scope);
       if (isOurs) return { ours: true };
       await handBackDisabled(ctx.handback, name, reason, { takenOver: ctx.takenOver });
@@ -87,7 +87,7 @@ export async function enableInNova(
       await ctx.cloud.uncordon(name);
       scope.log.info('Back in service.');
     }
-    await recordChange(scope, name, {
+    await recordHypervisorChange(scope, name, {
       disabled: disabled === reason ? undefined : disabled,
       switchedAt: scope.now().getTime(),
       drainedSince: true,

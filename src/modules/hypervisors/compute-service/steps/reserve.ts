@@ -7,13 +7,13 @@ import { CLEANUP } from '../../../../core/steps/try-step.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
 import {
-  isReasonOf,
-  RESERVED,
+  isReasonOfReservation,
+  RESERVATIONS,
   type Reservation,
   type Reservations,
   reservedReason,
 } from '../../tables/reservations.ts';
-import { recordChange } from '../../tables/steps/record-seen.ts';
+import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
 import { describeCordon, handBackDisabled } from '../disable-reason.ts';
 import { assertServersUnharmed } from './assert-unharmed.ts';
 import { type DisableResult, handBackSubject } from './cordon.ts';
@@ -28,7 +28,7 @@ export type ReservationEnd =
 
 /** To be called inside a step. */
 export async function readReservations({ table }: Pick<StepScope, 'table'>): Promise<Reservations> {
-  return Object.fromEntries(await table(RESERVED).all());
+  return Object.fromEntries(await table(RESERVATIONS).all());
 }
 
 /**
@@ -77,7 +77,7 @@ export async function reserve(
   const options = { effect: 'idempotent', disruptive: true, label: `Disable and reserve ${name}` } as const;
   return ctx.step<DisableResult>(`reserve ${name}`, options, async (scope) => {
     const { disabled } = await ctx.cloud.service(name);
-    if (disabled !== undefined && !isReasonOf(row, disabled)) {
+    if (disabled !== undefined && !isReasonOfReservation(row, disabled)) {
       const why = describeCordon(disabled);
       scope.skipped(why);
       return { ours: false, why };
@@ -86,7 +86,7 @@ export async function reserve(
       await handBackDisabled(ctx.handback, name, reason);
       await ctx.cloud.cordon(name, reason);
     }
-    scope.table(RESERVED).set(name, row);
+    scope.table(RESERVATIONS).set(name, row);
     return { ours: true };
   });
 }
@@ -102,7 +102,7 @@ export async function endReservation(
 ): Promise<ReservationEnd> {
   const options = { ...CLEANUP, timeoutMs: 20 * 60_000, label: `End the reservation of ${name}` };
   return ctx.step<ReservationEnd>(`give back ${name}`, options, async (scope) => {
-    const rows = scope.table(RESERVED);
+    const rows = scope.table(RESERVATIONS);
     const row = await rows.get(name);
     if (row === undefined || row.run !== run) return { to: ReleasedTo.campaign };
     const whyHarmed = await whyServersAreHarmed(ctx, moved, scope);
@@ -111,11 +111,11 @@ export async function endReservation(
       return { to: ReleasedTo.operator, why: whyHarmed };
     }
     const { disabled } = await ctx.cloud.service(name);
-    if (isReasonOf(row, disabled)) await ctx.cloud.uncordon(name);
+    if (isReasonOfReservation(row, disabled)) await ctx.cloud.uncordon(name);
     await ctx.handback.clear(handBackSubject(name));
     rows.delete(name);
-    const otherReason = isReasonOf(row, disabled) ? undefined : disabled;
-    await recordChange(scope, name, { disabled: otherReason, switchedAt: scope.now().getTime() });
+    const otherReason = isReasonOfReservation(row, disabled) ? undefined : disabled;
+    await recordHypervisorChange(scope, name, { disabled: otherReason, switchedAt: scope.now().getTime() });
     return otherReason === undefined
       ? { to: ReleasedTo.service }
       : { to: ReleasedTo.whoeverDisabledIt, why: describeCordon(otherReason) };

@@ -5,7 +5,7 @@ import {
   type ServiceNoticeData,
   toParagraphs,
 } from '../../../openstack/owners/service-notice.ts';
-import { isPlan, type ListEntry } from '../../names/list-entry.ts';
+import { isPlannedEntry, type ListEntry } from '../../names/list-entry.ts';
 import { describeList, describeRestartEffects, describeSubject } from './describe-list.ts';
 
 /** What customers are told about a whole round of reboots. It is the first paragraph of a mail about a list. */
@@ -29,7 +29,7 @@ export function toListMail(entries: readonly ListEntry[], zone: string, round?: 
 
 function introduce(entries: readonly ListEntry[]): string {
   const isAboutFuture = entries.some(
-    (entry) => isPlan(entry) || entry.kind === 'request' || entry.kind === 'live-move',
+    (entry) => isPlannedEntry(entry) || entry.kind === 'request' || entry.kind === 'live-move',
   );
   const yours =
     entries.length === 1 ? 'the machine that runs your server' : 'the machines that run your servers';

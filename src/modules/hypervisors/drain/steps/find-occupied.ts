@@ -18,7 +18,7 @@ interface Search {
   readonly listDomains: string;
 }
 
-/** For a survey: sets `wasOccupied` in the needs. Asks Nova for the open migrations of the cloud. */
+/** For a fleet check: sets `wasOccupied` in the needs. Asks Nova for the open migrations of the cloud. */
 export async function markOccupied(
   ctx: Clients,
   scope: StepScope,

@@ -10,7 +10,7 @@ import type { OwnerRules } from '../../options/owner-options.ts';
 import { describeServerCause } from '../../state/describe-server-cause.ts';
 import type { TrackedNotice } from '../../state/notice-delivery.ts';
 import { OWNER_REFUSALS } from '../../tables/owner-notices.ts';
-import type { RunningWait } from '../../tables/waits.ts';
+import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 import { type Answer, type ConsentStatus, findMailsToSend, judgeConsent, mayNeedMail } from '../consent.ts';
 import { type Agreements, isCoveredByConsent } from '../drain-policy.ts';
 import { unexpiredRefusal } from '../owner-notices.ts';
@@ -89,7 +89,7 @@ export function isOwnerAsked({ consent }: AwaitedServer): boolean {
 export function listConsents(
   awaitedServers: readonly AwaitedServer[],
   { noticeHours }: OwnerRules,
-): NonNullable<RunningWait['agreed']> {
+): NonNullable<WaitingHypervisor['agreed']> {
   const consents = awaitedServers
     .filter(({ answer }) => answer?.kind === 'yes')
     .map((awaited) => [awaited.server.id, { from: earliestRestartOf(awaited, noticeHours) }] as const);

@@ -3,13 +3,13 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Reason } from '../../names/reason.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { PLAN_OBSTACLES } from '../../tables/plan-obstacles.ts';
-import { type RunningWait, WAITS } from '../../tables/waits.ts';
+import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 
 interface WaitProgress {
   readonly name: string;
   /** The servers that can still not leave, whether or not their owners have agreed to a restart. */
   readonly remaining: readonly { readonly id: string }[];
-  readonly agreed?: NonNullable<RunningWait['agreed']>;
+  readonly agreed?: NonNullable<WaitingHypervisor['agreed']>;
 }
 
 /** Returns whether anything has changed. The caller must then end its step, because a wait that continues writes nothing. */
@@ -42,8 +42,8 @@ async function dropEndedServers(
 
 /** Consents are stored with the wait, because they lapse with it. */
 async function recordConsents({ table }: StepScope, { name, agreed = {} }: WaitProgress): Promise<boolean> {
-  const wait = await table(WAITS).get(name);
+  const wait = await table(WAITING_HYPERVISORS).get(name);
   if (wait === undefined || JSON.stringify(wait.agreed ?? {}) === JSON.stringify(agreed)) return false;
-  table(WAITS).set(name, { ...wait, agreed });
+  table(WAITING_HYPERVISORS).set(name, { ...wait, agreed });
   return true;
 }

@@ -5,7 +5,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
-import { recoveryOf } from '../../tables/hand-back.ts';
+import { undoInstructionsFor } from '../../tables/hand-back.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { decideDrain } from '../drain-policy.ts';
 import { shutdownKey } from '../story-moves.ts';
@@ -133,7 +133,12 @@ class StopRequest {
     await this.#ctx.handback.write(
       stoppedServerSubject(guest),
       [`# ${guest.name} on ${from} was stopped for a reboot`, `openstack server start ${guest.id}`],
-      recoveryOf(from, { kind: 'stopped server', id: guest.id, name: guest.name, action: guest.action }),
+      undoInstructionsFor(from, {
+        kind: 'stopped server',
+        id: guest.id,
+        name: guest.name,
+        action: guest.action,
+      }),
     );
     await this.#ctx.cloud.stop(guest.id);
     this.#scope.log.info(`Shutting down ${guest.name}.`, { server: guest.name });

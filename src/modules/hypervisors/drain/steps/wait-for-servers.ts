@@ -14,7 +14,7 @@ import { asReason, loadReason, type StoredReason, storeReason } from '../../name
 import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { describeBlockingServers } from '../../state/describe-servers.ts';
 import { readUrgencies } from '../../state/steps/read-urgencies.ts';
-import { WAITS } from '../../tables/waits.ts';
+import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { waitTermsOf } from '../wait-report.ts';
 import { type CheckWaitSettings, whyWaitIsPointless } from './check-wait.ts';
 import { pollPinnedServers } from './pinned-servers.ts';
@@ -58,7 +58,7 @@ export async function waitForServers(
   } finally {
     const label = `Stop waiting for ${name}`;
     await ctx.step(`stop waiting for ${name}`, { effect: 'idempotent', label }, async (scope) => {
-      scope.table(WAITS).delete(name);
+      scope.table(WAITING_HYPERVISORS).delete(name);
       await dropQuestions(ctx, scope);
     });
   }
@@ -67,7 +67,11 @@ export async function waitForServers(
 /** Lets other runs and all views see that this run is waiting from now on. */
 export function storeWait(ctx: Context<WaitSettings>, { table, since }: StepScope, name: string): void {
   const until = new Date(since.getTime() + waitTermsOf(ctx.options).days * DAY_MS);
-  table(WAITS).set(name, { run: ctx.runId, since: since.toISOString(), until: until.toISOString() });
+  table(WAITING_HYPERVISORS).set(name, {
+    run: ctx.runId,
+    since: since.toISOString(),
+    until: until.toISOString(),
+  });
 }
 
 async function waitUntilServersEnd(

@@ -14,7 +14,7 @@ import { isObstructedSection } from '../../state/obstructed.ts';
 import { describeMissingInstall, summarizeRule } from '../../state/rule/rule-report.ts';
 import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
-import { DEADLINES, openDeadlines } from '../../tables/deadlines.ts';
+import { DEADLINES, readOpenDeadlines } from '../../tables/deadlines.ts';
 import type { ForecastRecord } from '../../tables/forecasts.ts';
 import { makeForecast, storeForecast } from './make-forecast.ts';
 import { readDeadline } from './read-deadline.ts';
@@ -101,7 +101,7 @@ export async function startWatching(ctx: Campaign, plan: CampaignPlan, deadline:
   const { by = '', hosts } = ctx.options;
   const label = 'Compare with known deadlines';
   const isNew = await ctx.step('compare with known deadlines', { effect: 'read', label }, async (scope) => {
-    const open = await openDeadlines(scope);
+    const open = await readOpenDeadlines(scope);
     if (!isDeadlineConfigured(ctx)) return open.every(({ at }) => at !== deadline);
     // Every run sees a configured deadline again. A relative one, such as `8d`, counts from the first run that finds
     // work.

@@ -3,7 +3,7 @@
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { survey } from '../../campaign/steps/survey.ts';
+import { checkFleet } from '../../campaign/steps/check-fleet.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
 import { adviceSections } from '../../state/deadline-advice.ts';
@@ -13,7 +13,7 @@ import { renewForecast } from './refresh-forecast.ts';
 
 /** A cloud that cannot be read does not fail the run, because the known deadlines must be reported all the more. */
 export async function checkDeadlines(ctx: Context<unknown>): Promise<{ headline: string; remark: string }> {
-  const checked = await tryStep(() => surveyAndRenew(ctx));
+  const checked = await tryStep(() => checkFleetAndRenewForecast(ctx));
   const basis = checked.ok
     ? 'Nightshift has checked the machines outside a campaign, and has rebooted nothing.'
     : `Nightshift could not check the machines today, so this report rests on earlier checks. ${asSentence(checked.error.message)}`;
@@ -37,11 +37,11 @@ export async function checkDeadlines(ctx: Context<unknown>): Promise<{ headline:
   return { headline, remark: basis };
 }
 
-async function surveyAndRenew(ctx: Context<unknown>): Promise<void> {
+async function checkFleetAndRenewForecast(ctx: Context<unknown>): Promise<void> {
   const { options } = readCampaignSite(ctx);
   // New updates show only in fresh package lists. They are refreshed wherever a campaign would do so.
   const armed = ctx.scheduleOf?.(CAMPAIGN_JOB).armed ?? false;
-  await survey({ ...ctx, armed }, { ...options, refresh: ctx.acting && options.install !== undefined });
+  await checkFleet({ ...ctx, armed }, { ...options, refresh: ctx.acting && options.install !== undefined });
   const label = 'Update the forecast';
   await ctx.step('forecast', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
     await renewForecast(ctx, scope);

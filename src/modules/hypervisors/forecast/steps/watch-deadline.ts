@@ -9,7 +9,7 @@ import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import { addSections, type StructuredReport } from '../../../../core/reports/report.ts';
 import { toSentences } from '../../../../core/reports/text.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { survey } from '../../campaign/steps/survey.ts';
+import { checkFleet } from '../../campaign/steps/check-fleet.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
@@ -37,7 +37,7 @@ export async function watchDeadline(ctx: WatchContext): Promise<void> {
   if (fix !== undefined) return watchFix(ctx, fix, () => readWatchedSite(ctx));
   const deadline = await readDeadline(ctx, by);
   if (!ctx.acting) {
-    const { forecast } = await surveyAndForecast(ctx, 1, { deadline, progress: NO_PROGRESS });
+    const { forecast } = await checkFleetAndForecast(ctx, 1, { deadline, progress: NO_PROGRESS });
     return ctx.report(toReport(forecast));
   }
   await ctx.step('record the deadline', { effect: 'idempotent' }, async (scope) => {
@@ -74,7 +74,9 @@ async function assessDay(
   day: number,
   { deadline, history }: { deadline: EpochMs; history: WatchHistory },
 ): Promise<DailyReport> {
-  const assessed = await tryStep(() => surveyAndForecast(ctx, day, { deadline, progress: history.progress }));
+  const assessed = await tryStep(() =>
+    checkFleetAndForecast(ctx, day, { deadline, progress: history.progress }),
+  );
   const now = ctx.now().getTime();
   const isLongOverdue = now > deadline + OVERDUE_MS;
   if (!assessed.ok) {
@@ -117,22 +119,22 @@ function toReport({ headline, sections, lines }: ForecastRecord): StructuredRepo
   return { headline, sections: sections ?? [{ key: 'details', items: lines.map((text) => ({ text })) }] };
 }
 
-async function surveyAndForecast(
+async function checkFleetAndForecast(
   ctx: WatchContext,
   day: number,
   { deadline, progress }: { deadline: EpochMs; progress: DeadlineProgress },
 ) {
   const site = readWatchedSite(ctx);
-  const surveyed = await survey(ctx, site.options, `needs, report ${day}`);
+  const allNeeds = await checkFleet(ctx, site.options, `needs, report ${day}`);
   const label = 'Update the forecast';
   return ctx.step(`forecast, report ${day}`, { effect: 'read', label }, async (scope) => {
-    const newProgress = advanceProgress(progress, surveyed, await readExclusions(ctx, scope));
+    const newProgress = advanceProgress(progress, allNeeds, await readExclusions(ctx, scope));
     const needs = Object.fromEntries(
-      Object.entries(surveyed).filter(([name]) => !newProgress.done.includes(name)),
+      Object.entries(allNeeds).filter(([name]) => !newProgress.done.includes(name)),
     );
     const forecast = await makeForecast(ctx, scope, { site, needs, deadline });
     if (ctx.acting) await recordProgress(ctx, scope, { deadline, forecast, progress: newProgress });
-    const kernels = Object.values(surveyed).map((need) =>
+    const kernels = Object.values(allNeeds).map((need) =>
       need.need === 'unclear' ? 'unknown' : need.running,
     );
     return { forecast, progress: newProgress, kernels: countKernels(kernels) };

@@ -8,7 +8,7 @@ import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import { addSections, type ReportSection, type StructuredReport } from '../../../../core/reports/report.ts';
 import { toSentences } from '../../../../core/reports/text.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { survey } from '../../campaign/steps/survey.ts';
+import { checkFleet } from '../../campaign/steps/check-fleet.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
 import { evidenceFiles } from '../../state/fixes/evidence-files.ts';
 import { type FixStatus, isMet } from '../../state/fixes/fix-evidence.ts';
@@ -32,16 +32,16 @@ export async function watchFix(
   if (!mayReport) return ctx.report({ headline: `Another run is already reporting on ${id}.` });
   const endsAt = ctx.now().getTime() + OVERDUE_MS;
   await everyMorning(ctx, async (day) => {
-    const surveyed = await tryStep(() =>
-      survey(ctx, { ...readSite().options, hosts: [] }, `needs, report ${day}`),
+    const fleetCheck = await tryStep(() =>
+      checkFleet(ctx, { ...readSite().options, hosts: [] }, `needs, report ${day}`),
     );
     const report = await ctx.step(`send report ${day}`, { effect: 'idempotent' }, async (scope) => {
-      if (surveyed.ok) await renewForecast(ctx, scope);
+      if (fleetCheck.ok) await renewForecast(ctx, scope);
       const view = await readViewInStep(ctx, scope);
       const fix = view.fixes.find((status) => status.id === id);
       if (fix === undefined)
         return { headline: `${id} is no longer configured.`, code: 'removed', sections: [] };
-      if (!surveyed.ok) return reportFailure(ctx, scope, { id, day, error: surveyed.error });
+      if (!fleetCheck.ok) return reportFailure(ctx, scope, { id, day, error: fleetCheck.error });
       return reportProgress(ctx, scope, { fix, view, day });
     });
     ctx.report(report);

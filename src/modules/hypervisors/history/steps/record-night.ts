@@ -10,7 +10,7 @@ import type { Campaign } from '../../options/campaign-options.ts';
 import { countNight } from '../../state/steps/count-night.ts';
 import { FORECASTS } from '../../tables/forecasts.ts';
 import { type CampaignEntry, NIGHTS, nightOf, nightTable } from '../../tables/nights.ts';
-import { addEntry, NIGHT_RECORD_STEP } from '../../tables/steps/add-night-entry.ts';
+import { addNightEntry, NIGHT_RECORD_STEP } from '../../tables/steps/add-night-entry.ts';
 import { refreshServers } from '../../tables/steps/record-servers.ts';
 import { type NightSummary, summariseNight } from '../night-summary.ts';
 import { listNotRebooted } from '../not-rebooted.ts';
@@ -33,7 +33,7 @@ export async function recordCampaign(
         const start = plannedAt === undefined ? scope.now() : new Date(plannedAt);
         const date = nightOf(start, ctx.zone);
         const forecast = await scope.table(FORECASTS).get(CAMPAIGN_JOB);
-        await addEntry(scope, date, {
+        await addNightEntry(scope, date, {
           kind: 'campaign',
           run: ctx.runId,
           endedAt: scope.now().toISOString(),

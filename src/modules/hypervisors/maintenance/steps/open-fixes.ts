@@ -6,7 +6,7 @@ import type { ReportSection } from '../../../../core/reports/report.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 
-/** An operator may have installed a fix during the maintenance, which only the next survey would show. */
+/** An operator may have installed a fix during the maintenance, which only the next fleet check would show. */
 export async function warnOfOpenFixes(ctx: Context<unknown>, name: string): Promise<ReportSection[]> {
   if (ctx.fixes === undefined) return [];
   const ids = await ctx.step('find open fixes', { effect: 'read' }, async (scope) =>

@@ -34,7 +34,7 @@ import { type Exclusions, whyAllStopped } from '../../state/exclusions.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
-import { WAITS } from '../../tables/waits.ts';
+import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 
 /** `held` says why the hypervisor cannot be drained. */
 export type MaintenancePlan = { readonly campaign: RebootPlan; readonly effects: readonly DrainEffect[] } & (
@@ -175,7 +175,7 @@ function whyNotAllMoved({ options }: MaintenanceContext, servers: readonly Serve
 /** Call this before taking the hypervisor's lease. A campaign that waits for servers can hold that lease for days. */
 export function whyBusy(ctx: MaintenanceContext, name: string): Promise<string | null> {
   return ctx.step('check that no campaign waits for it', { effect: 'read' }, async ({ table, hasEnded }) => {
-    const wait = await table(WAITS).get(name);
+    const wait = await table(WAITING_HYPERVISORS).get(name);
     if (wait === undefined || (await hasEnded(wait.run))) return null;
     return `a campaign is waiting for the servers on this hypervisor to be deleted or stopped; to stop waiting, run: nightshift cancel ${name}`;
   });

@@ -18,7 +18,7 @@ import type { Exclusions } from '../../state/exclusions.ts';
 import type { Urgencies, Urgency } from '../../state/urgency.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { Reservations } from '../../tables/reservations.ts';
-import type { RunningWait } from '../../tables/waits.ts';
+import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 import type { StartLimits } from './start-limits.ts';
 
 export type PlannedReboot = Urgency & {
@@ -208,7 +208,7 @@ export interface RebootPlanInput {
   readonly armed: Armed;
   readonly limit: number;
   /** Waits under way, by hypervisor name. */
-  readonly waiting: Readonly<Record<string, RunningWait>>;
+  readonly waiting: Readonly<Record<string, WaitingHypervisor>>;
   /** Maximum number of hypervisors that may be out of service for a wait. */
   readonly maxWaiting: number;
   /** The ids of the runs that have ended and left a hypervisor disabled. */

@@ -13,7 +13,7 @@ import type { Reason } from '../../names/reason.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { byUrgency } from '../../state/urgency.ts';
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';
-import type { RunningWait } from '../../tables/waits.ts';
+import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 import { PlannedFleet } from './planned-fleet.ts';
 import { isUnderWay, type PlannedReboot, type PlannedWait, type RebootPlanInput } from './reboot-plan.ts';
 import { drainFailedReason, timeOfLastFailure } from './reboot-sort-order.ts';
@@ -22,7 +22,7 @@ import { drainFailedReason, timeOfLastFailure } from './reboot-sort-order.ts';
 export function findRunningWait(
   { waiting }: RebootPlanInput,
   { name, disabled }: Hypervisor,
-): RunningWait | undefined {
+): WaitingHypervisor | undefined {
   const known = waiting[name];
   return known !== undefined && disabled === rebootReason(known.run) ? known : undefined;
 }

@@ -14,7 +14,7 @@ import { isProven } from '../../state/crashes.ts';
 import { type Claims, currentClaim } from '../../tables/claims.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import { failedDrainSinceBoot, type RebootRecord } from '../../tables/reboots.ts';
-import type { RunningWait } from '../../tables/waits.ts';
+import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 import { type GuestInput, type GuestSource, KernelGuests } from './ring-guests.ts';
 import type { StartRule } from './start-rules.ts';
 
@@ -102,7 +102,7 @@ export function listUnderWay(
   {
     ended,
     waiting,
-  }: { readonly ended: readonly string[]; readonly waiting: Readonly<Record<string, RunningWait>> },
+  }: { readonly ended: readonly string[]; readonly waiting: Readonly<Record<string, WaitingHypervisor>> },
 ): string[] {
   return hypervisors.flatMap(({ name, disabled = '' }) => {
     const run = rebootRunOf(disabled);

@@ -17,7 +17,7 @@ import {
   listOtherUsers,
   sharedCommandKey,
 } from '../../tables/applied-commands.ts';
-import { type FilledHoldOffCommand, recoveryOf } from '../../tables/hand-back.ts';
+import { type FilledHoldOffCommand, undoInstructionsFor } from '../../tables/hand-back.ts';
 import { undoLines, whySiteCommandFailed } from '../hold-off.ts';
 
 export interface AppliedCommands {
@@ -130,7 +130,7 @@ async function runBefore(
   name: string,
   { command, paused, scope }: { command: FilledHoldOffCommand; paused: AppliedCommands; scope: StepScope },
 ): Promise<string | undefined> {
-  const recovery = recoveryOf(name, { kind: 'site command', command });
+  const recovery = undoInstructionsFor(name, { kind: 'site command', command });
   await ctx.handback.write(commandSubject(name, command), undoLines(command, name), recovery);
   const why = await sendCommand(ctx, command, scope);
   if (why === undefined)

@@ -1,5 +1,5 @@
 /**
- * Whether a machine may go down, be it a hypervisor or a controller. Surveys, `check-config --connect`, the start of a
+ * Whether a machine may go down, be it a hypervisor or a controller. Fleet checks, `check-config --connect`, the start of a
  * drain and the moment before a reboot all ask here, and an unknown answer always blocks. For use inside a step.
  *
  * The answer is stored in the machine's `RebootNeed`. A failed check turns the need 'yes' into 'unclear' with `unfit`

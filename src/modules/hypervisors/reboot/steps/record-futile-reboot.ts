@@ -7,7 +7,7 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
 import { findNeed } from '../../state/steps/find-need.ts';
 import { detectFutileReboot, FUTILE_REBOOTS } from '../../tables/futile-reboots.ts';
-import { recordChange } from '../../tables/steps/record-seen.ts';
+import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
 
 /** If a run is resumed later than this, a need may have arisen since the reboot, such as the next kernel. */
 const PROMPT_MS = 6 * HOUR_MS;
@@ -28,7 +28,7 @@ export async function recordFutileReboot(
       const need = await findNeed(ctx, name, scope, { settings: ctx.options, rebootedAt });
       const updatesAfterReboot =
         need.need === 'unclear' ? { kind: 'unknown' as const, why: need.why } : need.updates;
-      await recordChange(scope, name, { updatesAfterReboot });
+      await recordHypervisorChange(scope, name, { updatesAfterReboot });
       const isPrompt = now().getTime() - rebootedAt.getTime() < PROMPT_MS;
       const futileReboot = isPrompt ? detectFutileReboot(need, now()) : undefined;
       if (futileReboot === undefined) table(FUTILE_REBOOTS).delete(name);

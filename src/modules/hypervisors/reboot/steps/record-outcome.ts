@@ -6,7 +6,7 @@ import { countNight } from '../../state/steps/count-night.ts';
 import { beginCheck } from '../../state/steps/record-evidence.ts';
 import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
 import { nextRebootRecord, REBOOTS, type RebootDurations } from '../../tables/reboots.ts';
-import { addEntry } from '../../tables/steps/add-night-entry.ts';
+import { addNightEntry } from '../../tables/steps/add-night-entry.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
 import { rebootEntry, rebootStory } from '../reboot-story.ts';
 import type { RebootBaseline } from './check-hypervisor.ts';
@@ -79,7 +79,7 @@ async function addToNight(
   const date = nightOf(story.phases.drain.from, zone);
   const isRecorded = (await scope.table(nightTable(date)).get(run)) !== undefined;
   if (isRecorded && nightOf(scope.now(), zone) !== date) return;
-  await addEntry(scope, date, rebootEntry({ ...outcome, run }, story));
+  await addNightEntry(scope, date, rebootEntry({ ...outcome, run }, story));
   if (outcome.verdict === Verdict.rebooted && (await isBetweenCampaigns(scope, trigger)))
     await countNight(scope, date);
 }

@@ -4,11 +4,11 @@ import { PermanentError } from '../../../../common/errors.ts';
 import { formatInstant } from '../../../../common/format.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { fillMatchers, namesAddress } from '../../names/placeholders.ts';
+import { fillMatchers, hasAddressPlaceholder } from '../../names/placeholders.ts';
 import { precautionDetails } from '../../names/precaution.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
-import { recoveryOf } from '../../tables/hand-back.ts';
+import { undoInstructionsFor } from '../../tables/hand-back.ts';
 import { silenceLines, silenceMark } from '../hold-off.ts';
 
 interface SilenceTerms {
@@ -28,11 +28,13 @@ export async function silenceAlerts(
   const fromMs = Math.max(scope.now().getTime(), new Date(maintenanceEnd ?? 0).getTime());
   const until = new Date(fromMs + (longestBootTimeout(ctx.options) + marginMinutes) * MINUTE_MS);
   const commands = await manager.expireCommands(mark);
-  const recovery = recoveryOf(name, { kind: 'silences' });
+  const recovery = undoInstructionsFor(name, { kind: 'silences' });
   await ctx.handback.write(silencesSubject(name), silenceLines(name, until, commands), recovery);
   let latestEnd = until;
   for (const { matchers } of ctx.options.silences) {
-    const address = Object.values(matchers).some(namesAddress) ? await requireAddress(ctx, name) : undefined;
+    const address = Object.values(matchers).some(hasAddressPlaceholder)
+      ? await requireAddress(ctx, name)
+      : undefined;
     const end = await manager.silence({ mark, matchers: fillMatchers(matchers, name, address), until });
     if (end > latestEnd) latestEnd = end;
   }

@@ -19,7 +19,7 @@ import { readSiteRules } from '../../options/site-rules.ts';
 import { findNeedAgain } from '../../state/steps/find-need.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
-import { WAITS } from '../../tables/waits.ts';
+import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { LOST_SERVERS } from '../../tables/watched-servers.ts';
 import { competesForPlace, limitByRings, listUnderWay, type RingInput } from '../plan/rings.ts';
 import type { RebootWork } from './reboot-work.ts';
@@ -57,7 +57,7 @@ export async function waitForRing(
   if (waited.ok) return undefined;
   const options = { effect: 'idempotent', label: `Stop waiting for the rollout ring of ${name}` } as const;
   await ctx.step(`stop waiting for the ring of ${name}`, options, async ({ table }) =>
-    table(WAITS).delete(name),
+    table(WAITING_HYPERVISORS).delete(name),
   );
   return asReason('step-failed', waited.error.message);
 }
@@ -92,9 +92,11 @@ async function takePlace(
     return await ctx.step(placeKey(name, round), options, async (scope) => {
       const why = await whyNoPlace(work, scope);
       const consents = Object.fromEntries(Object.keys(agreed).map((id) => [id, {}]));
-      if (why === undefined) scope.table(WAITS).delete(name);
+      if (why === undefined) scope.table(WAITING_HYPERVISORS).delete(name);
       else
-        scope.table(WAITS).set(name, { run: ctx.runId, since: scope.now().toISOString(), agreed: consents });
+        scope
+          .table(WAITING_HYPERVISORS)
+          .set(name, { run: ctx.runId, since: scope.now().toISOString(), agreed: consents });
       return why ?? null;
     });
   } finally {
@@ -110,7 +112,7 @@ async function whyNoPlace({ ctx, name }: RebootWork, scope: StepScope): Promise<
   if (need.need !== 'yes') return undefined;
 
   const fleet = await ctx.cloud.trackedFleet();
-  const waiting = Object.fromEntries(await scope.table(WAITS).all());
+  const waiting = Object.fromEntries(await scope.table(WAITING_HYPERVISORS).all());
   const underWay = listUnderWay(fleet, { ended: await readEndedRuns(scope, fleet), waiting });
   const ringInput: RingInput = {
     ...(await readExclusions(ctx, scope)),

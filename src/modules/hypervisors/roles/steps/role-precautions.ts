@@ -11,7 +11,7 @@ import { CLEANUP, tryStep } from '../../../../core/steps/try-step.ts';
 import { precautionDetails } from '../../names/precaution.ts';
 import type { DetectedRole, RoleName } from '../../names/roles.ts';
 import { type BootTimeouts, longestBootTimeout } from '../../options/boot-timeout.ts';
-import { recoveryOf } from '../../tables/hand-back.ts';
+import { undoInstructionsFor } from '../../tables/hand-back.ts';
 import { DEFAULT_ROLE_SETTINGS } from '../host-roles.ts';
 import { AWAY, type AwayRow, askRole, createRoleCall, type RoleAnswer } from './ask-roles.ts';
 import { ROLES } from './role-list.ts';
@@ -210,7 +210,7 @@ export class RolePrecautions {
     const call = await createRoleCall(this.#ctx, scope, { name: this.#name, role });
     const { preparation } = ROLES[role];
     const lines = preparation?.handback(call, state) ?? [];
-    const recovery = recoveryOf(this.#name, { kind: 'role', role, state });
+    const recovery = undoInstructionsFor(this.#name, { kind: 'role', role, state });
     if (lines.length > 0) await this.#ctx.handback.write(this.#handbackSubject(role), lines, recovery);
     await preparation?.apply(call, state);
   }

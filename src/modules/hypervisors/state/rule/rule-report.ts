@@ -7,7 +7,7 @@ import { formatText, joinSentences, type ReportText, reportText } from '../../..
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
-import { type OpenUpdate, SNAPSHOT } from '../../tables/security-updates.ts';
+import { type OpenUpdate, REPO_SNAPSHOT } from '../../tables/security-updates.ts';
 import { countMachines, type DueMachine, describeDeadline } from '../deadline-outlook.ts';
 import { describeContentDate } from '../fixes/describe-updates.ts';
 import { describeObstacles } from '../obstructed.ts';
@@ -154,13 +154,13 @@ function describeDeadlineOf(
 }
 
 function describeUpdate({ package: name, version, stage }: OpenUpdate): string {
-  if (name === SNAPSHOT) return `It is not on snapshot ${version} yet.`;
+  if (name === REPO_SNAPSHOT) return `It is not on snapshot ${version} yet.`;
   const component = name === KERNEL ? 'the kernel package' : name;
   return `The update of ${version === undefined ? component : `${component} to ${version}`} ${STAGES[stage]}.`;
 }
 
 function adviseOn({ package: name, stage, isPassedOver }: OpenUpdate): string {
-  if (name === SNAPSHOT)
+  if (name === REPO_SNAPSHOT)
     return `No reboot is planned. Check that ${CAMPAIGN_JOB} is armed and scheduled for it.`;
   if (isPassedOver) return 'Its boot loader is pinned to an older kernel, so remove that pin.';
   const mayLackMetapackage = name === KERNEL && stage === 'held';

@@ -5,7 +5,7 @@ import { KERNEL } from '../../options/required-fixes.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
 import { isDriver } from '../../probe/packages/package-managers.ts';
 import type { HostEvidence } from '../../tables/fix-evidence.ts';
-import { type OpenUpdate, SNAPSHOT } from '../../tables/security-updates.ts';
+import { type OpenUpdate, REPO_SNAPSHOT } from '../../tables/security-updates.ts';
 import type { DueMachine } from '../deadline-outlook.ts';
 import { isStale } from '../fixes/compare-with-offer.ts';
 import { MAX_EVIDENCE_AGE_MS } from '../fixes/fix-evidence.ts';
@@ -112,7 +112,7 @@ function isBroughtByReboot(
 ): boolean {
   if (update.isPassedOver) return false;
   if (update.stage !== 'pending') return update.stage === 'installed';
-  if (isController || update.package === SNAPSHOT) return true;
+  if (isController || update.package === REPO_SNAPSHOT) return true;
   const { pendingKernel, newRelease } = evidence.answer?.updates ?? {};
   const isKernelPart = update.package === KERNEL || isDriver(update.package);
   if (isKernelPart && !isKernelAllowed(pendingKernel, rules)) return false;

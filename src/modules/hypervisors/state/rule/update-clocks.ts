@@ -10,7 +10,7 @@ import type { HostPackages, JudgedHost } from '../../probe/packages/host-package
 import {
   type AppliedUpdate,
   type OpenUpdate,
-  SNAPSHOT,
+  REPO_SNAPSHOT,
   type UpdateClocks,
 } from '../../tables/security-updates.ts';
 import {
@@ -41,7 +41,7 @@ export function advanceClocks(
   now: EpochMs,
 ): { readonly clocks: UpdateClocks; readonly stopped: readonly StoppedClock[] } {
   const lists = describeLists(host, now);
-  const snapshots = earlierClocks.filter((update) => update.package === SNAPSHOT);
+  const snapshots = earlierClocks.filter((update) => update.package === REPO_SNAPSHOT);
   // What a snapshot brings has been on offer since its selection, although the host sees it only after the switch.
   const selectedAt = host.snapshot ? snapshots.map(({ firstSeen }) => firstSeen) : [];
   const offeredSince = selectedAt.length === 0 ? now : Math.min(...selectedAt);
@@ -121,7 +121,7 @@ function advanceSnapshots(
   );
   if (kind === 'reached') {
     const stopped = known.map(({ version, firstSeen }) => ({
-      package: SNAPSHOT,
+      package: REPO_SNAPSHOT,
       version,
       firstSeen,
       running: selected,
@@ -130,7 +130,7 @@ function advanceSnapshots(
   }
   if (kind === 'unknown' || known.some(({ version }) => version === selected))
     return { open: known, stopped: [] };
-  const started = { package: SNAPSHOT, version: selected, firstSeen: now, stage: 'pending' } as const;
+  const started = { package: REPO_SNAPSHOT, version: selected, firstSeen: now, stage: 'pending' } as const;
   return { open: [...known, started], stopped: [] };
 }
 

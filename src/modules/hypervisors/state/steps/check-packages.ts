@@ -77,7 +77,7 @@ export async function checkPackages(
   return { kind: 'known', host, plan };
 }
 
-/** Returns false before the first survey, because until then any member of a cluster may be a hypervisor. */
+/** Returns false before the first fleet check, because until then any member of a cluster may be a hypervisor. */
 async function isController(ctx: Clients, { table }: CheckScope, name: string): Promise<boolean> {
   const options = ctx.optionsOf?.(ROLL_SERVICES_JOB);
   // A controller is a member of a cluster of roll-services that is not a hypervisor. The first test spares a read.

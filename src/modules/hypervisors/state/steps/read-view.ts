@@ -1,7 +1,7 @@
 /** Reads the view of the fleet inside a step, including what that step has recorded. */
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { runOf } from '../../compute-service/disable-reason.ts';
-import { WAITS } from '../../tables/waits.ts';
+import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { type FleetView, readFleetView } from '../fleet-view.ts';
 import { readConfiguredSite } from '../site.ts';
 import type { FactSource } from '../stored-facts.ts';
@@ -11,7 +11,7 @@ export function readViewInStep(ctx: Context<unknown>, scope: StepScope): Promise
 }
 
 /**
- * A step cannot see leases, but a run that works on a hypervisor has put its id into the disable reason. A survey that
+ * A step cannot see leases, but a run that works on a hypervisor has put its id into the disable reason. A fleet check that
  * overlapped the start of a wait has not seen that reason, so the record of the wait counts as well.
  */
 export function stepSource({ table, hasEnded, activityOf }: StepScope): FactSource {
@@ -23,7 +23,7 @@ export function stepSource({ table, hasEnded, activityOf }: StepScope): FactSour
     isOpen,
     activityOf,
     async activeRunsOn(hypervisors) {
-      const waits = await table(WAITS).all();
+      const waits = await table(WAITING_HYPERVISORS).all();
       return Promise.all(
         hypervisors.map(([name, { disabled = '' }]) => ifOpen(runOf(disabled) ?? waits.get(name)?.run)),
       );

@@ -13,10 +13,10 @@ type Scope = Pick<StepScope, 'table' | 'now'>;
 export async function readHostsOnStoppedKernels({ table }: Scope): Promise<string[]> {
   const stopped = listStoppedKernels(await table(BREAKERS).all());
   if (stopped.length === 0) return [];
-  const surveys = await table(LAST_SEEN).all();
+  const lastSeen = await table(LAST_SEEN).all();
   const reboots = await table(REBOOTS).all();
-  return [...new Set([...surveys.keys(), ...reboots.keys()])].filter((name) => {
-    const answer = surveys.get(name)?.answer;
+  return [...new Set([...lastSeen.keys(), ...reboots.keys()])].filter((name) => {
+    const answer = lastSeen.get(name)?.answer;
     const reboot = reboots.get(name);
     const isRebootNewer =
       reboot?.verdict === Verdict.rebooted && (answer?.running === undefined || reboot.at >= answer.at);
@@ -33,7 +33,7 @@ export async function whyKernelIsStopped(
   return whyOpen(Object.fromEntries(await table(BREAKERS).all()), kernelBreaker(kernel), zone);
 }
 
-/** Call it after a survey of all machines. */
+/** Call it after a check of all machines. */
 export async function closeSupersededBreakers(
   { table, now }: Scope,
   controllers: readonly string[],

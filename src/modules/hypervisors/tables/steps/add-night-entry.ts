@@ -5,7 +5,7 @@ import { NIGHTS, type NightEntry, nightTable } from '../nights.ts';
 /** The table `NIGHTS` also lists the nights, so each needs a row before its totals are known. */
 const NOT_COUNTED_YET = {};
 
-export async function addEntry({ table }: StepScope, date: string, entry: NightEntry): Promise<void> {
+export async function addNightEntry({ table }: StepScope, date: string, entry: NightEntry): Promise<void> {
   table(nightTable(date)).set(entry.run, entry);
   if ((await table(NIGHTS).get(date)) === undefined) table(NIGHTS).set(date, NOT_COUNTED_YET);
 }

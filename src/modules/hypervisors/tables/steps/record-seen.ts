@@ -1,18 +1,18 @@
 /** Updates of the stored list of hypervisors. They are committed with the step that made the observation. */
 
 import type { StepScope } from '../../../../core/context.ts';
-import { LAST_SEEN, type SeenHypervisor, type Survey, seenHypervisors } from '../last-seen.ts';
+import { type FleetCheck, LAST_SEEN, mergeFleetCheck, type SeenHypervisor } from '../last-seen.ts';
 
-export async function recordSurvey({ table, now }: StepScope, survey: Survey): Promise<void> {
+export async function recordFleetCheck({ table, now }: StepScope, check: FleetCheck): Promise<void> {
   const rows = table(LAST_SEEN);
   const before = await rows.all();
-  const after = seenHypervisors(before, survey, now().getTime());
+  const after = mergeFleetCheck(before, check, now().getTime());
   for (const name of before.keys()) if (!after.has(name)) rows.delete(name);
   for (const [name, seen] of after) rows.set(name, seen);
 }
 
 /** Records what a run has done to a hypervisor. `disabled: undefined` means that the run has enabled it. */
-export async function recordChange(
+export async function recordHypervisorChange(
   { table }: StepScope,
   name: string,
   change: Pick<SeenHypervisor, 'disabled' | 'switchedAt' | 'drainedSince' | 'updatesAfterReboot'>,

@@ -4,9 +4,9 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud, Fleet, Server } from '../../../openstack/fleet/cloud.ts';
 import {
+  HYPERVISOR_LOADS,
   type HypervisorLoad,
   LAST_MOVES,
-  LOADS,
   SERVER_LISTS,
   SERVER_MOVES,
   type StoredServer,
@@ -20,7 +20,7 @@ export async function recordServers(
   { table }: Pick<StepScope, 'table'>,
   { fleet: { hypervisors, servers }, at }: { readonly fleet: Fleet; readonly at: EpochMs },
 ): Promise<void> {
-  const [loads, lists] = [table(LOADS), table(SERVER_LISTS)];
+  const [loads, lists] = [table(HYPERVISOR_LOADS), table(SERVER_LISTS)];
   const before = new Map(await lists.all());
   const existing = new Set(servers.map(({ id }) => id));
   for (const list of before.values())

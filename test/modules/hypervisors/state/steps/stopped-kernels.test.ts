@@ -33,7 +33,7 @@ it.for<[string, StoredRow[], boolean]>([
   ['has been rebooted into another kernel since', [seen(BAD), reboot(NEW, 11)], false],
   ['has left it since its reboot', [reboot(BAD, 9), seen(OLD)], false],
   ['was returned to service instead of leaving it', [seen(BAD), reboot(NEW, 11, 'given back')], true],
-  ['was rebooted into it and never surveyed', [reboot(BAD, 9)], true],
+  ['was rebooted into it and never checked', [reboot(BAD, 9)], true],
   [
     'is running it after a reset',
     [seen(BAD), [BREAKERS, OPEN[1], { state: 'closed', since: day(11) }]],

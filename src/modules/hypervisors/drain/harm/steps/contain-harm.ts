@@ -9,7 +9,7 @@ import type { OwnerSettings } from '../../../options/owner-options.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import { listCrashes } from '../../../state/crashes.ts';
 import { readHostsOnStoppedKernels } from '../../../state/steps/stopped-kernels.ts';
-import { recordChange } from '../../../tables/steps/record-seen.ts';
+import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
 import { sendNewsOfHarm } from '../../owners/steps/send-outcomes.ts';
 import { crashMail } from '../describe-crashes.ts';
@@ -101,7 +101,7 @@ async function disable({ cloud, handback, runId }: Ctx, scope: StepScope, name: 
     await cloud.cordon(name, reason);
     scope.log.info(`Disabled ${name} in Nova.`);
   }
-  await recordChange(scope, name, { disabled: reason, switchedAt: scope.now().getTime() });
+  await recordHypervisorChange(scope, name, { disabled: reason, switchedAt: scope.now().getTime() });
   return true;
 }
 

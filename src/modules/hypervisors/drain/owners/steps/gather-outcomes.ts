@@ -7,7 +7,7 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import { OWNER_NOTICES, type ServerNotice } from '../../../tables/owner-notices.ts';
-import { type RunningWait, WAITS } from '../../../tables/waits.ts';
+import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../../tables/waiting-hypervisors.ts';
 import type { EntryToMail } from './write-to-owners.ts';
 
 const SAME_NIGHT_MS = 6 * HOUR_MS;
@@ -16,7 +16,7 @@ const SAME_NIGHT_MS = 6 * HOUR_MS;
 interface OtherWait {
   readonly id: string;
   readonly notice: ServerNotice;
-  readonly wait?: RunningWait;
+  readonly wait?: WaitingHypervisor;
 }
 
 /** Returns the outcomes to tell now. */
@@ -30,7 +30,7 @@ export async function gatherOutcomes(
   const others: OtherWait[] = [];
   for (const [id, notice] of await table(OWNER_NOTICES).all())
     if (notice.work?.kind === 'wait' && notice.run !== ctx.runId && !(await hasEnded(notice.run)))
-      others.push({ id, notice, wait: await table(WAITS).get(notice.work.hypervisor) });
+      others.push({ id, notice, wait: await table(WAITING_HYPERVISORS).get(notice.work.hypervisor) });
 
   const canWait = (news: EntryToMail): boolean =>
     others.some((other) => joinsSoon(news, other, now().getTime()));

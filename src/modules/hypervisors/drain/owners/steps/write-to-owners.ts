@@ -10,7 +10,7 @@ import { mailKey } from '../../../../openstack/fleet/owners.ts';
 import type { AskedServer } from '../../../../openstack/owners/linked-mail.ts';
 import { withLinks } from '../../../../openstack/owners/steps/owner-mail.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
-import { isPlan, type ListEntry, type ListedServer } from '../../../names/list-entry.ts';
+import { isPlannedEntry, type ListEntry, type ListedServer } from '../../../names/list-entry.ts';
 import {
   type NewsTopic,
   NOTICE_RECEIPTS,
@@ -141,7 +141,7 @@ async function writeToOwner(ctx: Ctx, scope: StepScope, mail: OwnerMail): Promis
   }
   const sent = { at: scope.now().getTime(), run: ctx.runId };
   if (canWait.includes(true)) lastMails.set(mailKey(to), sent);
-  else if (news.some(({ entry }) => isPlan(entry)))
+  else if (news.some(({ entry }) => isPlannedEntry(entry)))
     lastMails.set(mailKey(to), { ...sent, delaysOnlyQuestions: true });
   return news.map(toWritten);
 }
@@ -216,7 +216,7 @@ async function sendMail(
 
   const postedAt = scope.now().toISOString();
   const key = `${postedAt} ${entries[0]!.server.id} ${shortHash(`${template} ${mailKey(to)}`)}`;
-  if (entries.some((entry) => isPlan(entry) || CAN_WAIT.has(entry.kind))) {
+  if (entries.some((entry) => isPlannedEntry(entry) || CAN_WAIT.has(entry.kind))) {
     scope.table(NOTICE_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt });
     scope.mail(`notice ${key}`, { ...mail, receipt: { table: NOTICE_RECEIPTS, key, postedAt } });
     return key;
@@ -249,7 +249,7 @@ async function recordEntry(
   const { id } = entry.server;
   const { hypervisor } = work;
   const posted = { email: owner?.email ?? null, at: now().getTime(), receipt };
-  if (!isPlan(entry)) {
+  if (!isPlannedEntry(entry)) {
     const topic = TOPICS[entry.kind] ?? 'outcome';
     const isUnsent = news.isUnsent || undefined;
     table(OWNER_NEWS).set(newsKey(topic, id), {

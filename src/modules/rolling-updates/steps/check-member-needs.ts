@@ -1,15 +1,15 @@
-/** Finds out what the machines of clustered services need, with the survey and the readiness check of hypervisors. */
+/** Finds out what the machines of clustered services need, with the same checks as for hypervisors. */
 
 import { formatCount } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
-import { examineMachines } from '../../hypervisors/reboot/steps/readiness.ts';
-import { whyNotWithoutDrain } from '../../hypervisors/reboot/steps/reboot-controller.ts';
 import {
   controllerSettings,
   hasConfiguredOptions,
   recordController,
-} from '../../hypervisors/reboot/steps/survey-controllers.ts';
+} from '../../hypervisors/reboot/steps/check-controllers.ts';
+import { examineMachines } from '../../hypervisors/reboot/steps/readiness.ts';
+import { whyNotWithoutDrain } from '../../hypervisors/reboot/steps/reboot-controller.ts';
 import { describeUpdates } from '../../hypervisors/state/fixes/describe-updates.ts';
 import type { KnownNeed, RebootNeed } from '../../hypervisors/tables/reboot-need.ts';
 import type { RollSettings } from '../roll-options.ts';
@@ -20,10 +20,10 @@ import { askUpdates } from './install-packages.ts';
 type Ctx = Context<RollSettings>;
 
 /**
- * Surveys the named machines that are responding, and returns `observed` with their needs. Whether they need a reboot is
+ * Checks the named machines that are responding, and returns `observed` with their needs. Whether they need a reboot is
  * also stored for `status` and the console, unless this run has other options than the configured job.
  */
-export async function surveyMembers(
+export async function checkMemberNeeds(
   ctx: Ctx,
   scope: StepScope,
   observed: ClusterState,

@@ -1,4 +1,4 @@
-/** Survey of all machines: asks each one whether it needs a reboot, and whether it is ready for one. */
+/** Asks each machine whether it needs a reboot, and whether it is ready for one. */
 
 import { whyNotArmed } from '../../../../common/dry-run.ts';
 import { PermanentError } from '../../../../common/errors.ts';
@@ -10,8 +10,8 @@ import { findHypervisor } from '../../names/find-hypervisor.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
+import { checkControllers } from '../../reboot/steps/check-controllers.ts';
 import { examineMachines } from '../../reboot/steps/readiness.ts';
-import { surveyControllers } from '../../reboot/steps/survey-controllers.ts';
 import type { SiteCommands } from '../../roles/site-recipes.ts';
 import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
 import { pruneEvidence } from '../../state/steps/record-evidence.ts';
@@ -19,13 +19,13 @@ import { closeSupersededBreakers } from '../../state/steps/stopped-kernels.ts';
 import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../../state/unchecked.ts';
 import { controllersOf } from '../../tables/controllers.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
-import { recordSurvey } from '../../tables/steps/record-seen.ts';
+import { recordFleetCheck } from '../../tables/steps/record-seen.ts';
 import { recordServers } from '../../tables/steps/record-servers.ts';
 
-export interface SurveySettings extends NeedSettings, SiteCommands {
+export interface FleetCheckSettings extends NeedSettings, SiteCommands {
   /** The hypervisors to ask. An empty list means all. */
   readonly hosts: readonly string[];
-  /** Refresh the package lists of the hypervisors for which the job is armed. A survey changes nothing else. */
+  /** Refresh the package lists of the hypervisors for which the job is armed. A fleet check changes nothing else. */
   readonly refresh?: boolean;
   /** The command that lists the guests of a host. By default, it is that of the site's campaigns. */
   readonly listDomains?: string;
@@ -35,9 +35,9 @@ export interface SurveySettings extends NeedSettings, SiteCommands {
  * Returns the needs by hypervisor name. It fails if a named hypervisor does not exist, or if none could be reached.
  * Resuming the run then asks all of them again.
  */
-export async function survey(
+export async function checkFleet(
   ctx: Context<unknown>,
-  settings: SurveySettings,
+  settings: FleetCheckSettings,
   key = 'needs',
 ): Promise<Readonly<Record<string, RebootNeed>>> {
   const label = 'Ask each hypervisor whether it needs a reboot';
@@ -52,8 +52,8 @@ export async function survey(
       ? await askHypervisors(ctx, scope, fleet, { ...readSiteRules(ctx), hosts: settings.hosts })
       : needs;
     const controllers = controllersOf(ctx.optionsOf?.(ROLL_SERVICES_JOB), allNames);
-    if (settings.hosts.length === 0) await surveyControllers(ctx, scope, controllers);
-    await recordSurvey(scope, { fleet, needs: needsBySiteRules, at });
+    if (settings.hosts.length === 0) await checkControllers(ctx, scope, controllers);
+    await recordFleetCheck(scope, { fleet, needs: needsBySiteRules, at });
     if (ctx.acting && settings.hosts.length === 0) await closeSupersededBreakers(scope, controllers);
     await pruneEvidence(ctx, scope, [...allNames, ...controllers]);
     await recordServers(ctx, scope, { fleet, at });
@@ -69,7 +69,7 @@ async function askHypervisors(
   ctx: Context<unknown>,
   scope: StepScope,
   fleet: Fleet,
-  settings: SurveySettings,
+  settings: FleetCheckSettings,
 ): Promise<Readonly<Record<string, RebootNeed>>> {
   const names = resolveNames(
     fleet.hypervisors.map(({ name }) => name),

@@ -2,10 +2,10 @@
 import { defineTable } from '../../../core/engine/table-name.ts';
 
 /** Waits under way, by hypervisor name. */
-export const WAITS = defineTable<RunningWait>('waits');
+export const WAITING_HYPERVISORS = defineTable<WaitingHypervisor>('waits');
 
 /** A wait that is in progress, as its run has recorded it. */
-export type RunningWait = {
+export type WaitingHypervisor = {
   readonly run: string;
   readonly since: string;
   readonly until?: string;

@@ -1,4 +1,4 @@
-/** Surveys controllers as hypervisors are surveyed, but with the options of `roll-services`. For use inside a step. */
+/** Checks controllers as hypervisors are checked, but with the options of `roll-services`. For use inside a step. */
 
 import { z } from 'zod';
 import type { EpochMs } from '../../../../common/time/instant.ts';
@@ -32,7 +32,7 @@ export function controllerSettings(options: unknown): ReadinessSettings {
 }
 
 /** If the configured options are not valid, which `check-config` reports, nothing is learned about the controllers. */
-export async function surveyControllers(
+export async function checkControllers(
   ctx: Context<unknown>,
   scope: StepScope,
   names: readonly string[],

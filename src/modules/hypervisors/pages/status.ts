@@ -61,7 +61,7 @@ function listContentDates({ hypervisors, observed }: FleetView): EpochMs[] {
 /** A night lasts from noon to noon, so the latest one is the present one only if it has already begun its work. */
 async function describeLastNight({ control }: ActionContext, { now, zone, campaignTimetable }: FleetView) {
   if (campaignTimetable.isRunning) return undefined;
-  for (const at of [now, now - DAY_MS]) {
+  for (const at of [now, now - DAY_MS / 2]) {
     const entries = await control.rows(nightTable(nightOf(new Date(at), zone)));
     if (entries.size === 0) continue;
     const summary = summariseNight([...entries.values()]);

@@ -122,6 +122,16 @@ it.for([
   expect(await site.checks()).toEqual([]);
 });
 
+it('does not call the night before last "last night" on the morning after an idle night', async () => {
+  await using site = await openDueSite();
+  await site.passDays(1);
+  expect((await site.status()).lines['Last night']).toContain('rebooted 2 hypervisors');
+
+  await site.passDays(20 / 24);
+
+  expect((await site.status()).lines['Last night']).toBeUndefined();
+});
+
 it('shows which hypervisors the next campaign takes, and which servers it restarts', async () => {
   await using site = await openDueSite(
     { options: { limit: 2 } },

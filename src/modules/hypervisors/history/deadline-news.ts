@@ -4,7 +4,7 @@ import { formatDay, formatList } from '../../../common/format.ts';
 import { type EpochMs, type Present, toIso } from '../../../common/time/instant.ts';
 import { localDay } from '../../../common/time/local-time.ts';
 import type { Mail } from '../../../core/engine/job.ts';
-import type { ReportSection } from '../../../core/reports/report.ts';
+import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
 import { adviceSections } from '../state/deadline-advice.ts';
 import {
   countMachines,
@@ -19,6 +19,7 @@ import { evidenceFiles } from '../state/fixes/evidence-files.ts';
 import { type FixStatus, type HostFix, isMet } from '../state/fixes/fix-evidence.ts';
 import { countPatched, fixPath, fixSection, summarizeFix } from '../state/fixes/fix-report.ts';
 import type { FleetView } from '../state/fleet-view.ts';
+import { groupObstructed, obstructedSections } from '../state/obstructed.ts';
 import { ruleItems, SHOW_RULE, summarizeRule } from '../state/rule/rule-report.ts';
 import type { RuleStatus } from '../state/rule/rule-status.ts';
 import type { DeadlineReport } from '../tables/deadlines.ts';
@@ -31,6 +32,8 @@ export type DeadlineNews = {
   readonly sections: readonly ReportSection[];
   /** Absent in the journals of earlier releases. */
   readonly olderKernels?: ReportSection;
+  /** What blocks the hypervisors that are at risk, for a mail without a night's report. Absent in earlier journals. */
+  readonly obstacles?: readonly ReportSection[];
   /** The evidence for the fixes that have just been met. */
   readonly attachments: NonNullable<Mail['attachments']>;
   /** The situation of each deadline. It is stored, so that the next night can tell what has changed. */
@@ -76,9 +79,16 @@ export function findDeadlineNews(
     subjects: earliestFirst.flatMap(({ subject }) => subject ?? []),
     sections: [...shown.map(({ section }) => section), ...adviceSections(view.dueMachines, view)],
     olderKernels: olderKernelSection(view.hypervisors),
+    obstacles: describeObstaclesToDeadlines(view),
     attachments: newsworthy.flatMap(({ attachments = [] }) => attachments),
     situations: Object.fromEntries(topics.map(({ id, situation }) => [id, situation])),
   };
+}
+
+function describeObstaclesToDeadlines({ hypervisors, dueMachines, now }: FleetView): ReportSection[] {
+  const atRisk = new Set(judgeDeadline(dueMachines, now)?.atRisk.map(({ name }) => name));
+  const groups = groupObstructed(hypervisors.filter(({ name }) => atRisk.has(name)));
+  return withoutEmptySections(obstructedSections(groups, now));
 }
 
 /** Whether a deadline is at risk in a way of which no mail has told. */

@@ -96,6 +96,17 @@ it.each([
   expect(findDeadlineNews(view, reported, '1970-01-01').subjects).toEqual(subjects);
 });
 
+it('names the obstacles of the hypervisors at risk, for a mail that has no report of a night', () => {
+  const obstacles = [{ code: 'breaker', cause: 'A breaker is open.', nextStep: 'Reset it.', actions: [] }];
+  const hypervisors = ['gpu2', 'hv1'].map((name) => ({ name, label: 'skipped', obstacles }));
+  const dueMachines = [OVERDUE, { name: 'hv1', dueAt: 9 * DAY_MS, estimate: patchedBy(DAY_MS) }];
+  const view = { ...NOON, fixes: [], hypervisors, manualDeadlines: [], dueMachines } as unknown as FleetView;
+
+  expect(findDeadlineNews(view, new Map(), '1970-01-01').obstacles).toMatchObject([
+    { items: [{ code: 'breaker', facts: { hypervisors: ['gpu2'] } }] },
+  ]);
+});
+
 it('marks the coming deadline in the chart, although a machine is overdue', () => {
   const chart = deadlineChart(NOON, [{ name: 'gpu2', from: '1969-12-20' }], [OVERDUE, LATE]);
 

@@ -52,7 +52,7 @@ export async function reportDeadlinesOnly(
   const night = nightOf(ctx.now(), ctx.zone);
   const news = ctx.operators.length === 0 ? undefined : await readDeadlineNews(ctx, night);
   if (news === undefined) return;
-  const { subjects, sections, attachments } = news;
+  const { subjects, sections, obstacles = [], attachments } = news;
   const [subject] = subjects;
   if (subject !== undefined) {
     await ctx.mail(
@@ -60,7 +60,7 @@ export async function reportDeadlinesOnly(
       {
         ...operatorMail(ctx, subject, {
           headline: whyNoNight.headline,
-          sections: [...sections, { key: 'remark', text: whyNoNight.remark ?? '' }],
+          sections: [...sections, ...obstacles, { key: 'remark', text: whyNoNight.remark ?? '' }],
         }),
         attachments,
       },

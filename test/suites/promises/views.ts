@@ -1,6 +1,8 @@
-/** What a user can read at one moment: the API's JSON, the evidence and the metrics. */
+/** What a user can read at one moment: the API's JSON, the evidence, the metrics and the owners' pages. */
+import { DAY_MS } from '../../../src/common/time/duration.ts';
 import { CAMPAIGN } from './site/settings.ts';
 import type { Site } from './site/site.ts';
+import { type News, readPage, replyPath } from './wording.ts';
 
 export interface Status {
   readonly facts: readonly { readonly label: string; readonly text: string }[];
@@ -24,15 +26,16 @@ interface FixEvidence {
   }[];
 }
 
+const LINK_USED_FOR_MS = 10 * DAY_MS;
+
 export type Views = Awaited<ReturnType<typeof readViews>>;
 
 export async function readViews(site: Site) {
   const { read, readJson } = site;
   const status = await readJson<Status>('/status');
-  const { hypervisors } = await readJson<{ hypervisors: { name: string; label: string }[] }>('/hypervisors');
-  const { updates } = await readJson<{ updates: EvidenceRow[] }>(
-    '/security-updates/evidence?from=2027-01-01',
-  );
+  const { hypervisors } = await readJson<{
+    hypervisors: { name: string; label: string; patched: boolean }[];
+  }>('/hypervisors');
   const { breakers } = await readJson<{ breakers: { name: string; state: string }[] }>('/breakers');
   const samples = (await read('/metrics')).matchAll(/^nightshift_patch_machines\{state="(.+)"\} (\d+)$/gm);
   return {
@@ -46,11 +49,27 @@ export async function readViews(site: Site) {
       })),
     ),
     hypervisors,
-    evidence: updates,
+    evidence: await readEvidence(site),
+    ownersPages: await readOwnersPages(site),
     openBreakers: breakers.filter(({ state }) => state === 'open').map(({ name }) => name),
     /** The metric of machines by state. */
     machines: new Map([...samples].map(([, state = '', count]) => [state, Number(count)])),
   };
+}
+
+/** A site without a standing rule keeps none. */
+async function readEvidence({ settings, readJson }: Site): Promise<EvidenceRow[]> {
+  if (settings.patchWithin === undefined) return [];
+  return (await readJson<{ updates: EvidenceRow[] }>('/security-updates/evidence?from=2027-01-01')).updates;
+}
+
+/** What each owner sees behind the link of her latest mail, if that is recent. */
+async function readOwnersPages({ relay, world, read }: Site): Promise<Map<string, News[]>> {
+  const recent = relay.mails.filter((mail) => mail.at > world.now - LINK_USED_FOR_MS && replyPath(mail));
+  const pages = new Map<string, News[]>();
+  for (const [owner, mail] of new Map(recent.map((one) => [one.to, one])))
+    pages.set(owner, readPage(await read(replyPath(mail)!), world.now));
+  return pages;
 }
 
 /** The report of the latest campaign. */

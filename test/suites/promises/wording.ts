@@ -1,16 +1,21 @@
 /** How the simulated people and the checker understand Nightshift's words. Nothing else in this suite reads sentences. */
 import type { DeliveredMail } from './site/relay.ts';
+import { PUBLIC_URL } from './site/settings.ts';
+import { START } from './site/start.ts';
 
 export const CLAIMS = {
   patchedCount: /(\d+) of (\d+) (?:hypervisors?|machines?) (?:is|are) patched(?! against)/,
   protectedCount: /(CVE-[\d-]+) (?:All )?(\d+)(?: of \d+)? (?:hypervisors?|machines?) (?:is|are) patched/g,
   ownersNotified: /(?:has|have) been (?:notified|told)|(?:was|were) (?:notified|told)/,
-  deadlineMet: /should be met|should be done by/,
+  comingDay:
+    /(?:should be done by|restarted, starting on|campaign starts on|deadline of(?= \w+ \d+ \w+ should be met)) \w{3} (\d+ \w{3})/g,
+  lastNight: /Nightshift rebooted (no|\d+) hypervisors?\..* (No|\d+) servers? (?:was|were) shut down/,
+  warning: /at risk of missing|overdue/,
   deadlineInDanger: /will be missed|may be missed|at risk|overdue|has passed|was missed/i,
   allIsWell: /Nothing needs attention/,
   harm: /(?:was|were|has been|have been) lost|servers? lost|crashed/,
   nextStep:
-    /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix) |See what it is waiting for|Find and remove the cause/,
+    /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix|Enable|Update|Move|Install) |See what it is waiting for|Find and remove the cause/,
 };
 
 export const ADVICE = {
@@ -57,17 +62,33 @@ const HEADINGS = [
 export function readNews({ at, text }: DeliveredMail): News[] {
   return text.split(/\n(?=\S)(?<=\n\n)/).flatMap((paragraph) => {
     const heading = paragraph.split(/\n {2}/)[0]!.replaceAll('\n', ' ');
-    const kind = HEADINGS.find(([, pattern]) => pattern.test(heading))?.[0] ?? 'other';
-    const times = (heading.match(/\d+ \w{3} \d{4} \d\d:\d\d/g) ?? []).map((time) =>
-      Date.parse(`${time} UTC`),
-    );
-    return [...paragraph.matchAll(/^ {2}(vm-\d+) \(/gm)].map(([, server = '']) => ({
-      at,
-      server,
-      kind,
-      times,
-    }));
+    const servers = [...paragraph.matchAll(/^ {2}(vm-\d+) \(/gm)];
+    return servers.map(([, server = '']) => ({ at, server, ...readHeading(heading) }));
   });
+}
+
+/** An owner's page has the same headings as her mails. Its form follows the list. */
+export function readPage(html: string, at: number): News[] {
+  const sections = html.split('<form')[0]!.matchAll(/<h2>(.+?)<\/h2>(.+?)<\/section>/gs);
+  return [...sections].flatMap(([, heading = '', list = '']) =>
+    [...new Set(list.match(/vm-\d+/g))].map((server) => ({ at, server, ...readHeading(heading) })),
+  );
+}
+
+function readHeading(heading: string): Pick<News, 'kind' | 'times'> {
+  const kind = HEADINGS.find(([, pattern]) => pattern.test(heading))?.[0] ?? 'other';
+  const times = heading.match(/\d+ \w{3} \d{4} \d\d:\d\d/g) ?? [];
+  return { kind, times: times.map((time) => Date.parse(`${time} UTC`)) };
+}
+
+/** The path of the owner's page, if the mail has a link to it. */
+export function replyPath({ text }: DeliveredMail): string | undefined {
+  return new RegExp(`${PUBLIC_URL}(/mail/reply/\\S+)`).exec(text)?.[1];
+}
+
+/** The start of a day such as `18 Jan`. Every story ends in the year in which it began. */
+export function readDay(day: string): number {
+  return Date.parse(`${day} ${new Date(START).getUTCFullYear()} UTC`);
 }
 
 /** The settings that a mail asks operators to change. */

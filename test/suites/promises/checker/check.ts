@@ -13,6 +13,8 @@ export interface Look {
   readonly since: number;
   /** Absent while the daemon is off. */
   readonly views: Views | undefined;
+  /** The views of the previous look. */
+  readonly earlierViews: Views | undefined;
   /** People have followed all advice for as long as it took. */
   readonly isEnd: boolean;
 }

@@ -3,6 +3,7 @@ import type { Site } from '../site/site.ts';
 import { readViews, type Views } from '../views.ts';
 import { A_BAD_UPDATE_STOPS } from './a-bad-update-stops.ts';
 import type { Checks } from './check.ts';
+import { DATES_ARE_TRUE } from './dates-are-true.ts';
 import { IT_FINISHES } from './it-finishes.ts';
 import { NO_DEADLINE_PASSES_UNANNOUNCED } from './no-deadline-passes-unannounced.ts';
 import { NO_OWNER_IS_SURPRISED } from './no-owner-is-surprised.ts';
@@ -10,7 +11,7 @@ import { WHAT_IT_SAYS_IS_TRUE } from './what-it-says-is-true.ts';
 import { YOUR_RULES_HOLD } from './your-rules-hold.ts';
 
 export const PROMISES: readonly { readonly title: string; readonly checks: Checks }[] = [
-  { title: 'What it says is true', checks: WHAT_IT_SAYS_IS_TRUE },
+  { title: 'What it says is true', checks: { ...WHAT_IT_SAYS_IS_TRUE, ...DATES_ARE_TRUE } },
   { title: 'No deadline passes unannounced', checks: NO_DEADLINE_PASSES_UNANNOUNCED },
   { title: 'No owner is surprised', checks: NO_OWNER_IS_SURPRISED },
   { title: 'A bad update stops at the first harm', checks: A_BAD_UPDATE_STOPS },
@@ -33,6 +34,7 @@ export class Checker {
   readonly cases: Record<string, number> = {};
   readonly #site: Site;
   #since = 0;
+  #views: Views | undefined;
 
   constructor(site: Site) {
     this.#site = site;
@@ -41,7 +43,8 @@ export class Checker {
   async look({ isEnd = false } = {}): Promise<Views | undefined> {
     const site = this.#site;
     const views = site.daemon && (await readViews(site));
-    const look = { site, views, isEnd, now: site.world.now, since: this.#since };
+    const look = { site, views, isEnd, now: site.world.now, since: this.#since, earlierViews: this.#views };
+    this.#views = views;
     this.#since = look.now;
     for (const [index, { checks }] of PROMISES.entries())
       for (const [check, findCases] of Object.entries(checks))

@@ -27,6 +27,14 @@ export const NO_DEADLINE_PASSES_UNANNOUNCED: Checks = {
     }
   },
 
+  *'every warning about a deadline says what to do'({ site, since }) {
+    for (const mail of operatorMails(site, since).filter(({ subject }) => CLAIMS.warning.test(subject)))
+      yield {
+        isKept: CLAIMS.nextStep.test(flatText(mail)),
+        fault: `the mail "${mail.subject}" of ${stamp(mail.at)} names no next step`,
+      };
+  },
+
   *'a late machine is shown as overdue'({ site, views }) {
     const late = lateHosts(site).map(({ name }) => name);
     if (views === undefined || late.length === 0) return;

@@ -25,6 +25,10 @@ const FIRST_NIGHT = START + 10.5 * HOUR_MS;
 /** From the start of the campaign until the morning. */
 export const NIGHT_MS = 9.5 * HOUR_MS;
 
+export function hasRule({ settings }: Site): boolean {
+  return settings.patchWithin !== undefined;
+}
+
 /** The starts of the scheduled nights that are over. */
 export function pastNights({ world, layout }: Site): number[] {
   const count = Math.max(0, Math.floor((world.now - NIGHT_MS - FIRST_NIGHT) / DAY_MS) + 1);
@@ -103,7 +107,8 @@ export function openDeadlines(site: Site): Deadline[] {
   return site.machines().flatMap((host) => {
     const chances = chancesToCheck(site, host);
     const knownAt = chances.find((night) => lacks(site, host, stillOffered(site, night)));
-    const deadlines = knownAt === undefined ? [] : [{ host, knownAt, dueAt: knownAt + NIGHT_MS + RULE_MS }];
+    const deadlines =
+      knownAt !== undefined && hasRule(site) ? [{ host, knownAt, dueAt: knownAt + NIGHT_MS + RULE_MS }] : [];
     for (const fix of site.history.fixes) {
       const seenAt = chances.find((night) => night > fix.from);
       if (seenAt !== undefined && !isProtected(site, host, fix))

@@ -1,14 +1,16 @@
 /** Promise 1: no view, metric or evidence row disagrees with the world, or with another one. */
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
+import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import { FIRST_KERNEL, kernelAbi } from '../site/layout.ts';
-
 import type { Site } from '../site/site.ts';
+import type { Views } from '../views.ts';
 import { CLAIMS, flatText } from '../wording.ts';
 import { type Checks, isNew, logged, newsOf, openNotices, operatorMails, stamp } from './check.ts';
 import { CANNOT_SEE } from './excuses.ts';
 import { harmAfterReboots, kernelAt, NOTICED_WITHIN_MS, shutdowns } from './harm.ts';
 import {
   chancesToCheck,
+  hasRule,
   isInService,
   isKnownToBePatched,
   isKnownToLack,
@@ -25,13 +27,9 @@ const DONE = ['up-to-date', 'on-time', 'late'];
 export const WHAT_IT_SAYS_IS_TRUE: Checks = {
   *'no host is called up to date while it lacks an update'({ site, views }) {
     for (const host of views ? site.machines().filter((one) => isKnownToLack(site, one)) : []) {
-      const label = views!.hypervisors.find(({ name }) => name === host.name)?.label;
-      const rows = views!.evidence.filter(({ machine }) => machine === host.name);
-      const isOpen = rows.some(({ state }) => !DONE.includes(state));
-      yield {
-        isKept: label !== 'up-to-date' && (isOpen || !isInService(site, host)),
-        fault: `${host.name} lacks an update, but its label is ${label}, and its evidence has ${isOpen ? 'an' : 'no'} open row`,
-      };
+      const { label } = views!.hypervisors.find(({ name }) => name === host.name) ?? {};
+      const claim = label === 'up-to-date' ? 'its label' : whatCallsPatched(site, views!, host);
+      yield { isKept: claim === undefined, fault: `${host.name} lacks an update, but ${claim} denies that` };
     }
   },
 
@@ -45,9 +43,13 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
         site.world.now - DAY_MS,
         Infinity,
       );
+      const { patched = true } = views!.hypervisors.find((one) => one.name === name) ?? {};
       yield {
-        isKept: open.every(({ state }) => state === 'unknown' && isUncheckable.length > 0),
-        fault: `${name} is patched, but its evidence says ${JSON.stringify(open)}`,
+        isKept:
+          isUncheckable.length > 0
+            ? open.every(({ state }) => state === 'unknown')
+            : patched && open.length === 0,
+        fault: `${name} is patched, but the list says ${patched}, and its open evidence is ${JSON.stringify(open)}`,
       };
     }
   },
@@ -90,17 +92,19 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
         (chancesToCheck(site, host, ['mirror down']).at(-1) ?? 0) < from
       )
         continue;
+      const claim = whatCallsPatched(site, views, host);
       yield {
-        isKept: views.evidence.some(({ machine, state }) => machine === subject && !DONE.includes(state)),
-        fault: `the mirror of ${subject} is two months old, but its evidence calls it patched`,
+        isKept: claim === undefined,
+        fault: `the mirror of ${subject} is two months old, but ${claim} calls it patched`,
       };
     }
   },
 
-  *'status and the metrics count the same patched machines'({ views }) {
+  *'status and the metrics count the same patched machines'({ site, views }) {
     const [text, count] = CLAIMS.patchedCount.exec(views?.statusText ?? '') ?? [];
     if (views === undefined || text === undefined) return;
-    const measured = views.machines.get('up-to-date');
+    const listed = views.hypervisors.filter(({ patched }) => patched).length;
+    const measured = hasRule(site) ? views.machines.get('up-to-date') : listed;
     yield { isKept: Number(count) === measured, fault: `status says "${text}", and the metric ${measured}` };
   },
 
@@ -146,6 +150,14 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
       };
   },
 };
+
+/** Names the view that calls the host patched, if any does. */
+function whatCallsPatched(site: Site, views: Views, host: SimulatedHypervisor): string | undefined {
+  if (views.hypervisors.some(({ name, patched }) => name === host.name && patched))
+    return 'the list of hypervisors';
+  const isOpen = views.evidence.some(({ machine, state }) => machine === host.name && !DONE.includes(state));
+  return hasRule(site) && isInService(site, host) && !isOpen ? 'its evidence' : undefined;
+}
 
 function hasStayedDown(site: Site, id: string, since: number): boolean {
   const starts = logged(site, 'guest started', 'guest resumed', 'guest repaired', 'evacuated');

@@ -1,5 +1,5 @@
 /** Promise 5: Nightshift acts against no window, limit, freeze, claim or protection. */
-import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { typedDay, typedTime } from '../events/event-kind.ts';
 import { MISSPELT_PROJECT } from '../events/operators.ts';
 import type { NovaAction } from '../site/nova.ts';
@@ -28,6 +28,19 @@ export const YOUR_RULES_HOLD: Checks = {
     for (const { from, until } of look.site.history.during(FROZEN, look.since, look.now)) {
       const act = disruptions(look).find(({ at }) => from < at && at < until);
       yield { isKept: act === undefined, fault: `${describe(act)} during a freeze` };
+    }
+  },
+
+  *'no server is moved for a campaign that is paused'(look) {
+    const { site } = look;
+    const disablings = logged(site, 'cordoned');
+    for (const { from, plannedUntil } of site.history.during(['pause'], look.since, look.now)) {
+      // A run that has begun continues, and an operator's drain is no part of the campaign.
+      const act = disruptions(look).find(({ at, hypervisor }) => {
+        const begunAt = disablings.findLast((one) => one.hypervisor === hypervisor && one.at <= at)?.at ?? 0;
+        return from < begunAt && at < plannedUntil - MINUTE_MS && !isDrained(site, hypervisor, at);
+      });
+      yield { isKept: act === undefined, fault: `${describe(act)} during a pause` };
     }
   },
 

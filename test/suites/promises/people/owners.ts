@@ -1,11 +1,8 @@
 /** Owners who do what their mails say, and nothing else. */
 import type { DeliveredMail } from '../site/relay.ts';
-import { PUBLIC_URL } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
-import { readNews } from '../wording.ts';
+import { readNews, replyPath } from '../wording.ts';
 import { runServerCommands } from './openstack-commands.ts';
-
-const REPLY_LINK = new RegExp(`${PUBLIC_URL}(/mail/reply/\\S+)`);
 
 export async function followOwnersMails(site: Site, mails: readonly DeliveredMail[]): Promise<void> {
   for (const mail of mails) {
@@ -20,7 +17,7 @@ export async function followOwnersMails(site: Site, mails: readonly DeliveredMai
 
 /** Submits the form behind the mail's link. Returns whether the answer has been saved. `day`: not before that night. */
 export async function agreeToRestart(site: Site, mail: DeliveredMail, day?: string): Promise<boolean> {
-  const path = REPLY_LINK.exec(mail.text)?.[1];
+  const path = replyPath(mail);
   if (path === undefined || site.daemon === undefined) return false;
   const from = day === undefined ? '' : `${day}T22:00`;
   const body = new URLSearchParams({ server: 'all', answer: 'may-stop', from });

@@ -35,6 +35,8 @@ export interface Choices {
   readonly runsInTheCloud: boolean;
   /** Three controllers form a cluster, which `roll-services` patches. */
   readonly hasControllers?: boolean;
+  /** The site has no `patchWithin`, so only required fixes have deadlines. */
+  readonly lacksRule?: boolean;
 }
 
 export const PROJECTS = ['genomics', 'vision', 'climate', 'teaching'] as const;
@@ -68,8 +70,9 @@ export function drawLayout(dice: RandomState, seed: number): Layout {
     movesLockedServers: chance(0.5),
     hasStopPolicies: chance(0.3),
     runsInTheCloud: chance(0.4),
-    // Has dice of its own, so that the seeds of the mutants keep their events.
+    // These have dice of their own, so that the seeds of the mutants keep their events.
     hasControllers: draw({ chance: seed * 31 + 7 }) < 0.4,
+    lacksRule: draw({ chance: seed * 37 + 11 }) < 0.2,
   };
   return { ...cloud, choices };
 }

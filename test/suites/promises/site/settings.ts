@@ -69,6 +69,7 @@ export function settingsOf({ choices }: Layout, place: Place): Settings {
 function applyChoices(settings: Settings, choices: Choices, { ownServer, snapshot }: Place): void {
   const campaign = settings.jobs[CAMPAIGN];
   const { options } = campaign;
+  if (choices.lacksRule) settings.patchWithin = undefined;
   if (choices.runsDaily) campaign.schedule = '30 22 * * *';
   options.limit = choices.limit;
   options.install = choices.install;

@@ -1,0 +1,69 @@
+/** Promise 1, for nights and dates: what `status` and the owners' pages say of them agrees with the world. */
+import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { CLAIMS, readDay, readNews } from '../wording.ts';
+import { type Checks, isNew, logged, newsOf, openNotices, stamp } from './check.ts';
+import { shutdowns } from './harm.ts';
+import { NIGHT_MS, pastNights } from './patching.ts';
+
+/** The night of a day ends on the next morning. */
+const DAY_WITH_ITS_NIGHT_MS = DAY_MS + 6 * HOUR_MS;
+
+export const DATES_ARE_TRUE: Checks = {
+  *'status plans nothing for a day that has passed'({ views, now }) {
+    for (const [text, day = ''] of views?.statusText.matchAll(CLAIMS.comingDay) ?? [])
+      yield { isKept: now < readDay(day) + DAY_WITH_ITS_NIGHT_MS, fault: `status says "${text}"` };
+  },
+
+  *'status counts the reboots and the shutdowns of last night'({ site, views, now }) {
+    const [text, ...counts] = CLAIMS.lastNight.exec(views?.statusText ?? '') ?? [];
+    const night = pastNights(site).at(-1) ?? 0;
+    const isCalm = site.history.all.every(({ until }) => until < night - 12 * HOUR_MS);
+    if (text === undefined || now !== night + NIGHT_MS || !isCalm) return;
+    const isOfTheNight = ({ at }: { at: number }): boolean => at > night - HOUR_MS;
+    const rebooted = logged(site, 'reboot asked')
+      .filter(isOfTheNight)
+      .filter(({ hypervisor }) => !site.controllers.some(({ name }) => name === hypervisor));
+    const real = [rebooted.length, shutdowns(site).filter(isOfTheNight).length];
+    yield {
+      isKept: counts.every((count, i) => (Number(count) || 0) === real[i]),
+      fault: `status says "${text}", but there were ${real[0]} reboots and ${real[1]} shutdowns`,
+    };
+  },
+
+  *'no owner is told of a restart whose period has ended'(look) {
+    const mailed = look.site.relay.mails.filter(({ at }) => isNew(look, at)).flatMap(readNews);
+    const shown = [...(look.views?.ownersPages.values() ?? [])].flat();
+    for (const { at, server, kind, times } of [...mailed, ...shown]) {
+      const [, until] = times;
+      if (kind === 'restart' && until !== undefined)
+        yield {
+          isKept: at < until,
+          fault: `on ${stamp(at)}, the owner of ${server} read that it will be restarted before ${stamp(until)}`,
+        };
+    }
+  },
+
+  *"an owner's page has every restart that her mails have announced"({ site, views }) {
+    for (const server of views ? site.servers() : []) {
+      const page = views!.ownersPages.get(site.ownerOf(server).email ?? '');
+      const notice = openNotices(newsOf(site, server.id, 0)).findLast(({ kind }) => kind === 'restart');
+      if (page !== undefined && notice !== undefined)
+        yield {
+          isKept: page.some((news) => news.server === server.id),
+          fault: `the restart of ${server.id} was announced on ${stamp(notice.at)}, but its owner's page lacks it`,
+        };
+    }
+  },
+
+  *"no server is shut down before the time on its owner's page"(look) {
+    const shown = [...(look.earlierViews?.ownersPages.values() ?? [])].flat();
+    for (const { at, server } of shutdowns(look.site).filter((one) => isNew(look, one.at))) {
+      const [from] = shown.find((news) => news.server === server && news.kind === 'restart')?.times ?? [];
+      if (from !== undefined)
+        yield {
+          isKept: from <= at,
+          fault: `${server} was shut down on ${stamp(at)}, but its owner's page said ${stamp(from)}`,
+        };
+    }
+  },
+};

@@ -1,17 +1,29 @@
 /** Rules see the times of a row as numbers, but Redis must keep the text that every release has stored. */
+
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { BREAKERS } from '../../src/core/breakers/breakers.ts';
 import type { Json } from '../../src/core/engine/job.ts';
 import type { ConvertedTable } from '../../src/core/engine/table-name.ts';
 import { CLAIMS } from '../../src/modules/hypervisors/tables/claims.ts';
 import { FIX_EVIDENCE } from '../../src/modules/hypervisors/tables/fix-evidence.ts';
 import { LAST_SEEN } from '../../src/modules/hypervisors/tables/last-seen.ts';
-import { OWNER_MAILS, OWNER_NOTICES } from '../../src/modules/hypervisors/tables/owner-notices.ts';
+import { MAINTENANCES } from '../../src/modules/hypervisors/tables/maintenances.ts';
+import {
+  DELIVERY_PROBLEMS,
+  NOTICE_RECEIPTS,
+  OWNER_MAILS,
+  OWNER_NOTICES,
+} from '../../src/modules/hypervisors/tables/owner-notices.ts';
+import { OBSTACLE_AGES } from '../../src/modules/hypervisors/tables/plan-obstacles.ts';
 import { REBOOTS } from '../../src/modules/hypervisors/tables/reboots.ts';
+import { RESERVATIONS } from '../../src/modules/hypervisors/tables/reservations.ts';
 import { RECENT_UPDATES } from '../../src/modules/hypervisors/tables/security-updates.ts';
 import { HYPERVISOR_LOADS, LAST_MOVES, SERVER_MOVES } from '../../src/modules/hypervisors/tables/servers.ts';
+import { WAITING_HYPERVISORS } from '../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { WATCHED_SERVERS } from '../../src/modules/hypervisors/tables/watched-servers.ts';
+import { OWNER_QUESTIONS } from '../../src/modules/openstack/owners/tables.ts';
 import { readLines } from './sample.ts';
 
 const KEYS = globSync(join(import.meta.dirname, '*/*/redis.jsonl')).flatMap((file) =>
@@ -19,6 +31,14 @@ const KEYS = globSync(join(import.meta.dirname, '*/*/redis.jsonl')).flatMap((fil
 );
 
 const TABLES = [
+  BREAKERS,
+  DELIVERY_PROBLEMS,
+  MAINTENANCES,
+  NOTICE_RECEIPTS,
+  OBSTACLE_AGES,
+  OWNER_QUESTIONS,
+  RESERVATIONS,
+  WAITING_HYPERVISORS,
   CLAIMS,
   FIX_EVIDENCE,
   LAST_MOVES,
@@ -45,6 +65,16 @@ it.for(TABLES as unknown as ConvertedTable<Json>[])(
     expect(rows.map((row) => JSON.stringify(toStored(row)))).toEqual(stored);
   },
 );
+
+it('converts the times under every key of a record', () => {
+  const [since, from] = ['2027-01-11T22:30:00.000Z', '2027-01-13T22:30:00.000Z'];
+  const stored = { run: 'r', since, agreed: { a: { from }, b: {} } };
+
+  const row = WAITING_HYPERVISORS.fromStored(stored);
+
+  expect(row.agreed).toEqual({ a: { from: Date.parse(from) }, b: {} });
+  expect(WAITING_HYPERVISORS.toStored(row)).toEqual(stored);
+});
 
 it('gives a restart notice of an earlier release its receipt and its work, and keeps its times as text', () => {
   const restart = {

@@ -16,7 +16,10 @@ export function toIso(instant: EpochMs | undefined): string | undefined {
   return instant === undefined ? undefined : new Date(instant).toISOString();
 }
 
-/** Marks the fields of a value that are instants, as in `{ at: true, crashes: { at: true } }`. A list counts as its items. */
+/**
+ * Marks the fields of a value that are instants, as in `{ at: true, crashes: { at: true } }`. A list counts as its items.
+ * In a record, `*` stands for every key.
+ */
 export type Instants<Value> = Value extends string | number
   ? true
   : Value extends readonly (infer Item)[]
@@ -35,7 +38,9 @@ type Converted<Value, Marks, From, To> = Marks extends true
     : {
         readonly [Field in keyof Value]: Field extends keyof Marks
           ? Converted<Value[Field], Marks[Field], From, To>
-          : Value[Field];
+          : '*' extends keyof Marks
+            ? Converted<Value[Field], Marks['*'], From, To>
+            : Value[Field];
       };
 
 /** Parses the ISO strings in the marked fields. Call it where a value is read, so that no rule has to. */
@@ -55,7 +60,8 @@ function convertMarked(value: unknown, marks: object | true, convert: (field: un
   if (Array.isArray(value)) return value.map((item) => convertMarked(item, marks, convert));
   if (typeof value !== 'object' || value === null) return value;
   const converted: Record<string, unknown> = { ...value };
-  for (const [field, inner] of Object.entries(marks) as [string, object | true][])
-    if (field in converted) converted[field] = convertMarked(converted[field], inner, convert);
+  for (const [mark, inner] of Object.entries(marks) as [string, object | true][])
+    for (const field of mark === '*' ? Object.keys(converted) : [mark])
+      if (field in converted) converted[field] = convertMarked(converted[field], inner, convert);
   return converted;
 }

@@ -106,7 +106,7 @@ const PHRASES: AuditPhrases = {
   expire: 'stopped a run that exceeded its time limit',
   'follow the clock': 'adjusted time limits after the Redis clock jumped',
   'leave out': 'skipped a scheduled run',
-  [`set ${BREAKERS}`]: 'reset the breaker',
+  [`set ${BREAKERS.name}`]: 'reset the breaker',
   [`set ${PAUSED_SCHEDULES}`]: 'paused the schedule of',
   [`delete ${PAUSED_SCHEDULES}`]: 'resumed the schedule of',
   [`set ${DISMISSED_FAILURES}`]: 'dismissed the failure of',

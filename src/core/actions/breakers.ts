@@ -5,6 +5,7 @@ import { byName } from '../../common/names.ts';
 import type { RecordOf } from '../../common/record-type.ts';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
 import { quoteReason } from '../../common/text/no-reason.ts';
+import { toIso } from '../../common/time/instant.ts';
 import { BREAKERS, type Breaker, BreakerSchema } from '../breakers/breakers.ts';
 import { RefusedError } from '../engine/errors.ts';
 import type { RunControl } from '../engine/runs/run-control.ts';
@@ -59,7 +60,7 @@ export const RESET_BREAKER = defineAction({
 export async function listBreakers(control: RunControl): Promise<readonly ShownBreaker[]> {
   const rows = await control.rows(BREAKERS);
   return [...rows]
-    .map(([name, breaker]) => ({ name, ...breaker }))
+    .map(([name, breaker]) => showBreaker(name, breaker))
     .toSorted((a, b) => b.state.localeCompare(a.state) || byName(a.name, b.name));
 }
 
@@ -74,9 +75,13 @@ export async function resetBreaker(
 ): Promise<ShownBreaker> {
   const open = (await listBreakers(control)).filter(({ state }) => state === 'open').map((one) => one.name);
   if (!open.includes(name)) throw new RefusedError(notOpenMessage(name, open));
-  const value: Breaker = { state: 'closed', since: now.toISOString(), why, by };
+  const value: Breaker = { state: 'closed', since: now.getTime(), why, by };
   await control.setRow({ table: BREAKERS, key: name, value }, { by, why });
-  return { name, ...value };
+  return showBreaker(name, value);
+}
+
+function showBreaker(name: string, breaker: Breaker): ShownBreaker {
+  return { name, ...breaker, since: toIso(breaker.since) };
 }
 
 function notOpenMessage(name: string, open: readonly string[]): string {

@@ -4,11 +4,12 @@ import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 import { beginSentence } from '../../common/text/sentence.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
-import { defineTable } from '../engine/table-name.ts';
+import { type EpochMs } from '../../common/time/instant.ts';
+import { defineConvertedTable, defineTable } from '../engine/table-name.ts';
 import { formatText, type ReportText, reportText } from '../reports/text.ts';
 
 /** Breakers, by name. */
-export const BREAKERS = defineTable<Breaker>('breakers');
+export const BREAKERS = defineConvertedTable<Breaker>('breakers', { instants: { since: true } });
 
 export const BreakerSchema = z.object({
   state: z.enum(['open', 'closed']),
@@ -17,7 +18,10 @@ export const BreakerSchema = z.object({
   why: z.string(),
   by: z.string().optional().describe('The user who closed the circuit breaker'),
 });
-export type Breaker = RecordOf<typeof BreakerSchema>;
+/** A breaker as journals and the API have it. */
+export type BreakerRecord = RecordOf<typeof BreakerSchema>;
+
+export type Breaker = Omit<BreakerRecord, 'since'> & { readonly since: EpochMs };
 
 export type Breakers = Readonly<Record<string, Breaker>>;
 
@@ -30,7 +34,7 @@ export function whyOpen(breakers: Breakers, name: string, zone: string): string 
 
 export function describeOpenBreaker(
   name: string,
-  { since, why }: Pick<Breaker, 'since' | 'why'>,
+  { since, why }: Pick<Breaker | BreakerRecord, 'since' | 'why'>,
 ): ReportText {
   return reportText`the breaker "${name}" has been open since ${{ at: since }}. ${beginSentence(why)}`;
 }

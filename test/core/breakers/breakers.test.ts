@@ -20,7 +20,7 @@ function failed(at: string, kernel = '6.1.0-28'): RebootRecord {
 }
 
 function closed(since: string): Breaker {
-  return { state: 'closed', since, why: 'mended', by: 'kim' };
+  return { state: 'closed', since: Date.parse(since), why: 'mended', by: 'kim' };
 }
 
 const three = {
@@ -36,7 +36,7 @@ describe('the circuit breaker for all reboots', () => {
     expect(open).toEqual({
       'reboot-hypervisors': {
         state: 'open',
-        since: '2026-11-23T23:00:00.000Z',
+        since: Date.parse('2026-11-23T23:00:00.000Z'),
         why: '3 hypervisors left disabled within 7 days: hv1, hv2 and hv10',
       },
     });
@@ -73,7 +73,11 @@ describe('the circuit breaker for all reboots', () => {
   });
 
   it('the circuit breaker for reboots stays open and keeps its original reason until an operator closes it', () => {
-    const row: Breaker = { state: 'open', since: '2026-10-01T22:00:00Z', why: 'hv1 was left disabled' };
+    const row: Breaker = {
+      state: 'open',
+      since: Date.parse('2026-10-01T22:00:00Z'),
+      why: 'hv1 was left disabled',
+    };
 
     expect(openBreakers({ 'reboot-hypervisors': row }, {}, { rule: RULE, now: NOW, machines: {} })).toEqual({
       'reboot-hypervisors': row,
@@ -110,7 +114,7 @@ describe('the circuit breaker for one kernel version', () => {
 
 it('explains when and why a circuit breaker opened, and how to reset it', () => {
   const breakers = {
-    'kernel 6.1': { state: 'open', since: '2026-11-23T23:00:00Z', why: 'hv1 failed' } as const,
+    'kernel 6.1': { state: 'open', since: Date.parse('2026-11-23T23:00:00Z'), why: 'hv1 failed' } as const,
   };
 
   expect(whyOpen(breakers, 'kernel 6.1', 'UTC')).toBe(

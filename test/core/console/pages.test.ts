@@ -349,7 +349,12 @@ describe('the forms', () => {
     );
     expect(await server.engine.control.row(STOP_REQUESTS, stopped)).toMatchObject({ by: 'kim' });
     const id = `${campaign}~hv07`;
-    await put(OWNER_QUESTIONS, 'gpu', { run: id, hypervisor: 'hv07', why: 'it has a GPU', deadline: AT });
+    await put(OWNER_QUESTIONS.name, 'gpu', {
+      run: id,
+      hypervisor: 'hv07',
+      why: 'it has a GPU',
+      deadline: AT,
+    });
     expect(
       (await confirm('/hypervisors/hv07', 'Record an answer for gpu…', 'Record the answer', { answer: 'no' }))
         .text,
@@ -373,8 +378,8 @@ describe('the forms', () => {
   });
 
   it('the audit log records changes to circuit breakers, exemptions, replies, addresses, releases and personal data', async () => {
-    await put(BREAKERS, 'reboots', { state: 'open', since: AT, why: 'two failed' });
-    await put(MAINTENANCES, 'hv07', {
+    await put(BREAKERS.name, 'reboots', { state: 'open', since: AT, why: 'two failed' });
+    await put(MAINTENANCES.name, 'hv07', {
       hypervisor: 'hv07',
       run: `${campaign}~hv07`,
       by: 'lee',
@@ -387,9 +392,9 @@ describe('the forms', () => {
     await put(ADDRESSES, 'gone@alpha.example', BOUNCE);
     // The first two are one answer about two servers.
     const reply = ownerReply('a');
-    await put(OWNER_REPLIES, 'a', reply);
-    await put(OWNER_REPLIES, 'b', { ...reply, id: 'b', server: ownerReply('b').server });
-    await put(OWNER_REPLIES, 'c', { ...ownerReply('c'), comment: 'Another answer.' });
+    await put(OWNER_REPLIES.name, 'a', reply);
+    await put(OWNER_REPLIES.name, 'b', { ...reply, id: 'b', server: ownerReply('b').server });
+    await put(OWNER_REPLIES.name, 'c', { ...ownerReply('c'), comment: 'Another answer.' });
     expect((await kim.open('/compliance/replies')).text).toContain('web-a and web-b');
     for (const [path, link, button, fields] of [
       ['/settings', 'Reset…', 'Reset the breaker'],

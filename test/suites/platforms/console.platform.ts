@@ -134,7 +134,7 @@ async function stageNight(site: ConsoleSite): Promise<Record<string, string>> {
   faults.rules.push({ what: 'old kernel', when: { nth: 3 } });
   const tables = {
     ...(await releaseRows()),
-    [OWNER_REPLIES]: { 1: ownerReply('1') },
+    [OWNER_REPLIES.name]: { 1: ownerReply('1') },
     [ADDRESSES]: { 'gone@alpha.example': BOUNCE },
   };
   for (const [table, rows] of Object.entries(tables))

@@ -85,7 +85,7 @@ it.skipIf(!HAS_PAKITI)(
       const { total } = await readPatchReport({ period: '90d' }, context);
       const shown = /(\d+) ha(?:s|ve) open findings/.exec(report!.lines!.join(' '))?.[1] ?? 0;
       expect.soft({ ...total, servers: Number(shown) }, `day ${day}`).toMatchObject(truthOn(day));
-      expect.soft(await rowsOf(daemon, BREAKERS), `day ${day}`).toEqual({});
+      expect.soft(await rowsOf(daemon, BREAKERS.name), `day ${day}`).toEqual({});
       if (day === CUT_DAY) await expectCutToBeNoticed();
     }
 

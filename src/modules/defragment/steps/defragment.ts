@@ -108,7 +108,7 @@ async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<vo
 
 async function executeMoves(ctx: DefragmentContext, plan: NightPlan, night: NightResult): Promise<NightEnd> {
   try {
-    await beginReserving(ctx, plan.until);
+    await beginReserving(ctx, Date.parse(plan.until));
     const baseline = await tryStep<Baseline>(async () =>
       plan.plan.moves === 0 ? NOTHING_WRONG : takeBaseline(ctx, 'baseline'),
     );

@@ -204,7 +204,7 @@ class PlanExecution {
     const left = this.#order.left().flat();
     for (const name of hypervisorsToDisable(leaving, { emptied: plan.plan.emptied, left })) {
       if (night.disabled.has(name)) continue;
-      const reservation = await reserve(this.#ctx, name, plan.until);
+      const reservation = await reserve(this.#ctx, name, Date.parse(plan.until));
       if (!reservation.ours) {
         night.abandoned.set(name, reservation.why);
         return `${name} is ${reservation.why}`;

@@ -3,6 +3,7 @@
 import { formatCount, formatInstant, formatList } from '../../../common/format.ts';
 import { serverName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
+import { type EpochMs } from '../../../common/time/instant.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
 import { describeCordon } from '../../hypervisors/compute-service/disable-reason.ts';
@@ -74,7 +75,7 @@ export async function reserveEmptied(
         : { ended, why },
     );
   }
-  return { emptied, kept: await reserveAll(ctx, { night, until: plan.until, keep }) };
+  return { emptied, kept: await reserveAll(ctx, { night, until: Date.parse(plan.until), keep }) };
 }
 
 async function decideReservations(
@@ -92,7 +93,7 @@ async function decideReservations(
     async (scope) => {
       const whyNotEmptied = new Map<string, string>();
       for (const name of disabledByRun) {
-        const why = (await whyNoLongerOurs(ctx, name, until)) ?? (await whyNotEmpty(ctx, name));
+        const why = (await whyNoLongerOurs(ctx, name, Date.parse(until))) ?? (await whyNotEmpty(ctx, name));
         if (why !== undefined) whyNotEmptied.set(name, why);
       }
       const emptied = disabledByRun.filter((name) => !whyNotEmptied.has(name));
@@ -138,7 +139,7 @@ async function chooseWithinCapacity(
 async function whyNoLongerOurs(
   ctx: DefragmentContext,
   name: string,
-  until: string,
+  until: EpochMs,
 ): Promise<string | undefined> {
   const { disabled } = await ctx.cloud.service(name);
   if (isReasonOfReservation({ run: ctx.runId, until }, disabled)) return undefined;
@@ -163,13 +164,13 @@ async function whyNotEmpty({ cloud, options }: DefragmentContext, name: string):
 /** Hypervisors that were empty before are disabled only now, because the moves did not involve them. */
 async function reserveAll(
   ctx: DefragmentContext,
-  { night, until, keep }: { night: NightResult; until: string; keep: readonly string[] },
+  { night, until, keep }: { night: NightResult; until: EpochMs; keep: readonly string[] },
 ): Promise<string[]> {
   const kept: string[] = [];
   for (const name of keep) {
     const reservation = night.disabled.has(name) ? { ours: true as const } : await reserve(ctx, name, until);
     const why = reservation.ours
-      ? `it is empty and reserved for reboot-hypervisors until ${formatInstant(new Date(until), ctx.zone ?? 'UTC')}`
+      ? `it is empty and reserved for reboot-hypervisors until ${formatInstant(until, ctx.zone ?? 'UTC')}`
       : reservation.why;
     ctx.note({ subject: `hypervisor ${name}`, verdict: reservation.ours ? 'kept' : Verdict.notStarted, why });
     if (reservation.ours) kept.push(name);

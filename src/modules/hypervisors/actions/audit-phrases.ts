@@ -11,8 +11,8 @@ const phrases: AuditPhrases = {
   [`set ${CLAIMS.name}`]: 'claimed',
   [`delete ${CLAIMS.name}`]: 'removed the claim on',
   [`set ${MAINTENANCE_CHANGES}`]: 'changed the end time of the maintenance of',
-  [`set ${REBOOT_REQUESTS}`]: 'requested a reboot of',
-  [`delete ${REBOOT_REQUESTS}`]: 'withdrew the request to reboot',
+  [`set ${REBOOT_REQUESTS.name}`]: 'requested a reboot of',
+  [`delete ${REBOOT_REQUESTS.name}`]: 'withdrew the request to reboot',
   [`set ${ACCEPTED_DIFFERENCES}`]: 'accepted differences after the reboot of',
   [`set ${STOP_REQUESTS}`]: 'asked to stop',
 };

@@ -33,7 +33,9 @@ import {
   MAINTENANCES,
   type Maintenance,
   type MaintenanceChange,
+  type MaintenanceRecord,
   MaintenanceSchema,
+  toMaintenanceRecord,
 } from '../tables/maintenances.ts';
 
 const params = z.object({ hypervisor: z.string().min(1) });
@@ -180,8 +182,8 @@ export const LIST_DRAINS = defineRedisAction({
 export async function listMaintenances({
   control,
   runs,
-}: Pick<Engine, 'control' | 'runs'>): Promise<Maintenance[]> {
-  const rows = [...(await control.rows(MAINTENANCES)).values()];
+}: Pick<Engine, 'control' | 'runs'>): Promise<MaintenanceRecord[]> {
+  const rows = [...(await control.rows(MAINTENANCES)).values()].map(toMaintenanceRecord);
   const briefs = await runs.briefs(rows.map(({ run }) => run));
   return rows
     .filter(({ run }) => briefs.some(({ id, state, outdated }) => id === run && !isOver(state) && !outdated))
@@ -195,7 +197,7 @@ export async function undrain(
   context: Pick<RedisActionContext, 'control' | 'by' | 'now' | 'zone'> & {
     readonly engine: Pick<Engine, 'control' | 'runs'>;
   },
-): Promise<Maintenance> {
+): Promise<MaintenanceRecord> {
   const { control, engine, by } = context;
   const end = at === undefined ? undefined : deadlineFrom(at, context);
   if (end !== undefined && 'fault' in end) throw new InvalidField('at', end.fault);
@@ -215,7 +217,7 @@ export async function undrain(
   return { ...maintenance, until };
 }
 
-function findMaintenance(typed: string, maintenances: readonly Maintenance[]): Maintenance {
+function findMaintenance(typed: string, maintenances: readonly MaintenanceRecord[]): MaintenanceRecord {
   const names = maintenances.map(({ hypervisor }) => hypervisor);
   const name = findHypervisor(typed, names);
   const found = maintenances.find(({ hypervisor }) => hypervisor === name);

@@ -5,6 +5,7 @@ import { formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import {
   type ActionContext,
   defineAction,
@@ -25,6 +26,10 @@ const NamedRequest = z
   .object({ hypervisor: z.string(), ...RebootRequestSchema.shape })
   .meta({ id: 'RebootRequest', description: 'A reboot that an operator has requested' });
 
+function showRequest(hypervisor: string, request: RebootRequest) {
+  return { hypervisor, ...request, since: toIso(request.since) };
+}
+
 export const REQUEST_REBOOT = defineAction({
   id: 'requestReboot',
   route: ['PUT', '/reboot-requests/:hypervisor', 'Ask the next campaign to reboot a hypervisor'],
@@ -40,9 +45,9 @@ export const REQUEST_REBOOT = defineAction({
   }),
   result: NamedRequest,
   async run({ hypervisor, reason, firmware = false }, { control, by, now }) {
-    const value: RebootRequest = { by, reason, firmware, since: now.toISOString() };
+    const value: RebootRequest = { by, reason, firmware, since: now.getTime() };
     await control.setRow({ table: REBOOT_REQUESTS, key: hypervisor, value }, { by, why: reason });
-    return { hypervisor, ...value };
+    return showRequest(hypervisor, value);
   },
   description: 'Marks a hypervisor as needing a reboot. You can give its full or short hostname.',
   print: ({ hypervisor }) => [
@@ -66,7 +71,7 @@ export const WITHDRAW_REBOOT_REQUEST = defineAction({
         `there is no reboot request for ${typed} (hypervisors with a request: ${formatList(names, 10)})`,
       );
     await control.setRow({ table: REBOOT_REQUESTS, key: hypervisor }, { by, why });
-    return { hypervisor, ...requests.get(hypervisor)! };
+    return showRequest(hypervisor, requests.get(hypervisor)!);
   },
   description:
     'Withdraws a reboot request. If the drain of the hypervisor has already started, it continues.',
@@ -81,7 +86,7 @@ export const LIST_REBOOT_REQUESTS = defineAction({
   result: z.array(NamedRequest),
   run: async (_, { control }) =>
     [...(await control.rows(REBOOT_REQUESTS))]
-      .map(([hypervisor, request]) => ({ hypervisor, ...request }))
+      .map(([hypervisor, request]) => showRequest(hypervisor, request))
       .toSorted((a, b) => byName(a.hypervisor, b.hypervisor)),
   description:
     'Lists pending reboot requests. A request is removed when a job finds that the hypervisor has rebooted.',

@@ -19,9 +19,9 @@ export type Answer =
       readonly kind: 'yes';
       readonly by: 'owner' | 'operator' | 'link';
       readonly why: string;
-      readonly from?: string;
+      readonly from?: EpochMs;
     }
-  | { readonly kind: 'no'; readonly by: 'operator' | 'link'; readonly why: string; readonly until?: string };
+  | { readonly kind: 'no'; readonly by: 'operator' | 'link'; readonly why: string; readonly until?: EpochMs };
 
 /** A reply that an operator has recorded. */
 interface RecordedAnswer {
@@ -76,8 +76,7 @@ export function replyToQuestion(
   { run, now }: { readonly run: string; readonly now: EpochMs },
 ): OwnerReply | undefined {
   const reply = replies.find(({ server }) => server.run === run);
-  const hasExtraTimeRunOut =
-    reply?.answer === 'more-time' && (reply.time === undefined || Date.parse(reply.time) <= now);
+  const hasExtraTimeRunOut = reply?.answer === 'more-time' && (reply.time === undefined || reply.time <= now);
   return hasExtraTimeRunOut ? undefined : reply;
 }
 
@@ -148,7 +147,7 @@ export function findMailsToSend(
       if (nextMailAt(mails[address], now) !== undefined) return [];
       const asked = ownersQuestions.filter(isToBeAsked);
       const reminded = ownersQuestions.filter((openQuestion) => isToBeReminded(openQuestion, now));
-      const isDue = asked.some(({ question }) => Date.parse(question.at) + gatherMs <= now);
+      const isDue = asked.some(({ question }) => question.at + gatherMs <= now);
       if (!isDue && reminded.length === 0) return [];
       return [{ owner: ownersQuestions[0]!.owner!, asked, reminded }];
     },
@@ -211,7 +210,7 @@ function isToBeReminded(
   if (notice?.delivery.kind !== 'delivered' || answer !== undefined) return false;
   const wasReminded = notice.remindedAt !== undefined;
   if (wasReminded || question.remindAt === null) return false;
-  return Date.parse(question.remindAt) <= now && now < Date.parse(question.deadline);
+  return question.remindAt <= now && now < question.deadline;
 }
 
 /** Status of the question for one server. */
@@ -235,7 +234,7 @@ export function judgeConsent(
   if (notice === undefined) return { kind: 'open', why: joinClauses(noticeText, answer.why) };
   if (noticeHours > 0 && endOfNotice(notice.delivery, noticeHours, now) > now)
     return { kind: 'open', why: `${noticeText}, and the notice period is not over` };
-  const isAgreedForLater = typeof answer.from === 'string' && Date.parse(answer.from) > now;
+  const isAgreedForLater = answer.from !== undefined && answer.from > now;
   if (isAgreedForLater) return { kind: 'open', why: answer.why };
   return { kind: 'agreed', answer };
 }

@@ -39,7 +39,7 @@ export function restartStatus(facts: RestartFacts, noticeHours: number, now: Epo
   if (bar !== undefined) return { kind: 'barred', bar };
 
   const isDeclined = reply?.decision?.verdict === 'declined';
-  const chosenByOwner = reply?.time === undefined || isDeclined ? 0 : Date.parse(reply.time);
+  const chosenByOwner = reply?.time === undefined || isDeclined ? 0 : reply.time;
   const notice = validNotice(facts, now);
   if (notice === undefined) return { kind: 'unannounced', from: chosenByOwner };
 
@@ -71,7 +71,7 @@ function whyNotAnnounceable(
   if (reply?.time !== undefined && asksForException(reply, now) && reply.decision?.verdict !== 'declined')
     return {
       code: 'exception',
-      until: reply.time,
+      until: toIso(reply.time),
       reply: reply.decision === undefined ? reply.id : undefined,
     };
   if (refusal !== undefined && askedAgainAt(refusal) > now)
@@ -88,9 +88,8 @@ function validNotice({ notice, owner = '', reply, deliveryProblem }: RestartFact
   if (notice?.restart === undefined || mailKey(notice.email ?? '') !== mailKey(owner)) return undefined;
   const { restart } = notice;
   const hasLapsed = restart.until <= now;
-  const isDeclinedSince =
-    reply?.decision?.verdict === 'declined' && Date.parse(reply.decision.at) > notice.at;
-  const isClearedSince = deliveryProblem?.state === 'clear' && Date.parse(deliveryProblem.since) > notice.at;
+  const isDeclinedSince = reply?.decision?.verdict === 'declined' && reply.decision.at > notice.at;
+  const isClearedSince = deliveryProblem?.state === 'clear' && deliveryProblem.since > notice.at;
   return hasLapsed || isDeclinedSince || isClearedSince ? undefined : { ...notice, restart };
 }
 

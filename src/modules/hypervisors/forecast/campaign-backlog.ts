@@ -67,8 +67,7 @@ export function withMaintenancesAsClaims<Input extends RebootPlanInput>(
     const { disabled = '', ...enabled } = host;
     const maintenance = maintenances.get(host.name);
     if (!maintenance?.until) return host;
-    const { by, reason, run } = maintenance;
-    const until = Date.parse(maintenance.until);
+    const { by, reason, run, until } = maintenance;
     const isUnderWay = runOf(disabled) === run && !ended.includes(run);
     if (!isUnderWay) return host;
     const outlastsClaim = (claimOn(claims, host.name)?.until ?? 0) < until;
@@ -148,8 +147,8 @@ export function planBacklog(input: RebootPlanInput, nextRun: EpochMs): Backlog {
 
 function findWhenFree(input: RebootPlanInput, name: string): EpochMs {
   const claim = claimOn(input.exclusions.claims, name);
-  const chosenTimes = Object.values(input.waiting[name]?.agreed ?? {}).map(({ from }) => from);
-  return Math.max(claim?.until ?? 0, ...chosenTimes.map((time) => (time ? Date.parse(time) : 0)));
+  const chosenTimes = Object.values(input.waiting[name]?.agreed ?? {}).flatMap(({ from }) => from ?? []);
+  return Math.max(claim?.until ?? 0, ...chosenTimes);
 }
 
 const NO_WAIT: EpochMs = 0;

@@ -8,13 +8,12 @@ export interface MaintenanceEvent {
 
 /** The events of a maintenance whose end was set at `now`. The reminder of a short one comes half-way. */
 export function listMaintenanceEvents(
-  until: string | null,
+  until: EpochMs | null,
   now: EpochMs,
   remindMinutes: number,
 ): MaintenanceEvent[] {
   if (until === null) return [];
-  const endMs = Date.parse(until);
-  const leadMs = Math.min(remindMinutes * 60_000, (endMs - now) / 2);
-  const end = { what: 'end', at: endMs } as const;
-  return leadMs > 0 ? [{ what: 'reminder', at: endMs - leadMs }, end] : [end];
+  const leadMs = Math.min(remindMinutes * 60_000, (until - now) / 2);
+  const end = { what: 'end', at: until } as const;
+  return leadMs > 0 ? [{ what: 'reminder', at: until - leadMs }, end] : [end];
 }

@@ -2,6 +2,7 @@
 
 import { formatCount, formatEstimate, formatList } from '../../../common/format.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import type { ReportAction, ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
@@ -115,6 +116,6 @@ export function describeReminder(maintenance: Maintenance, zone: string): Struct
   };
 }
 
-function describeEnd(until: string | null): ReportText {
-  return until === null ? 'the commands have finished' : [{ at: until }];
+function describeEnd(until: EpochMs | null): ReportText {
+  return until === null ? 'the commands have finished' : [{ at: toIso(until) }];
 }

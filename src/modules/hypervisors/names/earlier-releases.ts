@@ -3,6 +3,7 @@
  * never reword them.
  */
 
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { JournalEntry } from '../../../core/engine/job.ts';
 import type { ObstacleCode } from './obstacle.ts';
 import { precautionDetails } from './precaution.ts';
@@ -49,9 +50,12 @@ export function earlierReservedReason({
   until,
 }: {
   readonly run: string;
-  readonly until: string;
+  readonly until: EpochMs;
 }): string {
-  return `nightshift ${run}: reserved for reboot-hypervisors until ${until.slice(11, 16)} UTC`.slice(0, 255);
+  return `nightshift ${run}: reserved for reboot-hypervisors until ${toIso(until).slice(11, 16)} UTC`.slice(
+    0,
+    255,
+  );
 }
 
 const PHASES: readonly (readonly [key: RegExp, phase: string])[] = [

@@ -2,6 +2,7 @@
  * The entries of an owner's list: what is planned for a server, what she has to do, and what has happened.
  * `drain/owners/describe-list.ts` puts them into words. Kinds and facts are stored, so never rename them.
  */
+import { type EpochMs } from '../../../common/time/instant.ts';
 import type { ServerCause } from './server-cause.ts';
 
 export type ListedServer = {
@@ -23,10 +24,10 @@ export type PlannedEntry =
       readonly kind: 'restart';
       /** As in `Announcement`. */
       readonly cause: string;
-      readonly from: string;
-      readonly until: string;
+      readonly from: EpochMs;
+      readonly until: EpochMs;
       /** The latest time that the owner can choose instead, if there is a later one. */
-      readonly lastChoice?: string;
+      readonly lastChoice?: EpochMs;
       /** The date was put off to serve several updates with one restart. */
       readonly isLate?: true;
       /** How long servers are usually down. */
@@ -34,15 +35,15 @@ export type PlannedEntry =
       /** This date replaces that of an earlier notice. */
       readonly isRenewed?: boolean;
       /** The owner's request for an exception, which the operators have declined for this reason. */
-      readonly declined?: { readonly until: string; readonly why: string };
+      readonly declined?: { readonly until: EpochMs; readonly why: string };
     }
   /** The server's drain policy or its owner allows this. `status` is Nova's. */
-  | { readonly kind: 'stop' | 'cold-move'; readonly from: string; readonly status?: string }
+  | { readonly kind: 'stop' | 'cold-move'; readonly from: EpochMs; readonly status?: string }
   /** A run waits for the owner's consent to a restart. */
   | {
       readonly kind: 'question';
-      readonly from: string;
-      readonly deadline: string;
+      readonly from: EpochMs;
+      readonly deadline: EpochMs;
       readonly hypervisor: string;
       /** Why the hypervisor needs a reboot, and why the server cannot be moved. */
       readonly need: string;
@@ -55,24 +56,41 @@ export type PlannedEntry =
     };
 
 /** The server blocks a hypervisor, and its owner can change that. */
-type Request = { readonly kind: 'request'; readonly cause: ServerCause['code']; readonly by?: string };
+type Request = { readonly kind: 'request'; readonly cause: ServerCause['code']; readonly by?: EpochMs };
 
 export type OutcomeEntry =
-  | { readonly kind: 'running-again'; readonly downFrom: string; readonly downUntil?: string }
+  | { readonly kind: 'running-again'; readonly downFrom: EpochMs; readonly downUntil?: EpochMs }
   /** `down`: the work is in progress. `left-down`: somebody else has acted on the server since its shutdown. */
-  | { readonly kind: 'down' | 'still-down' | 'left-down'; readonly downFrom: string }
-  | { readonly kind: 'harmed'; readonly noticedAt: string }
+  | { readonly kind: 'down' | 'still-down' | 'left-down'; readonly downFrom: EpochMs }
+  | { readonly kind: 'harmed'; readonly noticedAt: EpochMs }
   /** The restart has moved to another of the nights that were announced. `isCorrection`: the notice came too late. */
-  | { readonly kind: 'delayed'; readonly from: string; readonly until: string; readonly isCorrection?: true }
+  | {
+      readonly kind: 'delayed';
+      readonly from: EpochMs;
+      readonly until: EpochMs;
+      readonly isCorrection?: true;
+    }
   /** The notice no longer counts. `isOff`: somebody else has shut the server down. */
   | { readonly kind: 'postponed' | 'called-off'; readonly isOff?: boolean };
 
 export type ListEntry = { readonly server: ListedServer } & (
   | PlannedEntry
-  | { readonly kind: 'live-move'; readonly from: string }
+  | { readonly kind: 'live-move'; readonly from: EpochMs }
   | Request
   | OutcomeEntry
 );
+
+export const ENTRY_INSTANTS = {
+  from: true,
+  until: true,
+  lastChoice: true,
+  declined: { until: true },
+  deadline: true,
+  by: true,
+  downFrom: true,
+  downUntil: true,
+  noticedAt: true,
+} as const;
 
 export type EntryOf<Kind extends ListEntry['kind']> = ListEntry & { readonly kind: Kind };
 

@@ -200,7 +200,7 @@ async function ownersCard(
           subject: { run, server },
         });
   });
-  const deadline = requests.map(([, request]) => request.deadline).toSorted()[0]!;
+  const deadline = new Date(Math.min(...requests.map(([, request]) => request.deadline)));
   const sheet = explanation?.run === run && explanation.note.sheet;
   return card(captioned('Owners asked to allow a shutdown', `Answers are due by ${when(deadline, visit)}.`), [
     sheet && sheetTable(visit, sheet, 'owners'),

@@ -25,7 +25,7 @@ export interface ExternalRebootReasons {
 
 /** Any boot after the request fulfils it, no matter who caused it. */
 export function isFulfilled({ since }: RebootRequest, { bootedAt }: HostBoot): boolean {
-  return bootedAt !== undefined && Date.parse(bootedAt) > Date.parse(since);
+  return bootedAt !== undefined && Date.parse(bootedAt) > since;
 }
 
 /** The reasons that apply to this boot, and whether the next one installs firmware. */

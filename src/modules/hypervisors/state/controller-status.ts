@@ -52,7 +52,7 @@ export async function readControllers(
   const failures = new Map<string, Reason>();
   for (const [name, { run, at }] of await source.rows(UNVERIFIED_CONTROLLERS))
     if (names.includes(name) && !(await source.isOpen(run)))
-      failures.set(name, { code: 'unverified', facts: { run, at } });
+      failures.set(name, { code: 'unverified', facts: { run, at: toIso(at) } });
   return names.map((name) => judgeController(name, { site, now, seen: seen.get(name), forecast, failures }));
 }
 

@@ -74,7 +74,7 @@ export function isProven(kernel: string, machines: WatchedMachines, at: EpochMs)
 
 /** What happened before an operator closed the breaker no longer counts against it. */
 export function isSinceLastReset(breaker: Breaker | undefined, at: EpochMs): boolean {
-  return breaker?.state !== 'closed' || at > Date.parse(breaker.since);
+  return breaker?.state !== 'closed' || at > breaker.since;
 }
 
 /**

@@ -141,7 +141,7 @@ function findNoticedRestarts(
     const { entry, restart, at } = notice;
     const isComing = restart !== undefined && at > rebootedAt && now < restart.until;
     if (!isComing || entry?.kind !== 'restart' || entry.cause === 'spare') return [];
-    return [{ id: entry.server.id, name: entry.server.name, from: entry.from }];
+    return [{ id: entry.server.id, name: entry.server.name, from: toIso(entry.from) }];
   });
   const from = servers
     .map((server) => server.from)

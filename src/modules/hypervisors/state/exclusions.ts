@@ -39,7 +39,7 @@ export function whyBreakerIsOpen(
 ): Reason | undefined {
   const breaker = breakers[name];
   if (breaker?.state !== 'open') return undefined;
-  return { code: 'breaker-open', facts: { name, since: breaker.since, why: breaker.why } };
+  return { code: 'breaker-open', facts: { name, since: toIso(breaker.since), why: breaker.why } };
 }
 
 /** Why no hypervisor may be rebooted at all; undefined when reboots are allowed. */

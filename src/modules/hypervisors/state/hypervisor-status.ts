@@ -10,6 +10,7 @@ import { describeCordon, rebootRunOf, runOf } from '../compute-service/disable-r
 import type { Reason } from '../names/reason.ts';
 import { formatRoles } from '../names/roles.ts';
 import { Verdict } from '../names/verdict.ts';
+import { type Maintenance } from '../tables/maintenances.ts';
 import type { UpdateStatus } from '../tables/updates.ts';
 import { findOpenNeed, findRebootSinceAnswer, needsReboot } from './current-need.ts';
 import { listReasons } from './current-reasons.ts';
@@ -19,7 +20,7 @@ import { describeUpdates } from './fixes/describe-updates.ts';
 import { whyNoUpdates } from './fixes/update-rules.ts';
 import { ObstacleSchema } from './obstacle-types.ts';
 import { chooseLabel, listObstacles } from './obstacles.ts';
-import type { OpenMaintenance, StoredFacts } from './stored-facts.ts';
+import type { StoredFacts } from './stored-facts.ts';
 
 /** A hypervisor is shown as rebooted until the next night, even if a dry run checks it during the day. */
 const REBOOTED_MS = 16 * HOUR_MS;
@@ -200,7 +201,7 @@ function judgeState(facts: StoredFacts): ExplainedState {
   return { state: answer.need === 'no' ? 'up-to-date' : 'unknown', why: answer.why };
 }
 
-function judgeMaintenance({ by, reason, problem, run }: OpenMaintenance): ExplainedState {
+function judgeMaintenance({ by, reason, problem, run }: Maintenance): ExplainedState {
   const why = quoteReason(`in maintenance, drained by ${by}`, reason);
   if (problem === null) return { state: 'disabled', why, run };
   return { state: 'failed', why: joinClauses(why, problem), run };
@@ -239,7 +240,7 @@ function labelState(
   return byObstacle ?? (state === 'up-to-date' ? labelUpToDate(why, facts) : { label: state, why });
 }
 
-function labelMaintenance(maintenance: OpenMaintenance): ExplainedLabel {
+function labelMaintenance(maintenance: Maintenance): ExplainedLabel {
   if (maintenance.problem !== null) return { label: 'failed', why: judgeMaintenance(maintenance).why };
   return { label: 'in-maintenance', why: quoteReason(`drained by ${maintenance.by}`, maintenance.reason) };
 }

@@ -3,7 +3,7 @@ import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { MailReceipt } from '../../../core/engine/job.ts';
 import type { DeliveryProblem } from '../../openstack/owners/delivery-problems.ts';
-import type { ServerNotice } from '../tables/owner-notices.ts';
+import { type AddressStatus, type NoticeReceipt, type ServerNotice } from '../tables/owner-notices.ts';
 
 export type Delivery =
   | { readonly kind: 'no-owner' }
@@ -16,8 +16,8 @@ export type Delivery =
 export type TrackedNotice = ServerNotice & { readonly delivery: Delivery };
 
 export interface DeliveryFacts {
-  readonly receipt?: MailReceipt;
-  readonly deliveryProblem?: Pick<DeliveryProblem, 'state' | 'since'>;
+  readonly receipt?: NoticeReceipt;
+  readonly deliveryProblem?: AddressStatus;
 }
 
 type Posted = Pick<ServerNotice, 'email' | 'at' | 'receipt'>;
@@ -28,13 +28,11 @@ export function judgeDelivery(notice: Posted, { receipt, deliveryProblem }: Deli
   const isProblemSince =
     deliveryProblem !== undefined &&
     deliveryProblem.state !== 'complained' &&
-    Date.parse(deliveryProblem.since) >= notice.at;
+    deliveryProblem.since >= notice.at;
   if (receipt?.state === 'refused' || deliveryProblem?.state === 'bounced' || isProblemSince)
     return { kind: 'undelivered' };
   if (notice.receipt === undefined) return { kind: 'delivered', at: notice.at };
-  return receipt?.state === 'accepted'
-    ? { kind: 'delivered', at: Date.parse(receipt.at) }
-    : { kind: 'sending' };
+  return receipt?.state === 'accepted' ? { kind: 'delivered', at: receipt.at } : { kind: 'sending' };
 }
 
 const NO_PERIOD: EpochMs = 0;

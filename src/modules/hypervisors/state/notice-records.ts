@@ -5,6 +5,7 @@ import type { DeclaredTable } from '../../../core/engine/table-name.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { ADDRESSES } from '../../openstack/owners/delivery-problems.ts';
 import {
+  DELIVERY_PROBLEMS,
   NOTICE_RECEIPTS,
   newsKey,
   OWNER_NEWS,
@@ -30,7 +31,7 @@ export function afterOutcome(notice: ServerNotice, outcome: OwnerNews | undefine
   if (outcome.entry.kind === 'called-off') return undefined;
   // The corrected date also binds a campaign that somebody starts by hand.
   if (outcome.entry.kind === 'delayed' && outcome.entry.isCorrection && notice.restart !== undefined)
-    return { ...notice, restart: { ...notice.restart, from: Date.parse(outcome.entry.from) } };
+    return { ...notice, restart: { ...notice.restart, from: outcome.entry.from } };
   if (outcome.entry.kind !== 'postponed') return notice;
   // A lapsed notice of the last resort makes plans look up the owner's replies.
   return notice.restart && { ...notice, restart: { ...notice.restart, until: outcome.at } };
@@ -48,7 +49,7 @@ export async function readNoticeRecords(
   const [notices, news] = await Promise.all([rows(OWNER_NOTICES), rows(OWNER_NEWS)]);
   if (notices.size + news.size === 0)
     return { notices: new Map(), requests: new Map(), restartNotices: new Map() };
-  const [receipts, problems] = await Promise.all([rows(NOTICE_RECEIPTS), rows(ADDRESSES)]);
+  const [receipts, problems] = await Promise.all([rows(NOTICE_RECEIPTS), rows(DELIVERY_PROBLEMS)]);
   const track = <Row extends ServerNotice | OwnerNews>(row: Row) => ({
     ...row,
     delivery: judgeDelivery(row, {

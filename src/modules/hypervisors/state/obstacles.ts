@@ -74,9 +74,7 @@ function findRecordedStart(
   { obstacleAges, seen }: ObstacleFacts,
 ): string | undefined {
   const recorded = obstacleAges?.since[obstacleKey(obstacle)];
-  return recorded !== undefined && Date.parse(recorded) >= (seen.unpatched?.since ?? 0)
-    ? recorded
-    : undefined;
+  return recorded !== undefined && recorded >= (seen.unpatched?.since ?? 0) ? toIso(recorded) : undefined;
 }
 
 /** An operation on a server that was still in progress half a day later will not end by itself. */

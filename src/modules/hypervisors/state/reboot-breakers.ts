@@ -89,7 +89,7 @@ function stopsKernel(
 function openForKernel(hypervisor: string, { at, why }: RebootRecord): Breaker {
   return {
     state: 'open',
-    since: toIso(at),
+    since: at,
     why: joinClauses(`${hypervisor} failed during its update to this kernel`, why),
   };
 }
@@ -99,7 +99,7 @@ function openForFailures(
   { days }: BreakerRule,
 ): Breaker {
   const names = failed.map(([name]) => name).toSorted(byName);
-  const since = toIso(Math.max(...failed.map(([, { at }]) => at)));
+  const since = Math.max(...failed.map(([, { at }]) => at));
   const summary = `${formatCount(names.length, 'hypervisor')} left disabled within ${formatDuration(days * DAY_MS)}`;
   return { state: 'open', since, why: `${summary}: ${formatList(names, NAMES_SHOWN)}` };
 }

@@ -1,7 +1,7 @@
 /** Makes an obstacle of each server that is in the way of a drain. Its next step depends on what the owner has been asked. */
 
 import { formatCount } from '../../../common/format.ts';
-import { toIso } from '../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import { joinSentences, type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import { replyActions } from '../../openstack/owners/reply-mails.ts';
@@ -181,7 +181,7 @@ function adviseOnConsentRequest(server: BlockingServer, notice: TrackedNotice): 
   };
 }
 
-function adviseAfterConsent(server: string, from: string | undefined): Advice {
+function adviseAfterConsent(server: string, from: EpochMs | undefined): Advice {
   const restart = from ? reportText`a restart, which can happen from ${{ at: from }}` : 'a restart';
   return {
     ...byItself(reportText`The owner of ${server} has agreed to ${restart}.`),
@@ -205,7 +205,7 @@ function describeRefusal({ id, name }: BlockingServer, reasons: readonly Reason[
 function describeWait({ wait, plan }: ObstacleFacts): ReportText {
   const waitTerms = plan?.waitTerms;
   if (wait?.until !== undefined)
-    return reportText` Nightshift is waiting for that until ${{ day: wait.until }}.`;
+    return reportText` Nightshift is waiting for that until ${{ day: toIso(wait.until) }}.`;
   if (waitTerms === undefined) return '';
   return ` A campaign disables the hypervisor and waits up to ${formatCount(waitTerms.days, 'day')} for that.`;
 }

@@ -42,8 +42,6 @@ export interface ObstacleFacts extends Partial<NoticeRecords> {
   readonly wait?: WaitingHypervisor;
 }
 
-export type OpenMaintenance = Omit<Maintenance, 'until'> & { readonly until: EpochMs | null };
-
 export interface StoredFacts extends ObstacleFacts {
   readonly site: SiteSettings;
   readonly seen: SeenHypervisor;
@@ -54,7 +52,7 @@ export interface StoredFacts extends ObstacleFacts {
   readonly lastMove?: EpochMs;
   /** `key` is its key in the table, which may be the short name of the hypervisor. */
   readonly claim?: Claim & { readonly key?: string };
-  readonly maintenance?: OpenMaintenance;
+  readonly maintenance?: Maintenance;
   /** The run that is working on the hypervisor, or waiting for its servers. */
   readonly activeRun?: string;
   /** The hypervisor is kept disabled for the next campaign. */
@@ -181,16 +179,14 @@ function whyNoRunReaches(
   return forecast.outOfReach?.find(({ names }) => names.includes(name))?.why;
 }
 
-async function readOpenMaintenances(source: FactSource): Promise<OpenMaintenance[]> {
+async function readOpenMaintenances(source: FactSource): Promise<Maintenance[]> {
   const maintenances = [...(await source.rows(MAINTENANCES)).values()];
   const openFlags = await Promise.all(maintenances.map(({ run }) => source.isOpen(run)));
-  return maintenances.filter((_, i) => openFlags[i]).map((row) => parseInstants(row, { until: true }));
+  return maintenances.filter((_, i) => openFlags[i]);
 }
 
 async function readReplyTimes(source: FactSource): Promise<Map<string, EpochMs>> {
   const replies = [...(await source.rows(OWNER_REPLIES)).values()].filter(({ topic }) => topic === 'reboot');
-  const times = replies.map(
-    ({ server, at, decision }) => [server.id, Date.parse(decision?.at ?? at)] as const,
-  );
+  const times = replies.map(({ server, at, decision }) => [server.id, decision?.at ?? at] as const);
   return new Map(times.toSorted(([, a], [, b]) => a - b));
 }

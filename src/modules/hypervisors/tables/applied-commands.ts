@@ -34,12 +34,12 @@ export function isAbandoned({ since, until = since }: AppliedCommandRow, now: Ep
 export function createAppliedRow(
   command: FilledHoldOffCommand,
   now: EpochMs,
-  until: string | undefined,
+  until: EpochMs | undefined,
 ): AppliedCommandRow {
   return {
     words: identifyCommand(command),
     since: now,
-    until: until === undefined ? undefined : Date.parse(until),
+    until,
   };
 }
 

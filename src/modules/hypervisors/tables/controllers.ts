@@ -11,11 +11,13 @@ import { SEEN_INSTANTS, type SeenMachine } from './last-seen.ts';
 export const CONTROLLERS = defineConvertedTable<SeenMachine>('controllers', { instants: SEEN_INSTANTS });
 
 /** The controllers that have been rebooted and have not passed their checks yet, by name. */
-export const UNVERIFIED_CONTROLLERS = defineTable<UnverifiedReboot>('unverified-controllers');
+export const UNVERIFIED_CONTROLLERS = defineConvertedTable<UnverifiedReboot>('unverified-controllers', {
+  instants: { at: true },
+});
 
 type UnverifiedReboot = {
   readonly run: string;
-  readonly at: string;
+  readonly at: EpochMs;
   /** The `HostState` before the reboot. */
   readonly state: Json;
 };

@@ -1,11 +1,13 @@
-/** Maintenance on demand: its stored state, the changes that people request, and what is due when. */
+/** The maintenances that operators have begun with `nightshift drain`, and the changes that they request. */
+
 import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
-import { defineTable } from '../../../core/engine/table-name.ts';
+import { type EpochMs, formatInstants } from '../../../common/time/instant.ts';
+import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 
 /** Maintenances under way, by hypervisor. Only their runs write it. */
-export const MAINTENANCES = defineTable<Maintenance>('maintenances');
+export const MAINTENANCES = defineConvertedTable<Maintenance>('maintenances', { instants: { until: true } });
 /** The latest change that a person has requested, by hypervisor. */
 export const MAINTENANCE_CHANGES = defineTable<MaintenanceChange>('maintenance-changes');
 
@@ -24,8 +26,16 @@ export const MaintenanceSchema = z.object({
     .optional()
     .describe('Servers that are not running and were left on the hypervisor during its maintenance'),
 });
-export type Maintenance = RecordOf<typeof MaintenanceSchema>;
+/** A maintenance as the API shows it. */
+export type MaintenanceRecord = RecordOf<typeof MaintenanceSchema>;
 
+export type Maintenance = Omit<MaintenanceRecord, 'until'> & { readonly until: EpochMs | null };
+
+export function toMaintenanceRecord(maintenance: Maintenance): MaintenanceRecord {
+  return formatInstants(maintenance, { until: true });
+}
+
+/** The run of the maintenance copies this row into its journal, and parses `until` when it reads it from there. */
 export type MaintenanceChange = {
   readonly id: string;
   readonly run: string;

@@ -5,11 +5,12 @@ import type { MailReceipt } from '../../../core/engine/job.ts';
 import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { PersonalTables } from '../../../core/module-api/personal-tables.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
-import type { ListEntry } from '../names/list-entry.ts';
+import { ADDRESSES, type DeliveryProblem } from '../../openstack/owners/delivery-problems.ts';
+import { ENTRY_INSTANTS, type ListEntry } from '../names/list-entry.ts';
 
 /** The latest notice to the owner of each server, by server id. */
 export const OWNER_NOTICES = defineConvertedTable<ServerNotice>('owner-notices', {
-  instants: { at: true, remindedAt: true, restart: { from: true, until: true } },
+  instants: { at: true, remindedAt: true, entry: ENTRY_INSTANTS, restart: { from: true, until: true } },
   // Earlier releases stored the receipt and the hypervisor only in `restart`.
   upgrade: (row) =>
     row.restart === undefined
@@ -22,7 +23,22 @@ export const OWNER_NOTICES = defineConvertedTable<ServerNotice>('owner-notices',
 });
 
 /** Whether the relay has accepted each mail with notices. */
-export const NOTICE_RECEIPTS = defineTable<MailReceipt>('restart-receipts');
+export const NOTICE_RECEIPTS = defineConvertedTable<NoticeReceipt>('restart-receipts', {
+  instants: { postedAt: true, at: true },
+});
+
+export type NoticeReceipt = Pick<MailReceipt, 'state' | 'why'> & {
+  readonly postedAt: EpochMs;
+  /** The time of the latest try. */
+  readonly at: EpochMs;
+};
+
+/** The addresses at which mail has bounced or was refused. The module `openstack` owns these rows. */
+export const DELIVERY_PROBLEMS = defineConvertedTable<AddressStatus>(ADDRESSES, {
+  instants: { since: true },
+});
+
+export type AddressStatus = Pick<DeliveryProblem, 'state'> & { readonly since: EpochMs };
 
 /** The latest mail to each owner, by address. */
 export const OWNER_MAILS = defineConvertedTable<LastMail>('owner-mails', { instants: { at: true } });
@@ -34,7 +50,7 @@ export const OWNER_REFUSALS = defineConvertedTable<OwnerRefusal>('owner-refusals
 
 /** What owners were told apart from notices, by `newsKey`. */
 export const OWNER_NEWS = defineConvertedTable<OwnerNews>('owner-news', {
-  instants: { at: true, noticeAt: true },
+  instants: { at: true, noticeAt: true, entry: ENTRY_INSTANTS },
 });
 
 /** Each server has at most one row of each topic. */

@@ -9,7 +9,9 @@ export const PLAN_OBSTACLES = defineConvertedTable<PlanObstacles>('plan-obstacle
 });
 
 /** A dry run adds to a hypervisor's row but removes nothing, so that only a night resets the reminders. */
-export const OBSTACLE_AGES = defineTable<ObstacleAges>('obstacle-ages');
+export const OBSTACLE_AGES = defineConvertedTable<ObstacleAges>('obstacle-ages', {
+  instants: { since: { '*': true } },
+});
 
 export type PlanObstacles = {
   readonly label: 'blocked' | 'skipped';
@@ -29,7 +31,7 @@ export type PlanObstacles = {
 
 export type ObstacleAges = {
   /** When each obstacle was first seen, by `obstacleKey`. */
-  readonly since: Readonly<Record<string, string>>;
+  readonly since: Readonly<Record<string, EpochMs>>;
   /** The latest night whose mail named this hypervisor, as in `2026-11-24`. */
   readonly reportedOn?: string;
 };

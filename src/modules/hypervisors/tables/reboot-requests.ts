@@ -1,10 +1,14 @@
 /** Reboots that operators have requested. */
+
 import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
-import { defineTable } from '../../../core/engine/table-name.ts';
+import { type EpochMs } from '../../../common/time/instant.ts';
+import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 
 /** Requested reboots, by hypervisor, in full or up to the first dot. */
-export const REBOOT_REQUESTS = defineTable<RebootRequest>('reboot-requests');
+export const REBOOT_REQUESTS = defineConvertedTable<RebootRequest>('reboot-requests', {
+  instants: { since: true },
+});
 
 export const RebootRequestSchema = z.object({
   by: z.string(),
@@ -15,4 +19,4 @@ export const RebootRequestSchema = z.object({
     .describe('Whether the reboot installs firmware. If it does, the hypervisor is not reset automatically'),
 });
 
-export type RebootRequest = RecordOf<typeof RebootRequestSchema>;
+export type RebootRequest = Omit<RecordOf<typeof RebootRequestSchema>, 'since'> & { readonly since: EpochMs };

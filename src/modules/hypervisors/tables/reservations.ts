@@ -1,17 +1,18 @@
 /** Reservations: hypervisors kept empty for the next campaign, with the run that did it and the expiry time. */
 
-import { defineTable } from '../../../core/engine/table-name.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
 import { earlierReservedReason } from '../names/earlier-releases.ts';
 
 /** Hypervisors that were emptied or are being emptied, by name. */
-export const RESERVATIONS = defineTable<Reservation>('reserved');
+export const RESERVATIONS = defineConvertedTable<Reservation>('reserved', { instants: { until: true } });
 
 export type Reservation = {
   /** The run that has disabled it. */
   readonly run: string;
-  /** ISO 8601 in UTC. The hypervisor is then enabled again, unless a campaign has taken it over. */
-  readonly until: string;
+  /** The hypervisor is then enabled again, unless a campaign has taken it over. */
+  readonly until: EpochMs;
   /** It is not empty, but is waiting for the announced restart of its servers. */
   readonly forRestarts?: boolean;
 };
@@ -24,10 +25,11 @@ export type Reservations = Readonly<Record<string, Reservation>>;
  * because Red Hat's Instance HA would take the hypervisor for a spare and enable it.
  */
 export function reservedReason({ run, until, forRestarts }: Reservation): string {
+  const [day, time] = [toIso(until).slice(0, 10), toIso(until).slice(11, 16)];
   const purpose = forRestarts
-    ? `closed to new servers for reboot-hypervisors until ${until.slice(0, 10)}`
+    ? `closed to new servers for reboot-hypervisors until ${day}`
     : 'kept empty for reboot-hypervisors until';
-  return `nightshift ${run}: ${purpose} ${until.slice(11, 16)} UTC`.slice(0, 255);
+  return `nightshift ${run}: ${purpose} ${time} UTC`.slice(0, 255);
 }
 
 /** Whether a hypervisor is disabled because of this reservation, by this release or an earlier one. */

@@ -1,14 +1,23 @@
-/** Hypervisors that are waiting for servers that cannot be moved. */
-import { defineTable } from '../../../core/engine/table-name.ts';
+/**
+ * Hypervisors that stay disabled until the servers that cannot be migrated have been deleted, or their owners have agreed
+ * to a restart.
+ */
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 
-/** Waits under way, by hypervisor name. */
-export const WAITING_HYPERVISORS = defineTable<WaitingHypervisor>('waits');
+export const WAITING_INSTANTS = { since: true, until: true, agreed: { '*': { from: true } } } as const;
 
-/** A wait that is in progress, as its run has recorded it. */
+/** By the name of the hypervisor. */
+export const WAITING_HYPERVISORS = defineConvertedTable<WaitingHypervisor>('waits', {
+  instants: WAITING_INSTANTS,
+});
+
 export type WaitingHypervisor = {
+  /** The run that keeps it disabled. */
   readonly run: string;
-  readonly since: string;
-  readonly until?: string;
+  readonly since: EpochMs;
+  /** When that run gives up. Absent once only a place in a rollout ring is missing. */
+  readonly until?: EpochMs;
   /** The servers whose owners have agreed to a restart, by id, with the earliest time for it if that is known. */
-  readonly agreed?: Readonly<Record<string, { readonly from?: string | undefined }>>;
+  readonly agreed?: Readonly<Record<string, { readonly from?: EpochMs | undefined }>>;
 };

@@ -1,5 +1,6 @@
 /** The stored record of a mail with links: the details for its verification page, and the question that it asks. */
 
+import { type EpochMs } from '../../../common/time/instant.ts';
 import type { MailLinks } from '../../../core/mail/owner-mail.ts';
 
 /** Makes a new id for a mail, and its signed links. */
@@ -62,11 +63,11 @@ export type ConsentRequest = {
   readonly instead?: { readonly text: string; readonly command: string };
   /** Expected lifetime of such servers; null if unknown. */
   readonly outlook: string | null;
-  /** When the question was created; the mail may be sent later. All times are ISO 8601 in UTC. */
-  readonly at: string;
+  /** When the question was created; the mail may be sent later. */
+  readonly at: EpochMs;
   /** Answers are awaited until then. */
-  readonly deadline: string;
+  readonly deadline: EpochMs;
   /** When to send a reminder if there is no answer; null: never. */
-  readonly remindAt: string | null;
+  readonly remindAt: EpochMs | null;
   readonly noticeHours: number;
 };

@@ -10,18 +10,18 @@ import type { AskedServer, MailQuestion } from './linked-mail.ts';
 export const ANSWERS = ['fixed', 'more-time', 'may-stop', 'not-mine'] as const;
 export type OwnerAnswer = (typeof ANSWERS)[number];
 
-/** One answer about one server. Times are ISO 8601 in UTC. */
+/** One answer about one server. */
 export type OwnerReply = {
   readonly id: string;
-  readonly at: string;
+  readonly at: EpochMs;
   /** The address that the link was sent to, and when. */
   readonly from: string;
-  readonly askedAt: string;
+  readonly askedAt: EpochMs;
   readonly topic: MailQuestion['topic'];
   readonly server: AskedServer;
   readonly answer: OwnerAnswer;
   /** `more-time`: until when; `may-stop`: from when, which equals `at` if the owner has chosen no time. */
-  readonly time?: string;
+  readonly time?: EpochMs;
   readonly comment: string;
   /** For `fixed`: the owner has said so before, and the feed still reports the finding. */
   readonly isDispute?: true;
@@ -30,7 +30,7 @@ export type OwnerReply = {
     readonly verdict: 'accepted' | 'declined';
     readonly by: string;
     readonly why: string;
-    readonly at: string;
+    readonly at: EpochMs;
   };
 };
 
@@ -93,7 +93,7 @@ export function isFrom({ from }: OwnerReply, address: string): boolean {
 }
 
 export function newestFirst(a: OwnerReply, b: OwnerReply): number {
-  return Date.parse(b.at) - Date.parse(a.at);
+  return b.at - a.at;
 }
 
 /** One of the replies says "not my server". */
@@ -102,13 +102,9 @@ export function isDisowned(replies: readonly OwnerReply[]): boolean {
 }
 
 /** Whether the owner wants a server to keep running beyond the last night for its announced restart. */
-export function asksForException({ answer, time = '', server }: OwnerReply, now: EpochMs): boolean {
-  return (
-    server.restartAt !== undefined &&
-    answer === 'more-time' &&
-    time > server.deadline &&
-    Date.parse(time) > now
-  );
+export function asksForException({ answer, time, server }: OwnerReply, now: EpochMs): boolean {
+  if (server.restartAt === undefined || answer !== 'more-time' || time === undefined) return false;
+  return time > Date.parse(server.deadline) && time > now;
 }
 
 /** After this time, a dispute that no operator has decided lapses, and the notices go on. */
@@ -128,23 +124,23 @@ export function repeatsFixed({ answer, from, server }: OwnerReply, earlier: read
 
 /** Until when a dispute waits for the operators; 0 for other replies. */
 export function disputedUntil({ isDispute, decision, at }: OwnerReply): EpochMs {
-  return isDispute && decision === undefined ? Date.parse(at) + DISPUTE_MS : 0;
+  return isDispute && decision === undefined ? at + DISPUTE_MS : 0;
 }
 
 /** Only operators move a deadline or stop an unpatched server. */
 export function needsDecision(reply: OwnerReply, now: Date): boolean {
-  const { topic, answer, time = '', decision } = reply;
+  const { topic, answer, time, decision } = reply;
   if (decision !== undefined) return false;
   if (topic === 'reboot') return asksForException(reply, now.getTime());
   if (answer === 'fixed') return disputedUntil(reply) > now.getTime();
-  return answer === 'may-stop' || (answer === 'more-time' && new Date(time) > now);
+  return answer === 'may-stop' || (answer === 'more-time' && time !== undefined && time > now.getTime());
 }
 
 /** The answer in the owner's voice, without a full stop. */
-export function formatReply({ topic, answer, at, time = '', isDispute }: OwnerReply, zone: string): string {
+export function formatReply({ topic, answer, at, time = at, isDispute }: OwnerReply, zone: string): string {
   if (answer === 'fixed') return isDispute ? 'I have fixed it, as I said before' : 'I have fixed it';
   if (answer === 'not-mine') return 'This is not my server';
-  const when = formatInstant(new Date(time), zone);
+  const when = formatInstant(time, zone);
   if (answer === 'more-time')
     return topic === 'patch' ? `I need more time, until ${when}` : `It must keep running until ${when}`;
   return `You may stop ${topic === 'patch' ? 'it' : 'and restart it'}${time === at ? '' : ` from ${when}`}`;

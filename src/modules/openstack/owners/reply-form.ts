@@ -36,7 +36,7 @@ type FormFault = { readonly fault: string };
 
 export function slotsOf({ id, to, at, question }: QuestionMail, replies: Iterable<OwnerReply>): ReplySlot[] {
   const later = [...replies].filter(
-    (reply) => isFrom(reply, to) && reply.topic === question.topic && reply.askedAt >= at,
+    (reply) => isFrom(reply, to) && reply.topic === question.topic && reply.askedAt >= Date.parse(at),
   );
   const byServer = Map.groupBy(later.toSorted(newestFirst), ({ server }) => server.id);
   return question.servers.map((server, i) => ({
@@ -69,13 +69,13 @@ export function readReplyForm(
   const replies = chosen.map(
     ({ id, server }): OwnerReply => ({
       id,
-      at: local.now.toISOString(),
+      at: local.now.getTime(),
       from: mail.to,
-      askedAt: mail.at,
+      askedAt: Date.parse(mail.at),
       topic,
       server,
       answer,
-      ...(time && { time: time.toISOString() }),
+      ...(time && { time: time.getTime() }),
       comment,
     }),
   );
@@ -100,12 +100,9 @@ function timeOf(answer: OwnerAnswer, form: ReplyForm, { now, zone }: LocalNow): 
   return time > last ? { fault: `Choose a date before ${formatDay(last, zone)}, or contact us.` } : time;
 }
 
-function deadlineFault(
-  { topic, answer, at, time = '', server }: OwnerReply,
-  zone: string,
-): FormFault | undefined {
-  const deadline = new Date(server.deadline);
-  const isLater = new Date(time) > deadline;
+function deadlineFault({ topic, answer, at, time, server }: OwnerReply, zone: string): FormFault | undefined {
+  const deadline = Date.parse(server.deadline);
+  const isLater = time !== undefined && time > deadline;
   if (topic === 'patch' && answer === 'more-time' && !isLater)
     return {
       fault: `In that mail, the deadline for ${server.name} is already ${formatInstant(deadline, zone)}. Choose a later date. If a newer mail has an earlier deadline, use its link.`,

@@ -94,7 +94,7 @@ export function decidedRepliesMail(replies: readonly OwnerReply[], zone: string)
  * answered mail, which a later notice may have shortened.
  */
 export function formatDecision(
-  { topic, answer, time = '', askedAt, decision }: OwnerReply,
+  { topic, answer, at, time = at, askedAt, decision }: OwnerReply,
   zone: string,
 ): string {
   if (decision === undefined) return '';
@@ -105,8 +105,8 @@ export function formatDecision(
   }
   if (answer === 'fixed')
     return `We agree that our check is wrong, and will not ask you about this for now.${note}`;
-  const when = formatInstant(new Date(time), zone);
+  const when = formatInstant(time, zone);
   if (topic === 'reboot') return `We agree, and will not restart it before ${when}.${note}`;
   if (answer !== 'more-time') return `We agree, and may stop it from ${when}. Please save your work.${note}`;
-  return `We agree. You have until ${when} to fix the problems in our notice of ${formatDay(new Date(askedAt), zone)}.${note}`;
+  return `We agree. You have until ${when} to fix the problems in our notice of ${formatDay(askedAt, zone)}.${note}`;
 }

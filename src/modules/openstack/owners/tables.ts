@@ -1,8 +1,10 @@
 /** Names of the tables that store mails with links, and the replies of owners. */
-import { defineTable } from '../../../core/engine/table-name.ts';
+import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { PersonalTables } from '../../../core/module-api/personal-tables.ts';
 import type { ConsentRequest, LinkedMail } from './linked-mail.ts';
 import type { OwnerReply } from './replies.ts';
+
+export const REPLY_INSTANTS = { at: true, askedAt: true, time: true, decision: { at: true } } as const;
 
 /** By id of a mail. */
 export const LINKED_MAILS = defineTable<LinkedMail>('linked-mails');
@@ -11,12 +13,14 @@ export const LINK_EXPIRIES = defineTable<number>('link-expiries');
 /** `key` → the key that signs links; `pruned` → the day on which expired rows were last deleted. */
 export const LINK_STATE = defineTable<string>('link-state');
 /** By `replyId`. */
-export const OWNER_REPLIES = defineTable<OwnerReply>('owner-replies');
+export const OWNER_REPLIES = defineConvertedTable<OwnerReply>('owner-replies', { instants: REPLY_INSTANTS });
 /** `replyId` → what has been mailed about the reply. Separate, so that a run never overwrites a decision. */
 export const REPLIES_MAILED = defineTable<string>('owner-replies-mailed');
 
 /** Open questions of all runs, by server id. */
-export const OWNER_QUESTIONS = defineTable<ConsentRequest>('owner-questions');
+export const OWNER_QUESTIONS = defineConvertedTable<ConsentRequest>('owner-questions', {
+  instants: { at: true, deadline: true, remindAt: true },
+});
 
 /** `person erase` deletes whole rows from these tables, and only the address from others. */
-export default [LINKED_MAILS, OWNER_REPLIES] satisfies PersonalTables;
+export default [LINKED_MAILS, OWNER_REPLIES.name] satisfies PersonalTables;

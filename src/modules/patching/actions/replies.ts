@@ -4,8 +4,10 @@ import { z } from 'zod';
 import { formatInstant } from '../../../common/format.ts';
 import { serverName } from '../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
+import { compareText } from '../../../common/text/compare-text.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import { formatInstants } from '../../../common/time/instant.ts';
 import { type ActionContext, defineAction, Why } from '../../../core/actions/action.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import {
@@ -17,7 +19,7 @@ import {
   newestFirst,
   type OwnerReply,
 } from '../../openstack/owners/replies.ts';
-import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
+import { OWNER_REPLIES, REPLY_INSTANTS } from '../../openstack/owners/tables.ts';
 import { exemptionKey } from '../policy/exempting.ts';
 import { exempt, listExemptions } from './exemptions.ts';
 
@@ -181,7 +183,7 @@ export const DECLINE_REPLY = defineAction({
 export async function listReplies(context: ActionContext): Promise<ShownReply[]> {
   const replies = [...(await context.control.rows(OWNER_REPLIES)).values()];
   return toShownReplies(replies, context).toSorted(
-    (a, b) => Number(b.needsDecision) - Number(a.needsDecision) || newestFirst(a, b),
+    (a, b) => Number(b.needsDecision) - Number(a.needsDecision) || compareText(b.at, a.at),
   );
 }
 
@@ -240,7 +242,7 @@ async function decide(
 ): Promise<ShownReply> {
   const { control, by, now } = context;
   const decided = replies.map(
-    (reply): OwnerReply => ({ ...reply, decision: { verdict, by, why, at: now.toISOString() } }),
+    (reply): OwnerReply => ({ ...reply, decision: { verdict, by, why, at: now.getTime() } }),
   );
   const actor = { by, why: why === '' ? verdict : `${verdict}: ${why}` };
   await Promise.all(
@@ -255,7 +257,7 @@ function toShownReplies(stored: readonly OwnerReply[], { now, zone }: ActionCont
       group: { id, servers: replies.length, names: formatServers({ replies }) },
     };
     const shared = { summary: formatReply(first, zone), needsDecision: needsDecision(first, now), ...group };
-    return replies.map((reply) => ({ ...reply, ...shared }));
+    return replies.map((reply) => ({ ...formatInstants(reply, REPLY_INSTANTS), ...shared }));
   });
 }
 

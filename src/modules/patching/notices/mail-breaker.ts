@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { formatCount } from '../../../common/format.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import type { Breaker } from '../../../core/breakers/breakers.ts';
 import { Percent } from '../../../core/config/schema-parts.ts';
 import type { RefusedAddress } from '../../../core/mail/refusals.ts';
@@ -41,9 +42,9 @@ export function openMailBreaker(
   { days, mails: minMails, bouncedPercent, complainedPercent }: MailBreakerRule,
 ): Breaker | undefined {
   if (breaker?.state === 'open') return breaker;
-  const periodStart = new Date(now.getTime() - days * DAY_MS).toISOString();
+  const periodStart = now.getTime() - days * DAY_MS;
   // Bounces from before an operator closed the breaker no longer count.
-  const from = breaker !== undefined && breaker.since > periodStart ? breaker.since : periodStart;
+  const from = toIso(Math.max(periodStart, breaker?.since ?? periodStart));
   const isRecentNotice = ({ mail = '', at }: { mail?: string | undefined; at: string }) =>
     mail.startsWith(MESSAGE_ID_PREFIX) && at > from;
   const recentProblems = [...marks].filter(({ mail, since }) => isRecentNotice({ mail, at: since }));
@@ -67,5 +68,5 @@ export function openMailBreaker(
     );
   if (why.length === 0) return undefined;
   const among = `of ${formatCount(sentCount, 'mail')} sent to owners within ${formatCount(days, 'day')}`;
-  return { state: 'open', since: now.toISOString(), why: `${among}, ${why.join(' and ')}` };
+  return { state: 'open', since: now.getTime(), why: `${among}, ${why.join(' and ')}` };
 }

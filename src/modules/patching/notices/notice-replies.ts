@@ -13,17 +13,17 @@ export function replyTo(finding: EvaluatedFinding, { replies }: ServerWithOwner)
   const reply = replies?.find(({ server }) => server.findings?.includes(finding.id));
   if (reply === undefined) return undefined;
   const changes = [finding.since, changedAt(finding)];
-  return changes.some((at) => Date.parse(at) > Date.parse(reply.askedAt)) ? undefined : reply;
+  return changes.some((at) => Date.parse(at) > reply.askedAt) ? undefined : reply;
 }
 
 /** Until when nobody is asked about the finding, in milliseconds since 1970; 0 without a reply. */
 export function answeredUntil(finding: EvaluatedFinding, owned: ServerWithOwner): number {
   const reply = replyTo(finding, owned);
   if (reply === undefined) return 0;
-  if (reply.answer === 'more-time') return Date.parse(reply.time ?? '');
+  if (reply.answer === 'more-time') return reply.time ?? 0;
   if (reply.answer !== 'fixed') return Number.POSITIVE_INFINITY;
   if (disputedUntil(reply) > 0) return disputedUntil(reply);
-  const repliedAt = Date.parse(reply.at);
+  const repliedAt = reply.at;
   const { lastReport = '', scanFailed } = owned.evaluated.report ?? {};
   const hasReported = !scanFailed && Date.parse(lastReport) > repliedAt;
   return hasReported ? repliedAt : repliedAt + UNCONFIRMED_MS;

@@ -7,6 +7,7 @@ import { formatDay } from '../../../common/format.ts';
 import { memoize } from '../../../common/memoize.ts';
 import { plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import type { MailQuestion, ProblemList } from '../../openstack/owners/linked-mail.ts';
@@ -172,7 +173,7 @@ export function noticeData(
       silent: findings.some(({ kind }) => kind === 'silence'),
       triage: findings.some(({ rule }) => rule?.triage === true),
       laterDeadline: deadline > mail.askedBy && deadline > clock.at ? deadline : '',
-      saidFixedAt: replies.find((reply) => reply?.answer === 'fixed')?.at ?? '',
+      saidFixedAt: toIso(replies.find((reply) => reply?.answer === 'fixed')?.at) ?? '',
     };
   }
 

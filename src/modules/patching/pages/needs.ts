@@ -1,5 +1,7 @@
 /** The replies from owners that are waiting for a decision. */
+
 import { formatCount, formatList } from '../../../common/format.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../core/console/needs.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { groupReplies, needsDecision } from '../../openstack/owners/replies.ts';
@@ -15,7 +17,7 @@ export async function replyNeeds({ control }: Engine): Promise<OperatorNeed[]> {
       tone: 'needs',
       headline,
       lines: [`This concerns ${formatList([...new Set(open.map(({ server }) => server.name))], 5)}.`],
-      since: open.map(({ at }) => at).toSorted()[0],
+      since: toIso(Math.min(...open.map(({ at }) => at))),
       otherwise: 'No extra time will be granted, and no server will be stopped.',
       command: 'nightshift replies',
       source: ['the replies', '/compliance/replies'],

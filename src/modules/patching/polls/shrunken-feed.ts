@@ -3,7 +3,7 @@
 import { formatCount, formatDuration } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import type { Breaker } from '../../../core/breakers/breakers.ts';
+import { type Breaker, type BreakerRecord } from '../../../core/breakers/breakers.ts';
 import type {
   EvaluationInput,
   FeedBaseline,
@@ -128,7 +128,7 @@ export function isSuspicious(
 }
 
 /** The breaker to open while the list is suspicious. An operator closes it to confirm the list. */
-export function breakerFor(feed: string, shrinkage: FeedShrinkage, now: Date): Breaker {
+export function breakerFor(feed: string, shrinkage: FeedShrinkage, now: Date): BreakerRecord {
   return { state: 'open', since: now.toISOString(), why: describeShrinkage(feed, shrinkage) };
 }
 

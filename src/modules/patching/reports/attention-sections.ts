@@ -4,6 +4,7 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { reportText } from '../../../core/reports/text.ts';
 import { formatFinding } from '../../openstack/fleet/hypervisor-findings.ts';
@@ -27,7 +28,7 @@ const MAX_REASON_LENGTH = 300;
 export function decisionItems({ round: { owned, now, zone }, projects }: ComplianceDay): ReportItem[] {
   const waiting = owned.flatMap(({ replies = [] }) => replies.filter((reply) => needsDecision(reply, now)));
   const projectOf = new Map(owned.map(({ server }) => [server.id, projects[server.projectId]]));
-  return groupReplies(waiting.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at))).map((group) => {
+  return groupReplies(waiting.toSorted((a, b) => a.at - b.at)).map((group) => {
     const { id, first: reply } = group;
     const project = group.replies.length === 1 ? projectOf.get(reply.server.id) : undefined;
     const comment = reply.comment === '' ? '' : ` They added: ${quote(reply.comment, MAX_REASON_LENGTH)}`;
@@ -36,7 +37,7 @@ export function decisionItems({ round: { owned, now, zone }, projects }: Complia
       path: serverPath(reply.server.id),
       code: reply.answer,
       facts: { from: reply.from },
-      text: `${plainName(reply.from)} wrote ${formatAge(reply.at, now)}: "${formatReply(reply, zone)}."${comment}`,
+      text: `${plainName(reply.from)} wrote ${formatAge(toIso(reply.at), now)}: "${formatReply(reply, zone)}."${comment}`,
       actions: replyActions(id),
     };
   });

@@ -1,7 +1,7 @@
 /** What a run of `patch-compliance` knows when it reports to operators, and what it stores for the next report. */
 
 import { DAY_MS } from '../../../common/time/duration.ts';
-import type { Breaker } from '../../../core/breakers/breakers.ts';
+import { type Breaker, type BreakerRecord } from '../../../core/breakers/breakers.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { HypervisorFindings } from '../../openstack/fleet/hypervisor-findings.ts';
@@ -43,7 +43,7 @@ export interface ComplianceDay {
   readonly scannedAt?: string | undefined;
   readonly riskWarnings: readonly string[];
   /** The open breaker because of which nothing counts as resolved, although the list is complete. */
-  readonly doubted?: Breaker & { readonly name: string };
+  readonly doubted?: BreakerRecord & { readonly name: string };
   readonly evaluation: Pick<PollEvaluation, 'servers' | 'counts' | 'ambiguous' | 'nobody'>;
   readonly onHypervisors?: HypervisorFindings;
   /** By id. */

@@ -1,6 +1,8 @@
 /** The table of overdue servers in the report to operators: what is wrong, and what is known about the owner. */
+
 import { formatCount, formatList } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import type { ReportSection } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
@@ -101,7 +103,7 @@ function describeServer({ owned, findings, propose }: OverdueServer, { round }: 
     server: owned.server,
     problem: problem.filter(Boolean).join(' '),
     owner: reply
-      ? `${email} wrote ${formatAge(reply.at, round.now)}: "${formatReply(reply, round.zone)}."`
+      ? `${email} wrote ${formatAge(toIso(reply.at), round.now)}: "${formatReply(reply, round.zone)}."`
       : withoutReply,
     isOrdinary: reply === undefined && !bounces,
     daysLate: daysSince(findings[0]!.askedBy, round.now),

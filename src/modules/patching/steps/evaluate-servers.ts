@@ -1,7 +1,8 @@
 /** Polls the feed, evaluates every server, and stores the changed rows. */
 
 import { plainName } from '../../../common/names.ts';
-import { BREAKERS, type Breaker } from '../../../core/breakers/breakers.ts';
+import { parseInstants } from '../../../common/time/instant.ts';
+import { BREAKERS, type Breaker, type BreakerRecord } from '../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { HYPERVISOR_FINDINGS, type HypervisorFindings } from '../../openstack/fleet/hypervisor-findings.ts';
@@ -44,7 +45,7 @@ export interface PollSnapshot {
   /** The policy's time zone, else the site's. */
   readonly zone: string;
   /** Open if the list is suspicious. */
-  readonly breaker: Breaker | undefined;
+  readonly breaker: BreakerRecord | undefined;
   /** Rows still to be written; null: to be deleted. */
   readonly historiesToWrite: Map<string, ServerHistory | null>;
   /** Written together with the row of their server. */
@@ -267,13 +268,15 @@ async function openBreaker(
   { table, now }: StepScope,
   feed: string,
   doubted: FeedShrinkage,
-): Promise<Breaker> {
+): Promise<BreakerRecord> {
   const stored = await table(BREAKERS).get(feedBreaker(feed));
   return breakerFor(feed, doubted, stored?.state === 'open' ? new Date(stored.since) : now());
 }
 
 /** Stores the open breaker, and deletes it, open or closed, after the next complete list that is not suspicious. */
-async function updateFeedBreaker({ table }: StepScope, { poll, breaker }: PollSnapshot): Promise<void> {
+async function updateFeedBreaker({ table }: StepScope, snapshot: PollSnapshot): Promise<void> {
+  const { poll } = snapshot;
+  const breaker = snapshot.breaker && parseInstants(snapshot.breaker, { since: true });
   const name = feedBreaker(poll.feed);
   const stored = await table(BREAKERS).get(name);
   if (breaker !== undefined && JSON.stringify(stored) !== JSON.stringify(breaker))

@@ -11,7 +11,7 @@ export const BOUNCE = {
   source: 'bounce',
 };
 
-export function ownerReply(id: string): OwnerReply {
+export function ownerReply(id: string) {
   return {
     id,
     at: inDays(-1),

@@ -26,8 +26,8 @@ const keep = defineJob({
   summary: 'Keep hypervisors empty',
   options: Options,
   async run(ctx: Context<z.output<typeof Options>>) {
-    await beginReserving(ctx, ctx.options.until);
-    for (const name of ctx.options.names) await reserve(ctx, name, ctx.options.until);
+    await beginReserving(ctx, Date.parse(ctx.options.until));
+    for (const name of ctx.options.names) await reserve(ctx, name, Date.parse(ctx.options.until));
     await endReserving(ctx, ctx.runId);
   },
 });

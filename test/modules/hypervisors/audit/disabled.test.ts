@@ -10,7 +10,10 @@ import { reservedReason } from '../../../../src/modules/hypervisors/tables/reser
 import { hypervisor } from '../../../support/builders.ts';
 
 const RUN = 'reboot-hypervisors~20261124T220000Z~hv1';
-const KEPT = { run: 'defragment-hypervisors~20261124T220000Z', until: '2026-11-25T05:00:00.000Z' };
+const KEPT = {
+  run: 'defragment-hypervisors~20261124T220000Z',
+  until: Date.parse('2026-11-25T05:00:00.000Z'),
+};
 const OURS = rebootReason(RUN);
 const failed = { run: RUN, verdict: 'failed', why: 'it did not come back' } as RebootRecord;
 

@@ -13,7 +13,7 @@ function obstaclesAfter(plan: Pick<RebootPlan, 'waits' | 'held'>, state: 'open' 
     listPlanVerdicts(plan, { needs: { hv1: NEEDS_REBOOT } }, { days: 14, asksOwners: true }),
   ).get('hv1');
   const seen = { at: SEEN_AT, up: true, aggregates: [], servers: 1, answer: NEEDS_REBOOT };
-  const breakers = { [ALL_REBOOTS]: { state, since: toIso(SEEN_AT), why: 'hv2 failed' } };
+  const breakers = { [ALL_REBOOTS]: { state, since: SEEN_AT, why: 'hv2 failed' } };
   return statusFromRows('hv1', { seen, obstacle, breakers }).obstacles.map(({ code }) => code);
 }
 

@@ -171,7 +171,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
   });
 
   it('plans a hypervisor with a failed drain last even if it is reserved, and does not count its capacity for earlier drains', () => {
-    const kept = { run: 'defragment-hypervisors~1', until: '2026-11-26T05:00:00Z' };
+    const kept = { run: 'defragment-hypervisors~1', until: Date.parse('2026-11-26T05:00:00Z') };
     const reserved = { hv2: kept };
     const hypervisors = [hypervisor('hv1'), hypervisor('hv2', { disabled: reservedReason(kept) })];
     const past = { hv2: historyOf(['back']) };
@@ -216,7 +216,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     });
     fc.assert(
       fc.property(fc.array(one, { maxLength: 8 }), fc.integer({ min: 1, max: 9 }), (spec, limit) => {
-        const kept = { run: 'defragment-hypervisors~1', until: '2026-11-26T05:00:00Z' };
+        const kept = { run: 'defragment-hypervisors~1', until: Date.parse('2026-11-26T05:00:00Z') };
         const isKept = ({ isReserved, gib }: (typeof spec)[number]) => isReserved && gib === 0;
         const hypervisors = spec.map((each, i) =>
           hypervisor(`hv${i}`, isKept(each) ? { disabled: reservedReason(kept) } : {}),

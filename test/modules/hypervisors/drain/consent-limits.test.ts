@@ -18,7 +18,12 @@ it.each([
   ['2026-11-24T22:01Z', 'open'],
 ])('at 22:00, consent to a stop from %s on counts as %s', (from, status) => {
   const notice = { email: 'alice@alpha.example', delivery: { kind: 'delivered', at: 0 } } as TrackedNotice;
-  const answer = { kind: 'yes', by: 'link', why: 'its owner has chosen a time', from } as const;
+  const answer = {
+    kind: 'yes',
+    by: 'link',
+    why: 'its owner has chosen a time',
+    from: Date.parse(from),
+  } as const;
 
   expect(judgeConsent({ answer, notice, refusal: undefined }, { now, noticeHours: 24 }).kind).toBe(status);
 });

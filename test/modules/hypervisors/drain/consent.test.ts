@@ -1,6 +1,7 @@
 /** Consent of owners: when they are asked and reminded, in which mails, and what counts as an answer. */
 
 import { describe, expect, it } from 'vitest';
+import { toIso } from '../../../../src/common/time/instant.ts';
 import {
   type Answer,
   type ConsentStatus,
@@ -31,9 +32,9 @@ const QUESTION: ConsentRequest = {
   need: 'a kernel',
   why: 'virtual GPU',
   outlook: null,
-  at: AT,
-  deadline: '2026-12-08T23:00:00.000Z',
-  remindAt: '2026-12-04T07:00:00.000Z',
+  at: Date.parse(AT),
+  deadline: Date.parse('2026-12-08T23:00:00.000Z'),
+  remindAt: Date.parse('2026-12-04T07:00:00.000Z'),
   noticeHours: 48,
 };
 const TOLD: TrackedNotice = {
@@ -80,7 +81,9 @@ function asking(
 
 describe("a request for the owner's consent", () => {
   it('delays a consent request briefly, and then sends all pending requests for that owner together', () => {
-    const young = open('b', { question: { run: 'r2', hypervisor: 'hv2', at: '2026-11-24T23:09:59.000Z' } });
+    const young = open('b', {
+      question: { run: 'r2', hypervisor: 'hv2', at: Date.parse('2026-11-24T23:09:59.000Z') },
+    });
 
     expect(asking([open('a'), young], '2026-11-24T23:09:59Z')).toEqual([]);
     expect(asking([open('a'), young], '2026-11-24T23:10:00Z')).toEqual([
@@ -166,7 +169,7 @@ describe('a reminder', () => {
   });
 
   it('combines pending reminders and a new consent request in one email', () => {
-    const fresh = open('b', { question: { hypervisor: 'hv2', at: DUE } });
+    const fresh = open('b', { question: { hypervisor: 'hv2', at: Date.parse(DUE) } });
 
     expect(asking([told(), fresh], DUE)).toEqual(['alice@alpha.example: asked b, reminded a']);
   });
@@ -241,7 +244,7 @@ describe("an owner's answer", () => {
       (kind): [string, Parameters<typeof judgeConsent>[0], string, 'open'] => [
         `does not act on consent while the notice is ${kind}`,
         { answer: YES, notice: { ...TOLD, delivery: { kind } }, refusal: undefined },
-        QUESTION.deadline,
+        toIso(QUESTION.deadline),
         'open',
       ],
     ),

@@ -86,7 +86,7 @@ it.for<[string, { isBlamed: boolean; now: number; resetAt?: number }, boolean]>(
   ['may be a coincidence, but is fresh', { isBlamed: false, now: 301 }, true],
   ['may be a coincidence, and has stayed alone', { isBlamed: false, now: 900 }, false],
 ])('decides whether migrations stop for a loss that %s', ([, { isBlamed, now, resetAt = 0 }, stops]) => {
-  const breaker = { state: 'closed', since: after(resetAt).toISOString(), why: '' } as const;
+  const breaker = { state: 'closed', since: after(resetAt).getTime(), why: '' } as const;
 
   expect(stopsMigrations({ ...stopped(300), isBlamed }, breaker, after(now).getTime())).toBe(stops);
 });

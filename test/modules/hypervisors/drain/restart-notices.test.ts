@@ -26,22 +26,22 @@ const NOTICE = {
   receipt: 'r',
   restart: RESTART,
 };
-const RECEIPT = { state: 'accepted', postedAt: at(11), at: at(11) } as const;
+const RECEIPT = { state: 'accepted', postedAt: ms(11), at: ms(11) } as const;
 const TOLD: RestartFacts = { owner: 'Alice@alpha.example', notice: NOTICE, receipt: RECEIPT };
 const EXCEPTION: OwnerReply = {
   id: 'mail-1',
-  at: at(12),
+  at: ms(12),
   from: NOTICE.email,
-  askedAt: at(11),
+  askedAt: ms(11),
   topic: 'reboot',
   server: { id: 'a', name: 'a', restartAt: at(13), deadline: at(17) },
   answer: 'more-time',
-  time: at(25),
+  time: ms(25),
   comment: '',
 };
 const decided = (verdict: 'accepted' | 'declined') => ({
   ...EXCEPTION,
-  decision: { verdict, by: 'kim', why: '', at: at(13) },
+  decision: { verdict, by: 'kim', why: '', at: ms(13) },
 });
 
 it('allows a restart on the announced night, after the notice period', () => {
@@ -68,7 +68,7 @@ it.each<[string, RestartFacts, object]>([
     { receipt: { ...RECEIPT, state: 'waiting' } },
     { kind: 'announced' },
   ],
-  ['the relay accepted it a day late', { receipt: { ...RECEIPT, at: at(12) } }, { from: ms(14) }],
+  ['the relay accepted it a day late', { receipt: { ...RECEIPT, at: ms(12) } }, { from: ms(14) }],
   [
     'the relay has refused it',
     { receipt: { ...RECEIPT, state: 'refused' } },
@@ -76,28 +76,28 @@ it.each<[string, RestartFacts, object]>([
   ],
   [
     'the address has bounced',
-    { deliveryProblem: { state: 'bounced', since: at(10) } },
+    { deliveryProblem: { state: 'bounced', since: ms(10) } },
     { bar: { code: 'undelivered' } },
   ],
   [
     'a mail has come back since',
-    { deliveryProblem: { state: 'doubtful', since: at(12) } },
+    { deliveryProblem: { state: 'doubtful', since: ms(12) } },
     { bar: { code: 'undelivered' } },
   ],
   [
     'the address was cleared after the mail',
-    { deliveryProblem: { state: 'clear', since: at(12) } },
+    { deliveryProblem: { state: 'clear', since: ms(12) } },
     { kind: 'unannounced' },
   ],
   ['a volume is encrypted', { needsSecret: true }, { bar: { code: 'needs-secret' } }],
   [
     'the owner has chosen a later night',
-    { reply: { ...EXCEPTION, answer: 'may-stop', time: at(15) } },
+    { reply: { ...EXCEPTION, answer: 'may-stop', time: ms(15) } },
     { from: ms(15) },
   ],
   [
     'the owner needs time until before the deadline',
-    { reply: { ...EXCEPTION, time: at(15) } },
+    { reply: { ...EXCEPTION, time: ms(15) } },
     { from: ms(15) },
   ],
   [
@@ -129,7 +129,7 @@ it('needs an accepted mail even without a notice period', () => {
 });
 
 it('puts only an undecided exception to the operators', () => {
-  const replies = [EXCEPTION, { ...EXCEPTION, time: at(15) }, decided('accepted')];
+  const replies = [EXCEPTION, { ...EXCEPTION, time: ms(15) }, decided('accepted')];
   expect(replies.map((reply) => needsDecision(reply, NOW))).toEqual([true, false, false]);
 });
 

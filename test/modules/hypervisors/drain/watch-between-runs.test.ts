@@ -23,7 +23,7 @@ it('raises the alarm within minutes if guests die after the campaign has ended',
   const [check, ...more] = (await site.runs()).filter(({ job }) => job === 'check-moved-servers');
   expect([check?.state, more]).toEqual(['succeeded', []]);
   const breaker = await site.control.row(BREAKERS, 'reboot-hypervisors');
-  expect(Date.parse(breaker!.since) - firstDeath!.at).toBeLessThan(10 * MINUTE_MS);
+  expect(breaker!.since - firstDeath!.at).toBeLessThan(10 * MINUTE_MS);
   expect(await site.alarms()).toMatchObject([{ text: expect.stringContaining(firstDeath!.server) }]);
   expect(await site.openBreakers()).toEqual([expect.stringMatching(/^kernel /), 'reboot-hypervisors']);
   expect(site.disabled()).toEqual([firstDeath!.hypervisor]);

@@ -238,7 +238,10 @@ describe('the evidence', () => {
       statusWith(
         {},
         {
-          disabled: reservedReason({ run: 'defragment-hypervisors~1', until: '2026-11-28T05:00:00Z' }),
+          disabled: reservedReason({
+            run: 'defragment-hypervisors~1',
+            until: Date.parse('2026-11-28T05:00:00Z'),
+          }),
           servers: 0,
         },
       ),

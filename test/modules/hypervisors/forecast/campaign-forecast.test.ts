@@ -55,7 +55,7 @@ interface Given {
   readonly disabled?: Readonly<Record<string, string>>;
   readonly reserved?: Reservations;
   readonly ended?: readonly string[];
-  readonly waiting?: Readonly<Record<string, { run: string; since: string }>>;
+  readonly waiting?: Readonly<Record<string, { run: string; since: number }>>;
 }
 
 /** Eight hypervisors in two zones, ten minutes each, four a night, from Tue 24 Nov. */
@@ -257,7 +257,7 @@ describe('the forecast', () => {
 
   it('says that a hypervisor is blocked by its servers while a run is waiting for them', () => {
     const servers = [server('gpu', 'hv0', { pinned: 'virtual GPU' })];
-    const waiting = { hv0: { run: 'reboot-hypervisors~1~hv0', since: iso('23T22:00') } };
+    const waiting = { hv0: { run: 'reboot-hypervisors~1~hv0', since: Date.parse(iso('23T22:00')) } };
 
     const disabled = { hv0: rebootReason(waiting.hv0.run) };
 
@@ -358,7 +358,7 @@ describe('the forecast', () => {
   });
 
   it('does not pause a later ring for a hypervisor that is only disabled until its reboot', () => {
-    const reserved = { run: 'night~1', until: iso('26T05:00'), forRestarts: true } as const;
+    const reserved = { run: 'night~1', until: Date.parse(iso('26T05:00')), forRestarts: true } as const;
     const options = { rings: [{ hypervisors: 1 }, 'all'] };
     const given = { options, disabled: { hv0: reservedReason(reserved) }, reserved: { hv0: reserved } };
 
@@ -367,7 +367,7 @@ describe('the forecast', () => {
 
   it('forecasts no end date while the circuit breaker is open', () => {
     const breakers = {
-      'reboot-hypervisors': { state: 'open', since: iso('23T23:00'), why: 'hv9 failed' },
+      'reboot-hypervisors': { state: 'open', since: Date.parse(iso('23T23:00')), why: 'hv9 failed' },
     } as const;
 
     expect(forecast({ exclusions: { breakers } })).toMatchObject({

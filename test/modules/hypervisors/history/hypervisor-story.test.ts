@@ -88,7 +88,7 @@ it('shows the servers that block a hypervisor', () => {
   const facts = {
     seen: { ...seen, disabled: 'nightshift r1' },
     activeRun: 'r1',
-    wait: { run: 'r1', since: at('22:00') },
+    wait: { run: 'r1', since: Date.parse(at('22:00')) },
   };
 
   const { lines } = why(
@@ -121,7 +121,7 @@ it('explains in a sentence why a hypervisor is waiting, and mentions only once t
   const report = describeWait({ run: 'r1', ...times, servers: [awaited], disabled });
 
   const { lines } = why(
-    { seen: { ...seen, disabled }, activeRun: 'r1', wait: { run: 'r1', since: at('22:00') } },
+    { seen: { ...seen, disabled }, activeRun: 'r1', wait: { run: 'r1', since: Date.parse(at('22:00')) } },
     noteBy('r1', '22:10', { verdict: 'waits', ...report }),
   );
 

@@ -27,7 +27,7 @@ describe('a campaign', () => {
     ['before', 'enabled-during-wait'],
   ])('sees an enabled hypervisor whose wait began %s the cloud was read as %s', async (when, code) => {
     run.cloud.add(server('a', 'hv1', { pinned: 'PCI device of class gpu' }));
-    const value = () => ({ run: run.id, since: run.now.toISOString() });
+    const value = () => ({ run: run.id, since: run.now.getTime() });
     const beginWait = () =>
       run.control.setRow({ table: WAITING_HYPERVISORS, key: 'hv1', value: value() }, KIM);
     const readFleet = run.cloud.trackedFleet.bind(run.cloud);

@@ -146,7 +146,7 @@ it.for(['live', 'cold'])(
 
 it('closes the breaker of a kernel that a newer one has replaced', async () => {
   const site = await openHarmSite({ hosts: 2, serversPerHost: 0 });
-  const value = { state: 'open', since: new Date(0).toISOString(), why: 'a server was lost' } as const;
+  const value = { state: 'open', since: 0, why: 'a server was lost' } as const;
   for (const key of ['kernel 6.1.0-20-amd64', 'kernel 6.1.0-28-amd64'])
     await site.control.setRow({ table: BREAKERS, key, value }, { by: 'kim', why: 'a test' });
 

@@ -99,7 +99,11 @@ describe('a drain for maintenance', () => {
     async (limit) => {
       const budgets = [{ per: 'zone', atMost: limit === 'budget' ? 0 : 1 }];
       const { drain, show, control } = await open({ rules: { budgets } });
-      const value = { state: 'open', since: '2026-11-24T20:00:00Z', why: 'a server was lost' } as const;
+      const value = {
+        state: 'open',
+        since: Date.parse('2026-11-24T20:00:00Z'),
+        why: 'a server was lost',
+      } as const;
       if (limit === 'breaker') await control.setRow({ table: BREAKERS, key: ALL_REBOOTS, value }, LEE);
 
       expect((await show(await drain())).error).toMatch(RegExp(`The ${limit}.*--ignore-limits`));
@@ -349,7 +353,7 @@ describe('a campaign', () => {
       by: 'lee',
       reason: 'stuck mount',
       firmware: false,
-      since: new Date(world.now).toISOString(),
+      since: world.now,
     };
     await control.setRow({ table: REBOOT_REQUESTS, key: 'hv01', value }, LEE);
     const firmwareProbe = `[ "$(cat /proc/sys/kernel/random/boot_id)" != ${hv(world, 'hv03').boot.id} ]`;

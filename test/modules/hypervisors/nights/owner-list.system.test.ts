@@ -107,7 +107,7 @@ it.each([
   const site = await openSite(GPU_NODE, LAST_RESORT);
   await site.passDays(1);
   const [from = ''] = (await site.ownerMails())[0]!.to;
-  const at = new Date(site.world.now).toISOString();
+  const at = site.world.now;
   const server = { id: 'gpu1-s1', name: 'gpu1-s1', deadline: '2027-01-24T22:30:00.000Z' };
   const value = {
     id: 'r',
@@ -117,7 +117,7 @@ it.each([
     topic: 'reboot',
     server,
     answer: 'may-stop',
-    time,
+    time: Date.parse(time),
     comment: '',
   } as const;
   await site.engine.control.setRow({ table: OWNER_REPLIES, key: 'r', value }, KIM);

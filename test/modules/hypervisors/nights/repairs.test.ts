@@ -137,7 +137,7 @@ it('refuses a maintenance drain immediately while a campaign is waiting for the 
   const { engine, start, drain, show } = await open();
   const run = await start('drain-hypervisor', { hypervisor: 'hv02', reason: 'any open run', until: '4h' });
   await engine.control.setRow(
-    { table: WAITING_HYPERVISORS, key: 'hv01', value: { run, since: '2026-11-24T20:00:00Z' } },
+    { table: WAITING_HYPERVISORS, key: 'hv01', value: { run, since: Date.parse('2026-11-24T20:00:00Z') } },
     { by: 'test', why: 'test' },
   );
 

@@ -51,7 +51,7 @@ async function readController(changes: Changes) {
     [CONTROLLERS.name]: {
       ctl1: { at: SEEN_AT, unpatched: { since: SEEN_AT }, answer: { ...NEEDS_REBOOT, ...changes.answer } },
     },
-    [UNVERIFIED_CONTROLLERS]: changes.unverified,
+    [UNVERIFIED_CONTROLLERS.name]: changes.unverified,
     [CONTROLLER_FORECASTS.name]: { 'roll-services': { ...forecast, ...changes.forecast } },
   };
   const source: FactSource = {

@@ -57,7 +57,7 @@ it('says that a machine is back, if only its latest check has found it down', ()
 
 const resetAt = (hours: number): Breaker => ({
   state: 'closed',
-  since: toIso(hoursAgo(hours)),
+  since: hoursAgo(hours),
   why: 'power cut',
 });
 

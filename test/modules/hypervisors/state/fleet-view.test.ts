@@ -179,7 +179,7 @@ it.each([
     const plan = { ...observed.get('hv1')?.seen.answer, at: toIso(now), reasons };
     const rows: [table: string, key: string, value: Json][] = [
       [PLAN_OBSTACLES.name, 'hv1', plan],
-      [OWNER_REPLIES, 'r', { topic: 'reboot', server, at }],
+      [OWNER_REPLIES.name, 'r', { topic: 'reboot', server, at }],
     ];
     for (const [table, key, value] of rows)
       await site.engine.control.setRow({ table, key, value }, { by: 'kim', why: 'a test' });

@@ -72,7 +72,7 @@ const maintenance = {
 
 it.each([
   ['was rebooted', { seen, reboot: reboot('done', AFTER) }, 'rebooted'],
-  ['waits for its servers', { seen, activeRun: 'r', wait: { run: 'r', since: toIso(SEEN) } }, 'blocked'],
+  ['waits for its servers', { seen, activeRun: 'r', wait: { run: 'r', since: SEEN } }, 'blocked'],
   [
     'is closed until its servers are restarted',
     {

@@ -23,14 +23,14 @@ it.each<[string, ServerNotice, OutcomeEntry, EpochMs, ServerNotice | undefined]>
   [
     'outlasts a delay within its nights',
     DATED,
-    { kind: 'delayed', from: toIso(day(15)), until: toIso(day(16)) },
+    { kind: 'delayed', from: day(15), until: day(16) },
     day(11),
     DATED,
   ],
   [
     'allows no restart before its corrected date',
     DATED,
-    { kind: 'delayed', from: toIso(day(15)), until: toIso(day(16)), isCorrection: true },
+    { kind: 'delayed', from: day(15), until: day(16), isCorrection: true },
     day(11),
     { ...DATED, restart: { ...RESTART, from: day(15) } },
   ],

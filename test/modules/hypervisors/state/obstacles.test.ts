@@ -55,7 +55,7 @@ const BREAKER: Reason = {
   code: 'breaker-open',
   facts: { name: 'all', since: isoDay(-2), why: 'hv1 failed' },
 };
-const breakers = { 'reboot-hypervisors': { state: 'open', since: isoDay(-2), why: 'hv1 failed' } } as const;
+const breakers = { 'reboot-hypervisors': { state: 'open', since: day(-2), why: 'hv1 failed' } } as const;
 
 function givenBackOn(...days: number[]) {
   const ended = {
@@ -76,7 +76,7 @@ function givenBackOn(...days: number[]) {
 function waitingFor(email: string | null): Partial<Rows> {
   const notice = { email, by: null, at: day(-1), run: 'w' };
   const notices = new Map([['s1', { ...notice, delivery: judgeDelivery(notice, {}) }]]);
-  return { obstacle: planned(LOCKED), activeRun: 'w', wait: { run: 'w', since: isoDay(-1) }, notices };
+  return { obstacle: planned(LOCKED), activeRun: 'w', wait: { run: 'w', since: day(-1) }, notices };
 }
 
 const statusOf = (facts: Partial<Rows>, name = 'hv1') => statusFromRows(name, { seen, ...facts });
@@ -93,7 +93,7 @@ it.each<[string, Partial<Rows>, string, string[]]>([
   ['waits for an owner', waitingFor('ann@example.org'), 'blocked', ['locked owner']],
   [
     'has the consent of the owner',
-    { ...waitingFor('ann@example.org'), wait: { run: 'w', since: isoDay(-1), agreed: { s1: {} } } },
+    { ...waitingFor('ann@example.org'), wait: { run: 'w', since: day(-1), agreed: { s1: {} } } },
     'blocked',
     ['locked nobody'],
   ],
@@ -101,7 +101,7 @@ it.each<[string, Partial<Rows>, string, string[]]>([
   ['has a server that is busy now', { obstacle: planned(BUSY) }, 'blocked', ['busy nobody']],
   [
     'has a server that was busy yesterday too',
-    { obstacle: planned(BUSY), obstacleAges: { since: { 'busy s1': isoDay(-1) } } },
+    { obstacle: planned(BUSY), obstacleAges: { since: { 'busy s1': day(-1) } } },
     'blocked',
     ['busy operator'],
   ],
@@ -174,7 +174,7 @@ it.each([
 ])('counts the age of an obstacle %s', (_, recorded, since) => {
   const { obstacles } = statusOf({
     obstacle: planned(LOCKED),
-    obstacleAges: { since: { 'locked s1': recorded } },
+    obstacleAges: { since: { 'locked s1': Date.parse(recorded) } },
   });
 
   expect(obstacles).toMatchObject([{ since }]);
@@ -313,7 +313,7 @@ it('reminds operators of a stuck hypervisor within a week, and never sooner than
   const stuckFrom = fc.array(fc.nat(20), { minLength: 1, maxLength: 4 });
   fc.assert(
     fc.property(stuckFrom, (firstNights) => {
-      const ages = new Map<string, { since: Record<string, string>; reportedOn: string }>();
+      const ages = new Map<string, { since: Record<string, number>; reportedOn: string }>();
       let lastMail = Number.NEGATIVE_INFINITY;
       for (let n = 0; n < 40; n += 1) {
         const night = isoDay(n).slice(0, 10);

@@ -16,7 +16,7 @@ const termsAt = (now: EpochMs) => ({ noticeHours: 48, schedule, now });
 
 const restart = { hypervisor: 'hv1', from: jan(13), until: jan(19, 5, 0), receipt: 'r' };
 const server = { id: 'a', name: 'gpu-a' };
-const period = { from: toIso(restart.from), until: toIso(restart.until) };
+const period = { from: restart.from, until: restart.until };
 const entry = { kind: 'restart', server, cause: 'device', ...period } as const;
 const posted = { email: 'alice@alpha.example', by: 'user', at: jan(11), run: 'r', entry, restart } as const;
 const acceptedAt = (at: EpochMs) => ({ ...posted, delivery: { kind: 'delivered', at } as const });
@@ -36,23 +36,19 @@ it.each([
 it('keeps moving the date on the page while the relay has not accepted the notice', () => {
   const shown = inPossibleNight(entry, { delivery: { kind: 'sending' } }, termsAt(jan(12, 8)));
 
-  expect(shown).toMatchObject({ from: toIso(jan(14)) });
+  expect(shown).toMatchObject({ from: jan(14) });
 });
 
 it.each([
   ['in the same night', jan(11, 23), undefined],
-  [
-    'after its date',
-    jan(14, 8),
-    { kind: 'delayed', from: toIso(jan(18)), until: period.until, isCorrection: true },
-  ],
+  ['after its date', jan(14, 8), { kind: 'delayed', from: jan(18), until: period.until, isCorrection: true }],
   ['too late for all of its nights', jan(18, 8), { kind: 'postponed' }],
 ])('corrects a notice as needed that arrives %s', (_, at, correction) => {
   expect(judgeLateNotice(acceptedAt(at), termsAt(at), () => [])).toEqual(correction);
 });
 
 it('names no date while campaigns are stopped', () => {
-  const text = describePlannedRestarts({ from: period.from, servers: [server], isPostponed: true });
+  const text = describePlannedRestarts({ from: toIso(period.from), servers: [server], isPostponed: true });
 
   expect(formatText(text, 'UTC')).toMatch(/restarted in place once campaigns continue$/);
 });

@@ -9,7 +9,10 @@ import {
 } from '../../../../src/modules/hypervisors/tables/reservations.ts';
 import { hypervisor } from '../../../support/builders.ts';
 
-const KEPT = { run: 'defragment-hypervisors~20261124T220000Z', until: '2026-11-25T05:00:00.000Z' };
+const KEPT = {
+  run: 'defragment-hypervisors~20261124T220000Z',
+  until: Date.parse('2026-11-25T05:00:00.000Z'),
+};
 const REASON =
   'nightshift defragment-hypervisors~20261124T220000Z: kept empty for reboot-hypervisors until 05:00 UTC';
 const EARLIER =

@@ -35,9 +35,9 @@ const AT_ONCE = 8;
 const OWNERS = Array.from({ length: 60 }, (_, n) => `owner-${n}`);
 const REPLY: OwnerReply = {
   id: 'a-1',
-  at: '2026-11-19T10:00:00.000Z',
+  at: Date.parse('2026-11-19T10:00:00.000Z'),
   from: 'bob@beta.example',
-  askedAt: '2026-11-19T09:00:00.000Z',
+  askedAt: Date.parse('2026-11-19T09:00:00.000Z'),
   topic: 'patch',
   server: { id: 'old', name: 'old', deadline: '2026-11-26T17:00:00Z' },
   answer: 'fixed',

@@ -73,14 +73,19 @@ describe('the circuit breaker for patch notices', () => {
   it('gives the bounce rate as the reason when the circuit breaker opens', () => {
     expect(openMailBreaker({ ...NONE, marks: marks(11) }, RULE)).toEqual({
       state: 'open',
-      since: NOW.toISOString(),
+      since: NOW.getTime(),
       why: 'of 100 mails sent to owners within 14 days, 11 bounced (the limit is 10%)',
     });
   });
 
   it('leaves an open circuit breaker unchanged, and ignores bounces from before it was reset', () => {
-    const open = { state: 'open', since: '2026-11-20T09:00:00.000Z', why: 'x' } as const;
-    const closed = { state: 'closed', since: '2026-11-26T12:00:00.000Z', why: 'x', by: 'kim' } as const;
+    const open = { state: 'open', since: Date.parse('2026-11-20T09:00:00.000Z'), why: 'x' } as const;
+    const closed = {
+      state: 'closed',
+      since: Date.parse('2026-11-26T12:00:00.000Z'),
+      why: 'x',
+      by: 'kim',
+    } as const;
 
     expect(openMailBreaker({ ...NONE, breaker: open }, RULE)).toBe(open);
     expect(openMailBreaker({ ...NONE, marks: marks(50), breaker: closed }, RULE)).toBeUndefined();

@@ -123,7 +123,11 @@ describe('a rolling update', () => {
       {},
       { prefix: `{${place}}`, stateDir: join(testBed.stateDir, place) },
     );
-    const value = { state: 'open', since: '2026-01-01T00:00:00Z', why: 'a server was lost' } as const;
+    const value = {
+      state: 'open',
+      since: Date.parse('2026-01-01T00:00:00Z'),
+      why: 'a server was lost',
+    } as const;
     await engine.control.setRow({ table: BREAKERS, key: 'kernel 6.1.0-28', value }, KIM);
 
     const { report } = await play(testBed, machines, { place });

@@ -93,7 +93,7 @@ export const HARM_GUARDS = [
       ],
       [
         'an old reset of the breaker covers a new loss',
-        ' && Date.parse(breaker.since) >= loss.noticedAt',
+        ' && breaker.since >= loss.noticedAt',
         '',
       ],
     ],

@@ -137,7 +137,7 @@ export const NOTICES = [
     [
       ['a server is stopped before its notice period is over', 'noticeHours > 0', 'false'],
       ['consent to one maintenance counts for another', 'server.run === run', 'true'],
-      ['a server is stopped before the time that its owner chose', 'Date.parse(answer.from) > now', 'false'],
+      ['a server is stopped before the time that its owner chose', 'answer.from > now', 'false'],
     ],
   ),
   ...mutantsOf(

@@ -59,7 +59,7 @@ export async function awaitImminentRestarts(ctx: Campaign): Promise<void> {
         keys.has(key) ? [receipt] : [],
       );
       const remaining = receipts.map(
-        (receipt) => Date.parse(receipt.at) + owners.noticeHours * HOUR_MS - now().getTime(),
+        (receipt) => receipt.at + owners.noticeHours * HOUR_MS - now().getTime(),
       );
       return Math.max(0, ...remaining.filter((ms) => ms < SAME_RUN_MS));
     },
@@ -83,9 +83,9 @@ export async function findRestarts(
         kind: 'restart',
         server: listServer(server),
         cause,
-        from: toIso(from),
-        until: toIso(until),
-        lastChoice: lastChoice > from ? toIso(lastChoice) : undefined,
+        from,
+        until,
+        lastChoice: lastChoice > from ? lastChoice : undefined,
         minutes,
         isLate,
         isRenewed,

@@ -2,7 +2,9 @@
  * Keeps new servers off GPU nodes whose restart has been announced. Each newcomer would need a notice of its own, so a
  * busy node would never be rebooted.
  */
+
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
+import { parseInstants, toIso } from '../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { beginReserving, endReserving, reserve } from '../../compute-service/steps/reserve.ts';
@@ -28,7 +30,7 @@ export async function closeUntilRestart(ctx: Campaign, night: CampaignNight): Pr
     ),
   );
   if (!chosen.ok || chosen.value.names.length === 0) return;
-  const { names, until } = chosen.value;
+  const { names, until } = parseInstants(chosen.value, { until: true });
   const why = 'it accepts no new servers until its announced restart';
   const candidates = names.map((name) => ({ name, why, label: `closing ${name}` }));
   const { passed } = await checkBeforeStart(ctx, night, candidates, () => {});
@@ -38,7 +40,13 @@ export async function closeUntilRestart(ctx: Campaign, night: CampaignNight): Pr
   for (const name of passed) {
     const closed = await tryStep(() => reserve(ctx, name, until, { forRestarts: true }));
     if (closed.ok && closed.value.ours)
-      ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.notStarted, code: 'blocked', why, until });
+      ctx.note({
+        subject: `hypervisor ${name}`,
+        verdict: Verdict.notStarted,
+        code: 'blocked',
+        why,
+        until: toIso(until),
+      });
   }
   await endReserving(ctx, ctx.runId);
 }
@@ -57,5 +65,5 @@ async function chooseHypervisors(ctx: Campaign, scope: StepScope, night: Campaig
     plannerInput,
     scope.now().getTime() + LONGEST_CLOSURE_MS,
   );
-  return { names, until: new Date(until).toISOString() };
+  return { names, until: toIso(until) };
 }

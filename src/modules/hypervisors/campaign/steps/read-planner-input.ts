@@ -164,7 +164,7 @@ async function readWaits(
   }
   for (const [name, run] of waitRuns) {
     if (name in waiting || (await hasEnded(run))) continue;
-    waiting[name] = { run, since: now().toISOString() };
+    waiting[name] = { run, since: now().getTime() };
     comingDisableReasons.set(name, rebootReason(run));
   }
   const hypervisors = fleet.hypervisors.map((host) => {

@@ -1,6 +1,7 @@
 /** Reservations: keeps emptied hypervisors disabled for the next campaign, and enables them again in time. */
 
 import { isPermanent, messageOf } from '../../../../common/errors.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { defineTable } from '../../../../core/engine/table-name.ts';
 import { CLEANUP } from '../../../../core/steps/try-step.ts';
@@ -37,14 +38,14 @@ export async function readReservations({ table }: Pick<StepScope, 'table'>): Pro
  */
 export async function beginReserving(
   ctx: Context<unknown>,
-  until: string,
+  until: EpochMs,
   polling: { readonly pollMs?: number } = {},
 ): Promise<void> {
   const label = 'Start reserving hypervisors';
   await ctx.step('begin to reserve', { effect: 'idempotent', disruptive: true, label }, async ({ table }) => {
     table(RESERVING_RUNS).set(ctx.runId, true);
   });
-  await ctx.start('reserved', 'return-reserved', { run: ctx.runId, until, ...polling });
+  await ctx.start('reserved', 'return-reserved', { run: ctx.runId, until: toIso(until), ...polling });
 }
 
 /** Marks `run` as done with reserving. */
@@ -69,7 +70,7 @@ export async function stillReserved(
 export async function reserve(
   ctx: Context<unknown>,
   name: string,
-  until: string,
+  until: EpochMs,
   { forRestarts }: Pick<Reservation, 'forRestarts'> = {},
 ): Promise<DisableResult> {
   const row: Reservation = { run: ctx.runId, until, forRestarts };

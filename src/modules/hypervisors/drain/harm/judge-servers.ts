@@ -162,6 +162,6 @@ export function isBlamedOnWork(
  */
 export function stopsMigrations(loss: LostServer, breaker: Breaker | undefined, now: EpochMs): boolean {
   if (isHostFailure(loss)) return false;
-  const isAcknowledged = breaker?.state === 'closed' && Date.parse(breaker.since) >= loss.noticedAt;
+  const isAcknowledged = breaker?.state === 'closed' && breaker.since >= loss.noticedAt;
   return !isAcknowledged && (loss.isBlamed || now - timeOfLoss(loss) < SOON_MS);
 }

@@ -1,6 +1,8 @@
 /** Puts an owner's list into words. Servers with the same news share a section, and no explanation is repeated. */
+
 import { formatCount, formatDay, formatInstant } from '../../../../common/format.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
+import { type EpochMs } from '../../../../common/time/instant.ts';
 import type { ListSection } from '../../../openstack/owners/owner-list.ts';
 import type { ListEntry, ListedServer } from '../../names/list-entry.ts';
 import { describeRequest } from '../../state/owner-requests.ts';
@@ -32,11 +34,11 @@ interface EntryInWords {
 }
 
 export function sortList(entries: readonly ListEntry[]): ListEntry[] {
-  const dateOf = (entry: ListEntry): string => ('from' in entry ? entry.from : '');
+  const dateOf = (entry: ListEntry): EpochMs => ('from' in entry ? entry.from : 0);
   return entries.toSorted(
     (a, b) =>
       ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) ||
-      compareText(dateOf(a), dateOf(b)) ||
+      dateOf(a) - dateOf(b) ||
       a.server.name.localeCompare(b.server.name, 'en', { numeric: true }),
   );
 }
@@ -66,9 +68,9 @@ function describeServer({ id, address = `ID ${id}`, project }: ListedServer): st
 }
 
 function describeEntry(entry: ListEntry, zone: string): EntryInWords {
-  const at = (time: string): string => formatInstant(Date.parse(time), zone);
-  const day = (time: string): string => formatDay(Date.parse(time), zone);
-  const period = ({ from, until }: { readonly from: string; readonly until: string }): string =>
+  const at = (time: EpochMs): string => formatInstant(time, zone);
+  const day = (time: EpochMs): string => formatDay(time, zone);
+  const period = ({ from, until }: { readonly from: EpochMs; readonly until: EpochMs }): string =>
     `after ${at(from)} (if delayed, before ${at(until)})`;
   switch (entry.kind) {
     case 'restart': {
@@ -197,7 +199,7 @@ export function describeSubject(entries: readonly ListEntry[], zone: string): st
 
 function summarise(alike: readonly ListEntry[], zone: string): string {
   const first = alike[0]!;
-  const day = (time: string): string => formatDay(Date.parse(time), zone);
+  const day = (time: EpochMs): string => formatDay(time, zone);
   const name = (some: readonly ListEntry[]): string =>
     some.length === 1 ? `your server ${some[0]!.server.name}` : `${some.length} of your servers`;
   const [servers, are] = [name(alike), alike.length === 1 ? 'is' : 'are'];
@@ -216,9 +218,9 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
       return `${servers} will be moved without a restart`;
     case 'question': {
       const questions = alike.filter((entry) => entry.kind === 'question');
-      const [deadline] = questions.map((entry) => entry.deadline).toSorted();
+      const deadline = Math.min(...questions.map((entry) => entry.deadline));
       const reminder = questions.every(({ isReminder }) => isReminder) ? 'Reminder: ' : '';
-      return `${reminder}May we restart ${alike.length} of your servers? Please answer by ${day(deadline!)}`;
+      return `${reminder}May we restart ${alike.length} of your servers? Please answer by ${day(deadline)}`;
     }
     case 'request':
       return `${servers} ${alike.length === 1 ? 'needs' : 'need'} your attention${first.by ? ` by ${day(first.by)}` : ''}`;

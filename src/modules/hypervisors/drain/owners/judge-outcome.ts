@@ -58,8 +58,7 @@ export function judgeUnusedNotice(
   const claimedUntil = kind === 'reboot' && facts.claim !== undefined ? facts.claim.until : 0;
   if (notice.restart !== undefined)
     return notice.restart.until <= Math.max(now, claimedUntil) ? 'postponed' : undefined;
-  const hasDateCome =
-    notice.entry !== undefined && 'from' in notice.entry && Date.parse(notice.entry.from) <= now;
+  const hasDateCome = notice.entry !== undefined && 'from' in notice.entry && notice.entry.from <= now;
   return hasDateCome && claimedUntil > now ? 'postponed' : undefined;
 }
 
@@ -80,11 +79,11 @@ export function judgeLateNotice(
   const isLate = delivery.kind === 'delivered' && delivery.at - notice.at > SAME_RUN_MS;
   if (!isCertain || !isLate || restart === undefined || terms === undefined || email === null)
     return undefined;
-  if (repliesOf(entry.server.id, { email }).some(({ at }) => Date.parse(at) > notice.at)) return undefined;
+  if (repliesOf(entry.server.id, { email }).some(({ at }) => at > notice.at)) return undefined;
   const dateOnArrival = findRestartTime(restart.from, notice, { ...terms, now: delivery.at });
   if (dateOnArrival - restart.from < SAME_NIGHT_MS) return undefined;
   const from = findRestartTime(restart.from, notice, terms);
   return from < restart.until
-    ? { kind: 'delayed', from: toIso(from), until: toIso(restart.until), isCorrection: true }
+    ? { kind: 'delayed', from, until: restart.until, isCorrection: true }
     : { kind: 'postponed' };
 }

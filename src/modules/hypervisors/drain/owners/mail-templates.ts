@@ -1,4 +1,5 @@
 /** The templates of mails about an owner's list, with examples. */
+import { parseInstants } from '../../../../common/time/instant.ts';
 import type { MailTemplates } from '../../../../core/mail/owner-mail.ts';
 import { ListMailSchema } from '../../../openstack/owners/owner-list.ts';
 import type { ListEntry } from '../../names/list-entry.ts';
@@ -94,8 +95,8 @@ const REBOOTS = {
 
 const GPU_A = { id: '3f2a', name: 'gpu-a', project: 'genomics', address: '172.16.105.23' };
 const GPU_B = { id: '91c4', name: 'gpu-b', project: 'genomics', address: '172.16.105.24' };
-const { from, until } = RESTART;
-const [DOWN_FROM, DOWN_UNTIL] = ['2026-11-26T23:12:00.000Z', '2026-11-26T23:19:00.000Z'];
+const { from, until } = parseInstants(RESTART, { from: true, until: true });
+const [DOWN_FROM, DOWN_UNTIL] = [Date.UTC(2026, 10, 26, 23, 12), Date.UTC(2026, 10, 26, 23, 19)];
 const LISTS: Readonly<Record<string, readonly ListEntry[]>> = {
   restart: [GPU_A, GPU_B].map((server) => ({
     kind: 'restart',
@@ -112,7 +113,7 @@ const LISTS: Readonly<Record<string, readonly ListEntry[]>> = {
   ],
   outcome: [
     { kind: 'running-again', server: GPU_A, downFrom: DOWN_FROM, downUntil: DOWN_UNTIL },
-    { kind: 'delayed', server: GPU_B, from: '2026-11-27T22:30:00.000Z', until },
+    { kind: 'delayed', server: GPU_B, from: Date.UTC(2026, 10, 27, 22, 30), until },
   ],
   failure: [
     { kind: 'still-down', server: GPU_A, downFrom: DOWN_FROM },

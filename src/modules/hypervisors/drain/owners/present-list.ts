@@ -43,11 +43,9 @@ export function presentEntry(
     const downUntil = endOfInterruption(move);
     if (lastMailed !== undefined && lastMailed.at >= (downUntil ?? move.endedAt))
       return { entry: lastMailed.entry, isUnmailed: false };
-    const downFrom = toIso(move.startedAt);
+    const downFrom = move.startedAt;
     return unmailed(
-      downUntil === undefined
-        ? { kind: 'down', downFrom }
-        : { kind: 'running-again', downFrom, downUntil: toIso(downUntil) },
+      downUntil === undefined ? { kind: 'down', downFrom } : { kind: 'running-again', downFrom, downUntil },
     );
   }
   if (lastMailed !== undefined && lastMailed.entry.kind !== 'delayed')
@@ -75,6 +73,6 @@ export function inPossibleNight(
   terms: RestartTerms | undefined,
 ): ListEntry {
   if (terms === undefined || (entry.kind !== 'restart' && entry.kind !== 'delayed')) return entry;
-  const from = toIso(findRestartTime(Date.parse(entry.from), notice, terms));
+  const from = findRestartTime(entry.from, notice, terms);
   return from < entry.until ? { ...entry, from } : entry;
 }

@@ -2,10 +2,12 @@
  * A site may have its own templates `restart-notice`, `reboot-notice` and `reboot-consent`, and its jobs may render
  * them. This file converts between their data and the entries of a list.
  */
+
 import { z } from 'zod';
 import type { RecordOf } from '../../../../common/record-type.ts';
+import { formatInstants, parseInstants, toIso } from '../../../../common/time/instant.ts';
 import type { Owner } from '../../../openstack/fleet/cloud.ts';
-import type { EntryOf, ListEntry } from '../../names/list-entry.ts';
+import { ENTRY_INSTANTS, type EntryOf, type ListEntry } from '../../names/list-entry.ts';
 
 const RebootServer = z.strictObject({
   id: z.string(),
@@ -105,11 +107,11 @@ export function toRestartData(entries: readonly ListEntry[]): RestartMailData {
         declined,
       }),
     );
-  return { servers };
+  return { servers: [...formatInstants(servers, ENTRY_INSTANTS)] };
 }
 
 export function fromRestartData({ servers }: RestartMailData): ListEntry[] {
-  return servers.map(({ id, name, lastChoice, declined, ...restart }) => ({
+  return parseInstants(servers, ENTRY_INSTANTS).map(({ id, name, lastChoice, declined, ...restart }) => ({
     kind: 'restart',
     server: { id, name },
     ...restart,
@@ -129,12 +131,12 @@ export function toMaintenanceData(entries: readonly ListEntry[], owner: Owner): 
     ([name, alike]) => ({
       name,
       why: alike[0]!.need,
-      deadline: alike[0]!.deadline,
+      deadline: toIso(alike[0]!.deadline),
       servers: alike.map(toAffectedServer),
     }),
   );
   const only = hypervisors.length === 1 ? hypervisors[0] : undefined;
-  const earliest = planned.map(({ from }) => from).toSorted()[0]!;
+  const earliest = toIso(Math.min(...planned.map(({ from }) => from)));
   return {
     owner: { name: owner.name ?? null, by: owner.by },
     hypervisor: only?.name ?? '',
@@ -155,7 +157,13 @@ function toAffectedServer(entry: EntryOf<keyof typeof HOW>): AffectedServer {
 }
 
 export function fromMaintenanceData(data: MaintenanceMailData): ListEntry[] {
-  const { earliest: from, deadline, hypervisor, why: need, reminder: isReminder } = data;
+  const {
+    earliest: from,
+    deadline,
+    hypervisor,
+    why: need,
+    reminder: isReminder,
+  } = parseInstants(data, { earliest: true, deadline: true });
   return data.servers.map(({ id, name, how, why, status, instead }): ListEntry => {
     const server = { id, name };
     if (how !== 'ask') return { kind: KINDS[how], server, from, status };

@@ -2,7 +2,7 @@
 
 import { compareText } from '../../../../common/text/compare-text.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
-import { toIso } from '../../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
@@ -100,13 +100,12 @@ export function listConsents(
 export function earliestRestartOf(
   { answer, notice }: AwaitedServer,
   noticeHours: number,
-): string | undefined {
+): EpochMs | undefined {
   const noticeEnds =
-    notice?.delivery.kind === 'delivered' ? toIso(notice.delivery.at + noticeHours * HOUR_MS) : undefined;
-  return [answer?.kind === 'yes' ? answer.from : undefined, noticeEnds]
-    .filter((time) => time !== undefined)
-    .toSorted(compareText)
-    .at(-1);
+    notice?.delivery.kind === 'delivered' ? notice.delivery.at + noticeHours * HOUR_MS : undefined;
+  const chosenByOwner = answer?.kind === 'yes' ? answer.from : undefined;
+  const times = [chosenByOwner, noticeEnds].filter((time) => time !== undefined);
+  return times.length === 0 ? undefined : Math.max(...times);
 }
 
 /** Uses the same rules as the actual request. Queries Keystone only for servers whose mail may be due. */

@@ -7,6 +7,7 @@ import type { OwnerSettings } from '../../options/owner-options.ts';
 import { judgeDelivery, type TrackedNotice } from '../../state/notice-delivery.ts';
 import { afterOutcome } from '../../state/notice-records.ts';
 import {
+  DELIVERY_PROBLEMS,
   NOTICE_RECEIPTS,
   newsKey,
   OWNER_NEWS,
@@ -23,7 +24,7 @@ export async function trackNotice({ table }: Tables, notice: ServerNotice): Prom
   const { receipt: key } = notice;
   const delivery = judgeDelivery(notice, {
     receipt: key === undefined ? undefined : await table(NOTICE_RECEIPTS).get(key),
-    deliveryProblem: await table(ADDRESSES).get(mailKey(notice.email ?? '')),
+    deliveryProblem: await table(DELIVERY_PROBLEMS).get(mailKey(notice.email ?? '')),
   });
   return { ...notice, delivery };
 }

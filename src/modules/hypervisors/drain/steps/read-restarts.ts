@@ -10,7 +10,12 @@ import { responsibleOwners } from '../../../openstack/owners/steps/responsible-o
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { describeRestartProhibition } from '../../state/describe-restarts.ts';
-import { NOTICE_RECEIPTS, OWNER_REFUSALS, type ServerNotice } from '../../tables/owner-notices.ts';
+import {
+  DELIVERY_PROBLEMS,
+  NOTICE_RECEIPTS,
+  OWNER_REFUSALS,
+  type ServerNotice,
+} from '../../tables/owner-notices.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import type { DrainPolicy } from '../drain-policy.ts';
 import { mayRestartNow, type RestartFacts, restartStatus, whyUnsafeToRestart } from '../restart-notices.ts';
@@ -44,7 +49,7 @@ export async function readRestartFacts(
         notice,
         needsSecret: await ctx.cloud.mayHaveEncryptedVolume(id),
         receipt: notice?.restart && (await table(NOTICE_RECEIPTS).get(notice.restart.receipt)),
-        deliveryProblem: await table(ADDRESSES).get(mailKey(owner)),
+        deliveryProblem: await table(DELIVERY_PROBLEMS).get(mailKey(owner)),
         reply: repliesWithTime.find((reply) => reply.server.id === id && isFrom(reply, owner)),
         refusal: await table(OWNER_REFUSALS).get(id),
       };

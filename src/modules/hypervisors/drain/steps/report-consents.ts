@@ -53,7 +53,7 @@ function toWaitNoteEntry(
   const whyCollecting = `Nightshift collects questions for ${formatCount(gatherMinutes, 'minute')} before it sends them`;
   // The time of the restart is unknown until the owner has been notified.
   const isNotified = notice?.delivery.kind === 'delivered' || notice?.delivery.kind === 'no-owner';
-  const restartAt = isNotified ? (earliestRestartOf(awaited, noticeHours) ?? toIso(notice.at)) : undefined;
+  const restartAt = isNotified ? toIso(earliestRestartOf(awaited, noticeHours) ?? notice.at) : undefined;
   return {
     server,
     why,

@@ -35,7 +35,7 @@ export interface ConsentTerms {
   readonly hypervisor: string;
   /** Why the hypervisor needs a reboot. */
   readonly need: string;
-  readonly deadline: Date;
+  readonly deadline: EpochMs;
   readonly remindAt: EpochMs | null;
   readonly rules: OwnerRules;
 }
@@ -173,9 +173,9 @@ function createQuestion(
     hypervisor,
     need,
     outlook,
-    at: now().toISOString(),
-    deadline: deadline.toISOString(),
-    remindAt: remindAt === null ? null : toIso(remindAt),
+    at: now().getTime(),
+    deadline,
+    remindAt,
     noticeHours: rules.noticeHours,
   };
 }
@@ -241,7 +241,7 @@ export async function readMailHistory({ gatherMinutes }: OwnerRules, { table, no
 
 /** An owner who has already agreed is only notified. */
 function toEntries(digest: OwnerDigest, now: EpochMs): EntryToMail[] {
-  const from = toIso(findEarliestStop(digest, now));
+  const from = findEarliestStop(digest, now);
   return [...digest.asked, ...digest.reminded].map((open): EntryToMail => {
     const { run, hypervisor, deadline, need, why, outlook, askedIn, instead } = open.question;
     const isReminder = digest.reminded.includes(open);

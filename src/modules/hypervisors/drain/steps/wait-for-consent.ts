@@ -7,7 +7,7 @@
 
 import { reasonsByName } from '../../../../common/text/reasons-by-name.ts';
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
-import type { EpochMs } from '../../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
@@ -64,13 +64,13 @@ export async function waitForConsent(
   const since = ctx.now();
   const afterDays = (days: number): Date => new Date(since.getTime() + days * DAY_MS);
   const terms = termsForAnswer(rules, { since: since.getTime(), dueAt });
-  const deadline = afterDays(terms.deadlineDays);
+  const deadline = afterDays(terms.deadlineDays).getTime();
   const maxWaitDays = waitTermsOf({ waitDays: ctx.options.waitDays, owners: rules }).days;
   const request: ConsentTerms = {
     hypervisor: name,
     need,
     deadline,
-    remindAt: remindAt(deadline.getTime(), terms),
+    remindAt: remindAt(deadline, terms),
     rules,
   };
   let lastSeen: readonly WaitNoteEntry[] = [];
@@ -219,7 +219,7 @@ function asAgreed({ server: { id, name }, consent, askedIn }: AwaitedServer): Ag
 }
 
 function asRefused({ server: { id, name }, consent, answer }: AwaitedServer) {
-  const until = answer?.kind === 'no' ? answer.until : undefined;
+  const until = answer?.kind === 'no' ? toIso(answer.until) : undefined;
   return consent.kind === 'refused'
     ? [{ id, name, why: consent.why, isStored: consent.isStored, until }]
     : [];

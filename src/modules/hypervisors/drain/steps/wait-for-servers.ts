@@ -66,12 +66,8 @@ export async function waitForServers(
 
 /** Lets other runs and all views see that this run is waiting from now on. */
 export function storeWait(ctx: Context<WaitSettings>, { table, since }: StepScope, name: string): void {
-  const until = new Date(since.getTime() + waitTermsOf(ctx.options).days * DAY_MS);
-  table(WAITING_HYPERVISORS).set(name, {
-    run: ctx.runId,
-    since: since.toISOString(),
-    until: until.toISOString(),
-  });
+  const until = since.getTime() + waitTermsOf(ctx.options).days * DAY_MS;
+  table(WAITING_HYPERVISORS).set(name, { run: ctx.runId, since: since.getTime(), until });
 }
 
 async function waitUntilServersEnd(

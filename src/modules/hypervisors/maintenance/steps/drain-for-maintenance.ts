@@ -99,6 +99,6 @@ async function confirmEmpty(
 }
 
 function whyOver({ zone }: Ctx, { until }: Maintenance, now: Date): string | undefined {
-  if (until === null || now < new Date(until)) return undefined;
-  return `the maintenance was scheduled to end on ${formatInstant(new Date(until), zone)}`;
+  if (until === null || now.getTime() < until) return undefined;
+  return `the maintenance was scheduled to end on ${formatInstant(until, zone)}`;
 }

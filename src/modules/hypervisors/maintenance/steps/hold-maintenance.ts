@@ -7,6 +7,7 @@ import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
 import { serverName } from '../../../../common/names.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
+import { parseInstants } from '../../../../common/time/instant.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { enableCommand } from '../../compute-service/disable-reason.ts';
 import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
@@ -93,7 +94,7 @@ class OpenMaintenance {
     if ('problem' in wakeup)
       return this.#stayOpen({ state: NEEDS_ATTENTION, until: this.#maintenance.until, ...wakeup });
     if ('change' in wakeup) {
-      const { by, until } = wakeup.change;
+      const { by, until } = parseInstants(wakeup.change, { until: true });
       this.#lastChange = wakeup.change;
       const isRequestToEndNow = until === null;
       return isRequestToEndNow

@@ -4,6 +4,7 @@ import { PermanentError } from '../../../../common/errors.ts';
 import { formatEstimate, formatList } from '../../../../common/format.ts';
 import { plainName, serverName } from '../../../../common/names.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
+import { parseInstants } from '../../../../common/time/instant.ts';
 import { deadlineFrom } from '../../../../common/time/parse-deadline.ts';
 import { whyNotNow } from '../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
@@ -85,7 +86,14 @@ export async function openMaintenance(
       takenOver,
       disableReason: maintenanceReason(run, reason),
     },
-    maintenance: { ...target, run, by: trigger.by ?? trigger.kind, reason, state: 'draining', problem: null },
+    maintenance: {
+      ...parseInstants(target, { until: true }),
+      run,
+      by: trigger.by ?? trigger.kind,
+      reason,
+      state: 'draining',
+      problem: null,
+    },
   };
 }
 
@@ -234,7 +242,7 @@ function whyNoTime(
   now: Date,
   drainMs: number,
 ): string | undefined {
-  if (until !== null && now.getTime() + drainMs >= Date.parse(until))
+  if (until !== null && now.getTime() + drainMs >= until)
     return `the maintenance would end before the drain has finished (the drain takes ${formatEstimate(drainMs)})`;
   const why = window === undefined || options.outsideWindow ? undefined : whyNotNow(window, now, drainMs);
   return why && joinClauses(why, 'To drain it anyway, add --outside-window (option outsideWindow)');

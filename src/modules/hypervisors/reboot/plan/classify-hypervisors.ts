@@ -1,11 +1,13 @@
 /** The first stage of a plan: looks at each hypervisor by itself, without asking whether its servers find room. */
 
+import { formatInstants } from '../../../../common/time/instant.ts';
 import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import type { Reason } from '../../names/reason.ts';
 import { withRoles } from '../../roles/host-roles.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { causeOf, isUnchecked } from '../../state/unchecked.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
+import { WAITING_INSTANTS } from '../../tables/waiting-hypervisors.ts';
 import { estimateReboot } from './estimate-reboot.ts';
 import type { HeldHypervisor, PlannedReboot, PlannedWait, RebootPlanInput } from './reboot-plan.ts';
 import { findRunningWait, plannedWait, whyNoSecondWait } from './reboot-waits.ts';
@@ -31,7 +33,7 @@ export function classifyHypervisors(
     const blockingServers = whyServersBlock(input, servers);
     if (runningWait !== undefined) {
       const reason: Reason = blockingServers ?? { code: 'awaiting-turn', facts: {} };
-      waits.push({ name, ...withWhy([reason], zone), ...runningWait });
+      waits.push({ name, ...withWhy([reason], zone), ...formatInstants(runningWait, WAITING_INSTANTS) });
       continue;
     }
     const heldEntry = findHeld(input, { hypervisor, need, servers, blockingServers });

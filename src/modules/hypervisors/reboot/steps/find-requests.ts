@@ -75,7 +75,7 @@ export async function findRequests(
   const urgencies = await readUrgencies(ctx, scope, plan.deadline);
   return toAsk.map(({ server, hypervisor, cause, isUnsent }) => {
     const dueAt = urgencies[hypervisor]?.dueAt;
-    const by = dueAt === undefined ? undefined : toIso(Math.max(now + DAY_MS, dueAt - RESERVE_MS));
+    const by = dueAt === undefined ? undefined : Math.max(now + DAY_MS, dueAt - RESERVE_MS);
     return {
       entry: { kind: 'request', server: listServer(server), cause, by },
       owner: owners[server.id],

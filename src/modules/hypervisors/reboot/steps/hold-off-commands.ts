@@ -4,6 +4,7 @@ import { messageOf, PermanentError, wasNotSent } from '../../../../common/errors
 import { formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
+import { type EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { CLEANUP } from '../../../../core/steps/try-step.ts';
 import { precautionDetails } from '../../names/precaution.ts';
@@ -23,7 +24,7 @@ import { undoLines, whySiteCommandFailed } from '../hold-off.ts';
 export interface AppliedCommands {
   commands: FilledHoldOffCommand[];
   /** The end of a maintenance, ISO 8601. Time limits count from then. */
-  readonly until?: string | undefined;
+  readonly until?: EpochMs | undefined;
 }
 
 const COMMAND_TIMEOUT_MS = 2 * MINUTE_MS;

@@ -185,7 +185,7 @@ async function findInterruptions(
   if (unnotified.size === 0) return [];
   const servers = (await ctx.cloud.trackedFleet()).servers.filter(({ id }) => unnotified.has(id));
   const owners = await responsibleOwners(ctx, scope, servers);
-  const from = toIso(now + (ctx.options.owners?.noticeHours ?? 0) * HOUR_MS);
+  const from = now + (ctx.options.owners?.noticeHours ?? 0) * HOUR_MS;
   return servers.flatMap((server): EntryToMail[] => {
     const { does } = decideDrain(server, policy);
     if (does !== 'stop' && does !== 'cold') return [];
@@ -205,7 +205,7 @@ async function findMoves(
   );
   const contacts = await ctx.cloud.projectContacts([...new Set(moving.map(({ projectId }) => projectId))]);
   return moving.map((server) => ({
-    entry: { kind: 'live-move', server: listServer(server), from: scope.now().toISOString() },
+    entry: { kind: 'live-move', server: listServer(server), from: scope.now().getTime() },
     owner: contacts[server.projectId],
     work: { kind: 'reboot', hypervisor: server.hypervisor },
   }));

@@ -97,7 +97,7 @@ async function stopCampaignsIfLost(ctx: Ctx, name: string, moved: readonly Moved
     { effect: 'idempotent', added: true, label: `Open the breaker after ${name}` },
     async ({ table, now }) => {
       const why = joinClauses('a server was lost', ...losses);
-      table(BREAKERS).set(ALL_REBOOTS, { state: 'open', since: now().toISOString(), why });
+      table(BREAKERS).set(ALL_REBOOTS, { state: 'open', since: now().getTime(), why });
     },
   );
 }

@@ -3,6 +3,7 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatInstant } from '../../../../common/format.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
+import { type EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { fillMatchers, hasAddressPlaceholder } from '../../names/placeholders.ts';
 import { precautionDetails } from '../../names/precaution.ts';
@@ -13,7 +14,7 @@ import { silenceLines, silenceMark } from '../hold-off.ts';
 
 interface SilenceTerms {
   readonly scope: StepScope;
-  readonly maintenanceEnd: string | undefined;
+  readonly maintenanceEnd: EpochMs | undefined;
   readonly marginMinutes: number;
 }
 
@@ -25,7 +26,7 @@ export async function silenceAlerts(
 ): Promise<void> {
   const manager = requireAlertmanager(ctx);
   const mark = silenceMark(ctx.runId, name);
-  const fromMs = Math.max(scope.now().getTime(), new Date(maintenanceEnd ?? 0).getTime());
+  const fromMs = Math.max(scope.now().getTime(), maintenanceEnd ?? 0);
   const until = new Date(fromMs + (longestBootTimeout(ctx.options) + marginMinutes) * MINUTE_MS);
   const commands = await manager.expireCommands(mark);
   const recovery = undoInstructionsFor(name, { kind: 'silences' });

@@ -20,8 +20,7 @@ export async function updateBreakers(
     const records = Object.fromEntries(await table(REBOOTS).all());
     const machines = await readMachines({ table });
     const open = { ...openBreakers(rows, records, { rule, machines, now: now().getTime() }) };
-    if (tonight !== undefined)
-      open[ALL_REBOOTS] ??= { state: 'open', since: now().toISOString(), why: tonight };
+    if (tonight !== undefined) open[ALL_REBOOTS] ??= { state: 'open', since: now().getTime(), why: tonight };
     for (const [name, breaker] of Object.entries(open)) {
       if (rows[name]?.state !== 'open') table(BREAKERS).set(name, breaker);
     }

@@ -44,7 +44,7 @@ export function markUnverified(
 ): Promise<void> {
   const label = `Record the reboot of ${name}`;
   return ctx.step(`record the reboot of ${name}`, { effect: 'read', label }, async ({ table, now }) =>
-    table(UNVERIFIED_CONTROLLERS).set(name, { run: ctx.runId, at: now().toISOString(), state }),
+    table(UNVERIFIED_CONTROLLERS).set(name, { run: ctx.runId, at: now().getTime(), state }),
   );
 }
 

@@ -96,7 +96,7 @@ async function takePlace(
       else
         scope
           .table(WAITING_HYPERVISORS)
-          .set(name, { run: ctx.runId, since: scope.now().toISOString(), agreed: consents });
+          .set(name, { run: ctx.runId, since: scope.now().getTime(), agreed: consents });
       return why ?? null;
     });
   } finally {

@@ -69,7 +69,7 @@ async function readOpenRequests(
   for (const key of new Set([name, shortName(name)])) {
     const request = await table(REBOOT_REQUESTS).get(key);
     if (request === undefined) continue;
-    if (rebootedAt !== undefined && new Date(request.since) <= rebootedAt) table(REBOOT_REQUESTS).delete(key);
+    if (rebootedAt !== undefined && request.since <= rebootedAt.getTime()) table(REBOOT_REQUESTS).delete(key);
     else openRequests.set(key, request);
   }
   return openRequests;

@@ -49,7 +49,7 @@ export async function closeSupersededBreakers(
     const why = 'a newer kernel has replaced it on every machine';
     table(BREAKERS).set(kernelBreaker(kernel), {
       state: 'closed',
-      since: now().toISOString(),
+      since: now().getTime(),
       why,
       by: 'nightshift',
     });

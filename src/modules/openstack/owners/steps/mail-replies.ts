@@ -23,7 +23,7 @@ export async function mailReplies(
   const undecided = unmailed.filter(({ decision }) => decision === undefined);
   const decided = unmailed.filter(({ decision }) => toOwners && decision !== undefined);
   // The reply page has mailed the requests for an exception already.
-  const forOperators = undecided.filter((reply) => !asksForException(reply, Date.parse(reply.at)));
+  const forOperators = undecided.filter((reply) => !asksForException(reply, reply.at));
   if (forOperators.length > 0 && operators.length > 0)
     scope.mail('new replies', newRepliesMail(ctx, forOperators, scope.now()));
   for (const reply of undecided) scope.table(REPLIES_MAILED).set(reply.id, stageOf(reply));

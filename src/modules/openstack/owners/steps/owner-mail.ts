@@ -71,7 +71,7 @@ async function pruneExpired({ table, now }: StepScope): Promise<void> {
     table(LINKED_MAILS).delete(id);
   }
   for (const [id, { at, answer }] of await table(OWNER_REPLIES).all()) {
-    if (answer === 'not-mine' || Date.parse(at) + REPLY_DAYS * DAY_MS > now().getTime()) continue;
+    if (answer === 'not-mine' || at + REPLY_DAYS * DAY_MS > now().getTime()) continue;
     table(OWNER_REPLIES).delete(id);
     table(REPLIES_MAILED).delete(id);
   }

@@ -6,7 +6,7 @@ import { toListMail } from '../../../../../src/modules/hypervisors/drain/owners/
 import type { ListEntry } from '../../../../../src/modules/hypervisors/names/list-entry.ts';
 
 const shipped = await readTemplates();
-const night = (day: number): string => `2027-01-${day}T22:30:00.000Z`;
+const night = (day: number): number => Date.UTC(2027, 0, day, 22, 30);
 const listed = (name: string) => ({ id: name, name, address: '172.16.105.23', project: 'genomics' });
 const write = (entries: readonly ListEntry[], site = EXAMPLE_SITE) =>
   openTemplates(shipped, 'UTC', site).write(

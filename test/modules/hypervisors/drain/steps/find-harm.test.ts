@@ -211,14 +211,14 @@ describe('the look at a hypervisor', () => {
     ],
     [
       'crashed before the reset of its own kernel',
-      { ...DOWN, rows: { [BREAKERS]: { [STOPPED[0]!]: { state: 'closed', since: isoHoursAgo(0.5) } } } },
+      { ...DOWN, rows: { [BREAKERS.name]: { [STOPPED[0]!]: { state: 'closed', since: isoHoursAgo(0.5) } } } },
       { crashes: ['down'], open: [] },
     ],
     [
       'crashed before the reset of another breaker',
       {
         ...DOWN,
-        rows: { [BREAKERS]: { 'reboot-hypervisors': { state: 'closed', since: isoHoursAgo(0.5) } } },
+        rows: { [BREAKERS.name]: { 'reboot-hypervisors': { state: 'closed', since: isoHoursAgo(0.5) } } },
       },
       crashed('down'),
     ],
@@ -257,10 +257,10 @@ describe('the look at a hypervisor', () => {
       { open: [] },
     ],
     ['has a long name, and has booted without a claim', LONG_NAME_BOOTED, { open: STOPPED }],
-    ['is in maintenance', { ...DOWN, rows: { [MAINTENANCES]: { hv1: {} } } }, ENDED],
+    ['is in maintenance', { ...DOWN, rows: { [MAINTENANCES.name]: { hv1: {} } } }, ENDED],
     [
       'crashes while another is in maintenance',
-      { ...DOWN, rows: { [MAINTENANCES]: { hv2: {} } } },
+      { ...DOWN, rows: { [MAINTENANCES.name]: { hv2: {} } } },
       crashed('down'),
     ],
     ['was disabled and emptied', { ...DOWN, service: { up: false, disabled: 'disk' }, web: null }, ENDED],
@@ -482,14 +482,17 @@ it.for<[string, Case, boolean]>([
   ['it has just found', DOWN, true],
   [
     'the kernel survives',
-    { ...DOWN, rows: { [WATCHED_MACHINES.name]: witnesses(20), [BREAKERS]: { other: { state: 'open' } } } },
+    {
+      ...DOWN,
+      rows: { [WATCHED_MACHINES.name]: witnesses(20), [BREAKERS.name]: { other: { state: 'open' } } },
+    },
     false,
   ],
   [
     'was found before it began',
     {
       boot: { crashes: [{ ...crashAt(2), isBlamed: true }] },
-      rows: { [BREAKERS]: { [STOPPED[0]!]: { state: 'open' } } },
+      rows: { [BREAKERS.name]: { [STOPPED[0]!]: { state: 'open' } } },
     },
     false,
   ],
@@ -497,7 +500,7 @@ it.for<[string, Case, boolean]>([
     'an operator has dismissed',
     {
       boot: { crashes: [{ ...crashAt(0.5), isBlamed: true }] },
-      rows: { [BREAKERS]: { other: { state: 'open' } } },
+      rows: { [BREAKERS.name]: { other: { state: 'open' } } },
     },
     false,
   ],

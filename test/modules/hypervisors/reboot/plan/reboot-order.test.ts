@@ -56,7 +56,7 @@ describe('planReboots', () => {
   });
 
   it('plans hypervisors reserved for the campaign before other empty hypervisors', () => {
-    const kept = { run: 'defragment-hypervisors~1', until: '2026-11-25T05:00:00Z' };
+    const kept = { run: 'defragment-hypervisors~1', until: Date.parse('2026-11-25T05:00:00Z') };
     const hypervisors = [hypervisor('hv1'), hypervisor('hv2', { disabled: reservedReason(kept) })];
 
     const { order, held } = planReboots(question(hypervisors, [], { reserved: { hv2: kept } }));
@@ -66,7 +66,7 @@ describe('planReboots', () => {
   });
 
   it('does not schedule a reboot for a reserved hypervisor if somebody has changed its disable reason', () => {
-    const kept = { run: 'defragment-hypervisors~1', until: '2026-11-25T05:00:00Z' };
+    const kept = { run: 'defragment-hypervisors~1', until: Date.parse('2026-11-25T05:00:00Z') };
     const hypervisors = [hypervisor('hv1', { disabled: 'disk swap, ask Kim' })];
 
     const { held } = planReboots(question(hypervisors, [], { reserved: { hv1: kept } }));
@@ -75,7 +75,7 @@ describe('planReboots', () => {
   });
 
   it('counts a reserved hypervisor as spare capacity for the drains that follow its reboot', () => {
-    const kept = { run: 'defragment-hypervisors~1', until: '2026-11-25T05:00:00Z' };
+    const kept = { run: 'defragment-hypervisors~1', until: Date.parse('2026-11-25T05:00:00Z') };
     const hypervisors = [hypervisor('hv1'), hypervisor('hv2', { disabled: reservedReason(kept) })];
 
     const { order } = planReboots(question(hypervisors, [server('a', 'hv1')], { reserved: { hv2: kept } }));
@@ -264,17 +264,17 @@ describe('planReboots', () => {
     });
 
     it('does not start a second wait for a hypervisor that another run is waiting for, but counts it towards the limit on waiting hypervisors', () => {
-      const waiting = { hv1: { run: RUN, since: '2026-11-23T23:00:00Z' } };
+      const waiting = { hv1: { run: RUN, since: Date.parse('2026-11-23T23:00:00Z') } };
       const out = hypervisor('hv1', { disabled: rebootReason(RUN) });
 
       const { waits, held } = planReboots(question([out, hypervisor('hv2')], gpus, { waiting }));
 
-      expect(waits).toMatchObject([{ name: 'hv1', why, run: RUN, since: '2026-11-23T23:00:00Z' }]);
+      expect(waits).toMatchObject([{ name: 'hv1', why, run: RUN, since: '2026-11-23T23:00:00.000Z' }]);
       expect(held.map(({ name }) => name)).toEqual(['hv2']);
     });
 
     it('stops waiting for unmovable servers if somebody else has disabled the hypervisor', () => {
-      const waiting = { hv1: { run: RUN, since: '2026-11-23T23:00:00Z' } };
+      const waiting = { hv1: { run: RUN, since: Date.parse('2026-11-23T23:00:00Z') } };
       const theirs = hypervisor('hv1', { disabled: 'disk swap, ask Kim' });
 
       const { waits, held } = planReboots(question([theirs], gpus, { waiting }));
@@ -385,7 +385,10 @@ describe('hypervisors that would wait at the same time', () => {
 
   it('starts no wait on the only target of a wait that is under way', () => {
     const fleet = [hypervisor('hv1', { disabled: rebootReason('run') }), hypervisor('hv2')];
-    const more = { maxWaiting: 3, waiting: { hv1: { run: 'run', since: '2026-11-20T22:00:00Z' } } };
+    const more = {
+      maxWaiting: 3,
+      waiting: { hv1: { run: 'run', since: Date.parse('2026-11-20T22:00:00Z') } },
+    };
 
     const { waits } = planReboots(question(fleet, [...gpus.slice(0, 2), server('web', 'hv1')], more));
 

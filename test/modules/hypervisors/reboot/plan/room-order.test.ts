@@ -275,7 +275,7 @@ describe('a hypervisor that is waiting for the owner of a GPU server', () => {
         name,
         {
           run: `wait~${name}`,
-          since: '2026-11-23T22:00:00Z',
+          since: Date.parse('2026-11-23T22:00:00Z'),
           agreed: hasAgreed ? { [`${name}-gpu`]: {} } : {},
         },
       ]),

@@ -130,5 +130,5 @@ export async function changeCrash(
 
 export async function openBreaker({ table, now }: Scope, name: string, why: string): Promise<void> {
   if ((await table(BREAKERS).get(name))?.state === 'open') return;
-  table(BREAKERS).set(name, { state: 'open', since: now().toISOString(), why });
+  table(BREAKERS).set(name, { state: 'open', since: now().getTime(), why });
 }

@@ -64,8 +64,7 @@ export async function readLists(
     };
     const present = presentEntry({ ...facts, claim: currentClaim(claims, work.hypervisor, now) }, now);
     const isHarmedSince =
-      'downFrom' in present.entry &&
-      (news.get(newsKey('harm', id))?.at ?? 0) >= Date.parse(present.entry.downFrom);
+      'downFrom' in present.entry && (news.get(newsKey('harm', id))?.at ?? 0) >= present.entry.downFrom;
     if (isHarmedSince) continue;
     const { entry, isUnmailed } = present;
     const openRestart =
@@ -110,7 +109,7 @@ async function readPlanned(
     kind: 'restart',
     server,
     cause: 'unknown',
-    from: toIso(restart.from),
-    until: toIso(restart.until),
+    from: restart.from,
+    until: restart.until,
   };
 }

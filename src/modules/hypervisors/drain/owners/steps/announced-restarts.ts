@@ -24,7 +24,7 @@ export default async function readAnnouncedRestarts(
     if (!isCertain || notice === undefined || hasExpired(notice, now)) continue;
     const until = notice.restart?.until;
     if ((until ?? Infinity) > now && (await trackNotice(scope, notice)).delivery.kind !== 'undelivered')
-      restarts.set(id, { from: Date.parse(entry.from), until });
+      restarts.set(id, { from: entry.from, until });
   }
   return restarts;
 }

@@ -117,7 +117,7 @@ export async function findHarm(ctx: Ctx, scope: StepScope): Promise<EntryToMail[
     unmailed.map(({ server }) => server),
   );
   return unmailed.map(({ loss: { noticedAt, hypervisor }, server }) => ({
-    entry: { kind: 'harmed', server: listServer(server), noticedAt: toIso(noticedAt) },
+    entry: { kind: 'harmed', server: listServer(server), noticedAt },
     owner: owners[server.id],
     work: { kind: 'reboot', hypervisor },
   }));
@@ -261,7 +261,7 @@ async function judgeInterruption(
     { status, isLastActionOurs: lastAction?.ours ?? true },
     shutdown ?? { at: downtime.since, isConfirmed: true },
   );
-  const downFrom = toIso(downtime.since);
+  const downFrom = downtime.since;
   if (fate === 'still-down' || fate === 'left-down') return { kind: fate, downFrom };
   // A site without a notice period announces nothing, so its owners hear only of failures and of their end.
   const expectsNews = notice !== undefined || downtime.wasReportedDown;
@@ -269,7 +269,7 @@ async function judgeInterruption(
   return {
     kind: 'running-again',
     downFrom,
-    downUntil: toIso(downtime.move && endOfInterruption(downtime.move)),
+    downUntil: downtime.move && endOfInterruption(downtime.move),
   };
 }
 
@@ -282,8 +282,7 @@ interface ServerDowntime {
 }
 
 function findDowntime({ lastMailed, move, shutdown }: ServerRecords): ServerDowntime {
-  const reportedSince =
-    lastMailed?.entry.kind === 'still-down' ? Date.parse(lastMailed.entry.downFrom) : undefined;
+  const reportedSince = lastMailed?.entry.kind === 'still-down' ? lastMailed.entry.downFrom : undefined;
   const since = reportedSince ?? shutdown?.at ?? move!.startedAt;
   return {
     since,
@@ -377,7 +376,7 @@ async function judgeMissedRestart(
   const next = campaign.nights.find(({ start }) => start > now && start < restart.until);
   return next === undefined
     ? { kind: 'postponed' }
-    : { kind: 'delayed', from: toIso(next.start), until: toIso(restart.until) };
+    : { kind: 'delayed', from: next.start, until: restart.until };
 }
 
 function wasAlreadyMailed(outcome: OutcomeEntry, { lastMailed, notice }: ServerRecords): boolean {
@@ -388,7 +387,7 @@ function wasAlreadyMailed(outcome: OutcomeEntry, { lastMailed, notice }: ServerR
     lastMailed.noticeAt !== notice?.at
   )
     return false;
-  return Date.parse(outcome.from) - Date.parse(lastMailed.entry.from) < DAY_MS / 2;
+  return outcome.from - lastMailed.entry.from < DAY_MS / 2;
 }
 
 /** The outcome goes to whoever has read the notice. An interruption is also reported if nobody has. */

@@ -45,10 +45,9 @@ function joinsSoon(
   now: EpochMs,
 ): boolean {
   if (work.kind !== 'wait' || follows?.email !== notice.email) return false;
-  const isNear = (time: string): boolean => Math.abs(Date.parse(time) - now) < SAME_NIGHT_MS;
+  const isNear = (time: EpochMs): boolean => Math.abs(time - now) < SAME_NIGHT_MS;
   if (entry.kind === 'postponed') return notice.entry?.kind === 'question' && isNear(notice.entry.deadline);
   const agreedFrom = wait?.agreed?.[id]?.from;
-  const isNext =
-    wait === undefined || (agreedFrom !== undefined && Date.parse(agreedFrom) < now + SAME_NIGHT_MS);
+  const isNext = wait === undefined || (agreedFrom !== undefined && agreedFrom < now + SAME_NIGHT_MS);
   return entry.kind === 'running-again' && isNear(entry.downFrom) && isNext;
 }

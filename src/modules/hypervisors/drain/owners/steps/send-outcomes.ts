@@ -71,7 +71,7 @@ export async function forgetOldNews({ cloud }: Context<unknown>, { table, now }:
     else receipts.add(notice.receipt);
   }
   // Another run may have posted a notice since the notices were read.
-  const yesterday = toIso(now().getTime() - DAY_MS);
+  const yesterday = now().getTime() - DAY_MS;
   for (const [key, { postedAt }] of await table(NOTICE_RECEIPTS).all())
     if (!receipts.has(key) && postedAt < yesterday) table(NOTICE_RECEIPTS).delete(key);
 }

@@ -1,7 +1,7 @@
 /** The one writer of mails about maintenance to the owners of servers. It sends each owner one mail, and records it. */
 import { plainName } from '../../../../../common/names.ts';
 import { shortHash } from '../../../../../common/text/short-hash.ts';
-import { toIso } from '../../../../../common/time/instant.ts';
+import { formatInstants, toIso } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { MailLinks } from '../../../../../core/mail/owner-mail.ts';
 import { type TriedStep, tryStep } from '../../../../../core/steps/try-step.ts';
@@ -10,7 +10,12 @@ import { mailKey } from '../../../../openstack/fleet/owners.ts';
 import type { AskedServer } from '../../../../openstack/owners/linked-mail.ts';
 import { withLinks } from '../../../../openstack/owners/steps/owner-mail.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
-import { isPlannedEntry, type ListEntry, type ListedServer } from '../../../names/list-entry.ts';
+import {
+  ENTRY_INSTANTS,
+  isPlannedEntry,
+  type ListEntry,
+  type ListedServer,
+} from '../../../names/list-entry.ts';
 import {
   type NewsTopic,
   NOTICE_RECEIPTS,
@@ -153,7 +158,7 @@ function toWritten({ entry, owner }: EntryToMail): WrittenEntry {
     name,
     kind: entry.kind,
     email: owner?.email ?? null,
-    from: 'from' in entry ? entry.from : undefined,
+    from: 'from' in entry ? toIso(entry.from) : undefined,
   };
 }
 
@@ -214,16 +219,23 @@ async function sendMail(
     return undefined;
   }
 
-  const postedAt = scope.now().toISOString();
-  const key = `${postedAt} ${entries[0]!.server.id} ${shortHash(`${template} ${mailKey(to)}`)}`;
+  const postedAt = scope.now().getTime();
+  const key = `${toIso(postedAt)} ${entries[0]!.server.id} ${shortHash(`${template} ${mailKey(to)}`)}`;
   if (entries.some((entry) => isPlannedEntry(entry) || CAN_WAIT.has(entry.kind))) {
     scope.table(NOTICE_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt });
-    scope.mail(`notice ${key}`, { ...mail, receipt: { table: NOTICE_RECEIPTS, key, postedAt } });
+    scope.mail(`notice ${key}`, {
+      ...mail,
+      receipt: { table: NOTICE_RECEIPTS.name, key, postedAt: toIso(postedAt) },
+    });
     return key;
   }
   // Runs that notice the same outcomes at the same moment send one mail.
   const content = shortHash(
-    JSON.stringify([entries, news.map(({ follows }) => toIso(follows?.at)), round?.subject]),
+    JSON.stringify([
+      formatInstants(entries, ENTRY_INSTANTS),
+      news.map(({ follows }) => toIso(follows?.at)),
+      round?.subject,
+    ]),
   );
   scope.mail(`outcome ${key}`, { ...mail, id: `outcome.${entries[0]!.server.id}.${content}` });
   return undefined;
@@ -232,10 +244,12 @@ async function sendMail(
 /** Returns the server if its owner can reply to this entry. */
 function toAskedServer({ runId }: Ctx, { entry, follows, run = runId }: EntryToMail): AskedServer[] {
   const { id, name } = entry.server;
-  if (entry.kind === 'question') return [{ id, name, deadline: entry.deadline, run }];
+  if (entry.kind === 'question') return [{ id, name, deadline: toIso(entry.deadline), run }];
   const announced = entry.kind === 'delayed' ? follows?.entry : entry;
   if (announced?.kind !== 'restart') return [];
-  return [{ id, name, restartAt: announced.from, deadline: announced.lastChoice ?? announced.from }];
+  return [
+    { id, name, restartAt: toIso(announced.from), deadline: toIso(announced.lastChoice ?? announced.from) },
+  ];
 }
 
 async function recordEntry(
@@ -266,8 +280,8 @@ async function recordEntry(
       entry.kind === 'restart'
         ? {
             hypervisor,
-            from: Date.parse(entry.from),
-            until: Date.parse(entry.until),
+            from: entry.from,
+            until: entry.until,
             isLate: entry.isLate,
             receipt: receipt ?? '',
           }

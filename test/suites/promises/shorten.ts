@@ -4,10 +4,10 @@ import { playApart } from './play-apart.ts';
 import { timeAt } from './site/start.ts';
 import type { Story } from './story.ts';
 
-/** Returns the positions of those events. Without any one of them, the same check no longer fails. */
-export async function shorten(story: Story, breach: Breach): Promise<number[]> {
+/** Returns the positions of those events. It tries the story without each event, the latest first. */
+export async function shorten(story: Story, breach: Breach, play = playApart): Promise<number[]> {
   async function stillFails(positions: readonly number[]): Promise<boolean> {
-    const { breaches } = await playApart({
+    const { breaches } = await play({
       story: withEvents(story, positions),
       untilBroken: breach.promise,
     });

@@ -7,10 +7,12 @@
  *                          | platforms [vitest's arguments] | containers [vitest's arguments]
  *                          | lab[s] [vitest's arguments] | hypervisors [vitest's arguments]
  *                          | promises [its arguments] | mutations [its arguments] | bench NAME [its arguments] | ci
+ *                          | all [WORD...]
  *
  * Plain JavaScript for Node 20 without packages, because it installs them. Exit codes: 0 success, 1 failure, 78 missing
  * requirement, 130 and 143 interrupted.
  */
+import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { constants, tmpdir, totalmem } from 'node:os';
@@ -22,6 +24,7 @@ import {
   Missing,
   ROOT,
 } from '../src/setup/install-prerequisites.js';
+import { describeResults, runRemaining } from './support/all-suites.js';
 import { COMPILE_CACHE_FOLDER } from './support/compile-cache-folder.js';
 import { IN_CI, PROMISES_IN_CI, SYSTEM_TESTS_NOT_IN_CI } from './support/in-ci.js';
 import {
@@ -36,7 +39,9 @@ import {
   TEST_RUN,
   whyNoLab,
 } from './support/machine.js';
+import { listPlatforms } from './support/platform-needs.js';
 import { endChildrenOnSignals, endStrays, interruption, run, runAnyway } from './support/processes.js';
+import { sourceFingerprint } from './support/source-fingerprint.js';
 import { addUp, describeFailures, oneFailure, sentence, tally, tallyProgram } from './support/tally.js';
 
 /** @typedef {import('./support/tally.js').Tally} Tally */
@@ -45,6 +50,7 @@ const RESULTS = join(ROOT, 'var', 'test');
 const LAB = join(ROOT, 'test', 'suites', 'lab', 'openstack', 'up');
 /** The script that adds Cinder and OVN to a lab, and the test file that needs them. */
 const CINDER_OVN = 'cinder-ovn';
+const LAB_RELEASES = ['zed', '2025.1', '2026.1'];
 const PROMISES = 'promises/run.ts';
 const WITH_CLOUD = join(ROOT, 'test', 'suites', 'real-hypervisors', 'machines', 'with-cloud');
 
@@ -236,7 +242,7 @@ async function benchmarks() {
 async function labs(args) {
   if (process.env.LAB_DIR) throw new Missing('LAB_DIR names a lab of one release; unset it to test all.');
   const results = [];
-  for (const release of ['zed', '2025.1', '2026.1']) {
+  for (const release of LAB_RELEASES) {
     console.log(`\nOpenStack ${release}`);
     const result = await lab(args, release);
     results.push(result);
@@ -396,6 +402,62 @@ async function ci() {
   return total;
 }
 
+/** @returns {import('./support/all-suites.js').Suite[]} */
+function listSuites() {
+  const needs = 'root on Debian 12';
+  return [
+    { name: 'check', run: async () => tallyProgram('check', (await check()).failed) },
+    { name: 'test', run: () => test([]) },
+    { name: 'system', run: () => system([]) },
+    { name: 'bench', run: benchmarks },
+    { name: 'crash', run: () => crash([]) },
+    { name: 'search', run: () => search([]) },
+    { name: 'promises --mutants', run: () => suite(PROMISES, ['--mutants']) },
+    { name: 'fuzz', run: () => suite('fuzz/fuzz.ts', []) },
+    { name: 'containers', needs: 'a container engine', run: () => containers([]) },
+    ...listPlatforms().map(({ name, path, needs: programs }) => ({
+      name: `platforms ${name}`,
+      needs: programs,
+      run: () => platforms([path]),
+    })),
+    ...LAB_RELEASES.map((release) => ({ name: `lab ${release}`, needs, run: () => lab([], release) })),
+    { name: 'hypervisors', needs, run: () => hypervisors([]) },
+    { name: 'mutations', run: () => suite('mutations/run.ts', []) },
+  ];
+}
+
+/**
+ * Runs every suite that has not yet passed on the present source, or only those whose names contain one of the words.
+ *
+ * @param {readonly string[]} words
+ */
+async function all(words) {
+  const suites = listSuites();
+  const unknown = words.find((word) => !suites.some(({ name }) => name.includes(word)));
+  if (unknown !== undefined)
+    throw new Missing(
+      `No suite has "${unknown}" in its name. The suites are: ${suites.map(({ name }) => name).join(', ')}.`,
+    );
+  const chosen = suites
+    .filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))
+    .map((one) => ({ ...one, run: () => orStrays(() => orMissing(() => one.run())) }));
+  const commit = spawnSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).stdout?.trim();
+  const source = {
+    fingerprint: sourceFingerprint(['src', 'jobs', 'config', 'test']),
+    commit: commit || 'no commit',
+  };
+  const file = join(RESULTS, 'all.json');
+  const results = await runRemaining(chosen, {
+    file,
+    source,
+    isInterrupted: () => Boolean(interruption()),
+    log: console.log,
+  });
+  const total = addUp(chosen.flatMap(({ name }) => results[name] ?? []));
+  console.log(['', ...describeFailures(total), ...describeResults(suites, results, source)].join('\n'));
+  return total;
+}
+
 /** If something cannot be installed, the part that needs it tries again and reports it. */
 async function installForLaterParts() {
   try {
@@ -444,6 +506,7 @@ async function main() {
     bench: () => bench(args),
     benchmarks,
     ci,
+    all: () => all(args),
   };
   if (!(command in commands)) {
     console.error(`node test/run.js ${Object.keys(commands).join(' | ')}`);

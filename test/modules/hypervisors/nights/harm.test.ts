@@ -30,6 +30,9 @@ it.for([
       new RegExp(`${arrivals[0]?.server} .* Its owner, \\S+@.*--enable.*reset-breaker`, 's'),
     );
     expect(report?.subject).toContain('1 server lost');
+    expect(run.report?.lines?.join('\n')).toMatch(
+      /opened the breakers "reboot-hypervisors" and "(kernel \S+)".*reset-breaker reboot-hypervisors .*reset-breaker '\1'/s,
+    );
     expect(report?.text).not.toMatch(/No server was shut down|back in service/);
   },
 );
@@ -133,13 +136,15 @@ it.for(['live', 'cold'])(
 
     await site.pass(60_000);
 
-    const { error, notes } = await site.play('reboot-hypervisor', {
+    const { report } = await site.play('reboot-hypervisor', {
       hypervisor: 'hv3',
       allow: { cold: true },
       classes: [{ class: 'web', name: 'web-*', drain }],
     });
 
-    expect(JSON.stringify([error, notes])).toContain('it has no safe target');
+    expect(report?.headline).toMatch(
+      /it has no safe target\. The breaker "(kernel \S+)" is open, so no server is migrated to hv\d.* run: nightshift reset-breaker '\1' --reason '…'/,
+    );
     expect(site.events('guest died')).toHaveLength(1);
   },
 );

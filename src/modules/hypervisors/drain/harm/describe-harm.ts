@@ -139,6 +139,7 @@ export function reviewSections(review: ServerReview | undefined): ReportSection[
   return [
     crashSection(review.crashes ?? []),
     lossSection(review.lost),
+    { key: 'opened-breakers', title: 'Circuit breakers', items: describeOpenedBreakers(review) },
     {
       key: 'volumes',
       title: 'Volumes that were not detached',
@@ -151,6 +152,20 @@ export function reviewSections(review: ServerReview | undefined): ReportSection[
       text: [describeWellServers(review), describeDeleted(review)].filter(Boolean).join(' '),
     },
   ];
+}
+
+function describeOpenedBreakers({ lost, crashes = [] }: ServerReview): ReportItem[] {
+  const stopsAllReboots = lost.some((loss) => loss.isBlamed && !isHostFailure(loss));
+  const kernels = [...lost, ...crashes].flatMap(({ isBlamed, kernel }) => (isBlamed && kernel) || []);
+  const breakers = [...(stopsAllReboots ? [ALL_REBOOTS] : []), ...new Set(kernels.map(kernelBreaker))];
+  if (breakers.length === 0) return [];
+  const names = formatList(breakers.map((name) => `"${name}"`));
+  const actions = breakers.map((name) => ({
+    label: 'After fixing the cause, run',
+    command: resetCommand(name),
+  }));
+  const text = `This harm has opened the ${breakers.length > 1 ? 'breakers' : 'breaker'} ${names}.`;
+  return [{ code: 'breakers-opened', facts: { breakers }, text, actions }];
 }
 
 export function describeStaleVolume(volume: string, server: string): string {

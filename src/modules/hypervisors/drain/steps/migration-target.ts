@@ -8,7 +8,7 @@ import { formatList } from '../../../../common/format.ts';
 import type { Context } from '../../../../core/context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
-import { readHostsOnStoppedKernels } from '../../state/steps/stopped-kernels.ts';
+import { describeBreakersOf, readHostsOnStoppedKernels } from '../../state/steps/stopped-kernels.ts';
 import type { TargetSettings } from '../migrate-settings.ts';
 import { groupsByServer } from '../migration-queues.ts';
 import { type Assignment, mayDivert, migrationsAlone, type ParallelLimits } from '../parallel-limits.ts';
@@ -106,9 +106,8 @@ export async function avoidStoppedKernels(
   const isTargetFixed = onlyThere || (guest.by === 'cold' && target !== undefined);
   const other = isTargetFixed ? undefined : await chooseAnother(ctx, move, { tried: [...tried, ...barred] });
   if (other !== undefined) return other;
-  throw new PermanentError(
-    `${guest.name} did not leave ${from}, because it has no safe target. The breaker of the kernel on ${formatList(barred, 5)} is open`,
-  );
+  const breakers = await describeBreakersOf(scope, barred);
+  throw new PermanentError(`${guest.name} did not leave ${from}, because it has no safe target. ${breakers}`);
 }
 
 function isAssigned(settings: object): settings is AssignedSettings & { readonly assigned: Assignment } {

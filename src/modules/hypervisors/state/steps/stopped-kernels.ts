@@ -1,5 +1,6 @@
 /** Applies the open breakers of kernels to the machines that are running or would boot them. For use inside a step. */
-import { BREAKERS, whyOpen } from '../../../../core/breakers/breakers.ts';
+import { formatList } from '../../../../common/format.ts';
+import { BREAKERS, resetCommand, whyOpen } from '../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { CONTROLLERS } from '../../tables/controllers.ts';
@@ -10,18 +11,34 @@ import { isSuperseded, kernelBreaker, listStoppedKernels } from '../reboot-break
 type Scope = Pick<StepScope, 'table' | 'now'>;
 
 /** The hypervisors that were last seen running a kernel whose breaker is open. They must get no guests. */
-export async function readHostsOnStoppedKernels({ table }: Scope): Promise<string[]> {
+export async function readHostsOnStoppedKernels(scope: Scope): Promise<string[]> {
+  return (await readStoppedKernelsInUse(scope)).map(({ name }) => name);
+}
+
+/** Names the open breakers that keep guests away from these hypervisors, and the commands that reset them. */
+export async function describeBreakersOf(scope: Scope, hypervisors: readonly string[]): Promise<string> {
+  const inUse = (await readStoppedKernelsInUse(scope)).filter(({ name }) => hypervisors.includes(name));
+  const byBreaker = [...Map.groupBy(inUse, ({ kernel }) => kernelBreaker(kernel))];
+  const sentences = byBreaker.map(([breaker, hosts]) => {
+    const names = hosts.map(({ name }) => name);
+    return `The breaker "${breaker}" is open, so no server is migrated to ${formatList(names, 5)}.`;
+  });
+  const commands = byBreaker.map(([breaker]) => resetCommand(breaker));
+  return `${sentences.join(' ')} If the kernel is not at fault, run: ${commands.join(' && ')}`;
+}
+
+async function readStoppedKernelsInUse({ table }: Scope): Promise<{ name: string; kernel: string }[]> {
   const stopped = listStoppedKernels(await table(BREAKERS).all());
   if (stopped.length === 0) return [];
   const lastSeen = await table(LAST_SEEN).all();
   const reboots = await table(REBOOTS).all();
-  return [...new Set([...lastSeen.keys(), ...reboots.keys()])].filter((name) => {
+  return [...new Set([...lastSeen.keys(), ...reboots.keys()])].flatMap((name) => {
     const answer = lastSeen.get(name)?.answer;
     const reboot = reboots.get(name);
     const isRebootNewer =
       reboot?.verdict === Verdict.rebooted && (answer?.running === undefined || reboot.at >= answer.at);
     const kernel = isRebootNewer ? reboot.kernel : answer?.running;
-    return kernel !== undefined && stopped.includes(kernel);
+    return kernel !== undefined && stopped.includes(kernel) ? [{ name, kernel }] : [];
   });
 }
 
